@@ -30,7 +30,7 @@ import { adminService } from './listener/grpc/admin-service.ts'
 import { groupService } from './listener/grpc/group-service.ts'
 import { dataService } from './listener/grpc/data-service.ts'
 import { logService } from './listener/grpc/log-service.ts'
-import { nodeService, type NodeServiceNeeds } from './listener/grpc/node-service.ts'
+import { nodeService, type NodeServiceDependencies } from './listener/grpc/node-service.ts'
 import { replicaService } from './listener/grpc/replica-service.ts'
 import { transactionLinks } from './listener/grpc/transaction-links.ts'
 import { transactionService } from './listener/grpc/transaction-service.ts'
@@ -431,7 +431,7 @@ function repairsOf(
   return repairs
 }
 
-interface GrpcParts extends Security, Coordinators, Pick<NodeServiceNeeds, 'controllers' | 'readiness'> {
+interface GrpcParts extends Security, Coordinators, Pick<NodeServiceDependencies, 'controllers' | 'readiness'> {
   readonly brokerId: number
   readonly replicas: ReplicaManager
   readonly metadata: MetadataLoader

@@ -44,7 +44,7 @@ export interface Leadership {
   readonly term: number
 }
 
-export interface ActiveControllerNeeds {
+export interface ActiveControllerDependencies {
   readonly nodeId: number
   readonly logger: Logger
   readonly metrics: Metrics
@@ -119,7 +119,7 @@ type Role =
   | { readonly kind: 'active'; speculative: MetadataImage }
 
 export class ActiveController {
-  readonly #needs: ActiveControllerNeeds
+  readonly #deps: ActiveControllerDependencies
   readonly #pending: Fifo<PendingCommand>
   /** Raft indexes begin at 1. */
   #image: MetadataImage = { ...EMPTY_IMAGE, offset: 0 }
@@ -127,9 +127,9 @@ export class ActiveController {
   #leadership: Leadership = { leaderId: -1, term: 0 }
   #commandsWithoutEffect = 0
 
-  constructor(needs: ActiveControllerNeeds) {
-    this.#needs = needs
-    this.#pending = new Fifo(needs.queueMax)
+  constructor(deps: ActiveControllerDependencies) {
+    this.#deps = deps
+    this.#pending = new Fifo(deps.queueMax)
   }
 
   /** Committed and applied. */
@@ -179,19 +179,19 @@ export class ActiveController {
       )
     }
     const role = this.#role
-    const offset = this.#needs.lastIndex()
+    const offset = this.#deps.lastIndex()
     if (offset > role.speculative.offset) role.speculative = { ...role.speculative, offset }
     const { result, proposed } = this.#proposeDecision(
       role,
       command,
       requestId,
-      replayedReply(role.speculative, command, requestId) ?? handle(role.speculative, command, this.#needs.keepAlive)
+      replayedReply(role.speculative, command, requestId) ?? handle(role.speculative, command, this.#deps.keepAlive)
     )
     if (!proposed.ok) return Promise.reject(new WeirError(proposed.fault))
     const proposal = proposed.value
     if (proposal === undefined) this.#commandsWithoutEffect++
     else role.speculative = proposal.next
-    this.#needs.metrics.count('weir_controller_commands_total')
+    this.#deps.metrics.count('weir_controller_commands_total')
     return new Promise((resolve, reject) => {
       const answer = () => {
         if (result.ok) resolve(result.value.reply)
@@ -206,13 +206,13 @@ export class ActiveController {
   /** Linearizable: the image includes every command that was answered before the call. Rejects as `submit`. */
   async read(): Promise<MetadataImage> {
     if (!this.isActive) throw new WeirError(this.notController())
-    await this.#needs.readBarrier()
+    await this.#deps.readBarrier()
     if (!this.isActive) throw new WeirError(this.notController())
     return this.#image
   }
 
   notController(): Fault {
-    const { nodeId } = this.#needs
+    const { nodeId } = this.#deps
     const { leaderId } = this.#leadership
     const known = leaderId !== -1 && leaderId !== nodeId
     return {
@@ -222,7 +222,7 @@ export class ActiveController {
         known ? `ask controller ${leaderId}` : 'ask again: an election is under way'
       ),
       leader: known
-        ? { id: leaderId, address: this.#needs.addressOf(leaderId), leaderEpoch: this.#leadership.term }
+        ? { id: leaderId, address: this.#deps.addressOf(leaderId), leaderEpoch: this.#leadership.term }
         : { id: -1, address: '', leaderEpoch: this.#leadership.term }
     }
   }
@@ -241,7 +241,7 @@ export class ActiveController {
     const first = this.#propose(role.speculative, leadingRecords(this.#keepingAlive(result.value.records)))
     if (!first.ok) return { result, proposed: first }
     role.speculative = first.value.next
-    const rest = handle(role.speculative, command, this.#needs.keepAlive)
+    const rest = handle(role.speculative, command, this.#deps.keepAlive)
     // The first reply counts all partitions. A broker epoch, however, is the offset of the entry that registers it.
     const keepsReply = rest.ok && command.kind !== 'registerBroker'
     return this.#proposeDecision(
@@ -264,12 +264,12 @@ export class ActiveController {
         'split it'
       )
     }
-    return this.#needs.propose(data) ? ok({ delta, next }) : refuseWith(this.notController())
+    return this.#deps.propose(data) ? ok({ delta, next }) : refuseWith(this.notController())
   }
 
   *#keepingAlive<T>(records: readonly T[]): Iterable<T> {
     for (const record of records) {
-      this.#needs.keepAlive?.()
+      this.#deps.keepAlive?.()
       yield record
     }
   }
@@ -279,7 +279,7 @@ export class ActiveController {
   /** Called on each change of leader or term, before entries of that term are committed. */
   leadershipChanged(leadership: Leadership): void {
     const led = this.#role.kind !== 'standby'
-    const leads = leadership.leaderId === this.#needs.nodeId
+    const leads = leadership.leaderId === this.#deps.nodeId
     const sameTerm = leadership.term === this.#leadership.term
     this.#leadership = leadership
     if (led && leads && sameTerm) return
@@ -300,12 +300,12 @@ export class ActiveController {
       for (const record of this.#keepingAlive(splitRecords(entry.data))) delta.replay(decodeRecord(record))
     }
     this.#image = own?.next ?? delta.apply(entry.index)
-    this.#needs.applied(entry.data, delta, this.#image)
+    this.#deps.applied(entry.data, delta, this.#image)
     this.#answerUpTo(entry.index)
     if (this.#role.kind === 'taking-over' && entry.term === this.#leadership.term) {
       this.#role = { kind: 'active', speculative: this.#image }
-      this.#needs.logger.info('active controller', { term: entry.term, metadataOffset: entry.index })
-      this.#needs.activated(entry.term)
+      this.#deps.logger.info('active controller', { term: entry.term, metadataOffset: entry.index })
+      this.#deps.activated(entry.term)
     }
   }
 
@@ -342,11 +342,11 @@ export class ActiveController {
     const error = new OutcomeUnknown(this.notController())
     for (let next = this.#pending.shift(); next !== undefined; next = this.#pending.shift()) next.fail(error)
     if (!wasActive) return
-    this.#needs.logger.info('no longer the active controller', {
+    this.#deps.logger.info('no longer the active controller', {
       leaderId: this.#leadership.leaderId,
       term: this.#leadership.term
     })
-    this.#needs.deactivated()
+    this.#deps.deactivated()
   }
 
   // ---- snapshots ----------------------------------------------------------------------------------------
@@ -361,7 +361,7 @@ export class ActiveController {
     assert(this.#role.kind !== 'active', 'an active controller has everything committed already')
     assert(index > this.#image.offset, () => `snapshot ${index} is ahead of ${this.#image.offset}`)
     this.#image = decodeSnapshot(data, index)
-    this.#needs.restored(this.#image)
+    this.#deps.restored(this.#image)
   }
 }
 

@@ -16,7 +16,7 @@ const TICK_MS = 50
 /** Most reports of other brokers kept for one broker. */
 const REPORTERS_MAX = 16
 
-export interface SessionsNeeds {
+export interface SessionsDependencies {
   readonly clock: Clock
   readonly timers: Timers
   readonly logger: Logger
@@ -74,7 +74,7 @@ interface Waiter {
 }
 
 export class BrokerSessions {
-  readonly #needs: SessionsNeeds
+  readonly #deps: SessionsDependencies
   readonly #sessions = new Map<number, Session>()
   readonly #waiters = new Set<Waiter>()
   /** Timers that check a suspected broker after the grace period. */
@@ -85,8 +85,8 @@ export class BrokerSessions {
   /** Ignore lost connections and reports until then: this process was stalled and may have caused them. */
   #ignoreHintsUntilMs = -1
 
-  constructor(needs: SessionsNeeds) {
-    this.#needs = needs
+  constructor(deps: SessionsDependencies) {
+    this.#deps = deps
   }
 
   /** Called when this controller becomes active. */
@@ -99,9 +99,9 @@ export class BrokerSessions {
   /** Called when it stops being active. Forgets all sessions. */
   end(): void {
     this.#running = false
-    if (this.#timer !== undefined) this.#needs.timers.cancel(this.#timer)
+    if (this.#timer !== undefined) this.#deps.timers.cancel(this.#timer)
     this.#timer = undefined
-    for (const timer of this.#scheduledChecks) this.#needs.timers.cancel(timer)
+    for (const timer of this.#scheduledChecks) this.#deps.timers.cancel(timer)
     this.#scheduledChecks.clear()
     this.#sessions.clear()
     for (const waiter of this.#waiters) waiter.done()
@@ -168,7 +168,7 @@ export class BrokerSessions {
     session.metadataOffset = Math.max(session.metadataOffset, metadataOffset)
     session.receivesResponses = !missesResponses
     this.#checkWaiters()
-    this.#needs.onHeartbeat(brokerId, session.receivesResponses)
+    this.#deps.onHeartbeat(brokerId, session.receivesResponses)
   }
 
   /** Comes with each heartbeat. */
@@ -234,7 +234,7 @@ export class BrokerSessions {
   /** Whether the broker was heard within the session timeout. A new session counts as contact. */
   isHeard(brokerId: number): boolean {
     const session = this.#sessions.get(brokerId)
-    return session !== undefined && this.#nowMs() - session.lastContactMs < this.#needs.sessionTimeoutMs
+    return session !== undefined && this.#nowMs() - session.lastContactMs < this.#deps.sessionTimeoutMs
   }
   isConnected(brokerId: number): boolean {
     return (this.#sessions.get(brokerId)?.streams ?? 0) > 0
@@ -255,11 +255,11 @@ export class BrokerSessions {
         brokers: new Set(brokers),
         offset,
         done: () => {
-          this.#needs.timers.cancel(timer)
+          this.#deps.timers.cancel(timer)
           resolve()
         }
       }
-      const timer = this.#needs.timers.after(timeoutMs, () => {
+      const timer = this.#deps.timers.after(timeoutMs, () => {
         this.#waiters.delete(waiter)
         resolve()
       })
@@ -290,9 +290,9 @@ export class BrokerSessions {
 
   /** Checks the broker again after the grace period, since the same incarnation may reconnect meanwhile. */
   #scheduleCheck(session: Session, reason: string): void {
-    if (!this.#needs.hints) return
+    if (!this.#deps.hints) return
     const heardMs = session.lastContactMs
-    const timer = this.#needs.timers.after(this.#needs.graceMs, () => {
+    const timer = this.#deps.timers.after(this.#deps.graceMs, () => {
       this.#scheduledChecks.delete(timer)
       const stillThere = this.#sessions.get(session.brokerId) === session
       if (!stillThere || session.streams > 0 || session.lastContactMs > heardMs) return
@@ -305,7 +305,7 @@ export class BrokerSessions {
 
   #schedule(): void {
     this.#dueMs = this.#nowMs() + TICK_MS
-    this.#timer = this.#needs.timers.after(TICK_MS, () => {
+    this.#timer = this.#deps.timers.after(TICK_MS, () => {
       this.#checkSessions()
     })
   }
@@ -317,8 +317,8 @@ export class BrokerSessions {
     if (lateMs > TICK_MS) {
       // Heartbeats of that time may still be unread in our sockets, so time in which this process was stalled does not
       // count.
-      this.#needs.logger.warn('this controller stood still: sessions are extended', { stallMs: Math.round(lateMs) })
-      this.#ignoreHintsUntilMs = nowMs + this.#needs.sessionTimeoutMs
+      this.#deps.logger.warn('this controller stood still: sessions are extended', { stallMs: Math.round(lateMs) })
+      this.#ignoreHintsUntilMs = nowMs + this.#deps.sessionTimeoutMs
       for (const session of this.#sessions.values()) {
         session.lastContactMs = Math.min(session.lastContactMs + lateMs, nowMs)
       }
@@ -327,7 +327,7 @@ export class BrokerSessions {
   }
 
   #checkSession(session: Session, nowMs: number): void {
-    const { sessionTimeoutMs } = this.#needs
+    const { sessionTimeoutMs } = this.#deps
     if (nowMs - session.lastContactMs >= sessionTimeoutMs) {
       this.#expire(session, 'session timeout')
       return
@@ -338,20 +338,20 @@ export class BrokerSessions {
     // A broker that still sends heartbeats here is not fenced because of reports: it would be unfenced at once, and so
     // on.
     const silent = this.#isSilent(session)
-    if (this.#needs.hints && silent && session.reports.size >= 2 && nowMs >= this.#ignoreHintsUntilMs) {
+    if (this.#deps.hints && silent && session.reports.size >= 2 && nowMs >= this.#ignoreHintsUntilMs) {
       this.#expire(session, 'unreachable for two brokers')
     }
   }
 
   #isSilent({ lastContactMs }: Session): boolean {
-    return this.#nowMs() - lastContactMs >= this.#needs.sessionTimeoutMs / 3
+    return this.#nowMs() - lastContactMs >= this.#deps.sessionTimeoutMs / 3
   }
 
   #expire(session: Session, reason: string): void {
-    this.#needs.expire(session.brokerId, session.brokerEpoch, reason)
+    this.#deps.expire(session.brokerId, session.brokerEpoch, reason)
   }
 
   #nowMs(): number {
-    return this.#needs.clock.monotonicMs()
+    return this.#deps.clock.monotonicMs()
   }
 }

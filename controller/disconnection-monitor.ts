@@ -13,7 +13,7 @@ const CHECK_MS = 200
  */
 const CHECKS_MIN = 3
 
-export interface DisconnectionMonitorNeeds {
+export interface DisconnectionMonitorDependencies {
   readonly boundary: ErrorBoundary
   readonly logger: Logger
   image(): MetadataImage
@@ -24,19 +24,19 @@ export interface DisconnectionMonitorNeeds {
 }
 
 export class DisconnectionMonitor {
-  readonly #needs: DisconnectionMonitorNeeds
+  readonly #deps: DisconnectionMonitorDependencies
   #timer: Timer | undefined
   #checks = 0
   /** The input of the last command. It visits every partition, so it is repeated only after a change. */
   #handled: { readonly pairs: string; readonly offset: number } | undefined
 
-  constructor(needs: DisconnectionMonitorNeeds) {
-    this.#needs = needs
+  constructor(deps: DisconnectionMonitorDependencies) {
+    this.#deps = deps
   }
 
   /** Called when this controller becomes active. */
   begin(): void {
-    this.#timer = this.#needs.boundary.after(CHECK_MS, () => {
+    this.#timer = this.#deps.boundary.after(CHECK_MS, () => {
       this.begin()
       this.#check()
     })
@@ -44,7 +44,7 @@ export class DisconnectionMonitor {
 
   /** Called when it stops being active. */
   end(): void {
-    if (this.#timer !== undefined) this.#needs.boundary.cancel(this.#timer)
+    if (this.#timer !== undefined) this.#deps.boundary.cancel(this.#timer)
     this.#checks = 0
     this.#handled = undefined
   }
@@ -54,8 +54,8 @@ export class DisconnectionMonitor {
    * names nobody; its session decides about it.
    */
   current(): Disconnections {
-    const { brokers } = this.#needs.image()
-    const reportedBy = (id: number) => (brokers.get(id)?.fenced === false ? this.#needs.reportedBy(id) : [])
+    const { brokers } = this.#deps.image()
+    const reportedBy = (id: number) => (brokers.get(id)?.fenced === false ? this.#deps.reportedBy(id) : [])
     return new Map(
       [...brokers.keys()]
         .map((id) => [id, reportedBy(id).filter((other) => other !== id && reportedBy(other).includes(id))] as const)
@@ -75,12 +75,12 @@ export class DisconnectionMonitor {
       .flatMap(([id, others]) => others.filter((other) => id < other).map((other) => `${id}-${other}`))
       .sort()
       .join()
-    const { offset } = this.#needs.image()
-    if (this.#handled?.pairs !== pairs) this.#needs.logger.warn('brokers cannot reach each other', { pairs })
+    const { offset } = this.#deps.image()
+    if (this.#handled?.pairs !== pairs) this.#deps.logger.warn('brokers cannot reach each other', { pairs })
     else if (this.#handled.offset === offset) return
     this.#handled = { pairs, offset }
-    this.#needs.boundary.spawn(
-      this.#needs.avoid(disconnections).then((isCommitted) => {
+    this.#deps.boundary.spawn(
+      this.#deps.avoid(disconnections).then((isCommitted) => {
         if (!isCommitted) this.#handled = undefined
       })
     )

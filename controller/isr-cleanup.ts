@@ -11,7 +11,7 @@ import type { Clock } from '../src/ports.ts'
  */
 const RETURN_WAIT_SESSIONS = 3
 
-export interface IsrCleanupNeeds {
+export interface IsrCleanupDependencies {
   readonly boundary: ErrorBoundary
   readonly clock: Clock
   readonly sessionTimeoutMs: number
@@ -21,17 +21,17 @@ export interface IsrCleanupNeeds {
 }
 
 export class IsrCleanup {
-  readonly #needs: IsrCleanupNeeds
+  readonly #deps: IsrCleanupDependencies
   /** Brokers that may share an ISR with fenced brokers → the earliest time to remove those, monotonic ms. */
   readonly #dueMs = new Map<number, number>()
 
-  constructor(needs: IsrCleanupNeeds) {
-    this.#needs = needs
+  constructor(deps: IsrCleanupDependencies) {
+    this.#deps = deps
   }
 
   /** Schedules a cleanup for every broker but `responsive`, whose ISRs have no fenced members. */
   scheduleExcept(responsive: readonly number[]): void {
-    for (const id of this.#needs.image().brokers.keys()) if (!responsive.includes(id)) this.#schedule(id)
+    for (const id of this.#deps.image().brokers.keys()) if (!responsive.includes(id)) this.#schedule(id)
   }
 
   /** Called when a broker is unregistered. */
@@ -41,8 +41,8 @@ export class IsrCleanup {
 
   /** Called for each heartbeat. */
   heartbeat(brokerId: number, isResponsive: boolean): void {
-    const { boundary, clock, sessionTimeoutMs } = this.#needs
-    const { brokers } = this.#needs.image()
+    const { boundary, clock, sessionTimeoutMs } = this.#deps
+    const { brokers } = this.#deps.image()
     const nowMs = clock.monotonicMs()
     if (brokers.get(brokerId)?.fenced !== false) {
       this.#dueMs.set(brokerId, nowMs + RETURN_WAIT_SESSIONS * sessionTimeoutMs)
@@ -52,7 +52,7 @@ export class IsrCleanup {
     this.#dueMs.delete(brokerId)
     if (![...brokers.values()].some(({ fenced }) => fenced)) return
     boundary.spawn(
-      this.#needs.removeFencedPeers(brokerId).then((isCommitted) => {
+      this.#deps.removeFencedPeers(brokerId).then((isCommitted) => {
         if (!isCommitted) this.#schedule(brokerId)
       })
     )

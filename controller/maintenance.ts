@@ -2,7 +2,7 @@
 // cluster its id, balances leaderships, and moves them away from brokers that cannot reach each other.
 
 import { WeirError } from '../src/base/error-code.ts'
-import { ErrorBoundary, type BoundaryNeeds } from '../src/error-boundary.ts'
+import { ErrorBoundary, type BoundaryDependencies } from '../src/error-boundary.ts'
 import type { MetadataDelta } from '../src/metadata/delta.ts'
 import type { Clock, Logger, Metrics } from '../src/ports.ts'
 import type { ActiveController } from './active-controller.ts'
@@ -12,7 +12,7 @@ import { IsrCleanup } from './isr-cleanup.ts'
 import type { Command } from './state/commands.ts'
 import { PreferredLeaderRebalancer } from './preferred-leader-rebalancer.ts'
 
-export interface MaintenanceNeeds extends BoundaryNeeds {
+export interface MaintenanceDependencies extends BoundaryDependencies {
   readonly clusterId: string
   readonly clock: Clock
   readonly logger: Logger
@@ -27,7 +27,7 @@ export interface MaintenanceNeeds extends BoundaryNeeds {
 
 export class Maintenance {
   readonly sessions: BrokerSessions
-  readonly #needs: MaintenanceNeeds
+  readonly #deps: MaintenanceDependencies
   readonly #boundary: ErrorBoundary
   readonly #rebalancer: PreferredLeaderRebalancer
   readonly #disconnections: DisconnectionMonitor
@@ -35,10 +35,10 @@ export class Maintenance {
   /** Brokers for which a fence command is under way. */
   readonly #fencing = new Set<number>()
 
-  constructor(needs: MaintenanceNeeds) {
-    const { clock, logger, sessionTimeoutMs, fenceOnHints, graceMs, rebalanceDelayMs } = needs
-    const timers = new ErrorBoundary(needs, { task: 'controller maintenance' })
-    this.#needs = needs
+  constructor(deps: MaintenanceDependencies) {
+    const { clock, logger, sessionTimeoutMs, fenceOnHints, graceMs, rebalanceDelayMs } = deps
+    const timers = new ErrorBoundary(deps, { task: 'controller maintenance' })
+    this.#deps = deps
     this.#boundary = timers
     this.sessions = new BrokerSessions({
       clock,
@@ -58,7 +58,7 @@ export class Maintenance {
       boundary: timers,
       clock,
       sessionTimeoutMs,
-      image: () => needs.controller().image,
+      image: () => deps.controller().image,
       removeFencedPeers: (brokerId) => this.#submit({ kind: 'removeFencedPeers', brokerId })
     })
     const submit = (command: Command) => {
@@ -67,7 +67,7 @@ export class Maintenance {
     this.#disconnections = new DisconnectionMonitor({
       boundary: timers,
       logger,
-      image: () => needs.controller().image,
+      image: () => deps.controller().image,
       reportedBy: (brokerId) => this.sessions.disconnectedPeers(brokerId),
       avoid: (disconnections) => this.#submit({ kind: 'avoidDisconnections', disconnections })
     })
@@ -75,7 +75,7 @@ export class Maintenance {
       clock,
       timers,
       delayMs: rebalanceDelayMs,
-      image: () => needs.controller().image,
+      image: () => deps.controller().image,
       disconnected: () => this.#disconnections.current().keys(),
       fullFor: (ms) => this.sessions.fullFor(ms),
       fullWithin: (ms) => this.sessions.fullWithin(ms),
@@ -83,7 +83,7 @@ export class Maintenance {
         submit({ kind: 'leaveFullBrokers', full, notTo })
       },
       damaged: () =>
-        [...needs.controller().image.brokers.keys()].flatMap((brokerId) =>
+        [...deps.controller().image.brokers.keys()].flatMap((brokerId) =>
           this.sessions.damaged(brokerId).map((range) => ({ brokerId, ...range }))
         ),
       leaveDamagedReplicas: (damaged) => {
@@ -97,8 +97,8 @@ export class Maintenance {
 
   /** Called when this controller becomes active. */
   begin(): void {
-    const { image } = this.#needs.controller()
-    this.#needs.metrics.gauge('weir_controller_active', 1)
+    const { image } = this.#deps.controller()
+    this.#deps.metrics.gauge('weir_controller_active', 1)
     this.sessions.begin()
     this.#rebalancer.begin()
     this.#disconnections.begin()
@@ -110,12 +110,12 @@ export class Maintenance {
       this.#boundary.spawn(this.#submit({ kind: 'fenceBroker', brokerId: id, brokerEpoch: epoch, responsive: [] }))
     }
     if (image.clusterId !== '') return
-    this.#boundary.spawn(this.#submit({ kind: 'formCluster', clusterId: this.#needs.clusterId }))
+    this.#boundary.spawn(this.#submit({ kind: 'formCluster', clusterId: this.#deps.clusterId }))
   }
 
   /** Called when it stops being active. */
   end(): void {
-    this.#needs.metrics.gauge('weir_controller_active', 0)
+    this.#deps.metrics.gauge('weir_controller_active', 0)
     this.sessions.end()
     this.#rebalancer.end()
     this.#disconnections.end()
@@ -124,7 +124,7 @@ export class Maintenance {
   /** Called for each committed entry while this controller is active. Sessions follow the registrations of brokers. */
   committed(delta: MetadataDelta): void {
     for (const id of delta.changedBrokers) {
-      const broker = this.#needs.controller().image.brokers.get(id)
+      const broker = this.#deps.controller().image.brokers.get(id)
       if (broker === undefined) {
         this.sessions.ended(id)
         this.#isrCleanup.forget(id)
@@ -136,10 +136,10 @@ export class Maintenance {
   }
 
   #fence(brokerId: number, brokerEpoch: number, reason: string): void {
-    const controller = this.#needs.controller()
+    const controller = this.#deps.controller()
     if (this.#fencing.has(brokerId) || controller.image.brokers.get(brokerId)?.fenced !== false) return
-    this.#needs.logger.warn('broker is fenced', { broker: brokerId, brokerEpoch, reason })
-    this.#needs.metrics.count('weir_broker_fences_total')
+    this.#deps.logger.warn('broker is fenced', { broker: brokerId, brokerEpoch, reason })
+    this.#deps.metrics.count('weir_broker_fences_total')
     this.#fencing.add(brokerId)
     const responsive = this.sessions.responsive()
     this.#boundary.spawn(
@@ -153,11 +153,11 @@ export class Maintenance {
   /** Resolves with false when the command is refused. It is submitted again by the next check. */
   async #submit(command: Command): Promise<boolean> {
     try {
-      await this.#needs.controller().submit(command)
+      await this.#deps.controller().submit(command)
       return true
     } catch (error) {
       if (!(error instanceof WeirError)) throw error
-      this.#needs.logger.debug('own decision not taken', { code: error.name, reason: error.message })
+      this.#deps.logger.debug('own decision not taken', { code: error.name, reason: error.message })
       return false
     }
   }

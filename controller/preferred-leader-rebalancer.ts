@@ -16,7 +16,7 @@ const FULL_CHECK_MS = 500
 const FULL_MS = 2_000
 const SPACE_MS = 3_000
 
-export interface RebalancerNeeds {
+export interface RebalancerDependencies {
   readonly clock: Clock
   readonly timers: Timers
   /** How long a broker must have been unfenced before it takes leaderships; 0 = they never move back. */
@@ -36,7 +36,7 @@ export interface RebalancerNeeds {
 }
 
 export class PreferredLeaderRebalancer {
-  readonly #needs: RebalancerNeeds
+  readonly #deps: RebalancerDependencies
   /** Broker id → epoch of its registration, and since when this controller has seen it unfenced. */
   readonly #unfencedSince = new Map<number, { readonly epoch: number; readonly atMs: number }>()
   /** Topics in which every preferred leader leads: nothing is to do until they change. */
@@ -44,64 +44,64 @@ export class PreferredLeaderRebalancer {
   #timer: Timer | undefined
   #fullTimer: Timer | undefined
 
-  constructor(needs: RebalancerNeeds) {
-    this.#needs = needs
+  constructor(deps: RebalancerDependencies) {
+    this.#deps = deps
   }
 
   /** Called when this controller becomes active. */
   begin(): void {
-    if (this.#needs.delayMs > 0) this.#schedule()
+    if (this.#deps.delayMs > 0) this.#schedule()
     this.#scheduleFullCheck()
   }
 
   /** Called when it stops being active. */
   end(): void {
-    if (this.#timer !== undefined) this.#needs.timers.cancel(this.#timer)
-    if (this.#fullTimer !== undefined) this.#needs.timers.cancel(this.#fullTimer)
+    if (this.#timer !== undefined) this.#deps.timers.cancel(this.#timer)
+    if (this.#fullTimer !== undefined) this.#deps.timers.cancel(this.#fullTimer)
     this.#timer = undefined
     this.#fullTimer = undefined
     this.#unfencedSince.clear()
   }
 
   #scheduleFullCheck(): void {
-    this.#fullTimer = this.#needs.timers.after(FULL_CHECK_MS, () => {
+    this.#fullTimer = this.#deps.timers.after(FULL_CHECK_MS, () => {
       this.#scheduleFullCheck()
-      const full = this.#needs.fullFor(FULL_MS)
-      if (full.length > 0) this.#needs.leaveFullBrokers(full, this.#needs.fullWithin(SPACE_MS))
-      const damaged = this.#needs.damaged()
-      if (damaged.length > 0) this.#needs.leaveDamagedReplicas(damaged)
+      const full = this.#deps.fullFor(FULL_MS)
+      if (full.length > 0) this.#deps.leaveFullBrokers(full, this.#deps.fullWithin(SPACE_MS))
+      const damaged = this.#deps.damaged()
+      if (damaged.length > 0) this.#deps.leaveDamagedReplicas(damaged)
     })
   }
 
   #schedule(): void {
-    this.#timer = this.#needs.timers.after(Math.max(this.#needs.delayMs / 4, 100), () => {
+    this.#timer = this.#deps.timers.after(Math.max(this.#deps.delayMs / 4, 100), () => {
       this.#schedule()
       this.#rebalance()
     })
   }
 
   #rebalance(): void {
-    const nowMs = this.#needs.clock.monotonicMs()
+    const nowMs = this.#deps.clock.monotonicMs()
     const ready: number[] = []
-    const image = this.#needs.image()
+    const image = this.#deps.image()
     // Damage that all replicas have may stay for long, and no other leader is better.
-    const repairing = this.#needs.damaged().filter(({ noGoodCopy }) => !noGoodCopy)
+    const repairing = this.#deps.damaged().filter(({ noGoodCopy }) => !noGoodCopy)
     const unfit = new Set([
-      ...this.#needs.fullFor(0),
-      ...this.#needs.disconnected(),
+      ...this.#deps.fullFor(0),
+      ...this.#deps.disconnected(),
       ...repairing.map(({ brokerId }) => brokerId)
     ])
     for (const { id, epoch, fenced, draining } of image.brokers.values()) {
       const known = this.#unfencedSince.get(id)
       if (fenced || draining || unfit.has(id)) this.#unfencedSince.delete(id)
       else if (known?.epoch !== epoch) this.#unfencedSince.set(id, { epoch, atMs: nowMs })
-      else if (nowMs - known.atMs >= this.#needs.delayMs) ready.push(id)
+      else if (nowMs - known.atMs >= this.#deps.delayMs) ready.push(id)
     }
     if (ready.length === 0 || image.topics === this.#balanced) return
     const isBalanced = [...image.topics.values()].every(({ partitions }) =>
       partitions.every(({ leader, replicas }) => leader === replicas[0])
     )
     if (isBalanced) this.#balanced = image.topics
-    else this.#needs.rebalance(ready, MOVES_MAX)
+    else this.#deps.rebalance(ready, MOVES_MAX)
   }
 }

@@ -22,7 +22,7 @@ const PENDING_READS_MAX = 10_000
 /** A non-voting node logs every so many ticks what it waits for. */
 const REMINDER_TICKS = 500
 
-export interface RaftDriverNeeds {
+export interface RaftDriverDependencies {
   readonly nodeId: number
   readonly voters: readonly number[]
   readonly timers: Timers
@@ -49,7 +49,7 @@ export interface StateMachine {
 }
 
 export class RaftDriver {
-  readonly #needs: RaftDriverNeeds
+  readonly #deps: RaftDriverDependencies
   readonly #stateMachine: StateMachine
   readonly #node: RaftNode
   readonly #ticker: RaftTicker
@@ -69,24 +69,24 @@ export class RaftDriver {
   /** Set by `close` and after a failed write. Ticks, messages and Readys are ignored from then on. */
   #closed = false
 
-  constructor(needs: RaftDriverNeeds, stateMachine: StateMachine) {
-    this.#needs = needs
+  constructor(deps: RaftDriverDependencies, stateMachine: StateMachine) {
+    this.#deps = deps
     this.#stateMachine = stateMachine
-    const { hardState, voterState, snapshot, entries } = needs.store.loaded
+    const { hardState, voterState, snapshot, entries } = deps.store.loaded
     this.#snapshotIndex = snapshot?.index ?? 0
     if (snapshot !== undefined) {
       this.#applied = { index: snapshot.index, term: snapshot.term }
       stateMachine.restore(snapshot.index, snapshot.data)
     }
-    this.#tuning = { ...TUNING, ...needs.tuning }
-    const tickMs = needs.heartbeatIntervalMs / HEARTBEAT_TICKS
+    this.#tuning = { ...TUNING, ...deps.tuning }
+    const tickMs = deps.heartbeatIntervalMs / HEARTBEAT_TICKS
     this.#node = new RaftNode({
-      id: needs.nodeId,
-      voters: needs.voters,
-      electionTicks: Math.max(HEARTBEAT_TICKS + 1, Math.ceil(needs.electionTimeoutMs / tickMs)),
+      id: deps.nodeId,
+      voters: deps.voters,
+      electionTicks: Math.max(HEARTBEAT_TICKS + 1, Math.ceil(deps.electionTimeoutMs / tickMs)),
       heartbeatTicks: HEARTBEAT_TICKS,
       ...this.#tuning,
-      random: (bound) => needs.random.below(bound),
+      random: (bound) => deps.random.below(bound),
       hardState,
       voterState,
       entries,
@@ -94,7 +94,7 @@ export class RaftDriver {
       applied: this.#applied.index
     })
     this.#ticker = new RaftTicker({
-      timers: needs.timers,
+      timers: deps.timers,
       tickMs,
       node: this.#node,
       tick: () => {
@@ -140,7 +140,7 @@ export class RaftDriver {
     const read = deferred<void>()
     this.#reads.set(context, read)
     this.#schedule()
-    return withTimeout(this.#needs.timers, read.promise, READ_TIMEOUT_MS, notLeading).finally(() => {
+    return withTimeout(this.#deps.timers, read.promise, READ_TIMEOUT_MS, notLeading).finally(() => {
       this.#reads.delete(context)
     })
   }
@@ -162,14 +162,14 @@ export class RaftDriver {
       for (const message of messages) node.step(message)
     })
     // A new cluster has no leader to wait for.
-    if (isNew && node.canVote && node.term === 0 && this.#needs.nodeId === this.#needs.voters[0]) {
+    if (isNew && node.canVote && node.term === 0 && this.#deps.nodeId === this.#deps.voters[0]) {
       this.#orDie(() => {
         node.campaign()
       })
     }
     const fromLeader = messages.some(({ kind, term }) => isOfLeader(kind) && term === node.term)
     // A deposed leader whose write hangs needs a tick to stand down.
-    this.#ticker.changed(fromLeader && this.#leadership.leaderId !== this.#needs.nodeId)
+    this.#ticker.changed(fromLeader && this.#leadership.leaderId !== this.#deps.nodeId)
     this.#schedule()
   }
 
@@ -201,7 +201,7 @@ export class RaftDriver {
   /** Resolves when no write is under way any more. */
   async close(): Promise<void> {
     this.#stop()
-    this.#needs.store.stopWaiting()
+    this.#deps.store.stopWaiting()
     if (this.#running) await this.#stopped.promise
     await this.#snapshotting
   }
@@ -221,7 +221,7 @@ export class RaftDriver {
   #die(error: unknown): void {
     if (this.#closed) return
     this.#stop()
-    this.#needs.die('the Raft state could not be written or applied', error)
+    this.#deps.die('the Raft state could not be written or applied', error)
   }
 
   /** Requests and streams call the Raft node. It must not go on after a broken invariant, as they would. */
@@ -255,7 +255,7 @@ export class RaftDriver {
             'controllers; else start the controllers that have their data. If no majority has, run ' +
             '`weir quorum recover` on one that has, and empty the others'
           : 'all controllers: the first start of a cluster needs each of them, later a majority will do'
-    this.#needs.logger.warn('no vote yet', {
+    this.#deps.logger.warn('no vote yet', {
       waitsFor,
       unheard: unheard.join(),
       replaced: replaced.join()
@@ -266,7 +266,7 @@ export class RaftDriver {
   #schedule(): void {
     if (this.#running || this.#scheduled || this.#closed || !this.#node.hasReady()) return
     this.#scheduled = true
-    this.#needs.timers.soon(() => {
+    this.#deps.timers.soon(() => {
       this.#scheduled = false
       if (!this.#closed) void this.#run()
     })
@@ -286,11 +286,11 @@ export class RaftDriver {
   }
 
   async #handle(ready: Ready): Promise<void> {
-    if (ready.voterState?.canVote === true) this.#needs.logger.info('this controller may vote')
-    if (ready.immediate.length > 0) this.#needs.send(ready.immediate)
+    if (ready.voterState?.canVote === true) this.#deps.logger.info('this controller may vote')
+    if (ready.immediate.length > 0) this.#deps.send(ready.immediate)
     this.#reportLeadership(ready)
     if (this.#needsSync(ready)) {
-      await this.#needs.store.save({
+      await this.#deps.store.save({
         hardState: ready.hardState,
         voterState: ready.voterState,
         entries: ready.entries,
@@ -298,7 +298,7 @@ export class RaftDriver {
       })
       if (this.#closed) return
     }
-    if (ready.messages.length > 0) this.#needs.send(ready.messages)
+    if (ready.messages.length > 0) this.#deps.send(ready.messages)
     if (ready.snapshot !== undefined) {
       const { index, term, data } = ready.snapshot
       this.#stateMachine.restore(index, data)
@@ -317,7 +317,7 @@ export class RaftDriver {
     if (ready.entries.length > 0 || ready.snapshot !== undefined || ready.voterState !== undefined) return true
     const { hardState } = ready
     if (hardState === undefined) return false
-    const { saved } = this.#needs.store
+    const { saved } = this.#deps.store
     return hardState.term !== saved.term || hardState.vote !== saved.vote
   }
 
@@ -325,10 +325,10 @@ export class RaftDriver {
     const leaderId = ready.leaderId === 0 ? -1 : ready.leaderId
     if (leaderId === this.#leadership.leaderId && ready.term === this.#leadership.term) return
     this.#leadership = { leaderId, term: ready.term }
-    this.#needs.metrics.gauge('weir_raft_term', ready.term)
-    this.#needs.logger.info('raft', { role: ready.role, term: ready.term, leaderId })
+    this.#deps.metrics.gauge('weir_raft_term', ready.term)
+    this.#deps.logger.info('raft', { role: ready.role, term: ready.term, leaderId })
     this.#stateMachine.leadershipChanged(this.#leadership)
-    if (leaderId !== this.#needs.nodeId) this.#refuseReads()
+    if (leaderId !== this.#deps.nodeId) this.#refuseReads()
   }
 
   /**
@@ -338,9 +338,9 @@ export class RaftDriver {
   #standDownWhileWriting(): void {
     const { leaderId, term } = this.#leadership
     const { role, term: now } = this.#node
-    if (!this.#running || leaderId !== this.#needs.nodeId || (role === 'leader' && term === now)) return
+    if (!this.#running || leaderId !== this.#deps.nodeId || (role === 'leader' && term === now)) return
     this.#leadership = { leaderId: -1, term }
-    this.#needs.logger.info('raft', { role, term, leaderId: -1 })
+    this.#deps.logger.info('raft', { role, term, leaderId: -1 })
     this.#stateMachine.leadershipChanged(this.#leadership)
     this.#refuseReads()
   }
@@ -350,13 +350,13 @@ export class RaftDriver {
     const last = ready.committed.at(-1)!
     this.#applied = { index: last.index, term: last.term }
     for (const entry of ready.committed) this.#bytesSinceSnapshot += entry.data.length
-    this.#needs.metrics.gauge('weir_raft_commit_index', last.index)
+    this.#deps.metrics.gauge('weir_raft_commit_index', last.index)
   }
 
   /** Takes the snapshot now and writes it while the loop goes on, so that heartbeats and votes do not wait for it. */
   #snapshotIfDue(): void {
     const entries = this.#applied.index - this.#snapshotIndex
-    const due = this.#bytesSinceSnapshot >= this.#needs.snapshotBytes || entries >= this.#needs.snapshotEntries
+    const due = this.#bytesSinceSnapshot >= this.#deps.snapshotBytes || entries >= this.#deps.snapshotEntries
     if (!due || entries === 0 || this.#snapshotting !== undefined) return
     const { index, data } = this.#stateMachine.takeSnapshot()
     this.#snapshotIndex = index
@@ -372,13 +372,13 @@ export class RaftDriver {
 
   async #saveSnapshot(snapshot: Snapshot): Promise<void> {
     const keepFrom = Math.max(1, snapshot.index + 1 - this.#tuning.tailEntries)
-    if (!(await this.#needs.store.compactTo(snapshot, keepFrom))) {
-      this.#needs.logger.warn('no space for a snapshot: the next one is tried later', { bytes: snapshot.data.length })
+    if (!(await this.#deps.store.compactTo(snapshot, keepFrom))) {
+      this.#deps.logger.warn('no space for a snapshot: the next one is tried later', { bytes: snapshot.data.length })
       return
     }
     if (this.#closed) return
     this.#node.compact(snapshot)
-    this.#needs.logger.info('snapshot', { metadataOffset: snapshot.index, bytes: snapshot.data.length })
+    this.#deps.logger.info('snapshot', { metadataOffset: snapshot.index, bytes: snapshot.data.length })
   }
 }
 

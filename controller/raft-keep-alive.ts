@@ -8,7 +8,7 @@ import { plainMessage, type Message } from './raft/types.ts'
 /** Calls between two looks at the clock. */
 const STEPS = 128
 
-export interface RaftKeepAliveNeeds {
+export interface RaftKeepAliveDependencies {
   readonly nodeId: number
   readonly voters: readonly number[]
   readonly clock: Clock
@@ -18,13 +18,13 @@ export interface RaftKeepAliveNeeds {
 }
 
 export class RaftKeepAlive {
-  readonly #needs: RaftKeepAliveNeeds
+  readonly #deps: RaftKeepAliveDependencies
   #steps = 0
   #sentMs = -Infinity
   #lastReply: Message | undefined
 
-  constructor(needs: RaftKeepAliveNeeds) {
-    this.#needs = needs
+  constructor(deps: RaftKeepAliveDependencies) {
+    this.#deps = deps
   }
 
   /** Must be told all that the Raft core sends. */
@@ -35,16 +35,16 @@ export class RaftKeepAlive {
   /** Call it for each item of a long loop. */
   step(): void {
     if (++this.#steps % STEPS !== 0) return
-    const nowMs = this.#needs.clock.monotonicMs()
-    if (nowMs - this.#sentMs < this.#needs.heartbeatIntervalMs) return
+    const nowMs = this.#deps.clock.monotonicMs()
+    if (nowMs - this.#sentMs < this.#deps.heartbeatIntervalMs) return
     this.#sentMs = nowMs
-    this.#needs.send(this.#messages())
+    this.#deps.send(this.#messages())
   }
 
   /** They tell nothing new: the heartbeat commits nothing and confirms no read, and the reply is a duplicate. */
   #messages(): readonly Message[] {
-    const { nodeId, voters } = this.#needs
-    const { role, term } = this.#needs.raft()
+    const { nodeId, voters } = this.#deps
+    const { role, term } = this.#deps.raft()
     if (role !== 'leader') return this.#lastReply?.term === term ? [this.#lastReply] : []
     return voters.filter((id) => id !== nodeId).map((id) => plainMessage('heartbeat', nodeId, id, term, {}))
   }

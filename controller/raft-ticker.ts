@@ -8,7 +8,7 @@ import type { Role } from './raft/types.ts'
 /** Ticks in one heartbeat interval. */
 export const HEARTBEAT_TICKS = 3
 
-export interface RaftTickerNeeds {
+export interface RaftTickerDependencies {
   readonly timers: Timers
   readonly tickMs: number
   readonly node: Pick<RaftNode, 'role' | 'ticksUntilDue' | 'hasJustHeardLeader'>
@@ -16,14 +16,14 @@ export interface RaftTickerNeeds {
 }
 
 export class RaftTicker {
-  readonly #needs: RaftTickerNeeds
+  readonly #deps: RaftTickerDependencies
   #timer: Timer | undefined
   /** Ticks that the timer gives, and the role for which that was decided. */
   #ticks = 1
   #role: Role = 'follower'
 
-  constructor(needs: RaftTickerNeeds) {
-    this.#needs = needs
+  constructor(deps: RaftTickerDependencies) {
+    this.#deps = deps
   }
 
   start(): void {
@@ -31,7 +31,7 @@ export class RaftTicker {
   }
 
   stop(): void {
-    if (this.#timer !== undefined) this.#needs.timers.cancel(this.#timer)
+    if (this.#timer !== undefined) this.#deps.timers.cancel(this.#timer)
     this.#timer = undefined
   }
 
@@ -41,24 +41,24 @@ export class RaftTicker {
    */
   changed(fromLeader: boolean): void {
     if (this.#timer === undefined) return
-    const { node } = this.#needs
+    const { node } = this.#deps
     // With a steady beat the next tick would be half a tick away on average.
     if (fromLeader && node.hasJustHeardLeader) this.#sleep(HEARTBEAT_TICKS + 1, 0.5)
     else if (this.#ticks > 1 && !this.#maySleepOn()) this.#sleep(1, 0.5)
   }
 
   #maySleepOn(): boolean {
-    const { node } = this.#needs
+    const { node } = this.#deps
     return node.role === this.#role && (node.role === 'leader' || node.hasJustHeardLeader)
   }
 
   #sleep(ticks: number, earlyTicks = 0): void {
-    const { node, tickMs, timers } = this.#needs
+    const { node, tickMs, timers } = this.#deps
     this.stop()
     this.#ticks = ticks
     this.#role = node.role
     this.#timer = timers.after((ticks - earlyTicks) * tickMs, () => {
-      for (let tick = 0; tick < ticks; tick++) this.#needs.tick()
+      for (let tick = 0; tick < ticks; tick++) this.#deps.tick()
       if (this.#timer !== undefined) this.#sleep(node.ticksUntilDue)
     })
   }

@@ -17,7 +17,7 @@ const UNREACHABLE_LOG_MS = 30_000
 const REFUSAL_LOG_MS = 10_000
 const JOINED_RECOVERY = 'this controller has joined a recovered quorum'
 
-export interface RaftTransportNeeds {
+export interface RaftTransportDependencies {
   readonly nodeId: number
   readonly clusterId: string
   readonly voters: readonly number[]
@@ -56,7 +56,7 @@ interface Link {
 }
 
 export class RaftTransport {
-  readonly #needs: RaftTransportNeeds
+  readonly #deps: RaftTransportDependencies
   readonly #links = new Map<number, Link>()
   readonly #unreachableLog = new LogThrottle<number>(UNREACHABLE_LOG_MS)
   readonly #lastHeardMs = new Map<number, number>()
@@ -66,10 +66,10 @@ export class RaftTransport {
   #refusal = { last: '', atMs: 0 }
   #closed = false
 
-  constructor(needs: RaftTransportNeeds) {
-    this.#needs = needs
-    for (const to of needs.voters) {
-      if (to === needs.nodeId) continue
+  constructor(deps: RaftTransportDependencies) {
+    this.#deps = deps
+    for (const to of deps.voters) {
+      if (to === deps.nodeId) continue
       this.#links.set(to, {
         to,
         peer: undefined,
@@ -96,7 +96,7 @@ export class RaftTransport {
 
   /** Whether the volume of a controller was nearly full when that one was last heard. */
   isNearlyFull(nodeId: number): boolean {
-    return nodeId === this.#needs.nodeId ? this.#needs.isNearlyFull() : this.#nearlyFull.has(nodeId)
+    return nodeId === this.#deps.nodeId ? this.#deps.isNearlyFull() : this.#nearlyFull.has(nodeId)
   }
 
   send(messages: readonly Message[]): void {
@@ -110,11 +110,11 @@ export class RaftTransport {
     const stream = this.#openStream(link)
     const snapshot = messages.findLast(({ kind }) => kind === 'snapshot')
     if (stream === undefined || (link.blocked && link.chunks.length === 0)) {
-      this.#needs.unreachable(link.to)
-      if (snapshot !== undefined) this.#needs.snapshotSent(link.to, false)
+      this.#deps.unreachable(link.to)
+      if (snapshot !== undefined) this.#deps.snapshotSent(link.to, false)
       return
     }
-    link.nearlyFull = this.#needs.isNearlyFull()
+    link.nearlyFull = this.#deps.isNearlyFull()
     for (const encoded of envelopes(messages.filter(({ kind }) => kind !== 'snapshot'))) {
       if (!stream.send({ hello: null, messages: encoded, nearlyFull: link.nearlyFull })) link.blocked = true
     }
@@ -131,11 +131,11 @@ export class RaftTransport {
       link.recoveryEpoch = this.#recoveryEpoch
     }
     if (link.stream !== undefined || this.#closed) return link.stream
-    const address = this.#needs.addressOf(link.to)
-    if (address === '' || this.#needs.clock.monotonicMs() < link.retryAtMs) return undefined
+    const address = this.#deps.addressOf(link.to)
+    if (address === '' || this.#deps.clock.monotonicMs() < link.retryAtMs) return undefined
     if (link.peer?.address !== address) {
       link.peer?.close()
-      link.peer = this.#needs.network.dial(address)
+      link.peer = this.#deps.network.dial(address)
     }
     const stream = link.peer.open(methods.raft.exchange)
     link.stream = stream
@@ -157,26 +157,26 @@ export class RaftTransport {
       close: (error) => {
         if (link.stream !== stream) return
         link.stream = undefined
-        link.retryAtMs = this.#needs.clock.monotonicMs() + RECONNECT_MS
+        link.retryAtMs = this.#deps.clock.monotonicMs() + RECONNECT_MS
         link.chunks = []
         if (this.#closed) return
-        if (error !== undefined && this.#unreachableLog.allows(link.to, this.#needs.clock.monotonicMs())) {
-          this.#needs.logger.warn('cannot reach controller, retrying', { peer: link.to, address, error: error.message })
+        if (error !== undefined && this.#unreachableLog.allows(link.to, this.#deps.clock.monotonicMs())) {
+          this.#deps.logger.warn('cannot reach controller, retrying', { peer: link.to, address, error: error.message })
         }
-        this.#needs.unreachable(link.to)
-        if (link.carriedSnapshot) this.#needs.snapshotSent(link.to, false)
+        this.#deps.unreachable(link.to)
+        if (link.carriedSnapshot) this.#deps.snapshotSent(link.to, false)
       }
     })
-    stream.send({ hello: this.#hello(link.to), messages: [], nearlyFull: this.#needs.isNearlyFull() })
+    stream.send({ hello: this.#hello(link.to), messages: [], nearlyFull: this.#deps.isNearlyFull() })
     return stream
   }
 
   get #recoveryEpoch(): number {
-    return this.#needs.recovery?.epoch ?? 0
+    return this.#deps.recovery?.epoch ?? 0
   }
 
   #hello(to: number): RaftHello {
-    const { nodeId, clusterId, recovery, voters } = this.#needs
+    const { nodeId, clusterId, recovery, voters } = this.#deps
     const recoveryEpoch = this.#recoveryEpoch
     return {
       from: nodeId,
@@ -210,7 +210,7 @@ export class RaftTransport {
           stream.destroy(JOINED_RECOVERY)
           return
         }
-        this.#lastHeardMs.set(from, this.#needs.clock.monotonicMs())
+        this.#lastHeardMs.set(from, this.#deps.clock.monotonicMs())
         if (nearlyFull) this.#nearlyFull.add(from)
         else this.#nearlyFull.delete(from)
         const sender = from
@@ -218,35 +218,35 @@ export class RaftTransport {
           .filter((one) => one.from === sender)
           .map((one) => decodeMessage(one, assembly))
           .filter((message) => message !== undefined)
-          .filter((message) => this.#needs.recovery?.passes(message) ?? true)
-        if (received.length > 0) this.#needs.receive(received)
+          .filter((message) => this.#deps.recovery?.passes(message) ?? true)
+        if (received.length > 0) this.#deps.receive(received)
       },
       end: () => {
         stream.end()
       },
       close: (error) => {
         this.#accepted.delete(stream)
-        if (error !== undefined && from !== undefined && !this.#closed) this.#needs.connectionLost(from)
+        if (error !== undefined && from !== undefined && !this.#closed) this.#deps.connectionLost(from)
       }
     })
   }
 
   #check(hello: RaftHello): string | undefined {
-    const { nodeId, clusterId, voters } = this.#needs
+    const { nodeId, clusterId, voters } = this.#deps
     if (hello.clusterId !== clusterId) return `cluster.id ${hello.clusterId} is not ${clusterId}`
     if (hello.to !== nodeId) return `looks for controller ${hello.to}, this is ${nodeId}: check controllers=`
     if (hello.votersHash !== quorumName(voters, hello.recoveryEpoch ?? 0)) {
       return 'its list of controllers differs from ours: check controllers='
     }
-    return voters.includes(hello.from) ? this.#needs.recovery?.admit(hello) : `controller ${hello.from} is no voter`
+    return voters.includes(hello.from) ? this.#deps.recovery?.admit(hello) : `controller ${hello.from} is no voter`
   }
 
   #logRefusal(from: number | undefined, reason: string): void {
-    const nowMs = this.#needs.clock.monotonicMs()
+    const nowMs = this.#deps.clock.monotonicMs()
     const { last } = this.#refusal
     if (last === reason && nowMs - this.#refusal.atMs < REFUSAL_LOG_MS) return
     this.#refusal = { last: reason, atMs: nowMs }
-    this.#needs.logger.error('controller refused', { from, reason })
+    this.#deps.logger.error('controller refused', { from, reason })
   }
 
   close(): void {

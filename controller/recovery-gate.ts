@@ -6,7 +6,7 @@ import type { RaftHello } from '../src/rpc/messages.ts'
 import type { Message, RaftStatus } from './raft/types.ts'
 import type { RaftStore } from './store/raft-store.ts'
 
-export interface RecoveryGateNeeds {
+export interface RecoveryGateDependencies {
   readonly store: Pick<RaftStore, 'recoveryEpoch' | 'joinRecovery'>
   readonly logger: Logger
   status(): Pick<RaftStatus, 'canVote' | 'last'>
@@ -14,17 +14,17 @@ export interface RecoveryGateNeeds {
 }
 
 export class RecoveryGate {
-  readonly #needs: RecoveryGateNeeds
+  readonly #deps: RecoveryGateDependencies
 
-  constructor(needs: RecoveryGateNeeds) {
-    this.#needs = needs
+  constructor(deps: RecoveryGateDependencies) {
+    this.#deps = deps
   }
 
   get epoch(): number {
-    return this.#needs.store.recoveryEpoch
+    return this.#deps.store.recoveryEpoch
   }
   get canVote(): boolean {
-    return this.#needs.status().canVote
+    return this.#deps.status().canVote
   }
 
   /** Why the sender of `hello` is refused; undefined when it is not. An empty store joins a later recovery. */
@@ -33,18 +33,18 @@ export class RecoveryGate {
     if (recoveryEpoch < this.epoch) {
       return `it has not joined recovery ${this.epoch} of the quorum, which it does only with an empty data.dir`
     }
-    const own = this.#needs.status()
+    const own = this.#deps.status()
     if (!own.canVote && own.last === 0) {
-      this.#needs.logger.info('joins a recovered quorum', { recoveryEpoch, from })
-      this.#needs.store.joinRecovery(recoveryEpoch).catch((error: unknown) => {
-        this.#needs.die('the recovery epoch could not be written', error)
+      this.#deps.logger.info('joins a recovered quorum', { recoveryEpoch, from })
+      this.#deps.store.joinRecovery(recoveryEpoch).catch((error: unknown) => {
+        this.#deps.die('the recovery epoch could not be written', error)
       })
       return undefined
     }
     const reason = `controller ${from} is of recovery ${recoveryEpoch} of the quorum, and this data.dir is from before`
     // A voter proves that an empty store has taken this one's place. Two such old stores could elect a second leader.
     // A seed that waits proves nothing: it may have been recovered by mistake, beside a quorum that works.
-    if (canVote === true) this.#needs.die(`${reason}: start this controller with an empty data.dir`)
+    if (canVote === true) this.#deps.die(`${reason}: start this controller with an empty data.dir`)
     return reason
   }
 

@@ -19,7 +19,7 @@ const INTERVAL_MS = 300_000
 /** A takeover may not help, so the urgent interval doubles with each, until no broker is stranded for this long, ms. */
 const BACKOFF_RESET_MS = 60_000
 
-export interface StrandedBrokersNeeds {
+export interface StrandedBrokersDependencies {
   readonly clock: Clock
   readonly logger: Logger
   readonly controller: {
@@ -39,7 +39,7 @@ interface Redirects {
 }
 
 export class StrandedBrokers {
-  readonly #needs: StrandedBrokersNeeds
+  readonly #deps: StrandedBrokersDependencies
   /** By the id of a registered broker. */
   readonly #redirects = new Map<number, Redirects>()
   #requestedMs = -Infinity
@@ -47,8 +47,8 @@ export class StrandedBrokers {
   /** Requests to take over since the backoff was reset. */
   #requests = 0
 
-  constructor(needs: StrandedBrokersNeeds) {
-    this.#needs = needs
+  constructor(deps: StrandedBrokersDependencies) {
+    this.#deps = deps
   }
 
   /** Called when this standby sends a broker to the active controller. */
@@ -60,7 +60,7 @@ export class StrandedBrokers {
         leadership: { leaderId, term }
       },
       logger
-    } = this.#needs
+    } = this.#deps
     if (!image.brokers.has(brokerId) || leaderId === -1) return
     const nowMs = clock.monotonicMs()
     for (const [id, one] of this.#redirects) {
@@ -81,6 +81,6 @@ export class StrandedBrokers {
     this.#requests++
     this.#requestedMs = nowMs
     logger.warn('brokers cannot reach the active controller, taking over', { leaderId, brokers: stranded.join() })
-    this.#needs.takeOver(leaderId)
+    this.#deps.takeOver(leaderId)
   }
 }

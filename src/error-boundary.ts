@@ -9,17 +9,17 @@ import type { LogFields, MessageStream, Ports, Timer, Timers } from './ports.ts'
 /** What a client is told. The stack is in the log of the node. */
 export const INTERNAL_ERROR = fault('UNKNOWN_SERVER_ERROR', 'an internal error occurred', 'see the log of the node')
 
-export type BoundaryNeeds = Pick<Ports, 'timers' | 'onInternalError'>
+export type BoundaryDependencies = Pick<Ports, 'timers' | 'onInternalError'>
 
 /** As `Timers`, it runs the callbacks inside the boundary. */
 export class ErrorBoundary implements Timers {
-  readonly #needs: BoundaryNeeds
+  readonly #deps: BoundaryDependencies
   readonly #place: LogFields
   readonly #onFailure: (() => void) | undefined
 
   /** Each error is reported with `place`. Then `onFailure` ends or restarts the owner. */
-  constructor(needs: BoundaryNeeds, place: LogFields, onFailure?: () => void) {
-    this.#needs = needs
+  constructor(deps: BoundaryDependencies, place: LogFields, onFailure?: () => void) {
+    this.#deps = deps
     this.#place = place
     this.#onFailure = onFailure
   }
@@ -51,32 +51,32 @@ export class ErrorBoundary implements Timers {
   }
 
   fail(error: unknown): void {
-    this.#needs.onInternalError(error, this.#place)
+    this.#deps.onInternalError(error, this.#place)
     try {
       this.#onFailure?.()
     } catch (second) {
-      this.#needs.onInternalError(second, this.#place)
+      this.#deps.onInternalError(second, this.#place)
     }
   }
 
   after(delayMs: number, fire: () => void): Timer {
-    return this.#needs.timers.after(delayMs, this.guard(fire))
+    return this.#deps.timers.after(delayMs, this.guard(fire))
   }
   cancel(timer: Timer): void {
-    this.#needs.timers.cancel(timer)
+    this.#deps.timers.cancel(timer)
   }
   soon(run: () => void): void {
-    this.#needs.timers.soon(this.guard(run))
+    this.#deps.timers.soon(this.guard(run))
   }
 }
 
 /** An error ends `stream`, and nothing else. */
 export function streamBoundary(
-  needs: BoundaryNeeds,
+  deps: BoundaryDependencies,
   method: string,
   stream: Pick<MessageStream<never, never>, 'destroy'>
 ): ErrorBoundary {
-  return new ErrorBoundary(needs, { method }, () => {
+  return new ErrorBoundary(deps, { method }, () => {
     stream.destroy(`${INTERNAL_ERROR.message}: ${INTERNAL_ERROR.hint}`)
   })
 }

@@ -1,6 +1,7 @@
 // Unary calls to brokers of the cluster, this one included: by id, or to the leaders of partitions.
 
 import { fault, weirError, WeirError, type Fault } from '../../src/base/error-code.ts'
+import type { TopicPartition } from '../../src/base/topic-partition.ts'
 import { topicByName, type MetadataImage } from '../../src/metadata/image.ts'
 import { NetworkError, type Caller, type Method, type Network, type Peer } from '../../src/ports.ts'
 import type { BrokerIdentity } from './admin-calls.ts'
@@ -8,7 +9,7 @@ import type { BrokerIdentity } from './admin-calls.ts'
 /** Subtracted from the caller's deadline, so that our response arrives before it, ms. */
 const MARGIN_MS = 50
 
-export interface BrokerCallsNeeds extends BrokerIdentity {
+export interface BrokerCallsDependencies extends BrokerIdentity {
   readonly network: Network
   image(): MetadataImage
 }
@@ -16,17 +17,12 @@ export interface BrokerCallsNeeds extends BrokerIdentity {
 /** For whom a call is made, and how long it waits. */
 export type CallFor = Pick<Caller, 'principal' | 'timeoutMs'>
 
-interface Place {
-  readonly topic: string
-  readonly partition: number
-}
-
 export class BrokerCalls {
-  readonly #needs: BrokerCallsNeeds
+  readonly #deps: BrokerCallsDependencies
   readonly #peers = new Map<number, Peer>()
 
-  constructor(needs: BrokerCallsNeeds) {
-    this.#needs = needs
+  constructor(deps: BrokerCallsDependencies) {
+    this.#deps = deps
   }
 
   /** Rejects with WeirError. After NETWORK_EXCEPTION and REQUEST_TIMED_OUT the outcome is unknown. */
@@ -36,13 +32,13 @@ export class BrokerCalls {
     request: Req,
     { principal, timeoutMs }: CallFor
   ): Promise<Res> {
-    const address = this.#needs.image().brokers.get(brokerId)?.address ?? ''
+    const address = this.#deps.image().brokers.get(brokerId)?.address ?? ''
     if (address === '') throw weirError('NETWORK_EXCEPTION', `the address of broker ${brokerId} is unknown`, 'retry')
-    const brokerEpoch = this.#needs.brokerEpoch()
+    const brokerEpoch = this.#deps.brokerEpoch()
     try {
       return await this.#peer(brokerId, address).call(method, request, Math.max(timeoutMs - MARGIN_MS, MARGIN_MS), {
         principal,
-        brokerId: this.#needs.brokerId,
+        brokerId: this.#deps.brokerId,
         brokerEpoch
       })
     } catch (error) {
@@ -56,13 +52,13 @@ export class BrokerCalls {
   }
 
   /** The answer about each of `places`, in their order, or why there is none. */
-  async askLeaders<P extends Place, R>(
+  async askLeaders<P extends TopicPartition, R>(
     method: Method<{ readonly partitions: readonly P[] }, { readonly partitions: readonly R[] }>,
     places: readonly P[],
     caller: CallFor
   ): Promise<readonly (R | Fault)[]> {
     const answers: (R | Fault)[] = places.map(({ partition, topic }) =>
-      topicByName(this.#needs.image(), topic)?.partitions[partition] === undefined
+      topicByName(this.#deps.image(), topic)?.partitions[partition] === undefined
         ? fault('UNKNOWN_TOPIC_OR_PARTITION', `there is no partition ${topic.slice(0, 249)}-${partition}`)
         : fault('LEADER_NOT_AVAILABLE', `${topic}-${partition} has no leader now`, 'retry')
     )
@@ -91,10 +87,10 @@ export class BrokerCalls {
   }
 
   /** Indices into `places`, by broker id. */
-  #byLeader(places: readonly Place[]): ReadonlyMap<number, readonly number[]> {
+  #byLeader(places: readonly TopicPartition[]): ReadonlyMap<number, readonly number[]> {
     const leaders = new Map<number, number[]>()
     for (const [index, { partition, topic }] of places.entries()) {
-      const leader = topicByName(this.#needs.image(), topic)?.partitions[partition]?.leader ?? -1
+      const leader = topicByName(this.#deps.image(), topic)?.partitions[partition]?.leader ?? -1
       if (leader < 0) continue
       const indices = leaders.get(leader)
       if (indices === undefined) leaders.set(leader, [index])
@@ -107,7 +103,7 @@ export class BrokerCalls {
     const known = this.#peers.get(brokerId)
     if (known?.address === address) return known
     known?.close()
-    const peer = this.#needs.network.dial(address)
+    const peer = this.#deps.network.dial(address)
     this.#peers.set(brokerId, peer)
     return peer
   }

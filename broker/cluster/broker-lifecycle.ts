@@ -20,7 +20,7 @@ const REPORTS_MAX = 64
 
 export type BrokerState = 'starting' | 'fenced' | 'active' | 'draining' | 'stopped'
 
-export interface BrokerLifecycleNeeds {
+export interface BrokerLifecycleDependencies {
   readonly clock: Clock
   readonly timers: Timers
   readonly logger: Logger
@@ -41,7 +41,7 @@ export interface BrokerLifecycleNeeds {
 }
 
 export class BrokerLifecycle {
-  readonly #needs: BrokerLifecycleNeeds
+  readonly #deps: BrokerLifecycleDependencies
   readonly #stopped = deferred<void>()
   #state: BrokerState = 'starting'
   #brokerEpoch = -1
@@ -59,8 +59,8 @@ export class BrokerLifecycle {
   /** Sent on this stream without a response since. The next controller gets these reports again. */
   readonly #reported = new Set<number>()
 
-  constructor(needs: BrokerLifecycleNeeds) {
-    this.#needs = needs
+  constructor(deps: BrokerLifecycleDependencies) {
+    this.#deps = deps
   }
 
   get state(): BrokerState {
@@ -94,7 +94,7 @@ export class BrokerLifecycle {
 
   /** Call it within long work: sends the heartbeat whose timer cannot fire, so that a busy broker is not fenced. */
   keepAlive(): void {
-    const { clock, heartbeatMs } = this.#needs
+    const { clock, heartbeatMs } = this.#deps
     if (this.#stream !== undefined && clock.monotonicMs() - this.#sentMs > 2 * heartbeatMs) this.#heartbeat()
   }
 
@@ -112,12 +112,12 @@ export class BrokerLifecycle {
     this.#setState('draining')
     this.#heartbeat()
     let late = false
-    const timer = this.#needs.timers.after(timeoutMs, () => {
+    const timer = this.#deps.timers.after(timeoutMs, () => {
       late = true
       this.#mayStop.resolve()
     })
     await this.#mayStop.promise
-    this.#needs.timers.cancel(timer)
+    this.#deps.timers.cancel(timer)
     return !late
   }
 
@@ -131,18 +131,18 @@ export class BrokerLifecycle {
   async #run(): Promise<void> {
     while (this.#state !== 'stopped') {
       if (this.#brokerEpoch < 0 && !(await this.#register())) {
-        await sleep(this.#needs.timers, RETRY_MS)
+        await sleep(this.#deps.timers, RETRY_MS)
         continue
       }
-      if ((await this.#watch()) === 'later') await sleep(this.#needs.timers, RETRY_MS)
+      if ((await this.#watch()) === 'later') await sleep(this.#deps.timers, RETRY_MS)
     }
   }
 
   async #register(): Promise<boolean> {
     try {
-      const response = await this.#needs.link.call(
+      const response = await this.#deps.link.call(
         methods.brokerLink.register,
-        { ...this.#needs.registration(), ...this.#heldState() },
+        { ...this.#deps.registration(), ...this.#heldState() },
         REGISTER_TIMEOUT_MS
       )
       const code = response.status?.code ?? 0
@@ -151,7 +151,7 @@ export class BrokerLifecycle {
         return false
       }
       this.#brokerEpoch = response.brokerEpoch
-      this.#needs.logger.info('registered', { brokerEpoch: response.brokerEpoch })
+      this.#deps.logger.info('registered', { brokerEpoch: response.brokerEpoch })
       if (this.#state === 'starting') this.#setState('fenced')
       return true
     } catch (error) {
@@ -163,15 +163,15 @@ export class BrokerLifecycle {
 
   /** Lets the controller check that its metadata continue those that this broker has acted on. */
   #heldState(): Pick<RegisterBrokerRequest, 'hasState' | 'topicIds'> {
-    const { metadata, stored } = this.#needs
+    const { metadata, stored } = this.#deps
     if (metadata.receivedOffset < 0) return { hasState: stored.hasReplicas, topicIds: stored.topicIds }
     return { hasState: true, topicIds: [...metadata.image.topics.keys()].slice(0, REGISTRATION_TOPIC_IDS_MAX) }
   }
 
   #registrationRefused(code: number, message: string): void {
-    this.#needs.logger.warn('registration not taken', { code: errorName(code), message })
+    this.#deps.logger.warn('registration not taken', { code: errorName(code), message })
     if (code === ErrorCode.INCONSISTENT_CLUSTER_ID || code === ErrorCode.DUPLICATE_BROKER_REGISTRATION) {
-      this.#needs.onRefused(message)
+      this.#deps.onRefused(message)
     }
   }
 
@@ -180,7 +180,7 @@ export class BrokerLifecycle {
    * feed was cut: a broker that connects again within broker.connection.loss.grace.ms is not fenced.
    */
   #watch(): Promise<'now' | 'later'> {
-    const { link, metadata } = this.#needs
+    const { link, metadata } = this.#deps
     const peer = link.current()
     const stream = peer.open(methods.brokerLink.watch)
     this.#stream = stream
@@ -195,7 +195,7 @@ export class BrokerLifecycle {
           this.#unansweredHeartbeats = 0
           const code = message.status?.code ?? 0
           if (code === ErrorCode.STALE_BROKER_EPOCH) this.#brokerEpoch = -1
-          if (code === ErrorCode.INCONSISTENT_CLUSTER_ID) this.#needs.onRefused(message.status?.message ?? '')
+          if (code === ErrorCode.INCONSISTENT_CLUSTER_ID) this.#deps.onRefused(message.status?.message ?? '')
           if (code === ErrorCode.NOT_CONTROLLER) hint = message.status?.leader?.address || undefined
           worked = code === 0 && metadata.accept(message)
           if (worked) {
@@ -224,14 +224,14 @@ export class BrokerLifecycle {
 
   /** Reports published metadata at once: admin calls wait until all brokers have it. */
   async #reportPublished(): Promise<void> {
-    const { metadata } = this.#needs
+    const { metadata } = this.#deps
     if (metadata.receivedOffset <= this.#sentOffset) return
     await metadata.idle()
     if (metadata.publishedOffset > this.#sentOffset) this.#heartbeat()
   }
 
   #handleResponse(message: WatchResponse): void {
-    this.#lastResponseMs = this.#needs.clock.monotonicMs()
+    this.#lastResponseMs = this.#deps.clock.monotonicMs()
     this.#reported.clear()
     if (this.#state === 'fenced' && !message.fenced) this.#setState('active')
     else if (this.#state === 'active' && message.fenced) this.#setState('fenced')
@@ -239,10 +239,10 @@ export class BrokerLifecycle {
   }
 
   #scheduleHeartbeat(): void {
-    this.#heartbeatTimer = this.#needs.timers.after(this.#needs.heartbeatMs, () => {
+    this.#heartbeatTimer = this.#deps.timers.after(this.#deps.heartbeatMs, () => {
       this.#unansweredHeartbeats++
       if (this.#unansweredHeartbeats > UNANSWERED_HEARTBEATS_MAX) {
-        this.#needs.logger.warn('the controller is silent: tries another', { heartbeats: this.#unansweredHeartbeats })
+        this.#deps.logger.warn('the controller is silent: tries another', { heartbeats: this.#unansweredHeartbeats })
         this.#stream?.destroy('silent')
         return
       }
@@ -252,17 +252,17 @@ export class BrokerLifecycle {
   }
 
   #stopHeartbeats(): void {
-    if (this.#heartbeatTimer !== undefined) this.#needs.timers.cancel(this.#heartbeatTimer)
+    if (this.#heartbeatTimer !== undefined) this.#deps.timers.cancel(this.#heartbeatTimer)
     this.#heartbeatTimer = undefined
   }
 
   /** The first heartbeat on a stream has the offset after which the feed continues, the others what is published. */
   #heartbeat(position: 'received' | 'published' = 'published'): void {
     const unreachable = [...this.#unreachable]
-    const { receivedOffset, publishedOffset } = this.#needs.metadata
+    const { receivedOffset, publishedOffset } = this.#deps.metadata
     const metadataOffset = position === 'received' ? receivedOffset : publishedOffset
-    const { brokerId, incarnationId } = this.#needs.registration()
-    const nowMs = this.#needs.clock.monotonicMs()
+    const { brokerId, incarnationId } = this.#deps.registration()
+    const nowMs = this.#deps.clock.monotonicMs()
     const sent = this.#stream?.send({
       brokerId,
       incarnationId,
@@ -271,10 +271,10 @@ export class BrokerLifecycle {
       wantShutdown: this.#wantShutdown,
       wantFence: this.#wantFence,
       acceptsParts: true,
-      missesResponses: nowMs - this.#lastResponseMs > 2 * this.#needs.heartbeatMs,
+      missesResponses: nowMs - this.#lastResponseMs > 2 * this.#deps.heartbeatMs,
       unreachable,
-      disconnected: [...this.#needs.disconnectedPeers()],
-      ...this.#needs.storage()
+      disconnected: [...this.#deps.disconnectedPeers()],
+      ...this.#deps.storage()
     })
     if (sent === undefined) return
     this.#sentOffset = metadataOffset
@@ -287,7 +287,7 @@ export class BrokerLifecycle {
     if (this.#state === state || this.#state === 'stopped') return
     if (this.#state === 'draining' && state !== 'stopped') return
     this.#state = state
-    this.#needs.logger.info('broker state', { state })
-    this.#needs.onState(state)
+    this.#deps.logger.info('broker state', { state })
+    this.#deps.onState(state)
   }
 }

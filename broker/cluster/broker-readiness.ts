@@ -18,7 +18,7 @@ export interface Readiness {
   readonly ready: boolean
 }
 
-export interface BrokerReadinessNeeds {
+export interface BrokerReadinessDependencies {
   readonly clock: Clock
   readonly timers: Timers
   readonly logger: Logger
@@ -30,21 +30,21 @@ export interface BrokerReadinessNeeds {
 }
 
 export class BrokerReadiness {
-  readonly #needs: BrokerReadinessNeeds
+  readonly #deps: BrokerReadinessDependencies
   readonly #silenceMaxMs: number
   #onChange: ((ready: boolean) => void) | undefined
   #reported: Readiness = { state: 'starting', ready: false }
   #timer: Timer | undefined
 
-  constructor(needs: BrokerReadinessNeeds) {
-    this.#needs = needs
-    this.#silenceMaxMs = Math.max(SILENCE_MS_MIN, SILENT_HEARTBEATS_MAX * needs.heartbeatMs)
+  constructor(deps: BrokerReadinessDependencies) {
+    this.#deps = deps
+    this.#silenceMaxMs = Math.max(SILENCE_MS_MIN, SILENT_HEARTBEATS_MAX * deps.heartbeatMs)
   }
 
   get current(): Readiness {
-    const { state } = this.#needs.lifecycle
+    const { state } = this.#deps.lifecycle
     if (state !== 'active' || this.#silenceMs <= this.#silenceMaxMs) return { state, ready: state === 'active' }
-    return { state: 'disconnected', ready: this.#needs.arePeersWithoutController() }
+    return { state: 'disconnected', ready: this.#deps.arePeersWithoutController() }
   }
 
   /** What other brokers are told. It turns true early, so that they know it by the time they need it. */
@@ -53,7 +53,7 @@ export class BrokerReadiness {
   }
 
   get #silenceMs(): number {
-    return this.#needs.clock.monotonicMs() - this.#needs.lifecycle.lastResponseMs
+    return this.#deps.clock.monotonicMs() - this.#deps.lifecycle.lastResponseMs
   }
 
   /** Calls `onChange` whenever readiness changes, until `close`. A broker is not ready at first. */
@@ -63,7 +63,7 @@ export class BrokerReadiness {
   }
 
   close(): void {
-    if (this.#timer !== undefined) this.#needs.timers.cancel(this.#timer)
+    if (this.#timer !== undefined) this.#deps.timers.cancel(this.#timer)
     this.#onChange = undefined
   }
 
@@ -72,15 +72,15 @@ export class BrokerReadiness {
     const [before, now] = [this.#reported, this.current]
     this.#reported = now
     if (now.state === 'disconnected' && (before.state !== now.state || before.ready !== now.ready)) {
-      this.#needs.logger.warn('no active controller, serving from the last known metadata', { ready: now.ready })
+      this.#deps.logger.warn('no active controller, serving from the last known metadata', { ready: now.ready })
     } else if (before.state === 'disconnected' && now.state === 'active') {
-      this.#needs.logger.info('reconnected to the active controller')
+      this.#deps.logger.info('reconnected to the active controller')
     }
     if (now.ready !== before.ready) this.#onChange?.(now.ready)
   }
 
   #schedule(): void {
-    this.#timer = this.#needs.timers.after(CHECK_MS, () => {
+    this.#timer = this.#deps.timers.after(CHECK_MS, () => {
       this.#schedule()
       this.check()
     })

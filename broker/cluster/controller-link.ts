@@ -17,7 +17,7 @@ import {
 const RETRY_MS = 25
 const LOG_INTERVAL_MS = 30_000
 
-export interface ControllerLinkNeeds {
+export interface ControllerLinkDependencies {
   readonly clock: Clock
   readonly timers: Timers
   readonly network: Network
@@ -27,24 +27,24 @@ export interface ControllerLinkNeeds {
 }
 
 export class ControllerLink {
-  readonly #needs: ControllerLinkNeeds
+  readonly #deps: ControllerLinkDependencies
   readonly #peers = new Map<string, Peer>()
   readonly #logThrottle = new LogThrottle<string>(LOG_INTERVAL_MS)
   #position = 0
   #hinted: string | undefined
   #closed = false
 
-  constructor(needs: ControllerLinkNeeds) {
-    this.#needs = needs
+  constructor(deps: ControllerLinkDependencies) {
+    this.#deps = deps
   }
 
   /** The controller to try now. */
   current(): Peer {
-    const controllers = this.#needs.controllers()
+    const controllers = this.#deps.controllers()
     const address = this.#hinted ?? controllers[this.#position % controllers.length]!.address
     let peer = this.#peers.get(address)
     if (peer === undefined) {
-      peer = this.#needs.network.dial(address)
+      peer = this.#deps.network.dial(address)
       this.#peers.set(address, peer)
     }
     return peer
@@ -57,7 +57,7 @@ export class ControllerLink {
       this.#hinted = hint
       return
     }
-    const controllers = this.#needs.controllers()
+    const controllers = this.#deps.controllers()
     const at = controllers.findIndex(({ address }) => address === failed.address)
     this.#hinted = undefined
     this.#position = (at + 1) % controllers.length
@@ -65,7 +65,7 @@ export class ControllerLink {
 
   /** Logs the first failure to reach a controller, and then one in each interval. */
   logUnreachable({ address }: Peer, error: NetworkError): void {
-    const { clock, logger } = this.#needs
+    const { clock, logger } = this.#deps
     if (this.#closed || !this.#logThrottle.allows(address, clock.monotonicMs())) return
     logger.warn('cannot reach controller, retrying; check that it is running and the controllers setting', {
       address,
@@ -87,9 +87,9 @@ export class ControllerLink {
       readonly forwarded?: ForwardedCaller
     } = {}
   ): Promise<Res> {
-    const deadlineMs = this.#needs.clock.monotonicMs() + timeoutMs
+    const deadlineMs = this.#deps.clock.monotonicMs() + timeoutMs
     for (;;) {
-      const leftMs = deadlineMs - this.#needs.clock.monotonicMs()
+      const leftMs = deadlineMs - this.#deps.clock.monotonicMs()
       if (leftMs <= 0) {
         throw weirError(
           'REQUEST_TIMED_OUT',
@@ -111,7 +111,7 @@ export class ControllerLink {
           if (options.mayRepeat !== true || !(error instanceof NetworkError)) throw error
         }
       }
-      await sleep(this.#needs.timers, RETRY_MS)
+      await sleep(this.#deps.timers, RETRY_MS)
     }
   }
 

@@ -2,30 +2,30 @@
 // more replicas when it was made before enough brokers had joined.
 
 import { NODE } from '../../src/base/principal.ts'
-import { ErrorBoundary, type BoundaryNeeds } from '../../src/error-boundary.ts'
+import { ErrorBoundary, type BoundaryDependencies } from '../../src/error-boundary.ts'
 import { coordinatorTopic } from '../../src/metadata/coordinator-topic.ts'
 import { isActive, type MetadataImage } from '../../src/metadata/image.ts'
 import { isReassigning } from '../../src/metadata/reassignment.ts'
 import type { Timer } from '../../src/ports.ts'
-import { createMissingTopics, type MissingTopic, type TopicCreationNeeds } from './topic-creation.ts'
+import { createMissingTopics, type MissingTopic, type TopicCreationDependencies } from './topic-creation.ts'
 
 /** Time between two looks whether a topic could have more replicas. */
 const CHECK_MS = 1_000
 
-export interface InternalTopicsNeeds extends TopicCreationNeeds, BoundaryNeeds {
+export interface InternalTopicsDependencies extends TopicCreationDependencies, BoundaryDependencies {
   readonly brokerId: number
 }
 
 export class InternalTopics {
-  readonly #needs: InternalTopicsNeeds
+  readonly #deps: InternalTopicsDependencies
   readonly #boundary: ErrorBoundary
   readonly #topics: ReadonlyMap<string, MissingTopic>
   readonly #underWay = new Map<string, Promise<void>>()
   #timer: Timer | undefined
 
-  constructor(needs: InternalTopicsNeeds, topics: readonly MissingTopic[]) {
-    this.#needs = needs
-    this.#boundary = new ErrorBoundary(needs, { task: 'internal topics' })
+  constructor(deps: InternalTopicsDependencies, topics: readonly MissingTopic[]) {
+    this.#deps = deps
+    this.#boundary = new ErrorBoundary(deps, { task: 'internal topics' })
     this.#topics = new Map(topics.map((topic) => [topic.name, topic]))
   }
 
@@ -39,7 +39,7 @@ export class InternalTopics {
   }
 
   close(): void {
-    if (this.#timer !== undefined) this.#needs.timers.cancel(this.#timer)
+    if (this.#timer !== undefined) this.#deps.timers.cancel(this.#timer)
   }
 
   /** Resolves when this broker knows the topic, or when it could not be made in time. */
@@ -49,14 +49,14 @@ export class InternalTopics {
   }
 
   #isThere(name: string): boolean {
-    return coordinatorTopic(this.#needs.image(), name) !== undefined
+    return coordinatorTopic(this.#deps.image(), name) !== undefined
   }
 
   #create(topic: MissingTopic): Promise<void> {
     const { name } = topic
     let creation = this.#underWay.get(name)
     if (creation === undefined) {
-      creation = createMissingTopics(this.#needs, [topic], NODE, () => this.#isThere(name)).finally(() => {
+      creation = createMissingTopics(this.#deps, [topic], NODE, () => this.#isThere(name)).finally(() => {
         this.#underWay.delete(name)
       })
       this.#underWay.set(name, creation)
@@ -66,9 +66,9 @@ export class InternalTopics {
 
   /** Only the leader of the first partition asks for them. */
   #mayHaveMoreReplicas({ name, replicationFactor }: MissingTopic): boolean {
-    const image = this.#needs.image()
+    const image = this.#deps.image()
     const partitions = coordinatorTopic(image, name)?.partitions ?? []
-    if (partitions[0]?.leader !== this.#needs.brokerId) return false
+    if (partitions[0]?.leader !== this.#deps.brokerId) return false
     return partitions.some(
       (state) =>
         state.replicas.length < replicationFactor && !isReassigning(state) && hasOtherBroker(image, state.replicas)

@@ -15,7 +15,7 @@ const REPORT_EVERY_MS = 250
 const TIMEOUT_MS = 2_000
 const PARTITIONS_PER_REQUEST = 5_000
 
-export interface LogEndReportsNeeds {
+export interface LogEndReportsDependencies {
   readonly brokerId: number
   readonly timers: Timers
   readonly logger: Logger
@@ -31,20 +31,20 @@ interface Replica {
 }
 
 export class LogEndReports {
-  readonly #needs: LogEndReportsNeeds
+  readonly #deps: LogEndReportsDependencies
   readonly #waiting = new Map<string, { readonly topicId: string; readonly partition: number }>()
   /** Stays set while a report is under way. */
   #timer: Timer | undefined
   #closed = false
 
-  constructor(needs: LogEndReportsNeeds) {
-    this.#needs = needs
-    needs.metadata.subscribe((delta, _previous, next) => Promise.resolve(this.#metadataChanged(delta, next)))
+  constructor(deps: LogEndReportsDependencies) {
+    this.#deps = deps
+    deps.metadata.subscribe((delta, _previous, next) => Promise.resolve(this.#metadataChanged(delta, next)))
   }
 
   close(): void {
     this.#closed = true
-    if (this.#timer !== undefined) this.#needs.timers.cancel(this.#timer)
+    if (this.#timer !== undefined) this.#deps.timers.cancel(this.#timer)
   }
 
   #metadataChanged(delta: MetadataDelta, next: MetadataImage): void {
@@ -58,19 +58,19 @@ export class LogEndReports {
 
   #waits(image: MetadataImage, topicId: string, partition: number): boolean {
     const state = partitionOf(image, topicId, partition)
-    return state !== undefined && awaitsLogEnds(state) && state.replicas.includes(this.#needs.brokerId)
+    return state !== undefined && awaitsLogEnds(state) && state.replicas.includes(this.#deps.brokerId)
   }
 
   #schedule(): void {
     if (this.#closed || this.#timer !== undefined || this.#waiting.size === 0) return
-    this.#timer = this.#needs.timers.after(REPORT_EVERY_MS, () => {
+    this.#timer = this.#deps.timers.after(REPORT_EVERY_MS, () => {
       void this.#report()
     })
   }
 
   async #report(): Promise<void> {
-    const { brokerId, link, logger } = this.#needs
-    const brokerEpoch = this.#needs.brokerEpoch()
+    const { brokerId, link, logger } = this.#deps
+    const brokerEpoch = this.#deps.brokerEpoch()
     const all = this.#logEnds()
     try {
       while (all.length > 0 && !this.#closed) {
@@ -89,8 +89,8 @@ export class LogEndReports {
   #logEnds(): LogEnd[] {
     const ends: LogEnd[] = []
     for (const [key, { topicId, partition }] of this.#waiting) {
-      const replica = this.#needs.replicas.partition(topicId, partition)
-      if (!this.#waits(this.#needs.metadata.image, topicId, partition)) this.#waiting.delete(key)
+      const replica = this.#deps.replicas.partition(topicId, partition)
+      if (!this.#waits(this.#deps.metadata.image, topicId, partition)) this.#waiting.delete(key)
       else if (replica?.log.offline === false) {
         const { leaderEpoch, log } = replica
         ends.push({ topicId, partition, leaderEpoch, lastEpoch: log.lastLeaderEpoch, endOffset: log.logEndOffset })

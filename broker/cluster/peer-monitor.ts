@@ -28,7 +28,7 @@ const SILENT_ROUNDS_MAX = 4
 /** A fenced broker is probably down, so it is dialled in every so many rounds only. */
 const FENCED_DIAL_ROUNDS = 4
 
-export interface PeerMonitorNeeds {
+export interface PeerMonitorDependencies {
   readonly brokerId: number
   readonly timers: Timers
   readonly network: Network
@@ -55,15 +55,15 @@ interface MonitoredPeer {
 }
 
 export class PeerMonitor {
-  readonly #needs: PeerMonitorNeeds
+  readonly #deps: PeerMonitorDependencies
   /** By broker id. */
   readonly #peers = new Map<number, MonitoredPeer>()
   readonly #disconnected = new Set<number>()
   readonly #incoming = new Set<MessageStream<PingResponse, PingRequest>>()
   #timer: Timer | undefined
 
-  constructor(needs: PeerMonitorNeeds) {
-    this.#needs = needs
+  constructor(deps: PeerMonitorDependencies) {
+    this.#deps = deps
   }
 
   /** Broker ids. */
@@ -73,8 +73,8 @@ export class PeerMonitor {
 
   /** True when there are other unfenced brokers, and all of them respond that they have no controller. */
   get areAllWithoutController(): boolean {
-    const others = [...this.#needs.image().brokers.values()].filter(
-      ({ fenced, id }) => !fenced && id !== this.#needs.brokerId
+    const others = [...this.#deps.image().brokers.values()].filter(
+      ({ fenced, id }) => !fenced && id !== this.#deps.brokerId
     )
     return (
       others.length > 0 &&
@@ -88,7 +88,7 @@ export class PeerMonitor {
       this.#incoming.add(incoming)
       incoming.handle({
         message: ({ brokerId }) => {
-          const response = this.#needs.isWithoutController() ? { withoutController: true } : {}
+          const response = this.#deps.isWithoutController() ? { withoutController: true } : {}
           if (!incoming.send(response)) incoming.destroy('the responses to pings are not read')
           const peer = this.#peers.get(brokerId)
           if (peer === undefined) return
@@ -106,12 +106,12 @@ export class PeerMonitor {
   }
 
   start(): void {
-    this.#needs.metrics.gauge('weir_disconnected_brokers', 0)
+    this.#deps.metrics.gauge('weir_disconnected_brokers', 0)
     this.#scheduleRound()
   }
 
   close(): void {
-    if (this.#timer !== undefined) this.#needs.timers.cancel(this.#timer)
+    if (this.#timer !== undefined) this.#deps.timers.cancel(this.#timer)
     for (const { connection } of this.#peers.values()) connection.close()
     this.#peers.clear()
     // Other brokers never end their streams, and the listener would wait for them.
@@ -120,7 +120,7 @@ export class PeerMonitor {
 
   /** Forgets what is known about brokers that have registered again or were removed. Call it with each new image. */
   forgetFormerRegistrations(): void {
-    const { brokers } = this.#needs.image()
+    const { brokers } = this.#deps.image()
     for (const [id, { brokerEpoch, connection }] of this.#peers) {
       if (brokers.get(id)?.epoch === brokerEpoch) continue
       this.#peers.delete(id)
@@ -130,10 +130,10 @@ export class PeerMonitor {
   }
 
   #scheduleRound(): void {
-    this.#timer = this.#needs.timers.after(ROUND_MS, () => {
+    this.#timer = this.#deps.timers.after(ROUND_MS, () => {
       this.#scheduleRound()
-      for (const broker of this.#needs.image().brokers.values()) {
-        if (broker.id !== this.#needs.brokerId) this.#ping(broker)
+      for (const broker of this.#deps.image().brokers.values()) {
+        if (broker.id !== this.#deps.brokerId) this.#ping(broker)
       }
     })
   }
@@ -141,7 +141,7 @@ export class PeerMonitor {
   #ping({ address, epoch, fenced, id }: BrokerImage): void {
     const peer = this.#peers.get(id) ?? {
       brokerEpoch: epoch,
-      connection: this.#needs.network.dial(address),
+      connection: this.#deps.network.dial(address),
       pings: undefined,
       roundsWithoutResponse: 0,
       roundsWithoutPing: 0,
@@ -152,7 +152,7 @@ export class PeerMonitor {
     if (!peer.supportsPing) return
     if (!fenced || peer.roundsWithoutResponse % FENCED_DIAL_ROUNDS === 0) peer.pings ??= this.#open(id, peer)
     // The keepalive of the connection closes a silent stream long before its buffer is full.
-    peer.pings?.send({ brokerId: this.#needs.brokerId })
+    peer.pings?.send({ brokerId: this.#deps.brokerId })
     peer.roundsWithoutResponse++
     peer.roundsWithoutPing++
     this.#update(id)
@@ -184,7 +184,7 @@ export class PeerMonitor {
     const isDisconnected =
       peer?.supportsPing === true && Math.max(peer.roundsWithoutResponse, peer.roundsWithoutPing) > SILENT_ROUNDS_MAX
     if (isDisconnected === this.#disconnected.has(id)) return
-    const { logger, metrics } = this.#needs
+    const { logger, metrics } = this.#deps
     if (isDisconnected) {
       this.#disconnected.add(id)
       logger.warn('disconnected from another broker', { peer: id, address: peer.connection.address })
@@ -193,6 +193,6 @@ export class PeerMonitor {
       logger.info('no longer disconnected from another broker', { peer: id })
     }
     metrics.gauge('weir_disconnected_brokers', this.#disconnected.size)
-    this.#needs.onChange()
+    this.#deps.onChange()
   }
 }

@@ -13,7 +13,7 @@ import type { ControllerLink } from './controller-link.ts'
 const RETRY_MS = 30
 const ATTEMPT_TIMEOUT_MS = 1_000
 
-export interface ProducerIdManagerNeeds {
+export interface ProducerIdManagerDependencies {
   readonly brokerId: number
   readonly clock: Clock
   readonly timers: Timers
@@ -23,22 +23,22 @@ export interface ProducerIdManagerNeeds {
 }
 
 export class ProducerIdManager {
-  readonly #needs: ProducerIdManagerNeeds
+  readonly #deps: ProducerIdManagerDependencies
   #next = 0
   #end = 0
   #allocation: Promise<void> | undefined
 
-  constructor(needs: ProducerIdManagerNeeds) {
-    this.#needs = needs
+  constructor(deps: ProducerIdManagerDependencies) {
+    this.#deps = deps
   }
 
   /** Rejects with WeirError REQUEST_TIMED_OUT when no block came within `timeoutMs`. */
   async next(who: Principal, timeoutMs: number): Promise<number> {
-    const refused = this.#needs.access.fault(who, 'initProducerId')
+    const refused = this.#deps.access.fault(who, 'initProducerId')
     if (refused !== undefined) throw new WeirError(refused)
-    const deadlineMs = this.#needs.clock.monotonicMs() + timeoutMs
+    const deadlineMs = this.#deps.clock.monotonicMs() + timeoutMs
     while (this.#next >= this.#end) {
-      const leftMs = deadlineMs - this.#needs.clock.monotonicMs()
+      const leftMs = deadlineMs - this.#deps.clock.monotonicMs()
       if (leftMs <= 0) {
         throw weirError('REQUEST_TIMED_OUT', `no producer ids from the controller within ${timeoutMs} ms`, 'retry')
       }
@@ -54,11 +54,11 @@ export class ProducerIdManager {
   /** One attempt: a controller that is silent must not use up the caller's time. */
   async #allocate(timeoutMs: number): Promise<void> {
     try {
-      const block = await this.#needs.link.call(
+      const block = await this.#deps.link.call(
         methods.brokerLink.allocateProducerIds,
         {
-          brokerId: this.#needs.brokerId,
-          brokerEpoch: this.#needs.brokerEpoch()
+          brokerId: this.#deps.brokerId,
+          brokerEpoch: this.#deps.brokerEpoch()
         },
         Math.min(timeoutMs, ATTEMPT_TIMEOUT_MS)
       )
@@ -68,7 +68,7 @@ export class ProducerIdManager {
       this.#end = block.first + block.count
     } catch (error) {
       if (!isPassing(error)) throw error
-      await sleep(this.#needs.timers, RETRY_MS)
+      await sleep(this.#deps.timers, RETRY_MS)
     }
   }
 }

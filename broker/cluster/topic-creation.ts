@@ -11,7 +11,7 @@ import type { AdminCalls } from './admin-calls.ts'
 const TIMEOUT_MS = 2_000
 const POLL_MS = 5
 
-export interface TopicCreationNeeds {
+export interface TopicCreationDependencies {
   readonly clock: Clock
   readonly timers: Timers
   readonly logger: Logger
@@ -29,24 +29,24 @@ export interface MissingTopic {
 
 /** Resolves when this broker knows the topics that could be made, or after two seconds. */
 export async function createMissingTopics(
-  needs: TopicCreationNeeds,
+  deps: TopicCreationDependencies,
   topics: readonly MissingTopic[],
   principal: Principal,
-  isKnown = (name: string) => needs.image().topicIdByName.has(name)
+  isKnown = (name: string) => deps.image().topicIdByName.has(name)
 ): Promise<void> {
-  const { clock, timers } = needs
+  const { clock, timers } = deps
   const deadlineMs = clock.monotonicMs() + TIMEOUT_MS
-  const made = await create(needs, topics, principal)
+  const made = await create(deps, topics, principal)
   while (!made.every(isKnown) && clock.monotonicMs() < deadlineMs) await sleep(timers, POLL_MS)
 }
 
 async function create(
-  needs: TopicCreationNeeds,
+  deps: TopicCreationDependencies,
   missing: readonly MissingTopic[],
   principal: Principal
 ): Promise<readonly string[]> {
   try {
-    const { topics } = await needs.calls.createTopics(
+    const { topics } = await deps.calls.createTopics(
       {
         topics: missing.map((topic) => ({ configs: [], ...topic, assignment: [] })),
         validateOnly: false,
@@ -59,7 +59,7 @@ async function create(
     )
   } catch (error) {
     if (!(error instanceof WeirError)) throw error
-    needs.logger.warn('topics could not be made for a client', {
+    deps.logger.warn('topics could not be made for a client', {
       names: missing.map(({ name }) => name).join(','),
       error: error.name,
       reason: error.message

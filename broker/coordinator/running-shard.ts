@@ -15,7 +15,7 @@ import {
   type Fault,
   type Result
 } from '../../src/base/error-code.ts'
-import { ErrorBoundary, INTERNAL_ERROR, type BoundaryNeeds } from '../../src/error-boundary.ts'
+import { ErrorBoundary, INTERNAL_ERROR, type BoundaryDependencies } from '../../src/error-boundary.ts'
 import type { MetadataImage } from '../../src/metadata/image.ts'
 import type { Clock, Logger, Metrics, Random } from '../../src/ports.ts'
 import { baseOffset, isControl, isTransactional, producerId } from '../../src/records/batch.ts'
@@ -27,7 +27,7 @@ import type { ShardHandle } from './shard-calls.ts'
 import { ShardTimers } from './shard-timers.ts'
 import type { Turns } from './load-scheduler.ts'
 
-export interface CoordinatorNeeds<R, S extends Shard<R>> extends BoundaryNeeds {
+export interface CoordinatorDependencies<R, S extends Shard<R>> extends BoundaryDependencies {
   /** The internal topic. */
   readonly topic: string
   readonly brokerId: number
@@ -52,7 +52,7 @@ const SLICE_RECORDS = 500
 const SLICE_SKIMMED = 2_000
 
 export class RunningShard<R, S extends Shard<R>> implements ShardHandle<S> {
-  readonly #needs: CoordinatorNeeds<R, S>
+  readonly #deps: CoordinatorDependencies<R, S>
   /** Resolves when this shard may replay some records. */
   readonly #nextTurn: () => Promise<void>
   readonly #partition: LedPartition
@@ -64,11 +64,11 @@ export class RunningShard<R, S extends Shard<R>> implements ShardHandle<S> {
   #state: 'loading' | 'serving' | 'stopped' = 'loading'
 
   /** `onFailure` is called at most once, after an unexpected error has stopped the shard. */
-  constructor(needs: CoordinatorNeeds<R, S>, turns: Turns, partition: LedPartition, onFailure: () => void) {
-    this.#needs = needs
+  constructor(deps: CoordinatorDependencies<R, S>, turns: Turns, partition: LedPartition, onFailure: () => void) {
+    this.#deps = deps
     this.#nextTurn = turns.begin()
     this.#partition = partition
-    this.#boundary = new ErrorBoundary(needs, { coordinator: `${needs.topic}-${partition.index}` }, () => {
+    this.#boundary = new ErrorBoundary(deps, { coordinator: `${deps.topic}-${partition.index}` }, () => {
       const wasStopped = this.#state === 'stopped'
       this.stop()
       // The shard may have lost track of requests that wait.
@@ -77,9 +77,9 @@ export class RunningShard<R, S extends Shard<R>> implements ShardHandle<S> {
       if (!wasStopped) onFailure()
     })
     this.#timers = new ShardTimers(this.#boundary)
-    const { clock, random, metrics } = needs
-    const logger = needs.logger.with({ topic: needs.topic, partition: partition.index })
-    this.#shard = needs.newShard({
+    const { clock, random, metrics } = deps
+    const logger = deps.logger.with({ topic: deps.topic, partition: partition.index })
+    this.#shard = deps.newShard({
       partition: partition.index,
       leaderEpoch: partition.leaderEpoch,
       clock,
@@ -87,7 +87,7 @@ export class RunningShard<R, S extends Shard<R>> implements ShardHandle<S> {
       random,
       logger,
       metrics,
-      image: () => needs.image(),
+      image: () => deps.image(),
       spawn: (task) => {
         this.#boundary.spawn(task)
       },
@@ -146,7 +146,7 @@ export class RunningShard<R, S extends Shard<R>> implements ShardHandle<S> {
   // ---- load -------------------------------------------------------------------------------------------------
 
   async #load(): Promise<void> {
-    const { clock, logger, topic } = this.#needs
+    const { clock, logger, topic } = this.#deps
     const { index, leaderEpoch, logStartOffset } = this.#partition
     const startMs = clock.monotonicMs()
     let offset = logStartOffset
@@ -231,7 +231,7 @@ export class RunningShard<R, S extends Shard<R>> implements ShardHandle<S> {
 
   #decoded({ offset, key, value }: KeyedRecord): R | undefined {
     const decoded: Result<R | undefined> =
-      key === null ? refuse('INVALID_RECORD', 'a record without a key') : this.#needs.codec.decode(key, value)
+      key === null ? refuse('INVALID_RECORD', 'a record without a key') : this.#deps.codec.decode(key, value)
     if (decoded.ok) return decoded.value
     this.#reportUnreadable(offset, decoded.fault)
     return undefined
@@ -247,8 +247,8 @@ export class RunningShard<R, S extends Shard<R>> implements ShardHandle<S> {
 
   /** Only what is written there is lost: the other groups go on. */
   #reportUnreadable(offset: number, { message }: { readonly message: string }): void {
-    this.#needs.logger.error('records of a coordinator cannot be read, and are left out', {
-      topic: this.#needs.topic,
+    this.#deps.logger.error('records of a coordinator cannot be read, and are left out', {
+      topic: this.#deps.topic,
       partition: this.#partition.index,
       offset,
       reason: message
@@ -260,12 +260,12 @@ export class RunningShard<R, S extends Shard<R>> implements ShardHandle<S> {
   #write(records: readonly R[], producer?: TransactionalProducer): Promise<Result<undefined>> {
     if (this.#state !== 'serving') return Promise.resolve(refuseWith(NOT_COORDINATOR))
     if (records.length === 0) return this.#awaitReplicas(this.#partition.logEndOffset)
-    const timestamp = this.#needs.clock.wallMs()
+    const timestamp = this.#deps.clock.wallMs()
     const { batchBytesMax } = this.#partition
     const encoded = []
     let bytes = 0
     for (const record of records) {
-      const { key, value } = this.#needs.codec.encode(record)
+      const { key, value } = this.#deps.codec.encode(record)
       encoded.push({ key, value, headers: [], timestamp })
       bytes += key.length + (value?.length ?? 0)
       // The append rejects the batch already. The rest, each with a long group id in its key, may be gigabytes.
@@ -293,7 +293,7 @@ export class RunningShard<R, S extends Shard<R>> implements ShardHandle<S> {
 
   #confirmLeadership(): Promise<Result<undefined>> {
     return new Promise((resolve) => {
-      const { timers, topic, writeTimeoutMs } = this.#needs
+      const { timers, topic, writeTimeoutMs } = this.#deps
       const timer = timers.after(writeTimeoutMs, () => {
         resolve(
           refuse(
@@ -315,7 +315,7 @@ export class RunningShard<R, S extends Shard<R>> implements ShardHandle<S> {
 
   #awaitReplicas(endOffset: number): Promise<Result<undefined>> {
     return new Promise((resolve) => {
-      const { timers, topic, writeTimeoutMs } = this.#needs
+      const { timers, topic, writeTimeoutMs } = this.#deps
       const timer = timers.after(writeTimeoutMs, () => {
         giveUp?.()
         resolve(

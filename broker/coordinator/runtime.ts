@@ -8,7 +8,7 @@ import { coordinatorTopic } from '../../src/metadata/coordinator-topic.ts'
 import type { MetadataImage } from '../../src/metadata/image.ts'
 import type { Timer } from '../../src/ports.ts'
 import { partitionOfId } from './partition-of-id.ts'
-import { LOADING, RunningShard, type CoordinatorNeeds } from './running-shard.ts'
+import { LOADING, RunningShard, type CoordinatorDependencies } from './running-shard.ts'
 import type { LedPartition, Shard } from './shard.ts'
 import type { ShardHandle } from './shard-calls.ts'
 import { Turns } from './load-scheduler.ts'
@@ -32,15 +32,15 @@ interface Slot<R, S extends Shard<R>> {
 }
 
 export class CoordinatorRuntime<R, S extends Shard<R>> {
-  readonly #needs: CoordinatorNeeds<R, S>
+  readonly #deps: CoordinatorDependencies<R, S>
   readonly #turns: Turns
   readonly #slots = new Map<number, Slot<R, S>>()
   /** One timer for all who wait for a shard. */
   #nextLook: Promise<void> | undefined
 
-  constructor(needs: CoordinatorNeeds<R, S>) {
-    this.#needs = needs
-    this.#turns = new Turns(needs.timers)
+  constructor(deps: CoordinatorDependencies<R, S>) {
+    this.#deps = deps
+    this.#turns = new Turns(deps.timers)
   }
 
   /** This broker has begun to lead `partition` of the internal topic. */
@@ -52,9 +52,9 @@ export class CoordinatorRuntime<R, S extends Shard<R>> {
   }
 
   #load(partition: LedPartition, failures: number): void {
-    const { clock, random, timers } = this.#needs
+    const { clock, random, timers } = this.#deps
     const startedMs = clock.monotonicMs()
-    const running = new RunningShard(this.#needs, this.#turns, partition, () => {
+    const running = new RunningShard(this.#deps, this.#turns, partition, () => {
       const attempt = clock.monotonicMs() - startedMs < STABLE_MS ? failures : 0
       const delayMs = backoffMs({ ...RELOAD_BACKOFF, attempt, unit: random.uint32() / 2 ** 32 })
       slot.reload = timers.after(delayMs, () => {
@@ -71,7 +71,7 @@ export class CoordinatorRuntime<R, S extends Shard<R>> {
     const slot = this.#slots.get(index)
     this.#slots.delete(index)
     slot?.running.stop()
-    if (slot?.reload !== undefined) this.#needs.timers.cancel(slot.reload)
+    if (slot?.reload !== undefined) this.#deps.timers.cancel(slot.reload)
   }
 
   /** A marker was appended to partition `index` of the internal topic. */
@@ -81,20 +81,20 @@ export class CoordinatorRuntime<R, S extends Shard<R>> {
 
   /** The shard that has `id`, or why it is not here. */
   find(id: string): Result<ShardHandle<S>> {
-    const { topic: name } = this.#needs
-    const topic = coordinatorTopic(this.#needs.image(), name)
+    const { topic: name } = this.#deps
+    const topic = coordinatorTopic(this.#deps.image(), name)
     if (topic === undefined) return refuse('COORDINATOR_NOT_AVAILABLE', `there is no topic ${name} yet`, 'retry')
     const index = partitionOfId(id, topic.partitions.length)
     const running = this.#slots.get(index)?.running
     if (running !== undefined) return running.isServing ? ok(running) : refuseWith(LOADING)
     // This broker has been elected, and opens the log.
-    if (topic.partitions[index]!.leader === this.#needs.brokerId) return refuseWith(LOADING)
+    if (topic.partitions[index]!.leader === this.#deps.brokerId) return refuseWith(LOADING)
     return refuse('NOT_COORDINATOR', `this broker does not lead ${name}-${index}`, 'look for the coordinator again')
   }
 
   /** As `find`, but waits a moment while the shard loads, as it does after the death of the coordinator before. */
   async findLoaded(id: string): Promise<Result<ShardHandle<S>>> {
-    const { clock, timers } = this.#needs
+    const { clock, timers } = this.#deps
     const deadlineMs = clock.monotonicMs() + LOADED_WITHIN_MS
     for (;;) {
       const found = this.find(id)
@@ -109,8 +109,8 @@ export class CoordinatorRuntime<R, S extends Shard<R>> {
 
   /** What `list` finds in all shards of this broker, by partition. An error while any log is opened or read. */
   listAll<T>(list: (shard: S) => readonly T[]): Result<readonly T[]> {
-    const { brokerId, topic } = this.#needs
-    const partitions = coordinatorTopic(this.#needs.image(), topic)?.partitions ?? []
+    const { brokerId, topic } = this.#deps
+    const partitions = coordinatorTopic(this.#deps.image(), topic)?.partitions ?? []
     const opening = partitions.filter(({ leader }, index) => leader === brokerId && !this.#slots.has(index)).length
     const serving = this.#serving()
     const missing = opening + this.#slots.size - serving.length
@@ -126,7 +126,7 @@ export class CoordinatorRuntime<R, S extends Shard<R>> {
 
   /** The shards that have not recovered from a failure, or have been loading for `loadingMs`. */
   countUnavailable(loadingMs: number): number {
-    const nowMs = this.#needs.clock.monotonicMs()
+    const nowMs = this.#deps.clock.monotonicMs()
     return [...this.#slots.values()].filter(
       ({ isReload, reload, running, startedMs }) =>
         !running.isServing && (isReload || reload !== undefined || nowMs - startedMs >= loadingMs)

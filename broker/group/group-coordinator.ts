@@ -6,6 +6,7 @@ import { answersFor } from '../../src/access/for-allowed.ts'
 import { nextTurn } from '../../src/base/async.ts'
 import { ErrorCode, fault, ok, refuse, refuseWith, type Fault, type Result } from '../../src/base/error-code.ts'
 import type { Principal } from '../../src/base/principal.ts'
+import type { TopicPartition } from '../../src/base/topic-partition.ts'
 import type { Timers } from '../../src/ports.ts'
 import type { CoordinatorRuntime } from '../coordinator/runtime.ts'
 import type { TransactionalProducer } from '../coordinator/shard.ts'
@@ -41,11 +42,6 @@ const TOPICS_PER_TURN = 5_000
 const MOVED = fault('NOT_COORDINATOR', 'the group has moved', 'ask again')
 
 type FoundShard = Result<ShardHandle<GroupShard>>
-
-interface Place {
-  readonly topic: string
-  readonly partition: number
-}
 
 /** In which transaction offsets are committed, and by whom. */
 export interface CommitTransaction extends TransactionalProducer {
@@ -253,7 +249,7 @@ export class GroupCoordinator {
 
   async deleteOffsets(
     groupId: string,
-    partitions: readonly Place[],
+    partitions: readonly TopicPartition[],
     who: Principal
   ): Promise<Result<readonly CommitAnswer[]>> {
     const found = this.#shardFor(who, 'deleteOffsets', groupId)
@@ -336,7 +332,7 @@ export class GroupCoordinator {
   }
 }
 
-function refusedPartition({ partition, topic }: Place, refused: Fault): CommitAnswer {
+function refusedPartition({ partition, topic }: TopicPartition, refused: Fault): CommitAnswer {
   return { topic, partition, fault: refused }
 }
 

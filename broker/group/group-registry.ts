@@ -16,7 +16,7 @@ import {
   syncWithConsumerGroup
 } from './consumer/classic-member-requests.ts'
 import { JOIN_EPOCH, checkHeartbeat } from './consumer/consumer-checks.ts'
-import { ConsumerGroup, type ConsumerGroupNeeds } from './consumer/consumer-group.ts'
+import { ConsumerGroup, type ConsumerGroupDependencies } from './consumer/consumer-group.ts'
 import { heartbeat } from './consumer/consumer-heartbeats.ts'
 import type { ConsumerRecord } from './consumer/consumer-state.ts'
 import type { Group } from './group.ts'
@@ -42,7 +42,7 @@ const STOPPED = fault('NOT_COORDINATOR', 'this broker is no longer the coordinat
 
 export class Groups {
   readonly #context: ShardContext<GroupRecord>
-  readonly #needs: ConsumerGroupNeeds
+  readonly #deps: ConsumerGroupDependencies
   readonly #expressions: TopicExpressions
   /** Why no group may be created now. */
   readonly checkLimit: IdLimit
@@ -60,7 +60,7 @@ export class Groups {
     this.checkLimit = checkLimit
     this.#context = context
     const permissions = new RegexPermissions(access, () => context.image())
-    this.#needs = {
+    this.#deps = {
       context,
       settings,
       permissions,
@@ -84,7 +84,7 @@ export class Groups {
   /** Makes an empty group when there is none. */
   ensure(id: string): Group {
     let group = this.#groups.get(id)
-    if (group === undefined) this.#groups.set(id, (group = new ClassicGroup(this.#needs, id)))
+    if (group === undefined) this.#groups.set(id, (group = new ClassicGroup(this.#deps, id)))
     return group
   }
 
@@ -104,7 +104,7 @@ export class Groups {
     let group = this.#groups.get(id)
     if (!(group instanceof ConsumerGroup)) {
       if (value === null) return
-      this.#groups.set(id, (group = new ConsumerGroup(this.#needs, id)))
+      this.#groups.set(id, (group = new ConsumerGroup(this.#deps, id)))
     }
     ;(group as ConsumerGroup).replay(record)
     if (record.kind === 'groupEpoch' && value === null) this.#groups.delete(id)
@@ -122,7 +122,7 @@ export class Groups {
   #revive(id: string): ClassicGroup | undefined {
     const saved = this.#saved.get(id)
     if (saved === undefined) return undefined
-    const group = ClassicGroup.restore(this.#needs, id, saved)
+    const group = ClassicGroup.restore(this.#deps, id, saved)
     this.#saved.delete(id)
     this.#groups.set(id, group)
     return group
@@ -172,7 +172,7 @@ export class Groups {
 
   #join(request: JoinRequest, client: GroupClient): Promise<JoinAnswer> {
     const { groupId, memberId, sessionTimeoutMs } = request
-    const { sessionTimeoutMaxMs: max, sessionTimeoutMinMs: min } = this.#needs.settings
+    const { sessionTimeoutMaxMs: max, sessionTimeoutMinMs: min } = this.#deps.settings
     const refused = (reason: Fault) => Promise.resolve(refusedJoin(reason, memberId))
     if (sessionTimeoutMs < min || sessionTimeoutMs > max) {
       return refused(
@@ -188,7 +188,7 @@ export class Groups {
       checkProtocolCount(request) ?? (known === undefined && memberId === '' ? this.checkLimit() : undefined)
     if (exceeded !== undefined) return refused(exceeded)
     if (known instanceof ConsumerGroup && known.members.size > 0) {
-      return joinConsumerGroup(this.#classicNeeds, known, request, client)
+      return joinConsumerGroup(this.#classicDeps, known, request, client)
     }
     if (memberId !== '' && !(known instanceof ClassicGroup)) return refused(unknownMember(groupId))
     // An empty group has no protocol.
@@ -202,7 +202,7 @@ export class Groups {
   sync(request: SyncRequest, client: GroupClient): Promise<Result<SyncAnswer>> {
     const group = this.#groups.get(request.groupId)
     if (group instanceof ConsumerGroup) {
-      return Promise.resolve(syncWithConsumerGroup(this.#classicNeeds, group, request, client))
+      return Promise.resolve(syncWithConsumerGroup(this.#classicDeps, group, request, client))
     }
     return group instanceof ClassicGroup
       ? group.sync(request, client)
@@ -223,9 +223,9 @@ export class Groups {
       : members.map(({ groupInstanceId, memberId }) => ({ memberId, groupInstanceId, fault: unknownMember(groupId) }))
   }
 
-  get #classicNeeds() {
+  get #classicDeps() {
     const { random } = this.#context
-    return { random, settings: this.#needs.settings, image: () => this.#context.image() }
+    return { random, settings: this.#deps.settings, image: () => this.#context.image() }
   }
 
   // ---- new protocol -----------------------------------------------------------------------------------------
@@ -240,20 +240,20 @@ export class Groups {
       if (!topics.ok) return topics
       expressions.set(expression, topics.value)
     }
-    const subscriber = this.#needs.permissions.subscriberOf(client.principal)
-    const needs = { random: this.#context.random, settings: this.#needs.settings, expressions, subscriber }
+    const subscriber = this.#deps.permissions.subscriberOf(client.principal)
+    const deps = { random: this.#context.random, settings: this.#deps.settings, expressions, subscriber }
     const known = this.#groups.get(groupId)
-    if (known instanceof ConsumerGroup) return heartbeat(needs, known, request, client)
+    if (known instanceof ConsumerGroup) return heartbeat(deps, known, request, client)
     if (request.memberEpoch !== JOIN_EPOCH) return refuse('GROUP_ID_NOT_FOUND', `there is no group ${groupId}`, 'join')
     if (known instanceof ClassicGroup && known.state !== 'Empty') {
       const upgraded = this.#upgrade(known)
-      return upgraded.ok ? heartbeat(needs, upgraded.value, request, client) : upgraded
+      return upgraded.ok ? heartbeat(deps, upgraded.value, request, client) : upgraded
     }
     const exceeded = known === undefined ? this.checkLimit() : undefined
     if (exceeded !== undefined) return refuseWith(exceeded)
-    const group = new ConsumerGroup(this.#needs, groupId)
+    const group = new ConsumerGroup(this.#deps, groupId)
     this.#groups.set(groupId, group)
-    const answer = heartbeat(needs, group, request, client, known?.tombstones())
+    const answer = heartbeat(deps, group, request, client, known?.tombstones())
     if (group.exists) known?.stop(changedProtocol(groupId))
     else if (known === undefined) this.#groups.delete(groupId)
     else this.#groups.set(groupId, known)
@@ -269,7 +269,7 @@ export class Groups {
   // ---- migration --------------------------------------------------------------------------------------------
 
   #upgrade(classic: ClassicGroup): Result<ConsumerGroup> {
-    const records = upgradeRecords(classic, this.#needs.settings, this.#context.image())
+    const records = upgradeRecords(classic, this.#deps.settings, this.#context.image())
     if (!records.ok) return records
     this.#context.spawn(this.#context.write(records.value))
     const group = this.#groups.get(classic.id)
@@ -283,7 +283,7 @@ export class Groups {
   }
 
   #downgrade(group: ConsumerGroup): void {
-    if (!allowsDowngrade(this.#needs.settings)) return
+    if (!allowsDowngrade(this.#deps.settings)) return
     const { clock } = this.#context
     const value = classicRecordOf(group, this.#context.image(), clock.wallMs())
     this.#context.spawn(this.#context.write([...group.tombstones(), { kind: 'classicGroup', group: group.id, value }]))

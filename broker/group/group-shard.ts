@@ -3,6 +3,7 @@
 import type { Access } from '../../src/access/authorizer.ts'
 import { fault, ok, refuse, refuseWith, type Fault, type Result } from '../../src/base/error-code.ts'
 import { StringMap } from '../../src/base/string-map.ts'
+import type { TopicPartition } from '../../src/base/topic-partition.ts'
 import type { MetadataDelta } from '../../src/metadata/delta.ts'
 import type { MetadataImage } from '../../src/metadata/image.ts'
 import type { IdLimit } from '../coordinator/id-limit.ts'
@@ -35,11 +36,6 @@ type OffsetRecord = Extract<GroupRecord, { readonly kind: 'offset' }>
 const UNSTABLE = fault('UNSTABLE_OFFSET_COMMIT', 'a transaction with another offset is still open', 'retry')
 /** Records in one write that no request waits for. */
 const BATCH_RECORDS_MAX = 1_000
-
-interface TopicPartition {
-  readonly topic: string
-  readonly partition: number
-}
 
 export class GroupShard implements Shard<GroupRecord> {
   readonly #context: ShardContext<GroupRecord>

@@ -17,7 +17,7 @@ export interface SessionMember {
   connection: AbortSignal | undefined
 }
 
-export interface MemberSessionsNeeds<M extends SessionMember> {
+export interface MemberSessionsDependencies<M extends SessionMember> {
   readonly timers: Timers
   readonly connectionLossGraceMs: GroupSettings['connectionLossGraceMs']
   /** Whether a request of the member waits for its answer: then it is alive. */
@@ -46,10 +46,10 @@ function unwatch(member: SessionMember): void {
 }
 
 export class MemberSessions<M extends SessionMember> {
-  readonly #needs: MemberSessionsNeeds<M>
+  readonly #deps: MemberSessionsDependencies<M>
 
-  constructor(needs: MemberSessionsNeeds<M>) {
-    this.#needs = needs
+  constructor(deps: MemberSessionsDependencies<M>) {
+    this.#deps = deps
   }
 
   /** A request of the member came: its session begins anew. */
@@ -60,8 +60,8 @@ export class MemberSessions<M extends SessionMember> {
 
   renew(member: M): void {
     this.#endAfter(member, member.sessionTimeoutMs, () => {
-      if (this.#needs.isWaiting?.(member) === true) this.renew(member)
-      else this.#needs.onGone(member, 'timed out')
+      if (this.#deps.isWaiting?.(member) === true) this.renew(member)
+      else this.#deps.onGone(member, 'timed out')
     })
   }
 
@@ -69,20 +69,20 @@ export class MemberSessions<M extends SessionMember> {
   firstJoin(member: M, client: GroupClient): void {
     this.#watchConnection(member, client)
     this.#endAfter(member, FIRST_JOIN_MAX_MS, () => {
-      this.#needs.onGone(member, 'timed out')
+      this.#deps.onGone(member, 'timed out')
     })
   }
 
   end(member: M): void {
-    if (member.session !== undefined) this.#needs.timers.cancel(member.session)
+    if (member.session !== undefined) this.#deps.timers.cancel(member.session)
     member.session = undefined
     unwatch(member)
     member.connection = undefined
   }
 
   #endAfter(member: M, delayMs: number, then: () => void): void {
-    if (member.session !== undefined) this.#needs.timers.cancel(member.session)
-    member.session = this.#needs.timers.after(delayMs, then)
+    if (member.session !== undefined) this.#deps.timers.cancel(member.session)
+    member.session = this.#deps.timers.after(delayMs, then)
   }
 
   /**
@@ -92,15 +92,15 @@ export class MemberSessions<M extends SessionMember> {
    */
   #watchConnection(member: M, client: GroupClient): void {
     const { protocol, signal } = client
-    const graceMs = this.#needs.connectionLossGraceMs[protocol]
+    const graceMs = this.#deps.connectionLossGraceMs[protocol]
     if (member.connection === signal) return
     unwatch(member)
     member.connection = graceMs === 0 ? undefined : signal
     if (graceMs <= 0 || member.instanceId !== null) return
     watch(member, signal, () => {
       if (signal.reason === AUTHENTICATION_ENDED) return
-      this.#needs.timers.after(graceMs, () => {
-        if (member.connection === signal && !client.hasReturned()) this.#needs.onGone(member, 'disconnected')
+      this.#deps.timers.after(graceMs, () => {
+        if (member.connection === signal && !client.hasReturned()) this.#deps.onGone(member, 'disconnected')
       })
     })
   }

@@ -9,7 +9,7 @@ import type { LoadedLog } from './recovery.ts'
 import type { SegmentList } from './segment/segment-list.ts'
 import type { Segment } from './segment/segment.ts'
 
-export interface DurabilityNeeds {
+export interface DurabilityDependencies {
   readonly topic: string
   readonly partition: number
   readonly dir: string
@@ -28,7 +28,7 @@ interface SealedSegment {
 }
 
 export class Durability {
-  readonly #needs: DurabilityNeeds
+  readonly #deps: DurabilityDependencies
   readonly #state: LogState
   readonly #segments: SegmentList
   readonly #producers: ProducerState
@@ -39,8 +39,8 @@ export class Durability {
   #isDirectoryDirty: boolean
 
   /** All batches that are in `segments` now must be durable. */
-  constructor(needs: DurabilityNeeds, state: LogState, segments: SegmentList, loaded: LoadedLog) {
-    this.#needs = needs
+  constructor(deps: DurabilityDependencies, state: LogState, segments: SegmentList, loaded: LoadedLog) {
+    this.#deps = deps
     this.#state = state
     this.#segments = segments
     this.#producers = loaded.producers
@@ -85,7 +85,7 @@ export class Durability {
     await this.#saveProducers(active, end, snapshot)
     if (snapshot === undefined || before <= active.baseOffset) return
     await this.#state.attempt(async () => {
-      await removeSnapshots(this.#needs, (offset) => offset > active.baseOffset && offset < end)
+      await removeSnapshots(this.#deps, (offset) => offset > active.baseOffset && offset < end)
     })
   }
 
@@ -95,7 +95,7 @@ export class Durability {
 
   async #saveProducers({ baseOffset }: Segment, end: number, snapshot: Uint8Array | undefined): Promise<void> {
     if (snapshot === undefined) return
-    await this.#state.attempt(() => saveProducers(this.#needs, this.#producers, { base: baseOffset, end }, snapshot))
+    await this.#state.attempt(() => saveProducers(this.#deps, this.#producers, { base: baseOffset, end }, snapshot))
   }
 
   async #sync(sealed: readonly SealedSegment[]): Promise<void> {
@@ -103,7 +103,7 @@ export class Durability {
     for (const { segment } of sealed) await segment.seal()
     if (this.#isDirectoryDirty) {
       this.#isDirectoryDirty = false
-      await this.#needs.disk.syncDir(this.#needs.dir)
+      await this.#deps.disk.syncDir(this.#deps.dir)
     }
     await active.sync()
   }
@@ -115,7 +115,7 @@ export class Durability {
   async lowerTo(end: number): Promise<void> {
     this.#flushedOffset = Math.min(this.#flushedOffset, end)
     this.#savedLogStart = Math.min(this.#savedLogStart, end)
-    await this.#needs.lowerRecoveryPoint()
+    await this.#deps.lowerRecoveryPoint()
   }
 
   /** Call it when segments have left the list, or a sealed one is active again: their state is not saved any more. */
@@ -138,12 +138,12 @@ export class Durability {
   async saveLogStart(offset: number): Promise<boolean> {
     if (offset <= this.#savedLogStart || !this.#state.isOpen) return false
     try {
-      await this.#needs.saveLogStart()
+      await this.#deps.saveLogStart()
     } catch (error) {
       if (!(error instanceof DiskError)) throw error
-      this.#needs.logger.warn('the start of a log could not be saved yet', {
-        topic: this.#needs.topic,
-        partition: this.#needs.partition,
+      this.#deps.logger.warn('the start of a log could not be saved yet', {
+        topic: this.#deps.topic,
+        partition: this.#deps.partition,
         code: error.code,
         path: error.path
       })

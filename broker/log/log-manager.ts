@@ -29,7 +29,7 @@ import type { LogConfig } from './log-config.ts'
 import { LogScrubber, type ScrubSettings } from './repair/log-scrubber.ts'
 import { LogUpkeep } from './log-maintenance.ts'
 import { PartitionDirs } from './directory/partition-dirs.ts'
-import { PartitionLog, type PartitionLogNeeds } from './partition-log.ts'
+import { PartitionLog, type PartitionLogDependencies } from './partition-log.ts'
 import { createLog, loadLog, summarizedLog, type LoadedLog, type LoadHints } from './recovery.ts'
 import type { SegmentCleaning } from './compaction/segment-cleaner.ts'
 import { readStoredTopics, type StoredTopics } from './directory/stored-topics.ts'
@@ -239,7 +239,7 @@ export class LogManager {
     const dir = `${this.#options.dir}/${name}`
     // A missing file may have failed the log before anybody saw that all were gone. Recovery reports the loss.
     if (failed?.log.isLost === false) await this.#dirs.claim(name, topicId, () => Promise.resolve())
-    const needs: PartitionLogNeeds = {
+    const deps: PartitionLogDependencies = {
       topic,
       partition,
       dir,
@@ -263,35 +263,34 @@ export class LogManager {
       }
     }
     const log = new PartitionLog(
-      needs,
+      deps,
       of.config,
       failed?.log.isLost === false
-        ? await loadLog(needs, of.config, durableOffsets(failed.log))
-        : await this.#load(of, name, needs)
+        ? await loadLog(deps, of.config, durableOffsets(failed.log))
+        : await this.#load(of, name, deps)
     )
     const hosted: HostedLog = { topic, partition, topicId, name, log }
     if (failed !== undefined) this.#drop(failed)
     this.#hosted.set(name, hosted)
     this.#changed(hosted)
     this.#scrubber.add(hosted)
-    if (log.damage.length > 0) needs.onDamage()
+    if (log.damage.length > 0) deps.onDamage()
     return hosted
   }
 
-  async #load({ config, topicId }: Claim, name: string, needs: PartitionLogNeeds): Promise<LoadedLog> {
+  async #load({ config, topicId }: Claim, name: string, deps: PartitionLogDependencies): Promise<LoadedLog> {
     const { checkpoints, previousBrokerEpoch, summaries } = this.#opened
     const summary = summaries.get(name)
     summaries.delete(name)
-    const known =
-      summary?.topicId === topicId ? summarizedLog(needs, config, checkpoints.get(name), summary) : undefined
+    const known = summary?.topicId === topicId ? summarizedLog(deps, config, checkpoints.get(name), summary) : undefined
     if (known !== undefined) return known
     const claimed = await this.#dirs.claim(name, topicId, () => {
       checkpoints.set(name, undefined)
       return this.#checkpointUntil(() => !checkpoints.isOnDisk(name))
     })
-    if (claimed === 'new') return createLog(needs, config)
+    if (claimed === 'new') return createLog(deps, config)
     const clean = claimed === 'owned' && previousBrokerEpoch >= 0 && !this.#suspect.has(name)
-    return loadLog(needs, config, { clean, ...checkpoints.get(name) })
+    return loadLog(deps, config, { clean, ...checkpoints.get(name) })
   }
 
   #changed(hosted: HostedLog): void {

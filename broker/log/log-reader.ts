@@ -20,7 +20,7 @@ interface LogBounds extends KnownEpochs {
   readonly logEndOffset: number
 }
 
-export interface LogReaderNeeds {
+export interface LogReaderDependencies {
   readonly topic: string
   readonly partition: number
   readonly dir: string
@@ -30,14 +30,14 @@ export interface LogReaderNeeds {
 }
 
 export class LogReader {
-  readonly #needs: LogReaderNeeds
+  readonly #deps: LogReaderDependencies
   readonly #log: LogBounds
   readonly #state: LogState
   readonly #segments: SegmentList
   readonly #tail: TailCache
 
-  constructor(needs: LogReaderNeeds, log: LogBounds, state: LogState, segments: SegmentList, tail: TailCache) {
-    this.#needs = needs
+  constructor(deps: LogReaderDependencies, log: LogBounds, state: LogState, segments: SegmentList, tail: TailCache) {
+    this.#deps = deps
     this.#log = log
     this.#state = state
     this.#segments = segments
@@ -67,7 +67,7 @@ export class LogReader {
   }
 
   #reportDamage(segment: Segment): void {
-    if (segment.damage.length > 0) this.#needs.onDamage()
+    if (segment.damage.length > 0) this.#deps.onDamage()
   }
 
   /** An error in a segment that has left the log meanwhile does not count. */
@@ -78,7 +78,7 @@ export class LogReader {
 
   /** The first record with this or a later timestamp. Rejects with DamageError or DiskError. */
   async offsetForTimestamp(timestamp: number): Promise<TimestampOffset | undefined> {
-    const { dir } = this.#needs
+    const { dir } = this.#deps
     if (this.#state.isOffline) throw new DiskError('EIO', dir, `${dir}: the log is offline`)
     for (const segment of [...this.#segments.all]) {
       if (segment.largestTimestamp < timestamp || segment.nextOffset <= this.#log.logStartOffset) continue
@@ -111,9 +111,9 @@ export class LogReader {
     } catch (error) {
       if (error instanceof DamageError) throw error
       if (!(error instanceof DiskError)) {
-        this.#needs.logger.error('a batch cannot be searched for a timestamp', {
-          topic: this.#needs.topic,
-          partition: this.#needs.partition,
+        this.#deps.logger.error('a batch cannot be searched for a timestamp', {
+          topic: this.#deps.topic,
+          partition: this.#deps.partition,
           timestamp,
           reason: (error as Error).message
         })

@@ -6,7 +6,7 @@
 import { refuse, type Refused } from '../../src/base/error-code.ts'
 import { DiskError, type LogFields, type Logger, type Metrics } from '../../src/ports.ts'
 
-export interface LogStateNeeds {
+export interface LogStateDependencies {
   readonly topic: string
   readonly partition: number
   readonly logger: Logger
@@ -14,14 +14,14 @@ export interface LogStateNeeds {
 }
 
 export class LogState {
-  readonly #needs: LogStateNeeds
+  readonly #deps: LogStateDependencies
   readonly #onOffline: () => void
   #isOffline = false
   #isLost = false
   #isClosed = false
 
-  constructor(needs: LogStateNeeds, onOffline: () => void) {
-    this.#needs = needs
+  constructor(deps: LogStateDependencies, onOffline: () => void) {
+    this.#deps = deps
     this.#onOffline = onOffline
   }
 
@@ -60,10 +60,10 @@ export class LogState {
     if (this.#isOffline) return
     this.#isOffline = true
     this.#isLost = cause['code'] === 'ENOENT'
-    this.#needs.metrics.count('weir_log_offline_total')
-    this.#needs.logger.error('partition log is offline', {
-      topic: this.#needs.topic,
-      partition: this.#needs.partition,
+    this.#deps.metrics.count('weir_log_offline_total')
+    this.#deps.logger.error('partition log is offline', {
+      topic: this.#deps.topic,
+      partition: this.#deps.partition,
       ...cause
     })
     this.#onOffline()
@@ -81,7 +81,7 @@ export class LogState {
 
   /** Why an append is refused when the log is not open. */
   refusal(): Refused {
-    const what = `the log of ${this.#needs.topic}-${this.#needs.partition}`
+    const what = `the log of ${this.#deps.topic}-${this.#deps.partition}`
     return this.#isOffline
       ? refuse(
           'KAFKA_STORAGE_ERROR',

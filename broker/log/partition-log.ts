@@ -23,16 +23,16 @@ import {
 import { encodeAborted } from '../../src/storage/aborted-index.ts'
 import type { LogSummary } from '../../src/storage/log-summaries.ts'
 import type { Damage } from './segment/corruption.ts'
-import { Durability, type DurabilityNeeds } from './durability.ts'
+import { Durability, type DurabilityDependencies } from './durability.ts'
 import { EpochFile } from './epoch-file.ts'
 import { FlushSchedule } from './flush-schedule.ts'
 import type { Flusher } from './flusher.ts'
 import type { FreeSpace } from './directory/free-space.ts'
 import type { LeaderEpochs } from './leader-epochs.ts'
-import { LogCompaction, type LogCompactionNeeds } from './compaction/log-compaction.ts'
+import { LogCompaction, type LogCompactionDependencies } from './compaction/log-compaction.ts'
 import type { LogConfig } from './log-config.ts'
 import { LogHealing } from './repair/log-repair.ts'
-import { largestTimestampOf, LogReader, type LogReaderNeeds } from './log-reader.ts'
+import { largestTimestampOf, LogReader, type LogReaderDependencies } from './log-reader.ts'
 import { LogState } from './log-state.ts'
 import { removeOldSnapshots, removeSnapshots } from './producer/producer-snapshots.ts'
 import type { AbortedTransactions } from './producer/aborted-transactions.ts'
@@ -51,7 +51,10 @@ import { TailCache, type TailBudget } from './tail-cache.ts'
 /** After so many bytes a checkpoint saves the producers, too: recovery reads the batches after their snapshot. */
 const SNAPSHOT_BYTES = 16 * 1024 * 1024
 
-export interface PartitionLogNeeds extends DurabilityNeeds, LogCompactionNeeds, LogReaderNeeds {
+export interface PartitionLogDependencies
+  extends DurabilityDependencies,
+    LogCompactionDependencies,
+    LogReaderDependencies {
   readonly metrics: Metrics
   readonly flusher: Flusher
   readonly tailBudget: TailBudget
@@ -70,7 +73,7 @@ export type LogRead = SegmentRead
 export type ReadRequest = SegmentReadRequest
 
 export class PartitionLog {
-  readonly #needs: PartitionLogNeeds
+  readonly #deps: PartitionLogDependencies
   readonly #state: LogState
   readonly #segments: SegmentList
   readonly #durability: Durability
@@ -99,26 +102,26 @@ export class PartitionLog {
   onOffline: (() => void) | undefined
 
   /** `loaded`: the result of `loadLog`, all of it durable. */
-  constructor(needs: PartitionLogNeeds, config: LogConfig, loaded: LoadedLog) {
-    this.#needs = needs
+  constructor(deps: PartitionLogDependencies, config: LogConfig, loaded: LoadedLog) {
+    this.#deps = deps
     this.#config = config
-    this.#tail = new TailCache(needs.tailBudget)
-    this.#state = new LogState(needs, () => {
+    this.#tail = new TailCache(deps.tailBudget)
+    this.#state = new LogState(deps, () => {
       this.#tail.clear()
       this.compaction.abort()
       this.onOffline?.()
     })
-    this.#segments = new SegmentList(needs, loaded.segments, loaded.isUnconfirmed)
+    this.#segments = new SegmentList(deps, loaded.segments, loaded.isUnconfirmed)
     this.#epochs = loaded.epochs
-    this.#epochFile = new EpochFile(needs, loaded.epochs)
+    this.#epochFile = new EpochFile(deps, loaded.epochs)
     this.#producers = loaded.producers
-    this.#durability = new Durability(needs, this.#state, this.#segments, loaded)
-    this.#flushSchedule = new FlushSchedule(needs.timers, this, config, () => {
-      needs.flusher.request(this)
+    this.#durability = new Durability(deps, this.#state, this.#segments, loaded)
+    this.#flushSchedule = new FlushSchedule(deps.timers, this, config, () => {
+      deps.flusher.request(this)
     })
-    this.#reader = new LogReader(needs, this, this.#state, this.#segments, this.#tail)
+    this.#reader = new LogReader(deps, this, this.#state, this.#segments, this.#tail)
     this.compaction = new LogCompaction(
-      needs,
+      deps,
       {
         config: () => this.#config,
         stableEnd: () => Math.min(this.lastStableOffset, this.flushedOffset),
@@ -185,7 +188,7 @@ export class PartitionLog {
   }
   /** False while the disk is too full for batches from the leader. */
   get takesReplicas(): boolean {
-    return this.#needs.space.takesReplicas
+    return this.#deps.space.takesReplicas
   }
   get sizeBytes(): number {
     return this.#segments.sizeBytes
@@ -216,7 +219,7 @@ export class PartitionLog {
   setConfig(config: LogConfig): void {
     this.#config = config
     this.compaction.configChanged()
-    this.#needs.onChange()
+    this.#deps.onChange()
     if (this.#state.isOpen) this.#flushSchedule.setConfig(config)
   }
 
@@ -227,7 +230,7 @@ export class PartitionLog {
     )
     this.#highWatermark = offset
     this.#tail.committed(offset)
-    this.#needs.onChange()
+    this.#deps.onChange()
   }
 
   // ---- append ---------------------------------------------------------------------------------------------
@@ -243,7 +246,7 @@ export class PartitionLog {
       return refuse('KAFKA_STORAGE_ERROR', 'the newest records of this partition are being repaired', 'retry')
     }
     const stamped = this.#config.messageTimestampType === 'LogAppendTime'
-    const checked = this.#producers.check(batch, 0, this.#needs.clock.wallMs())
+    const checked = this.#producers.check(batch, 0, this.#deps.clock.wallMs())
     if (!checked.ok) return checked
     const duplicate = checked.value
     if (duplicate !== undefined) {
@@ -260,7 +263,7 @@ export class PartitionLog {
         'send smaller batches or raise segment.bytes'
       )
     }
-    const full = this.#needs.space.refusal()
+    const full = this.#deps.space.refusal()
     if (full !== undefined) {
       this.refusedForNow(batch)
       return refuseWith(full)
@@ -268,7 +271,7 @@ export class PartitionLog {
     const first = this.#logEndOffset
     setBaseOffset(batch, 0, first)
     setLeaderEpoch(batch, 0, leaderEpoch)
-    const logAppendTimeMs = stamped ? this.#needs.clock.wallMs() : -1
+    const logAppendTimeMs = stamped ? this.#deps.clock.wallMs() : -1
     if (stamped) setLogAppendTime(batch, 0, logAppendTimeMs)
     try {
       this.#write(batch, 0, batch.length)
@@ -283,7 +286,7 @@ export class PartitionLog {
 
   /** A batch for `append` was refused for now. Its producer will send it again, before the batches that follow it. */
   refusedForNow(batch: Uint8Array): void {
-    this.#producers.awaitFirst(batch, 0, this.#needs.clock.wallMs())
+    this.#producers.awaitFirst(batch, 0, this.#deps.clock.wallMs())
   }
 
   /**
@@ -309,9 +312,9 @@ export class PartitionLog {
   #write(bytes: Uint8Array, at: number, length: number): void {
     const first = offsetWithin(bytes, at, this.#logEndOffset)
     const next = lastOffset(bytes, at) + 1
-    const nowMs = this.#needs.clock.wallMs()
+    const nowMs = this.#deps.clock.wallMs()
     const batch = { sizeBytes: length, maxTimestamp: maxTimestamp(bytes, at), lastOffset: next - 1, nowMs }
-    if (mustRoll(this.#segments.active, batch, this.#config, this.#needs)) this.#roll()
+    if (mustRoll(this.#segments.active, batch, this.#config, this.#deps)) this.#roll()
     const beginsEpoch =
       this.#epochs.assign(partitionLeaderEpoch(bytes, at), first) ||
       this.#epochs.latest?.startOffset === this.#logEndOffset
@@ -320,7 +323,7 @@ export class PartitionLog {
     const { fileBytes } = active
     active.append(bytes, at, length)
     active.written(nowMs)
-    this.#needs.space.written(active.fileBytes - fileBytes)
+    this.#deps.space.written(active.fileBytes - fileBytes)
     this.#producers.update(bytes, at, nowMs)
     this.#logEndOffset = next
     this.#bytesSinceSnapshot += length
@@ -336,11 +339,11 @@ export class PartitionLog {
     this.#segments.roll(this.#createSegment(this.#logEndOffset))
     this.#durability.sealed(sealed)
     this.#bytesSinceSnapshot = 0
-    this.#needs.flusher.request(this)
+    this.#deps.flusher.request(this)
   }
 
   #createSegment(offset: number): Segment {
-    return Segment.createNow(segmentPlace(this.#needs, this.#config, offset))
+    return Segment.createNow(segmentPlace(this.#deps, this.#config, offset))
   }
 
   // ---- durability -----------------------------------------------------------------------------------------
@@ -368,7 +371,7 @@ export class PartitionLog {
 
   #flushed(): void {
     this.#flushSchedule.offsetsChanged()
-    this.#needs.onChange()
+    this.#deps.onChange()
     this.onFlushed?.()
   }
 
@@ -392,7 +395,7 @@ export class PartitionLog {
 
   async #saveEpochs(): Promise<void> {
     await this.#epochFile.save(this.#logEndOffset)
-    this.#needs.onChange()
+    this.#deps.onChange()
   }
 
   #flushWithProducers(): Promise<void> {
@@ -453,21 +456,21 @@ export class PartitionLog {
     this.compaction.truncatedTo(end)
     await this.#durability.lowerTo(end)
     // Durably, before other batches take the offsets of the removed ones.
-    const snapshots = await removeSnapshots(this.#needs, (at) => at > end)
-    await this.#producers.aborted.truncateTo(this.#needs, end)
-    await this.#needs.disk.syncDir(this.#needs.dir)
+    const snapshots = await removeSnapshots(this.#deps, (at) => at > end)
+    await this.#producers.aborted.truncateTo(this.#deps, end)
+    await this.#deps.disk.syncDir(this.#deps.dir)
     await this.#segments.truncateTo(end)
     this.#durability.segmentsRemoved()
     if (this.#epochs.truncateFromEnd(end)) this.#epochFile.changed()
     const { highWatermark, logStartOffset } = this
     await reloadProducers(
-      this.#needs,
+      this.#deps,
       { segments: this.#segments.all, snapshots, logStartOffset, highWatermark },
       this.#producers
     )
     this.#isTruncating = false
-    if (this.damage.length > 0) this.#needs.onDamage()
-    this.#needs.flusher.request(this)
+    if (this.damage.length > 0) this.#deps.onDamage()
+    this.#deps.flusher.request(this)
   }
 
   /** Removes everything and starts again at `offset`, which is after the log end: the leader's log starts there. */
@@ -498,7 +501,7 @@ export class PartitionLog {
     this.#epochFile.changed()
     await this.#saveEpochs()
     // Snapshots before segments: one that a crash leaves may have a transaction whose marker never arrives.
-    await removeSnapshots(this.#needs, () => true)
+    await removeSnapshots(this.#deps, () => true)
     this.#tail.clear()
     const { active } = this.#segments
     const first = active.baseOffset === offset ? active : this.#createSegment(offset)
@@ -509,10 +512,10 @@ export class PartitionLog {
     this.#producers.clear()
     await this.#segments.restart(first)
     this.#durability.segmentsRemoved()
-    await this.#producers.aborted.truncateTo(this.#needs, 0)
-    await this.#needs.disk.syncDir(this.#needs.dir)
+    await this.#producers.aborted.truncateTo(this.#deps, 0)
+    await this.#deps.disk.syncDir(this.#deps.dir)
     this.#durability.restartedAt(offset)
-    this.#needs.onChange()
+    this.#deps.onChange()
   }
 
   /** Runs `act` between flushes, unless the log is closed or offline. */
@@ -562,7 +565,7 @@ export class PartitionLog {
 
   /** For one call; it is made anew each time, since few logs need it at any moment. */
   get healing(): LogHealing {
-    const { dir, files, space } = this.#needs
+    const { dir, files, space } = this.#deps
     return new LogHealing({
       files,
       epochs: this.#epochs,
@@ -593,7 +596,7 @@ export class PartitionLog {
     this.#logStartOffset = offset
     this.#highWatermark = Math.max(this.#highWatermark, offset)
     if (this.#epochs.truncateFromStart(offset)) this.#epochFile.changed()
-    this.#needs.onChange()
+    this.#deps.onChange()
     this.onStartMoved?.()
   }
 
@@ -614,7 +617,7 @@ export class PartitionLog {
    */
   applyRetention(): Promise<void> {
     return this.#runExclusive(async () => {
-      const nowMs = this.#needs.clock.wallMs()
+      const nowMs = this.#deps.clock.wallMs()
       this.#producers.expire(nowMs - this.#config.producerIdExpirationMs)
       for (const segment of this.#segments.all) if (segment.needsWriteTime) await segment.loadWriteTime(nowMs)
       const count = segmentsToDelete({
@@ -626,7 +629,7 @@ export class PartitionLog {
         nowMs
       })
       if (count > 0) await this.#retire(count)
-      if (this.#needs.space.isFull) await this.#segments.removeRetired()
+      if (this.#deps.space.isFull) await this.#segments.removeRetired()
     })
   }
 
@@ -658,14 +661,14 @@ export class PartitionLog {
     if (count === this.#segments.all.length) this.#roll()
     const start = this.#segments.all[count]!.baseOffset
     this.deleteRecordsBefore(start)
-    this.#needs.logger.info('segments deleted by retention', {
-      topic: this.#needs.topic,
-      partition: this.#needs.partition,
+    this.#deps.logger.info('segments deleted by retention', {
+      topic: this.#deps.topic,
+      partition: this.#deps.partition,
       segments: count,
       logStartOffset: this.#logStartOffset
     })
-    await removeOldSnapshots(this.#needs, start)
-    await this.#producers.aborted.deleteBefore(this.#needs, start)
+    await removeOldSnapshots(this.#deps, start)
+    await this.#producers.aborted.deleteBefore(this.#deps, start)
     await this.#segments.retire(count, this.#config.fileDeleteDelayMs)
     this.#durability.segmentsRemoved()
   }

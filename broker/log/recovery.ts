@@ -31,7 +31,7 @@ import { Segment, type SegmentPlace } from './segment/segment.ts'
 
 const UNSYNCED = 'a crash may have torn it'
 
-export interface LoadNeeds {
+export interface LoadDependencies {
   readonly topic: string
   readonly partition: number
   readonly dir: string
@@ -66,10 +66,10 @@ export interface LoadedLog {
 }
 
 /** All batches that it returns are durable. Rejects with DiskError only, and then leaves no file open. */
-export async function loadLog(needs: LoadNeeds, config: LogConfig, hints: LoadHints): Promise<LoadedLog> {
+export async function loadLog(deps: LoadDependencies, config: LogConfig, hints: LoadHints): Promise<LoadedLog> {
   const opened: Segment[] = []
   try {
-    return await load(needs, config, hints, opened)
+    return await load(deps, config, hints, opened)
   } catch (error) {
     await Promise.allSettled(opened.map((segment) => segment.close()))
     throw error
@@ -77,10 +77,10 @@ export async function loadLog(needs: LoadNeeds, config: LogConfig, hints: LoadHi
 }
 
 /** A log without records in the new directory `needs.dir`, durable when it resolves. Rejects with DiskError. */
-export async function createLog(needs: LoadNeeds, config: LogConfig): Promise<LoadedLog> {
-  const segment = Segment.createFirst(segmentPlace(needs, config, 0))
+export async function createLog(deps: LoadDependencies, config: LogConfig): Promise<LoadedLog> {
+  const segment = Segment.createFirst(segmentPlace(deps, config, 0))
   try {
-    await needs.disk.syncDir(needs.dir)
+    await deps.disk.syncDir(deps.dir)
   } catch (error) {
     await segment.close()
     throw error
@@ -98,7 +98,7 @@ export async function createLog(needs: LoadNeeds, config: LogConfig): Promise<Lo
 
 /** The log as a clean shutdown left it, without I/O. Undefined when the summary does not fit the checkpoints. */
 export function summarizedLog(
-  needs: LoadNeeds,
+  deps: LoadDependencies,
   config: LogConfig,
   offsets: LogOffsets,
   summary: LogSummary
@@ -109,7 +109,7 @@ export function summarizedLog(
     summary.segments.at(-1)?.nextOffset !== end ||
     logStartOffset < summary.segments[0]!.baseOffset ||
     logStartOffset > end ||
-    producers.load(summary.producers, needs.clock.wallMs()) !== undefined
+    producers.load(summary.producers, deps.clock.wallMs()) !== undefined
   )
     return undefined
   // See `reloadProducers`.
@@ -118,7 +118,7 @@ export function summarizedLog(
   for (const aborted of decodeAborted(summary.aborted).entries) producers.aborted.add(aborted)
   const epochs = new LeaderEpochs(summary.epochs)
   epochs.truncateFromEnd(end)
-  const segments = summary.segments.map((one) => Segment.summarized(segmentPlace(needs, config, one.baseOffset), one))
+  const segments = summary.segments.map((one) => Segment.summarized(segmentPlace(deps, config, one.baseOffset), one))
   return {
     segments,
     epochs,
@@ -131,7 +131,7 @@ export function summarizedLog(
   }
 }
 
-export function segmentPlace({ files, dir }: LoadNeeds, config: LogConfig, offset: number): SegmentPlace {
+export function segmentPlace({ files, dir }: LoadDependencies, config: LogConfig, offset: number): SegmentPlace {
   return {
     files,
     dir,
@@ -141,31 +141,36 @@ export function segmentPlace({ files, dir }: LoadNeeds, config: LogConfig, offse
   }
 }
 
-async function load(needs: LoadNeeds, config: LogConfig, hints: LoadHints, opened: Segment[]): Promise<LoadedLog> {
-  const names = await finishReplacements(needs.disk, needs.dir, await needs.disk.list(needs.dir))
-  const bases = await tidyDirectory(needs, names)
-  const place = (offset: number) => segmentPlace(needs, config, offset)
-  const { epochs, onDisk } = await loadEpochs(needs)
+async function load(
+  deps: LoadDependencies,
+  config: LogConfig,
+  hints: LoadHints,
+  opened: Segment[]
+): Promise<LoadedLog> {
+  const names = await finishReplacements(deps.disk, deps.dir, await deps.disk.list(deps.dir))
+  const bases = await tidyDirectory(deps, names)
+  const place = (offset: number) => segmentPlace(deps, config, offset)
+  const { epochs, onDisk } = await loadEpochs(deps)
   for (const [index, base] of bases.entries()) {
     const isTail = !hints.clean && (bases[index + 1] ?? Infinity) >= hints.recoveryPoint
     opened.push(await Segment.open(place(base), isTail ? UNSYNCED : undefined))
   }
-  let segments = await recoverSegments(needs, opened, epochs, hints)
+  let segments = await recoverSegments(deps, opened, epochs, hints)
   const end = segments.at(-1)?.nextOffset ?? 0
   // These belong to batches that never reached the disk.
-  let snapshots = await removeSnapshots(needs, (offset) => offset > end, names)
+  let snapshots = await removeSnapshots(deps, (offset) => offset > end, names)
   const isAsCheckpointed =
     end === hints.recoveryPoint &&
     (bases[0] ?? Infinity) <= hints.logStartOffset &&
     snapshots.length === names.filter(isSnapshot).length
-  if (!(hints.clean || isAsCheckpointed) || segments.length < opened.length) await needs.disk.syncDir(needs.dir)
+  if (!(hints.clean || isAsCheckpointed) || segments.length < opened.length) await deps.disk.syncDir(deps.dir)
   if (segments.length === 0 || end < hints.logStartOffset) {
     for (const segment of segments) await segment.remove()
-    snapshots = await removeSnapshots(needs, () => true)
+    snapshots = await removeSnapshots(deps, () => true)
     segments = [Segment.createNow(place(hints.logStartOffset))]
     opened.push(...segments)
     epochs.clear()
-    await needs.disk.syncDir(needs.dir)
+    await deps.disk.syncDir(deps.dir)
   }
   const logEndOffset = segments.at(-1)!.nextOffset
   const logStartOffset = Math.max(hints.logStartOffset, segments[0]!.baseOffset)
@@ -173,10 +178,10 @@ async function load(needs: LoadNeeds, config: LogConfig, hints: LoadHints, opene
   epochs.truncateFromStart(logStartOffset)
   const epochText = encodeEpochs(epochs.entries)
   if (onDisk === undefined ? epochs.entries.length > 0 : onDisk !== epochText) {
-    await writeSmallFile(needs.disk, `${needs.dir}/${EPOCH_FILE}`, epochText)
+    await writeSmallFile(deps.disk, `${deps.dir}/${EPOCH_FILE}`, epochText)
   }
   const producers = await recoverProducers(
-    needs,
+    deps,
     { segments, snapshots, logStartOffset, highWatermark: hints.highWatermark },
     names
   )
@@ -199,30 +204,30 @@ function isSnapshot(name: string): boolean {
 }
 
 /** Removes what a crash left: unfinished files, indexes without a log. Resolves with the segments' base offsets. */
-async function tidyDirectory(needs: LoadNeeds, names: readonly string[]): Promise<readonly number[]> {
+async function tidyDirectory(deps: LoadDependencies, names: readonly string[]): Promise<readonly number[]> {
   const files = names.map(parseOffsetFileName).filter((file) => file !== undefined)
   const bases = new Set(files.filter(({ suffix }) => suffix === LOG_SUFFIX).map(({ offset }) => offset))
   for (const name of names) {
-    if (isLeftover(name)) await needs.disk.remove(`${needs.dir}/${name}`)
+    if (isLeftover(name)) await deps.disk.remove(`${deps.dir}/${name}`)
   }
   for (const { offset, suffix } of files) {
     if ((suffix === INDEX_SUFFIX || suffix === TIME_INDEX_SUFFIX) && !bases.has(offset)) {
-      await needs.disk.remove(`${needs.dir}/${offsetFileName(offset, suffix)}`)
+      await deps.disk.remove(`${deps.dir}/${offsetFileName(offset, suffix)}`)
     }
   }
   return [...bases].sort((a, b) => a - b)
 }
 
 async function loadEpochs(
-  needs: LoadNeeds
+  deps: LoadDependencies
 ): Promise<{ readonly epochs: LeaderEpochs; readonly onDisk: string | undefined }> {
-  const onDisk = await readSmallFile(needs.disk, `${needs.dir}/${EPOCH_FILE}`)
+  const onDisk = await readSmallFile(deps.disk, `${deps.dir}/${EPOCH_FILE}`)
   if (onDisk === undefined) return { epochs: new LeaderEpochs(), onDisk }
   const entries = decodeEpochs(onDisk)
   if (entries.ok) return { epochs: new LeaderEpochs(entries.value), onDisk }
-  needs.logger.error('garbled leader epoch file: epochs are read from the batches', {
-    topic: needs.topic,
-    partition: needs.partition,
+  deps.logger.error('garbled leader epoch file: epochs are read from the batches', {
+    topic: deps.topic,
+    partition: deps.partition,
     reason: entries.fault.message
   })
   return { epochs: new LeaderEpochs(), onDisk }
@@ -235,7 +240,7 @@ interface Cut {
 
 /** Scans the segments that may be damaged. The first torn batch, or a gap between two segments, ends the log. */
 async function recoverSegments(
-  needs: LoadNeeds,
+  deps: LoadDependencies,
   segments: readonly Segment[],
   epochs: LeaderEpochs,
   hints: LoadHints
@@ -283,12 +288,12 @@ async function recoverSegments(
   const dropped = segments.slice(sound.length)
   // Last segment first: after a crash the rest is a prefix of the log.
   for (const later of dropped.toReversed()) await later.remove()
-  report(needs, hints, { end: sound.at(-1)?.nextOffset, cut, dropped: dropped.length })
+  report(deps, hints, { end: sound.at(-1)?.nextOffset, cut, dropped: dropped.length })
   return sound
 }
 
 function report(
-  needs: LoadNeeds,
+  deps: LoadDependencies,
   hints: LoadHints,
   found: {
     readonly end: number | undefined
@@ -301,8 +306,8 @@ function report(
   const isLoss = end < hints.recoveryPoint
   if (found.cut === undefined && !isLoss) return
   const fields = {
-    topic: needs.topic,
-    partition: needs.partition,
+    topic: deps.topic,
+    partition: deps.partition,
     logEndOffset: end,
     recoveryPoint: hints.recoveryPoint,
     reason: found.cut?.reason ?? 'the files end before it',
@@ -310,10 +315,10 @@ function report(
     segmentsDropped: found.dropped
   }
   if (!isLoss) {
-    needs.logger.warn('torn tail cut', fields)
+    deps.logger.warn('torn tail cut', fields)
     return
   }
   // These bytes were durable, so the disk lost them and not the crash.
-  needs.metrics.count('weir_log_lost_durable_total')
-  needs.logger.error('durable records are lost on this disk', fields)
+  deps.metrics.count('weir_log_lost_durable_total')
+  deps.logger.error('durable records are lost on this disk', fields)
 }

@@ -5,10 +5,10 @@ import { assert } from '../../src/base/assert.ts'
 import { fault, ok, refuse, refuseWith, type Fault, type Refused, type Result } from '../../src/base/error-code.ts'
 import type { Caller, Timers } from '../../src/ports.ts'
 import { internalTopicFault, isInternalTopic } from '../../src/metadata/topic-name.ts'
-import { findLeader, leadershipFault, type LookupNeeds, type Wanted } from './lookup.ts'
+import { findLeader, leadershipFault, type LookupDependencies, type Wanted } from './lookup.ts'
 import type { Partition } from './partition.ts'
 
-export interface DeleteRecordsNeeds extends LookupNeeds {
+export interface DeleteRecordsDependencies extends LookupDependencies {
   readonly timers: Timers
 }
 
@@ -24,18 +24,18 @@ const HIGH_WATERMARK = -1
  * records are deleted here, and a leader elected meanwhile may bring them back.
  */
 export async function deleteRecordsBefore(
-  needs: DeleteRecordsNeeds,
+  deps: DeleteRecordsDependencies,
   wanted: DeleteRecordsRequest,
   { principal, timeoutMs }: Pick<Caller, 'principal' | 'timeoutMs'>
 ): Promise<Result<{ readonly logStartOffset: number }>> {
-  const found = findLeader(needs, principal, 'deleteRecords', wanted)
+  const found = findLeader(deps, principal, 'deleteRecords', wanted)
   if (!found.ok) return found
   const { index, log, topic } = found.value
   const beforeOffset = wanted.beforeOffset === HIGH_WATERMARK ? log.highWatermark : wanted.beforeOffset
   const hasEffect = beforeOffset > log.logStartOffset
-  const deleted = await deleteOnLeader(needs, found.value, { ...wanted, beforeOffset }, timeoutMs)
+  const deleted = await deleteOnLeader(deps, found.value, { ...wanted, beforeOffset }, timeoutMs)
   if (hasEffect || !deleted.ok) {
-    needs.access.audit(principal, {
+    deps.access.audit(principal, {
       method: 'TrimPartition',
       resource: `TOPIC:${topic}`,
       request: { partition: index, beforeOffset },
@@ -46,7 +46,7 @@ export async function deleteRecordsBefore(
 }
 
 function deleteOnLeader(
-  needs: DeleteRecordsNeeds,
+  deps: DeleteRecordsDependencies,
   partition: Partition,
   wanted: DeleteRecordsRequest,
   timeoutMs: number
@@ -61,11 +61,11 @@ function deleteOnLeader(
       resolve(refuseWith(refused))
     }
     const cancel = leader.deleteRecordsBefore(offset, (code) => {
-      needs.timers.cancel(timer)
+      deps.timers.cancel(timer)
       if (code === 0) resolve(ok({ logStartOffset: log.logStartOffset }))
-      else fail(leadershipFault(needs.image(), partition.topicId, wanted, code))
+      else fail(leadershipFault(deps.image(), partition.topicId, wanted, code))
     })
-    const timer = needs.timers.after(timeoutMs, () => {
+    const timer = deps.timers.after(timeoutMs, () => {
       cancel?.()
       fail(
         fault(
@@ -76,7 +76,7 @@ function deleteOnLeader(
       )
     })
     if (cancel !== undefined) return
-    needs.timers.cancel(timer)
+    deps.timers.cancel(timer)
     fail(fault('THROTTLING_QUOTA_EXCEEDED', 'too many requests wait (max.parked.requests)', 'retry later'))
   })
 }

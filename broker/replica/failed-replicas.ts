@@ -27,7 +27,7 @@ export interface FailedReplica extends ReplicaName {
   readonly lost?: boolean
 }
 
-export interface FailedReplicasNeeds {
+export interface FailedReplicasDependencies {
   readonly brokerId: number
   readonly clock: Clock
   readonly timers: Timers
@@ -52,14 +52,14 @@ interface Failed {
 }
 
 export class FailedReplicas {
-  readonly #needs: FailedReplicasNeeds
+  readonly #deps: FailedReplicasDependencies
   readonly #failed = new Map<string, Failed>()
   readonly #toReport = new Set<Failed>()
   #reporting = false
   #closed = false
 
-  constructor(needs: FailedReplicasNeeds) {
-    this.#needs = needs
+  constructor(deps: FailedReplicasDependencies) {
+    this.#deps = deps
   }
 
   /** Number of replicas that do not serve yet. */
@@ -78,7 +78,7 @@ export class FailedReplicas {
       known.again.push(replica)
       return
     }
-    const isOld = known?.restoredMs === undefined || this.#needs.clock.monotonicMs() - known.restoredMs > HEALED_MS
+    const isOld = known?.restoredMs === undefined || this.#deps.clock.monotonicMs() - known.restoredMs > HEALED_MS
     const failed: Failed = {
       replica,
       again: [],
@@ -89,7 +89,7 @@ export class FailedReplicas {
     this.#toReport.add(failed)
     if (this.#reporting) return
     this.#reporting = true
-    this.#needs.timers.soon(() => {
+    this.#deps.timers.soon(() => {
       void this.#report()
     })
   }
@@ -104,7 +104,7 @@ export class FailedReplicas {
       const batch = [...this.#toReport].slice(0, REPORT_MAX)
       const leaderEpochs = await this.#request(batch)
       if (leaderEpochs === undefined) {
-        await sleep(this.#needs.timers, REPORT_AGAIN_MS)
+        await sleep(this.#deps.timers, REPORT_AGAIN_MS)
         continue
       }
       for (const [index, failed] of batch.entries()) {
@@ -121,18 +121,18 @@ export class FailedReplicas {
   /** Undefined when the report must be sent again. */
   async #request(batch: readonly Failed[]): Promise<readonly number[] | undefined> {
     try {
-      const response = await this.#needs.link.call(
+      const response = await this.#deps.link.call(
         methods.brokerLink.failReplicas,
         {
-          brokerId: this.#needs.brokerId,
-          brokerEpoch: this.#needs.brokerEpoch(),
+          brokerId: this.#deps.brokerId,
+          brokerEpoch: this.#deps.brokerEpoch(),
           replicas: batch.map(({ replica: { topicId, partition, lost = false } }) => ({ topicId, partition, lost }))
         },
         REQUEST_TIMEOUT_MS
       )
       const code = response.status?.code ?? 0
       if (code === 0) return response.leaderEpochs
-      this.#needs.logger.warn('failed replicas could not be reported', { code: errorName(code) })
+      this.#deps.logger.warn('failed replicas could not be reported', { code: errorName(code) })
     } catch (error) {
       if (!(error instanceof NetworkError) && !(error instanceof WeirError)) throw error
     }
@@ -144,14 +144,14 @@ export class FailedReplicas {
     const { topic, partition } = failed.replica
     let told = ''
     for (;;) {
-      await sleep(this.#needs.timers, failed.pauseMs)
+      await sleep(this.#deps.timers, failed.pauseMs)
       if (this.#closed) return
       // One failure may be told several times.
       failed.again.length = 0
-      const error = await this.#needs.restore(failed.replica, leaderEpoch)
+      const error = await this.#deps.restore(failed.replica, leaderEpoch)
       if (error === undefined) break
       if (error.code !== told) {
-        this.#needs.logger.error('a failed partition log cannot be opened: tries on', {
+        this.#deps.logger.error('a failed partition log cannot be opened: tries on', {
           topic,
           partition,
           code: error.code,
@@ -162,15 +162,15 @@ export class FailedReplicas {
       told = error.code
       failed.pauseMs = Math.min(failed.pauseMs * 2, PAUSE_MS_MAX)
     }
-    failed.restoredMs = this.#needs.clock.monotonicMs()
+    failed.restoredMs = this.#deps.clock.monotonicMs()
     const [again] = failed.again
     if (again !== undefined) return this.add(again)
-    this.#needs.logger.info('a failed replica serves again', { topic, partition })
+    this.#deps.logger.info('a failed replica serves again', { topic, partition })
     this.#forgetHealed()
   }
 
   #forgetHealed(): void {
-    const sinceMs = this.#needs.clock.monotonicMs() - HEALED_MS
+    const sinceMs = this.#deps.clock.monotonicMs() - HEALED_MS
     for (const [key, { restoredMs }] of this.#failed) {
       if (restoredMs !== undefined && restoredMs < sinceMs) this.#failed.delete(key)
     }

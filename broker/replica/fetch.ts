@@ -7,12 +7,18 @@ import type { Principal } from '../../src/base/principal.ts'
 import type { Caller, Clock, Metrics, Timers } from '../../src/ports.ts'
 import { giveBack } from '../log/buffer-pool.ts'
 import { findReplica, type ReadScope } from './lookup.ts'
-import { readPartition, type FetchOutcome, type Isolation, type ReadFrom, type ReadNeeds } from './partition-read.ts'
+import {
+  readPartition,
+  type FetchOutcome,
+  type Isolation,
+  type ReadFrom,
+  type ReadDependencies
+} from './partition-read.ts'
 import type { Partition } from './partition.ts'
 import type { PushPolicy } from './push-stream.ts'
 import type { Watcher } from './watchers.ts'
 
-export interface FetchNeeds extends ReadNeeds {
+export interface FetchDependencies extends ReadDependencies {
   readonly clock: Clock
   readonly timers: Timers
   readonly metrics: Metrics
@@ -68,50 +74,50 @@ interface Progress {
  * With a quota, the response has at most one second's worth or one batch, and no records while the caller is above it.
  */
 export async function fetch(
-  needs: FetchNeeds,
+  deps: FetchDependencies,
   asked: FetchRequest,
   caller: FetchCaller
 ): Promise<readonly FetchOutcome[]> {
-  const quotaBytes = quotaBytesMax(needs, caller)
+  const quotaBytes = quotaBytesMax(deps, caller)
   const request = quotaBytes < asked.maxBytes ? { ...asked, maxBytes: quotaBytes } : asked
   const { principal, signal } = caller
-  const { waiterLimit } = needs.replicas
+  const { waiterLimit } = deps.replicas
   const start = request.partitions.map(({ offset }): Progress => ({ offset, bytes: 0 }))
-  const startMs = needs.clock.monotonicMs()
+  const startMs = deps.clock.monotonicMs()
   let progress = start
   let deadlineMs = Infinity
   let firstFaults: readonly number[] | undefined
   for (;;) {
-    const move = watchForMove(needs, principal)
+    const move = watchForMove(deps, principal)
     try {
       for (let index = 0; index < start.length; index++) {
-        if (start.length > PARTITIONS_PER_TURN && index % PARTITIONS_PER_TURN === 0) await nextTurn(needs.timers)
+        if (start.length > PARTITIONS_PER_TURN && index % PARTITIONS_PER_TURN === 0) await nextTurn(deps.timers)
         move.watch(request.partitions[index]!)
       }
-      const outcomes = await readAll(needs, principal, request, progress)
+      const outcomes = await readAll(deps, principal, request, progress)
       const faults = outcomes.map(({ fault: found }) => found?.code ?? 0)
       if (firstFaults === undefined) {
         firstFaults = faults
         deadlineMs = startMs + Math.min(request.maxWaitMs, waitDespite(faults, request))
       }
-      const leftMs = deadlineMs - needs.clock.monotonicMs()
+      const leftMs = deadlineMs - deps.clock.monotonicMs()
       if (leftMs <= 0 || signal.aborted || hasNewFault(firstFaults, faults) || isEnough(request, progress, outcomes)) {
         if (progress !== start) release(outcomes)
-        const answer = progress === start ? outcomes : await readAll(needs, principal, request, start)
+        const answer = progress === start ? outcomes : await readAll(deps, principal, request, start)
         const fetched = answer.reduce((sum, { bytes }) => sum + bytes, 0)
         // Checked after the read, in the turn of the charge: other requests may have used the quota meanwhile.
-        if (fetched > 0 && needs.quotas.delayMs(caller, 'consumer_byte_rate', caller.throttledSinceMs) > 0) {
+        if (fetched > 0 && deps.quotas.delayMs(caller, 'consumer_byte_rate', caller.throttledSinceMs) > 0) {
           return withhold(request, answer)
         }
-        needs.metrics.count('weir_fetched_bytes_total', fetched)
-        needs.quotas.use(caller, 'consumer_byte_rate', fetched)
+        deps.metrics.count('weir_fetched_bytes_total', fetched)
+        deps.quotas.use(caller, 'consumer_byte_rate', fetched)
         return answer
       }
       release(outcomes)
       if (outcomes.some(({ bytes }) => bytes > 0)) progress = advanced(progress, outcomes)
       if (waiterLimit.full) {
         // Clients know no error for this. They get an early answer, after a wait that keeps them from asking in a loop.
-        deadlineMs = Math.min(deadlineMs, needs.clock.monotonicMs() + CROWDED_WAIT_MS)
+        deadlineMs = Math.min(deadlineMs, deps.clock.monotonicMs() + CROWDED_WAIT_MS)
         await move.happened(Math.min(leftMs, CROWDED_WAIT_MS), signal)
       } else {
         waiterLimit.enter()
@@ -125,7 +131,7 @@ export async function fetch(
 }
 
 /** Most bytes in one response or push that the consumer's quota allows; Infinity without one. */
-export function quotaBytesMax({ quotas }: FetchNeeds, caller: Usage): number {
+export function quotaBytesMax({ quotas }: FetchDependencies, caller: Usage): number {
   return Math.ceil(quotas.perSecond(caller, 'consumer_byte_rate'))
 }
 
@@ -190,7 +196,7 @@ function advanced(progress: readonly Progress[], outcomes: readonly FetchOutcome
 }
 
 async function readAll(
-  needs: FetchNeeds,
+  deps: FetchDependencies,
   reader: Principal,
   request: FetchRequest,
   progress: readonly Progress[]
@@ -199,10 +205,10 @@ async function readAll(
   let left = request.maxBytes - progress.reduce((sum, { bytes }) => sum + bytes, 0)
   let isFirst = progress.every(({ bytes }) => bytes === 0)
   for (const [index, wanted] of request.partitions.entries()) {
-    if (index > 0 && index % PARTITIONS_PER_TURN === 0) await nextTurn(needs.timers)
+    if (index > 0 && index % PARTITIONS_PER_TURN === 0) await nextTurn(deps.timers)
     const { bytes, offset } = progress[index]!
     const outcome = await readPartition(
-      needs,
+      deps,
       { ...wanted, offset },
       {
         reader,
@@ -222,7 +228,7 @@ async function readAll(
 
 /** Watches before the read, so that nothing between read and wait is missed. */
 function watchForMove(
-  needs: FetchNeeds,
+  deps: FetchDependencies,
   reader: Principal
 ): {
   watch(wanted: FetchPartition): void
@@ -239,7 +245,7 @@ function watchForMove(
   const partitions: Partition[] = []
   return {
     watch: (wanted) => {
-      const found = findReplica(needs, reader, 'fetch', wanted)
+      const found = findReplica(deps, reader, 'fetch', wanted)
       if (!found.ok) return
       found.value.watchers.add(watcher)
       partitions.push(found.value)
@@ -247,10 +253,10 @@ function watchForMove(
     happened: (timeoutMs, signal) =>
       new Promise((resolve) => {
         if (moved || signal.aborted) return resolve()
-        const timer = needs.timers.after(timeoutMs, move)
+        const timer = deps.timers.after(timeoutMs, move)
         signal.addEventListener('abort', move, { once: true })
         wake = () => {
-          needs.timers.cancel(timer)
+          deps.timers.cancel(timer)
           signal.removeEventListener('abort', move)
           resolve()
         }
@@ -263,20 +269,20 @@ function watchForMove(
 
 /** A consumer stream's policy: below the high watermark, within the credit the client gave, and within its quota. */
 export function consumerPolicy(
-  needs: FetchNeeds,
+  deps: FetchDependencies,
   caller: Pick<Caller, 'principal'>,
   credit: { bytes: number },
   isolation: Isolation,
   emit: PushPolicy['emit']
 ): PushPolicy {
-  const { clock, metrics, quotas } = needs
+  const { clock, metrics, quotas } = deps
   let throttledSinceMs: number | undefined
   return {
     bound: ({ log }) => (isolation === 'committed' ? log.lastStableOffset : log.highWatermark),
     followsAppends: false,
     budget: () => credit.bytes,
     quota: {
-      bytesMax: () => quotaBytesMax(needs, caller),
+      bytesMax: () => quotaBytesMax(deps, caller),
       pauseMs: () => {
         const pauseMs = quotas.pauseMs(caller, 'consumer_byte_rate', throttledSinceMs)
         if (pauseMs > 0) throttledSinceMs ??= clock.monotonicMs()

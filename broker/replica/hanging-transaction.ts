@@ -4,7 +4,7 @@ import { fault, type Fault } from '../../src/base/error-code.ts'
 import type { Principal } from '../../src/base/principal.ts'
 import { findLeader } from './lookup.ts'
 import type { Partition } from './partition.ts'
-import { writeMarker, type MarkerNeeds } from './write-marker.ts'
+import { writeMarker, type MarkerDependencies } from './write-marker.ts'
 
 export interface HangingTransaction {
   readonly topic: string
@@ -12,7 +12,7 @@ export interface HangingTransaction {
   readonly producerId: number
 }
 
-export interface HangingTransactionNeeds extends MarkerNeeds {
+export interface HangingTransactionDependencies extends MarkerDependencies {
   /** Whether a coordinator has the partition in an unfinished transaction of the producer. */
   isKnownToCoordinator(transaction: HangingTransaction): Promise<boolean>
 }
@@ -22,15 +22,15 @@ export interface HangingTransactionNeeds extends MarkerNeeds {
  * still commit in its other partitions.
  */
 export async function abortHangingTransaction(
-  needs: HangingTransactionNeeds,
+  deps: HangingTransactionDependencies,
   transaction: HangingTransaction,
   { principal, timeoutMs }: { readonly principal: Principal; readonly timeoutMs: number }
 ): Promise<Fault | undefined> {
   const { partition, producerId, topic } = transaction
-  const found = findLeader(needs, principal, 'writeMarkers', { topic, partition, leaderEpoch: -1 })
+  const found = findLeader(deps, principal, 'writeMarkers', { topic, partition, leaderEpoch: -1 })
   if (!found.ok) return found.fault
-  const failure = await abortOnLeader(needs, found.value, transaction, timeoutMs)
-  needs.access.audit(principal, {
+  const failure = await abortOnLeader(deps, found.value, transaction, timeoutMs)
+  deps.access.audit(principal, {
     method: 'AbortHangingTransaction',
     resource: `TOPIC:${topic}`,
     request: { partition, producerId },
@@ -40,13 +40,13 @@ export async function abortHangingTransaction(
 }
 
 async function abortOnLeader(
-  needs: HangingTransactionNeeds,
+  deps: HangingTransactionDependencies,
   replica: Partition,
   transaction: HangingTransaction,
   timeoutMs: number
 ): Promise<Fault | undefined> {
   const { partition, producerId, topic } = transaction
-  const deadlineMs = needs.clock.monotonicMs() + timeoutMs
+  const deadlineMs = deps.clock.monotonicMs() + timeoutMs
   const { leader, log } = replica
   const findOpen = () =>
     log.activeProducers.find((one) => one.producerId === producerId && one.currentTxnStartOffset >= 0)
@@ -59,7 +59,7 @@ async function abortOnLeader(
       `\`weir partition producers ${name}\` lists the open ones`
     )
   }
-  if (await needs.isKnownToCoordinator(transaction)) {
+  if (await deps.isKnownToCoordinator(transaction)) {
     return fault(
       'INVALID_TXN_STATE',
       `the transaction of producer ${producerId} in ${name} is known to its coordinator`,
@@ -76,7 +76,7 @@ async function abortOnLeader(
     return fault('CONCURRENT_TRANSACTIONS', `the transaction of producer ${producerId} in ${name} has changed`, 'retry')
   }
   return writeMarker(
-    needs,
+    deps,
     {
       topic,
       partition,
@@ -86,6 +86,6 @@ async function abortOnLeader(
       isCommitted: false,
       raisesEpoch: false
     },
-    Math.max(deadlineMs - needs.clock.monotonicMs(), 1)
+    Math.max(deadlineMs - deps.clock.monotonicMs(), 1)
   )
 }

@@ -25,7 +25,7 @@ const WAIT_FOR_METADATA: ReadonlySet<number> = new Set([
   ErrorCode.NEW_LEADER_ELECTED
 ])
 
-export interface IsrUpdatesNeeds {
+export interface IsrUpdatesDependencies {
   readonly brokerId: number
   readonly timers: Timers
   readonly logger: Logger
@@ -44,13 +44,13 @@ interface Proposal {
 }
 
 export class IsrUpdates {
-  readonly #needs: IsrUpdatesNeeds
+  readonly #deps: IsrUpdatesDependencies
   readonly #waiting = new Map<Partition, Proposal>()
   #sending = false
   #closed = false
 
-  constructor(needs: IsrUpdatesNeeds) {
-    this.#needs = needs
+  constructor(deps: IsrUpdatesDependencies) {
+    this.#deps = deps
   }
 
   propose(partition: Partition, isr: readonly number[]): void {
@@ -62,7 +62,7 @@ export class IsrUpdates {
     })
     if (this.#sending || this.#closed) return
     this.#sending = true
-    this.#needs.timers.soon(() => {
+    this.#deps.timers.soon(() => {
       void this.#send()
     })
   }
@@ -81,7 +81,7 @@ export class IsrUpdates {
       }
       const again = batch.length > 0 ? await this.#request(batch) : []
       if (again.length === 0) continue
-      await sleep(this.#needs.timers, RETRY_MS)
+      await sleep(this.#deps.timers, RETRY_MS)
       for (const proposal of again) {
         if (!isCurrent(proposal) || this.#waiting.has(proposal.partition)) continue
         this.#waiting.set(proposal.partition, proposal)
@@ -93,11 +93,11 @@ export class IsrUpdates {
   /** Returns the proposals to send again. They may have been accepted, so they still count in the maximal ISR. */
   async #request(batch: readonly Proposal[]): Promise<readonly Proposal[]> {
     try {
-      const response = await this.#needs.link.call(
+      const response = await this.#deps.link.call(
         methods.brokerLink.alterPartitions,
         {
-          brokerId: this.#needs.brokerId,
-          brokerEpoch: this.#needs.brokerEpoch(),
+          brokerId: this.#deps.brokerId,
+          brokerEpoch: this.#deps.brokerEpoch(),
           partitions: batch.map((proposal) => this.#wire(proposal))
         },
         REQUEST_TIMEOUT_MS
@@ -126,7 +126,7 @@ export class IsrUpdates {
       })
       return false
     }
-    this.#needs.logger.info('ISR proposal not taken', {
+    this.#deps.logger.info('ISR proposal not taken', {
       topic: proposal.partition.topic,
       partition: proposal.partition.index,
       isr: proposal.isr.join(','),
@@ -154,9 +154,9 @@ export class IsrUpdates {
 
   /** The epoch that sent the acknowledgements: those from before a restart must not add the follower. */
   #brokerEpochFor(partition: Partition, brokerId: number): number {
-    if (brokerId === this.#needs.brokerId) return this.#needs.brokerEpoch()
+    if (brokerId === this.#deps.brokerId) return this.#deps.brokerEpoch()
     const acknowledged = partition.leader?.followers.get(brokerId)?.brokerEpoch ?? -1
-    return acknowledged >= 0 ? acknowledged : this.#needs.brokerEpochOf(brokerId)
+    return acknowledged >= 0 ? acknowledged : this.#deps.brokerEpochOf(brokerId)
   }
 }
 

@@ -9,14 +9,14 @@ import type { Partition } from './partition.ts'
 /** Pause before a broker that did not answer is asked again, ms. */
 const ASK_AGAIN_MS = 20
 
-export interface LeadershipNeeds {
+export interface LeadershipDependencies {
   readonly timers: Timers
   /** The newest leader epoch of `partition` that another broker knows; undefined when that is not to be learnt now. */
   epochKnownBy(brokerId: number, partition: Partition): Promise<number | undefined>
 }
 
 export class Leadership {
-  readonly #needs: LeadershipNeeds
+  readonly #deps: LeadershipDependencies
   readonly #partition: Partition
   readonly #leader: PartitionLeader | undefined
   readonly #leaderEpoch: number
@@ -25,8 +25,8 @@ export class Leadership {
   #next: Promise<boolean> | undefined
 
   /** Of `partition` in its present leader epoch. */
-  constructor(needs: LeadershipNeeds, partition: Partition) {
-    this.#needs = needs
+  constructor(deps: LeadershipDependencies, partition: Partition) {
+    this.#deps = deps
     this.#partition = partition
     this.#leader = partition.leader
     this.#leaderEpoch = partition.leaderEpoch
@@ -55,7 +55,7 @@ export class Leadership {
     await before
     // Whoever calls in this turn shares the answer.
     await new Promise<void>((resolve) => {
-      this.#needs.timers.soon(resolve)
+      this.#deps.timers.soon(resolve)
     })
     this.#asking = this.#next
     this.#next = undefined
@@ -65,9 +65,9 @@ export class Leadership {
 
   async #isUnopposedBy(brokerId: number): Promise<boolean> {
     while (this.#others.includes(brokerId)) {
-      const known = await this.#needs.epochKnownBy(brokerId, this.#partition)
+      const known = await this.#deps.epochKnownBy(brokerId, this.#partition)
       if (known !== undefined) return known <= this.#leaderEpoch
-      await sleep(this.#needs.timers, ASK_AGAIN_MS)
+      await sleep(this.#deps.timers, ASK_AGAIN_MS)
     }
     return true
   }

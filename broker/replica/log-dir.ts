@@ -7,7 +7,7 @@ import { DiskError, type Disk, type DiskSpace } from '../../src/ports.ts'
 import type { CompactionProgress } from '../log/compaction/log-compaction.ts'
 import type { ReplicaManager } from './replica-manager.ts'
 
-export interface LogDirNeeds {
+export interface LogDirDependencies {
   readonly access: Access
   readonly replicas: ReplicaManager
   readonly disk: Disk
@@ -33,7 +33,10 @@ export interface LogDir extends DiskSpace {
 }
 
 /** Rejects with WeirError when `who` may not see the cluster. */
-export async function describeLogDir({ access, replicas, disk, dir }: LogDirNeeds, who: Principal): Promise<LogDir> {
+export async function describeLogDir(
+  { access, replicas, disk, dir }: LogDirDependencies,
+  who: Principal
+): Promise<LogDir> {
   const refused = access.fault(who, 'describeCluster')
   if (refused !== undefined) throw new WeirError(refused)
   const space = await disk.space(dir).catch((error: unknown) => {

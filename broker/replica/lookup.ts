@@ -20,7 +20,7 @@ import type { MetadataImage } from '../../src/metadata/image.ts'
 import type { Partition } from './partition.ts'
 import type { ReplicaManager } from './replica-manager.ts'
 
-export interface LookupNeeds {
+export interface LookupDependencies {
   readonly replicas: ReplicaManager
   readonly access: Access
   image(): MetadataImage
@@ -36,11 +36,16 @@ export interface Wanted {
 }
 
 /** Nobody gets a partition without saying who wants it, and for what: `who` must be allowed to do `action`. */
-export function findLeader(needs: LookupNeeds, who: Principal, action: ActionName, wanted: Wanted): Result<Partition> {
-  const found = findReplica(needs, who, action, wanted)
+export function findLeader(
+  deps: LookupDependencies,
+  who: Principal,
+  action: ActionName,
+  wanted: Wanted
+): Result<Partition> {
+  const found = findReplica(deps, who, action, wanted)
   const code = found.ok ? found.value.checkLeader(wanted.leaderEpoch) : 0
   if (!found.ok || code === 0) return found
-  return refuseWith(leadershipFault(needs.image(), found.value.topicId, wanted, code))
+  return refuseWith(leadershipFault(deps.image(), found.value.topicId, wanted, code))
 }
 
 /**
@@ -50,26 +55,26 @@ export function findLeader(needs: LookupNeeds, who: Principal, action: ActionNam
 export type ReadScope = 'leader' | 'replica' | 'log end'
 
 export function findReadable(
-  needs: LookupNeeds,
+  deps: LookupDependencies,
   reader: Principal,
   wanted: Wanted,
   scope: ReadScope
 ): Result<Partition> {
-  if (scope === 'leader') return findLeader(needs, reader, 'fetch', wanted)
-  const found = findReplica(needs, reader, 'fetch', wanted)
+  if (scope === 'leader') return findLeader(deps, reader, 'fetch', wanted)
+  const found = findReplica(deps, reader, 'fetch', wanted)
   const code = found.ok ? found.value.checkReplica(wanted.leaderEpoch) : 0
   if (!found.ok || code === 0) return found
-  return refuseWith(leadershipFault(needs.image(), found.value.topicId, wanted, code))
+  return refuseWith(leadershipFault(deps.image(), found.value.topicId, wanted, code))
 }
 
 /** Any replica on this broker. */
 export function findReplica(
-  needs: LookupNeeds,
+  deps: LookupDependencies,
   who: Principal,
   action: ActionName,
   wanted: Omit<Wanted, 'leaderEpoch'>
 ): Result<Partition> {
-  const image = needs.image()
+  const image = deps.image()
   if (image.offset < 0) {
     return refuse('LEADER_NOT_AVAILABLE', 'this broker has no metadata yet', 'retry')
   }
@@ -77,9 +82,9 @@ export function findReplica(
   const topicId = requestedId === '' ? image.topicIdByName.get(wanted.topic) : requestedId
   const topic = topicId === undefined ? undefined : image.topics.get(topicId)
   const name = topic?.name ?? (requestedId === '' ? wanted.topic : undefined)
-  const refused = name === undefined ? undefined : needs.access.fault(who, action, name)
+  const refused = name === undefined ? undefined : deps.access.fault(who, action, name)
   if (refused !== undefined) {
-    const hidesName = requestedId !== '' && !needs.access.may(who, 'describeTopic', name)
+    const hidesName = requestedId !== '' && !deps.access.may(who, 'describeTopic', name)
     return refuseWith(hidesName ? hiddenTopicIdFault(requestedId) : refused)
   }
   if (topic === undefined && requestedId !== '') {
@@ -102,8 +107,8 @@ export function findReplica(
       `topic ${topic.name} has partitions 0 to ${topic.partitions.length - 1}, not ${wanted.partition}`
     )
   }
-  needs.replicas.keepAlive()
-  const partition = needs.replicas.partition(topic.id, wanted.partition)
+  deps.replicas.keepAlive()
+  const partition = deps.replicas.partition(topic.id, wanted.partition)
   if (partition !== undefined) return ok(partition)
   return refuseWith(leadershipFault(image, topic.id, { ...wanted, leaderEpoch: -1 }, ErrorCode.NOT_LEADER_OR_FOLLOWER))
 }

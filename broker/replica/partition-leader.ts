@@ -29,7 +29,7 @@ export interface LedPartition {
   readonly minIsr: number
 }
 
-export interface PartitionLeaderNeeds {
+export interface PartitionLeaderDependencies {
   readonly brokerId: number
   readonly clock: Clock
   readonly logger: Logger
@@ -62,7 +62,7 @@ export class PartitionLeader {
   /** The log end offset when this epoch began. */
   readonly epochStartOffset: number
   readonly #partition: LedPartition
-  readonly #needs: PartitionLeaderNeeds
+  readonly #deps: PartitionLeaderDependencies
   /** Sends a proposal. The answer is a newer image, or `isrRefused`. */
   readonly #proposeIsr: (isr: readonly number[]) => void
   readonly #followers = new Map<number, FollowerState>()
@@ -75,18 +75,22 @@ export class PartitionLeader {
   #progressMs: number
 
   /** `start` follows once the partition knows this leader. */
-  constructor(partition: LedPartition, needs: PartitionLeaderNeeds, proposeIsr: (isr: readonly number[]) => void) {
+  constructor(
+    partition: LedPartition,
+    deps: PartitionLeaderDependencies,
+    proposeIsr: (isr: readonly number[]) => void
+  ) {
     this.#partition = partition
-    this.#needs = needs
+    this.#deps = deps
     this.#proposeIsr = proposeIsr
-    this.#produces = new Purgatory(needs.waiterLimit, needs.parkedMax)
-    this.#deletions = new Purgatory(needs.waiterLimit, needs.parkedMax)
+    this.#produces = new Purgatory(deps.waiterLimit, deps.parkedMax)
+    this.#deletions = new Purgatory(deps.waiterLimit, deps.parkedMax)
     this.epochStartOffset = partition.log.logEndOffset
     const { isr, replicas } = partition.image
-    const nowMs = needs.clock.monotonicMs()
+    const nowMs = deps.clock.monotonicMs()
     this.#progressMs = nowMs
     for (const id of replicas) {
-      if (id !== needs.brokerId) this.#followers.set(id, newFollower(id, isr.includes(id) ? nowMs : 0))
+      if (id !== deps.brokerId) this.#followers.set(id, newFollower(id, isr.includes(id) ? nowMs : 0))
     }
   }
 
@@ -101,7 +105,7 @@ export class PartitionLeader {
   /** The maximal ISR, which is the committed one and proposed additions, without this broker. */
   get otherMembers(): readonly number[] {
     const members = new Set([...this.#partition.image.isr, ...(this.#proposedIsr ?? [])])
-    members.delete(this.#needs.brokerId)
+    members.delete(this.#deps.brokerId)
     return [...members]
   }
 
@@ -118,7 +122,7 @@ export class PartitionLeader {
   /** How long records have been waiting without any being committed; 0 when all are committed. */
   get stalledMs(): number {
     const { log } = this.#partition
-    return log.highWatermark >= log.logEndOffset ? 0 : this.#needs.clock.monotonicMs() - this.#progressMs
+    return log.highWatermark >= log.logEndOffset ? 0 : this.#deps.clock.monotonicMs() - this.#progressMs
   }
 
   /** False while too many requests wait: `awaitHighWatermark` would refuse. */
@@ -127,14 +131,14 @@ export class PartitionLeader {
   }
 
   start(): void {
-    this.#needs.unsettled.add(this)
+    this.#deps.unsettled.add(this)
     this.advanceHighWatermark()
     this.#expandIsr()
   }
 
   /** This replica stops leading: all waiting requests get `code`. */
   resign(code: number): void {
-    this.#needs.unsettled.delete(this)
+    this.#deps.unsettled.delete(this)
     this.#proposedIsr = undefined
     this.#followers.clear()
     this.#produces.fail(code)
@@ -146,7 +150,7 @@ export class PartitionLeader {
     this.#proposedIsr = undefined
     const { replicas } = this.#partition.image
     for (const id of replicas) {
-      if (id !== this.#needs.brokerId && !this.#followers.has(id)) this.#followers.set(id, newFollower(id, 0))
+      if (id !== this.#deps.brokerId && !this.#followers.has(id)) this.#followers.set(id, newFollower(id, 0))
     }
     for (const id of this.#followers.keys()) {
       if (!replicas.includes(id)) this.#followers.delete(id)
@@ -165,12 +169,12 @@ export class PartitionLeader {
     const endBefore = log.logEndOffset
     const result = log.append(batch, image.leaderEpoch)
     if (log.logEndOffset !== endBefore) {
-      const nowMs = this.#needs.clock.monotonicMs()
+      const nowMs = this.#deps.clock.monotonicMs()
       if (log.highWatermark >= endBefore) this.#progressMs = nowMs
       for (const follower of this.#followers.values()) {
         if (follower.ackOffset === endBefore) follower.lastCaughtUpMs = nowMs
       }
-      this.#needs.unsettled.add(this)
+      this.#deps.unsettled.add(this)
       watchers.appended()
       this.advanceHighWatermark()
     }
@@ -208,7 +212,7 @@ export class PartitionLeader {
     const members = [...image.isr, ...(this.#proposedIsr ?? [])]
     this.#deletions.reach(
       lowWatermark({
-        leaderId: this.#needs.brokerId,
+        leaderId: this.#deps.brokerId,
         ownStart: log.savedLogStart,
         members,
         followers: this.#followers
@@ -221,7 +225,7 @@ export class PartitionLeader {
     this.completeDeletions()
     const { ackableEnd, image, log, minIsr, watchers } = this.#partition
     const offset = highWatermark({
-      leaderId: this.#needs.brokerId,
+      leaderId: this.#deps.brokerId,
       ownEnd: ackableEnd,
       isr: image.isr,
       additions: this.#proposedIsr ?? this.#awaited(),
@@ -230,7 +234,7 @@ export class PartitionLeader {
     })
     if (offset === undefined || offset <= log.highWatermark) return
     log.setHighWatermark(offset)
-    this.#progressMs = this.#needs.clock.monotonicMs()
+    this.#progressMs = this.#deps.clock.monotonicMs()
     this.#produces.reach(offset)
     watchers.highWatermarkMoved()
   }
@@ -239,13 +243,13 @@ export class PartitionLeader {
   #awaited(): readonly number[] {
     const { isr, replicas } = this.#partition.image
     if (isr.length === replicas.length) return NOBODY
-    const { clock, lagMaxMs } = this.#needs
+    const { clock, lagMaxMs } = this.#deps
     const nowMs = clock.monotonicMs()
     return replicas.filter((id) => {
       const follower = isr.includes(id) ? undefined : this.#followers.get(id)
       return (
         follower !== undefined &&
-        follower.brokerEpoch === this.#needs.eligibleBrokerEpoch(id) &&
+        follower.brokerEpoch === this.#deps.eligibleBrokerEpoch(id) &&
         isAwaited(follower, { nowMs, lagMaxMs })
       )
     })
@@ -275,7 +279,7 @@ export class PartitionLeader {
     if (ack.leaderEpoch !== image.leaderEpoch) return
     const follower = this.#followers.get(ack.replicaId)
     if (follower === undefined || ack.brokerEpoch < follower.brokerEpoch) return
-    const nowMs = this.#needs.clock.monotonicMs()
+    const nowMs = this.#deps.clock.monotonicMs()
     if (ack.brokerEpoch > follower.brokerEpoch) {
       // The broker was restarted, and may have lost what it acknowledged before.
       follower.brokerEpoch = ack.brokerEpoch
@@ -285,7 +289,7 @@ export class PartitionLeader {
     }
     const leaderEnd = log.logEndOffset
     if (ack.offset > leaderEnd) {
-      this.#needs.logger.error('acknowledgement beyond the log end offset ignored', {
+      this.#deps.logger.error('acknowledgement beyond the log end offset ignored', {
         topic,
         partition: index,
         replica: ack.replicaId,
@@ -294,7 +298,7 @@ export class PartitionLeader {
       })
       return
     }
-    this.#needs.unsettled.add(this)
+    this.#deps.unsettled.add(this)
     recordAck(follower, { offset: ack.offset, logStartOffset: ack.logStartOffset, leaderEnd, nowMs })
     if (!image.isr.includes(follower.id)) this.#expandIsr()
     this.advanceHighWatermark()
@@ -320,20 +324,20 @@ export class PartitionLeader {
     // Lag counts only up to the controller's last response. To a leader that receives nothing every follower seems to
     // lag, and it would remove the replicas that have to take over from it.
     const late = outOfSync({
-      leaderId: this.#needs.brokerId,
+      leaderId: this.#deps.brokerId,
       leaderEnd: log.logEndOffset,
       isr,
       followers: this.#followers,
-      nowMs: this.#needs.lastControllerResponseMs(),
-      lagMaxMs: this.#needs.lagMaxMs,
+      nowMs: this.#deps.lastControllerResponseMs(),
+      lagMaxMs: this.#deps.lagMaxMs,
       minIsr
     })
     if (late.length === 0) {
       this.#expandIsr()
-      if (this.#isSettled) this.#needs.unsettled.delete(this)
+      if (this.#isSettled) this.#deps.unsettled.delete(this)
       return
     }
-    this.#needs.logger.warn('followers lag: asks to shrink the ISR', {
+    this.#deps.logger.warn('followers lag: asks to shrink the ISR', {
       topic,
       partition: index,
       late: late.join(','),
@@ -368,7 +372,7 @@ export class PartitionLeader {
     if (this.#proposedIsr !== undefined) return
     const { image, log } = this.#partition
     if (image.leaderRecovering) {
-      this.#propose([this.#needs.brokerId])
+      this.#propose([this.#deps.brokerId])
       return
     }
     const joining: number[] = []
@@ -379,7 +383,7 @@ export class PartitionLeader {
           highWatermark: log.highWatermark,
           epochStartOffset: this.epochStartOffset,
           logStartOffset: log.logStartOffset,
-          eligibleBrokerEpoch: this.#needs.eligibleBrokerEpoch(follower.id)
+          eligibleBrokerEpoch: this.#deps.eligibleBrokerEpoch(follower.id)
         })
       )
         joining.push(follower.id)

@@ -6,10 +6,10 @@ import type { Ports } from '../../src/ports.ts'
 import type { AbortedTransaction } from '../../src/storage/aborted-index.ts'
 import { DamageError } from '../log/segment/corruption.ts'
 import { damageFault } from './damage-fault.ts'
-import { findReadable, type LookupNeeds, type ReadScope, type Wanted } from './lookup.ts'
+import { findReadable, type LookupDependencies, type ReadScope, type Wanted } from './lookup.ts'
 import type { Partition } from './partition.ts'
 
-export interface ReadNeeds extends LookupNeeds, Pick<Ports, 'onInternalError'> {}
+export interface ReadDependencies extends LookupDependencies, Pick<Ports, 'onInternalError'> {}
 
 export interface ReadFrom extends Wanted {
   readonly offset: number
@@ -71,12 +71,12 @@ export function checkRange(partition: Partition, offset: number): Fault | undefi
 }
 
 /** Never rejects: an unexpected error becomes the `fault` of the outcome. */
-export async function readPartition(needs: ReadNeeds, from: ReadFrom, limits: ReadLimits): Promise<FetchOutcome> {
+export async function readPartition(deps: ReadDependencies, from: ReadFrom, limits: ReadLimits): Promise<FetchOutcome> {
   try {
-    return await read(needs, from, limits)
+    return await read(deps, from, limits)
   } catch (error) {
     if (error instanceof DamageError) return refused(from, damageFault(from.topic, from.partition, error))
-    needs.onInternalError(error, {
+    deps.onInternalError(error, {
       request: 'fetch',
       topic: from.topic,
       partition: from.partition,
@@ -93,10 +93,10 @@ export async function readPartition(needs: ReadNeeds, from: ReadFrom, limits: Re
   }
 }
 
-async function read(needs: ReadNeeds, from: ReadFrom, limits: ReadLimits): Promise<FetchOutcome> {
+async function read(deps: ReadDependencies, from: ReadFrom, limits: ReadLimits): Promise<FetchOutcome> {
   const { atLeastOneBatch, borrows, isolation, reader, scope } = limits
   const maxBytes = limits.maxBytes === 0 && atLeastOneBatch ? 1 : limits.maxBytes
-  const found = findReadable(needs, reader, from, scope)
+  const found = findReadable(deps, reader, from, scope)
   if (!found.ok) return refused(from, found.fault)
   const partition = found.value
   const { leaderEpoch, log } = partition
@@ -133,8 +133,8 @@ async function read(needs: ReadNeeds, from: ReadFrom, limits: ReadLimits): Promi
     nextOffset = got.nextOffset
   }
   // This replica may have lost the leadership during the read, and truncated what was read.
-  if (hasWaited && !isUnchanged(needs, from, limits, { partition, leaderEpoch })) return read(needs, from, limits)
-  if (isolation === 'committed' && log.aborted.generation !== generation) return read(needs, from, limits)
+  if (hasWaited && !isUnchanged(deps, from, limits, { partition, leaderEpoch })) return read(deps, from, limits)
+  if (isolation === 'committed' && log.aborted.generation !== generation) return read(deps, from, limits)
   // Retention may have deleted the records meanwhile.
   const rangeNow = bytes === 0 ? checkRange(partition, from.offset) : undefined
   if (rangeNow !== undefined) return refused(from, rangeNow, partition)
@@ -153,7 +153,7 @@ async function read(needs: ReadNeeds, from: ReadFrom, limits: ReadLimits): Promi
 }
 
 function isUnchanged(
-  needs: ReadNeeds,
+  deps: ReadDependencies,
   from: ReadFrom,
   { reader, scope }: ReadLimits,
   before: {
@@ -161,7 +161,7 @@ function isUnchanged(
     readonly leaderEpoch: number
   }
 ): boolean {
-  const found = findReadable(needs, reader, from, scope)
+  const found = findReadable(deps, reader, from, scope)
   return found.ok && found.value === before.partition && found.value.leaderEpoch === before.leaderEpoch
 }
 

@@ -12,11 +12,11 @@ import type { PartitionImage } from '../../src/metadata/image.ts'
 import { replicationFactor } from '../../src/metadata/reassignment.ts'
 import type { PartitionLog } from '../log/partition-log.ts'
 import { BatchRecompression, type RecompressBatch } from './batch-recompression.ts'
-import { PartitionLeader, type PartitionLeaderNeeds } from './partition-leader.ts'
+import { PartitionLeader, type PartitionLeaderDependencies } from './partition-leader.ts'
 import { TransactionAdmission } from './transaction-admission.ts'
 import { Watchers } from './watchers.ts'
 
-export interface PartitionNeeds extends PartitionLeaderNeeds {
+export interface PartitionDependencies extends PartitionLeaderDependencies {
   /** Sends an ISR proposal. The answer comes as a newer image by `update`, or by `PartitionLeader.isrRefused`. */
   proposeIsr(partition: Partition, isr: readonly number[]): void
   /** Its log has failed, and it no longer serves. */
@@ -35,7 +35,7 @@ export class Partition {
   readonly watchers = new Watchers()
   #recompression: BatchRecompression | undefined
   #admission: TransactionAdmission | undefined
-  readonly #needs: PartitionNeeds
+  readonly #deps: PartitionDependencies
   #config: TopicConfig
   #image: PartitionImage
   #leader: PartitionLeader | undefined
@@ -52,7 +52,7 @@ export class Partition {
     readonly log: PartitionLog
     readonly config: TopicConfig
     readonly image: PartitionImage
-    readonly needs: PartitionNeeds
+    readonly deps: PartitionDependencies
   }) {
     this.topicId = of.topicId
     this.topic = of.topic
@@ -60,7 +60,7 @@ export class Partition {
     this.log = of.log
     this.#config = of.config
     this.#image = of.image
-    this.#needs = of.needs
+    this.#deps = of.deps
     this.log.onFlushed = () => {
       if (this.#leader === undefined) this.onAckable?.()
       else this.#leader.advanceHighWatermark()
@@ -75,12 +75,12 @@ export class Partition {
     }
     this.log.onOffline = () => {
       this.retire(ErrorCode.KAFKA_STORAGE_ERROR)
-      this.#needs.onOffline(this)
+      this.#deps.onOffline(this)
     }
   }
 
   get recompression(): BatchRecompression {
-    return (this.#recompression ??= new BatchRecompression(this.#needs.recompress))
+    return (this.#recompression ??= new BatchRecompression(this.#deps.recompress))
   }
 
   get admission(): TransactionAdmission {
@@ -154,11 +154,11 @@ export class Partition {
       // to there, so these records must survive a crash.
       if (this.log.highWatermark > this.ackableEnd) await this.log.flushNow()
       if (!this.#canTakeRole(image)) return
-      const leader = new PartitionLeader(this, this.#needs, (isr) => {
-        this.#needs.proposeIsr(this, isr)
+      const leader = new PartitionLeader(this, this.#deps, (isr) => {
+        this.#deps.proposeIsr(this, isr)
       })
       this.#leader = leader
-      this.#needs.logger[logLevel]('leads partition', {
+      this.#deps.logger[logLevel]('leads partition', {
         topic: this.topic,
         partition: this.index,
         leaderEpoch: image.leaderEpoch,

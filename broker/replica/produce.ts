@@ -7,13 +7,13 @@ import type { Quotas } from '../../src/access/quotas.ts'
 import { assert } from '../../src/base/assert.ts'
 import { ErrorCode, fault, isRetriable, type Fault } from '../../src/base/error-code.ts'
 import type { Principal } from '../../src/base/principal.ts'
-import { ErrorBoundary, INTERNAL_ERROR, type BoundaryNeeds } from '../../src/error-boundary.ts'
+import { ErrorBoundary, INTERNAL_ERROR, type BoundaryDependencies } from '../../src/error-boundary.ts'
 import type { Clock, Metrics, Timer } from '../../src/ports.ts'
 import { internalTopicFault, isInternalTopic } from '../../src/metadata/topic-name.ts'
 import { baseSequence, isTransactional, producerEpoch, producerId } from '../../src/records/batch.ts'
 import { validateProduceBatch } from '../../src/records/validate.ts'
 import { compressionLevel } from './batch-recompression.ts'
-import { findLeader, leadershipFault, type LookupNeeds } from './lookup.ts'
+import { findLeader, leadershipFault, type LookupDependencies } from './lookup.ts'
 import type { PartitionLeader } from './partition-leader.ts'
 import type { Partition } from './partition.ts'
 import type { ConversionFault } from './record-conversion.ts'
@@ -24,7 +24,7 @@ import type {
   TransactionName
 } from './transaction-admission.ts'
 
-export interface ProduceNeeds extends LookupNeeds, BoundaryNeeds {
+export interface ProduceDependencies extends LookupDependencies, BoundaryDependencies {
   readonly clock: Clock
   readonly metrics: Metrics
   readonly quotas: Quotas
@@ -68,7 +68,7 @@ export interface ProduceOutcome {
  * fault after the append (timeout, leadership lost) leaves the outcome unknown: the batch may still commit.
  */
 export function produce(
-  needs: ProduceNeeds,
+  deps: ProduceDependencies,
   request: ProduceRequest,
   done: (outcomes: ProduceOutcome[]) => void
 ): void {
@@ -76,16 +76,16 @@ export function produce(
     const refused = fault('INVALID_REQUIRED_ACKS', `acks=${request.acks}: expected 0, 1 or -1 (all)`)
     done(
       request.partitions.map((wanted) => {
-        const found = findLeader(needs, request.principal, 'produce', wanted)
+        const found = findLeader(deps, request.principal, 'produce', wanted)
         return refusedOutcome(!found.ok ? found.fault : wanted.batch instanceof Uint8Array ? refused : wanted.batch)
       })
     )
     return
   }
-  needs.quotas.use(request, 'producer_byte_rate', bytesOf(request))
-  const pending = new PendingProduce(needs, request, done)
+  deps.quotas.use(request, 'producer_byte_rate', bytesOf(request))
+  const pending = new PendingProduce(deps, request, done)
   pending.boundary.run(() => {
-    for (const [index, wanted] of request.partitions.entries()) append(needs, request, wanted, pending, index)
+    for (const [index, wanted] of request.partitions.entries()) append(deps, request, wanted, pending, index)
     pending.allAppended()
   })
 }
@@ -95,14 +95,14 @@ function bytesOf({ partitions }: ProduceRequest): number {
 }
 
 function append(
-  needs: ProduceNeeds,
+  deps: ProduceDependencies,
   request: ProduceRequest,
   wanted: ProducePartition,
   pending: PendingProduce,
   index: number
 ): void {
   const { batch } = wanted
-  const found = findLeader(needs, request.principal, 'produce', wanted)
+  const found = findLeader(deps, request.principal, 'produce', wanted)
   if (!found.ok) return pending.settle(index, found.fault)
   const partition = found.value
   if (!(batch instanceof Uint8Array)) {
@@ -112,12 +112,12 @@ function append(
   if (isInternalTopic(partition.topic)) return pending.settle(index, internalTopicFault(partition.topic))
   const { leader } = partition
   assert(leader !== undefined, 'findLeader has checked that this replica leads')
-  const invalid = validate(needs, partition, batch)
+  const invalid = validate(deps, partition, batch)
   const isOverBudget = invalid?.code === ErrorCode.THROTTLING_QUOTA_EXCEEDED
   if (invalid !== undefined && !isOverBudget) return pending.settle(index, invalid)
   const valid = { wanted, partition, leader, batch }
-  const queue = needs.replicas.expansionQueue
-  if (!isOverBudget && !queue.has(partition)) return admit(needs, request, valid, pending, index)
+  const queue = deps.replicas.expansionQueue
+  if (!isOverBudget && !queue.has(partition)) return admit(deps, request, valid, pending, index)
   const guard = guardTransaction(valid)
   const full = queue.defer(
     partition,
@@ -126,9 +126,9 @@ function append(
       const rejected =
         guard?.release() ??
         pending.failure ??
-        checkSameLeader(needs, request, valid) ??
-        (isOverBudget ? validate(needs, partition, batch) : undefined)
-      if (rejected === undefined) admit(needs, request, valid, pending, index)
+        checkSameLeader(deps, request, valid) ??
+        (isOverBudget ? validate(deps, partition, batch) : undefined)
+      if (rejected === undefined) admit(deps, request, valid, pending, index)
       else pending.settle(index, rejectAfterWait(valid, rejected))
     })
   )
@@ -137,12 +137,12 @@ function append(
   pending.settle(index, rejectAfterWait(valid, full))
 }
 
-function validate(needs: ProduceNeeds, { config }: Partition, batch: Uint8Array): Fault | undefined {
+function validate(deps: ProduceDependencies, { config }: Partition, batch: Uint8Array): Fault | undefined {
   return validateProduceBatch(batch, {
     maxMessageBytes: config['max.message.bytes'],
     maxDecompressedRecordBytes: config['max.decompressed.message.bytes'],
-    expansionBudget: needs.replicas.expansionQueue,
-    nowMs: needs.clock.wallMs(),
+    expansionBudget: deps.replicas.expansionQueue,
+    nowMs: deps.clock.wallMs(),
     timestampBeforeMaxMs: config['message.timestamp.before.max.ms'],
     timestampAfterMaxMs: config['message.timestamp.after.max.ms'],
     timestampType: config['message.timestamp.type'],
@@ -152,20 +152,20 @@ function validate(needs: ProduceNeeds, { config }: Partition, batch: Uint8Array)
 
 /** Stores a valid batch once its transaction, if it has one, includes the partition. */
 function admit(
-  needs: ProduceNeeds,
+  deps: ProduceDependencies,
   request: ProduceRequest,
   valid: ValidBatch,
   pending: PendingProduce,
   index: number
 ): void {
   const { batch, partition } = valid
-  if (!isTransactional(batch)) return store(needs, request, valid, pending, index)
+  if (!isTransactional(batch)) return store(deps, request, valid, pending, index)
   const { transaction } = request
   if (transaction === undefined) return pending.settle(index, MISSING_TRANSACTIONAL_ID)
-  const refused = needs.access.fault(request.principal, 'addPartitionsToTransaction', transaction.transactionalId)
+  const refused = deps.access.fault(request.principal, 'addPartitionsToTransaction', transaction.transactionalId)
   if (refused !== undefined) return pending.settle(index, refused)
   const producer = producerOf(batch)
-  if (!partition.admission.mustWait(producer)) return store(needs, request, valid, pending, index)
+  if (!partition.admission.mustWait(producer)) return store(deps, request, valid, pending, index)
   const knownEpoch = partition.log.producer(producer.producerId)?.epoch ?? -1
   if (producer.producerEpoch < knownEpoch) {
     return pending.settle(
@@ -174,14 +174,14 @@ function admit(
     )
   }
   const place = { topic: partition.topic, partition: partition.index }
-  const join = () => needs.joinTransaction(transaction, producer, place)
+  const join = () => deps.joinTransaction(transaction, producer, place)
   pending.boundary.spawn(
     partition.admission.run(
       producer,
       join,
       pending.boundary.guard((why) => {
-        const rejected = why ?? checkSameLeader(needs, request, valid)
-        if (rejected === undefined) store(needs, request, valid, pending, index)
+        const rejected = why ?? checkSameLeader(deps, request, valid)
+        if (rejected === undefined) store(deps, request, valid, pending, index)
         else pending.settle(index, rejectAfterWait(valid, rejected))
       })
     )
@@ -201,11 +201,11 @@ function guardTransaction({ batch, partition }: ValidBatch): TransactionGuard | 
  * written a transaction marker meanwhile, or the name may now belong to a re-created topic.
  */
 function checkSameLeader(
-  needs: ProduceNeeds,
+  deps: ProduceDependencies,
   { principal }: ProduceRequest,
   { leader, wanted }: ValidBatch
 ): Fault | undefined {
-  const found = findLeader(needs, principal, 'produce', wanted)
+  const found = findLeader(deps, principal, 'produce', wanted)
   if (!found.ok) return found.fault
   return found.value.leader === leader
     ? undefined
@@ -237,7 +237,7 @@ interface ValidBatch {
 
 /** Compresses a valid batch as the topic wants it, and appends it. */
 function store(
-  needs: ProduceNeeds,
+  deps: ProduceDependencies,
   request: ProduceRequest,
   valid: ValidBatch,
   pending: PendingProduce,
@@ -246,7 +246,7 @@ function store(
   const { batch, partition } = valid
   const { config, recompression } = partition
   const type = config['compression.type']
-  if (!recompression.mustWait(batch, type)) return write(needs, request, valid, pending, index)
+  if (!recompression.mustWait(batch, type)) return write(deps, request, valid, pending, index)
   if (recompression.isFull) {
     partition.log.refusedForNow(batch)
     return pending.settle(index, TOO_MANY_COMPRESS)
@@ -260,8 +260,8 @@ function store(
         const late = guard?.release()
         if (!(stored instanceof Uint8Array)) return pending.settle(index, rejectAfterWait(valid, stored))
         // Compressed by another codec it may be larger.
-        const rejected = late ?? tooLarge(stored, config['max.message.bytes']) ?? checkSameLeader(needs, request, valid)
-        if (rejected === undefined) write(needs, request, { ...valid, batch: stored }, pending, index)
+        const rejected = late ?? tooLarge(stored, config['max.message.bytes']) ?? checkSameLeader(deps, request, valid)
+        if (rejected === undefined) write(deps, request, { ...valid, batch: stored }, pending, index)
         else pending.settle(index, rejectAfterWait(valid, rejected))
       },
       compressionLevel(config)
@@ -271,7 +271,7 @@ function store(
 
 /** Appends a valid batch, compressed as it is to be stored. */
 function write(
-  needs: ProduceNeeds,
+  deps: ProduceDependencies,
   request: ProduceRequest,
   { batch, leader, partition, wanted }: ValidBatch,
   pending: PendingProduce,
@@ -294,8 +294,8 @@ function write(
   if (outOfOrder !== undefined) return pending.settle(index, outOfOrder)
   const result = leader.append(batch)
   if (!result.ok) return pending.settle(index, result.fault)
-  needs.metrics.count('weir_produced_batches_total')
-  needs.metrics.count('weir_produced_bytes_total', batch.length)
+  deps.metrics.count('weir_produced_batches_total')
+  deps.metrics.count('weir_produced_bytes_total', batch.length)
   pending.appended(index, partition, leader, wanted, result.value)
 }
 
@@ -360,7 +360,7 @@ const PLACE = { request: 'produce' }
 class PendingProduce {
   /** An error in it fails the partitions that have no outcome yet. */
   readonly boundary: ErrorBoundary
-  readonly #needs: ProduceNeeds
+  readonly #deps: ProduceDependencies
   readonly #request: ProduceRequest
   readonly #done: (outcomes: ProduceOutcome[]) => void
   readonly #outcomes: (ProduceOutcome | undefined)[]
@@ -371,16 +371,16 @@ class PendingProduce {
   #finished = false
   #failure: Fault | undefined
 
-  constructor(needs: ProduceNeeds, request: ProduceRequest, done: (outcomes: ProduceOutcome[]) => void) {
-    this.boundary = new ErrorBoundary(needs, PLACE, () => {
+  constructor(deps: ProduceDependencies, request: ProduceRequest, done: (outcomes: ProduceOutcome[]) => void) {
+    this.boundary = new ErrorBoundary(deps, PLACE, () => {
       this.#failRemaining(INTERNAL_ERROR)
     })
-    this.#needs = needs
+    this.#deps = deps
     this.#request = request
     this.#done = done
     this.#outcomes = new Array<ProduceOutcome | undefined>(request.partitions.length)
     this.#open = request.partitions.length
-    this.#startedMs = needs.clock.monotonicMs()
+    this.#startedMs = deps.clock.monotonicMs()
   }
 
   /** Set once the request has timed out or failed as a whole. */
@@ -424,7 +424,7 @@ class PendingProduce {
       result.lastOffset + 1,
       this.boundary.guard((code) => {
         if (code !== 0) {
-          outcome.fault = leadershipFault(this.#needs.image(), partition.topicId, wanted, code)
+          outcome.fault = leadershipFault(this.#deps.image(), partition.topicId, wanted, code)
           outcome.baseOffset = -1
         }
         this.#settle(index, outcome)
@@ -479,9 +479,9 @@ class PendingProduce {
 
   #finish(): void {
     this.#finished = true
-    if (this.#timer !== undefined) this.#needs.timers.cancel(this.#timer)
+    if (this.#timer !== undefined) this.#deps.timers.cancel(this.#timer)
     for (const cancel of this.#cancels) cancel()
-    this.#needs.metrics.observe('weir_produce_ms', this.#needs.clock.monotonicMs() - this.#startedMs)
+    this.#deps.metrics.observe('weir_produce_ms', this.#deps.clock.monotonicMs() - this.#startedMs)
     this.#done(this.#outcomes as ProduceOutcome[])
   }
 }

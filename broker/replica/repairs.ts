@@ -16,7 +16,7 @@ const REPORTED_MAX = 100
 const REPORTED_OF_LOG_MAX = 10
 const DAMAGED = 'weir_log_damaged_records'
 
-export interface RepairsNeeds {
+export interface RepairsDependencies {
   readonly clock: Clock
   readonly timers: Timers
   readonly logger: Logger
@@ -28,15 +28,15 @@ export interface RepairsNeeds {
 }
 
 export class Repairs {
-  readonly #needs: RepairsNeeds
+  readonly #deps: RepairsDependencies
   /** The damage of each log, with when it was found (monotonic ms). */
   readonly #damaged = new Map<HostedLog, Map<Damage, number>>()
   /** Defined from when a round is planned until it has ended. */
   #timer: Timer | undefined
   #closed = false
 
-  constructor(needs: RepairsNeeds) {
-    this.#needs = needs
+  constructor(deps: RepairsDependencies) {
+    this.#deps = deps
   }
 
   /** The first damaged ranges of this broker. */
@@ -58,11 +58,11 @@ export class Repairs {
 
   close(): void {
     this.#closed = true
-    if (this.#timer !== undefined) this.#needs.timers.cancel(this.#timer)
+    if (this.#timer !== undefined) this.#deps.timers.cancel(this.#timer)
   }
 
   #update(hosted: HostedLog): void {
-    const { clock, logger, metrics } = this.#needs
+    const { clock, logger, metrics } = this.#deps
     const known = this.#damaged.get(hosted) ?? new Map<Damage, number>()
     const present = new Set(hosted.log.isOpen ? hosted.log.damage : [])
     for (const damage of known.keys()) {
@@ -83,7 +83,7 @@ export class Repairs {
 
   #plan(delayMs: number): void {
     if (this.#closed || this.#damaged.size === 0) return
-    this.#timer ??= this.#needs.timers.after(delayMs, () => {
+    this.#timer ??= this.#deps.timers.after(delayMs, () => {
       void this.#round()
     })
   }
@@ -102,7 +102,7 @@ export class Repairs {
   }
 
   async #repair(hosted: HostedLog, damage: Damage, foundMs: number): Promise<void> {
-    const { clock, logger, metrics } = this.#needs
+    const { clock, logger, metrics } = this.#deps
     const range = rangeOf(hosted, damage)
     const silent = new Set<number>()
     try {
@@ -124,10 +124,10 @@ export class Repairs {
 
   /** See `FetchCopy`. Adds the brokers that cannot tell to `silent`, and does not ask them again. */
   async #fetch({ partition, topicId }: HostedLog, request: CopyRequest, silent: Set<number>) {
-    for (const brokerId of this.#needs.peersOf(topicId, partition)) {
+    for (const brokerId of this.#deps.peersOf(topicId, partition)) {
       if (silent.has(brokerId) || this.#closed) continue
       try {
-        const { batches, found } = await this.#needs.readCopy(brokerId, { topicId, partition, ...request })
+        const { batches, found } = await this.#deps.readCopy(brokerId, { topicId, partition, ...request })
         if (found) return batches
       } catch (error) {
         if (!(error instanceof WeirError)) throw error

@@ -19,7 +19,7 @@ import type { Divergence, ReplicaPush, ReplicaRequest, ReplicaResponse } from '.
 import { methods } from '../../src/rpc/protos.ts'
 import type { Partition } from './partition.ts'
 
-export interface ReplicaFollowerNeeds {
+export interface ReplicaFollowerDependencies {
   readonly brokerId: number
   readonly leaderId: number
   readonly timers: Timers
@@ -70,7 +70,7 @@ interface FollowedPartition {
 }
 
 export class ReplicaFollower {
-  readonly #needs: ReplicaFollowerNeeds
+  readonly #deps: ReplicaFollowerDependencies
   readonly #byPartition = new Map<Partition, FollowedPartition>()
   readonly #bySubscription = new Map<number, FollowedPartition>()
   readonly #toSubscribe = new Set<FollowedPartition>()
@@ -87,8 +87,8 @@ export class ReplicaFollower {
   #probing = false
   #closed = false
 
-  constructor(needs: ReplicaFollowerNeeds) {
-    this.#needs = needs
+  constructor(deps: ReplicaFollowerDependencies) {
+    this.#deps = deps
   }
 
   get size(): number {
@@ -126,7 +126,7 @@ export class ReplicaFollower {
 
   /** Opens another stream if this broker has registered again: the leader lets no former epoch into an ISR. */
   checkBrokerEpoch(): void {
-    if (this.#brokerEpoch !== this.#needs.brokerEpoch()) this.#stream?.destroy('the follower has registered again')
+    if (this.#brokerEpoch !== this.#deps.brokerEpoch()) this.#stream?.destroy('the follower has registered again')
   }
 
   close(): void {
@@ -163,7 +163,7 @@ export class ReplicaFollower {
   #schedule(): void {
     if (this.#scheduled || this.#closed) return
     this.#scheduled = true
-    this.#needs.timers.soon(() => {
+    this.#deps.timers.soon(() => {
       this.#scheduled = false
       if (!this.#closed) this.#flush()
     })
@@ -199,7 +199,7 @@ export class ReplicaFollower {
     const unsubscribe = this.#toUnsubscribe.splice(0)
     this.#toAcknowledge.clear()
     let open = opening
-      ? { replicaId: this.#needs.brokerId, brokerEpoch: this.#brokerEpoch, leaderId: this.#needs.leaderId }
+      ? { replicaId: this.#deps.brokerId, brokerEpoch: this.#brokerEpoch, leaderId: this.#deps.leaderId }
       : null
     while (open !== null || subscribe.length + acks.length + unsubscribe.length > 0) {
       this.#stream!.send({
@@ -232,18 +232,18 @@ export class ReplicaFollower {
   }
 
   #open(): boolean {
-    const address = this.#needs.address()
+    const address = this.#deps.address()
     if (address === undefined) {
       this.#reopenLater()
       return false
     }
     if (this.#peer?.address !== address) {
       this.#peer?.close()
-      this.#peer = this.#needs.network.dial(address)
+      this.#peer = this.#deps.network.dial(address)
     }
     const stream = this.#peer.open(methods.replica.fetchStream)
     this.#stream = stream
-    this.#brokerEpoch = this.#needs.brokerEpoch()
+    this.#brokerEpoch = this.#deps.brokerEpoch()
     stream.handle({
       borrows: true,
       message: (message) => {
@@ -271,19 +271,19 @@ export class ReplicaFollower {
       this.#toSubscribe.add(followed)
     }
     if (this.#closed) return
-    this.#needs.logger.info('replication stream lost', {
-      leader: this.#needs.leaderId,
+    this.#deps.logger.info('replication stream lost', {
+      leader: this.#deps.leaderId,
       partitions: this.#byPartition.size,
       error: error?.message
     })
-    if (error?.code === 'UNAVAILABLE') this.#needs.onUnreachable()
+    if (error?.code === 'UNAVAILABLE') this.#deps.onUnreachable()
     this.#reopenLater()
   }
 
   #reopenLater(): void {
     if (this.#reopening) return
     this.#reopening = true
-    this.#needs.timers.after(this.#needs.backoffMs, () => {
+    this.#deps.timers.after(this.#deps.backoffMs, () => {
       this.#reopening = false
       this.#schedule()
     })
@@ -292,7 +292,7 @@ export class ReplicaFollower {
   // ---- pushes ---------------------------------------------------------------------------------------------
 
   #pushed(push: ReplicaPush): void {
-    this.#needs.keepAlive()
+    this.#deps.keepAlive()
     const followed = this.#bySubscription.get(push.subscription)
     if (followed === undefined || !this.#isCurrent(followed)) return
     const code = push.status?.code ?? 0
@@ -317,7 +317,7 @@ export class ReplicaFollower {
       const result = partition.log.appendReplicated(push.batches)
       if (!result.ok) return this.#appendFailed(followed, result.fault, push.logStartOffset)
       followed.backoffMs = FIRST_BACKOFF_MS
-      this.#needs.metrics.count('weir_replicated_bytes_total', push.batches.length)
+      this.#deps.metrics.count('weir_replicated_bytes_total', push.batches.length)
     }
     partition.followHighWatermark(push.highWatermark)
     partition.followLogStart(push.logStartOffset)
@@ -326,15 +326,15 @@ export class ReplicaFollower {
 
   #appendFailed(followed: FollowedPartition, { code, message }: Fault, leaderLogStart: number): void {
     const { index, log, topic } = followed.partition
-    const details = { topic, partition: index, leader: this.#needs.leaderId, code: errorName(code), reason: message }
+    const details = { topic, partition: index, leader: this.#deps.leaderId, code: errorName(code), reason: message }
     const lastOffset = log.logEndOffset - 1
     if (code === ErrorCode.OFFSET_OUT_OF_RANGE && lastOffset < leaderLogStart && lastOffset >= log.logStartOffset) {
       // The leader was trimmed inside the batch, and forgot that the logs diverge before its log start offset. Without
       // the last batch this log ends before that offset, and starts again there.
-      this.#needs.logger.info('truncating a batch that diverges before the log start offset of the leader', details)
+      this.#deps.logger.info('truncating a batch that diverges before the log start offset of the leader', details)
       this.#rewrite(followed, () => log.truncateTo(lastOffset))
     } else {
-      this.#needs.logger.error('pushed batches do not fit: subscribes again', details)
+      this.#deps.logger.error('pushed batches do not fit: subscribes again', details)
       this.#subscribeLater(followed)
     }
   }
@@ -344,28 +344,28 @@ export class ReplicaFollower {
     if (followed.dropping) return
     followed.dropping = true
     const { partition } = followed
-    this.#needs.logger.warn('no space for what the leader sends: this replica waits', {
+    this.#deps.logger.warn('no space for what the leader sends: this replica waits', {
       topic: partition.topic,
       partition: partition.index,
-      leader: this.#needs.leaderId
+      leader: this.#deps.leaderId
     })
-    this.#needs.onNoSpace(partition)
+    this.#deps.onNoSpace(partition)
     const check = () => {
       if (this.#byPartition.get(partition) !== followed) return
       if (!partition.log.takesReplicas) {
-        this.#needs.timers.after(SPACE_CHECK_MS, check)
+        this.#deps.timers.after(SPACE_CHECK_MS, check)
         return
       }
       followed.dropping = false
       this.#subscribeLater(followed)
     }
-    this.#needs.timers.after(SPACE_CHECK_MS, check)
+    this.#deps.timers.after(SPACE_CHECK_MS, check)
   }
 
   #refused(followed: FollowedPartition, code: number, leaderLogStart: number): void {
     const { partition } = followed
     if (code === ErrorCode.OFFSET_OUT_OF_RANGE && leaderLogStart > partition.log.logEndOffset) {
-      this.#needs.logger.warn('the leader starts beyond this replica: starts again there', {
+      this.#deps.logger.warn('the leader starts beyond this replica: starts again there', {
         topic: partition.topic,
         partition: partition.index,
         logEndOffset: partition.log.logEndOffset,
@@ -381,9 +381,9 @@ export class ReplicaFollower {
   #subscribeLater(followed: FollowedPartition): void {
     this.#unsubscribe(followed, true)
     followed.paused = true
-    const delayMs = Math.min(followed.backoffMs, this.#needs.backoffMs)
+    const delayMs = Math.min(followed.backoffMs, this.#deps.backoffMs)
     followed.backoffMs = delayMs * 2
-    this.#needs.timers.after(delayMs, () => {
+    this.#deps.timers.after(delayMs, () => {
       followed.paused = false
       this.#subscribe(followed)
     })
@@ -400,7 +400,7 @@ export class ReplicaFollower {
           ? Math.min(own.endOffset, diverging.endOffset)
           : own.endOffset
     const offset = Math.max(Math.min(target, log.logEndOffset), log.logStartOffset)
-    this.#needs.logger.info('truncates to where the logs agree', {
+    this.#deps.logger.info('truncates to where the logs agree', {
       topic: followed.partition.topic,
       partition: followed.partition.index,
       leaderEpoch: followed.leaderEpoch,
@@ -409,10 +409,10 @@ export class ReplicaFollower {
       logEndOffset: log.logEndOffset,
       highWatermark: log.highWatermark
     })
-    if (offset < log.highWatermark) this.#needs.onTruncatedBelowHighWatermark(followed.partition, offset)
+    if (offset < log.highWatermark) this.#deps.onTruncatedBelowHighWatermark(followed.partition, offset)
     // After a data loss: compaction has removed records here in favour of later ones that are now being truncated.
     const lacksRecords =
-      offset < log.compaction.cleanedOffset && !followed.partition.image.isr.includes(this.#needs.brokerId)
+      offset < log.compaction.cleanedOffset && !followed.partition.image.isr.includes(this.#deps.brokerId)
     if (lacksRecords) this.#rebuild(followed, 0)
     else this.#rewrite(followed, () => log.truncateTo(offset))
   }
@@ -421,13 +421,13 @@ export class ReplicaFollower {
   #rebuild(followed: FollowedPartition, purgedOffset: number, leaderLogStart = -1): void {
     const { index, log, topic } = followed.partition
     if (leaderLogStart === log.logEndOffset) {
-      this.#needs.logger.info('the leader has deleted all records of this replica, clearing it', {
+      this.#deps.logger.info('the leader has deleted all records of this replica, clearing it', {
         topic,
         partition: index,
         leaderLogStart
       })
     } else if (log.logStartOffset < log.logEndOffset) {
-      this.#needs.logger.warn('replica cannot continue from the compacted log of its leader, rebuilding it', {
+      this.#deps.logger.warn('replica cannot continue from the compacted log of its leader, rebuilding it', {
         topic,
         partition: index,
         logEndOffset: log.logEndOffset,
@@ -448,7 +448,7 @@ export class ReplicaFollower {
           await change()
         } catch (error) {
           if (!(error instanceof DiskError)) throw error
-          this.#needs.logger.error('truncation failed', {
+          this.#deps.logger.error('truncation failed', {
             topic: partition.topic,
             partition: partition.index,
             code: error.code,

@@ -17,7 +17,7 @@ import type { PartitionLog } from '../log/partition-log.ts'
 import { ExpansionQueue } from './expansion-queue.ts'
 import type { FailedReplica, ReplicaName } from './failed-replicas.ts'
 import { ReplicaFollower } from './replica-follower.ts'
-import { Partition, type PartitionNeeds } from './partition.ts'
+import { Partition, type PartitionDependencies } from './partition.ts'
 import { WaiterLimit } from './purgatory.ts'
 import { logConfigOf } from './topic-log-config.ts'
 
@@ -31,7 +31,7 @@ interface Configs {
   readonly log: LogConfig
 }
 
-export interface ReplicaManagerNeeds {
+export interface ReplicaManagerDependencies {
   readonly brokerId: number
   readonly ports: Ports
   readonly config: BrokerConfig
@@ -39,9 +39,9 @@ export interface ReplicaManagerNeeds {
   /** The newest image; read at the moment of need. */
   image(): MetadataImage
   brokerEpoch(): number
-  lastControllerResponseMs: PartitionNeeds['lastControllerResponseMs']
-  proposeIsr: PartitionNeeds['proposeIsr']
-  readonly recompress: PartitionNeeds['recompress']
+  lastControllerResponseMs: PartitionDependencies['lastControllerResponseMs']
+  proposeIsr: PartitionDependencies['proposeIsr']
+  readonly recompress: PartitionDependencies['recompress']
   /** A replica has begun to lead, in a new leader epoch. Its `watchers` tell when that is over. */
   onLead(partition: Partition): void
   onUnreachable(brokerId: number): void
@@ -55,10 +55,10 @@ export interface ReplicaManagerNeeds {
 
 export class ReplicaManager {
   /** Shared by the producers of all partitions. */
-  readonly recompress: PartitionNeeds['recompress']
+  readonly recompress: PartitionDependencies['recompress']
   readonly expansionQueue: ExpansionQueue
-  readonly #needs: ReplicaManagerNeeds
-  readonly #partitionNeeds: PartitionNeeds
+  readonly #deps: ReplicaManagerDependencies
+  readonly #partitionDeps: PartitionDependencies
   /** By the settings of a topic in the metadata, so that its partitions share them. */
   readonly #configs = new WeakMap<object, Configs>()
   readonly #hosted = new Map<string, Map<number, Partition>>()
@@ -75,17 +75,17 @@ export class ReplicaManager {
   #closed = false
   #hasSwept = false
 
-  constructor(needs: ReplicaManagerNeeds) {
-    this.#needs = needs
-    this.expansionQueue = new ExpansionQueue(needs.ports.timers)
+  constructor(deps: ReplicaManagerDependencies) {
+    this.#deps = deps
+    this.expansionQueue = new ExpansionQueue(deps.ports.timers)
     const {
       brokerId,
       config,
       ports: { clock, logger, metrics },
       recompress
-    } = needs
+    } = deps
     this.recompress = recompress
-    this.#partitionNeeds = {
+    this.#partitionDeps = {
       brokerId,
       recompress,
       clock,
@@ -94,28 +94,28 @@ export class ReplicaManager {
       waiterLimit: new WaiterLimit(config['max.parked.requests']),
       parkedMax: config['max.parked.requests'],
       lagMaxMs: config['replica.lag.time.max.ms'],
-      lastControllerResponseMs: needs.lastControllerResponseMs,
+      lastControllerResponseMs: deps.lastControllerResponseMs,
       eligibleBrokerEpoch: (id) => {
-        const broker = needs.image().brokers.get(id)
-        return isActive(broker) && !needs.isDisconnected(id) ? broker.epoch : undefined
+        const broker = deps.image().brokers.get(id)
+        return isActive(broker) && !deps.isDisconnected(id) ? broker.epoch : undefined
       },
       proposeIsr: (of, isr) => {
         metrics.count('weir_isr_changes_total')
-        needs.proposeIsr(of, isr)
+        deps.proposeIsr(of, isr)
       },
       onOffline: ({ index, log, topic, topicId }) => {
-        needs.onReplicaFailed({ topicId, topic, partition: index, lost: log.isLost })
+        deps.onReplicaFailed({ topicId, topic, partition: index, lost: log.isLost })
       }
     }
   }
 
   get waiterLimit(): WaiterLimit {
-    return this.#partitionNeeds.waiterLimit
+    return this.#partitionDeps.waiterLimit
   }
 
   /** For each partition of a request: one with thousands of them is worked off in one turn, to keep their order. */
   keepAlive(): void {
-    this.#needs.keepAlive()
+    this.#deps.keepAlive()
   }
 
   start(): void {
@@ -141,8 +141,8 @@ export class ReplicaManager {
 
   async #apply(delta: MetadataDelta, previous: MetadataImage, next: MetadataImage): Promise<void> {
     for (const follower of this.#followers.values()) follower.checkBrokerEpoch()
-    const changes = localChanges(this.#needs.brokerId, delta, previous, next)
-    const { timers } = this.#needs.ports
+    const changes = localChanges(this.#deps.brokerId, delta, previous, next)
+    const { timers } = this.#deps.ports
     const of = (wanted: LocalChangeKind) => changes.filter(({ kind }) => kind === wanted)
     await forEachYielding(timers, of('delete'), LOGS_AT_ONCE, (change) => this.#remove(change, next))
     // The most wanted first: all groups and transactions wait for internal topics, and followers for leaders.
@@ -162,7 +162,7 @@ export class ReplicaManager {
   }
 
   async #takeRoles(changes: readonly LocalChange[], image: MetadataImage): Promise<void> {
-    const { clock, logger, timers } = this.#needs.ports
+    const { clock, logger, timers } = this.#deps.ports
     const areMany = changes.length > LOGGED_ROLES_MAX
     let opened = 0
     let toldMs = clock.monotonicMs()
@@ -186,16 +186,16 @@ export class ReplicaManager {
   async #sweep(image: MetadataImage): Promise<void> {
     this.#hasSwept = true
     try {
-      await this.#needs.logs.setAsideStrays((topic, partition) => {
+      await this.#deps.logs.setAsideStrays((topic, partition) => {
         const topicId = image.topicIdByName.get(topic)
         return (
           topicId !== undefined &&
-          partitionOf(image, topicId, partition)?.replicas.includes(this.#needs.brokerId) === true
+          partitionOf(image, topicId, partition)?.replicas.includes(this.#deps.brokerId) === true
         )
       })
     } catch (error) {
       if (!(error instanceof DiskError)) throw error
-      this.#needs.ports.logger.error('stray directories could not be set aside', {
+      this.#deps.ports.logger.error('stray directories could not be set aside', {
         code: error.code,
         path: error.path,
         reason: error.message
@@ -205,7 +205,7 @@ export class ReplicaManager {
 
   async close(): Promise<void> {
     this.#closed = true
-    if (this.#isrTimer !== undefined) this.#needs.ports.timers.cancel(this.#isrTimer)
+    if (this.#isrTimer !== undefined) this.#deps.ports.timers.cancel(this.#isrTimer)
     for (const follower of this.#followers.values()) follower.close()
     this.#followers.clear()
     for (const partition of this.partitions()) partition.retire(ErrorCode.NOT_LEADER_OR_FOLLOWER)
@@ -247,7 +247,7 @@ export class ReplicaManager {
   #roleOfFailed({ topicId, partition }: ReplicaName): LocalChange | undefined {
     const topic = this.#image.topics.get(topicId)
     const image = topic?.partitions[partition]
-    const { brokerId } = this.#needs
+    const { brokerId } = this.#deps
     if (this.#closed || topic === undefined || image?.replicas.includes(brokerId) !== true) return undefined
     if (this.partition(topicId, partition)?.log.offline === false) return undefined
     const kind = image.leader === -1 ? 'stop' : image.leader === brokerId ? 'lead' : 'follow'
@@ -261,7 +261,7 @@ export class ReplicaManager {
       if (led === 0) this.#ledCounts.delete(topicId)
       else this.#ledCounts.set(topicId, led)
     }
-    const { metrics } = this.#needs.ports
+    const { metrics } = this.#deps.ports
     metrics.gauge(
       'weir_partitions_hosted',
       [...this.#hosted.values()].reduce((sum, { size }) => sum + size, 0)
@@ -284,7 +284,7 @@ export class ReplicaManager {
     if (partition === undefined) return
     this.#unfollow(partition)
     await this.#guard(change, () => partition.lead(change.image, logLevel))
-    if (partition.leader !== undefined) this.#needs.onLead(partition)
+    if (partition.leader !== undefined) this.#deps.onLead(partition)
   }
 
   async #follow(change: LocalChange, image: MetadataImage): Promise<void> {
@@ -293,7 +293,7 @@ export class ReplicaManager {
     this.#unfollow(partition)
     await this.#guard(change, () => partition.follow(change.image))
     const leader = change.image.leader
-    if (this.#closed || leader < 0 || leader === this.#needs.brokerId || partition.image !== change.image) return
+    if (this.#closed || leader < 0 || leader === this.#deps.brokerId || partition.image !== change.image) return
     this.#followerOf(leader).add(partition)
   }
 
@@ -322,20 +322,20 @@ export class ReplicaManager {
       log,
       config: configs.topic,
       image: change.image,
-      needs: this.#partitionNeeds
+      deps: this.#partitionDeps
     })
     let byIndex = this.#hosted.get(change.topicId)
     if (byIndex === undefined) this.#hosted.set(change.topicId, (byIndex = new Map<number, Partition>()))
     byIndex.set(change.partition, partition)
     this.#hostedList = undefined
     // A check of its files may have come first.
-    if (log.offline) this.#partitionNeeds.onOffline(partition)
+    if (log.offline) this.#partitionDeps.onOffline(partition)
     return partition
   }
 
   #openLog(change: LocalChange, image: MetadataImage): Promise<PartitionLog> {
     const { topic, topicId, partition } = change
-    return this.#needs.logs.open({ topic, partition, topicId, config: this.#configsOf(topicId, image).log })
+    return this.#deps.logs.open({ topic, partition, topicId, config: this.#configsOf(topicId, image).log })
   }
 
   #configsOf(topicId: string, image: MetadataImage): Configs {
@@ -343,7 +343,7 @@ export class ReplicaManager {
     const known = this.#configs.get(settings)
     if (known !== undefined) return known
     const topic = topicConfig(settings)
-    const configs = { topic, log: logConfigOf(topic, this.#needs.config) }
+    const configs = { topic, log: logConfigOf(topic, this.#deps.config) }
     this.#configs.set(settings, configs)
     return configs
   }
@@ -362,7 +362,7 @@ export class ReplicaManager {
     }
     // Clients cannot delete internal topics: this one made way for that of a coordinator, and had records of a client.
     const mayHoldRecords = isInternalTopic(change.topic) && !image.topics.has(change.topicId)
-    await this.#guard(change, () => this.#needs.logs.delete(change, mayHoldRecords))
+    await this.#guard(change, () => this.#deps.logs.delete(change, mayHoldRecords))
   }
 
   #reconfigure(delta: MetadataDelta, next: MetadataImage): void {
@@ -381,7 +381,7 @@ export class ReplicaManager {
       return await act()
     } catch (error) {
       if (!(error instanceof DiskError)) throw error
-      this.#needs.ports.logger.error('partition cannot be used', {
+      this.#deps.ports.logger.error('partition cannot be used', {
         topic: change.topic,
         partition: change.partition,
         change: change.kind,
@@ -389,7 +389,7 @@ export class ReplicaManager {
         path: error.path,
         reason: error.message
       })
-      this.#needs.onReplicaFailed(change)
+      this.#deps.onReplicaFailed(change)
       return undefined
     }
   }
@@ -399,9 +399,9 @@ export class ReplicaManager {
   #followerOf(leaderId: number): ReplicaFollower {
     const known = this.#followers.get(leaderId)
     if (known !== undefined) return known
-    const { ports, config } = this.#needs
+    const { ports, config } = this.#deps
     const follower = new ReplicaFollower({
-      brokerId: this.#needs.brokerId,
+      brokerId: this.#deps.brokerId,
       leaderId,
       timers: ports.timers,
       network: ports.network,
@@ -411,14 +411,14 @@ export class ReplicaManager {
         this.keepAlive()
       },
       backoffMs: config['replica.fetch.backoff.ms'],
-      address: () => this.#needs.image().brokers.get(leaderId)?.address,
-      brokerEpoch: () => this.#needs.brokerEpoch(),
+      address: () => this.#deps.image().brokers.get(leaderId)?.address,
+      brokerEpoch: () => this.#deps.brokerEpoch(),
       onUnreachable: () => {
-        this.#needs.onUnreachable(leaderId)
+        this.#deps.onUnreachable(leaderId)
       },
       onNoSpace: ({ topicId, topic, index, image }) => {
         // Otherwise producers would wait for it for replica.lag.time.max.ms.
-        if (image.isr.includes(this.#needs.brokerId)) this.#needs.onReplicaFailed({ topicId, topic, partition: index })
+        if (image.isr.includes(this.#deps.brokerId)) this.#deps.onReplicaFailed({ topicId, topic, partition: index })
       },
       onTruncatedBelowHighWatermark: (partition, offset) => {
         ports.metrics.count('weir_truncated_below_high_watermark_total')
@@ -447,7 +447,7 @@ export class ReplicaManager {
   // ---- leading --------------------------------------------------------------------------------------------
 
   #scheduleIsrCheck(): void {
-    this.#isrTimer = this.#needs.ports.timers.after(this.#needs.config['replica.lag.time.max.ms'] / 4, () => {
+    this.#isrTimer = this.#deps.ports.timers.after(this.#deps.config['replica.lag.time.max.ms'] / 4, () => {
       void this.checkIsrs()
       this.#scheduleIsrCheck()
     })
@@ -455,8 +455,8 @@ export class ReplicaManager {
 
   /** Also call it when `isDisconnected` has changed. */
   checkIsrs(): Promise<void> {
-    const { unsettled } = this.#partitionNeeds
-    return forEachYielding(this.#needs.ports.timers, [...unsettled], 1, (leader) => {
+    const { unsettled } = this.#partitionDeps
+    return forEachYielding(this.#deps.ports.timers, [...unsettled], 1, (leader) => {
       if (unsettled.has(leader)) leader.checkIsr()
     })
   }

@@ -5,10 +5,10 @@ import { fault, type Fault } from '../../src/base/error-code.ts'
 import { NODE, type Principal } from '../../src/base/principal.ts'
 import type { Clock, Timers } from '../../src/ports.ts'
 import { buildControlBatch } from '../../src/records/builder.ts'
-import { findLeader, leadershipFault, type LookupNeeds } from './lookup.ts'
+import { findLeader, leadershipFault, type LookupDependencies } from './lookup.ts'
 import type { Partition } from './partition.ts'
 
-export interface MarkerNeeds extends LookupNeeds {
+export interface MarkerDependencies extends LookupDependencies {
   readonly clock: Clock
   readonly timers: Timers
   /** The marker is in the log. */
@@ -28,15 +28,15 @@ export interface WantedMarker {
 
 /** Resolves when the marker is replicated, or with why it is not. */
 export async function writeMarker(
-  needs: MarkerNeeds,
+  deps: MarkerDependencies,
   wanted: WantedMarker,
   timeoutMs: number,
   who: Principal = NODE
 ): Promise<Fault | undefined> {
-  const found = findLeader(needs, who, 'writeMarkers', { ...wanted, leaderEpoch: -1 })
+  const found = findLeader(deps, who, 'writeMarkers', { ...wanted, leaderEpoch: -1 })
   if (!found.ok) return found.fault
-  const failure = await appendMarker(needs, found.value, wanted, timeoutMs)
-  needs.access.audit(who, {
+  const failure = await appendMarker(deps, found.value, wanted, timeoutMs)
+  deps.access.audit(who, {
     method: 'WriteTxnMarkers',
     resource: `TOPIC:${wanted.topic}`,
     fault: failure,
@@ -50,7 +50,7 @@ function markerType({ isCommitted }: WantedMarker) {
 }
 
 function appendMarker(
-  needs: MarkerNeeds,
+  deps: MarkerDependencies,
   partition: Partition,
   wanted: WantedMarker,
   timeoutMs: number
@@ -69,7 +69,7 @@ function appendMarker(
           producerId,
           producerEpoch,
           coordinatorEpoch,
-          timestamp: needs.clock.wallMs()
+          timestamp: deps.clock.wallMs()
         })
       )
       if (!appended.ok) return Promise.resolve(appended.fault)
@@ -77,23 +77,23 @@ function appendMarker(
       // Also after an internal error: a retry finds the marker in the log and does not get here.
       if (log.logEndOffset > endBefore) {
         partition.admission.ended(wanted, wanted.raisesEpoch)
-        needs.onMarker(partition, producerId, isCommitted)
+        deps.onMarker(partition, producerId, isCommitted)
       }
     }
   }
   return new Promise((resolve) => {
-    const timer = needs.timers.after(timeoutMs, () => {
+    const timer = deps.timers.after(timeoutMs, () => {
       cancel?.()
       resolve(fault('REQUEST_TIMED_OUT', `the replicas did not confirm the marker within ${timeoutMs} ms`, 'retry'))
     })
     const cancel = leader.awaitHighWatermark(log.logEndOffset, (code) => {
-      needs.timers.cancel(timer)
+      deps.timers.cancel(timer)
       resolve(
-        code === 0 ? undefined : leadershipFault(needs.image(), partition.topicId, { ...wanted, leaderEpoch: -1 }, code)
+        code === 0 ? undefined : leadershipFault(deps.image(), partition.topicId, { ...wanted, leaderEpoch: -1 }, code)
       )
     })
     if (cancel !== undefined) return
-    needs.timers.cancel(timer)
+    deps.timers.cancel(timer)
     resolve(fault('THROTTLING_QUOTA_EXCEEDED', 'too many requests wait (max.parked.requests)', 'retry later'))
   })
 }

@@ -10,7 +10,7 @@ import type { AdminCalls } from '../cluster/admin-calls.ts'
 import type { BrokerCalls } from '../cluster/broker-calls.ts'
 import { MarkerQueue } from './marker-queue.ts'
 import type { TransactionPartitions } from './transaction-records.ts'
-import type { Place } from './transitions.ts'
+import type { TopicPartition } from '../../src/base/topic-partition.ts'
 
 export interface Marker {
   readonly producerId: number
@@ -45,7 +45,7 @@ const NOT_NEEDED: ReadonlySet<number> = new Set([
 
 export function transactionMarkers({ brokerCalls, calls, image }: MarkerRoutes, random: Random): TransactionMarkers {
   /** Resolves with whether each is still needed. It looks for the leaders again, since the markers may have waited. */
-  const send = async (markers: readonly (Marker & Place)[]) => {
+  const send = async (markers: readonly (Marker & TopicPartition)[]) => {
     const codes = (await brokerCalls.askLeaders(methods.replica.writeMarkers, markers, CALLER)).map((answer) =>
       'code' in answer ? answer.code : (answer.status?.code ?? 0)
     )
@@ -54,7 +54,7 @@ export function transactionMarkers({ brokerCalls, calls, image }: MarkerRoutes, 
     return codes.map((code, index) => code !== 0 && !NOT_NEEDED.has(code) && !deleted.has(markers[index]!))
   }
   /** By broker id, so that a silent broker holds up no other. */
-  const queues = new Map<number, MarkerQueue<Marker & Place, boolean>>()
+  const queues = new Map<number, MarkerQueue<Marker & TopicPartition, boolean>>()
   const queueOf = (leader: number) => {
     if (!queues.has(leader)) queues.set(leader, new MarkerQueue(send))
     return queues.get(leader)!
@@ -65,7 +65,7 @@ export function transactionMarkers({ brokerCalls, calls, image }: MarkerRoutes, 
    */
   const attempts = new Map<string, Promise<unknown>>()
   /** Resolves with the partitions that still need the marker. */
-  const writeOnce = async (marker: Marker, wanted: readonly Place[]): Promise<readonly Place[]> => {
+  const writeOnce = async (marker: Marker, wanted: readonly TopicPartition[]): Promise<readonly TopicPartition[]> => {
     const key = `${marker.producerId} ${marker.coordinatorEpoch}`
     while (attempts.has(key)) await attempts.get(key)
     const writes = Array.from(byLeader(image(), wanted), async ([leader, places]) => {
@@ -80,7 +80,7 @@ export function transactionMarkers({ brokerCalls, calls, image }: MarkerRoutes, 
   }
   return {
     write: async (marker, partitions, timers) => {
-      let left: readonly Place[] = [...partitions].flatMap(([topic, ids]) =>
+      let left: readonly TopicPartition[] = [...partitions].flatMap(([topic, ids]) =>
         Array.from(ids, (partition) => ({ topic, partition }))
       )
       for (let attempt = 1; left.length > 0; attempt++) {
@@ -101,7 +101,7 @@ export function transactionMarkers({ brokerCalls, calls, image }: MarkerRoutes, 
 }
 
 /** Only the active controller can tell: a broker that does not know a partition may have old metadata. */
-async function deletedAmong(places: readonly Place[], calls: AdminCalls): Promise<readonly Place[]> {
+async function deletedAmong(places: readonly TopicPartition[], calls: AdminCalls): Promise<readonly TopicPartition[]> {
   const names = [...new Set(places.map(({ topic }) => topic))].slice(0, ASKED_TOPICS_MAX)
   try {
     const { topics } = await calls.describeTopics({ names }, CALLER)
@@ -119,8 +119,11 @@ async function deletedAmong(places: readonly Place[], calls: AdminCalls): Promis
 }
 
 /** Those without a leader are under -1. */
-function byLeader(image: MetadataImage, places: readonly Place[]): ReadonlyMap<number, readonly Place[]> {
-  const found = new Map<number, Place[]>()
+function byLeader(
+  image: MetadataImage,
+  places: readonly TopicPartition[]
+): ReadonlyMap<number, readonly TopicPartition[]> {
+  const found = new Map<number, TopicPartition[]>()
   for (const place of places) {
     const leader = topicByName(image, place.topic)?.partitions[place.partition]?.leader ?? -1
     if (!found.has(leader)) found.set(leader, [])

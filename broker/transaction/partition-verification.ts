@@ -27,14 +27,14 @@ const PASSING: ReadonlySet<number> = new Set([
   ErrorCode.REQUEST_TIMED_OUT
 ])
 
-export interface JoinNeeds {
+export interface JoinDependencies {
   readonly clock: Clock
   readonly timers: Timers
   readonly brokerCalls: BrokerCalls
   readonly image: () => MetadataImage
 }
 
-export function joinTransactionOver({ brokerCalls, clock, image, timers }: JoinNeeds): JoinTransaction {
+export function joinTransactionOver({ brokerCalls, clock, image, timers }: JoinDependencies): JoinTransaction {
   const ask = async (
     request: Parameters<typeof methods.replica.joinTransaction.encodeRequest>[0],
     id: string,

@@ -10,7 +10,8 @@ import type { CoordinatorRuntime } from '../coordinator/runtime.ts'
 import { asFault, callShard, callShardAsync, type ShardHandle } from '../coordinator/shard-calls.ts'
 import type { TransactionRecord, TransactionState } from './transaction-records.ts'
 import { unknownId, type TransactionListing, type TransactionShard } from './transaction-shard.ts'
-import type { End, Place, Producer } from './transitions.ts'
+import type { TopicPartition } from '../../src/base/topic-partition.ts'
+import type { End, Producer } from './transitions.ts'
 
 /** The longest string that Kafka's records can hold. */
 const ID_BYTES_MAX = 32_767
@@ -70,7 +71,7 @@ export class TransactionCoordinator {
   async addPartitions(
     id: string,
     producer: Producer,
-    places: readonly Place[],
+    places: readonly TopicPartition[],
     who: Principal
   ): Promise<readonly (Fault | undefined)[]> {
     const found = await this.#shardFor(who, 'addPartitionsToTransaction', id)
@@ -85,7 +86,7 @@ export class TransactionCoordinator {
   }
 
   /** `place`: where the group keeps its offsets. */
-  async addOffsets(id: string, producer: Producer, place: Place, who: Principal): Promise<Fault | undefined> {
+  async addOffsets(id: string, producer: Producer, place: TopicPartition, who: Principal): Promise<Fault | undefined> {
     const found = await this.#shardFor(who, 'addOffsetsToTransaction', id)
     return callShardAsync(found, (shard) => shard.join(id, producer, [place]), asFault)
   }
@@ -96,7 +97,7 @@ export class TransactionCoordinator {
   }
 
   /** For the leader of `place`, which has a batch of the producer. With `joins` the place becomes part of it. */
-  async admit(id: string, producer: Producer, place: Place, joins: boolean): Promise<Fault | undefined> {
+  async admit(id: string, producer: Producer, place: TopicPartition, joins: boolean): Promise<Fault | undefined> {
     const found = await this.#shard(id)
     return callShardAsync(
       found,

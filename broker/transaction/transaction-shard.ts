@@ -4,6 +4,7 @@
 import { sleep } from '../../src/base/async.ts'
 import { fault, ok, refuse, refuseWith, type Fault, type Result } from '../../src/base/error-code.ts'
 import { StringMap } from '../../src/base/string-map.ts'
+import type { TopicPartition } from '../../src/base/topic-partition.ts'
 import type { Timer } from '../../src/ports.ts'
 import type { IdLimit } from '../coordinator/id-limit.ts'
 import type { Shard, ShardContext } from '../coordinator/shard.ts'
@@ -24,7 +25,6 @@ import {
   producerOf,
   unknownProducer,
   type End,
-  type Place,
   type Producer
 } from './transitions.ts'
 
@@ -35,7 +35,7 @@ export interface TransactionSettings {
   readonly expirationMs: number
 }
 
-export interface TransactionNeeds {
+export interface TransactionDependencies {
   readonly settings: TransactionSettings
   readonly markers: TransactionMarkers
   /** Why no transactional id may be registered now. */
@@ -67,12 +67,12 @@ export interface TransactionListing {
 
 export class TransactionShard implements Shard<TransactionRecord> {
   readonly #context: ShardContext<TransactionRecord>
-  readonly #needs: TransactionNeeds
+  readonly #deps: TransactionDependencies
   readonly #transactions = new StringMap<Transaction>()
 
-  constructor(context: ShardContext<TransactionRecord>, needs: TransactionNeeds) {
+  constructor(context: ShardContext<TransactionRecord>, deps: TransactionDependencies) {
     this.#context = context
-    this.#needs = needs
+    this.#deps = deps
   }
 
   // ---- shard ------------------------------------------------------------------------------------------------
@@ -163,7 +163,7 @@ export class TransactionShard implements Shard<TransactionRecord> {
     // replicas need not be asked for that.
     while (!(await this.#context.write([])).ok) await sleep(timers, RETRY_MS)
     if (transaction.state !== state) return
-    await this.#needs.markers.write(
+    await this.#deps.markers.write(
       {
         producerId: state.producerId,
         producerEpoch: state.producerEpoch,
@@ -199,7 +199,7 @@ export class TransactionShard implements Shard<TransactionRecord> {
   }
 
   #expire(): void {
-    const beforeMs = this.#context.clock.wallMs() - this.#needs.settings.expirationMs
+    const beforeMs = this.#context.clock.wallMs() - this.#deps.settings.expirationMs
     const over = [...this.#transactions.values()].filter(
       ({ state }) => state.lastUpdateMs < beforeMs && state.status !== 'Ongoing' && ending(state) === undefined
     )
@@ -216,7 +216,7 @@ export class TransactionShard implements Shard<TransactionRecord> {
    * which goes on after an error.
    */
   async initialize(id: string, timeoutMs: number, former: Producer | undefined): Promise<Result<Producer>> {
-    const { timeoutMaxMs } = this.#needs.settings
+    const { timeoutMaxMs } = this.#deps.settings
     if (timeoutMs <= 0 || timeoutMs > timeoutMaxMs) {
       return refuse(
         'INVALID_TRANSACTION_TIMEOUT',
@@ -252,7 +252,7 @@ export class TransactionShard implements Shard<TransactionRecord> {
         transaction
       )
     }
-    const newId = isExhausted(state) ? await this.#needs.newProducerId() : ok(undefined)
+    const newId = isExhausted(state) ? await this.#deps.newProducerId() : ok(undefined)
     if (!newId.ok) return newId
     if (transaction.state !== state) return refuse('CONCURRENT_TRANSACTIONS', 'another instance was faster', 'retry')
     const written = this.#save(
@@ -265,10 +265,10 @@ export class TransactionShard implements Shard<TransactionRecord> {
   }
 
   async #begin(id: string, timeoutMs: number): Promise<Result<Producer>> {
-    const newId = await this.#needs.newProducerId()
+    const newId = await this.#deps.newProducerId()
     if (!newId.ok) return newId
     if (this.#transactions.has(id)) return refuse('CONCURRENT_TRANSACTIONS', 'another instance was faster', 'retry')
-    const exceeded = this.#needs.checkLimit()
+    const exceeded = this.#deps.checkLimit()
     if (exceeded !== undefined) return refuseWith(exceeded)
     const value = newState(newId.value, timeoutMs, this.#context.clock.wallMs())
     const written = await this.#context.write([{ transactionalId: id, value }])
@@ -281,7 +281,7 @@ export class TransactionShard implements Shard<TransactionRecord> {
   }
 
   /** Resolves when the partitions are in the transaction for good: then they will get a marker. */
-  async join(id: string, producer: Producer, places: readonly Place[]): Promise<Fault | undefined> {
+  async join(id: string, producer: Producer, places: readonly TopicPartition[]): Promise<Fault | undefined> {
     const transaction = this.#transactions.get(id)
     if (transaction === undefined) return unknownProducer(id)
     await this.#whenOver(transaction)
@@ -294,7 +294,7 @@ export class TransactionShard implements Shard<TransactionRecord> {
   }
 
   /** Why this producer may not write to `place` now. */
-  async verify(id: string, producer: Producer, place: Place): Promise<Fault | undefined> {
+  async verify(id: string, producer: Producer, place: TopicPartition): Promise<Fault | undefined> {
     const state = this.#transactions.get(id)?.state
     if (state?.producerId !== producer.producerId) return unknownProducer(id)
     if (state.producerEpoch !== producer.producerEpoch) return fenced(producer, state)
@@ -311,7 +311,7 @@ export class TransactionShard implements Shard<TransactionRecord> {
     if (transaction === undefined) return refuseWith(unknownProducer(id))
     await this.#whenOver(transaction)
     const { state } = transaction
-    const nextId = end.raisesEpoch && isExhausted(state) ? await this.#needs.newProducerId() : ok(undefined)
+    const nextId = end.raisesEpoch && isExhausted(state) ? await this.#deps.newProducerId() : ok(undefined)
     if (!nextId.ok) return nextId
     const next = ended(id, transaction.state, end, this.#context.clock.wallMs(), nextId.value)
     if (!next.ok) return next

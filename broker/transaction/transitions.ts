@@ -4,6 +4,7 @@
 // raises it, so that nothing that was sent late can get into the next transaction.
 
 import { fault, ok, refuse, refuseWith, type Fault, type Result } from '../../src/base/error-code.ts'
+import type { TopicPartition } from '../../src/base/topic-partition.ts'
 import type { TransactionPartitions, TransactionState } from './transaction-records.ts'
 
 /** The last one with which a producer may begin transactions; the next one ends what is open. */
@@ -15,8 +16,6 @@ export interface Producer {
   readonly producerId: number
   readonly producerEpoch: number
 }
-
-export type Place = { readonly topic: string; readonly partition: number }
 
 const concurrent = (what: string): Fault =>
   fault('CONCURRENT_TRANSACTIONS', `the transaction before is still being ${what}`, 'retry')
@@ -100,7 +99,7 @@ export function joined(
   id: string,
   state: TransactionState,
   producer: Producer,
-  places: readonly Place[],
+  places: readonly TopicPartition[],
   nowMs: number
 ): Result<TransactionState> {
   if (producer.producerId !== state.producerId) return refuseWith(unknownProducer(id))
@@ -126,7 +125,7 @@ export function joined(
   })
 }
 
-export function includes({ partitions }: TransactionState, { partition, topic }: Place): boolean {
+export function includes({ partitions }: TransactionState, { partition, topic }: TopicPartition): boolean {
   return partitions.get(topic)?.has(partition) === true
 }
 

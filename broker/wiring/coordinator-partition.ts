@@ -7,7 +7,7 @@ import { methods } from '../../src/rpc/protos.ts'
 import type { BrokerCalls } from '../cluster/broker-calls.ts'
 import type { LedPartition } from '../coordinator/shard.ts'
 import { DamageError } from '../log/segment/corruption.ts'
-import { Leadership, type LeadershipNeeds } from '../replica/leadership-check.ts'
+import { Leadership, type LeadershipDependencies } from '../replica/leadership-check.ts'
 import type { Partition } from '../replica/partition.ts'
 
 const READ_BYTES = 1024 * 1024
@@ -16,9 +16,9 @@ const EPOCH_TIMEOUT_MS = 500
 const NOT_LEADER = fault('NOT_LEADER_OR_FOLLOWER', 'this broker no longer leads the partition')
 
 /** `partition` leads now. What this returns is good for this leader epoch only. */
-export function ledPartition(partition: Partition, needs: LeadershipNeeds): LedPartition {
+export function ledPartition(partition: Partition, deps: LeadershipDependencies): LedPartition {
   const { index, leader, leaderEpoch, log } = partition
-  const leadership = new Leadership(needs, partition)
+  const leadership = new Leadership(deps, partition)
   const refusal = (): Fault | undefined => {
     if (leader === undefined || partition.leader !== leader) return NOT_LEADER
     if (leader.hasMinIsr && leader.mayWait) return undefined
@@ -82,7 +82,7 @@ export function ledPartition(partition: Partition, needs: LeadershipNeeds): LedP
 }
 
 /** Asks other brokers which leader epoch they know. */
-export function epochKnownBy(calls: BrokerCalls): LeadershipNeeds['epochKnownBy'] {
+export function epochKnownBy(calls: BrokerCalls): LeadershipDependencies['epochKnownBy'] {
   return async (brokerId, { index: partition, topicId }) => {
     try {
       const { leaderEpoch } = await calls.call(

@@ -10,23 +10,23 @@ import { epochKnownBy, ledPartition } from './coordinator-partition.ts'
 import { groupRuntime } from './create-group-coordinator.ts'
 import { GroupCoordinator, type GroupAdmission } from '../group/group-coordinator.ts'
 import type { Partition } from '../replica/partition.ts'
-import type { MarkerNeeds } from '../replica/write-marker.ts'
+import type { MarkerDependencies } from '../replica/write-marker.ts'
 import { transactionRuntime, type TransactionParts } from './create-transaction-coordinator.ts'
 import { forOffsetCommits, joinTransactionOver } from '../transaction/partition-verification.ts'
 import { TransactionCoordinator } from '../transaction/transaction-coordinator.ts'
 
-export interface CoordinatorNeeds extends TransactionParts {
+export interface CoordinatorDependencies extends TransactionParts {
   readonly access: Access
   readonly partition: (topicId: string, index: number) => Partition | undefined
 }
 
 export type Coordinators = ReturnType<typeof coordinatorsOf>
 
-export function coordinatorsOf(config: BrokerConfig, ports: Ports, needs: CoordinatorNeeds) {
-  const { access, brokerCalls, image, partition } = needs
+export function coordinatorsOf(config: BrokerConfig, ports: Ports, deps: CoordinatorDependencies) {
+  const { access, brokerCalls, image, partition } = deps
   const { clock, timers } = ports
   const groupShards = groupRuntime(config, ports, image, access)
-  const transactionShards = transactionRuntime(config, ports, needs)
+  const transactionShards = transactionRuntime(config, ports, deps)
   const joinTransaction = joinTransactionOver({ brokerCalls, clock, timers, image })
   /** Offsets that a group commits in a transaction are let in as records of the partition that keeps them. */
   const admissionOf = (groupId: string): GroupAdmission | undefined => {
@@ -41,7 +41,7 @@ export function coordinatorsOf(config: BrokerConfig, ports: Ports, needs: Coordi
           ask: (transaction, producer) => joinTransaction(transaction, producer, place!).then(forOffsetCommits)
         }
   }
-  const onMarker: MarkerNeeds['onMarker'] = ({ index, topicId }, producerId, isCommitted) => {
+  const onMarker: MarkerDependencies['onMarker'] = ({ index, topicId }, producerId, isCommitted) => {
     if (image().topicIdByName.get(OFFSETS_TOPIC) !== topicId) return
     groupShards.endTransaction(index, producerId, isCommitted)
   }

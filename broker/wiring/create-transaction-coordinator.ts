@@ -24,7 +24,7 @@ export interface TransactionParts extends MarkerRoutes {
 export function transactionRuntime(config: BrokerConfig, ports: Ports, parts: TransactionParts): TransactionRuntime {
   const { image, producerIds } = parts
   const { clock, timers, random, logger, metrics, onInternalError } = ports
-  const needs = {
+  const deps = {
     markers: transactionMarkers(parts, random),
     newProducerId: () => newProducerId(producerIds),
     checkLimit: idLimit(
@@ -54,7 +54,7 @@ export function transactionRuntime(config: BrokerConfig, ports: Ports, parts: Tr
     image,
     onInternalError,
     writeTimeoutMs: config['offsets.commit.timeout.ms'],
-    newShard: (context) => new TransactionShard(context, needs)
+    newShard: (context) => new TransactionShard(context, deps)
   })
   return runtime
 }

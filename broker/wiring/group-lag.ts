@@ -1,7 +1,7 @@
 // Measures how far behind the groups of this broker are, for /metrics.
 
 import { NODE } from '../../src/base/principal.ts'
-import { ErrorBoundary, type BoundaryNeeds } from '../../src/error-boundary.ts'
+import { ErrorBoundary, type BoundaryDependencies } from '../../src/error-boundary.ts'
 import type { Clock, Metrics, Timer } from '../../src/ports.ts'
 import { methods } from '../../src/rpc/protos.ts'
 import type { BrokerCalls } from '../cluster/broker-calls.ts'
@@ -16,7 +16,7 @@ const PARTITIONS_MAX = 10_000
 const RECORDS = 'weir_group_lag_records'
 const AGE = 'weir_group_lag_ms'
 
-export interface GroupLagNeeds extends BoundaryNeeds {
+export interface GroupLagDependencies extends BoundaryDependencies {
   readonly clock: Clock
   readonly metrics: Metrics
   readonly groups: GroupCoordinator
@@ -34,15 +34,15 @@ interface Lag {
 }
 
 export class GroupLagMetrics {
-  readonly #needs: GroupLagNeeds
+  readonly #deps: GroupLagDependencies
   readonly #boundary: ErrorBoundary
   #shown: readonly Labels[] = []
   #timer: Timer | undefined
   #closed = false
 
-  constructor(needs: GroupLagNeeds) {
-    this.#needs = needs
-    this.#boundary = new ErrorBoundary(needs, { task: 'group lag metrics' })
+  constructor(deps: GroupLagDependencies) {
+    this.#deps = deps
+    this.#boundary = new ErrorBoundary(deps, { task: 'group lag metrics' })
   }
 
   start(): void {
@@ -57,12 +57,12 @@ export class GroupLagMetrics {
 
   close(): void {
     this.#closed = true
-    if (this.#timer !== undefined) this.#needs.timers.cancel(this.#timer)
+    if (this.#timer !== undefined) this.#deps.timers.cancel(this.#timer)
   }
 
   /** Once. Groups and topics that are gone lose their figures. */
   async measure(): Promise<void> {
-    const { metrics } = this.#needs
+    const { metrics } = this.#deps
     const lags = [...(await this.#lags()).values()]
     for (const labels of this.#shown) for (const name of [RECORDS, AGE]) metrics.gauge(name, undefined, labels)
     for (const { ageMs, labels, records } of lags) {
@@ -74,7 +74,7 @@ export class GroupLagMetrics {
 
   /** The sum of the records and the greatest age, by group and topic. */
   async #lags(): Promise<ReadonlyMap<string, Lag>> {
-    const { brokerCalls, clock } = this.#needs
+    const { brokerCalls, clock } = this.#deps
     const committed = await this.#committed()
     const found = await brokerCalls.askLeaders(methods.data.describeLag, committed, {
       principal: NODE,
@@ -98,7 +98,7 @@ export class GroupLagMetrics {
   }
 
   async #committed() {
-    const { groups } = this.#needs
+    const { groups } = this.#deps
     const listed = groups.list(NODE)
     const groupIds = listed.ok ? listed.value.slice(0, GROUPS_MAX).map(({ groupId }) => groupId) : []
     const fetched = await Promise.all(

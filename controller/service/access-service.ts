@@ -23,18 +23,18 @@ const EVERYTHING: WireAcl = {
   permission: ''
 }
 
-export interface AccessServiceNeeds {
+export interface AccessServiceDependencies {
   readonly controller: ActiveController
   readonly forwarder: Forwarder
   /** Undefined when nobody is refused anything. */
   readonly authorizer: Authorizer | undefined
 }
 
-export function accessService(needs: AccessServiceNeeds): readonly Handler[] {
-  const { controller, forwarder } = needs
+export function accessService(deps: AccessServiceDependencies): readonly Handler[] {
+  const { controller, forwarder } = deps
   return [
     forwarder.idempotent(methods.admin.createAcls, async ({ acls, requestId }) => {
-      enforced(needs, acls)
+      enforced(deps, acls)
       const read = acls.map(aclOf)
       const created = await controller.submit(
         {
@@ -47,7 +47,7 @@ export function accessService(needs: AccessServiceNeeds): readonly Handler[] {
       return { acls: read.map((acl) => statusOf(acl.ok ? (created[next++] ?? undefined) : acl.fault)) }
     }),
     forwarder.idempotent(methods.admin.deleteAcls, async ({ filters, requestId }) => {
-      enforced(needs, filters)
+      enforced(deps, filters)
       const read = filters.map(aclFilterOf)
       const deleted = await controller.submit(
         {
@@ -66,13 +66,13 @@ export function accessService(needs: AccessServiceNeeds): readonly Handler[] {
       }
     }),
     forwarder.active(methods.admin.describeAcls, async ({ filter }) => {
-      enforced(needs, [])
+      enforced(deps, [])
       const wanted = valueOf(aclFilterOf(filter ?? EVERYTHING))
       const { acls } = await controller.read()
       return { acls: [...acls.values()].filter((acl) => matchesAcl(wanted, acl)) }
     }),
     forwarder.active(methods.admin.explainAccess, async (request) => {
-      const authorizer = enforced(needs, [])
+      const authorizer = enforced(deps, [])
       const { host, operation, principal, resourceName, resourceType } = request
       // The same names as in a list.
       valueOf(
@@ -128,7 +128,7 @@ export function accessService(needs: AccessServiceNeeds): readonly Handler[] {
 }
 
 /** Lists that nobody obeys would only look like security. */
-function enforced({ authorizer }: AccessServiceNeeds, items: readonly unknown[]): Authorizer {
+function enforced({ authorizer }: AccessServiceDependencies, items: readonly unknown[]): Authorizer {
   bounded(items)
   if (authorizer !== undefined) return authorizer
   throw weirError(

@@ -2,7 +2,7 @@
 // ids. A standby refuses with NOT_CONTROLLER and names the active controller.
 
 import { fault, WeirError, weirError, type Fault } from '../../src/base/error-code.ts'
-import { streamBoundary, type BoundaryNeeds } from '../../src/error-boundary.ts'
+import { streamBoundary, type BoundaryDependencies } from '../../src/error-boundary.ts'
 import { stream, unary, type Handler, type Logger, type MessageStream } from '../../src/ports.ts'
 import type {
   AlterPartitionsRequest,
@@ -26,7 +26,7 @@ const PARTITIONS_MAX = 10_000
 /** Longest wait until the other brokers know the new leaders. */
 const DRAIN_WAIT_MS = 2_000
 
-export interface BrokerServiceNeeds extends BoundaryNeeds {
+export interface BrokerServiceDependencies extends BoundaryDependencies {
   readonly controller: ActiveController
   readonly sessions: BrokerSessions
   readonly stranded: StrandedBrokers
@@ -39,13 +39,13 @@ export interface BrokerServiceNeeds extends BoundaryNeeds {
   readonly recovery: { readonly epoch: number }
 }
 
-export function brokerService(needs: BrokerServiceNeeds): readonly Handler[] {
-  const { controller } = needs
-  const elections = new LogEndElections(controller, needs.logger)
+export function brokerService(deps: BrokerServiceDependencies): readonly Handler[] {
+  const { controller } = deps
+  const elections = new LogEndElections(controller, deps.logger)
   return [
-    unary(methods.brokerLink.register, (request) => register(needs, request)),
+    unary(methods.brokerLink.register, (request) => register(deps, request)),
     stream(methods.brokerLink.watch, (incoming) => {
-      new BrokerStream(needs, incoming).start()
+      new BrokerStream(deps, incoming).start()
     }),
     unary(methods.brokerLink.alterPartitions, (request) => alterPartitions(controller, request)),
     unary(methods.brokerLink.failReplicas, async ({ brokerId, brokerEpoch, replicas }) => {
@@ -67,10 +67,13 @@ export function brokerService(needs: BrokerServiceNeeds): readonly Handler[] {
   ]
 }
 
-async function register(needs: BrokerServiceNeeds, request: RegisterBrokerRequest): Promise<RegisterBrokerResponse> {
+async function register(
+  deps: BrokerServiceDependencies,
+  request: RegisterBrokerRequest
+): Promise<RegisterBrokerResponse> {
   const { clusterId, brokerId, incarnationId, address, httpAddress, kafkaAddress, rack, directoryId } = request
-  if (!needs.controller.isActive) needs.stranded.redirected(brokerId, incarnationId)
-  const { brokerEpoch } = await needs.controller.submit({
+  if (!deps.controller.isActive) deps.stranded.redirected(brokerId, incarnationId)
+  const { brokerEpoch } = await deps.controller.submit({
     kind: 'registerBroker',
     clusterId,
     brokerId,
@@ -83,7 +86,7 @@ async function register(needs: BrokerServiceNeeds, request: RegisterBrokerReques
     hasState: request.hasState,
     topicIds: request.topicIds
   })
-  needs.sessions.started(brokerId, brokerEpoch)
+  deps.sessions.started(brokerId, brokerEpoch)
   return { status: okStatus, brokerEpoch, clusterId }
 }
 
@@ -118,7 +121,7 @@ async function alterPartitions(
 
 /** The stream of one broker, which carries its heartbeats and the metadata feed. */
 export class BrokerStream {
-  readonly #needs: BrokerServiceNeeds
+  readonly #deps: BrokerServiceDependencies
   readonly #stream: MessageStream<WatchResponse, WatchRequest>
   #broker: { readonly id: number; readonly epoch: number } | undefined
   #reader: FeedReader | undefined
@@ -127,8 +130,8 @@ export class BrokerStream {
   #submitting = false
   #shouldShutdown = false
 
-  constructor(needs: BrokerServiceNeeds, incoming: MessageStream<WatchResponse, WatchRequest>) {
-    this.#needs = needs
+  constructor(deps: BrokerServiceDependencies, incoming: MessageStream<WatchResponse, WatchRequest>) {
+    this.#deps = deps
     this.#stream = incoming
   }
 
@@ -153,18 +156,18 @@ export class BrokerStream {
 
   /** Ends the stream with NOT_CONTROLLER, so that the broker looks for the active controller. */
   redirect(): void {
-    this.#refuse(this.#needs.controller.notController())
+    this.#refuse(this.#deps.controller.notController())
   }
 
   #open(message: WatchRequest): void {
-    const { controller, sessions, feed } = this.#needs
+    const { controller, sessions, feed } = this.#deps
     const { brokerId, brokerEpoch, metadataOffset } = message
     if (!controller.isActive) {
-      this.#needs.stranded.redirected(brokerId, message.incarnationId)
+      this.#deps.stranded.redirected(brokerId, message.incarnationId)
       return this.redirect()
     }
     // A running broker would delete the replicas that the new quorum does not know. One that starts sets them aside.
-    if (metadataOffset >= 0 && metadataOffset < this.#needs.recovery.epoch) {
+    if (metadataOffset >= 0 && metadataOffset < this.#deps.recovery.epoch) {
       return this.#refuse(
         fault(
           'INCONSISTENT_CLUSTER_ID',
@@ -186,7 +189,7 @@ export class BrokerStream {
       )
     }
     this.#broker = { id: brokerId, epoch: brokerEpoch }
-    this.#needs.brokerStreams.add(this)
+    this.#deps.brokerStreams.add(this)
     sessions.started(brokerId, brokerEpoch)
     sessions.connected(brokerId, brokerEpoch)
     sessions.storage(brokerId, brokerEpoch, message)
@@ -196,7 +199,7 @@ export class BrokerStream {
   }
 
   #heartbeat(message: WatchRequest): void {
-    const { controller, sessions } = this.#needs
+    const { controller, sessions } = this.#deps
     const { id, epoch } = this.#broker!
     if (!controller.isActive) return this.redirect()
     const broker = controller.image.brokers.get(id)
@@ -216,7 +219,7 @@ export class BrokerStream {
   }
 
   #recordReports(message: WatchRequest): void {
-    const { sessions } = this.#needs
+    const { sessions } = this.#deps
     const { id, epoch } = this.#broker!
     for (const unreachable of message.unreachable) sessions.unreachable(unreachable, id)
     sessions.setDisconnectedPeers(id, epoch, message.disconnected)
@@ -227,7 +230,7 @@ export class BrokerStream {
    * over, and all other brokers know the new leaders.
    */
   async #drain(brokerId: number): Promise<void> {
-    const { controller, sessions } = this.#needs
+    const { controller, sessions } = this.#deps
     const { remaining } = await controller.submit({ kind: 'drainBroker', brokerId })
     if (remaining > 0 && canTransferAny(controller.image, brokerId)) return
     const others = [...controller.image.brokers.values()].filter(({ id, fenced }) => id !== brokerId && !fenced)
@@ -243,12 +246,12 @@ export class BrokerStream {
   #submitOnce(act: () => Promise<unknown>): void {
     if (this.#submitting || this.#shouldShutdown) return
     this.#submitting = true
-    const boundary = streamBoundary(this.#needs, methods.brokerLink.watch.path, this.#stream)
+    const boundary = streamBoundary(this.#deps, methods.brokerLink.watch.path, this.#stream)
     boundary.spawn(
       act()
         .catch((error: unknown) => {
           if (!(error instanceof WeirError)) throw error
-          this.#needs.logger.debug('decision about a broker not taken', {
+          this.#deps.logger.debug('decision about a broker not taken', {
             broker: this.#broker!.id,
             code: error.name,
             reason: error.message
@@ -277,7 +280,7 @@ export class BrokerStream {
   }
 
   #response(part: FeedPart): WatchResponse {
-    const { controller, nodeId } = this.#needs
+    const { controller, nodeId } = this.#deps
     return {
       controllerEpoch: controller.leadership.term,
       controllerId: nodeId,
@@ -301,8 +304,8 @@ export class BrokerStream {
   #refuse(reason: Fault): void {
     if (this.#ended) return
     this.#stream.send({
-      controllerEpoch: this.#needs.controller.leadership.term,
-      controllerId: this.#needs.nodeId,
+      controllerEpoch: this.#deps.controller.leadership.term,
+      controllerId: this.#deps.nodeId,
       status: statusOf(reason),
       fromOffset: -1,
       toOffset: -1,
@@ -331,7 +334,7 @@ export class BrokerStream {
   #release(): void {
     this.#reader?.close()
     this.#reader = undefined
-    if (!this.#needs.brokerStreams.delete(this) || this.#broker === undefined) return
-    this.#needs.sessions.disconnected(this.#broker.id, this.#broker.epoch)
+    if (!this.#deps.brokerStreams.delete(this) || this.#broker === undefined) return
+    this.#deps.sessions.disconnected(this.#broker.id, this.#broker.epoch)
   }
 }

@@ -41,7 +41,7 @@ export interface Quorum {
   transfer(to: number): boolean
 }
 
-export interface ClusterServiceNeeds {
+export interface ClusterServiceDependencies {
   readonly access: Access
   readonly nodeId: number
   readonly controller: ActiveController
@@ -62,16 +62,16 @@ export interface ClusterServiceNeeds {
   isNearlyFull(nodeId: number): boolean
 }
 
-export function clusterService(needs: ClusterServiceNeeds): readonly Handler[] {
-  const { controller, forwarder } = needs
+export function clusterService(deps: ClusterServiceDependencies): readonly Handler[] {
+  const { controller, forwarder } = deps
   return [
     forwarder.active(methods.admin.describeCluster, async (_request, { principal }) =>
-      describeCluster(needs, principal, await controller.read())
+      describeCluster(deps, principal, await controller.read())
     ),
     forwarder.active(methods.admin.listPartitions, async ({ topics, onlyUnhealthy }, { principal }) => ({
-      partitions: listPartitions(resolveTopics(needs.access, principal, await controller.read(), topics), onlyUnhealthy)
+      partitions: listPartitions(resolveTopics(deps.access, principal, await controller.read(), topics), onlyUnhealthy)
     })),
-    forwarder.idempotent(methods.admin.electLeaders, (request) => electLeaders(needs, request)),
+    forwarder.idempotent(methods.admin.electLeaders, (request) => electLeaders(deps, request)),
     forwarder.idempotent(methods.admin.drainBroker, ({ id, requestId }) =>
       controller.submit({ kind: 'drainBroker', brokerId: id }, requestId)
     ),
@@ -79,15 +79,19 @@ export function clusterService(needs: ClusterServiceNeeds): readonly Handler[] {
       await controller.submit({ kind: 'resumeBroker', brokerId: id }, requestId)
       return {}
     }),
-    forwarder.active(methods.admin.describeQuorum, () => Promise.resolve(describeQuorum(needs))),
-    forwarder.active(methods.admin.transferLeadership, ({ to }, caller) => transfer(needs, to, caller.timeoutMs))
+    forwarder.active(methods.admin.describeQuorum, () => Promise.resolve(describeQuorum(deps))),
+    forwarder.active(methods.admin.transferLeadership, ({ to }, caller) => transfer(deps, to, caller.timeoutMs))
   ]
 }
 
 // ---- cluster ------------------------------------------------------------------------------------------------
 
-function describeCluster(needs: ClusterServiceNeeds, who: Principal, image: MetadataImage): DescribeClusterResponse {
-  const { leaderId, term } = needs.controller.leadership
+function describeCluster(
+  deps: ClusterServiceDependencies,
+  who: Principal,
+  image: MetadataImage
+): DescribeClusterResponse {
+  const { leaderId, term } = deps.controller.leadership
   const leads = new Map<number, number>()
   const replicas = new Map<number, number>()
   const unavailableInternal = new Set<string>()
@@ -97,8 +101,7 @@ function describeCluster(needs: ClusterServiceNeeds, who: Principal, image: Meta
     leaderless: 0,
     underReplicated: 0,
     underMinIsr: 0,
-    open:
-      needs.isOpen && [...needs.controllers(), ...image.brokers.values()].some(({ address }) => !isLoopback(address))
+    open: deps.isOpen && [...deps.controllers(), ...image.brokers.values()].some(({ address }) => !isLoopback(address))
   }
   for (const topic of image.topics.values()) {
     const minIsr = topicSetting(image.configs.topics.get(topic.id) ?? NO_CONFIGS, 'min.insync.replicas')
@@ -121,17 +124,17 @@ function describeCluster(needs: ClusterServiceNeeds, who: Principal, image: Meta
     brokers: [...image.brokers.values()]
       .sort((a, b) => a.id - b.id)
       .map((broker) =>
-        describeBroker(needs, who, broker, { leads: leads.get(broker.id) ?? 0, replicas: replicas.get(broker.id) ?? 0 })
+        describeBroker(deps, who, broker, { leads: leads.get(broker.id) ?? 0, replicas: replicas.get(broker.id) ?? 0 })
       ),
-    controllers: needs
+    controllers: deps
       .controllers()
-      .map(({ id, address }) => ({ id, address, active: id === leaderId, nearlyFull: needs.isNearlyFull(id) })),
+      .map(({ id, address }) => ({ id, address, active: id === leaderId, nearlyFull: deps.isNearlyFull(id) })),
     health: { ...health, unavailableInternalTopics: [...unavailableInternal] } satisfies ClusterHealth
   }
 }
 
 function describeBroker(
-  { access, sessions }: ClusterServiceNeeds,
+  { access, sessions }: ClusterServiceDependencies,
   who: Principal,
   broker: BrokerImage,
   counts: { readonly leads: number; readonly replicas: number }
@@ -168,21 +171,21 @@ function listPartitions(topics: readonly TopicImage[], onlyUnhealthy: boolean): 
 
 // ---- controllers --------------------------------------------------------------------------------------------
 
-function describeQuorum(needs: ClusterServiceNeeds): DescribeQuorumResponse {
-  const { term, commit, last, followers } = needs.quorum.status()
-  const nowMs = needs.clock.monotonicMs()
+function describeQuorum(deps: ClusterServiceDependencies): DescribeQuorumResponse {
+  const { term, commit, last, followers } = deps.quorum.status()
+  const nowMs = deps.clock.monotonicMs()
   return {
-    leaderId: needs.nodeId,
+    leaderId: deps.nodeId,
     term,
     commitIndex: commit,
-    voters: needs.controllers().map(({ id, address }) => {
-      if (id === needs.nodeId) return { id, address, role: 'leader', matchIndex: last, lastContactMs: 0 }
-      const silentMs = nowMs - (needs.lastHeardMs(id) ?? -Infinity)
+    voters: deps.controllers().map(({ id, address }) => {
+      if (id === deps.nodeId) return { id, address, role: 'leader', matchIndex: last, lastContactMs: 0 }
+      const silentMs = nowMs - (deps.lastHeardMs(id) ?? -Infinity)
       const follower = followers.find((one) => one.id === id)
       return {
         id,
         address,
-        role: needs.isConnected(id) && silentMs <= needs.electionTimeoutMs ? 'follower' : 'unknown',
+        role: deps.isConnected(id) && silentMs <= deps.electionTimeoutMs ? 'follower' : 'unknown',
         matchIndex: follower?.match ?? 0,
         ...(follower?.canVote === false ? { nonVoting: true } : {}),
         lastContactMs: silentMs === Infinity ? -1 : Math.round(silentMs)
@@ -192,10 +195,14 @@ function describeQuorum(needs: ClusterServiceNeeds): DescribeQuorumResponse {
 }
 
 /** Resolves when `to` leads. Rejects when Raft gives the transfer up, or after half of the caller's timeout. */
-async function transfer(needs: ClusterServiceNeeds, to: number, timeoutMs: number): Promise<{ leaderId: number }> {
-  const { nodeId, controller, quorum, clock, delays } = needs
+async function transfer(
+  deps: ClusterServiceDependencies,
+  to: number,
+  timeoutMs: number
+): Promise<{ leaderId: number }> {
+  const { nodeId, controller, quorum, clock, delays } = deps
   if (to === nodeId) return { leaderId: to }
-  if (!needs.controllers().some(({ id }) => id === to)) {
+  if (!deps.controllers().some(({ id }) => id === to)) {
     throw weirError('INVALID_REQUEST', `controller ${to} is not one of the voters`, '`weir quorum status` shows them')
   }
   if (!quorum.transfer(to)) throw new WeirError(controller.notController())

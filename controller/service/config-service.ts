@@ -16,7 +16,7 @@ import { brokersCaughtUp } from './topic-service.ts'
 
 const TOPIC_SCOPE = 0
 
-export interface ConfigServiceNeeds {
+export interface ConfigServiceDependencies {
   readonly access: Access
   readonly config: ControllerConfig
   readonly controller: ActiveController
@@ -25,8 +25,8 @@ export interface ConfigServiceNeeds {
   readonly sessions: BrokerSessions
 }
 
-export function configService(needs: ConfigServiceNeeds): readonly Handler[] {
-  const { access, controller, forwarder } = needs
+export function configService(deps: ConfigServiceDependencies): readonly Handler[] {
+  const { access, controller, forwarder } = deps
   return [
     forwarder.active(methods.admin.describeConfigs, async ({ resources }, { principal }) => {
       bounded(resources)
@@ -38,7 +38,7 @@ export function configService(needs: ConfigServiceNeeds): readonly Handler[] {
               ? access.fault(principal, 'describeTopicConfigs', resource.name)
               : access.fault(principal, 'describeClusterConfigs'),
           refused: (resource, why) => ({ resource, status: statusOf(why), values: [] }),
-          run: (allowed) => Promise.all(allowed.map((resource) => describeConfigs(needs, image, resource)))
+          run: (allowed) => Promise.all(allowed.map((resource) => describeConfigs(deps, image, resource)))
         })
       }
     }),
@@ -52,7 +52,7 @@ export function configService(needs: ConfigServiceNeeds): readonly Handler[] {
         refused: ({ resource }, why) => ({ resource, status: statusOf(why) }),
         run: async (allowed) => (await alterConfigs(controller, { ...request, resources: allowed })).resources
       })
-      if (!request.validateOnly) await brokersCaughtUp(needs)
+      if (!request.validateOnly) await brokersCaughtUp(deps)
       return { resources }
     })
   ]

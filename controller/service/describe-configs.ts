@@ -24,24 +24,24 @@ import { methods } from '../../src/rpc/protos.ts'
 const TOPIC_SCOPE = 0
 const BROKER_TIMEOUT_MS = 2_000
 
-export interface ConfigNeeds {
+export interface ConfigDependencies {
   readonly network: Network
   readonly config: ControllerConfig
 }
 
 export async function describeConfigs(
-  needs: ConfigNeeds,
+  deps: ConfigDependencies,
   image: MetadataImage,
   resource: ConfigResource
 ): Promise<ConfigDescription> {
-  const described = await valuesOf(needs, image, resource)
+  const described = await valuesOf(deps, image, resource)
   return described.ok
     ? { resource, status: okStatus, values: described.value }
     : { resource, status: statusOf(described.fault), values: [] }
 }
 
 async function valuesOf(
-  needs: ConfigNeeds,
+  deps: ConfigDependencies,
   image: MetadataImage,
   resource: ConfigResource
 ): Promise<Result<DescribedValue[]>> {
@@ -54,13 +54,13 @@ async function valuesOf(
     return ok(describeValues(ADMIN_KEYS.topic, [['topic', set]]))
   }
   const cluster = ['cluster', image.configs.cluster] as const
-  const common = ['static', controllerValues(needs.config)] as const
+  const common = ['static', controllerValues(deps.config)] as const
   if (resource.name === '') return ok(describeValues(ADMIN_KEYS.broker, [cluster, common]))
   const broker = /^\d{1,10}$/.test(resource.name) ? image.brokers.get(Number(resource.name)) : undefined
   if (broker === undefined) {
     return refuse('BROKER_ID_NOT_REGISTERED', `broker ${resource.name} is not registered`, '`weir node list`')
   }
-  const files = await filesOf(needs.network, broker)
+  const files = await filesOf(deps.network, broker)
   if (!files.ok) return files
   const named = ['static', kafkaBrokerValues(broker, files.value)] as const
   const own = ['broker', image.configs.brokers.get(broker.id) ?? NO_CONFIGS] as const

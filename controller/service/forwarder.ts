@@ -32,7 +32,7 @@ const MARGIN_MS = 30
 /** Sent by a standby with the calls of its own clients. Only the certificate of a controller makes them believed. */
 const NO_BROKER = { brokerId: -1, brokerEpoch: -1 }
 
-export interface ForwardNeeds {
+export interface ForwardDependencies {
   readonly controller: ActiveController
   readonly network: Network
   readonly clock: Clock
@@ -47,13 +47,13 @@ interface WithRequestId {
 }
 
 export class Forwarder {
-  readonly #needs: ForwardNeeds
+  readonly #deps: ForwardDependencies
   readonly #audit: AdminAudit
   readonly #peers = new Map<string, Peer>()
 
-  constructor(needs: ForwardNeeds) {
-    this.#needs = needs
-    this.#audit = new AdminAudit(needs.controller, needs.access, needs.timers)
+  constructor(deps: ForwardDependencies) {
+    this.#deps = deps
+    this.#audit = new AdminAudit(deps.controller, deps.access, deps.timers)
   }
 
   /**
@@ -84,7 +84,7 @@ export class Forwarder {
     const run = this.#guarded(method.path, handle)
     return unary(method, async (request, caller) => {
       const mayRepeat = repeatable(request)
-      const { clock, delays } = this.#needs
+      const { clock, delays } = this.#deps
       const deadlineMs = clock.monotonicMs() + Math.max(caller.timeoutMs - MARGIN_MS, MARGIN_MS)
       for (;;) {
         const answer = await this.#attempt(method, request, caller, run, deadlineMs).catch((error: unknown) => {
@@ -111,7 +111,7 @@ export class Forwarder {
    * what was changed.
    */
   #guarded<Req, Res>(path: string, handle: Handle<Req, Res>): Handle<Req, Res> {
-    const { access } = this.#needs
+    const { access } = this.#deps
     const actions = actionsOf(path)
     assert(actions.length > 0, () => `${path} is in the table of src/access/actions.ts`)
     const [whole] = actions.length === 1 && ACTIONS[actions[0]!].resource === 'CLUSTER' ? actions : []
@@ -126,7 +126,7 @@ export class Forwarder {
 
   /** Gives each user their own request ids: a repeated request gets the first response, which names resources. */
   #withScopedId<Req>(request: Req, who: Principal): Req {
-    const { access, controller } = this.#needs
+    const { access, controller } = this.#deps
     const { requestId = '' } = request as Partial<WithRequestId>
     // An id that is known as it is was stored before ACLs were enforced, or by an earlier release.
     if (!access.isEnforced || requestId === '' || controller.latestImage.requests.has(requestId)) return request
@@ -146,7 +146,7 @@ export class Forwarder {
     handle: Handle<Req, Res>,
     deadlineMs: number
   ): Promise<{ readonly response: Res } | undefined> {
-    const { controller, clock } = this.#needs
+    const { controller, clock } = this.#deps
     try {
       if (controller.isActive) return { response: await handle(request, this.#originalCaller(caller)) }
       const address = controller.notController().leader?.address ?? ''
@@ -174,7 +174,7 @@ export class Forwarder {
     const { forwarded } = caller
     if (forwarded === undefined || caller.node !== undefined) return caller
     const { brokerId, brokerEpoch } = forwarded
-    const isBroker = this.#needs.controller.image.brokers.get(brokerId)?.epoch === brokerEpoch
+    const isBroker = this.#deps.controller.image.brokers.get(brokerId)?.epoch === brokerEpoch
     return {
       principal: isBroker ? forwarded.principal : ANONYMOUS,
       forwarded,
@@ -187,7 +187,7 @@ export class Forwarder {
 
   #peer(address: string): Peer {
     let peer = this.#peers.get(address)
-    if (peer === undefined) this.#peers.set(address, (peer = this.#needs.network.dial(address)))
+    if (peer === undefined) this.#peers.set(address, (peer = this.#deps.network.dial(address)))
     return peer
   }
 }

@@ -8,23 +8,23 @@ import type { DescribeNodeResponse } from '../../src/rpc/messages.ts'
 import { methods } from '../../src/rpc/protos.ts'
 import type { ActiveController } from '../active-controller.ts'
 
-export interface NodeServiceNeeds {
+export interface NodeServiceDependencies {
   readonly access: Access
   readonly nodeId: number
   readonly controller: ActiveController
   readonly controllers: () => readonly NodeAddress[]
 }
 
-export function nodeService(needs: NodeServiceNeeds): readonly Handler[] {
+export function nodeService(deps: NodeServiceDependencies): readonly Handler[] {
   return [
     unary(methods.node.describeNode, (_request, { principal }) => {
-      const refused = needs.access.fault(principal, 'describeCluster')
-      return refused === undefined ? Promise.resolve(describeNode(needs)) : Promise.reject(new WeirError(refused))
+      const refused = deps.access.fault(principal, 'describeCluster')
+      return refused === undefined ? Promise.resolve(describeNode(deps)) : Promise.reject(new WeirError(refused))
     })
   ]
 }
 
-function describeNode({ controller, controllers, nodeId }: NodeServiceNeeds): DescribeNodeResponse {
+function describeNode({ controller, controllers, nodeId }: NodeServiceDependencies): DescribeNodeResponse {
   const ready = controller.leadership.leaderId !== -1
   return {
     kind: 'controller',

@@ -18,13 +18,17 @@ import { resolveTopics } from './resolve-topics.ts'
  */
 const MOVES_MAX = 10_000
 
-export interface ReassignmentServiceNeeds {
+export interface ReassignmentServiceDependencies {
   readonly controller: ActiveController
   readonly forwarder: Forwarder
   readonly random: Random
 }
 
-export function reassignmentService({ controller, forwarder, random }: ReassignmentServiceNeeds): readonly Handler[] {
+export function reassignmentService({
+  controller,
+  forwarder,
+  random
+}: ReassignmentServiceDependencies): readonly Handler[] {
   return [
     forwarder.idempotent(methods.admin.movePartitions, async ({ partitions: moves, requestId }) => {
       if (moves.length > MOVES_MAX) {

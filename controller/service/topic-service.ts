@@ -31,7 +31,7 @@ import type { Forwarder } from './forwarder.ts'
 const CATCH_UP_MS = 1_000
 const MUTATIONS = 'controller_mutation_rate'
 
-export interface TopicServiceNeeds {
+export interface TopicServiceDependencies {
   readonly controller: ActiveController
   readonly sessions: BrokerSessions
   readonly random: Random
@@ -41,8 +41,8 @@ export interface TopicServiceNeeds {
   readonly quotas: Quotas
 }
 
-export function topicService(needs: TopicServiceNeeds): readonly Handler[] {
-  const { access, controller, forwarder, quotas } = needs
+export function topicService(deps: TopicServiceDependencies): readonly Handler[] {
+  const { access, controller, forwarder, quotas } = deps
   /** Why `who` may not change partitions now. */
   const changeFault = (who: Principal, action: ActionName, name: string): Fault | undefined =>
     access.fault(who, action, name) ??
@@ -53,7 +53,7 @@ export function topicService(needs: TopicServiceNeeds): readonly Handler[] {
           `${who.name} changes more partitions than ${MUTATIONS} allows`,
           'retry later'
         ))
-  const awaitBrokers = () => brokersCaughtUp(needs)
+  const awaitBrokers = () => brokersCaughtUp(deps)
   /** Charges the partitions that the topics have gained or lost since `before`. */
   const chargeChanges = (principal: Principal, before: MetadataImage, results: readonly TopicResult[]) => {
     const countIn = (image: MetadataImage, name: string) => topicByName(image, name)?.partitions.length ?? 0
@@ -74,7 +74,7 @@ export function topicService(needs: TopicServiceNeeds): readonly Handler[] {
           partitions: 0,
           replicationFactor: 0
         }),
-        run: async (allowed) => (await createTopics(needs, { ...request, topics: allowed })).topics
+        run: async (allowed) => (await createTopics(deps, { ...request, topics: allowed })).topics
       })
       if (!request.validateOnly) await awaitBrokers()
       quotas.use(
@@ -102,7 +102,7 @@ export function topicService(needs: TopicServiceNeeds): readonly Handler[] {
       const results = await forAllowed(request.topics, {
         faultOf: ({ name }) => changeFault(principal, 'addPartitions', name),
         refused: ({ name }, why) => ({ name, fault: why }),
-        run: (allowed) => addPartitions(needs, { ...request, topics: allowed })
+        run: (allowed) => addPartitions(deps, { ...request, topics: allowed })
       })
       chargeChanges(principal, before, results)
       if (!request.validateOnly) await awaitBrokers()
@@ -138,7 +138,7 @@ export function topicService(needs: TopicServiceNeeds): readonly Handler[] {
 export async function brokersCaughtUp({
   controller,
   sessions
-}: Pick<TopicServiceNeeds, 'controller' | 'sessions'>): Promise<void> {
+}: Pick<TopicServiceDependencies, 'controller' | 'sessions'>): Promise<void> {
   const { image } = controller
   const active = [...image.brokers.values()].filter(({ id, fenced }) => !fenced && sessions.isConnected(id))
   await sessions.whenAt(
@@ -148,21 +148,24 @@ export async function brokersCaughtUp({
   )
 }
 
-async function createTopics(needs: TopicServiceNeeds, request: CreateTopicsRequest): Promise<CreateTopicsResponse> {
-  const results = await needs.controller.submit(
+async function createTopics(
+  deps: TopicServiceDependencies,
+  request: CreateTopicsRequest
+): Promise<CreateTopicsResponse> {
+  const results = await deps.controller.submit(
     {
       kind: 'createTopics',
       validateOnly: request.validateOnly,
-      seed: needs.random.uint32(),
-      partitionsMax: needs.config['max.partitions'],
-      limits: needs.sessions.limits(),
+      seed: deps.random.uint32(),
+      partitionsMax: deps.config['max.partitions'],
+      limits: deps.sessions.limits(),
       defaults: {
-        partitions: needs.config['num.partitions'],
-        replicationFactor: needs.config['default.replication.factor']
+        partitions: deps.config['num.partitions'],
+        replicationFactor: deps.config['default.replication.factor']
       },
       topics: request.topics.map(({ name, partitions, replicationFactor, configs, assignment }) => ({
         name,
-        topicId: needs.random.id(),
+        topicId: deps.random.id(),
         partitions,
         replicationFactor,
         configs,
@@ -182,7 +185,10 @@ async function createTopics(needs: TopicServiceNeeds, request: CreateTopicsReque
   }
 }
 
-function addPartitions({ config, controller, random, sessions }: TopicServiceNeeds, request: AddPartitionsRequest) {
+function addPartitions(
+  { config, controller, random, sessions }: TopicServiceDependencies,
+  request: AddPartitionsRequest
+) {
   const { requestId, topics, validateOnly } = request
   return controller.submit(
     {

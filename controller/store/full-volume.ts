@@ -22,7 +22,7 @@ export function isForLackOfSpace(error: unknown): error is DiskError {
   return error instanceof DiskError && FULL.has(error.code)
 }
 
-export interface FullVolumeNeeds {
+export interface FullVolumeDependencies {
   readonly disk: Disk
   /** data.dir */
   readonly dir: string
@@ -31,7 +31,7 @@ export interface FullVolumeNeeds {
 }
 
 export class FullVolume {
-  readonly #needs: FullVolumeNeeds
+  readonly #deps: FullVolumeDependencies
   #measured = 0
   #isReserved = false
   /** Callbacks of operations that wait for space. */
@@ -39,8 +39,8 @@ export class FullVolume {
   #isFull = false
   #closed = false
 
-  constructor(needs: FullVolumeNeeds) {
-    this.#needs = needs
+  constructor(deps: FullVolumeDependencies) {
+    this.#deps = deps
   }
 
   /**
@@ -68,7 +68,7 @@ export class FullVolume {
     if (this.#isReserved || this.#isFull || this.#closed || usableBytes < RESERVE_BYTES * RESERVE_PART) return
     if (++this.#measured < MEASUREMENTS) return
     this.#isReserved = true
-    const file = await this.#needs.disk.open(this.#path, { create: true })
+    const file = await this.#deps.disk.open(this.#path, { create: true })
     try {
       for (let at = file.size(); at < RESERVE_BYTES; at += PIECE_BYTES) {
         file.writeNow([new Uint8Array(PIECE_BYTES)], at)
@@ -83,19 +83,19 @@ export class FullVolume {
   close(): void {
     this.#closed = true
     for (const [timer, wake] of this.#waiting) {
-      this.#needs.timers.cancel(timer)
+      this.#deps.timers.cancel(timer)
       wake()
     }
     this.#waiting.clear()
   }
 
   get #path(): string {
-    return `${this.#needs.dir}/reserve`
+    return `${this.#deps.dir}/reserve`
   }
 
   /** Deletes the reserve if there is one, so that the caller can try again at once. Otherwise waits for a while. */
   async #makeSpace(error: DiskError): Promise<void> {
-    const { disk, logger, timers } = this.#needs
+    const { disk, logger, timers } = this.#deps
     if (!this.#isFull) {
       this.#isFull = true
       logger.error('the volume of data.dir is full: this controller takes no changes until it has space', {
@@ -122,6 +122,6 @@ export class FullVolume {
   #recovered(): void {
     if (!this.#isFull) return
     this.#isFull = false
-    this.#needs.logger.info('this controller has space again and takes changes')
+    this.#deps.logger.info('this controller has space again and takes changes')
   }
 }

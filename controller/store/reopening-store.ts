@@ -5,7 +5,7 @@
 import { DiskError, type KeyValueStore, type KvEntry, type KvOp } from '../../src/ports.ts'
 import type { FullVolume } from './full-volume.ts'
 
-export interface ReopeningStoreNeeds {
+export interface ReopeningStoreDependencies {
   readonly volume: FullVolume
   /** Opens the store again after it was closed. */
   open(): Promise<KeyValueStore>
@@ -15,17 +15,17 @@ export interface ReopeningStoreNeeds {
 
 /** The caller must not start a write before the last one has ended. */
 export class ReopeningStore implements KeyValueStore {
-  readonly #needs: ReopeningStoreNeeds
+  readonly #deps: ReopeningStoreDependencies
   #kv: KeyValueStore
 
-  private constructor(needs: ReopeningStoreNeeds, kv: KeyValueStore) {
-    this.#needs = needs
+  private constructor(deps: ReopeningStoreDependencies, kv: KeyValueStore) {
+    this.#deps = deps
     this.#kv = kv
   }
 
   /** Waits while the volume is full. */
-  static async open(needs: ReopeningStoreNeeds): Promise<ReopeningStore> {
-    return new ReopeningStore(needs, await needs.volume.retry(() => needs.open()))
+  static async open(deps: ReopeningStoreDependencies): Promise<ReopeningStore> {
+    return new ReopeningStore(deps, await deps.volume.retry(() => deps.open()))
   }
 
   get(key: Uint8Array): Promise<Uint8Array | undefined> {
@@ -38,7 +38,7 @@ export class ReopeningStore implements KeyValueStore {
 
   /** A batch may be written twice, which does no harm, as it only says which keys to put and delete. */
   write(batch: readonly KvOp[], durability: 'sync' | 'lazy'): Promise<void> {
-    return this.#needs.volume.retry(
+    return this.#deps.volume.retry(
       () => this.#kv.write(batch, durability),
       () => this.#reopen()
     )
@@ -58,7 +58,7 @@ export class ReopeningStore implements KeyValueStore {
       // Writes that failed are repeated, or were never acknowledged.
       if (!(error instanceof DiskError)) throw error
     }
-    this.#kv = await this.#needs.open()
-    await this.#needs.check(this.#kv)
+    this.#kv = await this.#deps.open()
+    await this.#deps.check(this.#kv)
   }
 }

@@ -67,7 +67,7 @@ export interface Decision {
   readonly by: Acl | 'super user' | 'no ACL allows it' | 'no ACL names the resource'
 }
 
-export interface AuthorizerNeeds {
+export interface AuthorizerDependencies {
   acls(): ReadonlyMap<string, Acl>
   /** False while the node is starting. */
   hasMetadata(): boolean
@@ -82,21 +82,21 @@ export interface AuthorizerNeeds {
 
 export class Authorizer implements Access {
   readonly isEnforced = true
-  readonly #needs: AuthorizerNeeds
+  readonly #deps: AuthorizerDependencies
   readonly #watchers = new Set<() => void>()
   #acls: ReadonlyMap<string, Acl>
   #index: AclIndex
   #remembered = new WeakMap<Principal, Map<string, Fault | undefined>>()
 
-  constructor(needs: AuthorizerNeeds) {
-    this.#needs = needs
-    this.#acls = needs.acls()
+  constructor(deps: AuthorizerDependencies) {
+    this.#deps = deps
+    this.#acls = deps.acls()
     this.#index = new AclIndex(this.#acls.values())
   }
 
   /** To be called when the metadata have changed. */
   refresh(): void {
-    const acls = this.#needs.acls()
+    const acls = this.#deps.acls()
     if (acls === this.#acls) return
     this.#acls = acls
     this.#index = new AclIndex(acls.values())
@@ -114,9 +114,9 @@ export class Authorizer implements Access {
   fault(who: Principal, action: ActionName, name = ''): Fault | undefined {
     const found = this.#remember(who, action, name)
     if (found === undefined) return undefined
-    if (!this.#needs.hasMetadata()) return NO_METADATA
+    if (!this.#deps.hasMetadata()) return NO_METADATA
     const { operation, resource } = ACTIONS[action]
-    this.#needs.onRefused(who, operation, resource === 'CLUSTER' ? resource : `${resource}:${name}`)
+    this.#deps.onRefused(who, operation, resource === 'CLUSTER' ? resource : `${resource}:${name}`)
     return found
   }
 
@@ -125,7 +125,7 @@ export class Authorizer implements Access {
   }
 
   audit(who: Principal, change: Change): void {
-    this.#needs.onChange(who, change)
+    this.#deps.onChange(who, change)
   }
 
   #remember(who: Principal, action: ActionName, name: string): Fault | undefined {
@@ -158,7 +158,7 @@ export class Authorizer implements Access {
   /** Why somebody may do something, or may not. `name` is left out for the cluster. */
   decide(who: Principal, operation: Operation, type: ResourceType, name = ''): Decision {
     const principal = principalText(who)
-    if (who.type === 'Node' || this.#needs.superUsers.has(principal)) return { isAllowed: true, by: 'super user' }
+    if (who.type === 'Node' || this.#deps.superUsers.has(principal)) return { isAllowed: true, by: 'super user' }
     const acls = this.#index.about(type, nameOf(type, name))
     const own = acls.filter((acl) => isAbout(acl, who, principal))
     const denied = own.find((acl) => acl.permission === 'DENY' && covers(acl, operation, []))
@@ -166,13 +166,13 @@ export class Authorizer implements Access {
     const allowed = own.find((acl) => acl.permission === 'ALLOW' && covers(acl, operation, IMPLIED_BY[operation] ?? []))
     if (allowed !== undefined) return { isAllowed: true, by: allowed }
     return acls.length === 0
-      ? { isAllowed: this.#needs.allowsUnnamed, by: 'no ACL names the resource' }
+      ? { isAllowed: this.#deps.allowsUnnamed, by: 'no ACL names the resource' }
       : { isAllowed: false, by: 'no ACL allows it' }
   }
 
   /** Whether there is a topic, perhaps one to come, to which `who` may write. */
   #mayWriteAnywhere(who: Principal): boolean {
-    if (this.#needs.allowsUnnamed) return true
+    if (this.#deps.allowsUnnamed) return true
     const principal = principalText(who)
     for (const acl of this.#acls.values()) {
       if (

@@ -32,7 +32,7 @@ export interface Login {
   readonly password?: PasswordCheck
 }
 
-export interface LoginsNeeds {
+export interface LoginsDependencies {
   image(): MetadataImage
   readonly random: Random
   readonly clock: Clock
@@ -48,7 +48,7 @@ export interface LoginsNeeds {
 }
 
 export class Logins {
-  readonly #needs: LoginsNeeds
+  readonly #deps: LoginsDependencies
   /** Makes up credentials for unknown users, so that nobody can tell them from others. */
   readonly #secret: string
   /** By the fingerprint of name and password. */
@@ -59,16 +59,16 @@ export class Logins {
   /** What users have open, and how it is ended. */
   readonly #open = new Map<() => void, Login>()
 
-  constructor(needs: LoginsNeeds) {
-    this.#needs = needs
-    this.#secret = needs.random.id()
+  constructor(deps: LoginsDependencies) {
+    this.#deps = deps
+    this.#secret = deps.random.id()
   }
 
   // ---- passwords --------------------------------------------------------------------------------------------
 
   /** `isKnown` is false for a made-up credential, which no password fits. */
   find(user: string, mechanism: ScramMechanism): PasswordCheck & { readonly isKnown: boolean } {
-    const credential = this.#needs.image().users.get(user)?.get(mechanism)
+    const credential = this.#deps.image().users.get(user)?.get(mechanism)
     const isKnown = credential !== undefined
     return { user, mechanism, credential: credential ?? this.#decoy(user, mechanism), isKnown }
   }
@@ -93,7 +93,7 @@ export class Logins {
     const key = fingerprint(JSON.stringify([user, password]))
     const known = this.#known.get(key)
     if (known !== undefined && this.#isCurrent(known)) return this.begin(known)
-    const [mechanism = 'SCRAM-SHA-256'] = this.#needs.image().users.get(user)?.keys() ?? []
+    const [mechanism = 'SCRAM-SHA-256'] = this.#deps.image().users.get(user)?.keys() ?? []
     const { isKnown, ...check } = this.find(user, mechanism)
     const { iterations, salt, storedKey } = check.credential
     if (this.#deriving >= DERIVATIONS_MAX) throw unavailable(`${DERIVATIONS_MAX} other passwords wait to be checked`)
@@ -112,14 +112,14 @@ export class Logins {
   }
 
   #isCurrent({ credential, mechanism, user }: PasswordCheck): boolean {
-    return this.#needs.image().users.get(user)?.get(mechanism)?.storedKey === credential.storedKey
+    return this.#deps.image().users.get(user)?.get(mechanism)?.storedKey === credential.storedKey
   }
 
   // ---- tokens -----------------------------------------------------------------------------------------------
 
   /** Rejects with a retriable WeirError when the signing keys are unavailable. */
   async withToken(token: string): Promise<Result<Login>> {
-    const checked = (await this.#needs.checkToken?.(token)) ?? { refused: 'OAUTHBEARER is not enabled here' }
+    const checked = (await this.#deps.checkToken?.(token)) ?? { refused: 'OAUTHBEARER is not enabled here' }
     if ('unavailable' in checked) throw unavailable(checked.unavailable)
     if ('refused' in checked) return refuse('SASL_AUTHENTICATION_FAILED', `the token is refused: ${checked.refused}`)
     return { ok: true, value: { user: checked.user, expiresMs: this.#endMs(checked.expiresMs) } }
@@ -129,7 +129,7 @@ export class Logins {
 
   /** To be told about refused logins by SASL. */
   refuse(user: string, peer: string, why: string): void {
-    this.#needs.onRefused(user, peer, why)
+    this.#deps.onRefused(user, peer, why)
   }
 
   /** `authorization`: as in the header of that name. Rejects with SASL_AUTHENTICATION_FAILED, or a retriable error. */
@@ -145,8 +145,8 @@ export class Logins {
     const text = Buffer.from(value, 'base64').toString()
     const colon = text.indexOf(':')
     const user = text.slice(0, colon)
-    const { acceptsPasswords } = this.#needs
-    if (acceptsPasswords && this.#needs.image().offset < 0) throw new WeirError(NO_METADATA)
+    const { acceptsPasswords } = this.#deps
+    if (acceptsPasswords && this.#deps.image().offset < 0) throw new WeirError(NO_METADATA)
     const login = acceptsPasswords ? await this.withPassword(user, text.slice(colon + 1)) : undefined
     if (login !== undefined) return login
     const why = acceptsPasswords
@@ -157,18 +157,18 @@ export class Logins {
   }
 
   #endMs(atMost: number): number {
-    const { clock, lifetimeMs } = this.#needs
+    const { clock, lifetimeMs } = this.#deps
     return lifetimeMs === 0 ? atMost : Math.min(atMost, clock.wallMs() + lifetimeMs)
   }
 
   /** Time until the client has to log in again, ms; 0 = it need not. */
   leftMs({ expiresMs }: Login): number {
-    return expiresMs === Infinity ? 0 : Math.max(expiresMs - this.#needs.clock.wallMs(), 1)
+    return expiresMs === Infinity ? 0 : Math.max(expiresMs - this.#deps.clock.wallMs(), 1)
   }
 
   /** False once the time is over, the user is removed, or has another password. */
   isValid(login: Login): boolean {
-    return login.expiresMs > this.#needs.clock.wallMs() && !this.isRevoked(login)
+    return login.expiresMs > this.#deps.clock.wallMs() && !this.isRevoked(login)
   }
 
   /** Whether the user was removed, or the password was set again. A new salt hides whether it is the same password. */
@@ -178,7 +178,7 @@ export class Logins {
 
   /** Calls `end` once `login` is no longer valid, unless the function returned was called before. */
   whileValid(login: Login, end: () => void): () => void {
-    const { timers } = this.#needs
+    const { timers } = this.#deps
     this.#open.set(end, login)
     const leftMs = this.leftMs(login)
     const timer =

@@ -3,7 +3,7 @@
 import { noop } from '../base/async.ts'
 import { WeirError } from '../base/error-code.ts'
 import { AUTHENTICATION_ENDED, NODE, userPrincipal, type Principal } from '../base/principal.ts'
-import { streamBoundary, type BoundaryNeeds, type ErrorBoundary } from '../error-boundary.ts'
+import { streamBoundary, type BoundaryDependencies, type ErrorBoundary } from '../error-boundary.ts'
 import type { Caller, ForwardedCaller, Handler, MessageStream, StreamHandlers } from '../ports.ts'
 import { noLogin, type Login, type Logins } from './authenticator.ts'
 
@@ -12,7 +12,7 @@ import { noLogin, type Login, type Logins } from './authenticator.ts'
  * need not prove who they are (their `node` is undefined) they stay anonymous.
  */
 export function forKnownCallers(
-  needs: BoundaryNeeds,
+  deps: BoundaryDependencies,
   logins: Logins | undefined,
   handlers: readonly Handler[]
 ): readonly Handler[] {
@@ -50,7 +50,7 @@ export function forKnownCallers(
               }),
               stream,
               closed,
-              streamBoundary(needs, handler.method.path, stream)
+              streamBoundary(deps, handler.method.path, stream)
             ),
             user
           )

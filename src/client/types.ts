@@ -18,7 +18,7 @@ import type { GroupDescription, GroupListing, GroupReset, GroupResetOptions, Res
 import type { ClusterDescription, QuorumDescription } from './admin/cluster-types.ts'
 import type { HealthReport } from './admin/health-types.ts'
 import type { Producer, ProducerOptions } from './producer/producer-types.ts'
-import type { TopicPartition } from './topic-partition.ts'
+import type { TopicPartition } from '../base/topic-partition.ts'
 import type {
   TransactionalProducer,
   TransactionalProducerOptions,
@@ -32,7 +32,7 @@ export type * from './consumer/consumer-types.ts'
 export type * from './group/group-types.ts'
 export type * from './admin/health-types.ts'
 export type * from './producer/producer-types.ts'
-export type * from './topic-partition.ts'
+export type * from '../base/topic-partition.ts'
 export type * from './transaction/transaction-types.ts'
 export type { ClientTls } from '../os/client-file.ts'
 

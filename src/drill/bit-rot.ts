@@ -20,7 +20,7 @@ export interface RottingBroker {
   restart(signal: 'SIGTERM' | 'SIGKILL', meanwhile: () => Promise<void>): Promise<void>
 }
 
-export interface RotDrillNeeds {
+export interface RotDrillDependencies {
   readonly weir: Weir
   readonly clock: Clock
   readonly timers: Timers
@@ -51,11 +51,11 @@ interface Bit {
 }
 
 export class RotDrill {
-  readonly #needs: RotDrillNeeds
+  readonly #deps: RotDrillDependencies
   readonly #counts = { flipped: 0, repaired: 0, served: 0 }
 
-  constructor(needs: RotDrillNeeds) {
-    this.#needs = needs
+  constructor(deps: RotDrillDependencies) {
+    this.#deps = deps
   }
 
   /** Resolves when every replica has a sealed segment. */
@@ -65,15 +65,11 @@ export class RotDrill {
       timers,
       topic,
       weir: { admin }
-    } = this.#needs
+    } = this.#deps
     await admin.alterConfigs({ scope: 'topic', name: topic }, { set: SMALL_SEGMENTS })
     for (const { partition } of await admin.listPartitions([topic])) {
       for (const broker of brokers) {
-        await until(
-          this.#needs,
-          'a segment is sealed',
-          async () => (await this.#segments(broker, partition)).length > 1
-        )
+        await until(this.#deps, 'a segment is sealed', async () => (await this.#segments(broker, partition)).length > 1)
       }
     }
     await admin.alterConfigs({ scope: 'topic', name: topic }, { unset: Object.keys(SMALL_SEGMENTS) })
@@ -82,7 +78,7 @@ export class RotDrill {
 
   /** Resolves with the time from the start of the broker to the repair, ms. Rejects with WeirError without one. */
   async runTrial(random: Random): Promise<number> {
-    const { clock } = this.#needs
+    const { clock } = this.#deps
     const bit = await this.#draw(random)
     const broker = bit.preferredLeader
     const records = await this.#read(bit)
@@ -95,14 +91,14 @@ export class RotDrill {
     })
     await this.#elect(bit)
     if (trial % 2 === 0 && (await this.#read(bit)) !== records) this.#counts.served++
-    await until(this.#needs, `${bit.file} is repaired`, async () => (await this.#xor(broker, bit, 0)) === sound)
+    await until(this.#deps, `${bit.file} is repaired`, async () => (await this.#xor(broker, bit, 0)) === sound)
     this.#counts.repaired++
     return clock.monotonicMs() - startMs
   }
 
   /** Flips one more bit in all copies, and then back in one of them, which must heal the others. */
   async judge(random: Random): Promise<RotVerdict> {
-    const { brokers, topic } = this.#needs
+    const { brokers, topic } = this.#deps
     const bit = await this.#draw(random)
     const records = await this.#read(bit)
     // After its restart the leader has none of these records in memory.
@@ -118,17 +114,17 @@ export class RotDrill {
     await bit.preferredLeader.restart('SIGTERM', async () => {
       await this.#xor(bit.preferredLeader, bit, bit.mask)
     })
-    await until(this.#needs, 'the records can be read again', async () => (await this.#read(bit)) === records)
+    await until(this.#deps, 'the records can be read again', async () => (await this.#read(bit)) === records)
     return { ...this.#counts, withoutGoodCopy: isNamed ? `${got.name}: ${got.message}` : '' }
   }
 
   async #segments({ dir }: RottingBroker, partition: number): Promise<readonly string[]> {
-    const { disk, topic } = this.#needs
+    const { disk, topic } = this.#deps
     return (await disk.list(`${dir}/${topic}-${partition}`)).filter((name) => LOG_FILE.test(name))
   }
 
   async #draw(random: Random): Promise<Bit> {
-    const { brokers, disk, topic, weir } = this.#needs
+    const { brokers, disk, topic, weir } = this.#deps
     const partitions = await weir.admin.listPartitions([topic])
     const { partition, replicas } = partitions[random.below(partitions.length)]!
     const preferredLeader = brokers.find(({ id }) => id === replicas[0])!
@@ -142,7 +138,7 @@ export class RotDrill {
 
   /** Flips the bits of `mask` in the byte, and resolves with what it was. */
   async #xor({ dir }: RottingBroker, { file, position }: Bit, mask: number): Promise<number> {
-    const opened = await this.#needs.disk.open(`${dir}/${file}`, { create: false })
+    const opened = await this.#deps.disk.open(`${dir}/${file}`, { create: false })
     try {
       const byte = new Uint8Array(1)
       await opened.read(byte, position)
@@ -154,16 +150,16 @@ export class RotDrill {
   }
 
   async #elect({ partition }: Bit): Promise<void> {
-    await this.#needs.weir.admin.electLeaders([{ topic: this.#needs.topic, partition }])
+    await this.#deps.weir.admin.electLeaders([{ topic: this.#deps.topic, partition }])
   }
 
   /** The records of the segment as one text, or the error that the consumer got. */
   async #read({ endOffset, partition }: Bit): Promise<string | WeirError> {
-    const { topic, weir } = this.#needs
+    const { topic, weir } = this.#deps
     const consumer = weir.consumer({ partitions: [{ topic, partition }], from: 'start', until: endOffset })
     let text = ''
     try {
-      await until(this.#needs, 'the segment is read', async () => {
+      await until(this.#deps, 'the segment is read', async () => {
         for (const { key, offset, timestamp, value } of await consumer.poll(STEADY_MS)) {
           text += `${offset} ${timestamp} ${key?.join()} ${value?.join()}\n`
         }

@@ -11,7 +11,7 @@ const POLL_MS = 100
 /** From the end of the workload until all is copied, ms. */
 const DONE_WITHIN_MS = 60_000
 
-export interface CopierNeeds {
+export interface CopierDependencies {
   readonly weir: Weir
   readonly clock: Clock
   readonly timers: Timers
@@ -20,7 +20,7 @@ export interface CopierNeeds {
 }
 
 /** A commit is answered before its markers are written, and only they show its records to readers. */
-export function untilMarked(ports: Pick<CopierNeeds, 'clock' | 'timers'>, weir: Weir): Promise<void> {
+export function untilMarked(ports: Pick<CopierDependencies, 'clock' | 'timers'>, weir: Weir): Promise<void> {
   return until(
     ports,
     'all transactions that were decided have their markers',
@@ -29,19 +29,19 @@ export function untilMarked(ports: Pick<CopierNeeds, 'clock' | 'timers'>, weir: 
 }
 
 export class Copiers {
-  readonly #needs: CopierNeeds
+  readonly #deps: CopierDependencies
   /** By partition, the offset after the last record that was copied. */
   readonly #copied = new Map<number, number>()
   readonly #running: readonly Promise<void>[]
   #isOver = false
 
-  constructor(needs: CopierNeeds) {
-    this.#needs = needs
+  constructor(deps: CopierDependencies) {
+    this.#deps = deps
     this.#running = Array.from({ length: COPIERS }, (_unset, index) => this.#copy(`copier-${index}`))
   }
 
   async #copy(transactionalId: string): Promise<void> {
-    const { from, to, weir } = this.#needs
+    const { from, to, weir } = this.#deps
     const producer = weir.producer({ transactionalId })
     const consumer = weir.consumer({ group: 'copiers', topics: [from], autoCommit: false })
     while (!this.#isOver) {
@@ -64,7 +64,7 @@ export class Copiers {
 
   /** Call it when nothing more is written. Resolves when all is copied, and can be read. */
   async finish(): Promise<void> {
-    const { clock, from, timers, weir } = this.#needs
+    const { clock, from, timers, weir } = this.#deps
     const ends = await weir.admin.offsets(from, 'end')
     const deadlineMs = clock.monotonicMs() + DONE_WITHIN_MS
     while (!ends.every(({ offset, partition }) => (this.#copied.get(partition) ?? 0) >= offset)) {
@@ -74,7 +74,7 @@ export class Copiers {
       await sleep(timers, POLL_MS)
     }
     await this.stop()
-    await untilMarked(this.#needs, weir)
+    await untilMarked(this.#deps, weir)
   }
 
   async stop(): Promise<void> {

@@ -50,7 +50,7 @@ export async function volumeFor(disk: Disk, places: readonly Pick<Volume, 'dir' 
   )
 }
 
-export interface DiskFullNeeds {
+export interface DiskFullDependencies {
   readonly weir: Weir
   readonly clock: Clock
   readonly timers: Timers
@@ -65,7 +65,7 @@ export interface DiskFullNeeds {
  * Resolves with the time from the removal of the file until every partition accepts records, ms. Rejects with WeirError
  * when an operation fails that needs no space, or when a leader changed.
  */
-export async function fillAndFree(needs: DiskFullNeeds): Promise<number> {
+export async function fillAndFree(deps: DiskFullDependencies): Promise<number> {
   const {
     weir,
     clock,
@@ -73,7 +73,7 @@ export async function fillAndFree(needs: DiskFullNeeds): Promise<number> {
     ledger,
     partitions,
     topic
-  } = needs
+  } = deps
   await weir.admin.createTopic({ name: TOPIC, partitions: 1, replicationFactor: 3 })
   const producer = weir.producer()
   await Promise.all(
@@ -87,15 +87,15 @@ export async function fillAndFree(needs: DiskFullNeeds): Promise<number> {
   const before = await leaders()
   const path = `${dir}/weir-${FILLER}-${Math.floor(clock.monotonicMs())}`
   try {
-    await fill(needs, path)
+    await fill(deps, path)
     const newest = () => Math.max(...partitions.map((partition) => ledger.silences.lastMs(partition)))
-    await until(needs, 'records are refused', () => clock.monotonicMs() - newest() > SILENT_MS)
+    await until(deps, 'records are refused', () => clock.monotonicMs() - newest() > SILENT_MS)
     await serveWithoutSpace(weir)
   } finally {
     await disk.remove(path)
   }
   const freedMs = clock.monotonicMs()
-  await until(needs, 'every partition takes records again', () =>
+  await until(deps, 'every partition takes records again', () =>
     partitions.every((partition) => ledger.silences.lastMs(partition) >= freedMs)
   )
   const resumedMs = clock.monotonicMs() - freedMs
@@ -106,7 +106,7 @@ export async function fillAndFree(needs: DiskFullNeeds): Promise<number> {
   return resumedMs
 }
 
-async function fill({ timers, volume: { disk, marginBytes } }: DiskFullNeeds, path: string): Promise<void> {
+async function fill({ timers, volume: { disk, marginBytes } }: DiskFullDependencies, path: string): Promise<void> {
   const file = await disk.open(path, { create: true })
   try {
     for (let at = 0; at < 2 * marginBytes; at += CHUNK.length) {

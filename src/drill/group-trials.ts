@@ -13,7 +13,7 @@ const MEMBERS = 3
 const WAIT_MS_MAX = 30_000
 const POLL_MS = 20
 
-export interface GroupDrillNeeds {
+export interface GroupDrillDependencies {
   readonly weir: Weir
   readonly clock: Clock
   readonly timers: Timers
@@ -26,28 +26,28 @@ export interface GroupDrillNeeds {
 }
 
 export class GroupDrill {
-  readonly #needs: GroupDrillNeeds
+  readonly #deps: GroupDrillDependencies
   readonly #readers: GroupReaders
 
-  constructor(needs: GroupDrillNeeds) {
-    this.#needs = needs
-    this.#readers = new GroupReaders(needs.startMember, () => needs.clock.monotonicMs())
+  constructor(deps: GroupDrillDependencies) {
+    this.#deps = deps
+    this.#readers = new GroupReaders(deps.startMember, () => deps.clock.monotonicMs())
   }
 
   /** Resolves when every partition is read and committed by a member. */
   async start(): Promise<void> {
     for (let left = MEMBERS; left > 0; left--) this.#readers.add()
     await this.#waitFor('reads its topic', () =>
-      this.#needs.partitions.every((partition) => this.#readers.commits.lastMs(partition) > 0)
+      this.#deps.partitions.every((partition) => this.#readers.commits.lastMs(partition) > 0)
     )
   }
 
   /** Resolves with the longest time in which a partition stood still, ms. */
   async runTrial(strikes: NonNullable<DrillScript['strikesGroup']>, random: Random): Promise<number> {
-    const { clock, partitions, weir } = this.#needs
+    const { clock, partitions, weir } = this.#deps
     const silences = strikes === 'member' ? this.#readers.reads : this.#readers.commits
     const steady = async (faultMs: number) => {
-      await untilSteady(this.#needs, partitions, (partition) => silences.lastMs(partition), faultMs)
+      await untilSteady(this.#deps, partitions, (partition) => silences.lastMs(partition), faultMs)
       return silences.longestMs(clock.monotonicMs())
     }
     if (strikes === 'member') {
@@ -66,7 +66,7 @@ export class GroupDrill {
     const faultMs = clock.monotonicMs()
     silences.watch(partitions, faultMs)
     let silentMs = 0
-    await this.#needs.killBroker(coordinator, async () => {
+    await this.#deps.killBroker(coordinator, async () => {
       silentMs = await steady(faultMs)
     })
     return silentMs
@@ -79,7 +79,7 @@ export class GroupDrill {
 
   /** Call it when nothing more is produced. */
   async judge(): Promise<GroupVerdict> {
-    const { topic, weir } = this.#needs
+    const { topic, weir } = this.#deps
     const found = await weir.admin.offsets(topic, 'end')
     const ends = new Map(found.map(({ offset, partition }) => [partition, offset]))
     // What is missing then is missing for good, and stands in the verdict.
@@ -99,7 +99,7 @@ export class GroupDrill {
 
   /** False when it does not hold within WAIT_MS_MAX. */
   async #soon(holds: () => boolean | Promise<boolean>): Promise<boolean> {
-    const { clock, timers } = this.#needs
+    const { clock, timers } = this.#deps
     const deadlineMs = clock.monotonicMs() + WAIT_MS_MAX
     while (!(await holds())) {
       if (clock.monotonicMs() > deadlineMs) return false

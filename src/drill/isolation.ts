@@ -25,7 +25,7 @@ export interface IsolationVerdict {
   readonly unstable: number
 }
 
-export interface IsolationDrillNeeds {
+export interface IsolationDrillDependencies {
   readonly weir: Weir
   readonly clock: Clock
   readonly timers: Timers
@@ -36,12 +36,12 @@ export interface IsolationDrillNeeds {
 }
 
 export class IsolationDrill {
-  readonly #needs: IsolationDrillNeeds
+  readonly #deps: IsolationDrillDependencies
   #trials = 0
   #unstable = 0
 
-  constructor(needs: IsolationDrillNeeds) {
-    this.#needs = needs
+  constructor(deps: IsolationDrillDependencies) {
+    this.#deps = deps
   }
 
   get verdict(): IsolationVerdict {
@@ -50,7 +50,7 @@ export class IsolationDrill {
 
   /** Resolves with the longest time without an acknowledgement in any partition, ms. */
   async runTrial(random: Random): Promise<number> {
-    const { clock, network, silences, timers } = this.#needs
+    const { clock, network, silences, timers } = this.#deps
     const before = await this.#partitions()
     const isolated = before[random.below(before.length)]!.leader
     const watched = before.map(({ partition }) => partition)
@@ -58,7 +58,7 @@ export class IsolationDrill {
     silences.watch(watched, faultMs)
     network.isolate(isolated, DIRECTIONS[this.#trials++ % DIRECTIONS.length]!)
     try {
-      await untilSteady(this.#needs, watched, (partition) => silences.lastMs(partition), faultMs)
+      await untilSteady(this.#deps, watched, (partition) => silences.lastMs(partition), faultMs)
       const recovered = await this.#partitions()
       await sleep(timers, HOLD_MS)
       this.#unstable += (await this.#partitions()).filter(
@@ -72,6 +72,6 @@ export class IsolationDrill {
   }
 
   #partitions(): Promise<readonly PartitionListing[]> {
-    return this.#needs.weir.admin.listPartitions([this.#needs.topic])
+    return this.#deps.weir.admin.listPartitions([this.#deps.topic])
   }
 }

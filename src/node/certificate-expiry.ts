@@ -1,6 +1,6 @@
 // Tells how long the certificate of this node is still good for, as a metric and in the log.
 
-import { ErrorBoundary, type BoundaryNeeds } from '../error-boundary.ts'
+import { ErrorBoundary, type BoundaryDependencies } from '../error-boundary.ts'
 import type { Certificates } from '../os/certificates.ts'
 import type { Ports, Timer } from '../ports.ts'
 
@@ -11,10 +11,10 @@ const WARN_DAYS = 14
 /** Returns a function that ends it. */
 export function watchExpiry(
   certificates: Certificates,
-  needs: BoundaryNeeds & Pick<Ports, 'logger' | 'metrics'>
+  deps: BoundaryDependencies & Pick<Ports, 'logger' | 'metrics'>
 ): () => void {
-  const { logger, metrics } = needs
-  const boundary = new ErrorBoundary(needs, { task: 'certificate expiry check' })
+  const { logger, metrics } = deps
+  const boundary = new ErrorBoundary(deps, { task: 'certificate expiry check' })
   let checks = 0
   let timer: Timer
   const check = () => {

@@ -10,7 +10,7 @@ const AMPLE_BYTES = 10 * 1024 ** 3
 /** Number of checks between two log lines about a volume that stays nearly full. */
 const REMINDER_CHECKS = 600
 
-export interface DataDirectoryNeeds {
+export interface DataDirectoryDependencies {
   readonly dir: string
   readonly disk: Pick<Disk, 'space'>
   readonly timers: Timers
@@ -32,15 +32,15 @@ function isNearlyFull({ totalBytes, usableBytes }: DiskSpace): boolean {
 }
 
 export class DataDirectory {
-  readonly #needs: DataDirectoryNeeds
+  readonly #deps: DataDirectoryDependencies
   #timer: Timer | undefined
   #space: DiskSpace | undefined
   #suspect: string | undefined
   #nearlyFullChecks = 0
   #closed = false
 
-  constructor(needs: DataDirectoryNeeds) {
-    this.#needs = needs
+  constructor(deps: DataDirectoryDependencies) {
+    this.#deps = deps
   }
 
   /** Result of the last check. */
@@ -52,23 +52,23 @@ export class DataDirectory {
   async start(): Promise<void> {
     await this.#check()
     if (this.#closed) return
-    this.#timer = this.#needs.timers.after(CHECK_INTERVAL_MS, () => {
+    this.#timer = this.#deps.timers.after(CHECK_INTERVAL_MS, () => {
       void this.start()
     })
   }
 
   close(): void {
     this.#closed = true
-    if (this.#timer !== undefined) this.#needs.timers.cancel(this.#timer)
+    if (this.#timer !== undefined) this.#deps.timers.cancel(this.#timer)
   }
 
   async #check(): Promise<void> {
-    const { disk, dir } = this.#needs
-    const lost = await unlessItFails(() => this.#needs.lostFile())
+    const { disk, dir } = this.#deps
+    const lost = await unlessItFails(() => this.#deps.lostFile())
     if (this.#closed) return
     if (lost !== undefined && lost === this.#suspect) {
       this.close()
-      this.#needs.onLost(lost)
+      this.#deps.onLost(lost)
       return
     }
     this.#suspect = lost
@@ -77,12 +77,12 @@ export class DataDirectory {
     if (this.#closed || space === undefined) return
     this.#report(space)
     await unlessItFails(async () => {
-      await this.#needs.measured?.(space)
+      await this.#deps.measured?.(space)
     })
   }
 
   #report(space: DiskSpace): void {
-    const { dir, logger, metrics } = this.#needs
+    const { dir, logger, metrics } = this.#deps
     metrics.gauge('weir_data_dir_total_bytes', space.totalBytes)
     metrics.gauge('weir_data_dir_usable_bytes', space.usableBytes)
     if (!isNearlyFull(space)) this.#nearlyFullChecks = 0

@@ -21,7 +21,7 @@ import { statusToText, type PartialStatus } from './grpc-status.ts'
 /** How long a client may take to send its first byte, ms. */
 const FIRST_BYTE_MS = 10_000
 
-export interface SharedPortNeeds {
+export interface SharedPortDependencies {
   /** By the path of their method. */
   readonly handlers: ReadonlyMap<string, Handler>
   readonly direct: DirectMethods
@@ -38,15 +38,15 @@ export interface SharedPortNeeds {
 type Listening = Pick<SocketListener, 'listening'>
 
 /** Accepts the connections of a listener. Once that is closed, open connections can start no stream. */
-export function sharedPort(needs: SharedPortNeeds): (socket: Socket, listener: Listening) => void {
+export function sharedPort(deps: SharedPortDependencies): (socket: Socket, listener: Listening) => void {
   return (socket, listener) => {
     const drop = () => {
       socket.destroy()
     }
     socket.setTimeout(FIRST_BYTE_MS, drop)
     socket.on('error', drop)
-    if (!needs.connections.admit(socket)) return
-    const boundary = needs.errors.boundary('connection', drop)
+    if (!deps.connections.admit(socket)) return
+    const boundary = deps.errors.boundary('connection', drop)
     socket.once(
       'readable',
       boundary.guard(() => {
@@ -54,23 +54,23 @@ export function sharedPort(needs: SharedPortNeeds): (socket: Socket, listener: L
         if (first === null || !listener.listening) return drop()
         socket.setTimeout(0, drop)
         socket.unshift(first)
-        if (first[0] === frameKind.open) serve(socket, listener, needs, boundary)
-        else needs.other(socket)
+        if (first[0] === frameKind.open) serve(socket, listener, deps, boundary)
+        else deps.other(socket)
       })
     )
   }
 }
 
-function serve(socket: Socket, listener: Listening, needs: SharedPortNeeds, boundary: ErrorBoundary): void {
+function serve(socket: Socket, listener: Listening, deps: SharedPortDependencies, boundary: ErrorBoundary): void {
   let stream: IncomingStream | undefined
   let isOpened = false
-  const connection = new DirectConnection(socket, needs.maxRequestBytes, {
+  const connection = new DirectConnection(socket, deps.maxRequestBytes, {
     open: (text) => {
       if (isOpened) return
       isOpened = true
       // The handler reads only once the caller has authenticated.
       connection.hold()
-      if (listener.listening) stream = open(text, socket, connection, needs)
+      if (listener.listening) stream = open(text, socket, connection, deps)
       else connection.destroy('this server is closed')
     },
     message: (bytes) => {
@@ -113,9 +113,9 @@ function open(
   text: string,
   socket: Socket,
   connection: DirectConnection,
-  needs: SharedPortNeeds
+  deps: SharedPortDependencies
 ): IncomingStream | undefined {
-  const { maxMessageBytes, direct, errors, handlers } = needs
+  const { maxMessageBytes, direct, errors, handlers } = deps
   const [path = '', dialled = '', ...authorization] = text.split(' ')
   const handler = handlers.get(path)
   const encode = direct.get(path)
@@ -129,12 +129,12 @@ function open(
       getHost: () => dialled,
       getDeadline: () => Infinity
     },
-    { node: () => nodeOf(needs.tls, () => verifiedNames(socket)), certificate: () => verifiedName(socket, needs.tls) }
+    { node: () => nodeOf(deps.tls, () => verifiedNames(socket)), certificate: () => verifiedName(socket, deps.tls) }
   )
   if (authorization.length > 0) caller.authorization = authorization.join(' ')
   const stream = new IncomingStream(handler, caller, errors, {
     encode: encode as (message: unknown) => readonly Uint8Array[],
-    decodeQueue: needs.decodeQueue,
+    decodeQueue: deps.decodeQueue,
     maxMessageBytes,
     windowBytes: INFLIGHT_BYTES_MAX,
     refuse: (how) => {
@@ -153,6 +153,6 @@ function open(
       refuse(connection, code === status.INVALID_ARGUMENT ? errors.malformed(details, path) : { code, details })
     }
   })
-  stream.run(needs.connections.find(peerOf(socket)))
+  stream.run(deps.connections.find(peerOf(socket)))
   return stream
 }

@@ -66,7 +66,7 @@ async function startBroker(batchBytes: number) {
     ['consumer_byte_rate', String(RATE)]
   ])
   let limits = new Map([[quotaKey({ user: null }), rates]])
-  const needs = {
+  const deps = {
     ...broker.ports,
     quotas: new Quotas(time, () => limits),
     replicas: broker.replicas,
@@ -81,8 +81,8 @@ async function startBroker(batchBytes: number) {
   }
   let accept!: (connection: Connection) => ConnectionHandlers
   const listener = new KafkaListener({
-    ...needs,
-    dispatch: new Dispatch([produceHandler(needs), fetchHandler(needs)], needs),
+    ...deps,
+    dispatch: new Dispatch([produceHandler(deps), fetchHandler(deps)], deps),
     isRevoked: () => false,
     limits: {
       requestBytes: 16 * MIB,
@@ -100,7 +100,7 @@ async function startBroker(batchBytes: number) {
   })
   await listener.listen('h:1')
   listener.serve()
-  const handlers = dataService(needs)
+  const handlers = dataService(deps)
   const runOf = (method: unknown) =>
     handlers.find((one) => one.method === method)!.run as (first: unknown, caller: unknown) => unknown
   const caller = { principal: ANONYMOUS, signal: new AbortController().signal, timeoutMs: Infinity }

@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import { BrokerSessions, type SessionsNeeds } from '../../controller/broker-sessions.ts'
+import { BrokerSessions, type SessionsDependencies } from '../../controller/broker-sessions.ts'
 import { FakeLogger } from '../support/fake-ports.ts'
 import { FakeTime } from '../support/fake-time.ts'
 
@@ -15,7 +15,7 @@ describe('broker sessions', () => {
   let time: FakeTime
   let sessions: BrokerSessions
   let expired: string[]
-  const make = (more: Partial<SessionsNeeds> = {}) => {
+  const make = (more: Partial<SessionsDependencies> = {}) => {
     time = new FakeTime()
     expired = []
     sessions = new BrokerSessions({

@@ -4,7 +4,7 @@
 import { expect } from 'chai'
 
 import { ActiveController, OutcomeUnknown, type CommittedEntry } from '../../controller/active-controller.ts'
-import { Maintenance, type MaintenanceNeeds } from '../../controller/maintenance.ts'
+import { Maintenance, type MaintenanceDependencies } from '../../controller/maintenance.ts'
 import type { Command } from '../../controller/state/commands.ts'
 import type { BrokerStorage } from '../../controller/broker-sessions.ts'
 import { topicByName } from '../../src/metadata/image.ts'
@@ -37,7 +37,7 @@ class Bench {
   #term = 0
   #leads = false
 
-  constructor(more: Partial<MaintenanceNeeds> = {}, queueMax = 100) {
+  constructor(more: Partial<MaintenanceDependencies> = {}, queueMax = 100) {
     const { time, logger } = this
     const metrics: Metrics = {
       count: (name) => {
@@ -412,7 +412,7 @@ describe('controller maintenance', () => {
 
   describe('preferred leaders', () => {
     /** Broker 1 was fenced and is back in the ISR; broker 2 leads. */
-    const afterRestart = async (more: Partial<MaintenanceNeeds> = {}): Promise<Bench> => {
+    const afterRestart = async (more: Partial<MaintenanceDependencies> = {}): Promise<Bench> => {
       const bench = await new Bench(more).cluster()
       bench.beating.delete(1)
       await bench.pass(SESSION_MS + HEARTBEAT_MS)

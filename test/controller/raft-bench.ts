@@ -2,7 +2,7 @@
 // its state machine.
 
 import type { CommittedEntry, Leadership } from '../../controller/active-controller.ts'
-import { RaftDriver, type RaftDriverNeeds } from '../../controller/raft-driver.ts'
+import { RaftDriver, type RaftDriverDependencies } from '../../controller/raft-driver.ts'
 import { RaftTransport } from '../../controller/raft-transport.ts'
 import type { Message } from '../../controller/raft/types.ts'
 import { raftService } from '../../controller/service/raft-service.ts'
@@ -14,7 +14,7 @@ import { FakeNetwork } from '../support/fake-network.ts'
 import { fakeData, fakePorts, type FakeData, type FakePorts } from '../support/fake-ports.ts'
 import { FakeTime } from '../support/fake-time.ts'
 
-export type DriverOptions = Partial<Pick<RaftDriverNeeds, 'snapshotBytes' | 'snapshotEntries' | 'tuning'>>
+export type DriverOptions = Partial<Pick<RaftDriverDependencies, 'snapshotBytes' | 'snapshotEntries' | 'tuning'>>
 
 export class RaftBench {
   readonly time = new FakeTime()

@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import { RaftTransport, votersHash, type RaftTransportNeeds } from '../../controller/raft-transport.ts'
+import { RaftTransport, votersHash, type RaftTransportDependencies } from '../../controller/raft-transport.ts'
 import { plainMessage, snapshotMessage, type Message } from '../../controller/raft/types.ts'
 import { raftService } from '../../controller/service/raft-service.ts'
 import type { Listener } from '../../src/ports.ts'
@@ -38,7 +38,7 @@ describe('raft transport', () => {
     expect(network.open).to.equal(0)
   })
 
-  const side = async (nodeId: number, more: Partial<RaftTransportNeeds> = {}): Promise<Side> => {
+  const side = async (nodeId: number, more: Partial<RaftTransportDependencies> = {}): Promise<Side> => {
     const received: Message[] = []
     const events: string[] = []
     const logger = new FakeLogger()
@@ -107,7 +107,7 @@ describe('raft transport', () => {
   })
 
   describe('refuses', () => {
-    const refusals: readonly [string, Partial<RaftTransportNeeds>, string][] = [
+    const refusals: readonly [string, Partial<RaftTransportDependencies>, string][] = [
       ['a controller of another cluster', { clusterId: 'x' }, 'cluster.id x is not c'],
       ['one with other voters', { voters: [1, 2] }, 'its list of controllers differs from ours: check controllers='],
       ['one that is no voter here', { nodeId: 4, voters: [1, 2, 3] }, 'controller 4 is no voter'],

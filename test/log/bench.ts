@@ -5,7 +5,7 @@ import { Flusher } from '../../broker/log/flusher.ts'
 import { LeaderEpochs } from '../../broker/log/leader-epochs.ts'
 import type { LogConfig } from '../../broker/log/log-config.ts'
 import { LogManager, type LogManagerOptions } from '../../broker/log/log-manager.ts'
-import { PartitionLog, type LogRead, type PartitionLogNeeds } from '../../broker/log/partition-log.ts'
+import { PartitionLog, type LogRead, type PartitionLogDependencies } from '../../broker/log/partition-log.ts'
 import { loadLog, type LoadHints } from '../../broker/log/recovery.ts'
 import { SegmentCleaner, type CleaningPorts } from '../../broker/log/compaction/segment-cleaner.ts'
 import { TailBudget } from '../../broker/log/tail-cache.ts'
@@ -58,7 +58,7 @@ export function quickDisk(): MemoryDisk {
   return new MemoryDisk({ defer: queueMicrotask })
 }
 
-const ENDLESS: PartitionLogNeeds['space'] = {
+const ENDLESS: PartitionLogDependencies['space'] = {
   isFull: false,
   takesReplicas: true,
   written: () => {},
@@ -71,19 +71,19 @@ export interface Bench {
   readonly time: FakeTime
   readonly logger: FakeLogger
   readonly metrics: LogMetrics
-  readonly needs: PartitionLogNeeds
+  readonly deps: PartitionLogDependencies
   /** Opens the log; the one before it must be closed, or have died with its disk. */
   open(hints?: Partial<LoadHints>, config?: Partial<LogConfig>): Promise<PartitionLog>
 }
 
-export async function logBench(more: Partial<PartitionLogNeeds> = {}, disk = quickDisk()): Promise<Bench> {
+export async function logBench(more: Partial<PartitionLogDependencies> = {}, disk = quickDisk()): Promise<Bench> {
   await disk.makeDir(DIR)
   await disk.syncDir('/data')
   await disk.syncDir('/')
   const time = new FakeTime()
   const logger = new FakeLogger()
   const metrics = new LogMetrics()
-  const needs: PartitionLogNeeds = {
+  const deps: PartitionLogDependencies = {
     topic: 'orders',
     partition: 0,
     dir: DIR,
@@ -108,10 +108,10 @@ export async function logBench(more: Partial<PartitionLogNeeds> = {}, disk = qui
     time,
     logger,
     metrics,
-    needs,
+    deps,
     open: async (hints = {}, config = {}) => {
       const all = { ...CONFIG, ...config }
-      return new PartitionLog(needs, all, await loadLog(needs, all, { ...UNCLEAN, ...hints }))
+      return new PartitionLog(deps, all, await loadLog(deps, all, { ...UNCLEAN, ...hints }))
     }
   }
 }

@@ -85,11 +85,11 @@ describe('replacement of segments', () => {
 
   /** Replaces the segments at 4 and 8 by one that has lost the first batch, and the records of the last one. */
   async function compact(bench: Bench): Promise<SegmentList> {
-    const { segments } = await loadLog(bench.needs, CONFIG, CLEAN)
-    const list = new SegmentList(bench.needs, segments)
+    const { segments } = await loadLog(bench.deps, CONFIG, CLEAN)
+    const list = new SegmentList(bench.deps, segments)
     const cleaned = Segment.createNow({
       ...place(bench.disk),
-      files: bench.needs.files,
+      files: bench.deps.files,
       baseOffset: 4,
       suffix: '.cleaned'
     })
@@ -134,8 +134,8 @@ describe('replacement of segments', () => {
 
   it('lets a read of a replaced segment finish', async () => {
     const bench = await filled()
-    const { segments } = await loadLog(bench.needs, CONFIG, CLEAN)
-    const list = new SegmentList(bench.needs, segments)
+    const { segments } = await loadLog(bench.deps, CONFIG, CLEAN)
+    const list = new SegmentList(bench.deps, segments)
     const [, old] = segments
     const cleaned = Segment.createNow({ ...place(bench.disk), baseOffset: 4, suffix: '.cleaned' })
     const rest = emptyBatch(4, 7)

@@ -95,7 +95,7 @@ function committedIn(bytes: Uint8Array): readonly StoredRecord[] {
 }
 
 async function compact(log: PartitionLog, bench: Bench, mapBytesMax = 2 ** 16): Promise<void> {
-  const { cleaning } = cleanerOf(bench.needs)
+  const { cleaning } = cleanerOf(bench.deps)
   await log.compaction.run(cleaning, { mapBytesMax, ioBytesPerSecond: Infinity, minFreeBytes: 0 })
 }
 

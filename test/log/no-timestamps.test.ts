@@ -52,9 +52,9 @@ describe('records without a timestamp', () => {
 
   it('keep their age through a compaction and a restart', async () => {
     const { bench, log } = await threeSegments({ compaction: COMPACTION }, true)
-    const { dir } = bench.needs
+    const { dir } = bench.deps
     const writtenMs = bench.time.wallMs()
-    await log.compaction.run(cleanerOf(bench.needs).cleaning, {
+    await log.compaction.run(cleanerOf(bench.deps).cleaning, {
       mapBytesMax: 2 ** 16,
       ioBytesPerSecond: Infinity,
       minFreeBytes: 0

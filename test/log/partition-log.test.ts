@@ -462,9 +462,9 @@ describe('partition log, truncation and epochs', () => {
       const log = await bench.open()
       append(log)
       append(log)
-      expect(bench.needs.tailBudget.bytes).to.be.above(0)
+      expect(bench.deps.tailBudget.bytes).to.be.above(0)
       await end(log, bench)
-      expect(bench.needs.tailBudget.bytes).to.equal(0)
+      expect(bench.deps.tailBudget.bytes).to.equal(0)
     }
   })
 

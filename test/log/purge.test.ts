@@ -3,7 +3,7 @@
 import { expect } from 'chai'
 
 import { DamageError } from '../../broker/log/segment/corruption.ts'
-import type { PartitionLog, PartitionLogNeeds } from '../../broker/log/partition-log.ts'
+import type { PartitionLog, PartitionLogDependencies } from '../../broker/log/partition-log.ts'
 import { readCopy } from '../../broker/replica/read-copy.ts'
 import { deleteHorizonMs, isControl } from '../../src/records/batch.ts'
 import { buildBatch, buildControlBatch, type BatchOptions } from '../../src/records/builder.ts'
@@ -57,8 +57,8 @@ async function pass(log: PartitionLog, bench: Pick<Bench, 'disk' | 'time'>): Pro
   await log.compaction.run(cleanerOf({ disk: bench.disk, clock: bench.time, timers: bench.time }).cleaning, LIMITS)
 }
 
-async function filled(batches: readonly Uint8Array[], needs: Partial<PartitionLogNeeds> = {}) {
-  const bench = await logBench(needs)
+async function filled(batches: readonly Uint8Array[], deps: Partial<PartitionLogDependencies> = {}) {
+  const bench = await logBench(deps)
   const log = await bench.open({}, { compaction: COMPACTION })
   for (const batch of [record('first', ''), ...batches]) expect(log.append(batch, 0).ok).to.equal(true)
   const passAfter = async (ms: number) => {

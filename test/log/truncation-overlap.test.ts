@@ -48,7 +48,7 @@ async function duringTruncation(log: PartitionLog, act: () => void): Promise<voi
 describe('a log during its truncation', () => {
   it('lets no compaction pass replace a committed record with an aborted one', async () => {
     const { bench, log } = await filled()
-    const { cleaning } = cleanerOf(bench.needs)
+    const { cleaning } = cleanerOf(bench.deps)
     let pass: Promise<unknown> | undefined
     await duringTruncation(log, () => {
       if (log.aborted.within(0, Infinity).length === 0) pass ??= log.compaction.run(cleaning, LIMITS)

@@ -1,7 +1,7 @@
 // One controller of the Raft simulator: the real driver, core and store on a disk in memory. RaftWorld decides when its
 // I/O completes, its timers fire and its callbacks run. It may crash between any two of these.
 
-import { RaftDriver, type RaftDriverNeeds } from '../../controller/raft-driver.ts'
+import { RaftDriver, type RaftDriverDependencies } from '../../controller/raft-driver.ts'
 import type { Message, VoterState } from '../../controller/raft/types.ts'
 import { STATE_KEY, decodeState } from '../../controller/store/log-codec.ts'
 import { RaftStore, type Change } from '../../controller/store/raft-store.ts'
@@ -17,10 +17,10 @@ export interface VoterSettings {
   readonly voters: readonly number[]
   readonly electionMs: number
   readonly snapshotEntries: number
-  readonly tuning: RaftDriverNeeds['tuning']
+  readonly tuning: RaftDriverDependencies['tuning']
 }
 
-export interface VoterNeeds {
+export interface VoterDependencies {
   readonly settings: VoterSettings
   readonly random: SeededRandom
   oracle(): RaftOracle
@@ -45,7 +45,7 @@ const noMetrics: Metrics = { count: noop, gauge: noop, observe: noop }
 
 export class SimVoter implements Watched {
   readonly id: number
-  readonly #needs: VoterNeeds
+  readonly #deps: VoterDependencies
   #disk!: MemoryDisk
   #stores!: MemoryStores
   #driver: RaftDriver | undefined
@@ -70,9 +70,9 @@ export class SimVoter implements Watched {
   #tick: (() => void) | undefined
   #ticksLeft = 0
 
-  constructor(id: number, needs: VoterNeeds) {
+  constructor(id: number, deps: VoterDependencies) {
     this.id = id
-    this.#needs = needs
+    this.#deps = deps
     this.wipe()
   }
 
@@ -122,7 +122,7 @@ export class SimVoter implements Watched {
   /** Begins to open the store, which takes as long as its I/O. */
   start(): void {
     const life = ++this.#life
-    const { settings, random } = this.#needs
+    const { settings, random } = this.#deps
     this.state = 'opening'
     this.failed = false
     this.seen = { commit: 0, applied: 0 }
@@ -151,25 +151,25 @@ export class SimVoter implements Watched {
     const expected = this.#restored && error instanceof WeirError && error.name === 'KAFKA_STORAGE_ERROR'
     if (error instanceof DiskError && error.code !== 'EBUSY') {
       // An injected disk fault ends the process.
-      this.#needs.cover('failedStarts')
+      this.#deps.cover('failedStarts')
       this.crash('kill')
       return
     }
     if (!expected) {
-      this.#needs.broken(error)
+      this.#deps.broken(error)
       return
     }
-    this.#needs.cover('refused')
+    this.#deps.cover('refused')
     this.crash('kill')
     this.wipe()
   }
 
   #run(store: RaftStore, life: number): void {
-    const { settings, random } = this.#needs
+    const { settings, random } = this.#deps
     if (this.#outdated) throw new Error(`R14: node ${this.id} starts with an older store`)
     if (this.promised.voterState.storeId === 0) this.promised.voterState = store.loaded.voterState
     this.#restored = false
-    this.#needs.oracle().opened(this, store.loaded, this.#pending)
+    this.#deps.oracle().opened(this, store.loaded, this.#pending)
     this.#pending = undefined
     this.#record(store, life)
     this.#driver = new RaftDriver(
@@ -188,31 +188,31 @@ export class SimVoter implements Watched {
         tuning: settings.tuning ?? {},
         send: (messages) => {
           for (const message of messages) {
-            this.#needs.oracle().leaves(this, message)
-            this.#needs.sent(message)
+            this.#deps.oracle().leaves(this, message)
+            this.#deps.sent(message)
           }
         },
         die: (_reason, cause) => {
           if (cause instanceof DiskError) {
-            this.#needs.cover('failedWrites')
+            this.#deps.cover('failedWrites')
             this.failed = true
-          } else this.#needs.broken(cause)
+          } else this.#deps.broken(cause)
         }
       },
       {
         leadershipChanged: noop,
         committed: (entries) => {
-          const oracle = this.#needs.oracle()
+          const oracle = this.#deps.oracle()
           oracle.check(this)
           for (const entry of entries) this.machine = oracle.applied(this.id, this.machine, entry)
         },
         takeSnapshot: () => {
-          this.#needs.cover('snapshots')
+          this.#deps.cover('snapshots')
           return { index: this.machine.index, data: new TextEncoder().encode(JSON.stringify(this.machine)) }
         },
         restore: (_index, data) => {
           this.machine = JSON.parse(new TextDecoder().decode(data)) as Applied
-          this.#needs.oracle().restored(this.id, this.machine)
+          this.#deps.oracle().restored(this.id, this.machine)
         }
       }
     )
@@ -225,24 +225,24 @@ export class SimVoter implements Watched {
     const save = store.save.bind(store)
     store.save = async (change) => {
       if (this.#pending !== undefined) throw new Error(`node ${this.id} writes while it writes`)
-      this.#needs.oracle().saving(this, change)
+      this.#deps.oracle().saving(this, change)
       this.#pending = change
       await save(change)
       if (life !== this.#life) return
       this.#pending = undefined
       this.#acknowledged = this.#sequence()
-      if (change.snapshot !== undefined) this.#needs.cover('installed')
-      if ((change.entries[0]?.index ?? Infinity) <= this.promised.terms.length) this.#needs.cover('replaced')
+      if (change.snapshot !== undefined) this.#deps.cover('installed')
+      if ((change.entries[0]?.index ?? Infinity) <= this.promised.terms.length) this.#deps.cover('replaced')
       const { canVote, initialVoters = [] } = change.voterState ?? {}
-      if (canVote === true) this.#needs.cover(initialVoters.length > 0 ? 'bootstrapped' : 'promoted')
-      this.#needs.oracle().saved(this, change)
+      if (canVote === true) this.#deps.cover(initialVoters.length > 0 ? 'bootstrapped' : 'promoted')
+      this.#deps.oracle().saved(this, change)
     }
   }
 
   /** A kill keeps everything written, a power loss only what was synced. */
   crash(how: 'kill' | 'power'): void {
     this.#life++
-    if (this.#pending !== undefined) this.#needs.cover('lostWrites')
+    if (this.#pending !== undefined) this.#deps.cover('lostWrites')
     this.#driver = undefined
     this.state = 'down'
     this.#diskIo = []
@@ -310,18 +310,18 @@ export class SimVoter implements Watched {
 
   read(): void {
     const { driver } = this
-    const oracle = this.#needs.oracle()
+    const oracle = this.#deps.oracle()
     const floor = oracle.committed
     const life = this.#life
     driver
       ?.readBarrier()
       .then(() => {
         if (life !== this.#life) return
-        this.#needs.cover('reads')
+        this.#deps.cover('reads')
         oracle.read(this.id, floor, this.machine)
       }, noop)
       .catch((error: unknown) => {
-        this.#needs.broken(error)
+        this.#deps.broken(error)
       })
   }
 

@@ -49,7 +49,7 @@ async function brokerWith(...logs: readonly (readonly Uint8Array[])[]) {
   broker.ports.quotas.use = (_who, _name, bytes) => {
     quotaBytes += bytes
   }
-  const needs = {
+  const deps = {
     ...broker.ports,
     replicas: broker.replicas,
     image: broker.image,
@@ -59,7 +59,7 @@ async function brokerWith(...logs: readonly (readonly Uint8Array[])[]) {
     produceBytesMax: MIB,
     controllerId: () => 1
   }
-  const handler = dataService(needs).find(({ method }) => method === methods.data.fetch) as unknown as {
+  const handler = dataService(deps).find(({ method }) => method === methods.data.fetch) as unknown as {
     run(request: FetchRequest, caller: Partial<Caller>): Promise<FetchResponse>
   }
   /** Fetches each partition from its offset, with the default limits. */
@@ -83,7 +83,7 @@ async function brokerWith(...logs: readonly (readonly Uint8Array[])[]) {
     const messages: (readonly FetchResult[])[] = []
     let handlers!: StreamHandlers<FetchStreamRequest>
     serveFetchStream(
-      needs,
+      deps,
       new DecodeScheduler(time),
       { principal: ANONYMOUS },
       {
@@ -112,7 +112,7 @@ async function brokerWith(...logs: readonly (readonly Uint8Array[])[]) {
       }
     }
   }
-  return { time, needs, quotaBytes: () => quotaBytes, fetch, openStream, [Symbol.asyncDispose]: broker.stop }
+  return { time, deps, quotaBytes: () => quotaBytes, fetch, openStream, [Symbol.asyncDispose]: broker.stop }
 }
 
 describe('Fetch of highly compressed records', () => {
@@ -202,7 +202,7 @@ describe('Fetch of highly compressed records', () => {
     it(`gives a batch that expands very far to the compression thread${hasEnded ? ', which fails' : ''}`, async () => {
       await using bench = await brokerWith([zeros(1, 1), zeros(9, MIB)])
       let calls = 0
-      Object.defineProperty(bench.needs.replicas, 'recompress', {
+      Object.defineProperty(bench.deps.replicas, 'recompress', {
         value: (batch: Uint8Array) => {
           calls++
           return hasEnded ? Promise.reject(new Error('out of memory')) : recompressHere(batch, 'none')

@@ -36,11 +36,11 @@ describe('a batch beyond the expansion budget', () => {
   })
   afterEach(() => broker.stop())
 
-  const needs = () => ({ ...broker.ports, replicas: broker.replicas, image: broker.image })
+  const deps = () => ({ ...broker.ports, replicas: broker.replicas, image: broker.image })
   const log = (partition: number, topicId = TOPIC_ID) => broker.replicas.partition(topicId, partition)!.log
 
   /** Sends one request. Resolves with the offset or the error of each batch. */
-  function send(batches: readonly (readonly [partition: number, batch: Uint8Array])[], timers = needs().timers) {
+  function send(batches: readonly (readonly [partition: number, batch: Uint8Array])[], timers = deps().timers) {
     const partitions = batches.map(([partition, batch]) => ({
       topic: 't',
       partition,
@@ -49,7 +49,7 @@ describe('a batch beyond the expansion budget', () => {
     }))
     return new Promise<(number | string)[]>((resolve) => {
       produce(
-        { ...needs(), timers, joinTransaction: () => Promise.resolve(undefined) },
+        { ...deps(), timers, joinTransaction: () => Promise.resolve(undefined) },
         {
           principal: ANONYMOUS,
           acks: 1,
@@ -115,7 +115,7 @@ describe('a batch beyond the expansion budget', () => {
     spendBudget()
     const sent = send([[0, zeros(2 * MIB, { ...producer, baseSequence: 0, transactional: true })]])
     void writeMarker(
-      { ...needs(), onMarker: () => {} },
+      { ...deps(), onMarker: () => {} },
       {
         topic: 't',
         partition: 0,

@@ -37,7 +37,7 @@ describe('a delayed append', () => {
   })
   afterEach(() => broker.stop())
 
-  const needs = () => ({ ...broker.ports, replicas: broker.replicas, image: broker.image })
+  const deps = () => ({ ...broker.ports, replicas: broker.replicas, image: broker.image })
   const log = (topicId = TOPIC_ID) => broker.replicas.partition(topicId, 0)!.log
 
   function send(baseSequence: number, producerEpoch = 0): Promise<string> {
@@ -53,7 +53,7 @@ describe('a delayed append', () => {
       })
     return new Promise((resolve) => {
       produce(
-        { ...needs(), joinTransaction },
+        { ...deps(), joinTransaction },
         {
           principal: ANONYMOUS,
           acks: 1,
@@ -76,7 +76,7 @@ describe('a delayed append', () => {
   /** The marker is appended before this returns. */
   function abort({ producerEpoch = 0, raisesEpoch = false } = {}): void {
     void writeMarker(
-      { ...needs(), onMarker: () => {} },
+      { ...deps(), onMarker: () => {} },
       {
         ...PARTITION,
         producerId: 7,
@@ -144,7 +144,7 @@ describe('a delayed append', () => {
     const abortHanging = async (meanwhile: () => Promise<unknown>) => {
       const waited = deferred<boolean>()
       const aborting = abortHangingTransaction(
-        { ...needs(), onMarker: () => {}, isKnownToCoordinator: () => waited.promise },
+        { ...deps(), onMarker: () => {}, isKnownToCoordinator: () => waited.promise },
         { ...PARTITION, producerId: 7 },
         { principal: ANONYMOUS, timeoutMs: 1_000 }
       )

@@ -59,7 +59,7 @@ async function startDataService(bytesPerSecond?: number) {
       ? []
       : [[quotaKey({ user: null }), new Map([['producer_byte_rate', String(bytesPerSecond)]])]]
   )
-  const needs = {
+  const deps = {
     ...broker.ports,
     quotas: new Quotas(time, () => limits),
     replicas: broker.replicas,
@@ -71,7 +71,7 @@ async function startDataService(bytesPerSecond?: number) {
     controllerId: () => 1,
     brokerId: 1
   }
-  const handlers = dataService(needs)
+  const handlers = dataService(deps)
   return {
     time,
     replicas: broker.replicas,

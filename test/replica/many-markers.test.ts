@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import { transactionLinks, type TransactionLinkNeeds } from '../../broker/listener/grpc/transaction-links.ts'
+import { transactionLinks, type TransactionLinkDependencies } from '../../broker/listener/grpc/transaction-links.ts'
 import { noop } from '../../src/base/async.ts'
 import { ErrorCode } from '../../src/base/error-code.ts'
 import type { MarkerResult } from '../../src/rpc/messages.ts'
@@ -20,8 +20,8 @@ describe('a call with very many transaction markers', () => {
     const broker = await start(time, fakeData(time))
     await broker.apply(...brokers(1, 2), ...topic(TOPIC_ID, 'orders', [1, 2]))
     await time.advance(100)
-    const needs = { ...broker.ports, replicas: broker.replicas, image: broker.image, onMarker: noop }
-    const run = transactionLinks(needs as unknown as TransactionLinkNeeds).find(
+    const deps = { ...broker.ports, replicas: broker.replicas, image: broker.image, onMarker: noop }
+    const run = transactionLinks(deps as unknown as TransactionLinkDependencies).find(
       ({ method }) => method === methods.replica.writeMarkers
     )!.run as unknown as (request: unknown, caller: unknown) => Promise<{ partitions: MarkerResult[] }>
     const partitions = Array.from({ length: MARKERS }, (_, producerId) => ({

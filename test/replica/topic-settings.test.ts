@@ -32,7 +32,7 @@ async function brokerWith(settings: Readonly<Record<string, string>>, partitions
   const broker = await start(time, fakeData(time))
   const assignment = Array.from({ length: partitions }, () => [1])
   await broker.apply(...brokers(1), ...topic(TOPIC_ID, 'orders', ...assignment), ...settingRecords(settings))
-  const needs = {
+  const deps = {
     ...broker.ports,
     replicas: broker.replicas,
     image: broker.image,
@@ -43,7 +43,7 @@ async function brokerWith(settings: Readonly<Record<string, string>>, partitions
   const send = (bytes: Uint8Array, acks = -1, partition = 0) =>
     new Promise<number | string>((resolve) => {
       const sent = { topic: 'orders', partition, leaderEpoch: -1, batch: bytes }
-      produce(needs, { principal: ANONYMOUS, acks, timeoutMs: 1_000, partitions: [sent] }, ([outcome]) => {
+      produce(deps, { principal: ANONYMOUS, acks, timeoutMs: 1_000, partitions: [sent] }, ([outcome]) => {
         const { flushedOffset, logEndOffset } = logOf(partition)
         resolve(outcome!.fault === undefined ? logEndOffset - flushedOffset : errorName(outcome!.fault.code))
       })

@@ -6,7 +6,7 @@ import type { ConsumedRecord, Weir } from '../../src/client/types.ts'
 import { recordsIn } from '../../src/records/record.ts'
 import { COMPACTED_TOPIC, KeyedHistory, type Reading } from './checkers/keyed-history.ts'
 import { LogScanner } from './checkers/log-scanner.ts'
-import type { WorkloadNeeds } from './workload-needs.ts'
+import type { WorkloadDependencies } from './workload-needs.ts'
 
 const KEYS = 4
 const RECORDS_AT_ONCE = 10
@@ -16,16 +16,16 @@ const DELETE_RETENTIONS_MS = [8_000, 0]
 
 export class CompactedTopic {
   readonly history: KeyedHistory
-  readonly #needs: WorkloadNeeds
+  readonly #deps: WorkloadDependencies
   /** A reader that takes longer may miss deletions. */
   readonly #deleteRetentionMs: number
 
-  constructor(needs: WorkloadNeeds) {
-    this.#needs = needs
-    this.#deleteRetentionMs = DELETE_RETENTIONS_MS[needs.plan.script.randomFor('delete retention').below(2)]!
+  constructor(deps: WorkloadDependencies) {
+    this.#deps = deps
+    this.#deleteRetentionMs = DELETE_RETENTIONS_MS[deps.plan.script.randomFor('delete retention').below(2)]!
     this.history = new KeyedHistory((what) => {
-      const isLossy = needs.groundTruth()?.lossy.has(`${COMPACTED_TOPIC}-0`) === true
-      if (!isLossy) needs.cluster.world.fail('compaction', what)
+      const isLossy = deps.groundTruth()?.lossy.has(`${COMPACTED_TOPIC}-0`) === true
+      if (!isLossy) deps.cluster.world.fail('compaction', what)
     })
   }
 
@@ -36,7 +36,7 @@ export class CompactedTopic {
       isStopping,
       note,
       plan: { script }
-    } = this.#needs
+    } = this.#deps
     await this.#create(weir)
     const producer = weir.producer({ deliveryTimeoutMs: SEND_TIMEOUT_MS })
     const writeKey = async (slot: number) => {
@@ -70,7 +70,7 @@ export class CompactedTopic {
       cluster: { world },
       isStopping,
       note
-    } = this.#needs
+    } = this.#deps
     while (!isStopping()) {
       try {
         await weir.admin.createTopic({
@@ -99,7 +99,7 @@ export class CompactedTopic {
       cluster: { world },
       isStopping,
       plan: { script, weights }
-    } = this.#needs
+    } = this.#deps
     // Deletions are kept by the clock of the broker.
     const clocksJump = weights.some(([fault]) => fault === 'clockJump')
     for (let round = 0; !isStopping(); round++) {
@@ -115,7 +115,7 @@ export class CompactedTopic {
 
   /** Checks what each broker has on its disk, once the cluster is at rest. */
   checkReplicas(): void {
-    for (const { disk, dir } of this.#needs.cluster.brokers) {
+    for (const { disk, dir } of this.#deps.cluster.brokers) {
       const reading: Reading = { found: new Map(), end: 0 }
       new LogScanner(disk, `${dir}/${COMPACTED_TOPIC}-0`, false).advance(Infinity, ({ bytes }) => {
         for (const record of recordsIn(bytes)) see(reading, record)
@@ -130,7 +130,7 @@ export class CompactedTopic {
       cluster: { world },
       isStopping,
       note
-    } = this.#needs
+    } = this.#deps
     const reading: Reading = { found: new Map(), end: 0 }
     while (!isStopping()) {
       const consumer = weir.consumer({

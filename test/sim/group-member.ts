@@ -11,7 +11,7 @@ import {
   ConsumerMembership,
   SESSION_MS,
   type Membership,
-  type MembershipNeeds
+  type MembershipDependencies
 } from './group-memberships.ts'
 import { unit } from './links.ts'
 import type { Script } from './script.ts'
@@ -24,7 +24,7 @@ const GONE: ReadonlySet<number> = new Set([ErrorCode.UNKNOWN_MEMBER_ID, ErrorCod
 /** Answers to the commit of a member that was replaced. */
 const OUTDATED: ReadonlySet<number> = new Set([...GONE, ErrorCode.ILLEGAL_GENERATION, ErrorCode.STALE_MEMBER_EPOCH])
 
-export interface GroupNeeds extends Omit<MembershipNeeds, 'coordinator' | 'image'> {
+export interface GroupDependencies extends Omit<MembershipDependencies, 'coordinator' | 'image'> {
   readonly cluster: SimCluster
   readonly script: Script
   readonly protocol: 'classic' | 'consumer'
@@ -33,7 +33,7 @@ export interface GroupNeeds extends Omit<MembershipNeeds, 'coordinator' | 'image
 
 export class GroupMember {
   readonly name: string
-  readonly #needs: GroupNeeds
+  readonly #deps: GroupDependencies
   readonly #coordinator: CoordinatorClient
   readonly #membership: Membership
   #rounds = 0
@@ -42,13 +42,13 @@ export class GroupMember {
   /** When a commit of all that it owns was last accepted, ms; undefined: it does not run. */
   servedAtMs: number | undefined
 
-  constructor(name: string, needs: GroupNeeds) {
-    const { cluster, groupId, protocol, script } = needs
+  constructor(name: string, deps: GroupDependencies) {
+    const { cluster, groupId, protocol, script } = deps
     this.name = name
-    this.#needs = needs
+    this.#deps = deps
     const random = () => script.randomFor(`${name} round ${this.#rounds}`)
     this.#coordinator = new CoordinatorClient(cluster, name, groupId, random)
-    const its = { ...needs, coordinator: this.#coordinator, image: () => cluster.image! }
+    const its = { ...deps, coordinator: this.#coordinator, image: () => cluster.image! }
     let ids = 0
     this.#membership =
       protocol === 'classic' ? new ClassicMembership(its) : new ConsumerMembership(its, () => `${name}-${++ids}`)
@@ -64,7 +64,7 @@ export class GroupMember {
   /** Lives in the group until the workload is stopped, and then leaves it. */
   async run(): Promise<void> {
     this.servedAtMs = 0
-    while (!this.#needs.isStopping()) {
+    while (!this.#deps.isStopping()) {
       try {
         await this.#live()
       } catch (error) {
@@ -86,16 +86,16 @@ export class GroupMember {
     this.#coordinator.lookAgainAfter(error)
   }
 
-  #pause(meanMs: number, random = this.#needs.script.randomFor(`${this.name} pause ${this.#rounds}`)): Promise<void> {
-    return this.#needs.cluster.world.sleep(meanMs * (0.5 + unit(random)))
+  #pause(meanMs: number, random = this.#deps.script.randomFor(`${this.name} pause ${this.#rounds}`)): Promise<void> {
+    return this.#deps.cluster.world.sleep(meanMs * (0.5 + unit(random)))
   }
 
   async #live(): Promise<void> {
-    const { script } = this.#needs
+    const { script } = this.#deps
     // Others may have had its partitions meanwhile.
     this.#offsets.clear()
     await this.#own(await this.#membership.join())
-    while (!this.#needs.isStopping() && this.#membership.memberId !== '') {
+    while (!this.#deps.isStopping() && this.#membership.memberId !== '') {
       const step = `${this.name} ${++this.#rounds}`
       const random = script.randomFor(step)
       await this.#pause(ROUND_MS, random)
@@ -120,10 +120,10 @@ export class GroupMember {
       // Wakes up when others have its partitions: then its commit must be refused.
       if (what === 2) {
         tell('falls silent')
-        await this.#needs.cluster.world.sleep(2 * SESSION_MS)
+        await this.#deps.cluster.world.sleep(2 * SESSION_MS)
       }
       // A request of the generation before may arrive late.
-      const isLate = what === 3 && this.#needs.protocol === 'classic'
+      const isLate = what === 3 && this.#deps.protocol === 'classic'
       await this.#commit(tell, this.#membership.epoch - Number(isLate))
     }
   }
@@ -134,7 +134,7 @@ export class GroupMember {
   async #own(owned: readonly string[]): Promise<void> {
     for (const partition of this.owned) if (!owned.includes(partition)) this.#offsets.delete(partition)
     if (owned.every((partition) => this.#offsets.has(partition))) return
-    const { groupId, history, partitions } = this.#needs
+    const { groupId, history, partitions } = this.#deps
     const fetched = history.fetching(this.name)
     const {
       groups: [group]
@@ -166,7 +166,7 @@ export class GroupMember {
   }
 
   async #commit(tell: (what: string) => void, epoch: number): Promise<void> {
-    const { cluster, groupId, history, partitions, protocol } = this.#needs
+    const { cluster, groupId, history, partitions, protocol } = this.#deps
     const { memberId } = this.#membership
     const offsets = new Map<string, number>(this.#offsets)
     const acknowledge = history.committing(memberId, protocol === 'classic' ? epoch : undefined, offsets)

@@ -27,7 +27,7 @@ export interface Share {
   readonly partition: number
 }
 
-export interface MembershipNeeds {
+export interface MembershipDependencies {
   readonly groupId: string
   /** All partitions that the group reads. */
   readonly partitions: readonly Share[]
@@ -52,19 +52,19 @@ export interface Membership {
 }
 
 export class ClassicMembership implements Membership {
-  readonly #needs: MembershipNeeds
+  readonly #deps: MembershipDependencies
   memberId = ''
   epoch = -1
   #owned: readonly string[] = []
 
-  constructor(needs: MembershipNeeds) {
-    this.#needs = needs
+  constructor(deps: MembershipDependencies) {
+    this.#deps = deps
   }
 
   async join(): Promise<readonly string[]> {
     const joined = await this.#joined()
     this.epoch = joined.generationId
-    const { coordinator, groupId, history } = this.#needs
+    const { coordinator, groupId, history } = this.#deps
     const { assignment, errorCode } = await coordinator.ask(
       syncGroup,
       {
@@ -88,7 +88,7 @@ export class ClassicMembership implements Membership {
   }
 
   async #joined(): Promise<Received<typeof joinGroup.response>> {
-    const { coordinator, groupId, history, partitions } = this.#needs
+    const { coordinator, groupId, history, partitions } = this.#deps
     const topics = [...new Set(partitions.map(({ topic }) => topic))]
     const metadata = writeConsumerSubscription({ topics, userData: null, ownedPartitions: [], rackId: null })
     for (;;) {
@@ -119,7 +119,7 @@ export class ClassicMembership implements Membership {
   #assign({ leader, members }: Received<typeof joinGroup.response>) {
     if (leader !== this.memberId) return []
     return members.map(({ memberId }, index) => {
-      const share = this.#needs.partitions.filter((_, at) => at % members.length === index)
+      const share = this.#deps.partitions.filter((_, at) => at % members.length === index)
       return {
         memberId,
         assignment: writeConsumerAssignment({
@@ -131,7 +131,7 @@ export class ClassicMembership implements Membership {
   }
 
   async heartbeat(): Promise<readonly string[]> {
-    const { coordinator, groupId } = this.#needs
+    const { coordinator, groupId } = this.#deps
     expectOk(
       await coordinator.ask(heartbeat, {
         groupId,
@@ -146,7 +146,7 @@ export class ClassicMembership implements Membership {
   async leave(): Promise<void> {
     const { memberId } = this
     this.forget()
-    const { coordinator, groupId } = this.#needs
+    const { coordinator, groupId } = this.#deps
     await coordinator.ask(leaveGroup, { groupId, members: [{ memberId, groupInstanceId: null, reason: null }] })
   }
 
@@ -157,14 +157,14 @@ export class ClassicMembership implements Membership {
 
 /** The coordinator assigns. What it takes away is given up with the next heartbeat. */
 export class ConsumerMembership implements Membership {
-  readonly #needs: MembershipNeeds
+  readonly #deps: MembershipDependencies
   readonly #newId: () => string
   memberId = ''
   epoch = -1
   #owned: readonly string[] = []
 
-  constructor(needs: MembershipNeeds, newId: () => string) {
-    this.#needs = needs
+  constructor(deps: MembershipDependencies, newId: () => string) {
+    this.#deps = deps
     this.#newId = newId
   }
 
@@ -176,8 +176,8 @@ export class ConsumerMembership implements Membership {
   }
 
   async heartbeat(): Promise<readonly string[]> {
-    const { coordinator, groupId, history, partitions } = this.#needs
-    const { topicIdByName, topics } = this.#needs.image()
+    const { coordinator, groupId, history, partitions } = this.#deps
+    const { topicIdByName, topics } = this.#deps.image()
     const isFirst = this.epoch === 0
     const accepted = history.heartbeating(this.memberId, this.#owned)
     const answer = await coordinator.ask(consumerGroupHeartbeat, {
@@ -208,7 +208,7 @@ export class ConsumerMembership implements Membership {
   async leave(): Promise<void> {
     const { memberId } = this
     this.forget()
-    const { coordinator, groupId } = this.#needs
+    const { coordinator, groupId } = this.#deps
     await coordinator.ask(consumerGroupHeartbeat, {
       groupId,
       memberId,
@@ -223,7 +223,7 @@ export class ConsumerMembership implements Membership {
   }
 
   forget(): void {
-    this.#needs.history.left(this.memberId)
+    this.#deps.history.left(this.memberId)
     this.memberId = ''
   }
 }

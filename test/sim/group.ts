@@ -2,14 +2,14 @@
 
 import { GroupHistory } from './checkers/group-history.ts'
 import type { SimCluster } from './cluster.ts'
-import { GroupMember, type GroupNeeds } from './group-member.ts'
+import { GroupMember, type GroupDependencies } from './group-member.ts'
 import type { GroundTruth } from './history.ts'
 import type { Plan } from './plan.ts'
 
 export class GroupUnderTest {
   groundTruth: GroundTruth | undefined
   readonly members: readonly GroupMember[]
-  readonly #needs: GroupNeeds
+  readonly #deps: GroupDependencies
 
   constructor(cluster: SimCluster, { group, script, topics }: Plan, isStopping: () => boolean) {
     const history = new GroupHistory((promise, what) => {
@@ -17,7 +17,7 @@ export class GroupUnderTest {
       const isLossy = [...(this.groundTruth?.lossy ?? [])].some((log) => log.startsWith('__consumer_offsets-'))
       if (!isLossy) cluster.world.fail('group', `${promise}: ${what}`)
     })
-    this.#needs = {
+    this.#deps = {
       groupId: 'g',
       cluster,
       script,
@@ -28,7 +28,7 @@ export class GroupUnderTest {
         Array.from({ length: partitions }, (_, partition) => ({ topic, partition }))
       )
     }
-    this.members = Array.from({ length: group.members }, (_, index) => new GroupMember(`m${index}`, this.#needs))
+    this.members = Array.from({ length: group.members }, (_, index) => new GroupMember(`m${index}`, this.#deps))
   }
 
   /** Why not every partition has one member whose commits were accepted since then; undefined: it has. */
@@ -36,7 +36,7 @@ export class GroupUnderTest {
     const running = this.members.filter(({ servedAtMs }) => servedAtMs !== undefined)
     if (running.length === 0) return undefined
     const served = running.flatMap(({ owned, servedAtMs }) => (servedAtMs! > sinceMs ? owned : []))
-    const wanted = this.#needs.partitions.map(({ partition, topic }) => `${topic}-${partition}`)
+    const wanted = this.#deps.partitions.map(({ partition, topic }) => `${topic}-${partition}`)
     if (served.toSorted().join() === wanted.toSorted().join()) return undefined
     return `served are ${served.join(', ') || 'none'} (${running.map(({ detail }) => detail).join('; ')})`
   }

@@ -4,7 +4,7 @@
 import type { Weir } from '../../src/client/types.ts'
 import type { TransactionHistory } from './checkers/transaction-history.ts'
 import { textOf } from './history.ts'
-import type { WorkloadNeeds } from './workload-needs.ts'
+import type { WorkloadDependencies } from './workload-needs.ts'
 
 export const MUTUAL_TOPIC = 'txmutual'
 const TRANSACTION_MS = 4_000
@@ -14,7 +14,7 @@ const PERIOD_MS = 4_000
 
 /** Runs until the workload stops. */
 export async function readMutually(
-  needs: WorkloadNeeds,
+  deps: WorkloadDependencies,
   history: TransactionHistory,
   name: string,
   weir: Weir
@@ -24,7 +24,7 @@ export async function readMutually(
     isStopping,
     note,
     plan: { script }
-  } = needs
+  } = deps
   const producer = weir.producer({
     transactionalId: name,
     transactionTimeoutMs: TRANSACTION_MS,

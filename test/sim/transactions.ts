@@ -7,7 +7,7 @@ import type { Random } from '../../src/ports.ts'
 import { TransactionHistory } from './checkers/transaction-history.ts'
 import { textOf } from './history.ts'
 import { MUTUAL_TOPIC, readMutually } from './mutual-readers.ts'
-import type { WorkloadNeeds } from './workload-needs.ts'
+import type { WorkloadDependencies } from './workload-needs.ts'
 import { ZombieProducer } from './zombie-producer.ts'
 
 const SOURCE = 'txsource'
@@ -27,17 +27,17 @@ const LOGS = /^(txsource|txcopy|txmutual|__consumer_offsets|__transaction_state)
 const ABORTED = 'aborted'
 
 export class TransactionsUnderTest {
-  readonly #needs: WorkloadNeeds
+  readonly #deps: WorkloadDependencies
   readonly #history = new TransactionHistory()
   #isReady = false
 
-  constructor(needs: WorkloadNeeds) {
-    this.#needs = needs
+  constructor(deps: WorkloadDependencies) {
+    this.#deps = deps
   }
 
   #fail(promise: string, what: string): void {
-    const isLossy = [...(this.#needs.groundTruth()?.lossy ?? [])].some((log) => LOGS.test(log))
-    if (!isLossy) this.#needs.cluster.world.fail('transactions', `${promise}: ${what}`)
+    const isLossy = [...(this.#deps.groundTruth()?.lossy ?? [])].some((log) => LOGS.test(log))
+    if (!isLossy) this.#deps.cluster.world.fail('transactions', `${promise}: ${what}`)
   }
 
   /** Writes one number after the other to each partition. A number whose send failed may be there or not. */
@@ -47,7 +47,7 @@ export class TransactionsUnderTest {
       isStopping,
       note,
       plan: { script }
-    } = this.#needs
+    } = this.#deps
     await this.#create(weir)
     const producer = weir.producer({ deliveryTimeoutMs: SEND_TIMEOUT_MS })
     for (let number = 0; !isStopping(); number++) {
@@ -66,7 +66,7 @@ export class TransactionsUnderTest {
       cluster: { world },
       isStopping,
       note
-    } = this.#needs
+    } = this.#deps
     while (!isStopping() && !this.#isReady) {
       try {
         for (const name of [SOURCE, COPY, MUTUAL_TOPIC]) {
@@ -86,17 +86,17 @@ export class TransactionsUnderTest {
   }
 
   async #whenReady(): Promise<void> {
-    while (!this.#needs.isStopping() && !this.#isReady) await this.#needs.cluster.world.sleep(100)
+    while (!this.#deps.isStopping() && !this.#isReady) await this.#deps.cluster.world.sleep(100)
   }
 
   async readMutually(name: string, weir: Weir): Promise<void> {
     await this.#whenReady()
-    await readMutually(this.#needs, this.#history, name, weir)
+    await readMutually(this.#deps, this.#history, name, weir)
   }
 
   async sendLate(): Promise<void> {
     await this.#whenReady()
-    await new ZombieProducer(this.#needs, this.#history, (rule, what) => {
+    await new ZombieProducer(this.#deps, this.#history, (rule, what) => {
       this.#fail(rule, what)
     }).run()
   }
@@ -108,7 +108,7 @@ export class TransactionsUnderTest {
       isStopping,
       note,
       plan: { script }
-    } = this.#needs
+    } = this.#deps
     await this.#whenReady()
     for (let life = 0; !isStopping(); life++) {
       const random = script.randomFor(`${name} life ${life}`)
@@ -152,7 +152,7 @@ export class TransactionsUnderTest {
     const {
       cluster: { world },
       note
-    } = this.#needs
+    } = this.#deps
     const records = await consumer.poll(200)
     if (records.length === 0) return
     const isAborted = random?.below(5) === 0
@@ -185,7 +185,7 @@ export class TransactionsUnderTest {
       cluster: { world },
       isStopping,
       note
-    } = this.#needs
+    } = this.#deps
     while (!isStopping()) {
       await world.sleep(3_000)
       if (!this.#isReady) continue
@@ -199,9 +199,9 @@ export class TransactionsUnderTest {
   async #readAll(weir: Weir, topic: string): Promise<readonly (readonly string[])[]> {
     const found = Array.from({ length: PARTITIONS }, (): string[] => [])
     const consumer = weir.consumer({ topics: [topic], from: 'start', until: 'end', isolation: 'read_committed' })
-    const deadlineMs = this.#needs.cluster.world.nowMs + COPIED_WITHIN_MS
+    const deadlineMs = this.#deps.cluster.world.nowMs + COPIED_WITHIN_MS
     try {
-      while (!consumer.finished && this.#needs.cluster.world.nowMs < deadlineMs) {
+      while (!consumer.finished && this.#deps.cluster.world.nowMs < deadlineMs) {
         for (const { partition, value } of await consumer.poll(300)) found[partition]!.push(textOf(value))
       }
       if (!consumer.finished) this.#fail('readers are not held back for ever', `${topic} has no readable end`)
@@ -225,7 +225,7 @@ export class TransactionsUnderTest {
     const {
       cluster: { world },
       plan: { script }
-    } = this.#needs
+    } = this.#deps
     const producer = weir.producer({ transactionalId: 'last', transactionTimeoutMs: TRANSACTION_MS })
     const consumer = weir.consumer({ group: GROUP, topics: [SOURCE], autoCommit: false, from: 'start' })
     const wanted = await this.#readAll(weir, SOURCE)
@@ -255,7 +255,7 @@ export class TransactionsUnderTest {
     const {
       cluster: { world },
       note
-    } = this.#needs
+    } = this.#deps
     const transactionalId = 'sleeper'
     await weir
       .producer({ transactionalId, transactionTimeoutMs: ABANDONED_MS })
@@ -270,7 +270,7 @@ export class TransactionsUnderTest {
   }
 
   async #checkHistory(weir: Weir): Promise<void> {
-    const { world } = this.#needs.cluster
+    const { world } = this.#deps.cluster
     const deadlineMs = world.nowMs + COPIED_WITHIN_MS
     // A transaction that is still open would hide the committed ones behind it.
     while ((await weir.admin.listTransactions()).some(({ state }) => /^(Ongoing|Prepare)/.test(state))) {

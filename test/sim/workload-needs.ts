@@ -4,7 +4,7 @@ import type { SimCluster } from './cluster.ts'
 import type { GroundTruth } from './history.ts'
 import type { Plan } from './plan.ts'
 
-export interface WorkloadNeeds {
+export interface WorkloadDependencies {
   readonly cluster: SimCluster
   readonly plan: Plan
   readonly groundTruth: () => GroundTruth | undefined

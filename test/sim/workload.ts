@@ -34,7 +34,7 @@ export class Workload {
     this.#cluster = cluster
     this.#plan = plan
     this.history = new History(cluster.world)
-    const needs = {
+    const deps = {
       cluster,
       plan,
       groundTruth: () => this.history.groundTruth,
@@ -43,8 +43,8 @@ export class Workload {
         this.#note(error)
       }
     }
-    this.compacted = new CompactedTopic(needs)
-    this.transactions = new TransactionsUnderTest(needs)
+    this.compacted = new CompactedTopic(deps)
+    this.transactions = new TransactionsUnderTest(deps)
     this.group = new GroupUnderTest(cluster, plan, () => this.#stopping)
   }
 

@@ -10,7 +10,7 @@ import { faultOf } from '../../src/rpc/status-codec.ts'
 import type { ObservedTransaction, TransactionHistory } from './checkers/transaction-history.ts'
 import { MUTUAL_TOPIC } from './mutual-readers.ts'
 import { WALL_EPOCH_MS } from './sim-ports.ts'
-import type { WorkloadNeeds } from './workload-needs.ts'
+import type { WorkloadDependencies } from './workload-needs.ts'
 
 /** Its name as a client, and its transactional id. */
 export const ZOMBIE = 'zombie'
@@ -25,16 +25,16 @@ interface Producer {
 }
 
 export class ZombieProducer {
-  readonly #needs: WorkloadNeeds
+  readonly #deps: WorkloadDependencies
   readonly #history: TransactionHistory
   readonly #fail: (rule: string, what: string) => void
   readonly #network: Network
 
-  constructor(needs: WorkloadNeeds, history: TransactionHistory, fail: (rule: string, what: string) => void) {
-    this.#needs = needs
+  constructor(deps: WorkloadDependencies, history: TransactionHistory, fail: (rule: string, what: string) => void) {
+    this.#deps = deps
     this.#history = history
     this.#fail = fail
-    this.#network = needs.cluster.clientPorts(ZOMBIE).network
+    this.#network = deps.cluster.clientPorts(ZOMBIE).network
   }
 
   /** Runs until the workload stops. A round that fails leaves its transaction open. */
@@ -43,7 +43,7 @@ export class ZombieProducer {
       cluster: { world },
       isStopping,
       plan: { script }
-    } = this.#needs
+    } = this.#deps
     for (let round = 0; !isStopping(); round++) {
       const step = `${ZOMBIE} ${round}`
       const random = script.randomFor(step)
@@ -73,7 +73,7 @@ export class ZombieProducer {
           `${what} of epoch ${former.producerEpoch} is accepted in epoch ${current.producerEpoch}`
         )
       } else if (outcome.name === 'PRODUCER_FENCED') {
-        this.#needs.cluster.world.coverage.reached('a late end of a transaction is refused')
+        this.#deps.cluster.world.coverage.reached('a late end of a transaction is refused')
       }
     }
     await this.#write(current, second, 1, 0)
@@ -116,7 +116,7 @@ export class ZombieProducer {
 
   /** Resolves with the offset. */
   async #send(producer: Producer, partition: number, baseSequence: number, value: string): Promise<number> {
-    const timestamp = WALL_EPOCH_MS + Math.floor(this.#needs.cluster.world.nowMs)
+    const timestamp = WALL_EPOCH_MS + Math.floor(this.#deps.cluster.world.nowMs)
     const batch = buildBatch([{ key: null, value: Buffer.from(value), headers: [], timestamp }], {
       ...producer,
       baseSequence,
@@ -137,7 +137,7 @@ export class ZombieProducer {
 
   /** Calls the leader of `partition`. */
   async #call<Req, Res>(partition: number, method: Method<Req, Res>, request: Req): Promise<Res> {
-    const { brokers, image } = this.#needs.cluster
+    const { brokers, image } = this.#deps.cluster
     const leader = topicByName(image!, MUTUAL_TOPIC)?.partitions[partition]?.leader
     const peer = this.#network.dial((brokers.find(({ id }) => id === leader) ?? brokers[0]!).address)
     try {

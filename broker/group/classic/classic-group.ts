@@ -53,7 +53,7 @@ const NO_BYTES = new Uint8Array(0)
 const LAST_CALL_MS = 500
 const GENERATION_MAX = 2 ** 31 - 1
 
-export interface ClassicGroupNeeds {
+export interface ClassicGroupDependencies {
   readonly context: ShardContext<GroupRecord>
   readonly settings: GroupSettings
 }
@@ -62,7 +62,7 @@ export class ClassicGroup implements Group, ClassicGroupView {
   readonly id: string
   readonly type = 'classic'
   readonly members: ClassicMembers
-  readonly #needs: ClassicGroupNeeds
+  readonly #deps: ClassicGroupDependencies
   readonly #sessions: MemberSessions<ClassicMember>
   readonly #history: RebalanceHistory
   /** Members that have not sent SyncGroup in this generation. */
@@ -86,11 +86,11 @@ export class ClassicGroup implements Group, ClassicGroupView {
   /** Generation whose assignment is being replicated; -1 = none. */
   #saving = -1
 
-  constructor(needs: ClassicGroupNeeds, id: string) {
-    const { context, settings } = needs
+  constructor(deps: ClassicGroupDependencies, id: string) {
+    const { context, settings } = deps
     const { clock, timers } = context
     this.id = id
-    this.#needs = needs
+    this.#deps = deps
     this.members = new ClassicMembers(timers)
     this.#history = new RebalanceHistory(context)
     this.#stateSinceMs = clock.wallMs()
@@ -105,8 +105,8 @@ export class ClassicGroup implements Group, ClassicGroupView {
   }
 
   /** Goes on where the group's former coordinator stopped: its members keep generation and partitions. */
-  static restore(needs: ClassicGroupNeeds, id: string, saved: ClassicGroupRecord): ClassicGroup {
-    const group = new ClassicGroup(needs, id)
+  static restore(deps: ClassicGroupDependencies, id: string, saved: ClassicGroupRecord): ClassicGroup {
+    const group = new ClassicGroup(deps, id)
     group.#isSaved = true
     group.#generation = saved.generation
     group.#protocolType = saved.protocolType
@@ -149,7 +149,7 @@ export class ClassicGroup implements Group, ClassicGroupView {
 
   join(request: JoinRequest, client: GroupClient): Promise<JoinAnswer> {
     const { memberId } = request
-    const refused = checkClassicJoin(this, this.#needs.settings, request)
+    const refused = checkClassicJoin(this, this.#deps.settings, request)
     if (refused !== undefined) return Promise.resolve(refusedJoin(refused, memberId))
     if (memberId === '') return this.#joinNew(request, client)
     if (this.members.takeGivenId(memberId)) return this.#add(memberId, request, client)
@@ -159,7 +159,7 @@ export class ClassicGroup implements Group, ClassicGroupView {
 
   #joinNew(request: JoinRequest, client: GroupClient): Promise<JoinAnswer> {
     const { groupInstanceId } = request
-    const memberId = newMemberId(groupInstanceId ?? client.clientId, this.#needs.context.random)
+    const memberId = newMemberId(groupInstanceId ?? client.clientId, this.#deps.context.random)
     const known = groupInstanceId === null ? undefined : this.members.ofInstance(groupInstanceId)
     if (known !== undefined) return this.#replace(known, memberId, request, client)
     if (groupInstanceId !== null || !request.requiresKnownMemberId) return this.#add(memberId, request, client)
@@ -275,7 +275,7 @@ export class ClassicGroup implements Group, ClassicGroupView {
 
   /** The first members of a group seldom come alone: waits for others, up to the rebalance time-out. */
   #gather(): void {
-    const delayMs = this.#needs.settings.initialRebalanceDelayMs
+    const delayMs = this.#deps.settings.initialRebalanceDelayMs
     const gathering = { leftMs: Math.max(this.members.rebalanceTimeoutMs - delayMs, 0), hasNews: false }
     const next = () => {
       if (!gathering.hasNews || gathering.leftMs === 0) return this.#completeJoin()
@@ -336,7 +336,7 @@ export class ClassicGroup implements Group, ClassicGroupView {
     this.#enter('Empty')
     this.#emptySinceMs = this.#stateSinceMs
     this.#history.end(this.#generation, 0)
-    if (this.#isSaved) this.#needs.context.spawn(this.#save())
+    if (this.#isSaved) this.#deps.context.spawn(this.#save())
   }
 
   #enter(state: GroupState): void {
@@ -345,17 +345,17 @@ export class ClassicGroup implements Group, ClassicGroupView {
     this.#isLastCall = false
     this.#unsynced.clear()
     this.#state = state
-    this.#stateSinceMs = this.#needs.context.clock.wallMs()
+    this.#stateSinceMs = this.#deps.context.clock.wallMs()
     this.#emptySinceMs = undefined
   }
 
   #awaitUntil(delayMs: number, then: () => void): void {
     this.#cancelDeadline()
-    this.#deadline = this.#needs.context.timers.after(delayMs, then)
+    this.#deadline = this.#deps.context.timers.after(delayMs, then)
   }
 
   #cancelDeadline(): void {
-    if (this.#deadline !== undefined) this.#needs.context.timers.cancel(this.#deadline)
+    if (this.#deadline !== undefined) this.#deps.context.timers.cancel(this.#deadline)
     this.#deadline = undefined
   }
 
@@ -386,7 +386,7 @@ export class ClassicGroup implements Group, ClassicGroupView {
       member.sync = resolve
     })
     if (member.id === this.#leader && this.#saving !== this.#generation) {
-      this.#needs.context.spawn(this.#assign(request))
+      this.#deps.context.spawn(this.#assign(request))
     }
     return answer
   }
@@ -415,7 +415,7 @@ export class ClassicGroup implements Group, ClassicGroupView {
       member.clearedAssignment = undefined
     }
     this.#state = 'Stable'
-    this.#stateSinceMs = this.#needs.context.clock.wallMs()
+    this.#stateSinceMs = this.#deps.context.clock.wallMs()
     this.#history.end(generation, this.members.size)
     if (this.#unsynced.size === 0) this.#cancelDeadline()
     for (const member of this.members.all) {
@@ -438,7 +438,7 @@ export class ClassicGroup implements Group, ClassicGroupView {
   /** Resolves when the group is replicated, with the assignment that `assigned` names for each member. */
   #save(assigned = ({ assignment }: ClassicMember): Uint8Array => assignment): Promise<Result<undefined>> {
     this.#isSaved = true
-    return this.#needs.context.write([
+    return this.#deps.context.write([
       { kind: 'classicGroup', group: this.id, value: classicGroupRecord(this, assigned) }
     ])
   }

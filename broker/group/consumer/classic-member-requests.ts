@@ -32,7 +32,7 @@ import type { GroupSettings } from '../group-settings.ts'
 
 export const CONSUMER = 'consumer'
 
-export interface ClassicRequestNeeds {
+export interface ClassicRequestDependencies {
   readonly random: Random
   readonly settings: GroupSettings
   image(): MetadataImage
@@ -41,7 +41,7 @@ export interface ClassicRequestNeeds {
 // ---- join -------------------------------------------------------------------------------------------------
 
 export async function joinConsumerGroup(
-  needs: ClassicRequestNeeds,
+  deps: ClassicRequestDependencies,
   group: ConsumerGroup,
   request: JoinRequest,
   client: GroupClient
@@ -49,7 +49,7 @@ export async function joinConsumerGroup(
   const { memberId, protocols } = request
   const subscription = readSubscription(group, request)
   if (!subscription.ok) return refusedJoin(subscription.fault, '')
-  const found = findJoining(needs, group, request)
+  const found = findJoining(deps, group, request)
   if (!found.ok) return refusedJoin(found.fault, '')
   const { member } = found.value
   if (memberId === '' && request.groupInstanceId === null && request.requiresKnownMemberId) {
@@ -60,7 +60,7 @@ export async function joinConsumerGroup(
       ...found.value,
       metadata: metadataOf(request, subscription.value, client),
       expressions: NO_EXPRESSIONS,
-      owned: toTopicIds(subscription.value.ownedPartitions, needs.image())
+      owned: toTopicIds(subscription.value.ownedPartitions, deps.image())
     },
     client
   )
@@ -89,7 +89,7 @@ function awaitNext(group: ConsumerGroup, memberId: string): void {
 }
 
 function findJoining(
-  { random, settings }: ClassicRequestNeeds,
+  { random, settings }: ClassicRequestDependencies,
   group: ConsumerGroup,
   request: JoinRequest
 ): Result<Pick<MemberStep, 'member' | 'replaced'>> {
@@ -150,7 +150,7 @@ function metadataOf(
 // ---- after joining ----------------------------------------------------------------------------------------
 
 export function syncWithConsumerGroup(
-  needs: ClassicRequestNeeds,
+  deps: ClassicRequestDependencies,
   group: ConsumerGroup,
   request: SyncRequest,
   client: GroupClient
@@ -167,7 +167,7 @@ export function syncWithConsumerGroup(
   const isRevoking = state === MemberState.unrevokedPartitions
   if (group.epoch > memberEpoch && !isRevoking) return refuseWith(rebalancing(group, member))
   if (!isRevoking) group.hasActed(member)
-  const named = { assignedPartitions: toTopicNames(assignedPartitions, needs.image()), userData: null }
+  const named = { assignedPartitions: toTopicNames(assignedPartitions, deps.image()), userData: null }
   const assignment = writeConsumerAssignment(named, versionOf(protocol!.metadata))
   return ok({ protocolType: CONSUMER, protocolName: protocol!.name, assignment })
 }

@@ -49,7 +49,7 @@ const RETRY_MS = 1_000
 const REMOVAL_CHARACTERS_MAX = 32_000
 const RECORD_OVERHEAD_BYTES = 20
 
-export interface ConsumerGroupNeeds {
+export interface ConsumerGroupDependencies {
   readonly context: ShardContext<GroupRecord>
   readonly settings: GroupSettings
   readonly permissions: RegexPermissions
@@ -86,7 +86,7 @@ export class ConsumerGroup implements Group {
   readonly id: string
   readonly type = 'consumer'
   readonly protocolType = 'consumer'
-  readonly #needs: ConsumerGroupNeeds
+  readonly #deps: ConsumerGroupDependencies
   readonly #state = new ConsumerState()
   readonly #owners = new PartitionOwners()
   readonly #live: ConsumerMembers
@@ -99,10 +99,10 @@ export class ConsumerGroup implements Group {
   /** Assigns them the next time. */
   #assignment: Timer | undefined
 
-  constructor(needs: ConsumerGroupNeeds, id: string) {
-    const { context, settings } = needs
+  constructor(deps: ConsumerGroupDependencies, id: string) {
+    const { context, settings } = deps
     this.id = id
-    this.#needs = needs
+    this.#deps = deps
     this.#history = new RebalanceHistory(context)
     this.#live = new ConsumerMembers({
       timers: context.timers,
@@ -127,7 +127,7 @@ export class ConsumerGroup implements Group {
   start(): void {
     for (const member of this.#state.members.values()) this.#live.restore(member)
     // Nobody knows when the last one left. Its offsets are kept rather too long than too short.
-    if (this.#state.members.size === 0) this.#emptySinceMs = this.#needs.context.clock.wallMs()
+    if (this.#state.members.size === 0) this.#emptySinceMs = this.#deps.context.clock.wallMs()
     else if (this.#state.epoch > this.#state.assignmentEpoch) this.#assignLater(0)
   }
 
@@ -241,7 +241,7 @@ export class ConsumerGroup implements Group {
     const idLengthMax = memberIds.reduce((max, { length }) => Math.max(max, length), 0)
     const perWrite = Math.ceil(REMOVAL_CHARACTERS_MAX / (this.id.length + idLengthMax + RECORD_OVERHEAD_BYTES))
     for (let at = 0; at < memberIds.length; at += perWrite) {
-      this.#needs.context.spawn(this.#removeInOneWrite(memberIds.slice(at, at + perWrite), cause))
+      this.#deps.context.spawn(this.#removeInOneWrite(memberIds.slice(at, at + perWrite), cause))
     }
     if (this.#state.members.size < size) this.#reportIfOnlyClassic()
   }
@@ -254,7 +254,7 @@ export class ConsumerGroup implements Group {
     const { members } = this.#state
     if (members.has(memberIds[0]!)) return written
     for (const memberId of memberIds) this.#live.end(memberId)
-    if (members.size === 0) this.#emptySinceMs = this.#needs.context.clock.wallMs()
+    if (members.size === 0) this.#emptySinceMs = this.#deps.context.clock.wallMs()
     this.#beginRebalance(cause, memberIds[0]!)
     return written
   }
@@ -262,7 +262,7 @@ export class ConsumerGroup implements Group {
   #reportIfOnlyClassic(): void {
     const { members } = this.#state
     const isClassic = ({ metadata }: ConsumerMember) => metadata.classicMemberMetadata !== null
-    if (members.size > 0 && [...members.values()].every(isClassic)) this.#needs.onOnlyClassic(this)
+    if (members.size > 0 && [...members.values()].every(isClassic)) this.#deps.onOnlyClassic(this)
   }
 
   /** Whether the next request of the member would lead it a step on. */
@@ -304,21 +304,21 @@ export class ConsumerGroup implements Group {
     if (this.#state.members.size === 0) return
     const draft = new ConsumerDraft(this.#state)
     this.#matchTopics(draft, expressions)
-    if (subscriptionHash(draft, this.#needs.context.image(), this.#needs.permissions) === this.#state.metadataHash) {
+    if (subscriptionHash(draft, this.#deps.context.image(), this.#deps.permissions) === this.#state.metadataHash) {
       // No member may describe the new matches, but a later one might.
-      if (draft.records.length > 0) this.#needs.context.spawn(this.#write(draft.records))
+      if (draft.records.length > 0) this.#deps.context.spawn(this.#write(draft.records))
       return
     }
     this.#assign(draft, expressions)
     this.#outdated = expressions
-    this.#needs.context.spawn(this.#write(draft.records))
+    this.#deps.context.spawn(this.#write(draft.records))
     if (this.#state.epoch === draft.epoch) this.#beginRebalance('topics changed', '')
   }
 
   /** Raises the epoch, and gives each member a new target: at once, or soon when there are many members. */
   #assign(draft: ConsumerDraft, expressions: MatchingTopics): void {
     this.#matchTopics(draft, new Map([...(this.#outdated ?? []), ...expressions]))
-    const waitMs = this.#assignedMs + draft.members.size * WAIT_PER_MEMBER_MS - this.#needs.context.clock.monotonicMs()
+    const waitMs = this.#assignedMs + draft.members.size * WAIT_PER_MEMBER_MS - this.#deps.context.clock.monotonicMs()
     if (waitMs < WAIT_MIN_MS) return this.#assignNow(draft)
     this.#assignLater(waitMs)
     // One that is being waited for will do.
@@ -328,20 +328,20 @@ export class ConsumerGroup implements Group {
   }
 
   #assignLater(waitMs: number): void {
-    this.#assignment ??= this.#needs.context.timers.after(waitMs, () => {
+    this.#assignment ??= this.#deps.context.timers.after(waitMs, () => {
       this.#assignment = undefined
       if (this.#state.epoch === this.#state.assignmentEpoch) return
       const draft = new ConsumerDraft(this.#state)
       this.#assignNow(draft)
-      this.#needs.context.spawn(this.#write(draft.records))
+      this.#deps.context.spawn(this.#write(draft.records))
       if (this.#state.epoch > this.#state.assignmentEpoch) this.#assignLater(RETRY_MS)
     })
   }
 
   #assignNow(draft: ConsumerDraft): void {
     const group = this.id
-    const image = this.#needs.context.image()
-    const { permissions } = this.#needs
+    const image = this.#deps.context.image()
+    const { permissions } = this.#deps
     const epoch = draft.epoch + 1
     const metadataHash = subscriptionHash(draft, image, permissions)
     draft.add({ kind: 'groupEpoch', group, value: { epoch, metadataHash } })
@@ -355,7 +355,7 @@ export class ConsumerGroup implements Group {
   /** Keeps the topics of each expression to which a member subscribes, and of no other. */
   #matchTopics(draft: ConsumerDraft, expressions: MatchingTopics): void {
     if (draft.expressions.size === 0 && expressions.size === 0) return
-    const { context } = this.#needs
+    const { context } = this.#deps
     const used = new Set([...draft.members.values()].map(({ metadata }) => metadata.subscribedTopicRegex))
     for (const regularExpression of [...draft.expressions.keys()]) {
       if (used.has(regularExpression)) continue
@@ -378,11 +378,11 @@ export class ConsumerGroup implements Group {
 
   #write(records: readonly GroupRecord[]): Promise<Result<undefined>> {
     const { assignmentEpoch } = this.#state
-    const written = this.#needs.context.write(records)
+    const written = this.#deps.context.write(records)
     if (records.length === 0) return written
     if (this.#state.assignmentEpoch > assignmentEpoch) {
       this.#outdated = undefined
-      this.#assignedMs = this.#needs.context.clock.monotonicMs()
+      this.#assignedMs = this.#deps.context.clock.monotonicMs()
     }
     if (this.#state.members.size > 0) this.#emptySinceMs = undefined
     this.#endRebalance()
@@ -407,7 +407,7 @@ export class ConsumerGroup implements Group {
   // ---- for offsets and administration -----------------------------------------------------------------------
 
   subscribedTopics(): ReadonlySet<string> {
-    return subscribedTopics(this.#state, this.#needs.permissions)
+    return subscribedTopics(this.#state, this.#deps.permissions)
   }
 
   checkCommit(request: CommitRequest): Fault | undefined {
@@ -419,7 +419,7 @@ export class ConsumerGroup implements Group {
     }
     // An earlier epoch is valid for partitions that the member has held ever since (KIP-1251).
     if (member !== undefined && memberEpoch < member.current.memberEpoch) {
-      const image = this.#needs.context.image()
+      const image = this.#deps.context.image()
       const isKept = includedIn(
         member.held.reduce<Partitions>((all, one) => (one.since <= memberEpoch ? union(all, one.partitions) : all), [])
       )
@@ -452,7 +452,7 @@ export class ConsumerGroup implements Group {
 
   describe(): GroupDescription {
     const rebalances = this.#history.list(this.#state.epoch, this.#state.members.size)
-    return describeConsumerGroup(this, this.#state, this.#needs.context.image(), rebalances)
+    return describeConsumerGroup(this, this.#state, this.#deps.context.image(), rebalances)
   }
 
   tombstones(): readonly GroupRecord[] {
@@ -469,7 +469,7 @@ export class ConsumerGroup implements Group {
   }
 
   stop(): void {
-    if (this.#assignment !== undefined) this.#needs.context.timers.cancel(this.#assignment)
+    if (this.#assignment !== undefined) this.#deps.context.timers.cancel(this.#assignment)
     this.#live.stop()
   }
 }

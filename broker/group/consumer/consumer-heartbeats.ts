@@ -14,7 +14,7 @@ import type { GroupSettings } from '../group-settings.ts'
 
 const HEARTBEATS_PER_SESSION_MIN = 3
 
-export interface HeartbeatNeeds {
+export interface HeartbeatDependencies {
   readonly random: Random
   readonly settings: GroupSettings
   /** The topics of the expression to which the member subscribes. */
@@ -25,22 +25,22 @@ export interface HeartbeatNeeds {
 
 /** `before` are records to write in front. Whatever the group does, it has done when this returns. */
 export async function heartbeat(
-  needs: HeartbeatNeeds,
+  deps: HeartbeatDependencies,
   group: ConsumerGroup,
   request: ConsumerHeartbeat,
   client: GroupClient,
   before: readonly GroupRecord[] = []
 ): Promise<Result<ConsumerHeartbeatAnswer>> {
   if (request.memberEpoch < JOIN_EPOCH) return leave(group, request)
-  const found = request.memberEpoch === JOIN_EPOCH ? joining(needs, group, request) : staying(group, request)
+  const found = request.memberEpoch === JOIN_EPOCH ? joining(deps, group, request) : staying(group, request)
   if (!found.ok) return found
   const { member } = found.value
   const { current, mustSend, written } = group.advance(
     {
       ...found.value,
-      metadata: metadataAfter(member.metadata, request, client, needs.subscriber),
+      metadata: metadataAfter(member.metadata, request, client, deps.subscriber),
       owned: request.topicPartitions,
-      expressions: needs.expressions
+      expressions: deps.expressions
     },
     client,
     before
@@ -51,7 +51,7 @@ export async function heartbeat(
     : ok({
         memberId: member.id,
         memberEpoch: current.memberEpoch,
-        heartbeatIntervalMs: heartbeatIntervalMs(needs.settings),
+        heartbeatIntervalMs: heartbeatIntervalMs(deps.settings),
         assignment: mustSend || isFullRequest(request) ? current.assignedPartitions : null
       })
 }
@@ -67,7 +67,7 @@ function heartbeatIntervalMs({ consumerHeartbeatIntervalMs, consumerSessionTimeo
 type Found = Result<Pick<MemberStep, 'member' | 'replaced'>>
 
 /** A new member, one that joins anew, or one that takes the place of a static member that has left. */
-function joining({ random, settings }: HeartbeatNeeds, group: ConsumerGroup, request: ConsumerHeartbeat): Found {
+function joining({ random, settings }: HeartbeatDependencies, group: ConsumerGroup, request: ConsumerHeartbeat): Found {
   const { instanceId } = request
   const memberId = request.memberId === '' ? random.id() : request.memberId
   const holder = instanceId === null ? group.members.get(memberId) : group.ofInstance(instanceId)

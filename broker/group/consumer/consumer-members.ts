@@ -18,7 +18,7 @@ interface LiveMember extends SessionMember {
   delivery: AssignmentDelivery
 }
 
-export interface ConsumerMembersNeeds {
+export interface ConsumerMembersDependencies {
   readonly timers: Timers
   readonly settings: GroupSettings
   hasNews(memberId: string): boolean
@@ -27,16 +27,16 @@ export interface ConsumerMembersNeeds {
 }
 
 export class ConsumerMembers {
-  readonly #needs: ConsumerMembersNeeds
+  readonly #deps: ConsumerMembersDependencies
   readonly #live = new StringMap<LiveMember>()
   readonly #sessions: MemberSessions<LiveMember>
   /** By member id. */
   readonly #watchers = new StringMap<Set<() => void>>()
   #willNotify = false
 
-  constructor(needs: ConsumerMembersNeeds) {
-    const { settings, timers } = needs
-    this.#needs = needs
+  constructor(deps: ConsumerMembersDependencies) {
+    const { settings, timers } = deps
+    this.#deps = deps
     this.#sessions = new MemberSessions({
       timers,
       connectionLossGraceMs: settings.connectionLossGraceMs,
@@ -47,7 +47,7 @@ export class ConsumerMembers {
   }
 
   #giveUp(member: LiveMember, cause: RebalanceCause): void {
-    this.#needs.onGone(member.id, cause)
+    this.#deps.onGone(member.id, cause)
     if (this.#live.get(member.id) === member) this.#sessions.renew(member)
   }
 
@@ -65,7 +65,7 @@ export class ConsumerMembers {
 
   #liveMember({ id, metadata }: ConsumerMember): LiveMember {
     const { classicMemberMetadata, instanceId } = metadata
-    const sessionTimeoutMs = classicMemberMetadata?.sessionTimeoutMs ?? this.#needs.settings.consumerSessionTimeoutMs
+    const sessionTimeoutMs = classicMemberMetadata?.sessionTimeoutMs ?? this.#deps.settings.consumerSessionTimeoutMs
     let live = this.#live.get(id)
     if (live === undefined) {
       live = {
@@ -90,7 +90,7 @@ export class ConsumerMembers {
   mustAct({ id, metadata: { rebalanceTimeoutMs } }: ConsumerMember): void {
     const live = this.#live.get(id)
     if (live === undefined) return
-    live.deadline ??= this.#needs.timers.after(Math.max(rebalanceTimeoutMs, 0), () => {
+    live.deadline ??= this.#deps.timers.after(Math.max(rebalanceTimeoutMs, 0), () => {
       live.deadline = undefined
       this.#giveUp(live, 'timed out')
     })
@@ -99,7 +99,7 @@ export class ConsumerMembers {
   hasActed(memberId: string): void {
     const live = this.#live.get(memberId)
     if (live?.deadline === undefined) return
-    this.#needs.timers.cancel(live.deadline)
+    this.#deps.timers.cancel(live.deadline)
     live.deadline = undefined
   }
 
@@ -130,7 +130,7 @@ export class ConsumerMembers {
     let watchers = this.#watchers.get(memberId)
     if (watchers === undefined) this.#watchers.set(memberId, (watchers = new Set()))
     watchers.add(onChange)
-    if (this.#needs.hasNews(memberId)) this.notify()
+    if (this.#deps.hasNews(memberId)) this.notify()
     return () => {
       if (watchers.delete(onChange) && watchers.size === 0 && this.#watchers.get(memberId) === watchers) {
         this.#watchers.delete(memberId)
@@ -142,10 +142,10 @@ export class ConsumerMembers {
   notify(): void {
     if (this.#willNotify || this.#watchers.size === 0) return
     this.#willNotify = true
-    this.#needs.timers.soon(() => {
+    this.#deps.timers.soon(() => {
       this.#willNotify = false
       for (const [memberId, watchers] of [...this.#watchers]) {
-        if (this.#needs.hasNews(memberId)) for (const onChange of [...watchers]) onChange()
+        if (this.#deps.hasNews(memberId)) for (const onChange of [...watchers]) onChange()
       }
     })
   }

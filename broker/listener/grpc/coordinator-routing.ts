@@ -20,7 +20,7 @@ const NOT_FOUND: ReadonlySet<number> = new Set([
   ErrorCode.NETWORK_EXCEPTION
 ])
 
-export interface CoordinatorRoutingNeeds {
+export interface CoordinatorRoutingDependencies {
   readonly brokerId: number
   readonly clock: Clock
   readonly timers: Timers
@@ -38,26 +38,26 @@ export interface CoordinatorCall<Req, Res> {
 }
 
 export class CoordinatorRouting {
-  readonly #needs: CoordinatorRoutingNeeds
+  readonly #deps: CoordinatorRoutingDependencies
   readonly #topic: string
 
   /** `topic`: where the coordinators keep their state. */
-  constructor(needs: CoordinatorRoutingNeeds, topic: string) {
-    this.#needs = needs
+  constructor(deps: CoordinatorRoutingDependencies, topic: string) {
+    this.#deps = deps
     this.#topic = topic
   }
 
   /** The coordinator of a group or a transactional id. Makes the topic when this is the first one. */
   async coordinatorOf(id: string): Promise<Result<number>> {
-    await this.#needs.internalTopics.ensure(this.#topic)
-    const leader = coordinatorPartition(this.#needs.image(), this.#topic, id)?.leader ?? -1
+    await this.#deps.internalTopics.ensure(this.#topic)
+    const leader = coordinatorPartition(this.#deps.image(), this.#topic, id)?.leader ?? -1
     if (leader >= 0) return ok(leader)
     return refuseWith(fault('COORDINATOR_NOT_AVAILABLE', `${this.#topic} has no leader for ${id} now`, 'retry'))
   }
 
   /** Every broker that coordinates some. */
   coordinators(): readonly number[] {
-    const topic = coordinatorTopic(this.#needs.image(), this.#topic)
+    const topic = coordinatorTopic(this.#deps.image(), this.#topic)
     const leaders = new Set(topic?.partitions.map(({ leader }) => leader))
     if (!leaders.has(-1)) return [...leaders]
     throw weirError('COORDINATOR_NOT_AVAILABLE', `partitions of ${this.#topic} have no leader now`, 'retry')
@@ -78,14 +78,12 @@ export class CoordinatorRouting {
     { local, method, request }: CoordinatorCall<Req, Res>,
     callFor: CallFor
   ): Promise<Res> {
-    return brokerId === this.#needs.brokerId
-      ? local()
-      : this.#needs.brokerCalls.call(brokerId, method, request, callFor)
+    return brokerId === this.#deps.brokerId ? local() : this.#deps.brokerCalls.call(brokerId, method, request, callFor)
   }
 
   /** While coordinators change, repeats the call for as long as the caller waits. Each may be carried out twice. */
   async retry<T>(caller: Caller, attempt: (callFor: CallFor) => Promise<T>): Promise<T> {
-    const { clock, random, timers } = this.#needs
+    const { clock, random, timers } = this.#deps
     const { principal, signal, timeoutMs } = caller
     const deadlineMs = clock.monotonicMs() + timeoutMs
     for (let failures = 0; ; failures++) {

@@ -27,12 +27,12 @@ import type {
 } from '../../../src/rpc/messages.ts'
 import { methods } from '../../../src/rpc/protos.ts'
 import { DecodeScheduler } from '../../replica/decode-scheduler.ts'
-import { fetch, quotaBytesMax, type FetchNeeds } from '../../replica/fetch.ts'
+import { fetch, quotaBytesMax, type FetchDependencies } from '../../replica/fetch.ts'
 import { offsetFor } from '../../replica/list-offsets.ts'
 import { findLeader } from '../../replica/lookup.ts'
 import type { FetchOutcome } from '../../replica/partition-read.ts'
 import { withoutAborted } from '../../replica/committed-batches.ts'
-import type { ProduceNeeds, ProduceOutcome } from '../../replica/produce.ts'
+import type { ProduceDependencies, ProduceOutcome } from '../../replica/produce.ts'
 import { isolationOf } from '../../replica/partition-read.ts'
 import { RecordDecoder, type Decoding } from '../../replica/record-decoder.ts'
 import { serveFetchStream } from './fetch-stream-handler.ts'
@@ -53,28 +53,28 @@ const FETCH_QUOTA_WAIT_MS = 10_000
 const FORM_BATCHES = 1
 const NOTHING = new Uint8Array(0)
 
-export interface DataServiceNeeds extends FetchNeeds, ProduceNeeds {
+export interface DataServiceDependencies extends FetchDependencies, ProduceDependencies {
   readonly fetchBytesMax: number
   readonly fetchWaitMsMax: number
   readonly produceBytesMax: number
   controllerId(): number
 }
 
-export function dataService(needs: DataServiceNeeds): readonly Handler[] {
-  const waits = new QuotaWaits(needs)
-  const intake = new ProduceIntake(needs)
-  const scheduler = new DecodeScheduler(needs.timers)
+export function dataService(deps: DataServiceDependencies): readonly Handler[] {
+  const waits = new QuotaWaits(deps)
+  const intake = new ProduceIntake(deps)
+  const scheduler = new DecodeScheduler(deps.timers)
   return [
-    unary(methods.data.produce, (request, caller) => serveProduce(needs, waits, intake, request, caller)),
+    unary(methods.data.produce, (request, caller) => serveProduce(deps, waits, intake, request, caller)),
     stream(methods.data.produceStream, (incoming, caller) => {
-      serveProduceStream(needs, intake, caller, incoming)
+      serveProduceStream(deps, intake, caller, incoming)
     }),
-    unary(methods.data.fetch, (request, caller) => serveFetch(needs, waits, scheduler, request, caller)),
+    unary(methods.data.fetch, (request, caller) => serveFetch(deps, waits, scheduler, request, caller)),
     stream(methods.data.fetchStream, (incoming, caller) => {
-      serveFetchStream(needs, scheduler, caller, incoming)
+      serveFetchStream(deps, scheduler, caller, incoming)
     }),
-    unary(methods.data.listOffsets, (request, { principal }) => serveListOffsets(needs, principal, request)),
-    unary(methods.data.getMetadata, (request, { principal }) => serveMetadata(needs, principal, request))
+    unary(methods.data.listOffsets, (request, { principal }) => serveListOffsets(deps, principal, request)),
+    unary(methods.data.getMetadata, (request, { principal }) => serveMetadata(deps, principal, request))
   ]
 }
 
@@ -91,7 +91,7 @@ function checkProduce(request: WireProduce): Fault | undefined {
 }
 
 async function serveProduce(
-  needs: DataServiceNeeds,
+  deps: DataServiceDependencies,
   waits: QuotaWaits,
   intake: ProduceIntake,
   request: WireProduce,
@@ -113,13 +113,13 @@ async function serveProduce(
         resolve
       )
     })
-  const outcomes = await (needs.quotas.delayMs(caller, quota) === 0
+  const outcomes = await (deps.quotas.delayMs(caller, quota) === 0
     ? start()
     : waits.run({ caller, quota, bytes: sizeOf(request), timeoutMs: timeoutOf(request) }, start))
-  return outcomes === undefined ? rejectAboveQuota(needs, request, caller) : responseTo(request, outcomes)
+  return outcomes === undefined ? rejectAboveQuota(deps, request, caller) : responseTo(request, outcomes)
 }
 
-function rejectAboveQuota({ quotas }: DataServiceNeeds, request: WireProduce, caller: Caller): ProduceResponse {
+function rejectAboveQuota({ quotas }: DataServiceDependencies, request: WireProduce, caller: Caller): ProduceResponse {
   const quota = 'producer_byte_rate'
   const status = statusOf(
     fault(
@@ -167,12 +167,12 @@ interface Slot {
 
 /** Who the caller is may be known only with the first message. */
 function serveProduceStream(
-  needs: DataServiceNeeds,
+  deps: DataServiceDependencies,
   intake: ProduceIntake,
   caller: Caller,
   incoming: ProduceStream
 ): void {
-  const boundary = streamBoundary(needs, methods.data.produceStream.path, incoming)
+  const boundary = streamBoundary(deps, methods.data.produceStream.path, incoming)
   const slots = new Fifo<Slot>(STREAM_REQUESTS_MAX)
   let bytes = 0
   /** True while the client does not read its responses. */
@@ -182,7 +182,7 @@ function serveProduceStream(
   let closed = false
   const pauseOrResume = (): void => {
     const mustPause =
-      held.length > 0 || writeBlocked || bytes > needs.produceBytesMax || slots.length > STREAM_REQUESTS_MAX / 2
+      held.length > 0 || writeBlocked || bytes > deps.produceBytesMax || slots.length > STREAM_REQUESTS_MAX / 2
     if (mustPause === paused) return
     paused = mustPause
     if (paused) incoming.pause()
@@ -198,7 +198,7 @@ function serveProduceStream(
     pauseOrResume()
     if (ended && slots.length === 0) incoming.end()
   }
-  const held = new HeldRequests({ needs, intake, caller, boundary, onChange: pauseOrResume })
+  const held = new HeldRequests({ deps, intake, caller, boundary, onChange: pauseOrResume })
   incoming.handle({
     message: (request) => {
       const malformed = checkProduce(request)
@@ -229,32 +229,32 @@ function serveProduceStream(
 // ---- fetch ------------------------------------------------------------------------------------------------
 
 async function serveFetch(
-  needs: DataServiceNeeds,
+  deps: DataServiceDependencies,
   waits: QuotaWaits,
   scheduler: DecodeScheduler,
   request: WireFetch,
   caller: Caller
 ): Promise<FetchResponse> {
   const { maxWaitMs, minBytes, maxBytes } = request
-  if (maxWaitMs < 0 || maxWaitMs > needs.fetchWaitMsMax) {
+  if (maxWaitMs < 0 || maxWaitMs > deps.fetchWaitMsMax) {
     throw weirError(
       'INVALID_REQUEST',
-      `max_wait_ms=${maxWaitMs}: expected 0 to ${needs.fetchWaitMsMax} (fetch.max.wait.ms)`
+      `max_wait_ms=${maxWaitMs}: expected 0 to ${deps.fetchWaitMsMax} (fetch.max.wait.ms)`
     )
   }
   if (minBytes < 0 || maxBytes < 0 || request.partitions.length > PARTITIONS_MAX) {
     throw weirError('INVALID_REQUEST', `min_bytes, max_bytes must be >= 0, partitions at most ${PARTITIONS_MAX}`)
   }
-  const bytesMax = Math.min(maxBytes === 0 ? needs.fetchBytesMax : maxBytes, needs.fetchBytesMax)
+  const bytesMax = Math.min(maxBytes === 0 ? deps.fetchBytesMax : maxBytes, deps.fetchBytesMax)
   const quota = 'consumer_byte_rate'
-  const throttledSinceMs = needs.quotas.delayMs(caller, quota) > 0 ? needs.clock.monotonicMs() : undefined
+  const throttledSinceMs = deps.quotas.delayMs(caller, quota) > 0 ? deps.clock.monotonicMs() : undefined
   if (throttledSinceMs !== undefined) {
     const timeoutMs = Math.min(FETCH_QUOTA_WAIT_MS, caller.timeoutMs / 2)
     const bytes = 64 * request.partitions.length
     await waits.run({ caller, quota, bytes, timeoutMs }, noop)
   }
   const outcomes = await fetch(
-    needs,
+    deps,
     {
       scope: 'leader',
       isolation: isolationOf(request.isolation),
@@ -276,10 +276,10 @@ async function serveFetch(
   const decoder =
     request.form === FORM_BATCHES
       ? undefined
-      : new RecordDecoder(Math.min(bytesMax, storedBytes + quotaBytesMax(needs, caller)), needs.replicas.recompress)
+      : new RecordDecoder(Math.min(bytesMax, storedBytes + quotaBytesMax(deps, caller)), deps.replicas.recompress)
   const partitions: FetchResult[] = []
   for (const [index, outcome] of outcomes.entries()) {
-    if (index > 0 && index % PARTITIONS_PER_TURN === 0) await nextTurn(needs.timers)
+    if (index > 0 && index % PARTITIONS_PER_TURN === 0) await nextTurn(deps.timers)
     const wanted = request.partitions[index]!
     const result =
       decoder === undefined || outcome.parts.length === 0
@@ -289,7 +289,7 @@ async function serveFetch(
   }
   // `fetch` has charged the stored bytes.
   const expansion = (decoder?.bytes ?? 0) - storedBytes
-  if (expansion > 0) needs.quotas.use(caller, quota, expansion)
+  if (expansion > 0) deps.quotas.use(caller, quota, expansion)
   return { partitions }
 }
 
@@ -334,7 +334,7 @@ function* decodedResult(wanted: FetchPartition, outcome: FetchOutcome, decoder: 
 // ---- offsets and metadata ---------------------------------------------------------------------------------
 
 async function serveListOffsets(
-  needs: DataServiceNeeds,
+  deps: DataServiceDependencies,
   who: Principal,
   request: ListOffsetsRequest
 ): Promise<ListOffsetsResponse> {
@@ -343,8 +343,8 @@ async function serveListOffsets(
   }
   const partitions: ListOffsetsResult[] = []
   for (const [index, wanted] of request.partitions.entries()) {
-    if (index > 0 && index % PARTITIONS_PER_TURN === 0) await nextTurn(needs.timers)
-    const found = findLeader(needs, who, 'findOffsets', { ...wanted, leaderEpoch: wanted.leaderEpoch ?? -1 })
+    if (index > 0 && index % PARTITIONS_PER_TURN === 0) await nextTurn(deps.timers)
+    const found = findLeader(deps, who, 'findOffsets', { ...wanted, leaderEpoch: wanted.leaderEpoch ?? -1 })
     const answer = found.ok ? await offsetFor(found.value, wanted.timestamp, isolationOf(request.isolation)) : found
     partitions.push({
       topic: wanted.topic,
@@ -359,20 +359,20 @@ async function serveListOffsets(
 }
 
 function serveMetadata(
-  needs: DataServiceNeeds,
+  deps: DataServiceDependencies,
   who: Principal,
   request: GetMetadataRequest
 ): Promise<GetMetadataResponse> {
-  const image = needs.image()
+  const image = deps.image()
   if (image.offset < 0) {
     return Promise.reject(weirError('LEADER_NOT_AVAILABLE', 'this broker has no metadata yet', 'retry'))
   }
   return describeMetadata({
     image,
-    access: needs.access,
-    timers: needs.timers,
+    access: deps.access,
+    timers: deps.timers,
     who,
     names: request.topics,
-    controllerId: needs.controllerId()
+    controllerId: deps.controllerId()
   })
 }

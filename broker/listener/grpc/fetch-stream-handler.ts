@@ -8,7 +8,7 @@ import type { FetchPartition, FetchResult, FetchStreamRequest, FetchStreamRespon
 import { methods } from '../../../src/rpc/protos.ts'
 import { withoutAborted } from '../../replica/committed-batches.ts'
 import type { DecodeScheduler } from '../../replica/decode-scheduler.ts'
-import { consumerPolicy, quotaBytesMax, type FetchNeeds } from '../../replica/fetch.ts'
+import { consumerPolicy, quotaBytesMax, type FetchDependencies } from '../../replica/fetch.ts'
 import { findLeader, leadershipFault } from '../../replica/lookup.ts'
 import { checkRange } from '../../replica/partition-read.ts'
 import { isolationOf } from '../../replica/partition-read.ts'
@@ -35,22 +35,22 @@ interface Consumer {
 }
 
 export function serveFetchStream(
-  needs: FetchNeeds,
+  deps: FetchDependencies,
   scheduler: DecodeScheduler,
   caller: ConsumerCaller,
   incoming: ConsumerStream
 ): void {
   let consumer: Consumer | undefined
-  const boundary = streamBoundary(needs, methods.data.fetchStream.path, incoming)
-  const unwatch = needs.access.watch(
+  const boundary = streamBoundary(deps, methods.data.fetchStream.path, incoming)
+  const unwatch = deps.access.watch(
     boundary.guard(() => {
-      if (consumer !== undefined) endForbidden(needs, consumer, incoming)
+      if (consumer !== undefined) endForbidden(deps, consumer, incoming)
     })
   )
   incoming.handle({
     message: (message) => {
-      if (consumer === undefined) consumer = open(needs, scheduler, caller, message, incoming, boundary)
-      else take(needs, message, consumer, incoming)
+      if (consumer === undefined) consumer = open(deps, scheduler, caller, message, incoming, boundary)
+      else take(deps, message, consumer, incoming)
     },
     drain: () => {
       incoming.resume()
@@ -67,13 +67,13 @@ export function serveFetchStream(
 }
 
 /** The permissions have changed. */
-function endForbidden(needs: FetchNeeds, { caller, session }: Consumer, incoming: ConsumerStream): void {
+function endForbidden(deps: FetchDependencies, { caller, session }: Consumer, incoming: ConsumerStream): void {
   for (const {
     id,
     offset,
     partition: { index, topic }
   } of [...session.subscriptions]) {
-    const refused = needs.access.fault(caller.principal, 'fetch', topic)
+    const refused = deps.access.fault(caller.principal, 'fetch', topic)
     if (refused === undefined) continue
     session.remove(id)
     incoming.send({ partitions: [refusal(id, { topic, partition: index, offset }, refused)] })
@@ -81,7 +81,7 @@ function endForbidden(needs: FetchNeeds, { caller, session }: Consumer, incoming
 }
 
 function open(
-  needs: FetchNeeds,
+  deps: FetchDependencies,
   scheduler: DecodeScheduler,
   caller: ConsumerCaller,
   message: FetchStreamRequest,
@@ -120,9 +120,9 @@ function open(
   }
   const decode: PushPolicy['decode'] = ({ offset: from, partition }, { bytes, nextOffset }) => {
     const aborted = isolation === 'committed' ? partition.log.aborted.within(from, nextOffset) : []
-    const roomBytes = Math.min(Math.max(credit.bytes - bytes.length, 0), quotaBytesMax(needs, caller))
+    const roomBytes = Math.min(Math.max(credit.bytes - bytes.length, 0), quotaBytesMax(deps, caller))
     return scheduler.run(
-      new RecordDecoder(FIRST_BATCH_BYTES, needs.replicas.recompress).decode(withoutAborted([bytes], aborted), {
+      new RecordDecoder(FIRST_BATCH_BYTES, deps.replicas.recompress).decode(withoutAborted([bytes], aborted), {
         from,
         nextOffset,
         maxBytes: roomBytes + bytes.length
@@ -134,18 +134,18 @@ function open(
     const hadCredit = credit.bytes > 0
     const expansion = (push.decoded?.bytes ?? 0) - push.bytes.length
     credit.bytes -= expansion
-    if (expansion > 0) needs.quotas.use(caller, 'consumer_byte_rate', expansion)
+    if (expansion > 0) deps.quotas.use(caller, 'consumer_byte_rate', expansion)
     if (!hadCredit && credit.bytes > 0) session.replenished()
     return push
   }
   const emit = (found: readonly Push[], whenSent: () => void) => {
     const pushes = !raw ? found.map(chargeDecoded) : isolation === 'committed' ? found.map(leaveOutAborted) : found
-    const partitions = pushes.map((push) => pushed(needs, push))
+    const partitions = pushes.map((push) => pushed(deps, push))
     for (const [index, result] of partitions.entries()) continueAfter(session, pushes[index]!, result)
     return incoming.send({ partitions }, whenSent)
   }
   const session = new PushStream(
-    { ...consumerPolicy(needs, caller, credit, isolation, emit), decode: raw ? undefined : decode },
+    { ...consumerPolicy(deps, caller, credit, isolation, emit), decode: raw ? undefined : decode },
     boundary
   )
   return { caller, session, credit, raw }
@@ -159,14 +159,19 @@ function continueAfter(session: PushStream, { code, subscription }: Push, { next
   session.replenished(subscription.id)
 }
 
-function take(needs: FetchNeeds, message: FetchStreamRequest, consumer: Consumer, incoming: ConsumerStream): void {
+function take(
+  deps: FetchDependencies,
+  message: FetchStreamRequest,
+  consumer: Consumer,
+  incoming: ConsumerStream
+): void {
   if (message.subscribe !== null && message.subscribe !== undefined) {
     const { subscription, partition } = message.subscribe
     if (partition === null || partition === undefined || consumer.session.size >= SUBSCRIPTIONS_MAX) {
       incoming.destroy(`a subscription names a partition; at most ${SUBSCRIPTIONS_MAX} on one stream`)
       return
     }
-    const refused = subscribe(needs, subscription, partition, consumer)
+    const refused = subscribe(deps, subscription, partition, consumer)
     // Read no more requests from a client that does not read its responses.
     if (refused !== undefined && !incoming.send({ partitions: [refusal(subscription, partition, refused)] })) {
       incoming.pause()
@@ -180,12 +185,12 @@ function take(needs: FetchNeeds, message: FetchStreamRequest, consumer: Consumer
 }
 
 function subscribe(
-  needs: FetchNeeds,
+  deps: FetchDependencies,
   id: number,
   wanted: FetchPartition,
   { caller, session }: Consumer
 ): Fault | undefined {
-  const found = findLeader(needs, caller.principal, 'fetch', { ...wanted, leaderEpoch: wanted.leaderEpoch ?? -1 })
+  const found = findLeader(deps, caller.principal, 'fetch', { ...wanted, leaderEpoch: wanted.leaderEpoch ?? -1 })
   if (!found.ok) return found.fault
   const partition = found.value
   const range = checkRange(partition, wanted.offset)
@@ -220,7 +225,7 @@ function refusal(
 }
 
 /** Without `push.decoded`, the result has the batches as they are stored. */
-function pushed(needs: FetchNeeds, push: Push): FetchResult {
+function pushed(deps: FetchDependencies, push: Push): FetchResult {
   const { subscription, code, bytes, decoded } = push
   const { partition } = subscription
   const read = decoded ?? { records: [], nextOffset: subscription.offset, fault: undefined }
@@ -228,7 +233,7 @@ function pushed(needs: FetchNeeds, push: Push): FetchResult {
     topic: partition.topic,
     partition: partition.index,
     subscription: subscription.id,
-    status: statusOf(code === 0 ? read.fault : (push.damage ?? endedBy(needs, subscription, code))),
+    status: statusOf(code === 0 ? read.fault : (push.damage ?? endedBy(deps, subscription, code))),
     highWatermark: partition.log.highWatermark,
     logStartOffset: partition.log.logStartOffset,
     records: read.records,
@@ -237,11 +242,11 @@ function pushed(needs: FetchNeeds, push: Push): FetchResult {
   }
 }
 
-function endedBy(needs: FetchNeeds, { partition, offset, leaderEpoch }: Subscription, code: number): Fault {
+function endedBy(deps: FetchDependencies, { partition, offset, leaderEpoch }: Subscription, code: number): Fault {
   return (
     checkRange(partition, offset) ??
     leadershipFault(
-      needs.image(),
+      deps.image(),
       partition.topicId,
       { topic: partition.topic, partition: partition.index, leaderEpoch },
       code

@@ -15,7 +15,7 @@ import type { BrokerCalls, CallFor } from '../../cluster/broker-calls.ts'
 import type { GroupCoordinator } from '../../group/group-coordinator.ts'
 import type { FetchedOffset, GroupListing, MemberDescription } from '../../group/requests.ts'
 
-export interface GroupDescriptionNeeds {
+export interface GroupDescriptionDependencies {
   readonly brokerId: number
   readonly clock: Clock
   readonly groups: GroupCoordinator
@@ -34,21 +34,21 @@ export const NOT_A_MEMBER = { memberId: null, memberEpoch: -1 } as const
 
 /** Throws WeirError when there is no such group here. */
 export async function describeGroup(
-  needs: GroupDescriptionNeeds,
+  deps: GroupDescriptionDependencies,
   groupId: string,
   callFor: CallFor
 ): Promise<WireDescription> {
-  const group = valueOf(needs.groups.describe(groupId, callFor.principal))
+  const group = valueOf(deps.groups.describe(groupId, callFor.principal))
   const committed = valueOf(
-    await needs.groups.fetchOffsets({ groupId, ...NOT_A_MEMBER, partitions: null }, callFor.principal)
+    await deps.groups.fetchOffsets({ groupId, ...NOT_A_MEMBER, partitions: null }, callFor.principal)
   )
   const { assignor, members, rebalances } = group
   return {
     status: okStatus,
-    listing: wireListing(group, needs.brokerId),
+    listing: wireListing(group, deps.brokerId),
     assignor,
     members: members.map(wireMember),
-    partitions: await lagsOf(needs, committed, members, callFor),
+    partitions: await lagsOf(deps, committed, members, callFor),
     rebalances: rebalances.map(({ cause, durationMs, memberId, members: count, startedMs }) => ({
       started: startedMs,
       durationMs,
@@ -89,7 +89,7 @@ interface Read {
 
 /** Of all partitions that are committed or assigned, by topic and number. */
 export async function lagsOf(
-  needs: GroupDescriptionNeeds,
+  deps: GroupDescriptionDependencies,
   committed: readonly FetchedOffset[],
   members: readonly MemberDescription[],
   callFor: CallFor
@@ -111,8 +111,8 @@ export async function lagsOf(
   const partitions = [...read.values()].sort((a, b) =>
     a.topic === b.topic ? a.partition - b.partition : a.topic < b.topic ? -1 : 1
   )
-  const lags = await needs.brokerCalls.askLeaders(methods.data.describeLag, partitions, callFor)
-  return partitions.map((one, index) => wireLag(one, lags[index]!, needs.clock.wallMs()))
+  const lags = await deps.brokerCalls.askLeaders(methods.data.describeLag, partitions, callFor)
+  return partitions.map((one, index) => wireLag(one, lags[index]!, deps.clock.wallMs()))
 }
 
 function wireLag(read: Read, lag: PartitionLag | Fault, nowMs: number): GroupLag {

@@ -50,7 +50,7 @@ const LOST = fault(
 
 export type JoinStream = MessageStream<JoinResponse, JoinRequest>
 
-export interface GroupMembershipNeeds {
+export interface GroupMembershipDependencies {
   readonly brokerId: number
   readonly clock: Clock
   readonly timers: Timers
@@ -76,7 +76,7 @@ export interface MemberCommit {
 }
 
 export class GroupMembership {
-  readonly #needs: GroupMembershipNeeds
+  readonly #deps: GroupMembershipDependencies
   readonly #routing: CoordinatorRouting
   readonly #options: MembershipOptions
   readonly #client: GroupClient
@@ -99,8 +99,8 @@ export class GroupMembership {
   /** Resolved when there is something to do before the next regular heartbeat. */
   #wakeUp = deferred<void>()
 
-  constructor(needs: GroupMembershipNeeds, routing: CoordinatorRouting, options: MembershipOptions) {
-    this.#needs = needs
+  constructor(deps: GroupMembershipDependencies, routing: CoordinatorRouting, options: MembershipOptions) {
+    this.#deps = deps
     this.#routing = routing
     this.#options = options
     const { caller, join } = options
@@ -167,7 +167,7 @@ export class GroupMembership {
     if (sessionTimeoutMs !== undefined) {
       const invalid = checkSessionTimeout(sessionTimeoutMs)
       if (invalid !== undefined) return this.#end(invalid)
-      this.#session = new StreamSession(this.#needs, sessionTimeoutMs, (expired) => {
+      this.#session = new StreamSession(this.#deps, sessionTimeoutMs, (expired) => {
         this.#expired = expired
         this.leave()
       })
@@ -188,9 +188,9 @@ export class GroupMembership {
     const wakeUp = () => {
       this.#wakeUp.resolve()
     }
-    const unwatch = this.#needs.groups.watchMember(group, memberId, wakeUp)
+    const unwatch = this.#deps.groups.watchMember(group, memberId, wakeUp)
     // The next heartbeat says whether it may still be a member.
-    const unwatchAccess = this.#needs.access.watch(wakeUp)
+    const unwatchAccess = this.#deps.access.watch(wakeUp)
     try {
       while (failure === undefined && this.#state === 'joined') {
         failure = await this.#tell()
@@ -233,7 +233,7 @@ export class GroupMembership {
       memberId
     } = this.#options
     const topicIds = this.#handover.ownedTopicIds(offsets)
-    const committed = await this.#needs.groups.commit(
+    const committed = await this.#deps.groups.commit(
       {
         groupId,
         memberId,
@@ -277,7 +277,7 @@ export class GroupMembership {
     const { partitions: held, topics } = this.#options.join
     // The coordinator sorts the names in one turn, which is fast if they are in order.
     if (topics.length > SORTED_TOPICS_MIN) {
-      const sorted = sortedNames(topics, pacer(this.#needs.timers))
+      const sorted = sortedNames(topics, pacer(this.#deps.timers))
       this.#heartbeat = sorted
       this.#topics = await sorted
       this.#heartbeat = undefined
@@ -289,13 +289,13 @@ export class GroupMembership {
         'use topic_regex'
       )
     }
-    if (held.length > PARTITIONS_PER_STEP && held.length > partitionCount(this.#needs.image())) {
+    if (held.length > PARTITIONS_PER_STEP && held.length > partitionCount(this.#deps.image())) {
       // More than exist, so they are out of date. Revoking them all at once would hold the event loop.
       for (let at = 0; at < held.length && this.#state === 'joined'; at += PARTITIONS_PER_STEP) {
-        this.#handover.resume(held.slice(at, at + PARTITIONS_PER_STEP), this.#needs.image())
+        this.#handover.resume(held.slice(at, at + PARTITIONS_PER_STEP), this.#deps.image())
         this.#handover.loseAll()
         await this.#revokeLost()
-        await nextTurn(this.#needs.timers)
+        await nextTurn(this.#deps.timers)
       }
     } else {
       const failure = await this.#enter(held)
@@ -308,7 +308,7 @@ export class GroupMembership {
   /** Resolves when the client has confirmed, or the membership has ended. */
   async #revokeLost(): Promise<void> {
     await this.#tell()
-    const { timers } = this.#needs
+    const { timers } = this.#deps
     const timer = timers.after(Math.max(this.#rebalanceTimeoutMs, 0), () => {
       this.#end(LOST)
     })
@@ -328,17 +328,17 @@ export class GroupMembership {
     const { join, memberId } = this.#options
     let hasResumed = false
     return this.#exchange(() => {
-      const group = this.#needs.groups.describe(join.group, this.#client.principal)
+      const group = this.#deps.groups.describe(join.group, this.#client.principal)
       // Whether it has the member is not known before it has read its log.
       if (!group.ok && group.fault.code !== ErrorCode.GROUP_ID_NOT_FOUND) return Promise.resolve(group)
       // A broker that has just started knows no topics before.
-      if (!hasResumed) this.#handover.resume(held, this.#needs.image())
+      if (!hasResumed) this.#handover.resume(held, this.#deps.image())
       hasResumed = true
       const known = group.ok ? group.value.members.find((member) => member.memberId === memberId) : undefined
       this.#memberEpoch = Math.max(known?.memberEpoch ?? JOIN_EPOCH, JOIN_EPOCH)
       if (this.#memberEpoch === JOIN_EPOCH) this.#handover.loseAll()
       if (this.#handover.hasLost) return Promise.resolve(refuseWith(LOST))
-      return this.#needs.groups.consumerHeartbeat(
+      return this.#deps.groups.consumerHeartbeat(
         {
           ...this.#regularHeartbeat(),
           rackId: orNull(join.rack),
@@ -371,7 +371,7 @@ export class GroupMembership {
   }
 
   #beat(request: () => ConsumerHeartbeat): Promise<Fault | undefined> {
-    return this.#exchange(() => this.#needs.groups.consumerHeartbeat(request(), this.#client))
+    return this.#exchange(() => this.#deps.groups.consumerHeartbeat(request(), this.#client))
   }
 
   async #exchange(ask: () => Promise<Result<ConsumerHeartbeatAnswer>>): Promise<Fault | undefined> {
@@ -390,16 +390,16 @@ export class GroupMembership {
     if (assignment === null) return
     this.#handover.assign(
       assignment.filter(({ topicId }) => this.#mayKnow(topicId)),
-      this.#needs.image()
+      this.#deps.image()
     )
   }
 
   /** A large group is reassigned with a delay. Until then a member may have the assignment of another user. */
   #mayKnow(topicId: string): boolean {
-    const topic = this.#needs.image().topics.get(topicId)?.name
+    const topic = this.#deps.image().topics.get(topicId)?.name
     return (
       topic === undefined ||
-      this.#needs.access.may(this.#client.principal, 'describeTopic', topic) ||
+      this.#deps.access.may(this.#client.principal, 'describeTopic', topic) ||
       this.#options.join.topics.includes(topic)
     )
   }
@@ -417,7 +417,7 @@ export class GroupMembership {
   /** Waits for open transactions that commit some of them, and keeps the place of the member meanwhile. */
   async #offsetsOf(partitions: readonly GroupPartition[]): Promise<Result<readonly AssignedPartition[]>> {
     if (partitions.length === 0) return ok([])
-    const { clock, groups, timers } = this.#needs
+    const { clock, groups, timers } = this.#deps
     const {
       join: { group: groupId },
       memberId
@@ -441,7 +441,7 @@ export class GroupMembership {
 
   /** Tries again while this broker is about to coordinate the group. */
   async #atCoordinator<T>(ask: () => Promise<Result<T>>): Promise<Result<T>> {
-    const { brokerId, clock, timers } = this.#needs
+    const { brokerId, clock, timers } = this.#deps
     const deadlineMs = clock.monotonicMs() + COORDINATOR_TIMEOUT_MS
     for (;;) {
       const coordinator = await this.#routing.coordinatorOf(this.#options.join.group)
@@ -454,7 +454,7 @@ export class GroupMembership {
   }
 
   #elsewhere(id: number): Fault {
-    const address = this.#needs.image().brokers.get(id)?.address ?? ''
+    const address = this.#deps.image().brokers.get(id)?.address ?? ''
     return {
       ...fault('NOT_COORDINATOR', `broker ${id} coordinates the group`, `join at ${address}`),
       leader: { id, address, leaderEpoch: -1 }
@@ -463,7 +463,7 @@ export class GroupMembership {
 
   /** A client that does not read its responses gets no more heartbeats, and so loses its place in time. */
   async #untilNextHeartbeat(): Promise<void> {
-    const { timers } = this.#needs
+    const { timers } = this.#deps
     do {
       const timer = timers.after(this.#heartbeatIntervalMs, () => {
         this.#wakeUp.resolve()

@@ -2,37 +2,42 @@
 
 import { refuse, refuseWith, type Result } from '../../../src/base/error-code.ts'
 import type { Principal } from '../../../src/base/principal.ts'
-import { streamBoundary, type BoundaryNeeds } from '../../../src/error-boundary.ts'
+import { streamBoundary, type BoundaryDependencies } from '../../../src/error-boundary.ts'
 import type { Caller, Random } from '../../../src/ports.ts'
 import { methods } from '../../../src/rpc/protos.ts'
 import type { CommitAnswer } from '../../group/requests.ts'
-import { GroupMembership, type GroupMembershipNeeds, type JoinStream, type MemberCommit } from './group-membership.ts'
+import {
+  GroupMembership,
+  type GroupMembershipDependencies,
+  type JoinStream,
+  type MemberCommit
+} from './group-membership.ts'
 import type { CoordinatorRouting } from './coordinator-routing.ts'
 
-export interface GroupMembershipsNeeds extends GroupMembershipNeeds, BoundaryNeeds {
+export interface GroupMembershipsDependencies extends GroupMembershipDependencies, BoundaryDependencies {
   readonly random: Random
 }
 
 export class GroupMemberships {
-  readonly #needs: GroupMembershipsNeeds
+  readonly #deps: GroupMembershipsDependencies
   readonly #routing: CoordinatorRouting
   /** By group and member id. */
   readonly #members = new Map<string, GroupMembership>()
 
-  constructor(needs: GroupMembershipsNeeds, routing: CoordinatorRouting) {
-    this.#needs = needs
+  constructor(deps: GroupMembershipsDependencies, routing: CoordinatorRouting) {
+    this.#deps = deps
     this.#routing = routing
   }
 
   serve(incoming: JoinStream, caller: Caller): void {
-    const boundary = streamBoundary(this.#needs, methods.groups.join.path, incoming)
+    const boundary = streamBoundary(this.#deps, methods.groups.join.path, incoming)
     let member: GroupMembership | undefined
     incoming.handle({
       message: ({ confirm, heartbeat, join }) => {
         if (member === undefined && join !== null && join !== undefined) {
-          const memberId = join.memberId === '' ? this.#needs.random.id() : join.memberId
+          const memberId = join.memberId === '' ? this.#deps.random.id() : join.memberId
           const name = nameOf(join.group, memberId)
-          const joined: GroupMembership = new GroupMembership({ ...this.#needs, timers: boundary }, this.#routing, {
+          const joined: GroupMembership = new GroupMembership({ ...this.#deps, timers: boundary }, this.#routing, {
             memberId,
             join,
             incoming,
@@ -41,7 +46,7 @@ export class GroupMemberships {
           })
           member = joined
           // An unauthorized join is rejected by `run`, and must not displace the member whose id it gives.
-          if (this.#needs.access.may(caller.principal, 'joinGroup', join.group)) {
+          if (this.#deps.access.may(caller.principal, 'joinGroup', join.group)) {
             this.#members.get(name)?.replaced()
             this.#members.set(name, joined)
           }
@@ -77,7 +82,7 @@ export class GroupMemberships {
     wanted: MemberCommit,
     who: Principal
   ): Promise<Result<readonly CommitAnswer[]>> {
-    const refused = this.#needs.access.fault(who, 'commitOffsets', groupId)
+    const refused = this.#deps.access.fault(who, 'commitOffsets', groupId)
     if (refused !== undefined) return refuseWith(refused)
     return (
       this.#members.get(nameOf(groupId, memberId))?.commit(wanted, who) ??

@@ -9,7 +9,7 @@ import { methods } from '../../../src/rpc/protos.ts'
 import { faultOf, okStatus, statusOf } from '../../../src/rpc/status-codec.ts'
 import type { CallFor } from '../../cluster/broker-calls.ts'
 import type { FetchedOffset, MemberDescription } from '../../group/requests.ts'
-import { NOT_A_MEMBER, wireMember, type GroupDescriptionNeeds } from './group-description.ts'
+import { NOT_A_MEMBER, wireMember, type GroupDescriptionDependencies } from './group-description.ts'
 
 /** Members named in an error. */
 const NAMED_MAX = 5
@@ -19,7 +19,7 @@ const START = -2
 /** Each partition of the topic. */
 const ALL = -1
 
-export interface GroupResetNeeds extends GroupDescriptionNeeds {
+export interface GroupResetDependencies extends GroupDescriptionDependencies {
   readonly access: Access
   image(): MetadataImage
 }
@@ -32,17 +32,17 @@ interface Place {
 
 /** To be called on the coordinator. Throws WeirError when the group as a whole cannot be changed. */
 export async function resetOffsets(
-  needs: GroupResetNeeds,
+  deps: GroupResetDependencies,
   request: ResetOffsetsRequest,
   callFor: CallFor
 ): Promise<ResetOffsetsResponse> {
   const { execute, group: groupId } = request
-  const found = needs.groups.describe(groupId, callFor.principal)
+  const found = deps.groups.describe(groupId, callFor.principal)
   // A group may begin with a reset: then its first members start there.
   const members = found.ok ? found.value.members : []
   if (execute && members.length > 0) {
     const error = nonEmpty(groupId, members)
-    needs.access.audit(callFor.principal, {
+    deps.access.audit(callFor.principal, {
       method: 'ResetOffsets',
       resource: `GROUP:${groupId}`,
       request,
@@ -51,19 +51,19 @@ export async function resetOffsets(
     throw error
   }
   const committed = valueOf(
-    await needs.groups.fetchOffsets({ groupId, ...NOT_A_MEMBER, partitions: null }, callFor.principal)
+    await deps.groups.fetchOffsets({ groupId, ...NOT_A_MEMBER, partitions: null }, callFor.principal)
   )
-  const image = needs.image()
-  const { access } = needs
+  const image = deps.image()
+  const { access } = deps
   const places = selected(request, committed, (topic) =>
     access.may(callFor.principal, 'describeTopic', topic) ? (topicByName(image, topic)?.partitions.length ?? 0) : 0
   )
   const planned = await forAllowed(places, {
     faultOf: ({ topic }) => access.fault(callFor.principal, 'describeTopic', topic),
     refused: (place, why): ResetPartition => ({ ...place, status: statusOf(why), newOffset: -1 }),
-    run: (allowed) => plan(needs, allowed, request, callFor)
+    run: (allowed) => plan(deps, allowed, request, callFor)
   })
-  const partitions = execute ? await carryOut(needs, { groupId, image }, planned, callFor) : planned
+  const partitions = execute ? await carryOut(deps, { groupId, image }, planned, callFor) : planned
   return { partitions, members: members.map(wireMember) }
 }
 
@@ -97,13 +97,13 @@ function selected(
 }
 
 async function plan(
-  needs: GroupResetNeeds,
+  deps: GroupResetDependencies,
   places: readonly Place[],
   request: ResetOffsetsRequest,
   callFor: CallFor
 ): Promise<readonly ResetPartition[]> {
   const asked = (timestamp: number) =>
-    needs.brokerCalls.askLeaders(
+    deps.brokerCalls.askLeaders(
       methods.data.listOffsets,
       places.map(({ partition, topic }) => ({ topic, partition, timestamp })),
       callFor
@@ -151,7 +151,7 @@ function target(
 
 /** `image` is the one that the plan was based on: a topic that was re-created since then gets no offsets. */
 async function carryOut(
-  needs: GroupResetNeeds,
+  deps: GroupResetDependencies,
   { groupId, image }: { readonly groupId: string; readonly image: MetadataImage },
   planned: readonly ResetPartition[],
   { principal }: CallFor
@@ -159,7 +159,7 @@ async function carryOut(
   const ready = planned.filter(({ status }) => status?.code === 0)
   if (ready.length === 0) return planned
   const committed = valueOf(
-    await needs.groups.reset(
+    await deps.groups.reset(
       {
         groupId,
         memberId: '',

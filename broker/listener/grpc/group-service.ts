@@ -20,42 +20,45 @@ import {
   NO_DESCRIPTION,
   NOT_A_MEMBER,
   wireListing,
-  type GroupDescriptionNeeds
+  type GroupDescriptionDependencies
 } from './group-description.ts'
-import { GroupMemberships, type GroupMembershipsNeeds } from './group-memberships.ts'
+import { GroupMemberships, type GroupMembershipsDependencies } from './group-memberships.ts'
 import { resetOffsets } from './group-reset.ts'
-import { CoordinatorRouting, type CoordinatorRoutingNeeds } from './coordinator-routing.ts'
+import { CoordinatorRouting, type CoordinatorRoutingDependencies } from './coordinator-routing.ts'
 
 /** In one request. */
 const GROUPS_MAX = 1_000
 const PARTITIONS_MAX = 10_000
 
-export interface GroupServiceNeeds extends CoordinatorRoutingNeeds, GroupDescriptionNeeds, GroupMembershipsNeeds {}
+export interface GroupServiceDependencies
+  extends CoordinatorRoutingDependencies,
+    GroupDescriptionDependencies,
+    GroupMembershipsDependencies {}
 
-export function groupService(needs: GroupServiceNeeds): readonly Handler[] {
-  const routing = new CoordinatorRouting(needs, OFFSETS_TOPIC)
-  const memberships = new GroupMemberships(needs, routing)
+export function groupService(deps: GroupServiceDependencies): readonly Handler[] {
+  const routing = new CoordinatorRouting(deps, OFFSETS_TOPIC)
+  const memberships = new GroupMemberships(deps, routing)
   return [
     stream(methods.groups.join, (incoming, caller) => {
       memberships.serve(incoming, caller)
     }),
     unary(methods.groups.commitOffsets, (request, caller) => {
       checkCount('partitions', request.partitions, PARTITIONS_MAX)
-      const local = () => commit(needs, memberships, request, caller.principal)
+      const local = () => commit(deps, memberships, request, caller.principal)
       return routing.atCoordinator(request.group, { method: methods.groups.commitOffsets, request, local }, caller)
     }),
     unary(methods.groups.fetchOffsets, (request, caller) => {
       checkCount('partitions', request.partitions, PARTITIONS_MAX)
-      const local = () => fetchOffsets(needs, request, caller.principal)
+      const local = () => fetchOffsets(deps, request, caller.principal)
       return routing.atCoordinator(request.group, { method: methods.groups.fetchOffsets, request, local }, caller)
     }),
-    unary(methods.groups.listGroups, (_request, caller) => listGroups(needs, routing, caller)),
+    unary(methods.groups.listGroups, (_request, caller) => listGroups(deps, routing, caller)),
     unary(methods.groups.describeGroups, async ({ groups }, caller) => ({
       groups: await forEach(
         groups,
         caller,
         (group) => {
-          const local = async () => ({ groups: [await describeGroup(needs, group, caller)] })
+          const local = async () => ({ groups: [await describeGroup(deps, group, caller)] })
           return routing
             .atCoordinator(
               group,
@@ -79,7 +82,7 @@ export function groupService(needs: GroupServiceNeeds): readonly Handler[] {
     })),
     unary(methods.groups.resetOffsets, (request, caller) => {
       checkCount('partitions', request.partitions, PARTITIONS_MAX)
-      const local = () => resetOffsets(needs, request, caller)
+      const local = () => resetOffsets(deps, request, caller)
       return routing.atCoordinator(request.group, { method: methods.groups.resetOffsets, request, local }, caller)
     }),
     unary(methods.groups.deleteGroups, async ({ groups }, caller) => ({
@@ -88,7 +91,7 @@ export function groupService(needs: GroupServiceNeeds): readonly Handler[] {
         caller,
         (group) => {
           const local = async () => {
-            const refused = await needs.groups.delete(group, caller.principal)
+            const refused = await deps.groups.delete(group, caller.principal)
             if (refused !== undefined) throw new WeirError(refused)
             return { groups: [{ group, status: statusOf(undefined) }] }
           }
@@ -131,7 +134,7 @@ function forEach<T>(
 }
 
 async function commit(
-  { groups }: GroupServiceNeeds,
+  { groups }: GroupServiceDependencies,
   memberships: GroupMemberships,
   request: CommitOffsetsRequest,
   who: Principal
@@ -169,7 +172,7 @@ async function commit(
 }
 
 async function fetchOffsets(
-  { groups }: GroupServiceNeeds,
+  { groups }: GroupServiceDependencies,
   { group, partitions }: FetchOffsetsRequest,
   who: Principal
 ): Promise<FetchOffsetsResponse> {
@@ -192,14 +195,14 @@ async function fetchOffsets(
 }
 
 async function listGroups(
-  needs: GroupServiceNeeds,
+  deps: GroupServiceDependencies,
   routing: CoordinatorRouting,
   caller: Caller
 ): Promise<ListGroupsResponse> {
   const local = () => {
-    const found = needs.groups.list(caller.principal)
+    const found = deps.groups.list(caller.principal)
     return found.ok
-      ? Promise.resolve({ groups: found.value.map((one) => wireListing(one, needs.brokerId)) })
+      ? Promise.resolve({ groups: found.value.map((one) => wireListing(one, deps.brokerId)) })
       : Promise.reject(new WeirError(found.fault))
   }
   if (caller.forwarded !== undefined) return local()

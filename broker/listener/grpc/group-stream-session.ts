@@ -9,7 +9,7 @@ const TIMEOUT_MS_MAX = 1_800_000
 /** Just below the time after which an unanswered HTTP/2 ping closes a connection, ms. */
 const UNRESPONSIVE_MS = 9_000
 
-export interface StreamSessionNeeds {
+export interface StreamSessionDependencies {
   readonly clock: Clock
   readonly timers: Timers
 }
@@ -25,17 +25,17 @@ export function checkSessionTimeout(timeoutMs: number): Fault | undefined {
 export class StreamSession {
   /** The number of the latest heartbeat; 0 before the first. */
   lastHeartbeat = 0
-  readonly #needs: StreamSessionNeeds
+  readonly #deps: StreamSessionDependencies
   readonly #timeoutMs: number
   readonly #onExpired: (expired: Fault) => void
   #renewedMs: number
   #timer: Timer
 
-  constructor(needs: StreamSessionNeeds, timeoutMs: number, onExpired: (expired: Fault) => void) {
-    this.#needs = needs
+  constructor(deps: StreamSessionDependencies, timeoutMs: number, onExpired: (expired: Fault) => void) {
+    this.#deps = deps
     this.#timeoutMs = timeoutMs
     this.#onExpired = onExpired
-    this.#renewedMs = needs.clock.monotonicMs()
+    this.#renewedMs = deps.clock.monotonicMs()
     this.#timer = this.#checkAfter(timeoutMs)
   }
 
@@ -46,19 +46,19 @@ export class StreamSession {
 
   renew(heartbeat = this.lastHeartbeat): void {
     this.lastHeartbeat = heartbeat
-    this.#renewedMs = this.#needs.clock.monotonicMs()
+    this.#renewedMs = this.#deps.clock.monotonicMs()
   }
 
   stop(): void {
-    this.#needs.timers.cancel(this.#timer)
+    this.#deps.timers.cancel(this.#timer)
   }
 
   get #silentMs(): number {
-    return this.#needs.clock.monotonicMs() - this.#renewedMs
+    return this.#deps.clock.monotonicMs() - this.#renewedMs
   }
 
   #checkAfter(delayMs: number): Timer {
-    return this.#needs.timers.after(delayMs, () => {
+    return this.#deps.timers.after(delayMs, () => {
       const leftMs = Math.ceil(this.#timeoutMs - this.#silentMs)
       if (leftMs > 0) this.#timer = this.#checkAfter(leftMs)
       else {

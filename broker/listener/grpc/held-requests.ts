@@ -4,13 +4,13 @@
 import type { ErrorBoundary } from '../../../src/error-boundary.ts'
 import type { Caller } from '../../../src/ports.ts'
 import type { ProduceRequest } from '../../../src/rpc/messages.ts'
-import type { ProduceNeeds, ProduceOutcome } from '../../replica/produce.ts'
+import type { ProduceDependencies, ProduceOutcome } from '../../replica/produce.ts'
 import type { ProduceIntake } from './produce-intake.ts'
 
 type Report = (outcomes: ProduceOutcome[]) => void
 
 export interface HeldRequestsOptions {
-  readonly needs: Pick<ProduceNeeds, 'clock' | 'quotas'>
+  readonly deps: Pick<ProduceDependencies, 'clock' | 'quotas'>
   readonly intake: ProduceIntake
   readonly caller: Caller
   readonly boundary: ErrorBoundary
@@ -49,7 +49,7 @@ export class HeldRequests {
       boundary,
       caller,
       intake,
-      needs: { clock, quotas },
+      deps: { clock, quotas },
       onChange
     } = this.#options
     while (this.#held.length > 0 && !this.#isConverting) {

@@ -7,8 +7,8 @@ import { unary, type Handler, type Timers } from '../../../src/ports.ts'
 import type { LagPartition, PartitionLag } from '../../../src/rpc/messages.ts'
 import { okStatus, statusOf } from '../../../src/rpc/status-codec.ts'
 import { methods } from '../../../src/rpc/protos.ts'
-import { describeLogDir, type LogDirNeeds } from '../../replica/log-dir.ts'
-import { findLeader, findReplica, type LookupNeeds } from '../../replica/lookup.ts'
+import { describeLogDir, type LogDirDependencies } from '../../replica/log-dir.ts'
+import { findLeader, findReplica, type LookupDependencies } from '../../replica/lookup.ts'
 import { lagAt } from '../../replica/lag.ts'
 import { deleteRecordsBefore } from '../../replica/delete-records.ts'
 
@@ -16,24 +16,24 @@ import { deleteRecordsBefore } from '../../replica/delete-records.ts'
 const MARGIN_MS = 50
 const PARTITIONS_MAX = 10_000
 
-export interface BrokerServiceNeeds extends LookupNeeds, LogDirNeeds {
+export interface BrokerServiceDependencies extends LookupDependencies, LogDirDependencies {
   readonly timers: Timers
   /** Settings from files, environment and flags that differ from the defaults. */
   readonly staticConfig: ReadonlyMap<string, string>
 }
 
-export function logService(needs: BrokerServiceNeeds): readonly Handler[] {
+export function logService(deps: BrokerServiceDependencies): readonly Handler[] {
   return [
     unary(methods.data.trimPartition, async (request, caller) => {
       const timeoutMs = Math.max(caller.timeoutMs - MARGIN_MS, MARGIN_MS)
       const wanted = { ...request, leaderEpoch: request.leaderEpoch ?? -1 }
-      const deleted = await deleteRecordsBefore(needs, wanted, { principal: caller.principal, timeoutMs })
+      const deleted = await deleteRecordsBefore(deps, wanted, { principal: caller.principal, timeoutMs })
       return deleted.ok
         ? { status: okStatus, logStartOffset: deleted.value.logStartOffset }
         : { status: statusOf(deleted.fault), logStartOffset: -1 }
     }),
     unary(methods.data.describeProducers, (wanted, { principal }) => {
-      const found = findReplica(needs, principal, 'describeProducers', wanted)
+      const found = findReplica(deps, principal, 'describeProducers', wanted)
       return Promise.resolve(
         found.ok
           ? {
@@ -50,26 +50,26 @@ export function logService(needs: BrokerServiceNeeds): readonly Handler[] {
       if (partitions.length > PARTITIONS_MAX) {
         throw weirError('INVALID_REQUEST', `${partitions.length} partitions: expected at most ${PARTITIONS_MAX}`)
       }
-      return { partitions: await Promise.all(partitions.map((wanted) => describeLag(needs, principal, wanted))) }
+      return { partitions: await Promise.all(partitions.map((wanted) => describeLag(deps, principal, wanted))) }
     }),
-    unary(methods.data.describeLogDir, (_request, { principal }) => describeLogDir(needs, principal)),
+    unary(methods.data.describeLogDir, (_request, { principal }) => describeLogDir(deps, principal)),
     unary(methods.data.describeStaticConfig, (_request, { principal }) => {
-      const refused = needs.access.fault(principal, 'describeClusterConfigs')
+      const refused = deps.access.fault(principal, 'describeClusterConfigs')
       return refused !== undefined
         ? Promise.reject(new WeirError(refused))
         : Promise.resolve({
-            configs: [...needs.staticConfig].map(([key, value]) => ({ key, value }))
+            configs: [...deps.staticConfig].map(([key, value]) => ({ key, value }))
           })
     })
   ]
 }
 
 async function describeLag(
-  needs: LookupNeeds,
+  deps: LookupDependencies,
   who: Principal,
   { offset, partition, topic }: LagPartition
 ): Promise<PartitionLag> {
-  const found = findLeader(needs, who, 'findOffsets', { topic, partition, leaderEpoch: -1 })
+  const found = findLeader(deps, who, 'findOffsets', { topic, partition, leaderEpoch: -1 })
   const lag = found.ok ? await lagAt(found.value, offset) : found
   return lag.ok
     ? { topic, partition, status: okStatus, ...lag.value }

@@ -17,7 +17,7 @@ interface Shards {
   countUnavailable(loadingMs: number): number
 }
 
-export interface NodeServiceNeeds {
+export interface NodeServiceDependencies {
   readonly access: Access
   readonly brokerId: number
   readonly metadata: MetadataLoader
@@ -29,17 +29,17 @@ export interface NodeServiceNeeds {
   readonly controllers: () => readonly NodeEndpoint[]
 }
 
-export function nodeService(needs: NodeServiceNeeds): readonly Handler[] {
+export function nodeService(deps: NodeServiceDependencies): readonly Handler[] {
   return [
     unary(methods.node.describeNode, (_request, { principal }) => {
-      const refused = needs.access.fault(principal, 'describeCluster')
-      return refused === undefined ? Promise.resolve(describeNode(needs)) : Promise.reject(new WeirError(refused))
+      const refused = deps.access.fault(principal, 'describeCluster')
+      return refused === undefined ? Promise.resolve(describeNode(deps)) : Promise.reject(new WeirError(refused))
     })
   ]
 }
 
-function describeNode(needs: NodeServiceNeeds): DescribeNodeResponse {
-  const { brokerId, controllers, groupShards, metadata, peers, readiness, replicas, transactionShards } = needs
+function describeNode(deps: NodeServiceDependencies): DescribeNodeResponse {
+  const { brokerId, controllers, groupShards, metadata, peers, readiness, replicas, transactionShards } = deps
   let stalledPartitions = 0
   for (const { leader } of replicas.partitions()) if ((leader?.stalledMs ?? 0) >= STALL_MS) stalledPartitions++
   return {

@@ -7,7 +7,7 @@ import { fault, type Fault } from '../../../src/base/error-code.ts'
 import type { ErrorBoundary } from '../../../src/error-boundary.ts'
 import type { Caller, Timers } from '../../../src/ports.ts'
 import type { ProducePartition as WirePartition, ProduceRequest, WireRecord } from '../../../src/rpc/messages.ts'
-import { produce, type ProduceNeeds, type ProduceOutcome, type ProducePartition } from '../../replica/produce.ts'
+import { produce, type ProduceDependencies, type ProduceOutcome, type ProducePartition } from '../../replica/produce.ts'
 import {
   batchFromManyRecords,
   batchFromRecords,
@@ -48,11 +48,11 @@ export function sizeOf(request: ProduceRequest): number {
 }
 
 export class ProduceIntake {
-  readonly #needs: ProduceNeeds
+  readonly #deps: ProduceDependencies
   readonly #backlogByPeer = new Map<string, Backlog>()
 
-  constructor(needs: ProduceNeeds) {
-    this.#needs = needs
+  constructor(deps: ProduceDependencies) {
+    this.#deps = deps
   }
 
   /**
@@ -68,7 +68,7 @@ export class ProduceIntake {
   ): boolean {
     const { peer } = caller
     const earlier = this.#backlogByPeer.get(peer)
-    const nowMs = this.#needs.clock.wallMs()
+    const nowMs = this.#deps.clock.wallMs()
     const work = workOf(request)
     const isLarge = work > WORK_PER_TURN
     if (earlier === undefined && !isLarge) {
@@ -84,7 +84,7 @@ export class ProduceIntake {
       return false
     }
     // `produce` charges the quota only at the append. Until then an estimate holds back the client's other requests.
-    const { quotas } = this.#needs
+    const { quotas } = this.#deps
     const bytes = sizeOf(request)
     const reservedBytes = quotas.isEmpty ? 0 : bytes
     quotas.use(caller, 'producer_byte_rate', reservedBytes)
@@ -124,7 +124,7 @@ export class ProduceIntake {
     const {
       replicas: { recompress },
       timers
-    } = this.#needs
+    } = this.#deps
     const parts: Promise<ProduceOutcome[]>[] = []
     let converted: ProducePartition[] = []
     const appendConverted = () => {
@@ -157,7 +157,7 @@ export class ProduceIntake {
   #append({ principal }: Caller, request: ProduceRequest, partitions: readonly ProducePartition[], done: Done): void {
     const { transactionalId } = request.transaction ?? {}
     produce(
-      this.#needs,
+      this.#deps,
       {
         principal,
         acks: request.acks,

@@ -9,7 +9,7 @@ export const WAITING_BYTES_MAX = 64 * 1024 * 1024
 /** A smaller request counts as this many bytes, which bounds the number of requests. */
 const REQUEST_BYTES_MIN = 8 * 1024
 
-export interface QuotaWaitNeeds {
+export interface QuotaWaitDependencies {
   readonly clock: Clock
   readonly timers: Timers
   readonly quotas: Quotas
@@ -23,11 +23,11 @@ export interface WaitingRequest {
 }
 
 export class QuotaWaits {
-  readonly #needs: QuotaWaitNeeds
+  readonly #deps: QuotaWaitDependencies
   #waitingBytes = 0
 
-  constructor(needs: QuotaWaitNeeds) {
-    this.#needs = needs
+  constructor(deps: QuotaWaitDependencies) {
+    this.#deps = deps
   }
 
   /**
@@ -35,7 +35,7 @@ export class QuotaWaits {
    * request does. Resolves with undefined instead after the timeout or a cancellation, or when too many requests wait.
    */
   async run<T>({ bytes, caller, quota, timeoutMs }: WaitingRequest, start: () => T): Promise<Awaited<T> | undefined> {
-    const { clock, quotas, timers } = this.#needs
+    const { clock, quotas, timers } = this.#deps
     const sinceMs = clock.monotonicMs()
     const deadlineMs = sinceMs + timeoutMs
     const heldBytes = Math.min(Math.max(bytes, REQUEST_BYTES_MIN), WAITING_BYTES_MAX)

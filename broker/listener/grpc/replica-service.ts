@@ -2,7 +2,7 @@
 // receives acknowledgements. This file only translates messages; replica/follower-stream.ts has the logic.
 
 import { ErrorCode, type Fault } from '../../../src/base/error-code.ts'
-import { streamBoundary, type BoundaryNeeds, type ErrorBoundary } from '../../../src/error-boundary.ts'
+import { streamBoundary, type BoundaryDependencies, type ErrorBoundary } from '../../../src/error-boundary.ts'
 import { stream, unary, type Handler, type MessageStream } from '../../../src/ports.ts'
 import type { ReplicaPush, ReplicaRequest, ReplicaResponse, ReplicaSubscribe } from '../../../src/rpc/messages.ts'
 import { methods } from '../../../src/rpc/protos.ts'
@@ -22,7 +22,7 @@ const SUBSCRIPTIONS_PER_TURN = 2_000
 
 const NOTHING = new Uint8Array(0)
 
-export interface ReplicaServiceNeeds extends BoundaryNeeds {
+export interface ReplicaServiceDependencies extends BoundaryDependencies {
   readonly brokerId: number
   readonly windowBytes: number
   partition(topicId: string, index: number): Partition | undefined
@@ -32,16 +32,16 @@ export interface ReplicaServiceNeeds extends BoundaryNeeds {
 
 type Incoming = MessageStream<ReplicaResponse, ReplicaRequest>
 
-export function replicaService(needs: ReplicaServiceNeeds): readonly Handler[] {
+export function replicaService(deps: ReplicaServiceDependencies): readonly Handler[] {
   return [
     stream(methods.replica.fetchStream, (incoming) => {
-      serve(incoming, needs)
+      serve(incoming, deps)
     }),
     unary(methods.replica.readCopy, (request) =>
-      readCopy(needs.partition(request.topicId, request.partition)?.log, request)
+      readCopy(deps.partition(request.topicId, request.partition)?.log, request)
     ),
     unary(methods.replica.knownEpoch, ({ partition, topicId }) =>
-      Promise.resolve({ leaderEpoch: needs.partition(topicId, partition)?.leaderEpoch ?? -1 })
+      Promise.resolve({ leaderEpoch: deps.partition(topicId, partition)?.leaderEpoch ?? -1 })
     )
   ]
 }
@@ -58,8 +58,8 @@ class PartitionCount {
   }
 }
 
-function serve(incoming: Incoming, needs: ReplicaServiceNeeds): void {
-  const boundary = streamBoundary(needs, methods.replica.fetchStream.path, incoming)
+function serve(incoming: Incoming, deps: ReplicaServiceDependencies): void {
+  const boundary = streamBoundary(deps, methods.replica.fetchStream.path, incoming)
   let follower: FollowerStream | undefined
   let isClosed = false
   const partitions = new PartitionCount()
@@ -67,7 +67,7 @@ function serve(incoming: Incoming, needs: ReplicaServiceNeeds): void {
   const subscribeFrom = (start: number, wanted: readonly ReplicaSubscribe[]) => {
     if (isClosed) return
     const end = start + SUBSCRIPTIONS_PER_TURN
-    if (!subscribeAll(wanted.slice(start, end), follower!, partitions, incoming, needs)) return
+    if (!subscribeAll(wanted.slice(start, end), follower!, partitions, incoming, deps)) return
     if (end < wanted.length) {
       incoming.pause()
       boundary.soon(() => {
@@ -79,7 +79,7 @@ function serve(incoming: Incoming, needs: ReplicaServiceNeeds): void {
   }
   incoming.handle({
     message: (request) => {
-      follower ??= open(request, incoming, boundary, needs)
+      follower ??= open(request, incoming, boundary, deps)
       if (follower === undefined) return
       for (const id of request.unsubscribe) follower.unsubscribe(id)
       for (const ack of request.acks) follower.acknowledge(ack.subscription, ack)
@@ -95,7 +95,7 @@ function serve(incoming: Incoming, needs: ReplicaServiceNeeds): void {
       isClosed = true
       if (follower === undefined) return
       follower.close()
-      if (error?.code === 'UNAVAILABLE') needs.onFollowerLost(follower.replicaId)
+      if (error?.code === 'UNAVAILABLE') deps.onFollowerLost(follower.replicaId)
     }
   })
 }
@@ -104,17 +104,17 @@ function open(
   request: ReplicaRequest,
   incoming: Incoming,
   boundary: ErrorBoundary,
-  needs: ReplicaServiceNeeds
+  deps: ReplicaServiceDependencies
 ): FollowerStream | undefined {
   const hello = request.open
-  if (hello?.leaderId !== needs.brokerId) {
-    incoming.destroy(`the first message must open a stream to broker ${needs.brokerId}`)
+  if (hello?.leaderId !== deps.brokerId) {
+    incoming.destroy(`the first message must open a stream to broker ${deps.brokerId}`)
     return undefined
   }
   return new FollowerStream({
     replicaId: hello.replicaId,
     brokerEpoch: hello.brokerEpoch,
-    windowBytes: needs.windowBytes,
+    windowBytes: deps.windowBytes,
     boundary,
     emit: (pushes, whenSent) => incoming.send({ partitions: pushes.map(toWire) }, whenSent)
   })
@@ -126,17 +126,17 @@ function subscribeAll(
   follower: FollowerStream,
   partitions: PartitionCount,
   incoming: Incoming,
-  needs: ReplicaServiceNeeds
+  deps: ReplicaServiceDependencies
 ): boolean {
   const refusals: ReplicaPush[] = []
   for (const wanted of all) {
-    partitions.add(needs.partition(wanted.topicId, wanted.partition))
+    partitions.add(deps.partition(wanted.topicId, wanted.partition))
     const max = Math.min(SUBSCRIPTIONS_MAX, partitions.count + REPEATED_SUBSCRIPTIONS_MAX)
     if (follower.size >= max) {
       incoming.destroy(`more than ${max} subscriptions to ${partitions.count} partitions on one stream`)
       return false
     }
-    const refused = subscribe(wanted, follower, needs)
+    const refused = subscribe(wanted, follower, deps)
     if (refused !== undefined) refusals.push(refused)
   }
   if (refusals.length > 0) incoming.send({ partitions: refusals })
@@ -146,9 +146,9 @@ function subscribeAll(
 function subscribe(
   wanted: ReplicaSubscribe,
   follower: FollowerStream,
-  needs: ReplicaServiceNeeds
+  deps: ReplicaServiceDependencies
 ): ReplicaPush | undefined {
-  const partition = needs.partition(wanted.topicId, wanted.partition)
+  const partition = deps.partition(wanted.topicId, wanted.partition)
   // Metadata may reach this broker later than the follower, which retries.
   if (partition === undefined) return refusal(wanted, subscriptionFault(ErrorCode.UNKNOWN_TOPIC_ID), undefined)
   const checked = checkPosition(partition, follower.replicaId, wanted)

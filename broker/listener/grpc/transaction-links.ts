@@ -6,35 +6,35 @@ import { unary, type Handler } from '../../../src/ports.ts'
 import type { MarkerResult } from '../../../src/rpc/messages.ts'
 import { methods } from '../../../src/rpc/protos.ts'
 import { statusOf } from '../../../src/rpc/status-codec.ts'
-import { writeMarker, type MarkerNeeds } from '../../replica/write-marker.ts'
+import { writeMarker, type MarkerDependencies } from '../../replica/write-marker.ts'
 import type { TransactionCoordinator } from '../../transaction/transaction-coordinator.ts'
 
 /** Subtracted from the caller's deadline, so that the answer arrives before it, ms. */
 const MARGIN_MS = 50
 
-export interface TransactionLinkNeeds extends MarkerNeeds {
+export interface TransactionLinkDependencies extends MarkerDependencies {
   readonly transactions: TransactionCoordinator
 }
 
-export function transactionLinks(needs: TransactionLinkNeeds): readonly Handler[] {
+export function transactionLinks(deps: TransactionLinkDependencies): readonly Handler[] {
   return [
     unary(methods.replica.writeMarkers, async ({ partitions }, { timeoutMs }) => {
       // No marker waits for the replication of another: a late one could end the producer's next transaction.
       const writes: Promise<Fault | undefined>[] = []
-      await forEachYielding(needs.timers, partitions, 1, (wanted) => {
-        const write = writeMarker(needs, wanted, Math.max(timeoutMs - MARGIN_MS, MARGIN_MS))
+      await forEachYielding(deps.timers, partitions, 1, (wanted) => {
+        const write = writeMarker(deps, wanted, Math.max(timeoutMs - MARGIN_MS, MARGIN_MS))
         // A rejection is rethrown below.
         write.catch(noop)
         writes.push(write)
       })
       const results: MarkerResult[] = []
-      await forEachYielding(needs.timers, writes, 1, async (write) => {
+      await forEachYielding(deps.timers, writes, 1, async (write) => {
         results.push({ status: statusOf(await write) })
       })
       return { partitions: results }
     }),
     unary(methods.replica.joinTransaction, async ({ joins, partition, topic, transactionalId, ...producer }) => ({
-      status: statusOf(await needs.transactions.admit(transactionalId, producer, { topic, partition }, joins))
+      status: statusOf(await deps.transactions.admit(transactionalId, producer, { topic, partition }, joins))
     }))
   ]
 }

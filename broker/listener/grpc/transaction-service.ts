@@ -15,24 +15,24 @@ import { methods } from '../../../src/rpc/protos.ts'
 import { checkRepeatedIds } from '../../../src/metadata/repeated-names.ts'
 import { errorOf, okStatus, statusOf } from '../../../src/rpc/status-codec.ts'
 import type { ProducerIdManager } from '../../cluster/producer-id-manager.ts'
-import type { MarkerNeeds } from '../../replica/write-marker.ts'
+import type { MarkerDependencies } from '../../replica/write-marker.ts'
 import { abortHangingTransaction, type HangingTransaction } from '../../replica/hanging-transaction.ts'
 import type { TransactionState } from '../../transaction/transaction-records.ts'
 import type { TransactionCoordinator } from '../../transaction/transaction-coordinator.ts'
-import { CoordinatorRouting, type CoordinatorRoutingNeeds } from './coordinator-routing.ts'
+import { CoordinatorRouting, type CoordinatorRoutingDependencies } from './coordinator-routing.ts'
 
 const TIMEOUT_MS = 60_000
 /** In one request. */
 const IDS_MAX = 1_000
 
-export interface TransactionServiceNeeds extends CoordinatorRoutingNeeds, MarkerNeeds {
+export interface TransactionServiceDependencies extends CoordinatorRoutingDependencies, MarkerDependencies {
   readonly producerIds: ProducerIdManager
   readonly transactions: TransactionCoordinator
 }
 
-export function transactionService(needs: TransactionServiceNeeds): readonly Handler[] {
-  const { producerIds, transactions } = needs
-  const routing = new CoordinatorRouting(needs, TRANSACTIONS_TOPIC)
+export function transactionService(deps: TransactionServiceDependencies): readonly Handler[] {
+  const { producerIds, transactions } = deps
+  const routing = new CoordinatorRouting(deps, TRANSACTIONS_TOPIC)
   return [
     unary(methods.transactions.initProducerId, async (request, caller) => {
       const { transactionalId } = request
@@ -69,13 +69,13 @@ export function transactionService(needs: TransactionServiceNeeds): readonly Han
         caller
       )
     }),
-    unary(methods.transactions.listTransactions, (_request, caller) => listTransactions(needs, routing, caller)),
+    unary(methods.transactions.listTransactions, (_request, caller) => listTransactions(deps, routing, caller)),
     unary(methods.transactions.describeTransactions, async ({ transactionalIds }, caller) => {
       if (transactionalIds.length > IDS_MAX) {
         throw weirError('INVALID_REQUEST', `${transactionalIds.length} ids: expected at most ${IDS_MAX}`)
       }
       checkRepeatedIds(transactionalIds)
-      return { transactions: await Promise.all(transactionalIds.map((id) => describe(needs, routing, id, caller))) }
+      return { transactions: await Promise.all(transactionalIds.map((id) => describe(deps, routing, id, caller))) }
     }),
     unary(methods.transactions.abortTransaction, ({ transactionalId }, caller) => {
       const local = async () => {
@@ -97,8 +97,8 @@ export function transactionService(needs: TransactionServiceNeeds): readonly Han
       status: statusOf(
         await abortHangingTransaction(
           {
-            ...needs,
-            isKnownToCoordinator: (transaction) => isKnownToCoordinator(needs, routing, transaction, caller)
+            ...deps,
+            isKnownToCoordinator: (transaction) => isKnownToCoordinator(deps, routing, transaction, caller)
           },
           request,
           caller
@@ -110,16 +110,16 @@ export function transactionService(needs: TransactionServiceNeeds): readonly Han
 
 /** Asks as this node, because ACLs may hide the transactional id from the caller. */
 async function isKnownToCoordinator(
-  needs: TransactionServiceNeeds,
+  deps: TransactionServiceDependencies,
   routing: CoordinatorRouting,
   { partition, producerId, topic }: HangingTransaction,
   { dialled, peer, signal, timeoutMs }: Caller
 ): Promise<boolean> {
   const caller: Caller = { principal: NODE, dialled, peer, signal, timeoutMs }
-  const { transactions } = await listTransactions(needs, routing, caller)
+  const { transactions } = await listTransactions(deps, routing, caller)
   const listing = transactions.find((one) => one.producerId === producerId)
   if (listing === undefined) return false
-  const { partitions, status } = await describe(needs, routing, listing.transactionalId, caller)
+  const { partitions, status } = await describe(deps, routing, listing.transactionalId, caller)
   const error = errorOf(status)
   if (error !== undefined) throw error
   return partitions.some((one) => one.topic === topic && one.partition === partition)
@@ -132,7 +132,7 @@ function formerOf({ producerEpoch, producerId }: InitProducerIdRequest) {
 }
 
 async function listTransactions(
-  { transactions }: TransactionServiceNeeds,
+  { transactions }: TransactionServiceDependencies,
   routing: CoordinatorRouting,
   caller: Caller
 ): Promise<ListTransactionsResponse> {
@@ -161,7 +161,7 @@ async function listTransactions(
 
 /** A refusal of one does not concern the others. */
 async function describe(
-  { transactions }: TransactionServiceNeeds,
+  { transactions }: TransactionServiceDependencies,
   routing: CoordinatorRouting,
   id: string,
   caller: Caller

@@ -14,7 +14,7 @@ import {
   type ResourceType
 } from '../../../src/metadata/acl.ts'
 import type { AdminCalls } from '../../cluster/admin-calls.ts'
-import { adminCaller, errorFields, resultOf, type AdminNeeds } from './admin-requests.ts'
+import { adminCaller, errorFields, resultOf, type AdminDependencies } from './admin-requests.ts'
 import { handler, type Handler } from './dispatch.ts'
 
 type WireAcl = Awaited<ReturnType<AdminCalls['describeAcls']>>['acls'][number]
@@ -27,7 +27,7 @@ const ANY = 1
 const NO_NAME = '\0'
 const PATTERN_FILTERS = { ...PATTERN_TYPES, MATCH: 2 }
 
-export function aclHandlers({ calls, random }: AdminNeeds): readonly Handler[] {
+export function aclHandlers({ calls, random }: AdminDependencies): readonly Handler[] {
   return [
     handler(describeAcls, async (request, { client }) => {
       const found = await resultOf(calls.describeAcls({ filter: filterOf(request) }, adminCaller(client, TIMEOUT_MS)))

@@ -6,7 +6,7 @@ import type { MetadataImage } from '../../../src/metadata/image.ts'
 import type { Random } from '../../../src/ports.ts'
 import type { AdminCaller, AdminCalls } from '../../cluster/admin-calls.ts'
 
-export interface AdminNeeds {
+export interface AdminDependencies {
   readonly access: Access
   readonly calls: AdminCalls
   readonly random: Random

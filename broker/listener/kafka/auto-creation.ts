@@ -4,27 +4,27 @@ import type { Access } from '../../../src/access/authorizer.ts'
 import type { Fault } from '../../../src/base/error-code.ts'
 import type { Principal } from '../../../src/base/principal.ts'
 import { isInternalTopic, topicNameFault } from '../../../src/metadata/topic-name.ts'
-import { createMissingTopics, type TopicCreationNeeds } from '../../cluster/topic-creation.ts'
+import { createMissingTopics, type TopicCreationDependencies } from '../../cluster/topic-creation.ts'
 import type { MapPaced } from './paced-handler.ts'
 
 const TOPICS_MAX = 100
 
-export interface AutoCreationNeeds extends TopicCreationNeeds {
+export interface AutoCreationDependencies extends TopicCreationDependencies {
   readonly enabled: boolean
   readonly access: Access
 }
 
 export class AutoCreation {
-  readonly #needs: AutoCreationNeeds
+  readonly #deps: AutoCreationDependencies
 
-  constructor(needs: AutoCreationNeeds) {
-    this.#needs = needs
+  constructor(deps: AutoCreationDependencies) {
+    this.#deps = deps
   }
 
   /** Why a missing topic was not made for `who`. */
   fault(name: string, who: Principal): Fault | undefined {
-    const { access, enabled } = this.#needs
-    return enabled && !this.#needs.image().topicIdByName.has(name) ? access.fault(who, 'createTopic', name) : undefined
+    const { access, enabled } = this.#deps
+    return enabled && !this.#deps.image().topicIdByName.has(name) ? access.fault(who, 'createTopic', name) : undefined
   }
 
   /**
@@ -36,15 +36,15 @@ export class AutoCreation {
     const isMissing = await mapPaced(
       names,
       (name) =>
-        !this.#needs.image().topicIdByName.has(name) &&
+        !this.#deps.image().topicIdByName.has(name) &&
         topicNameFault(name) === undefined &&
         !isInternalTopic(name) &&
-        this.#needs.access.may(principal, 'createTopic', name)
+        this.#deps.access.may(principal, 'createTopic', name)
     )
     const missing = names.filter((_name, index) => isMissing[index]!)
-    if (!this.#needs.enabled || missing.length === 0) return
+    if (!this.#deps.enabled || missing.length === 0) return
     await createMissingTopics(
-      this.#needs,
+      this.#deps,
       missing.slice(0, TOPICS_MAX).map((name) => ({ name, partitions: 0, replicationFactor: 0 })),
       principal
     )

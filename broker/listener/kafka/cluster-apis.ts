@@ -19,7 +19,7 @@ type MetadataRequest = Received<typeof metadata.request>
 type Wanted = Pick<NonNullable<MetadataRequest['topics']>[number], 'name' | 'topicId'>
 type TopicMetadata = Sent<typeof metadata.response>['topics'][number]
 
-export interface ClusterNeeds {
+export interface ClusterDependencies {
   readonly brokerId: number
   readonly autoCreation: AutoCreation
   readonly access: Access
@@ -33,42 +33,42 @@ const CONTROLLER_ENDPOINTS = 2
 /** First version in which Metadata finds topics by id. */
 const IDS_FROM = 12
 
-export function clusterHandlers(needs: ClusterNeeds): readonly Handler[] {
+export function clusterHandlers(deps: ClusterDependencies): readonly Handler[] {
   return [
     pacedHandler(metadata, async (request, { version, client }, mapPaced) => {
-      const topics = await topicsOf(needs, request, version, client.principal, mapPaced)
-      const image = needs.image()
+      const topics = await topicsOf(deps, request, version, client.principal, mapPaced)
+      const image = deps.image()
       return {
         brokers: brokerEndpoints(image, client),
         clusterId: image.clusterId,
         // Clients send admin requests there. Every broker forwards them, and the client can reach this one.
-        controllerId: needs.brokerId,
+        controllerId: deps.brokerId,
         topics,
         clusterAuthorizedOperations: request.includeClusterAuthorizedOperations
-          ? needs.access.operations(client.principal, 'CLUSTER')
+          ? deps.access.operations(client.principal, 'CLUSTER')
           : NOT_ASKED
       }
     }),
     handler(describeCluster, (request, { client }) => {
       const { endpointType, includeClusterAuthorizedOperations, includeFencedBrokers } = request
-      const image = needs.image()
+      const image = deps.image()
       const wrong = endpointTypeFault(endpointType)
       if (wrong !== undefined) return faultResponse(describeCluster, request, wrong)
       return {
         errorCode: 0,
         clusterId: image.clusterId,
-        controllerId: needs.brokerId,
+        controllerId: deps.brokerId,
         brokers: brokerEndpoints(image, client, includeFencedBrokers).map(({ nodeId, ...endpoint }) => ({
           brokerId: nodeId,
           ...endpoint
         })),
         clusterAuthorizedOperations: includeClusterAuthorizedOperations
-          ? needs.access.operations(client.principal, 'CLUSTER')
+          ? deps.access.operations(client.principal, 'CLUSTER')
           : NOT_ASKED
       }
     }),
     pacedHandler(describeTopicPartitions, (request, { client }, mapPaced) =>
-      topicPartitions(needs, client.principal, request, mapPaced)
+      topicPartitions(deps, client.principal, request, mapPaced)
     )
   ]
 }
@@ -83,18 +83,18 @@ function endpointTypeFault(endpointType: number): Fault | undefined {
 // ---- Metadata ---------------------------------------------------------------------------------------------
 
 async function topicsOf(
-  needs: ClusterNeeds,
+  deps: ClusterDependencies,
   request: MetadataRequest,
   version: number,
   principal: Principal,
   mapPaced: MapPaced
 ): Promise<TopicMetadata[]> {
-  const { access, autoCreation } = needs
+  const { access, autoCreation } = deps
   const wanted = request.topics === null ? null : await distinctLookups(request.topics, version, mapPaced)
   const operationsOn = (name: string) =>
     request.includeTopicAuthorizedOperations ? access.operations(principal, 'TOPIC', name) : NOT_ASKED
   if (wanted === null || (version === 0 && wanted.length === 0)) {
-    const image = needs.image()
+    const image = deps.image()
     return visibleTopics(access, principal, image).map((topic) => topicMetadata(image, topic, operationsOn(topic.name)))
   }
   if (request.allowAutoTopicCreation) {
@@ -104,7 +104,7 @@ async function topicsOf(
       mapPaced
     )
   }
-  const image = needs.image()
+  const image = deps.image()
   return mapPaced(wanted, ({ name, topicId }) => {
     const nameOfId = image.topics.get(topicId)?.name
     const found = findTopic(access, principal, image, name ?? nameOfId ?? '')
@@ -184,13 +184,13 @@ const NO_ELIGIBLE_LEADERS = { eligibleLeaderReplicas: [], lastKnownElr: [] }
 
 /** The topics in order of their names, from the cursor on, up to the limit of partitions in one response. */
 async function topicPartitions(
-  needs: ClusterNeeds,
+  deps: ClusterDependencies,
   who: Principal,
   request: Received<typeof describeTopicPartitions.request>,
   mapPaced: MapPaced
 ): Promise<Page> {
-  const { access } = needs
-  const image = needs.image()
+  const { access } = deps
+  const image = deps.image()
   const { cursor } = request
   const names = (request.topics.length > 0 ? request.topics : visibleTopics(access, who, image)).map(({ name }) => name)
   const wanted = await sortedNames(

@@ -9,30 +9,30 @@ import type { MetadataImage } from '../../../src/metadata/image.ts'
 import { checkPartitionExists } from '../../coordinator/partition-check.ts'
 import type { CommitAnswer, OffsetToCommit } from '../../group/requests.ts'
 
-export interface CommitErrorNeeds {
+export interface CommitErrorDependencies {
   readonly access: Access
   image(): MetadataImage
 }
 
 export function partitionError(
-  needs: CommitErrorNeeds,
+  deps: CommitErrorDependencies,
   who: Principal,
   entry: Pick<OffsetToCommit, 'topic' | 'partition'>,
   action: ActionName = 'fetch'
 ): number | undefined {
-  return needs.access.may(who, action, entry.topic)
-    ? checkPartitionExists(needs.image(), entry)?.code
+  return deps.access.may(who, action, entry.topic)
+    ? checkPartitionExists(deps.image(), entry)?.code
     : ErrorCode.TOPIC_AUTHORIZATION_FAILED
 }
 
 /** One code for each offset. `who` must be allowed to commit for the group. */
 export function commitErrors(
-  needs: CommitErrorNeeds,
+  deps: CommitErrorDependencies,
   who: Principal,
   offsets: readonly OffsetToCommit[],
   committed: Result<readonly CommitAnswer[]>
 ): readonly number[] {
   return committed.ok
     ? committed.value.map(({ fault }) => fault?.code ?? 0)
-    : offsets.map((offset) => partitionError(needs, who, offset) ?? committed.fault.code)
+    : offsets.map((offset) => partitionError(deps, who, offset) ?? committed.fault.code)
 }

@@ -9,7 +9,7 @@ import { bounded } from '../../../src/metadata/bounded.ts'
 import { NO_CONFIGS, type ConfigEntries, type MetadataImage } from '../../../src/metadata/image.ts'
 import { topicNameFault } from '../../../src/metadata/topic-name.ts'
 import type { AdminCalls } from '../../cluster/admin-calls.ts'
-import { adminCaller, errorFields, resultOf, type AdminNeeds } from './admin-requests.ts'
+import { adminCaller, errorFields, resultOf, type AdminDependencies } from './admin-requests.ts'
 import type { Client, Handler } from './dispatch.ts'
 import { repeatedIn } from './distinct.ts'
 import { pacedHandler, type MapPaced } from './paced-handler.ts'
@@ -46,13 +46,13 @@ const TYPES: Readonly<Record<string, number>> = {
 const FOREVER = String(Number.MAX_SAFE_INTEGER)
 const KAFKA_FOREVER = '9223372036854775807'
 
-export function configHandlers(needs: AdminNeeds): readonly Handler[] {
+export function configHandlers(deps: AdminDependencies): readonly Handler[] {
   return [
     pacedHandler(describeConfigs, async (request, { client }, mapPaced) => ({
       results: await forEachResource(
         request.resources,
         mapPaced,
-        (known) => describe(needs, client, known),
+        (known) => describe(deps, client, known),
         (resource, described, refused) => {
           const configs = configEntries(wantedValues(resource, described?.values ?? []), {
             documentation: request.includeDocumentation,
@@ -61,14 +61,14 @@ export function configHandlers(needs: AdminNeeds): readonly Handler[] {
           })
           return { ...named(resource), ...errorFields(refused ?? described?.status), configs }
         },
-        (resource) => descriptionFault(needs, client, resource)
+        (resource) => descriptionFault(deps, client, resource)
       )
     })),
     pacedHandler(alterConfigs, async (request, { client }, mapPaced) => ({
-      responses: await alter(needs, client, request, mapPaced, (one) => replacement(needs.image(), one))
+      responses: await alter(deps, client, request, mapPaced, (one) => replacement(deps.image(), one))
     })),
     pacedHandler(incrementalAlterConfigs, async (request, { client }, mapPaced) => ({
-      responses: await alter(needs, client, request, mapPaced, (one) => increments(needs.image(), one))
+      responses: await alter(deps, client, request, mapPaced, (one) => increments(deps.image(), one))
     }))
   ]
 }
@@ -110,7 +110,7 @@ async function forEachResource<R extends Resource, A, Out>(
 }
 
 /** As in Kafka, a missing permission is reported before an invalid name. */
-function descriptionFault({ access }: AdminNeeds, { principal }: Client, resource: Resource): Fault | undefined {
+function descriptionFault({ access }: AdminDependencies, { principal }: Client, resource: Resource): Fault | undefined {
   if (resource.resourceType !== TOPIC_RESOURCE) return typeFault(resource)
   const invalid = topicNameFault(resource.resourceName)
   return invalid && (access.fault(principal, 'describeTopicConfigs', resource.resourceName) ?? invalid)
@@ -125,7 +125,7 @@ function typeFault({ resourceType }: Resource): Fault | undefined {
 // ---- describe ---------------------------------------------------------------------------------------------
 
 async function describe(
-  { calls }: AdminNeeds,
+  { calls }: AdminDependencies,
   client: Client,
   resources: readonly Resource[]
 ): Promise<readonly Described[]> {
@@ -186,13 +186,13 @@ function asKafka(value: string, type: string): string {
 // ---- alter ------------------------------------------------------------------------------------------------
 
 async function alter<R extends Alterable>(
-  needs: AdminNeeds,
+  deps: AdminDependencies,
   client: Client,
   { resources, validateOnly }: { readonly resources: readonly R[]; readonly validateOnly: boolean },
   mapPaced: MapPaced,
   alterationOf: (resource: R) => Alteration
 ) {
-  const { calls, random } = needs
+  const { calls, random } = deps
   const keyOf = ({ resourceType, resourceName }: Resource) => `${resourceType} ${resourceName}`
   const repeated = repeatedIn(resources.map(keyOf))
   return forEachResource(
@@ -216,7 +216,7 @@ async function alter<R extends Alterable>(
     (resource) =>
       repeated.has(keyOf(resource))
         ? fault('INVALID_REQUEST', `${resource.resourceName} is named twice`)
-        : alterationFault(needs, client, resource)
+        : alterationFault(deps, client, resource)
   )
 }
 
@@ -228,7 +228,7 @@ interface Alterable extends Resource {
   }[]
 }
 
-function alterationFault(needs: AdminNeeds, client: Client, resource: Alterable): Fault | undefined {
+function alterationFault(deps: AdminDependencies, client: Client, resource: Alterable): Fault | undefined {
   const [twice] = repeatedIn(resource.configs.map(({ name }) => name))
   if (twice !== undefined) return fault('INVALID_REQUEST', `${twice} is named twice`)
   // kafka-go sends an empty list as null.
@@ -247,7 +247,7 @@ function alterationFault(needs: AdminNeeds, client: Client, resource: Alterable)
       : topicNameFault(resource.resourceName)
   const wrong =
     noList === undefined ? invalid : fault('INVALID_CONFIG', `${noList.name} is not a list`, 'set it instead')
-  return wrong && (needs.access.fault(client.principal, 'alterTopicConfigs', resource.resourceName) ?? wrong)
+  return wrong && (deps.access.fault(client.principal, 'alterTopicConfigs', resource.resourceName) ?? wrong)
 }
 
 function mayBeEmpty({ resourceType }: Resource, name: string): boolean {

@@ -7,7 +7,7 @@
 import type { Quotas } from '../../../src/access/quotas.ts'
 import { Fifo } from '../../../src/base/fifo.ts'
 import { AUTHENTICATION_ENDED, userPrincipal, type Principal } from '../../../src/base/principal.ts'
-import { ErrorBoundary, type BoundaryNeeds } from '../../../src/error-boundary.ts'
+import { ErrorBoundary, type BoundaryDependencies } from '../../../src/error-boundary.ts'
 import type { Login } from '../../../src/authentication/authenticator.ts'
 import type { SaslExchange } from '../../../src/authentication/sasl.ts'
 import type {
@@ -58,7 +58,7 @@ export interface KafkaLimits {
   readonly idleMs: number
 }
 
-export interface KafkaListenerNeeds extends BoundaryNeeds {
+export interface KafkaListenerDependencies extends BoundaryDependencies {
   readonly tcp: Tcp
   readonly clock: Clock
   readonly logger: Logger
@@ -83,7 +83,7 @@ export interface ListenerPlace {
 const ANYWHERE: ListenerPlace = { name: '', needsLogin: false }
 
 export class KafkaListener {
-  readonly needs: KafkaListenerNeeds
+  readonly deps: KafkaListenerDependencies
   readonly #clients = new Set<ClientConnection>()
   readonly #listeners: TcpListener[] = []
   #timeoutCheck: Timer | undefined
@@ -91,8 +91,8 @@ export class KafkaListener {
   #closing: (() => void) | undefined
   #reportedMs = -Infinity
 
-  constructor(needs: KafkaListenerNeeds) {
-    this.needs = needs
+  constructor(deps: KafkaListenerDependencies) {
+    this.deps = deps
   }
 
   /**
@@ -101,7 +101,7 @@ export class KafkaListener {
    */
   async listen(address: string, place: ListenerPlace = ANYWHERE): Promise<string> {
     const { protection } = place
-    const listener = await this.needs.tcp.listen(address, (connection) => this.#accept(connection, place), protection)
+    const listener = await this.deps.tcp.listen(address, (connection) => this.#accept(connection, place), protection)
     this.#listeners.push(listener)
     if (this.#timeoutCheck === undefined) this.#scheduleTimeoutCheck()
     return listener.address
@@ -111,7 +111,7 @@ export class KafkaListener {
     return this.#serving
   }
   get nowMs(): number {
-    return this.needs.clock.monotonicMs()
+    return this.deps.clock.monotonicMs()
   }
 
   /** Starts to read and answer requests: this broker is active. */
@@ -127,13 +127,13 @@ export class KafkaListener {
   /** Starts no more requests. Those in progress are answered within `graceMs`, or their connections are destroyed. */
   async close(graceMs: number): Promise<void> {
     if (this.#listeners.length === 0) return
-    if (this.#timeoutCheck !== undefined) this.needs.timers.cancel(this.#timeoutCheck)
+    if (this.#timeoutCheck !== undefined) this.deps.timers.cancel(this.#timeoutCheck)
     this.#serving = false
     await new Promise<void>((resolve) => {
-      const deadline = this.needs.timers.after(graceMs, resolve)
+      const deadline = this.deps.timers.after(graceMs, resolve)
       this.#closing = () => {
         if (this.#clients.size > 0) return
-        this.needs.timers.cancel(deadline)
+        this.deps.timers.cancel(deadline)
         resolve()
       }
       for (const client of this.#clients) client.finish()
@@ -162,7 +162,7 @@ export class KafkaListener {
   }
 
   #admit(client: ClientConnection): void {
-    const { limits, metrics, quotas } = this.needs
+    const { limits, metrics, quotas } = this.deps
     const reason =
       this.#closing !== undefined
         ? 'this broker stops'
@@ -185,10 +185,10 @@ export class KafkaListener {
 
   /** Logs why a connection was closed, once in `LOG_INTERVAL_MS`: a flood of connections must not fill the disk. */
   reportClosed(reason: string, fields: LogFields): void {
-    this.needs.metrics.count('weir_kafka_cut_connections_total')
+    this.deps.metrics.count('weir_kafka_cut_connections_total')
     if (this.nowMs - this.#reportedMs < LOG_INTERVAL_MS) return
     this.#reportedMs = this.nowMs
-    this.needs.logger.warn('cuts a connection of the Kafka listener', { reason, ...fields })
+    this.deps.logger.warn('cuts a connection of the Kafka listener', { reason, ...fields })
   }
 
   #connectionsFrom(peer: string): number {
@@ -207,12 +207,12 @@ export class KafkaListener {
 
   remove(client: ClientConnection): void {
     if (!this.#clients.delete(client)) return
-    this.needs.metrics.gauge('weir_kafka_connections', this.#clients.size)
+    this.deps.metrics.gauge('weir_kafka_connections', this.#clients.size)
     this.#closing?.()
   }
 
   #scheduleTimeoutCheck(): void {
-    this.#timeoutCheck = this.needs.timers.after(TIMEOUT_CHECK_MS, () => {
+    this.#timeoutCheck = this.deps.timers.after(TIMEOUT_CHECK_MS, () => {
       for (const client of this.#clients)
         client.boundary.run(() => {
           client.enforceTimeouts(this.nowMs)
@@ -266,7 +266,7 @@ class ClientConnection implements ConnectionHandlers, Client {
   #frameSinceMs: number
 
   constructor(listener: KafkaListener, connection: Connection, { name, needsLogin }: ListenerPlace) {
-    this.boundary = new ErrorBoundary(listener.needs, { peer: connection.peer }, () => {
+    this.boundary = new ErrorBoundary(listener.deps, { peer: connection.peer }, () => {
       this.abort('internal error')
     })
     this.listener = name
@@ -338,7 +338,7 @@ class ClientConnection implements ConnectionHandlers, Client {
       this.#waiting ??= this.#takeFrame()
       if (this.#waiting === undefined || !this.#mayStart(this.#waiting)) break
       const frame = this.#waiting
-      const pauseMs = this.#listener.needs.dispatch.pauseMs(frame, this, this.#heldSinceMs)
+      const pauseMs = this.#listener.deps.dispatch.pauseMs(frame, this, this.#heldSinceMs)
       if (pauseMs > 0) {
         this.#heldSinceMs ??= this.#listener.nowMs
         this.throttle(pauseMs)
@@ -359,7 +359,7 @@ class ClientConnection implements ConnectionHandlers, Client {
 
   /** Drops the requests before the next Produce request with acks=0. False when there is none. */
   #skipToAcksZero(): boolean {
-    const { dispatch } = this.#listener.needs
+    const { dispatch } = this.#listener.deps
     this.#waiting ??= this.#takeFrame()
     while (this.#waiting !== undefined && !dispatch.expectsNoResponse(this.#waiting, this)) {
       this.#waiting = this.#takeFrame()
@@ -396,7 +396,7 @@ class ClientConnection implements ConnectionHandlers, Client {
   get #exceedsSaslLimit(): boolean {
     return (
       (this.exchange !== undefined || this.#mustAuthenticate) &&
-      (this.#frames.length ?? 0) > this.#listener.needs.limits.saslBytes
+      (this.#frames.length ?? 0) > this.#listener.deps.limits.saslBytes
     )
   }
 
@@ -404,7 +404,7 @@ class ClientConnection implements ConnectionHandlers, Client {
     const { length } = this.#frames
     if (length === undefined) return undefined
     const lengthMin = this.onSaslToken === undefined ? FRAME_BYTES_MIN : 0
-    const { requestBytes, saslBytes } = this.#listener.needs.limits
+    const { requestBytes, saslBytes } = this.#listener.deps.limits
     const isValid = length >= lengthMin && length <= requestBytes
     if (isValid && !this.#exceedsSaslLimit) return this.#frames.next()
     if (isValid) {
@@ -422,7 +422,7 @@ class ClientConnection implements ConnectionHandlers, Client {
   #mayStart(frame: Uint8Array): boolean {
     return (
       this.#slots.length === 0 ||
-      (this.#overlapping && this.#hasRoomFor(frame) && this.#listener.needs.dispatch.mayOverlap(frame))
+      (this.#overlapping && this.#hasRoomFor(frame) && this.#listener.deps.dispatch.mayOverlap(frame))
     )
   }
 
@@ -436,7 +436,7 @@ class ClientConnection implements ConnectionHandlers, Client {
   }
 
   #start(frame: Uint8Array): void {
-    const { dispatch } = this.#listener.needs
+    const { dispatch } = this.#listener.deps
     const slot: Slot = { bytes: frame.length, answer: undefined }
     this.#overlapping = this.onSaslToken === undefined && dispatch.mayOverlap(frame)
     this.#slots.push(slot)
@@ -510,7 +510,7 @@ class ClientConnection implements ConnectionHandlers, Client {
       return
     }
     // As in Kafka, an expired session may re-authenticate: only another request closes its connection.
-    if (this.login !== undefined && this.#listener.needs.isRevoked(this.login)) {
+    if (this.login !== undefined && this.#listener.deps.isRevoked(this.login)) {
       this.endAuthentication()
       return this.abort('credentials changed or removed', { user: this.login.user })
     }
@@ -526,7 +526,7 @@ class ClientConnection implements ConnectionHandlers, Client {
       this.#frames.bytes < frameMs * FRAME_BYTES_PER_MS_MIN
     ) {
       this.abort('a request that comes too slowly', { bytes: this.#frames.bytes, afterMs: Math.round(frameMs) })
-    } else if (nowMs - this.#idleSinceMs > this.#listener.needs.limits.idleMs) {
+    } else if (nowMs - this.#idleSinceMs > this.#listener.deps.limits.idleMs) {
       this.#closed = true
       this.#connection.destroy()
     }

@@ -15,7 +15,7 @@ import { groupClient, NOT_ASKED } from './group-apis.ts'
 import { distinctNames } from './paced-lists.ts'
 import { pacedHandler } from './paced-handler.ts'
 
-export interface ConsumerGroupNeeds {
+export interface ConsumerGroupDependencies {
   readonly access: Access
   readonly groups: GroupCoordinator
   image(): MetadataImage
@@ -24,8 +24,8 @@ export interface ConsumerGroupNeeds {
 /** First version in which the client chooses its member id. */
 const OWN_IDS_FROM = 1
 
-export function consumerGroupHandlers(needs: ConsumerGroupNeeds): readonly Handler[] {
-  const { access, groups } = needs
+export function consumerGroupHandlers(deps: ConsumerGroupDependencies): readonly Handler[] {
+  const { access, groups } = deps
   return [
     pacedHandler(consumerGroupHeartbeat, async (received, call, mapPaced) => {
       // The coordinator sorts the names in one turn, which is fast if they are in order.
@@ -56,7 +56,7 @@ export function consumerGroupHandlers(needs: ConsumerGroupNeeds): readonly Handl
     }),
     pacedHandler(consumerGroupDescribe, async (request, { client: { principal } }, mapPaced) => ({
       groups: await mapPaced(await distinctNames(request.groupIds, mapPaced), (groupId) => {
-        const group = describe(groups.describe(groupId, principal), groupId, needs.image())
+        const group = describe(groups.describe(groupId, principal), groupId, deps.image())
         return {
           groupId,
           ...group,

@@ -5,7 +5,7 @@ import { fault } from '../../../src/base/error-code.ts'
 import { alterUserScramCredentials, describeUserScramCredentials } from '../../../src/kafka/messages/access-messages.ts'
 import { scramKeys } from '../../../src/authentication/scram-keys.ts'
 import type { AdminCalls } from '../../cluster/admin-calls.ts'
-import { adminCaller, errorFields, resultOf, type AdminNeeds } from './admin-requests.ts'
+import { adminCaller, errorFields, resultOf, type AdminDependencies } from './admin-requests.ts'
 import type { Handler } from './dispatch.ts'
 import { faultResponse } from './error-responses.ts'
 import { distinctNames } from './paced-lists.ts'
@@ -21,7 +21,7 @@ const HASH_WEIGHT = 10
 /** By Kafka's number. */
 const MECHANISMS = ['UNKNOWN', 'SCRAM-SHA-256', 'SCRAM-SHA-512']
 
-export function credentialHandlers({ calls, random }: AdminNeeds): readonly Handler[] {
+export function credentialHandlers({ calls, random }: AdminDependencies): readonly Handler[] {
   return [
     pacedHandler(describeUserScramCredentials, async ({ users }, { client }, mapPaced) => {
       const listed = await resultOf(calls.listUsers({}, adminCaller(client, TIMEOUT_MS)))

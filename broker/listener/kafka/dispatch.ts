@@ -112,7 +112,7 @@ export function handler<Req extends Shape, Res extends Shape>(
   return { api, run }
 }
 
-export interface DispatchNeeds {
+export interface DispatchDependencies {
   readonly onInternalError: Ports['onInternalError']
   readonly clock: Clock
   readonly timers: Timers
@@ -134,10 +134,10 @@ const INT32_MAX = 2 ** 31 - 1
 
 export class Dispatch {
   readonly #handlers: ReadonlyMap<number, Handler>
-  readonly #needs: DispatchNeeds
+  readonly #deps: DispatchDependencies
 
-  constructor(handlers: readonly Handler[], needs: DispatchNeeds) {
-    this.#needs = needs
+  constructor(handlers: readonly Handler[], deps: DispatchDependencies) {
+    this.#deps = deps
     this.#handlers = new Map([...handlers, versionsHandler(handlers)].map((one) => [one.api.key, one]))
   }
 
@@ -151,7 +151,7 @@ export class Dispatch {
    * whichever connection has used it up. `frame` has a whole header, and was first held back at `sinceMs`.
    */
   pauseMs(frame: Uint8Array, { onSaslToken, principal }: Client, sinceMs: number | undefined): number {
-    const { quotas } = this.#needs
+    const { quotas } = this.#deps
     if (quotas.isEmpty || onSaslToken !== undefined || !this.mayOverlap(frame)) return 0
     const clientId = readRequestHeader(new ByteReader(frame)).clientId ?? ''
     return quotas.pauseMs({ principal, clientId }, 'producer_byte_rate', sinceMs)
@@ -179,14 +179,14 @@ export class Dispatch {
       if (api.key === apiVersions.key) return unsupportedApiVersions(header)
       return closeAfter(header, `${api.name} is served in versions ${api.first} to ${api.last}`)
     }
-    const wrong = this.#needs.faultOf?.(api, client)
+    const wrong = this.#deps.faultOf?.(api, client)
     if (wrong !== undefined) return closeAfter(header, wrong)
     const { version } = header
     const bodyAt = reader.position
     const request = readSmallRequest(api, version, reader)
     client.clientId = header.clientId ?? ''
     const isLarge = request === undefined
-    const timers = isLarge || !carriesRecords(api) ? this.#timersFor(client) : this.#needs.timers
+    const timers = isLarge || !carriesRecords(api) ? this.#timersFor(client) : this.#deps.timers
     const call = { version, client, frame, isLarge, timers }
     if (!isLarge) {
       if (timers instanceof RequestMeter) await nextTurn(timers)
@@ -199,8 +199,8 @@ export class Dispatch {
   }
 
   #timersFor(client: Client): Timers {
-    const { quotas, timers } = this.#needs
-    return quotas.perSecond(client, 'request_percentage') === Infinity ? timers : new RequestMeter(this.#needs, client)
+    const { quotas, timers } = this.#deps
+    return quotas.perSecond(client, 'request_percentage') === Infinity ? timers : new RequestMeter(this.#deps, client)
   }
 
   async #run(
@@ -212,17 +212,17 @@ export class Dispatch {
   ): Promise<DispatchResult> {
     if (malformed !== undefined) return closeAfter(header, `malformed ${api.name}: ${malformed}`)
     const { client, timers } = call
-    const exceeded = call.isLarge ? this.#needs.checkLimits?.(api, request) : undefined
+    const exceeded = call.isLarge ? this.#deps.checkLimits?.(api, request) : undefined
     if (exceeded !== undefined) {
       const response = errorResponse(api, request, exceeded.code, messageOf(exceeded))!
       return encode(api, header, this.#throttled(api, client, response), call)
     }
     const meter = timers instanceof RequestMeter ? timers : undefined
-    const startedMs = this.#needs.clock.monotonicMs()
+    const startedMs = this.#deps.clock.monotonicMs()
     try {
       const running = run(request as never, call)
-      const tookMs = this.#needs.clock.monotonicMs() - startedMs
-      if (meter === undefined) this.#needs.quotas.use(client, 'request_percentage', tookMs / MS_PER_PERCENT)
+      const tookMs = this.#deps.clock.monotonicMs() - startedMs
+      if (meter === undefined) this.#deps.quotas.use(client, 'request_percentage', tookMs / MS_PER_PERCENT)
       const result = await running
       meter?.charge()
       const encoded = encode(api, header, this.#throttled(api, client, result), call, call.whenSent)
@@ -235,7 +235,7 @@ export class Dispatch {
 
   /** Tells a client that is above a quota how long it has to wait, and sees to it. */
   #throttled(api: Api, client: Client, result: HandlerResult<Shape>): HandlerResult<Shape> {
-    const { quotas } = this.#needs
+    const { quotas } = this.#deps
     if (quotas.isEmpty) return result
     // A producer that knows the whole delay sends nothing that would time out meanwhile.
     const bytes =
@@ -253,7 +253,7 @@ export class Dispatch {
 
   #codeOf(error: unknown, api: Api, { version }: RequestHeader, { peer }: Client): number {
     if (error instanceof WeirError) return error.code
-    this.#needs.onInternalError(error, { request: api.name, version, peer })
+    this.#deps.onInternalError(error, { request: api.name, version, peer })
     return ErrorCode.UNKNOWN_SERVER_ERROR
   }
 }

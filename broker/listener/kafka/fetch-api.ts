@@ -9,7 +9,7 @@ import type { Received, Sent } from '../../../src/kafka/schema.ts'
 import type { Random, Timers } from '../../../src/ports.ts'
 import { abortedIn } from '../../replica/committed-batches.ts'
 import { findPreferredReadReplica } from '../../replica/preferred-read-replica.ts'
-import { fetch, release, type FetchNeeds, type FetchPartition } from '../../replica/fetch.ts'
+import { fetch, release, type FetchDependencies, type FetchPartition } from '../../replica/fetch.ts'
 import { findReplica, type ReadScope } from '../../replica/lookup.ts'
 import { isolationOf, type FetchOutcome } from '../../replica/partition-read.ts'
 import { handler, type Handler } from './dispatch.ts'
@@ -40,7 +40,7 @@ const NO_BATCHES = -1
 /** A request with more partitions is searched for repeated ones, which are read once, as in Kafka. */
 const UNCHECKED_PARTITIONS_MAX = 10_000
 
-export interface KafkaFetchNeeds extends FetchNeeds {
+export interface KafkaFetchDependencies extends FetchDependencies {
   readonly brokerId: number
   readonly sessions: FetchSessions
   readonly random: Random
@@ -49,7 +49,7 @@ export interface KafkaFetchNeeds extends FetchNeeds {
   readonly fetchWaitMsMax: number
 }
 
-export function fetchHandler(needs: KafkaFetchNeeds): Handler {
+export function fetchHandler(deps: KafkaFetchDependencies): Handler {
   return handler(fetchApi, async (request, call) => {
     const { version, client, isLarge, timers } = call
     const byId = version >= IDS_FROM
@@ -60,26 +60,26 @@ export function fetchHandler(needs: KafkaFetchNeeds): Handler {
       wanted.length <= UNCHECKED_PARTITIONS_MAX ? wanted : await withoutRepeats(timers, wanted)
     )
     const opened = isLarge
-      ? await needs.sessions.openPaced(sessionRequest, pacer(timers))
-      : needs.sessions.open(sessionRequest)
+      ? await deps.sessions.openPaced(sessionRequest, pacer(timers))
+      : deps.sessions.open(sessionRequest)
     if (!opened.ok) return { errorCode: opened.fault.code, sessionId: 0, responses: [] }
     const session = opened.value
     const isFull = isFullRequest(sessionRequest)
     const partitions = session?.partitions ?? sessionRequest.wanted.map(neverSent)
-    const readOf = (partition: SessionPartition) => toRead(needs, client.principal, partition, byId, request.rackId)
+    const readOf = (partition: SessionPartition) => toRead(deps, client.principal, partition, byId, request.rackId)
     if (isLarge) await nextTurn(timers)
     const reads = isLarge ? await pacer(timers)(partitions, readOf) : partitions.map(readOf)
     const isolation = isolationOf(request.isolationLevel)
     // librdkafka rotates its partitions with every request. Those whose turn fell on an empty response would starve.
     const first =
       session === undefined && client.throttledSinceMs !== undefined && reads.length > 1
-        ? needs.random.below(reads.length)
+        ? deps.random.below(reads.length)
         : 0
     const outcomes = rotated(
       await fetch(
-        isLarge ? { ...needs, timers } : needs,
+        isLarge ? { ...deps, timers } : deps,
         {
-          ...limitsOf(needs, request, reads),
+          ...limitsOf(deps, request, reads),
           scope: scopeOf(request, version),
           partitions: rotated(reads, first),
           releases: true,
@@ -90,8 +90,8 @@ export function fetchHandler(needs: KafkaFetchNeeds): Handler {
       -first
     )
     const isThrottled =
-      needs.quotas.delayMs(client, 'consumer_byte_rate') > 0 && outcomes.every(({ bytes }) => bytes === 0)
-    client.throttledSinceMs = isThrottled ? (client.throttledSinceMs ?? needs.clock.monotonicMs()) : undefined
+      deps.quotas.delayMs(client, 'consumer_byte_rate') > 0 && outcomes.every(({ bytes }) => bytes === 0)
+    client.throttledSinceMs = isThrottled ? (client.throttledSinceMs ?? deps.clock.monotonicMs()) : undefined
     const builder = new FetchResponseBuilder(version, isolation === 'committed')
     for (const [index, outcome] of outcomes.entries()) {
       if (isLarge && index % SLICE_ELEMENTS === 0) await nextTurn(timers)
@@ -113,7 +113,7 @@ export function fetchHandler(needs: KafkaFetchNeeds): Handler {
       errorCode: 0,
       sessionId: session?.id ?? 0,
       responses: builder.responses,
-      nodeEndpoints: leaderEndpoints(outcomes, needs.image(), client)
+      nodeEndpoints: leaderEndpoints(outcomes, deps.image(), client)
     }
   })
 }
@@ -133,25 +133,31 @@ interface Read extends FetchPartition {
   readonly betterReplica: number | undefined
 }
 
-function toRead(needs: KafkaFetchNeeds, reader: Principal, from: SessionPartition, byId: boolean, rack: string): Read {
+function toRead(
+  deps: KafkaFetchDependencies,
+  reader: Principal,
+  from: SessionPartition,
+  byId: boolean,
+  rack: string
+): Read {
   const { maxBytes, partition, offset, leaderEpoch, previousFault, topic } = from
   const wanted: Read = byId
     ? { topic, topicId: topic, partition, offset, leaderEpoch, previousFault, maxBytes, betterReplica: undefined }
     : { topic, partition, offset, leaderEpoch, previousFault, maxBytes, betterReplica: undefined }
-  const found = rack === '' ? undefined : findReplica(needs, reader, 'fetch', wanted)
+  const found = rack === '' ? undefined : findReplica(deps, reader, 'fetch', wanted)
   const betterReplica =
-    found?.ok !== true ? undefined : findPreferredReadReplica(needs.image(), found.value, needs.brokerId, rack, offset)
+    found?.ok !== true ? undefined : findPreferredReadReplica(deps.image(), found.value, deps.brokerId, rack, offset)
   return betterReplica === undefined ? wanted : { ...wanted, maxBytes: NO_BATCHES, betterReplica }
 }
 
 /** A request does not wait when it names no partitions, or when another replica is better for one of them. */
-function limitsOf(needs: KafkaFetchNeeds, request: FetchRequest, reads: readonly Read[]) {
+function limitsOf(deps: KafkaFetchDependencies, request: FetchRequest, reads: readonly Read[]) {
   const mayWait =
     request.minBytes > 0 && reads.length > 0 && reads.every(({ betterReplica }) => betterReplica === undefined)
   return {
-    maxWaitMs: mayWait ? clamp(request.maxWaitMs, needs.fetchWaitMsMax) : 0,
-    minBytes: clamp(request.minBytes, needs.fetchBytesMax),
-    maxBytes: clamp(request.maxBytes, needs.fetchBytesMax)
+    maxWaitMs: mayWait ? clamp(request.maxWaitMs, deps.fetchWaitMsMax) : 0,
+    minBytes: clamp(request.minBytes, deps.fetchBytesMax),
+    maxBytes: clamp(request.maxBytes, deps.fetchBytesMax)
   }
 }
 

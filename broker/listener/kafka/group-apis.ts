@@ -29,7 +29,7 @@ import { offsetHandlers } from './offset-apis.ts'
 import { distinctNames } from './paced-lists.ts'
 import { pacedHandler, type MapPaced } from './paced-handler.ts'
 
-export interface GroupNeeds {
+export interface GroupDependencies {
   readonly groups: GroupCoordinator
   readonly internalTopics: InternalTopics
   readonly access: Access
@@ -55,24 +55,24 @@ export function groupClient({ client }: Call): GroupClient {
   return { protocol: 'kafka', principal, clientId, host: peer, signal, hasReturned: () => client.hasReturned() }
 }
 
-export function groupHandlers(needs: GroupNeeds): readonly Handler[] {
-  return [findCoordinatorHandler(needs), ...memberHandlers(needs), ...offsetHandlers(needs), ...adminHandlers(needs)]
+export function groupHandlers(deps: GroupDependencies): readonly Handler[] {
+  return [findCoordinatorHandler(deps), ...memberHandlers(deps), ...offsetHandlers(deps), ...adminHandlers(deps)]
 }
 
 // ---- FindCoordinator --------------------------------------------------------------------------------------
 
-function findCoordinatorHandler(needs: GroupNeeds): Handler {
+function findCoordinatorHandler(deps: GroupDependencies): Handler {
   return pacedHandler(findCoordinator, async (request, { client, version }, mapPaced) => {
     const { coordinatorKeys, key, keyType } = request
     const kind = KINDS.get(keyType)
-    if (kind !== undefined) await needs.internalTopics.ensure(kind.topic)
-    const endpoints = new Map(brokerEndpoints(needs.image(), client).map((one) => [one.nodeId, one]))
+    if (kind !== undefined) await deps.internalTopics.ensure(kind.topic)
+    const endpoints = new Map(brokerEndpoints(deps.image(), client).map((one) => [one.nodeId, one]))
     const find = (id: string) => {
       const found =
         kind === undefined
           ? fault('INVALID_REQUEST', `key type ${keyType}: groups are 0, transactions 1`)
-          : (needs.access.fault(client.principal, kind.action, id) ??
-            coordinatorOf(needs.image(), id, kind.topic, endpoints))
+          : (deps.access.fault(client.principal, kind.action, id) ??
+            coordinatorOf(deps.image(), id, kind.topic, endpoints))
       return 'nodeId' in found
         ? { key: id, ...found, errorCode: 0, errorMessage: null }
         : { key: id, nodeId: -1, host: '', port: -1, ...errorFields(found) }
@@ -96,7 +96,7 @@ function coordinatorOf(
 
 // ---- members ----------------------------------------------------------------------------------------------
 
-function memberHandlers({ access, groups }: GroupNeeds): readonly Handler[] {
+function memberHandlers({ access, groups }: GroupDependencies): readonly Handler[] {
   return [
     handler(joinGroup, async (request, call) => {
       const { protocols, rebalanceTimeoutMs, sessionTimeoutMs } = request
@@ -162,7 +162,7 @@ const MANY_MEMBERS_FROM = 3
 /** In place of the operations that a client may do, when it did not ask for them. */
 export const NOT_ASKED = -(2 ** 31)
 
-function adminHandlers({ access, groups }: GroupNeeds): readonly Handler[] {
+function adminHandlers({ access, groups }: GroupDependencies): readonly Handler[] {
   return [
     pacedHandler(listGroups, async ({ statesFilter, typesFilter }, { client }, mapPaced) => {
       const [hasState, hasType] = [await matcherOf(statesFilter, mapPaced), await matcherOf(typesFilter, mapPaced)]

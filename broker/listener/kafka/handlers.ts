@@ -13,7 +13,7 @@ import type { ProducerIdManager } from '../../cluster/producer-id-manager.ts'
 import type { GroupCoordinator } from '../../group/group-coordinator.ts'
 import type { ReplicaManager } from '../../replica/replica-manager.ts'
 import type { JoinTransaction } from '../../replica/transaction-admission.ts'
-import type { MarkerNeeds } from '../../replica/write-marker.ts'
+import type { MarkerDependencies } from '../../replica/write-marker.ts'
 import type { TransactionCoordinator } from '../../transaction/transaction-coordinator.ts'
 import { aclHandlers } from './acl-apis.ts'
 import { AutoCreation } from './auto-creation.ts'
@@ -39,7 +39,7 @@ import { topicHandlers } from './topic-apis.ts'
 import { transactionAdminHandlers } from './transaction-admin-apis.ts'
 import { transactionHandlers } from './transaction-apis.ts'
 
-export interface HandlerNeeds {
+export interface HandlerDependencies {
   readonly access: Access
   readonly quotas: Quotas
   readonly config: BrokerConfig
@@ -49,7 +49,7 @@ export interface HandlerNeeds {
   readonly groups: GroupCoordinator
   readonly transactions: TransactionCoordinator
   readonly joinTransaction: JoinTransaction
-  readonly onMarker: MarkerNeeds['onMarker']
+  readonly onMarker: MarkerDependencies['onMarker']
   readonly internalTopics: InternalTopics
   readonly calls: AdminCalls
   readonly image: () => MetadataImage
@@ -57,7 +57,7 @@ export interface HandlerNeeds {
   readonly logins: Logins | undefined
 }
 
-export function kafkaListener(needs: HandlerNeeds): KafkaListener {
+export function kafkaListener(deps: HandlerDependencies): KafkaListener {
   const {
     access,
     config,
@@ -73,7 +73,7 @@ export function kafkaListener(needs: HandlerNeeds): KafkaListener {
     logins,
     onMarker,
     transactions
-  } = needs
+  } = deps
   const { tcp, clock, timers, random, logger, metrics, onInternalError } = ports
   const lookup = { access, replicas, image }
   const data = { ...lookup, quotas, clock, timers, logger, metrics, onInternalError, joinTransaction }

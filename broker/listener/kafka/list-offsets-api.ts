@@ -5,7 +5,7 @@ import { getOrCreate } from '../../../src/base/maps.ts'
 import type { Principal } from '../../../src/base/principal.ts'
 import { listOffsets } from '../../../src/kafka/messages/record-messages.ts'
 import { EARLIEST, LATEST, MAX_TIMESTAMP, offsetFor, type OffsetAnswer } from '../../replica/list-offsets.ts'
-import { findLeader, type LookupNeeds, type Wanted } from '../../replica/lookup.ts'
+import { findLeader, type LookupDependencies, type Wanted } from '../../replica/lookup.ts'
 import { isolationOf } from '../../replica/partition-read.ts'
 import type { Handler } from './dispatch.ts'
 import { pacedHandler, type MapPaced } from './paced-handler.ts'
@@ -21,19 +21,19 @@ const FIRST_VERSION_OF = new Map([
   [LATEST_TIERED, 9]
 ])
 
-export function listOffsetsHandler(needs: LookupNeeds): Handler {
+export function listOffsetsHandler(deps: LookupDependencies): Handler {
   return pacedHandler(listOffsets, async ({ isolationLevel, topics }, { client, version }, mapPaced) => ({
     topics: await mapPaced(await merged(topics, mapPaced), async ([name, partitions]) => ({
       name,
       partitions: await mapPaced(partitions, async ([partitionIndex, wanted]) => {
-        const refused = needs.access.fault(client.principal, 'findOffsets', name)
+        const refused = deps.access.fault(client.principal, 'findOffsets', name)
         const found =
           refused !== undefined
             ? refuseWith(refused)
             : wanted === undefined
               ? refuse('INVALID_REQUEST', `${name}-${partitionIndex} is named twice`)
               : await find(
-                  needs,
+                  deps,
                   client.principal,
                   version,
                   { ...wanted, isolationLevel },
@@ -66,7 +66,7 @@ async function merged<T extends { readonly partitionIndex: number }>(
 
 /** Undefined when no offset fits. */
 async function find(
-  needs: LookupNeeds,
+  deps: LookupDependencies,
   who: Principal,
   version: number,
   { isolationLevel, timestamp }: { readonly isolationLevel: number; readonly timestamp: number },
@@ -75,7 +75,7 @@ async function find(
   if (timestamp < 0 && (FIRST_VERSION_OF.get(timestamp) ?? Infinity) > version) {
     return refuse('UNSUPPORTED_VERSION', `timestamp ${timestamp} in ListOffsets v${version}`)
   }
-  const found = findLeader(needs, who, 'findOffsets', wanted)
+  const found = findLeader(deps, who, 'findOffsets', wanted)
   if (!found.ok) return found
   // There is no tiered storage.
   if (timestamp === LATEST_TIERED) return ok(undefined)

@@ -3,19 +3,19 @@
 import { describeLogDirs } from '../../../src/kafka/messages/cluster-messages.ts'
 import { describeProducers } from '../../../src/kafka/messages/record-messages.ts'
 import { topicNameFault } from '../../../src/metadata/topic-name.ts'
-import { describeLogDir, type LogDirNeeds } from '../../replica/log-dir.ts'
-import { findReplica, type LookupNeeds } from '../../replica/lookup.ts'
+import { describeLogDir, type LogDirDependencies } from '../../replica/log-dir.ts'
+import { findReplica, type LookupDependencies } from '../../replica/lookup.ts'
 import { byTopic, errorFields } from './admin-requests.ts'
 import type { Handler } from './dispatch.ts'
 import { partitionsByTopic } from './distinct.ts'
 import { pacedHandler } from './paced-handler.ts'
 
-export function logHandlers(needs: LookupNeeds & LogDirNeeds): readonly Handler[] {
+export function logHandlers(deps: LookupDependencies & LogDirDependencies): readonly Handler[] {
   return [
     pacedHandler(describeLogDirs, async ({ topics }, { client }, mapPaced) => {
       const wanted =
         topics === null ? undefined : await partitionsByTopic(topics, (one) => [one.topic, one.partitions], mapPaced)
-      const { path, totalBytes, usableBytes, replicas } = await describeLogDir(needs, client.principal)
+      const { path, totalBytes, usableBytes, replicas } = await describeLogDir(deps, client.principal)
       const shown = replicas.filter(
         ({ topic, partition }) => wanted === undefined || wanted.get(topic)?.has(partition) === true
       )
@@ -43,7 +43,7 @@ export function logHandlers(needs: LookupNeeds & LogDirNeeds): readonly Handler[
         topics: await mapPaced(wanted, async ([name, indexes]) => ({
           name,
           partitions: await mapPaced(indexes, (partitionIndex) => {
-            const found = findReplica(needs, client.principal, 'describeProducers', {
+            const found = findReplica(deps, client.principal, 'describeProducers', {
               topic: name,
               partition: partitionIndex
             })

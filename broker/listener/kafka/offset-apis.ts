@@ -5,6 +5,7 @@ import { ErrorCode, fault } from '../../../src/base/error-code.ts'
 import { getOrCreate } from '../../../src/base/maps.ts'
 import { weightOf } from '../../../src/base/pacer.ts'
 import { StringMap } from '../../../src/base/string-map.ts'
+import type { TopicPartition } from '../../../src/base/topic-partition.ts'
 import { offsetCommit, offsetDelete, offsetFetch } from '../../../src/kafka/messages/group-messages.ts'
 import { NO_UUID, type Received } from '../../../src/kafka/schema.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
@@ -17,7 +18,7 @@ import { groupByTopic, mapPartitions } from './paced-lists.ts'
 import { pacedHandler, type MapPaced } from './paced-handler.ts'
 import { reducePartitions } from './reduced-partitions.ts'
 
-export interface OffsetNeeds {
+export interface OffsetDependencies {
   readonly access: Access
   readonly groups: GroupCoordinator
   image(): MetadataImage
@@ -37,12 +38,12 @@ const PARTITION_REPEATS_MAX = 2
 const GROUP_WEIGHT = 5
 const DENIED = fault('TOPIC_AUTHORIZATION_FAILED', 'the user may not describe the topic')
 
-export function offsetHandlers(needs: OffsetNeeds): readonly Handler[] {
-  const { groups } = needs
+export function offsetHandlers(deps: OffsetDependencies): readonly Handler[] {
+  const { groups } = deps
   const resets = new OffsetResets(groups)
   return [
     pacedHandler(offsetCommit, async (request, { client, version }, mapPaced) => {
-      const topics = await mapPaced(request.topics, (topic) => withName(needs.image(), topic, version))
+      const topics = await mapPaced(request.topics, (topic) => withName(deps.image(), topic, version))
       const offsets = await mapPartitions(
         topics,
         ({ known, partitions }) => (known === undefined ? [] : partitions),
@@ -56,17 +57,17 @@ export function offsetHandlers(needs: OffsetNeeds): readonly Handler[] {
         }),
         mapPaced
       )
-      const reduced = await reducePartitions(offsets, (one) => partitionError(needs, client.principal, one), mapPaced)
+      const reduced = await reducePartitions(offsets, (one) => partitionError(deps, client.principal, one), mapPaced)
       const committed = await resets.commit(client, {
         ...request,
         isClassicOnly: version < MEMBER_EPOCHS_FROM,
         offsets: reduced.partitions
       })
       const denied =
-        committed.ok || needs.access.may(client.principal, 'commitOffsets', request.groupId)
+        committed.ok || deps.access.may(client.principal, 'commitOffsets', request.groupId)
           ? undefined
           : committed.fault.code
-      const codes = commitErrors(needs, client.principal, reduced.partitions, committed)
+      const codes = commitErrors(deps, client.principal, reduced.partitions, committed)
       let next = 0
       return {
         topics: await mapPaced(topics, ({ known, name, partitions, topicId }) => ({
@@ -80,7 +81,7 @@ export function offsetHandlers(needs: OffsetNeeds): readonly Handler[] {
       }
     }),
     pacedHandler(offsetFetch, async (request, call, mapPaced) => {
-      const fetchGroup = (group: RequestedGroup) => fetchOffsets(needs, call, group, request.requireStable, mapPaced)
+      const fetchGroup = (group: RequestedGroup) => fetchOffsets(deps, call, group, request.requireStable, mapPaced)
       if (call.version >= MANY_GROUPS_FROM) {
         return { groups: await mapPaced(await mergeGroups(request.groups, mapPaced), fetchGroup, groupWeight) }
       }
@@ -101,7 +102,7 @@ export function offsetHandlers(needs: OffsetNeeds): readonly Handler[] {
         ({ partitionIndex }, { name }) => ({ topic: name, partition: partitionIndex }),
         mapPaced
       )
-      const reduced = await reducePartitions(named, (one) => partitionError(needs, principal, one), mapPaced)
+      const reduced = await reducePartitions(named, (one) => partitionError(deps, principal, one), mapPaced)
       const deleted = await groups.deleteOffsets(groupId, reduced.partitions, principal)
       if (!deleted.ok) return { errorCode: deleted.fault.code, topics: [] }
       const results = await groupByTopic(
@@ -117,10 +118,6 @@ export function offsetHandlers(needs: OffsetNeeds): readonly Handler[] {
   ]
 }
 
-interface TopicPartition {
-  readonly topic: string
-  readonly partition: number
-}
 interface RequestedTopic {
   readonly name: string
   readonly topicId: string
@@ -160,24 +157,24 @@ async function mergeGroups(entries: readonly RequestedGroup[], mapPaced: MapPace
 }
 
 async function fetchOffsets(
-  needs: OffsetNeeds,
+  deps: OffsetDependencies,
   { client: { principal }, version }: Call,
   { topics, ...group }: RequestedGroup,
   requireStable: boolean,
   mapPaced: MapPaced
 ) {
   const { groupId } = group
-  const requested = await mapPaced(topics ?? [], (topic) => withName(needs.image(), topic, version))
-  const named = await namedPartitions(needs, requested, mapPaced)
+  const requested = await mapPaced(topics ?? [], (topic) => withName(deps.image(), topic, version))
+  const named = await namedPartitions(deps, requested, mapPaced)
   const reduced = await reducePartitions(
     named,
-    (one) => partitionError(needs, principal, one, 'describeTopic'),
+    (one) => partitionError(deps, principal, one, 'describeTopic'),
     mapPaced
   )
   // Many groups may get here in one turn, and a long id is expensive to look up.
   const found = (
     await mapPaced([groupId], () =>
-      needs.groups.fetchOffsets({ ...group, requireStable, partitions: topics && reduced.partitions }, principal)
+      deps.groups.fetchOffsets({ ...group, requireStable, partitions: topics && reduced.partitions }, principal)
     )
   )[0]!
   if (!found.ok) {
@@ -187,7 +184,7 @@ async function fetchOffsets(
     return { groupId, errorCode, topics: await mapPaced(failed, (topic) => failedTopic(topic, errorCode)) }
   }
   // A topic may have been deleted, or replaced by another one of its name, while the request waited.
-  const image = needs.image()
+  const image = deps.image()
   const missing: (typeof requested)[number][] = []
   const answered = new Set<string>()
   await mapPaced(requested, (topic) => {
@@ -214,7 +211,7 @@ async function fetchOffsets(
 
 /** Limits the repeats of a partition, except in unknown topics: their answers are short. */
 async function namedPartitions(
-  needs: OffsetNeeds,
+  deps: OffsetDependencies,
   topics: readonly { readonly known: string | undefined; readonly partitionIndexes: readonly number[] }[],
   mapPaced: MapPaced
 ): Promise<TopicPartition[]> {
@@ -224,7 +221,7 @@ async function namedPartitions(
     (topic) => (topic.known === undefined ? [] : topic.partitionIndexes),
     (partition, { known }) => {
       const topic = known!
-      if (!needs.image().topicIdByName.has(topic)) return { topic, partition }
+      if (!deps.image().topicIdByName.has(topic)) return { topic, partition }
       const ofTopic = getOrCreate(counts, topic, () => new Map<number, number>())
       const count = (ofTopic.get(partition) ?? 0) + 1
       ofTopic.set(partition, count)

@@ -1,13 +1,14 @@
 // ElectLeaders, DeleteRecords and OffsetForLeaderEpoch.
 
 import { ok, weirError, type Result } from '../../../src/base/error-code.ts'
+import type { TopicPartition } from '../../../src/base/topic-partition.ts'
 import { deleteRecords, offsetForLeaderEpoch } from '../../../src/kafka/messages/record-messages.ts'
 import { electLeaders } from '../../../src/kafka/messages/topic-messages.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
 import type { AdminCaller } from '../../cluster/admin-calls.ts'
 import { findLeader } from '../../replica/lookup.ts'
-import { deleteRecordsBefore, type DeleteRecordsNeeds } from '../../replica/delete-records.ts'
-import { adminCaller, errorFields, resultOf, type AdminNeeds } from './admin-requests.ts'
+import { deleteRecordsBefore, type DeleteRecordsDependencies } from '../../replica/delete-records.ts'
+import { adminCaller, errorFields, resultOf, type AdminDependencies } from './admin-requests.ts'
 import type { Handler } from './dispatch.ts'
 import { partitionsByTopic } from './distinct.ts'
 import { faultResponse } from './error-responses.ts'
@@ -19,7 +20,7 @@ const UNCLEAN = 1
 /** The controller decides each call in one turn of its event loop. */
 const ELECTIONS_PER_CALL = 1_000
 
-export function partitionHandlers(needs: AdminNeeds & DeleteRecordsNeeds): readonly Handler[] {
+export function partitionHandlers(deps: AdminDependencies & DeleteRecordsDependencies): readonly Handler[] {
   return [
     pacedHandler(electLeaders, async (request, { client }, mapPaced) => {
       const { electionType, topicPartitions, timeoutMs } = request
@@ -29,14 +30,14 @@ export function partitionHandlers(needs: AdminNeeds & DeleteRecordsNeeds): reado
       const unclean = electionType === UNCLEAN
       const partitions =
         topicPartitions === null
-          ? electable(needs.image(), unclean)
+          ? electable(deps.image(), unclean)
           : await mapPartitions(
               [...(await partitionsByTopic(topicPartitions, (one) => [one.topic, one.partitions], mapPaced))],
               ([, indexes]) => [...indexes],
               (partition, [topic]) => ({ topic, partition }),
               mapPaced
             )
-      const elected = await elect(needs, partitions, unclean, adminCaller(client, timeoutMs))
+      const elected = await elect(deps, partitions, unclean, adminCaller(client, timeoutMs))
       if (!elected.ok) return faultResponse(electLeaders, request, elected.fault)
       const results = await groupByTopic(
         elected.value,
@@ -53,7 +54,7 @@ export function partitionHandlers(needs: AdminNeeds & DeleteRecordsNeeds): reado
         name,
         partitions: await mapPaced(partitions, async ({ partitionIndex, offset }) => {
           const wanted = { topic: name, partition: partitionIndex, leaderEpoch: -1, beforeOffset: offset }
-          const deleted = await deleteRecordsBefore(needs, wanted, adminCaller(client, timeoutMs))
+          const deleted = await deleteRecordsBefore(deps, wanted, adminCaller(client, timeoutMs))
           return deleted.ok
             ? { partitionIndex, lowWatermark: deleted.value.logStartOffset, errorCode: 0 }
             : { partitionIndex, lowWatermark: -1, errorCode: deleted.fault.code }
@@ -64,7 +65,7 @@ export function partitionHandlers(needs: AdminNeeds & DeleteRecordsNeeds): reado
       topics: await mapPaced(topics, async ({ topic, partitions }) => ({
         topic,
         partitions: await mapPaced(partitions, ({ partition, currentLeaderEpoch, leaderEpoch }) => {
-          const found = findLeader(needs, client.principal, 'findOffsets', {
+          const found = findLeader(deps, client.principal, 'findOffsets', {
             topic,
             partition,
             leaderEpoch: currentLeaderEpoch
@@ -80,17 +81,13 @@ export function partitionHandlers(needs: AdminNeeds & DeleteRecordsNeeds): reado
   ]
 }
 
-interface TopicPartition {
-  readonly topic: string
-  readonly partition: number
-}
 interface Election extends TopicPartition {
   readonly status: Parameters<typeof errorFields>[0]
 }
 
 /** Elections are independent of each other. When a later call fails, the partitions that are left get its error. */
 async function elect(
-  { calls, random }: AdminNeeds,
+  { calls, random }: AdminDependencies,
   partitions: readonly TopicPartition[],
   unclean: boolean,
   caller: AdminCaller

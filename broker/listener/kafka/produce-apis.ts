@@ -14,7 +14,7 @@ import { findLeader } from '../../replica/lookup.ts'
 import {
   MISSING_TRANSACTIONAL_ID,
   produce,
-  type ProduceNeeds,
+  type ProduceDependencies,
   type ProduceOutcome,
   type ProducePartition
 } from '../../replica/produce.ts'
@@ -44,9 +44,9 @@ const WITHOUT_LOG_START: ReadonlySet<number> = new Set([
   ErrorCode.INVALID_REQUIRED_ACKS
 ])
 
-export function produceHandler(needs: ProduceNeeds): Handler {
+export function produceHandler(deps: ProduceDependencies): Handler {
   return handler(produceApi, async (request, { version, client, frame, isLarge, timers }) => {
-    checkTransactionalId(needs, client.principal, request)
+    checkTransactionalId(deps, client.principal, request)
     const all = !isLarge
       ? partitionsOf(request, version)
       : await mapPartitions(
@@ -60,7 +60,7 @@ export function produceHandler(needs: ProduceNeeds): Handler {
     const append = (partitions: readonly ProducePartition[]) =>
       new Promise<ProduceOutcome[]>((resolve) => {
         produce(
-          needs,
+          deps,
           {
             principal: client.principal,
             clientId: client.clientId,
@@ -81,7 +81,7 @@ export function produceHandler(needs: ProduceNeeds): Handler {
     if (failed === undefined) free(frame)
     if (request.acks !== 0) {
       const respond = (outcome: ProduceOutcome, index: number) =>
-        partitionResponse(needs, client.principal, all[index]!, outcome)
+        partitionResponse(deps, client.principal, all[index]!, outcome)
       const responses = !isLarge
         ? outcomes.map(respond)
         : await pacer(timers)(outcomes.keys(), (index) => respond(outcomes[index]!, index))
@@ -91,7 +91,7 @@ export function produceHandler(needs: ProduceNeeds): Handler {
           name,
           partitionResponses: responses.slice(next, (next += partitionData.length))
         })),
-        nodeEndpoints: leaderEndpoints(outcomes, needs.image(), client)
+        nodeEndpoints: leaderEndpoints(outcomes, deps.image(), client)
       }
     }
     // With acks=0 there is no response: closing the connection is the only way to report an error.
@@ -148,7 +148,7 @@ function envelopeFault(records: Uint8Array, version: number): Fault | undefined 
 
 /** Kafka rejects the whole request if it has a transactional batch that its sender may not write. */
 function checkTransactionalId(
-  { access }: ProduceNeeds,
+  { access }: ProduceDependencies,
   who: Principal,
   { topicData, transactionalId }: ProduceRequest
 ): void {
@@ -166,7 +166,7 @@ function checkTransactionalId(
 }
 
 function partitionResponse(
-  needs: ProduceNeeds,
+  deps: ProduceDependencies,
   who: Principal,
   { batch, partition: index, topic }: ProducePartition,
   outcome: ProduceOutcome
@@ -174,12 +174,12 @@ function partitionResponse(
   const { fault: failed, baseOffset, logAppendTimeMs, logStartOffset } = outcome
   if (failed === undefined) return { index, errorCode: 0, baseOffset, logAppendTimeMs, logStartOffset }
   const hasStart = failed !== batch && !WITHOUT_LOG_START.has(failed.code)
-  return { index, logStartOffset: hasStart ? startOf(needs, who, topic, index) : -1, ...refusal(failed) }
+  return { index, logStartOffset: hasStart ? startOf(deps, who, topic, index) : -1, ...refusal(failed) }
 }
 
 /** After an unknown producer id, a Java producer retries until a response has the log start offset. */
-function startOf(needs: ProduceNeeds, who: Principal, topic: string, partition: number): number {
-  const found = findLeader(needs, who, 'produce', { topic, partition, leaderEpoch: -1 })
+function startOf(deps: ProduceDependencies, who: Principal, topic: string, partition: number): number {
+  const found = findLeader(deps, who, 'produce', { topic, partition, leaderEpoch: -1 })
   return found.ok ? found.value.log.logStartOffset : -1
 }
 

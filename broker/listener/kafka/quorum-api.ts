@@ -5,14 +5,14 @@ import { bareHost, parseAddress } from '../../../src/base/address.ts'
 import { describeQuorum } from '../../../src/kafka/messages/cluster-messages.ts'
 import type { Clock } from '../../../src/ports.ts'
 import type { AdminCalls } from '../../cluster/admin-calls.ts'
-import { adminCaller, errorFields, resultOf, type AdminNeeds } from './admin-requests.ts'
+import { adminCaller, errorFields, resultOf, type AdminDependencies } from './admin-requests.ts'
 import { handler, type Handler } from './dispatch.ts'
 
 const METADATA_TOPIC = '__cluster_metadata'
 const TIMEOUT_MS = 5_000
 const LISTENER = 'CONTROLLER'
 
-export function quorumHandler({ calls, clock }: AdminNeeds & { readonly clock: Clock }): Handler {
+export function quorumHandler({ calls, clock }: AdminDependencies & { readonly clock: Clock }): Handler {
   return handler(describeQuorum, async ({ topics }, { client }) => {
     const caller = adminCaller(client, TIMEOUT_MS)
     const found = await resultOf(Promise.all([calls.describeQuorum({}, caller), calls.describeCluster({}, caller)]))

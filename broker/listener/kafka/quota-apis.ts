@@ -5,7 +5,7 @@ import { alterClientQuotas, describeClientQuotas } from '../../../src/kafka/mess
 import type { Received } from '../../../src/kafka/schema.ts'
 import { quotaEntityOf, quotaKeysFor } from '../../../src/metadata/quota.ts'
 import type { AdminCalls } from '../../cluster/admin-calls.ts'
-import { adminCaller, errorFields, resultOf, type AdminNeeds } from './admin-requests.ts'
+import { adminCaller, errorFields, resultOf, type AdminDependencies } from './admin-requests.ts'
 import { handler, type Handler } from './dispatch.ts'
 import { repeatedIn } from './distinct.ts'
 
@@ -20,7 +20,7 @@ const DEFAULT = 1
 const ANY = 2
 const REPEATED_ENTITY = fault('INVALID_REQUEST', 'the entity is named twice: all but its first entry were ignored')
 
-export function quotaHandlers({ calls, random }: AdminNeeds): readonly Handler[] {
+export function quotaHandlers({ calls, random }: AdminDependencies): readonly Handler[] {
   return [
     handler(describeClientQuotas, async (filter, { client }) => {
       const found = await resultOf(calls.describeQuotas({}, adminCaller(client, TIMEOUT_MS)))

@@ -1,7 +1,7 @@
 // AlterPartitionReassignments and ListPartitionReassignments.
 
 import { alterPartitionReassignments, listPartitionReassignments } from '../../../src/kafka/messages/topic-messages.ts'
-import { adminCaller, byTopic, errorFields, resultOf, type AdminNeeds } from './admin-requests.ts'
+import { adminCaller, byTopic, errorFields, resultOf, type AdminDependencies } from './admin-requests.ts'
 import { handler, type Handler } from './dispatch.ts'
 import { partitionsByTopic } from './distinct.ts'
 import { faultResponse } from './error-responses.ts'
@@ -10,7 +10,7 @@ import { pacedHandler } from './paced-handler.ts'
 /** No broker has this id, so the controller refuses the assignment. */
 const NOBODY = -1
 
-export function reassignmentHandlers({ calls, random, image }: AdminNeeds): readonly Handler[] {
+export function reassignmentHandlers({ calls, random, image }: AdminDependencies): readonly Handler[] {
   return [
     handler(alterPartitionReassignments, async (request, { client }) => {
       const { topics, timeoutMs } = request

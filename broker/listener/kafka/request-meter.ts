@@ -6,7 +6,7 @@ import type { Clock, Timer, Timers } from '../../../src/ports.ts'
 /** One percent of a second. */
 export const MS_PER_PERCENT = 10
 
-interface MeterNeeds {
+interface MeterDependencies {
   readonly clock: Clock
   readonly quotas: Quotas
   readonly timers: Timers
@@ -14,25 +14,25 @@ interface MeterNeeds {
 
 /** The timers of one request. What `soon` runs is charged, including the promise callbacks that follow from it. */
 export class RequestMeter implements Timers {
-  readonly #needs: MeterNeeds
+  readonly #deps: MeterDependencies
   readonly #client: Usage
   /** Undefined between the turns of the request. */
   #chargedUntilMs: number | undefined
 
-  constructor(needs: MeterNeeds, client: Usage) {
-    this.#needs = needs
+  constructor(deps: MeterDependencies, client: Usage) {
+    this.#deps = deps
     this.#client = client
   }
 
   after(delayMs: number, fire: () => void): Timer {
-    return this.#needs.timers.after(delayMs, fire)
+    return this.#deps.timers.after(delayMs, fire)
   }
   cancel(timer: Timer): void {
-    this.#needs.timers.cancel(timer)
+    this.#deps.timers.cancel(timer)
   }
 
   soon(run: () => void): void {
-    const { clock, timers } = this.#needs
+    const { clock, timers } = this.#deps
     timers.soon(() => {
       this.#chargedUntilMs = clock.monotonicMs()
       run()
@@ -47,8 +47,8 @@ export class RequestMeter implements Timers {
   /** Charges what the current turn has taken so far. */
   charge(): void {
     if (this.#chargedUntilMs === undefined) return
-    const nowMs = this.#needs.clock.monotonicMs()
-    this.#needs.quotas.use(this.#client, 'request_percentage', (nowMs - this.#chargedUntilMs) / MS_PER_PERCENT)
+    const nowMs = this.#deps.clock.monotonicMs()
+    this.#deps.quotas.use(this.#client, 'request_percentage', (nowMs - this.#chargedUntilMs) / MS_PER_PERCENT)
     this.#chargedUntilMs = nowMs
   }
 }

@@ -11,18 +11,18 @@ import { CloseConnection, handler, NO_RESPONSE, type Client, type DispatchResult
 const NOTHING = new Uint8Array(0)
 const BEFORE_LOGIN: ReadonlySet<number> = new Set([apiVersions.key, saslHandshake.key, saslAuthenticate.key])
 
-export interface SaslNeeds {
+export interface SaslDependencies {
   readonly logins: Logins
   readonly mechanisms: readonly Mechanism[]
   readonly random: Random
 }
 
-export function saslHandlers(needs: SaslNeeds | undefined): readonly Handler[] {
+export function saslHandlers(deps: SaslDependencies | undefined): readonly Handler[] {
   // This answer tells a client that nobody logs in here; a closed connection would not.
-  if (needs === undefined) {
+  if (deps === undefined) {
     return [handler(saslHandshake, () => ({ errorCode: ErrorCode.ILLEGAL_SASL_STATE, mechanisms: [] }))]
   }
-  const { logins, mechanisms, random } = needs
+  const { logins, mechanisms, random } = deps
   return [
     handler(saslHandshake, ({ mechanism: wanted }, { client, version }) => {
       if (client.exchange !== undefined) {

@@ -7,7 +7,7 @@ import { createPartitions, createTopics, deleteTopics } from '../../../src/kafka
 import { NO_UUID, type Received, type Sent } from '../../../src/kafka/schema.ts'
 import { TopicCollisions, topicNameFault } from '../../../src/metadata/topic-name.ts'
 import type { AdminCaller, AdminCalls } from '../../cluster/admin-calls.ts'
-import { adminCaller, errorFields, resultOf, type AdminNeeds } from './admin-requests.ts'
+import { adminCaller, errorFields, resultOf, type AdminDependencies } from './admin-requests.ts'
 import { configEntries } from './config-apis.ts'
 import { handler, type Handler } from './dispatch.ts'
 import { repeatedIn } from './distinct.ts'
@@ -22,19 +22,19 @@ const BY_DEFAULT = -1
 /** A topic with its settings takes as long as so many other items. */
 const TOPIC_WEIGHT = 20
 
-export function topicHandlers(needs: AdminNeeds): readonly Handler[] {
+export function topicHandlers(deps: AdminDependencies): readonly Handler[] {
   return [
     pacedHandler(createTopics, async ({ topics, timeoutMs, validateOnly }, { client }, mapPaced) => {
-      const created = await create(needs, topics, adminCaller(client, timeoutMs), validateOnly, mapPaced)
+      const created = await create(deps, topics, adminCaller(client, timeoutMs), validateOnly, mapPaced)
       return { topics: created, throttleTimeMs: waitAfter(created) }
     }),
     handler(deleteTopics, async ({ topics, topicNames, timeoutMs }, { client }) => {
       const wanted = [...topicNames.map((name) => ({ name, topicId: NO_UUID })), ...topics]
-      const responses = await remove(needs, wanted, adminCaller(client, timeoutMs))
+      const responses = await remove(deps, wanted, adminCaller(client, timeoutMs))
       return { responses, throttleTimeMs: waitAfter(responses) }
     }),
     handler(createPartitions, async ({ topics, timeoutMs, validateOnly }, { client }) => {
-      const results = await grow(needs, topics, adminCaller(client, timeoutMs), validateOnly)
+      const results = await grow(deps, topics, adminCaller(client, timeoutMs), validateOnly)
       return { results, throttleTimeMs: waitAfter(results) }
     })
   ]
@@ -50,14 +50,14 @@ function waitAfter(results: readonly { readonly errorCode: number }[]): number {
 // ---- create -----------------------------------------------------------------------------------------------
 
 async function create(
-  needs: AdminNeeds,
+  deps: AdminDependencies,
   topics: readonly NewTopic[],
   caller: AdminCaller,
   validateOnly: boolean,
   mapPaced: MapPaced
 ): Promise<Created[]> {
   const byName = new Map<string, Result<ControllerNewTopic>>()
-  const existing = new TopicCollisions(needs.image().topicIdByName.keys())
+  const existing = new TopicCollisions(deps.image().topicIdByName.keys())
   await mapPaced(
     topics,
     (topic) => {
@@ -65,25 +65,25 @@ async function create(
         topic.name,
         byName.has(topic.name)
           ? refuse('INVALID_REQUEST', `topic ${topic.name} is named twice`)
-          : checked(needs, caller, topic, existing)
+          : checked(deps, caller, topic, existing)
       )
     },
     TOPIC_WEIGHT
   )
   const sound = [...byName.values()].flatMap((topic) => (topic.ok ? topic.value : []))
   const made = await resultOf(
-    needs.calls.createTopics({ topics: sound, validateOnly, requestId: needs.random.id() }, caller)
+    deps.calls.createTopics({ topics: sound, validateOnly, requestId: deps.random.id() }, caller)
   )
   const indexes = new Map(sound.map(({ name }, index) => [name, index]))
   return mapPaced(
     byName,
     ([name, topic]) => {
       if (!topic.ok) return { name, configs: [], ...errorFields(topic.fault) }
-      const showsConfigs = needs.access.may(caller.principal, 'describeTopicConfigs', name)
+      const showsConfigs = deps.access.may(caller.principal, 'describeTopicConfigs', name)
       const created = createdAs(made, indexes.get(name)!, topic.value, showsConfigs)
       // Kafka returns the id that the topic would have had.
       const hasId = validateOnly && created.errorCode === 0
-      return { name, configs: [], ...created, ...(hasId ? { topicId: needs.random.id() } : {}) }
+      return { name, configs: [], ...created, ...(hasId ? { topicId: deps.random.id() } : {}) }
     },
     TOPIC_WEIGHT
   )
@@ -115,7 +115,7 @@ function configsOf(set: ControllerNewTopic['configs']): Created['configs'] {
 
 /** Kafka reports a missing permission, a wrong name and wrong settings before any other mistake. */
 function checked(
-  { access, image }: AdminNeeds,
+  { access, image }: AdminDependencies,
   { principal }: AdminCaller,
   topic: NewTopic,
   existing: TopicCollisions
@@ -182,7 +182,7 @@ function toNewTopic({
 // ---- add partitions ---------------------------------------------------------------------------------------
 
 async function grow(
-  { calls, random }: AdminNeeds,
+  { calls, random }: AdminDependencies,
   topics: Received<typeof createPartitions.request>['topics'],
   caller: AdminCaller,
   validateOnly: boolean
@@ -222,7 +222,7 @@ interface NamedTopic {
 }
 
 async function remove(
-  { access, calls, random, image }: AdminNeeds,
+  { access, calls, random, image }: AdminDependencies,
   wanted: readonly NamedTopic[],
   caller: AdminCaller
 ) {

@@ -5,14 +5,14 @@ import {
   listTransactions,
   writeTxnMarkers
 } from '../../../src/kafka/messages/transaction-messages.ts'
-import { writeMarker, type MarkerNeeds } from '../../replica/write-marker.ts'
+import { writeMarker, type MarkerDependencies } from '../../replica/write-marker.ts'
 import { STATUSES } from '../../transaction/transaction-records.ts'
 import type { TransactionCoordinator } from '../../transaction/transaction-coordinator.ts'
 import type { Handler } from './dispatch.ts'
 import { distinctNames, groupByTopic, mapPartitions } from './paced-lists.ts'
 import { pacedHandler } from './paced-handler.ts'
 
-export interface TransactionAdminNeeds extends MarkerNeeds {
+export interface TransactionAdminDependencies extends MarkerDependencies {
   readonly transactions: TransactionCoordinator
 }
 
@@ -29,8 +29,8 @@ const UNKNOWN = {
   topics: []
 }
 
-export function transactionAdminHandlers(needs: TransactionAdminNeeds): readonly Handler[] {
-  const { transactions } = needs
+export function transactionAdminHandlers(deps: TransactionAdminDependencies): readonly Handler[] {
+  const { transactions } = deps
   return [
     pacedHandler(writeTxnMarkers, async ({ markers }, { client }, mapPaced) => ({
       markers: await mapPaced(markers, async ({ coordinatorEpoch, topics, transactionResult, ...producer }) => {
@@ -42,7 +42,7 @@ export function transactionAdminHandlers(needs: TransactionAdminNeeds): readonly
         )
         const faults = await mapPaced(named, ({ partition, topic }) =>
           writeMarker(
-            needs,
+            deps,
             {
               topic,
               partition,
@@ -91,7 +91,7 @@ export function transactionAdminHandlers(needs: TransactionAdminNeeds): readonly
       await mapPaced(producerIdFilters, (id) => producerIds.add(id))
       const found = transactions.list(client.principal)
       if (!found.ok) return { errorCode: found.fault.code, unknownStateFilters, transactionStates: [] }
-      const nowMs = needs.clock.wallMs()
+      const nowMs = deps.clock.wallMs()
       return {
         errorCode: 0,
         unknownStateFilters,

@@ -20,7 +20,7 @@ import { groupByTopic, mapPartitions } from './paced-lists.ts'
 import { pacedHandler } from './paced-handler.ts'
 import { reducePartitions } from './reduced-partitions.ts'
 
-export interface TransactionApiNeeds {
+export interface TransactionApiDependencies {
   readonly access: Access
   readonly groups: GroupCoordinator
   readonly internalTopics: InternalTopics
@@ -31,8 +31,8 @@ export interface TransactionApiNeeds {
 /** First version of EndTxn that raises the epoch, and of TxnOffsetCommit that adds its partition (KIP-890). */
 const RAISING_FROM = 5
 
-export function transactionHandlers(needs: TransactionApiNeeds): readonly Handler[] {
-  const { transactions } = needs
+export function transactionHandlers(deps: TransactionApiDependencies): readonly Handler[] {
+  const { transactions } = deps
   return [
     pacedHandler(addPartitionsToTxn, async (request, { client: { principal: who } }, mapPaced) => {
       const named = await mapPartitions(
@@ -41,7 +41,7 @@ export function transactionHandlers(needs: TransactionApiNeeds): readonly Handle
         (partition, { name }) => ({ topic: name, partition }),
         mapPaced
       )
-      const reduced = await reducePartitions(named, (one) => partitionError(needs, who, one, 'produce'), mapPaced)
+      const reduced = await reducePartitions(named, (one) => partitionError(deps, who, one, 'produce'), mapPaced)
       const faults = await transactions.addPartitions(
         request.v3AndBelowTransactionalId,
         {
@@ -67,11 +67,11 @@ export function transactionHandlers(needs: TransactionApiNeeds): readonly Handle
       }
     }),
     handler(addOffsetsToTxn, async ({ groupId, transactionalId, ...producer }, { client: { principal: who } }) => {
-      await needs.internalTopics.ensure(OFFSETS_TOPIC)
-      const place = coordinatorPartition(needs.image(), OFFSETS_TOPIC, groupId)
+      await deps.internalTopics.ensure(OFFSETS_TOPIC)
+      const place = coordinatorPartition(deps.image(), OFFSETS_TOPIC, groupId)
       const refused =
-        needs.access.fault(who, 'addOffsetsToTransaction', transactionalId) ??
-        needs.access.fault(who, 'joinGroup', groupId) ??
+        deps.access.fault(who, 'addOffsetsToTransaction', transactionalId) ??
+        deps.access.fault(who, 'joinGroup', groupId) ??
         (place === undefined ? NO_GROUPS : await transactions.addOffsets(transactionalId, producer, place, who))
       return { errorCode: refused?.code ?? 0 }
     }),
@@ -103,13 +103,13 @@ export function transactionHandlers(needs: TransactionApiNeeds): readonly Handle
         }),
         mapPaced
       )
-      const reduced = await reducePartitions(offsets, (one) => partitionError(needs, who, one), mapPaced)
+      const reduced = await reducePartitions(offsets, (one) => partitionError(deps, who, one), mapPaced)
       const commit = { ...request, retentionTimeMs: -1, isTxnOffsetCommit: true, offsets: reduced.partitions }
       const denied =
-        needs.access.fault(who, 'commitInTransaction', transactionalId) ??
-        needs.access.fault(who, 'commitOffsets', request.groupId)
+        deps.access.fault(who, 'commitInTransaction', transactionalId) ??
+        deps.access.fault(who, 'commitOffsets', request.groupId)
       // Without a valid partition the request must not begin a transaction.
-      const ownErrors = commit.offsets.map((offset) => partitionError(needs, who, offset))
+      const ownErrors = commit.offsets.map((offset) => partitionError(deps, who, offset))
       const transaction = { transactionalId, joins: version >= RAISING_FROM, producerId, producerEpoch }
       const codes =
         denied !== undefined
@@ -118,15 +118,15 @@ export function transactionHandlers(needs: TransactionApiNeeds): readonly Handle
             ? commit.offsets.map(
                 ({ topic }, index) =>
                   // Unlike `partitionError`, this logs a denial.
-                  needs.access.fault(who, 'fetch', topic)?.code ?? ownErrors[index]
+                  deps.access.fault(who, 'fetch', topic)?.code ?? ownErrors[index]
               )
             : commitErrors(
-                needs,
+                deps,
                 who,
                 commit.offsets,
                 request.groupId === ''
                   ? refuse('INVALID_GROUP_ID', 'the group id is empty')
-                  : await needs.groups.commit(commit, who, transaction)
+                  : await deps.groups.commit(commit, who, transaction)
               )
       let next = 0
       const codeOfNext = () => denied?.code ?? codes[reduced.indexOf(next++)]!

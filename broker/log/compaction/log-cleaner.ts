@@ -19,7 +19,7 @@ import type { SegmentCleaning } from './segment-cleaner.ts'
 const PAUSE_MAX_MS = 600_000
 const FAILING = 'weir_log_cleaner_failing'
 
-export interface LogCleanerNeeds {
+export interface LogCleanerDependencies {
   readonly clock: Clock
   readonly timers: Timers
   readonly random: Random
@@ -41,28 +41,28 @@ interface Failure extends HostedLog {
 }
 
 export class LogCleaner {
-  readonly #needs: LogCleanerNeeds
+  readonly #deps: LogCleanerDependencies
   readonly #failures = new Map<PartitionLog, Failure>()
   #timer: Timer | undefined
   #round: Promise<void> = Promise.resolve()
   #closed = false
 
-  constructor(needs: LogCleanerNeeds) {
-    this.#needs = needs
+  constructor(deps: LogCleanerDependencies) {
+    this.#deps = deps
     this.#schedule()
   }
 
   /** Aborts the pass under way. Nothing is written any more when it resolves. */
   async close(): Promise<void> {
     this.#closed = true
-    if (this.#timer !== undefined) this.#needs.timers.cancel(this.#timer)
-    for (const { log } of this.#needs.logs()) log.compaction.abort()
+    if (this.#timer !== undefined) this.#deps.timers.cancel(this.#timer)
+    for (const { log } of this.#deps.logs()) log.compaction.abort()
     await this.#round
-    this.#needs.cleaning.end()
+    this.#deps.cleaning.end()
   }
 
   #schedule(): void {
-    this.#timer = this.#needs.timers.after(this.#needs.intervalMs, () => {
+    this.#timer = this.#deps.timers.after(this.#deps.intervalMs, () => {
       this.#round = this.#cleanAll().finally(() => {
         if (!this.#closed) this.#schedule()
       })
@@ -71,23 +71,23 @@ export class LogCleaner {
 
   async #cleanAll(): Promise<void> {
     this.#forgetGone()
-    for (const { log } of this.#needs.logs()) log.sealOverdue()
+    for (const { log } of this.#deps.logs()) log.sealOverdue()
     /** Logs whose pass was aborted: they wait for the next round. */
     const aborted = new Set<PartitionLog>()
     for (let next = this.#dirtiest(aborted); next !== undefined; next = this.#dirtiest(aborted)) {
       if (!(await this.#clean(next))) aborted.add(next.log)
     }
-    this.#needs.cleaning.end()
+    this.#deps.cleaning.end()
   }
 
   #dirtiest(except: ReadonlySet<PartitionLog>): HostedLog | undefined {
     if (this.#closed) return undefined
     let dirtiest: HostedLog | undefined
     let ratio = 0
-    for (const one of this.#needs.logs()) {
+    for (const one of this.#deps.logs()) {
       const { log } = one
       const range = log.offline || except.has(log) ? undefined : log.compaction.range
-      const isLater = (this.#failures.get(log)?.retryMs ?? 0) > this.#needs.clock.monotonicMs()
+      const isLater = (this.#failures.get(log)?.retryMs ?? 0) > this.#deps.clock.monotonicMs()
       if (range?.isDue !== true || range.dirtyRatio <= ratio || isLater || log.damage.length > 0) continue
       dirtiest = one
       ratio = range.dirtyRatio
@@ -97,11 +97,11 @@ export class LogCleaner {
 
   /** Resolves with false when the pass was aborted. */
   async #clean(one: HostedLog): Promise<boolean> {
-    const startMs = this.#needs.clock.monotonicMs()
+    const startMs = this.#deps.clock.monotonicMs()
     try {
-      const result = await one.log.compaction.run(this.#needs.cleaning, this.#needs.limits())
+      const result = await one.log.compaction.run(this.#deps.cleaning, this.#deps.limits())
       if (result === undefined) return false
-      this.#succeeded(one, result, this.#needs.clock.monotonicMs() - startMs)
+      this.#succeeded(one, result, this.#deps.clock.monotonicMs() - startMs)
     } catch (error) {
       this.#failed(one, error)
     }
@@ -109,14 +109,14 @@ export class LogCleaner {
   }
 
   #succeeded({ log, partition, topic }: HostedLog, result: PassResult, durationMs: number): void {
-    const { logger, metrics } = this.#needs
+    const { logger, metrics } = this.#deps
     if (this.#failures.delete(log)) metrics.gauge(FAILING, undefined, { topic, partition: String(partition) })
     metrics.count('weir_log_compacted_bytes_total', result.bytesBefore)
     logger.info('log compacted', { topic, partition, ...result, durationMs: Math.round(durationMs) })
   }
 
   #failed(one: HostedLog, error: unknown): void {
-    const { clock, intervalMs, logger, metrics, random } = this.#needs
+    const { clock, intervalMs, logger, metrics, random } = this.#deps
     const { log, partition, topic } = one
     const attempts = (this.#failures.get(log)?.attempts ?? 0) + 1
     const pauseMs = backoffMs({
@@ -129,7 +129,7 @@ export class LogCleaner {
     metrics.gauge(FAILING, 1, { topic, partition: String(partition) })
     const fields = { topic, partition, attempts, retryInMs: Math.round(pauseMs) }
     if (error instanceof DiskError) {
-      if (error.code === 'EBADMSG') this.#needs.scrub(one)
+      if (error.code === 'EBADMSG') this.#deps.scrub(one)
       logger.warn('compaction failed: the log stays as it is for now', {
         ...fields,
         code: error.code,
@@ -146,11 +146,11 @@ export class LogCleaner {
 
   /** A log that was deleted, or opened anew, fails no longer. */
   #forgetGone(): void {
-    const open = new Set(Array.from(this.#needs.logs(), ({ log }) => log))
+    const open = new Set(Array.from(this.#deps.logs(), ({ log }) => log))
     for (const { log, partition, topic } of this.#failures.values()) {
       if (open.has(log)) continue
       this.#failures.delete(log)
-      this.#needs.metrics.gauge(FAILING, undefined, { topic, partition: String(partition) })
+      this.#deps.metrics.gauge(FAILING, undefined, { topic, partition: String(partition) })
     }
   }
 }

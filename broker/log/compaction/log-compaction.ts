@@ -10,10 +10,10 @@ import type { LogConfig } from '../log-config.ts'
 import { removeOldSnapshots } from '../producer/producer-snapshots.ts'
 import type { ProducerState } from '../producer/producer-state.ts'
 import type { SegmentCleaning } from './segment-cleaner.ts'
-import type { SegmentList, SegmentListNeeds } from '../segment/segment-list.ts'
+import type { SegmentList, SegmentListDependencies } from '../segment/segment-list.ts'
 import { Segment } from '../segment/segment.ts'
 
-export interface LogCompactionNeeds extends SegmentListNeeds {
+export interface LogCompactionDependencies extends SegmentListDependencies {
   readonly topic: string
   readonly partition: number
   readonly clock: Clock
@@ -69,7 +69,7 @@ function noLimit(): number {
 }
 
 export class LogCompaction {
-  readonly #needs: LogCompactionNeeds
+  readonly #deps: LogCompactionDependencies
   readonly #log: CompactedLog
   readonly #segments: SegmentList
   readonly #producers: ProducerState
@@ -81,13 +81,13 @@ export class LogCompaction {
   purgeLimit: () => number = noLimit
 
   constructor(
-    needs: LogCompactionNeeds,
+    deps: LogCompactionDependencies,
     log: CompactedLog,
     segments: SegmentList,
     producers: ProducerState,
     offsets: Pick<LogOffsets, 'cleanedOffset' | 'purgedOffset'>
   ) {
-    this.#needs = needs
+    this.#deps = deps
     this.#log = log
     this.#segments = segments
     this.#producers = producers
@@ -171,10 +171,10 @@ export class LogCompaction {
 
   /** Clocks of producers and of this machine may be wrong: a segment is at least as old as the time it was seen. */
   #ageOf(segment: Segment, timestamp: number): number {
-    const nowMs = this.#needs.clock.monotonicMs()
+    const nowMs = this.#deps.clock.monotonicMs()
     const seenMs = firstSeenMs.get(segment) ?? nowMs
     firstSeenMs.set(segment, seenMs)
-    return Math.max(timestamp < 0 ? 0 : this.#needs.clock.wallMs() - timestamp, nowMs - seenMs)
+    return Math.max(timestamp < 0 ? 0 : this.#deps.clock.wallMs() - timestamp, nowMs - seenMs)
   }
 
   /** The log has another configuration. */
@@ -188,8 +188,8 @@ export class LogCompaction {
   /** Sets `purgedOffset` in this turn. It is durable when the call resolves. Rejects with DiskError. */
   savePurgedOffset(offset: number): Promise<void> {
     this.#purgedOffset = offset
-    this.#needs.onChange()
-    return this.#needs.saveCheckpoints()
+    this.#deps.onChange()
+    return this.#deps.saveCheckpoints()
   }
 
   /**
@@ -199,8 +199,8 @@ export class LogCompaction {
   async markDirtyFrom(offset: number): Promise<void> {
     if (offset >= this.#cleanedOffset) return
     this.truncatedTo(offset)
-    this.#needs.onChange()
-    await this.#needs.saveCheckpoints()
+    this.#deps.onChange()
+    await this.#deps.saveCheckpoints()
   }
 
   /** For a new leader. After an unclean election its log may end before the offset that it took over from another. */
@@ -248,7 +248,7 @@ export class LogCompaction {
     limits: PassLimits,
     signal: AbortSignal
   ): Promise<PassResult> {
-    const { dir } = this.#needs
+    const { dir } = this.#deps
     const { firstOffset } = range
     const sealed = this.#segments.all.filter(({ baseOffset }) => baseOffset < range.endOffset)
     const endOffset = await cleaning.readKeys(
@@ -270,9 +270,9 @@ export class LogCompaction {
     await this.#log.runExclusive(async () => {
       signal.throwIfAborted()
       this.#cleanedOffset = endOffset
-      this.#needs.onChange()
+      this.#deps.onChange()
       // Retention, which removes the others, may never remove a segment of this log.
-      await removeOldSnapshots(this.#needs, endOffset)
+      await removeOldSnapshots(this.#deps, endOffset)
     })
     signal.throwIfAborted()
     const bytesBefore = before.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0)
@@ -286,7 +286,7 @@ export class LogCompaction {
     limits: PassLimits,
     signal: AbortSignal
   ): Promise<number> {
-    const { clock, dir } = this.#needs
+    const { clock, dir } = this.#deps
     const { compaction, indexIntervalBytes } = this.#log.config()
     const endOffset = group.at(-1)!.nextOffset
     const { aborted, lastOffsets, markerEpochs } = this.#producers
@@ -312,7 +312,7 @@ export class LogCompaction {
     const sizeBytes = await this.replace(
       group,
       () => !signal.aborted,
-      () => aborted.compacted(this.#needs, group[0]!.baseOffset, endOffset, abortMarkers)
+      () => aborted.compacted(this.#deps, group[0]!.baseOffset, endOffset, abortMarkers)
     )
     // Retention took only part of the group. The rest is not compacted, so the pass must not count it as such.
     if (this.#segments.all.includes(group.at(-1)!)) this.abort()
@@ -333,7 +333,7 @@ export class LogCompaction {
 
   /** Puts a `CleanedSegment` in the place of the group if it `isWanted`, else removes it. Resolves with its size. */
   async replace(group: readonly Segment[], isWanted: () => boolean, onReplaced?: () => Promise<void>): Promise<number> {
-    const { dir, files } = this.#needs
+    const { dir, files } = this.#deps
     const { fileDeleteDelayMs, indexIntervalBytes } = this.#log.config()
     const cleaned = await Segment.open({
       files,
@@ -347,7 +347,7 @@ export class LogCompaction {
     await this.#log.runExclusive(async () => {
       // Retention may have removed some of the old segments meanwhile.
       if (!isWanted() || !this.#segments.includes(group)) return
-      await cleaned.inheritWriteTime(group, this.#needs.clock.wallMs())
+      await cleaned.inheritWriteTime(group, this.#deps.clock.wallMs())
       isReplaced = true
       this.#log.evictBefore(cleaned.nextOffset)
       await this.#segments.replace(group, cleaned, fileDeleteDelayMs)

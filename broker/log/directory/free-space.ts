@@ -13,7 +13,7 @@ const AUTO_PART = 20
 const AUTO_BYTES_MAX = 256 * MIB
 const RESERVE_BYTES_MAX = MIB
 
-export interface FreeSpaceNeeds {
+export interface FreeSpaceDependencies {
   readonly disk: Disk
   /** data.dir */
   readonly dir: string
@@ -24,7 +24,7 @@ export interface FreeSpaceNeeds {
 }
 
 export class FreeSpace {
-  readonly #needs: FreeSpaceNeeds
+  readonly #deps: FreeSpaceDependencies
   #freeBytes = Infinity
   #limitBytes = 0
   /** Bytes that this broker has written since its start, also during a measurement. */
@@ -33,8 +33,8 @@ export class FreeSpace {
   #isReserved: boolean | undefined
   #isFull = false
 
-  constructor(needs: FreeSpaceNeeds) {
-    this.#needs = needs
+  constructor(deps: FreeSpaceDependencies) {
+    this.#deps = deps
   }
 
   /** True while leaders refuse records. */
@@ -62,7 +62,7 @@ export class FreeSpace {
     return fault(
       'KAFKA_STORAGE_ERROR',
       `the volume of data.dir has ${Math.max(this.#freeBytes, 0)} bytes free, records are taken from ` +
-        `${this.#limitBytes} bytes on (log.min.free.bytes=${this.#needs.minFreeBytes})`,
+        `${this.#limitBytes} bytes on (log.min.free.bytes=${this.#deps.minFreeBytes})`,
       'free space there, delete or trim topics, or lower their retention.ms or retention.bytes: writes go on by ' +
         'themselves then'
     )
@@ -70,7 +70,7 @@ export class FreeSpace {
 
   /** Call it about every second. Never rejects: a volume whose size is unknown counts as one with free space. */
   async measure(): Promise<void> {
-    const { disk, dir, logger } = this.#needs
+    const { disk, dir, logger } = this.#deps
     try {
       const before = this.#writtenBytes
       const { totalBytes, usableBytes } = await disk.space(dir)
@@ -85,12 +85,12 @@ export class FreeSpace {
   }
 
   #limitOf(totalBytes: number): number {
-    const { minFreeBytes } = this.#needs
+    const { minFreeBytes } = this.#deps
     return minFreeBytes >= 0 ? minFreeBytes : Math.min(Math.floor(totalBytes / AUTO_PART), AUTO_BYTES_MAX)
   }
 
   async #keepReserve(): Promise<void> {
-    const { disk, dir, logger } = this.#needs
+    const { disk, dir, logger } = this.#deps
     const path = `${dir}/${RESERVE_FILE}`
     const bytes = Math.min(RESERVE_BYTES_MAX, Math.floor(this.#limitBytes / 4))
     if (bytes === 0) return
@@ -117,7 +117,7 @@ export class FreeSpace {
   }
 
   #tell(): void {
-    const { logger, metrics } = this.#needs
+    const { logger, metrics } = this.#deps
     const fields = { freeBytes: this.#freeBytes, limitBytes: this.#limitBytes }
     metrics.gauge('weir_log_volume_free_bytes', this.#freeBytes)
     metrics.gauge('weir_log_volume_min_free_bytes', this.#limitBytes)

@@ -18,7 +18,7 @@ import {
 import { createSmallFile, readSmallFile, writeSmallFile } from '../../../src/storage/small-file.ts'
 import { DirectorySync } from './directory-sync.ts'
 
-export interface PartitionDirsNeeds {
+export interface PartitionDirsDependencies {
   readonly dir: string
   readonly disk: Disk
   readonly random: Random
@@ -29,17 +29,17 @@ export interface PartitionDirsNeeds {
 export type Claimed = 'new' | 'owned' | 'adopted'
 
 export class PartitionDirs {
-  readonly #needs: PartitionDirsNeeds
+  readonly #deps: PartitionDirsDependencies
   readonly #sync: DirectorySync
   /** The directories that were there at the start, or were claimed since: a new one costs no look at the disk. */
   readonly #known: Set<string>
   #beginning: Promise<void> | undefined
   #hasBegunChanges = false
 
-  constructor(needs: PartitionDirsNeeds, names: ReadonlySet<string>) {
+  constructor(deps: PartitionDirsDependencies, names: ReadonlySet<string>) {
     this.#known = new Set(names)
-    this.#needs = needs
-    this.#sync = new DirectorySync(needs.disk, needs.dir)
+    this.#deps = deps
+    this.#sync = new DirectorySync(deps.disk, deps.dir)
   }
 
   get hasBegunChanges(): boolean {
@@ -64,7 +64,7 @@ export class PartitionDirs {
   }
 
   async #removeLeftovers(): Promise<void> {
-    const { disk, dir } = this.#needs
+    const { disk, dir } = this.#deps
     for (const name of this.#known) {
       if (name === CLEAN_SHUTDOWN_FILE || name === LOG_SUMMARIES_FILE) await disk.remove(`${dir}/${name}`)
       else if (parsePartitionDir(name)?.suffix === 'delete') await this.#finishDeletion(`${dir}/${name}`)
@@ -76,17 +76,17 @@ export class PartitionDirs {
   /** A failure only costs space, so it must not keep the other partitions offline. The next start tries again. */
   async #finishDeletion(path: string): Promise<void> {
     try {
-      await this.#needs.disk.remove(path)
+      await this.#deps.disk.remove(path)
     } catch (error) {
       if (!(error instanceof DiskError)) throw error
-      this.#needs.logger.error('the directory of a deleted partition could not be removed', { code: error.code, path })
+      this.#deps.logger.error('the directory of a deleted partition could not be removed', { code: error.code, path })
     }
   }
 
   /** Makes the directory that of this topic id. Awaits `forgetOffsets` before a log begins anew in it. */
   async claim(name: string, topicId: string, forgetOffsets: () => Promise<void>): Promise<Claimed> {
-    const { disk, logger } = this.#needs
-    const dir = `${this.#needs.dir}/${name}`
+    const { disk, logger } = this.#deps
+    const dir = `${this.#deps.dir}/${name}`
     const path = `${dir}/${PARTITION_METADATA_FILE}`
     const isKnown = this.#known.has(name)
     this.#known.add(name)
@@ -118,7 +118,7 @@ export class PartitionDirs {
 
   /** Names of the directories in use. */
   async list(): Promise<readonly string[]> {
-    const names = await this.#needs.disk.list(this.#needs.dir)
+    const names = await this.#deps.disk.list(this.#deps.dir)
     return names.filter((name) => {
       const found = parsePartitionDir(name)
       return found !== undefined && found.suffix === undefined
@@ -127,7 +127,7 @@ export class PartitionDirs {
 
   /** Keeps the directory, if there is one, under another name for a person to look at. Durable when it resolves. */
   async setAside(name: string, why: { readonly reason: string; readonly owner?: string }): Promise<void> {
-    const { disk, dir, logger, random } = this.#needs
+    const { disk, dir, logger, random } = this.#deps
     if (!(await disk.exists(`${dir}/${name}`))) return
     const { topic, partition } = parsePartitionDir(name)!
     const aside = suffixedDirName(topic, partition, random.id(), 'stray')
@@ -138,7 +138,7 @@ export class PartitionDirs {
 
   /** After a crash the directory is whole, or has a name for which the next start removes it. */
   async remove(name: string, topicId: string): Promise<void> {
-    const { disk, dir } = this.#needs
+    const { disk, dir } = this.#deps
     const { topic, partition } = parsePartitionDir(name)!
     const doomed = `${dir}/${suffixedDirName(topic, partition, topicId, 'delete')}`
     await disk.rename(`${dir}/${name}`, doomed)

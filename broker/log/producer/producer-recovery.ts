@@ -3,7 +3,7 @@
 
 import { batchBytes } from '../../../src/records/batch.ts'
 import { DamageError, type Damage } from '../segment/corruption.ts'
-import { loadSnapshot, removeSnapshots, saveProducers, type SnapshotNeeds } from './producer-snapshots.ts'
+import { loadSnapshot, removeSnapshots, saveProducers, type SnapshotDependencies } from './producer-snapshots.ts'
 import { ProducerState } from './producer-state.ts'
 import type { Segment } from '../segment/segment.ts'
 
@@ -19,29 +19,29 @@ interface ReplayedLog {
 
 /** For a log that is being opened: its batches are durable, and `names` are its files. */
 export async function recoverProducers(
-  needs: SnapshotNeeds,
+  deps: SnapshotDependencies,
   log: ReplayedLog,
   names: readonly string[]
 ): Promise<ProducerState> {
   const producers = new ProducerState()
   const active = log.segments.at(-1)!
   let { snapshots } = log
-  for (const { path, reason } of await producers.aborted.load(needs, log.logStartOffset, active.nextOffset, names)) {
-    needs.logger.error('an index of aborted transactions is damaged: it is rebuilt from the batches', {
-      topic: needs.topic,
-      partition: needs.partition,
+  for (const { path, reason } of await producers.aborted.load(deps, log.logStartOffset, active.nextOffset, names)) {
+    deps.logger.error('an index of aborted transactions is damaged: it is rebuilt from the batches', {
+      topic: deps.topic,
+      partition: deps.partition,
       path,
       reason
     })
     // Snapshots first: each one vouches for all indexes before it.
-    snapshots = await removeSnapshots(needs, () => true)
-    await needs.disk.syncDir(needs.dir)
-    await needs.disk.remove(path)
+    snapshots = await removeSnapshots(deps, () => true)
+    await deps.disk.syncDir(deps.dir)
+    await deps.disk.remove(path)
   }
   // A crash may have come between a roll and the files of the sealed segment. No later flush would write them.
-  await reloadProducers(needs, { ...log, snapshots }, producers, async (segment) => {
+  await reloadProducers(deps, { ...log, snapshots }, producers, async (segment) => {
     if (segment === active || segment.nextOffset <= producers.snapshotOffset || !producers.isComplete) return
-    await saveProducers(needs, producers, { base: segment.baseOffset, end: segment.nextOffset }, producers.snapshot())
+    await saveProducers(deps, producers, { base: segment.baseOffset, end: segment.nextOffset }, producers.snapshot())
   })
   return producers
 }
@@ -51,20 +51,20 @@ export async function recoverProducers(
  * count as seen now, since the timestamps in batches are the clients' and may be of any time.
  */
 export async function reloadProducers(
-  needs: SnapshotNeeds,
+  deps: SnapshotDependencies,
   log: ReplayedLog,
   producers: ProducerState,
   onReplayed?: (segment: Segment) => Promise<void>
 ): Promise<void> {
-  const newest = await loadSnapshot(needs, producers, log.snapshots)
+  const newest = await loadSnapshot(deps, producers, log.snapshots)
   // A snapshot does not tell which transactions ended behind the high watermark, and readers must wait for those.
   const start = log.segments[0]!.baseOffset
   const earlier = log.snapshots.filter((offset) => offset >= start && offset <= log.highWatermark)
   const goesBack = newest > log.highWatermark && producers.hasMarkers && (earlier.length > 0 || start === 0)
-  const from = goesBack ? await loadSnapshot(needs, producers, earlier) : newest
+  const from = goesBack ? await loadSnapshot(deps, producers, earlier) : newest
   producers.snapshotOffset = newest
   producers.aborted.forgetFrom(newest)
-  const nowMs = needs.clock.wallMs()
+  const nowMs = deps.clock.wallMs()
   for (const segment of log.segments) {
     if (segment.nextOffset <= from) continue
     await replay(

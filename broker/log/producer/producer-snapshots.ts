@@ -11,7 +11,7 @@ interface SnapshotPlace {
   readonly dir: string
 }
 
-export interface SnapshotNeeds extends SnapshotPlace {
+export interface SnapshotDependencies extends SnapshotPlace {
   readonly clock: Clock
   readonly logger: Logger
   readonly topic: string
@@ -68,23 +68,23 @@ export async function removeOldSnapshots(place: SnapshotPlace, offset: number): 
  * Returns the snapshot's offset, 0 without one. Rejects with DiskError.
  */
 export async function loadSnapshot(
-  needs: SnapshotNeeds,
+  deps: SnapshotDependencies,
   producers: ProducerState,
   offsets: readonly number[]
 ): Promise<number> {
   producers.clear()
   for (const offset of offsets.toReversed()) {
-    const path = pathOf(needs, offset)
-    const bytes = await readSmallBytes(needs.disk, path)
-    const wrong = bytes === undefined ? 'it is gone' : producers.load(bytes, needs.clock.wallMs())
+    const path = pathOf(deps, offset)
+    const bytes = await readSmallBytes(deps.disk, path)
+    const wrong = bytes === undefined ? 'it is gone' : producers.load(bytes, deps.clock.wallMs())
     if (wrong === undefined) return offset
-    needs.logger.warn('producer snapshot cannot be read: an older one is used', {
-      topic: needs.topic,
-      partition: needs.partition,
+    deps.logger.warn('producer snapshot cannot be read: an older one is used', {
+      topic: deps.topic,
+      partition: deps.partition,
       path,
       reason: wrong
     })
-    await needs.disk.remove(path)
+    await deps.disk.remove(path)
   }
   return 0
 }

@@ -19,7 +19,7 @@ export interface ScrubSettings {
   readonly intervalMs: number
 }
 
-export interface LogScrubberNeeds extends ScrubSettings {
+export interface LogScrubberDependencies extends ScrubSettings {
   readonly clock: Clock
   readonly timers: Timers
   readonly metrics: Metrics
@@ -33,7 +33,7 @@ interface Cursor {
 }
 
 export class LogScrubber {
-  readonly #needs: LogScrubberNeeds
+  readonly #deps: LogScrubberDependencies
   readonly #logs = new Set<HostedLog>()
   /** The logs that this pass has not finished. They take turns, so that a large one does not hold up the others. */
   readonly #unfinished = new Map<HostedLog, Cursor>()
@@ -42,10 +42,10 @@ export class LogScrubber {
   #isBusy = false
   #closed = false
 
-  constructor(needs: LogScrubberNeeds) {
-    this.#needs = needs
-    this.#nextPassMs = needs.clock.monotonicMs() + needs.intervalMs
-    this.#stepAfter(Math.min(FIRST_PASS_MS, needs.intervalMs), true)
+  constructor(deps: LogScrubberDependencies) {
+    this.#deps = deps
+    this.#nextPassMs = deps.clock.monotonicMs() + deps.intervalMs
+    this.#stepAfter(Math.min(FIRST_PASS_MS, deps.intervalMs), true)
   }
 
   /** Scrubs the records that the log has now, without waiting for the next pass; then it takes part in every one. */
@@ -64,20 +64,20 @@ export class LogScrubber {
 
   close(): void {
     this.#closed = true
-    if (this.#timer !== undefined) this.#needs.timers.cancel(this.#timer)
+    if (this.#timer !== undefined) this.#deps.timers.cancel(this.#timer)
   }
 
   #stepAfter(delayMs: number, isBusy: boolean): void {
-    if (this.#closed || this.#needs.bytesPerSecond === 0) return
-    if (this.#timer !== undefined) this.#needs.timers.cancel(this.#timer)
+    if (this.#closed || this.#deps.bytesPerSecond === 0) return
+    if (this.#timer !== undefined) this.#deps.timers.cancel(this.#timer)
     this.#isBusy = isBusy
-    this.#timer = this.#needs.timers.after(delayMs, () => {
+    this.#timer = this.#deps.timers.after(delayMs, () => {
       void this.#step()
     })
   }
 
   async #step(): Promise<void> {
-    const { bytesPerSecond, clock, intervalMs, metrics } = this.#needs
+    const { bytesPerSecond, clock, intervalMs, metrics } = this.#deps
     this.#isBusy = true
     if (clock.monotonicMs() >= this.#nextPassMs) {
       this.#nextPassMs = clock.monotonicMs() + intervalMs

@@ -4,7 +4,7 @@
 import { DiskError, type Disk, type Logger, type Timer, type Timers } from '../../../src/ports.ts'
 import type { Segment } from './segment.ts'
 
-export interface RetiredSegmentsNeeds {
+export interface RetiredSegmentsDependencies {
   readonly dir: string
   readonly disk: Disk
   readonly timers: Timers
@@ -12,11 +12,11 @@ export interface RetiredSegmentsNeeds {
 }
 
 export class RetiredSegments {
-  readonly #needs: RetiredSegmentsNeeds
+  readonly #deps: RetiredSegmentsDependencies
   readonly #waiting = new Map<Segment, Timer>()
 
-  constructor(needs: RetiredSegmentsNeeds) {
-    this.#needs = needs
+  constructor(deps: RetiredSegmentsDependencies) {
+    this.#deps = deps
   }
 
   get isEmpty(): boolean {
@@ -29,18 +29,18 @@ export class RetiredSegments {
       await segment.markDeleted()
       this.#waiting.set(
         segment,
-        this.#needs.timers.after(Math.min(delayMs, 2 ** 31 - 1), () => {
+        this.#deps.timers.after(Math.min(delayMs, 2 ** 31 - 1), () => {
           void this.#remove(segment)
         })
       )
     }
-    await this.#needs.disk.syncDir(this.#needs.dir)
+    await this.#deps.disk.syncDir(this.#deps.dir)
   }
 
   /** Removes all of them now. */
   async removeNow(): Promise<void> {
     for (const [segment, timer] of [...this.#waiting]) {
-      this.#needs.timers.cancel(timer)
+      this.#deps.timers.cancel(timer)
       await this.#remove(segment)
     }
   }
@@ -49,7 +49,7 @@ export class RetiredSegments {
   async close(): Promise<void> {
     const waiting = [...this.#waiting]
     this.#waiting.clear()
-    for (const [, timer] of waiting) this.#needs.timers.cancel(timer)
+    for (const [, timer] of waiting) this.#deps.timers.cancel(timer)
     await Promise.allSettled(waiting.map(([segment]) => segment.close()))
   }
 
@@ -59,7 +59,7 @@ export class RetiredSegments {
       await segment.remove()
     } catch (error) {
       if (!(error instanceof DiskError)) throw error
-      this.#needs.logger.warn('a deleted segment could not be removed', { path: error.path, code: error.code })
+      this.#deps.logger.warn('a deleted segment could not be removed', { path: error.path, code: error.code })
     }
   }
 }

@@ -10,7 +10,7 @@ import { STALE } from './file-pool.ts'
 import { RetiredSegments } from './retired-segments.ts'
 import type { Segment } from './segment.ts'
 
-export interface SegmentListNeeds {
+export interface SegmentListDependencies {
   readonly dir: string
   readonly disk: Disk
   readonly timers: Timers
@@ -18,14 +18,14 @@ export interface SegmentListNeeds {
 }
 
 export class SegmentList {
-  readonly #needs: SegmentListNeeds
+  readonly #deps: SegmentListDependencies
   readonly #segments: Segment[]
   #retired: RetiredSegments | undefined
   #isUnconfirmed: boolean
 
   /** `segments`: at least one. `isUnconfirmed`: they come from a summary, and nobody has looked at their files. */
-  constructor(needs: SegmentListNeeds, segments: readonly Segment[], isUnconfirmed = false) {
-    this.#needs = needs
+  constructor(deps: SegmentListDependencies, segments: readonly Segment[], isUnconfirmed = false) {
+    this.#deps = deps
     this.#segments = [...segments]
     this.#isUnconfirmed = isUnconfirmed
   }
@@ -89,7 +89,7 @@ export class SegmentList {
   }
 
   #retire(segments: readonly Segment[], deleteDelayMs: number): Promise<void> {
-    this.#retired ??= new RetiredSegments(this.#needs)
+    this.#retired ??= new RetiredSegments(this.#deps)
     return this.#retired.retire(segments, deleteDelayMs)
   }
 
@@ -110,7 +110,7 @@ export class SegmentList {
    * Rejects with DiskError: the log must then be recovered.
    */
   async replace(old: readonly Segment[], cleaned: Segment, deleteDelayMs: number): Promise<void> {
-    const { disk, dir } = this.#needs
+    const { disk, dir } = this.#deps
     const end = old.at(-1)!.nextOffset
     assert(
       this.includes(old) && cleaned.baseOffset === old[0]!.baseOffset && cleaned.nextOffset === end,
@@ -135,7 +135,7 @@ export class SegmentList {
    * files were changed while no process had them.
    */
   async checkFiles(): Promise<void> {
-    const { dir, disk } = this.#needs
+    const { dir, disk } = this.#deps
     const paths = this.#segments.map((segment) => segment.files()[0]!)
     const names = new Set(await disk.list(dir))
     if (this.#isUnconfirmed) this.#confirm(names)
@@ -148,7 +148,7 @@ export class SegmentList {
     for (const name of names) {
       const file = parseOffsetFileName(name)
       if (file?.suffix !== LOG_SUFFIX || bases.has(file.offset)) continue
-      throw new DiskError(STALE, this.#needs.dir, `${this.#needs.dir}/${name} was not there at the last stop`)
+      throw new DiskError(STALE, this.#deps.dir, `${this.#deps.dir}/${name} was not there at the last stop`)
     }
     for (const segment of this.#segments) segment.confirmFiles()
     this.#isUnconfirmed = false

@@ -3,6 +3,7 @@
 import type { Command } from 'commander'
 
 import { weirError, WeirError } from '../../base/error-code.ts'
+import type { TopicPartition } from '../../base/topic-partition.ts'
 import type { Admin, CompactionProgress, PartitionListing } from '../../client/types.ts'
 import { collectText, parseIds, parseTopicPartition, UsageError } from '../parse.ts'
 import { option, type CommandRun, type CommandLine } from '../command-run.ts'
@@ -23,10 +24,6 @@ interface MoveOptions {
 interface ElectOptions {
   readonly unclean?: boolean
   readonly yes?: boolean
-}
-interface Place {
-  readonly topic: string
-  readonly partition: number
 }
 
 export function addPartition(program: Command, cli: CommandLine): void {
@@ -117,7 +114,7 @@ async function listCompaction(run: CommandRun, admin: Admin, listed: readonly Pa
 }
 
 /** Waits for the move, which continues after the deadline. */
-async function move(run: CommandRun, place: Place, { to, cancel }: MoveOptions): Promise<void> {
+async function move(run: CommandRun, place: TopicPartition, { to, cancel }: MoveOptions): Promise<void> {
   if ((to === undefined) === (cancel !== true)) throw new UsageError('give either --to or --cancel')
   const { admin } = await run.connect()
   const name = `${place.topic}:${place.partition}`
@@ -164,7 +161,7 @@ async function moves(run: CommandRun): Promise<void> {
   )
 }
 
-async function producers(run: CommandRun, place: Place): Promise<void> {
+async function producers(run: CommandRun, place: TopicPartition): Promise<void> {
   const { admin } = await run.connect()
   const active = await admin.describeProducers(place)
   await run.print({ ...place, producers: active }, () =>
@@ -181,7 +178,7 @@ async function producers(run: CommandRun, place: Place): Promise<void> {
   )
 }
 
-async function elect(run: CommandRun, place: Place, options: ElectOptions): Promise<void> {
+async function elect(run: CommandRun, place: TopicPartition, options: ElectOptions): Promise<void> {
   const unclean = options.unclean === true
   const name = `${place.topic}:${place.partition}`
   if (

@@ -6,7 +6,7 @@ import { methods } from '../../rpc/protos.ts'
 import { errorOf } from '../../rpc/status-codec.ts'
 import type { ClusterClient } from '../cluster/cluster-client.ts'
 import { callLeader } from '../cluster/leader-call.ts'
-import type { TopicPartition } from '../topic-partition.ts'
+import type { TopicPartition } from '../../base/topic-partition.ts'
 import type { TransactionDescription, TransactionListing } from '../transaction/transaction-types.ts'
 
 export class TransactionAdmin {

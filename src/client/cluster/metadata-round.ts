@@ -4,7 +4,7 @@ import { fault, WeirError } from '../../base/error-code.ts'
 import { deferred } from '../../base/async.ts'
 import type { Lifetime } from '../lifetime.ts'
 
-export interface RoundNeeds {
+export interface RoundDependencies {
   readonly lifetime: Lifetime
   /** Resolves with undefined when the node gave metadata, or with the brokers to ask when it is a controller. */
   ask(address: string): Promise<readonly string[] | undefined>
@@ -13,7 +13,7 @@ export interface RoundNeeds {
 }
 
 /** Resolves when one node gave metadata; rejects when every node failed. */
-export async function metadataRound(needs: RoundNeeds, first: readonly string[]): Promise<void> {
+export async function metadataRound(needs: RoundDependencies, first: readonly string[]): Promise<void> {
   const queue = [...first]
   const asked = new Set<string>()
   const taken = deferred<void>()

@@ -1,7 +1,7 @@
 // The public types of the SDK for consumers, on their own and in groups.
 
 import type { WeirError } from '../../base/error-code.ts'
-import type { TopicPartition } from '../topic-partition.ts'
+import type { TopicPartition } from '../../base/topic-partition.ts'
 
 /**
  * A place in a partition: 'start' and 'end' of what is readable now, an offset, the first record with this or a

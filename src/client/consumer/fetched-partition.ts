@@ -1,7 +1,7 @@
 // State of one partition of a consumer: what was handed out, what was fetched, and whether it is paused or failed.
 
 import type { WeirError } from '../../base/error-code.ts'
-import type { TopicPartition } from '../topic-partition.ts'
+import type { TopicPartition } from '../../base/topic-partition.ts'
 import type { Position } from '../types.ts'
 
 /** A partition of one particular topic, as opposed to a deleted or later topic of the same name. */

@@ -7,7 +7,7 @@ import type { ConsumerSettings } from './consumer-settings.ts'
 import { asWeirError, worthRetrying } from '../errors.ts'
 import type { Lifetime } from '../lifetime.ts'
 import { resolvePositions } from './offset-lookup.ts'
-import type { TopicPartition } from '../topic-partition.ts'
+import type { TopicPartition } from '../../base/topic-partition.ts'
 import type { Position } from '../types.ts'
 
 /** Limit of one lookup at one leader, ms. */

@@ -18,7 +18,7 @@ import { GroupOffsets } from './group-offsets.ts'
 import { PrecommittedRecords } from './precommitted-records.ts'
 import { RecordReader } from '../consumer/record-reader.ts'
 import { StartLookup, type FoundStart, type StartRequest } from '../consumer/start-lookup.ts'
-import type { TopicPartition } from '../topic-partition.ts'
+import type { TopicPartition } from '../../base/topic-partition.ts'
 import { MemberTransactions, type TransactionOffsets } from '../transaction/transaction-offsets.ts'
 import type { ConsumedRecord, GroupConsumer, GroupConsumerOptions, Position } from '../consumer/consumer-types.ts'
 

@@ -2,7 +2,7 @@
 
 import type { GroupConsumer } from '../consumer/consumer-types.ts'
 import type { Delivery, OutgoingRecord, ProducerOptions } from '../producer/producer-types.ts'
-import type { TopicPartition } from '../topic-partition.ts'
+import type { TopicPartition } from '../../base/topic-partition.ts'
 
 export interface TransactionalProducerOptions extends Omit<ProducerOptions, 'acks' | 'idempotent'> {
   /**

@@ -122,7 +122,7 @@ class Member {
     this.#coordinator = new CoordinatorClient(swarm.cluster, name, group.groupId, () => this.#random)
     this.#connections = new KafkaConnections(swarm, name, 1_000)
     const partitions = () => this.#logs.map(({ identity }) => identity)
-    const needs = {
+    const deps = {
       ...group,
       coordinator: this.#coordinator,
       get partitions() {
@@ -132,9 +132,7 @@ class Member {
     }
     let ids = 0
     this.#membership =
-      group.groupId === 'classic'
-        ? new ClassicMembership(needs)
-        : new ConsumerMembership(needs, () => `${name}-${++ids}`)
+      group.groupId === 'classic' ? new ClassicMembership(deps) : new ConsumerMembership(deps, () => `${name}-${++ids}`)
   }
 
   async run(): Promise<void> {

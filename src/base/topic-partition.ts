@@ -1,4 +1,4 @@
-// The public type that names one partition.
+// Identifies one partition of a topic. The SDK exports this type.
 
 export interface TopicPartition {
   readonly topic: string
