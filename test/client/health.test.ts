@@ -68,7 +68,7 @@ describe('assessHealth', () => {
   })
 
   it('has every code in the manual', () => {
-    const manual = read('docs/operations.md')
+    const manual = read('docs/monitoring.md')
     for (const code of ['no-quorum', 'no-brokers', ...Object.keys(CASES)]) {
       expect(manual).to.contain(`\`${code}\``)
     }

@@ -104,7 +104,7 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
   {
     here:
       'A topic whose name is among the last 10,000 deleted starts at a high leader epoch; so does every new topic ' +
-      'after a [recovery of the quorum](operations.md#recovering-the-quorum), until 10,000 more are deleted. Other ' +
+      'after a [recovery of the quorum](recovery.md#recovering-the-quorum), until 10,000 more are deleted. Other ' +
       'topics start at 0, as may one whose name an earlier release deleted',
     kafka: 'always at 0',
     why: "clients that remember an epoch for the name would ignore the new topic's leaders",
@@ -208,7 +208,7 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
   {
     here: '`__consumer_offsets` gets its missing replicas by itself when there are more brokers',
     kafka: 'by hand',
-    why: '[Operations](operations.md#committed-offsets)',
+    why: '[Operations](operations.md#the-offsets-topic)',
     cost: 'the topic is copied once to each new replica'
   },
   {
@@ -353,7 +353,7 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
     cost: 'none: Java and librdkafka sort the list'
   },
   {
-    here: 'A replica that missed tombstones or transaction markers is [rebuilt](operations.md#compacted-topics)',
+    here: 'A replica that missed tombstones or transaction markers is [rebuilt](operations.md#log-compaction-and-tombstones)',
     kafka: 'it keeps deleted keys and open transactions',
     why: 'it may become the leader',
     cost: 'the partition is copied again; a dead follower delays the removal of tombstones on its leader'
@@ -369,7 +369,7 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
   {
     here:
       'A broker accepts 1,000 connections, 500 from one address, unless [configured](configuration.md#brokers) ' +
-      'otherwise; fewer with a low [limit on open files](operations.md#open-files)',
+      'otherwise; fewer with a low [limit on open files](troubleshooting.md#too-many-open-files)',
     kafka: 'no limit',
     why: 'a broker bounds everything that it holds',
     cost: 'further connections are closed at once; all clients behind one proxy or NAT share the 500'
@@ -395,7 +395,7 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
   {
     here: 'A broker whose volume is nearly full rejects records and serves everything else',
     kafka: 'the log directory goes offline when it is full, and the broker stops with its last one',
-    why: 'see [full disks](operations.md#full-disks)',
+    why: 'see [full disks](troubleshooting.md#disk-full)',
     cost:
       'the last 5 % of the volume, at most 256 MiB, stays unused; producers get a retriable error unless another ' +
       'replica has room'

@@ -1,11 +1,11 @@
-// The pages of the manual, and their generated parts: what stands between `<!-- made: NAME -->` and `<!-- end -->`.
+// The pages of the manual, and their generated parts: what stands between `<!-- generated: NAME -->` and `<!-- end -->`.
 
 import { readdirSync, readFileSync } from 'node:fs'
 
 import { repoPath } from '../support/paths.ts'
 import { PARTS } from './parts.ts'
 
-const PART = /^(<!-- made: (\S+) -->\n).*?^(<!-- end -->)$/gms
+const PART = /^(<!-- generated: (\S+) -->\n).*?^(<!-- end -->)$/gms
 
 /** Paths from the root of the repository. */
 export function pages(): readonly string[] {

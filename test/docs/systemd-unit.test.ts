@@ -1,4 +1,4 @@
-// The systemd unit of docs/operations.md, checked against the installed command.
+// The systemd unit of docs/deployment.md, checked against the installed command.
 
 import { expect } from 'chai'
 import { spawn } from 'node:child_process'
@@ -14,7 +14,7 @@ import { PROCESS_TIMEOUT_MS } from '../support/timeouts.ts'
 import { codeBlocks } from './markdown.ts'
 import { read } from './pages.ts'
 
-const PAGE = read('docs/operations.md')
+const PAGE = read('docs/deployment.md')
 const UNIT = codeBlocks(PAGE, 'ini')[0]!
 const setting = (name: string) => new RegExp(`^${name}=(.*)$`, 'm').exec(UNIT)![1]!
 

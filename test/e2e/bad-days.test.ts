@@ -1,4 +1,4 @@
-// Procedures of docs/operations.md for controllers that are down and for a disk that is in doubt.
+// Procedures of docs/recovery.md for controllers that are down and for a disk that is in doubt.
 
 import { renameSync } from 'node:fs'
 import { join } from 'node:path'
