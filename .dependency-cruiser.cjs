@@ -56,6 +56,7 @@ const NPM_HOMES = {
   re2js: ['broker/wiring/topic-pattern[.]ts$'],
   commander: ['src/cli/'],
   'cli-progress': ['src/cli/'],
+  'string-width': ['src/cli/output/table[.]ts$'],
   '@peculiar/x509|reflect-metadata': ['src/cli/'],
   jose: ['src/os/(token|signing)-keys[.]ts$']
 }

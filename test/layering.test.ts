@@ -96,6 +96,7 @@ const PLANTED: readonly (readonly [string, string, string])[] = [
   ['broker/p49.ts', 'yaml', 'yaml stays at home'],
   ['broker/p50.ts', 'commander', 'commander stays at home'],
   ['broker/p51.ts', 'cli-progress', 'cli-progress stays at home'],
+  ['broker/p79.ts', 'string-width', 'string-width stays at home'],
   ['broker/p66.ts', 'reflect-metadata', '@peculiar/x509|reflect-metadata stays at home'],
   ['broker/p68.ts', 'jose', 'jose stays at home'],
   ['broker/group/p55.ts', 're2js', 're2js stays at home'],

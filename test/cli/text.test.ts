@@ -49,6 +49,11 @@ describe('table', () => {
     ).to.equal('A             B\nx\\u001b[2J\\n  -\n-             -\n')
   })
 
+  it('aligns wide characters, emoji and combining marks by their terminal width', () => {
+    const rows = ['東京', '🚀', 'e\u0301'].map((name) => [name, 1])
+    expect(table(['name', 'n'], rows)).to.equal('NAME  N\n東京  1\n🚀    1\ne\u0301     1\n')
+  })
+
   it('stands without rows', () => {
     expect(table(['a', 'b'], [])).to.equal('A  B\n')
   })

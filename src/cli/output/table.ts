@@ -1,6 +1,12 @@
 // Tables for people: columns as wide as their widest cell, numbers to the right.
 
+import { createRequire } from 'node:module'
+import type stringWidth from 'string-width'
+
 import { printable } from '../../base/printable.ts'
+
+const PRINTABLE_ASCII = /^[ -~]*$/
+let measureWidth: typeof stringWidth | undefined
 
 export type Cell = string | number | boolean | null | undefined
 
@@ -38,7 +44,9 @@ function textOf(cell: Cell): string {
   return isNothing(cell) ? '-' : printable(String(cell))
 }
 
-/** Approximate width on a terminal: the number of code points. */
+/** Returns the width of `text` in terminal columns. The library is loaded only for non-ASCII text, which is rare. */
 function width(text: string): number {
-  return Array.from(text).length
+  if (PRINTABLE_ASCII.test(text)) return text.length
+  measureWidth ??= createRequire(import.meta.url)('string-width') as typeof stringWidth
+  return measureWidth(text)
 }
