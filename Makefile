@@ -98,7 +98,7 @@ bench: build
 bench-kafka: build
 	@node dist/test/bench/peers/kafka/main.js
 
-# Where a broker's time goes under Kafka clients, as flame graphs in test/bench/profiles. NAME=before keeps two apart.
+# Records CPU profiles of a broker under Kafka clients in .cache/profiles. NAME=before adds a prefix to the file names.
 profile: build
 	@node dist/test/bench/profile/main.js
 

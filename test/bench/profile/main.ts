@@ -1,9 +1,9 @@
-// `make profile`: where a broker's time goes while a Kafka client produces or consumes, as flame graphs in
-// test/bench/profiles. NAME=text goes into the file names, to keep a picture from before a change.
+// `make profile`: records CPU profiles of a broker while a Kafka client produces and consumes. Open the .cpuprofile
+// files in .cache/profiles with Chrome DevTools or speedscope. NAME=text adds a prefix to the file names.
 
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { mkdirSync } from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 
 import { LocalCluster } from '../../../src/cli/local/local-cluster.ts'
@@ -11,13 +11,12 @@ import type { LocalNode } from '../../../src/cli/local/local-node.ts'
 import { connect } from '../../../src/client/index.ts'
 import { NODE_FLAGS } from '../../../src/node/flags.ts'
 import { findJars } from '../../interop/jars.ts'
-import { builtPath, makeTempDir, repoPath } from '../../support/paths.ts'
+import { builtPath, repoPath } from '../../support/paths.ts'
 import { KafkaClients } from '../peers/kafka/clients.ts'
 import { weirSide } from '../peers/kafka/side.ts'
-import { flameGraph, frameTree, type CpuProfile } from './flame.ts'
 
 const POM = 'test/bench/peers/kafka/pom.xml'
-const DIR = repoPath('test/bench/profiles')
+const DIR = repoPath('.cache/profiles')
 const PARTITIONS = 6
 const RECORDS = 300_000
 const READ_TIMES = 4
@@ -66,24 +65,24 @@ async function main(): Promise<void> {
 
 /** The broker is started anew under V8's profiler for the time of `run`. */
 async function profiled(broker: LocalNode, what: string, run: () => Promise<unknown>): Promise<void> {
-  const dir = makeTempDir('profile')
+  const file = `${[process.env['NAME'], what].filter(Boolean).join('-')}.cpuprofile`
+  mkdirSync(DIR, { recursive: true })
   broker.expectEnd()
   broker.kill('SIGTERM')
   await broker.exited
-  const beganMs = performance.now()
   const child = spawn(
     process.execPath,
     [
       ...NODE_FLAGS,
       '--cpu-prof',
-      `--cpu-prof-dir=${dir.path}`,
+      `--cpu-prof-dir=${DIR}`,
+      `--cpu-prof-name=${file}`,
       builtPath('broker/main.ts'),
       '--config',
       broker.configFile
     ],
     { stdio: 'ignore' }
   )
-  let readyMs = 0
   try {
     while (
       !(await fetch(`http://${broker.http}/health`).then(
@@ -93,21 +92,14 @@ async function profiled(broker: LocalNode, what: string, run: () => Promise<unkn
     ) {
       if (child.exitCode !== null) throw new Error(`the broker under the profiler ended with ${child.exitCode}`)
     }
-    readyMs = performance.now() - beganMs
     await run()
   } finally {
     child.kill('SIGTERM')
     await once(child, 'exit')
   }
-  const [file] = readdirSync(dir.path)
-  const profile = JSON.parse(readFileSync(`${dir.path}/${file!}`, 'utf8')) as CpuProfile
-  dir.remove()
   await broker.start()
   await broker.ready()
-  const name = [process.env['NAME'], what].filter(Boolean).join('-')
-  mkdirSync(DIR, { recursive: true })
-  writeFileSync(`${DIR}/${name}.svg`, flameGraph(frameTree(profile, readyMs), `one of three brokers, ${what}`))
-  process.stdout.write(`${DIR}/${name}.svg\n`)
+  process.stdout.write(`${DIR}/${file}\n`)
 }
 
 await main()
