@@ -6,7 +6,6 @@ import { DRILLS } from '../../src/drill/scripts.ts'
 import { nodeDisk } from '../../src/os/node-disk.ts'
 import { systemClock, systemTimers } from '../../src/os/system.ts'
 import type { Line } from './line.ts'
-import { KAFKA } from './peers.ts'
 import type { Stage } from './stage.ts'
 
 const RATE = 1_000
@@ -16,19 +15,18 @@ const TIMEOUT_MS = 30_000
 interface Expected {
   readonly p50: number
   readonly p99: number
-  readonly peer?: { readonly p50: number; readonly max: number }
 }
 
 export async function killLeaderRow(stage: Stage): Promise<Line[]> {
-  return gapLines(await drill(stage, 'kill-leader'), { p50: 300, p99: 800, peer: KAFKA.killLeader })
+  return gapLines(await drill(stage, 'kill-leader'), { p50: 300, p99: 800 })
 }
 
 export async function killFollowerRow(stage: Stage): Promise<Line[]> {
-  return gapLines(await drill(stage, 'kill-follower'), { p50: 300, p99: 800, peer: KAFKA.killFollower })
+  return gapLines(await drill(stage, 'kill-follower'), { p50: 300, p99: 800 })
 }
 
 export async function pauseLeaderRow(stage: Stage): Promise<Line[]> {
-  return gapLines(await drill(stage, 'pause-leader'), { p50: 1_000, p99: 1_800, peer: KAFKA.pauseLeader })
+  return gapLines(await drill(stage, 'pause-leader'), { p50: 1_000, p99: 1_800 })
 }
 
 export async function killControllerRow(stage: Stage): Promise<Line[]> {
@@ -51,22 +49,20 @@ export async function killControllerRow(stage: Stage): Promise<Line[]> {
   ]
 }
 
-function gapLines(report: DrillReport, { p50, p99, peer }: Expected): Line[] {
+function gapLines(report: DrillReport, { p50, p99 }: Expected): Line[] {
   const { unavailableMs } = report
   return [
     {
       figure: `${report.drill}: unavailable, p50`,
       value: unavailableMs.p50,
       unit: 'ms',
-      aim: { most: p50 },
-      ...(peer === undefined ? {} : { peer: peer.p50 })
+      aim: { most: p50 }
     },
     {
       figure: `  p99 of ${report.trials}`,
       value: unavailableMs.p99,
       unit: 'ms',
       aim: { most: p99 },
-      ...(peer === undefined ? {} : { peer: peer.max }),
       note: verdictText(report)
     }
   ]

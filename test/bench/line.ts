@@ -9,8 +9,6 @@ export interface Line {
   readonly unit: string
   /** Our goal: an upper or a lower limit. */
   readonly aim?: { readonly most: number } | { readonly least: number }
-  /** Kafka's figure of the same thing on this machine, in the same unit. */
-  readonly peer?: number
   /** What the machine itself can do, in the same unit, taken in the same run. */
   readonly limit?: number | undefined
   /** CPU time used by other programs during the measurement, percent of all cores. */
@@ -32,7 +30,7 @@ const OTHER_LOAD_NOTED = 5
 
 export function linesText(lines: readonly RowLine[]): string {
   return table(
-    ['row', 'figure', 'measured', 'unit', 'aim', 'met', 'Kafka', 'machine', 'note'],
+    ['row', 'figure', 'measured', 'unit', 'aim', 'met', 'machine', 'note'],
     lines.map((line) => [
       line.row,
       line.figure,
@@ -40,7 +38,6 @@ export function linesText(lines: readonly RowLine[]): string {
       line.unit,
       aimText(line),
       metText(line),
-      numberText(line.peer),
       numberText(line.limit),
       noteText(line)
     ])

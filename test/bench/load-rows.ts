@@ -14,10 +14,12 @@ import { withTopic } from '../../src/bench/topic.ts'
 import type { Load } from '../../src/bench/context.ts'
 import type { LocalCluster } from '../../src/cli/local/local-cluster.ts'
 import type { Line } from './line.ts'
-import { KAFKA } from './peers.ts'
 import { rssMib } from './process-figures.ts'
 import type { Stage } from './stage.ts'
 
+/** Goals in records per second, by flush mode and batch size. */
+const PRODUCE_GOALS = { sync: { 16_384: 7_392, 131_072: 30_000 }, replicated: { 16_384: 28_000, 131_072: 80_000 } }
+const LATENCY_GOALS_MS = { sync: { p50: 7.38, p99: 28.4 }, replicated: { p50: 4.49, p99: 14 } }
 const PRODUCE_MS = 4_000
 const LATENCY_MS = 8_000
 const FILL_MS = 15_000
@@ -55,22 +57,19 @@ export async function produceRow(stage: Stage): Promise<Line[]> {
       const raw = await benchRawProduce(context, load)
       const otherLoad = endOthers()
       const what = `produce 1 KiB, RF 3, ${flushMode}, ${batchBytes / 1024} KiB batches`
-      const peer = KAFKA.produce[flushMode][batchBytes]
       stage.options.say(`${what}: ${sdk.recordsPerSecond} records/s`)
       lines.push(
         {
           figure: what,
           value: sdk.recordsPerSecond,
           unit: 'records/s',
-          aim: { least: peer.recordsPerSecond },
-          peer: peer.recordsPerSecond,
+          aim: { least: PRODUCE_GOALS[flushMode][batchBytes] },
           otherLoad
         },
         {
           figure: '  the same',
           value: sdk.mbPerSecond,
           unit: 'MB/s',
-          peer: peer.mbPerSecond,
           limit: flushMode === 'sync' ? perBatch : loopbackMbPerSecond,
           note: flushMode === 'sync' ? 'machine: 3 loops of one fdatasync a batch, each' : 'machine: loopback TCP'
         },
@@ -128,7 +127,6 @@ export async function fetchRow(stage: Stage): Promise<Line[]> {
         value: warm.mbPerSecond,
         unit: 'MB/s',
         aim: { least: 200 },
-        peer: KAFKA.fetchMbPerSecond,
         limit: loopbackMbPerSecond,
         otherLoad
       },
@@ -181,19 +179,18 @@ export async function latencyRow(stage: Stage): Promise<Line[]> {
       RATE
     )
     const otherLoad = endOthers()
-    const peer = KAFKA.latency[flushMode]
+    const goal = LATENCY_GOALS_MS[flushMode]
     const what = `${RATE.toLocaleString('en-US')} records/s, ${flushMode}`
     lines.push(
       {
         figure: `${what}: due to acknowledged, p50`,
         value: produceMs.p50,
         unit: 'ms',
-        aim: { most: peer.p50 },
-        peer: peer.p50,
+        aim: { most: goal.p50 },
         limit: flushMode === 'sync' ? disk.syncP50Ms : undefined,
         otherLoad
       },
-      { figure: '  p99', value: produceMs.p99, unit: 'ms', aim: { most: peer.p99 }, peer: peer.p99 },
+      { figure: '  p99', value: produceMs.p99, unit: 'ms', aim: { most: goal.p99 } },
       { figure: '  max', value: produceMs.max, unit: 'ms' },
       { figure: '  due to consumed, p50', value: consumeMs.p50, unit: 'ms' },
       { figure: '  p99', value: consumeMs.p99, unit: 'ms' }
@@ -206,7 +203,7 @@ export async function partitionsRow(stage: Stage): Promise<Line[]> {
   const { createMs, ledMs, deleteMs } = await benchPartitions(await stage.context(), 1_000, 3)
   return [
     { figure: '1,000 partitions, RF 3: committed', value: createMs, unit: 'ms' },
-    { figure: '  all led', value: ledMs, unit: 'ms', aim: { most: 5_000 }, peer: KAFKA.thousandPartitionsMs },
+    { figure: '  all led', value: ledMs, unit: 'ms', aim: { most: 5_000 } },
     { figure: '  deleted', value: deleteMs, unit: 'ms' }
   ]
 }

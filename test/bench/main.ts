@@ -1,5 +1,5 @@
-// `make bench`: what matters, measured on clusters of real processes, beside what we aim at, what Kafka does, and what
-// the machine can do. About four minutes.
+// `make bench`: measures clusters of real processes and prints each result with its goal and the limit of the machine.
+// Takes about four minutes. `make bench-kafka` compares with Kafka.
 //
 // BENCH=row,row picks rows; TRIALS=n drills each fault n times (5); SOAK=seconds for the long run (20); BENCH_NICE=-10
 // gives our processes more weight on a machine that others use; `--format json` prints one document.
@@ -118,10 +118,7 @@ async function main(args: readonly string[]): Promise<void> {
     const document = lines.map((line) => ({ ...line, met: isMet(line) }))
     process.stdout.write(`${JSON.stringify({ machine, seconds, lines: document })}\n`)
   } else {
-    process.stdout.write(
-      `\n${linesText(lines)}\n${machine}; ${seconds} s. Kafka: 4.4.0 on the machine that ` +
-        'test/bench/peers.ts tells of.\n'
-    )
+    process.stdout.write(`\n${linesText(lines)}\n${machine}; ${seconds} s\n`)
   }
 }
 

@@ -10,7 +10,6 @@ import { startCluster } from '../../src/testing/cluster.ts'
 import { median } from '../support/numbers.ts'
 import { builtPath } from '../support/paths.ts'
 import type { Line } from './line.ts'
-import { KAFKA } from './peers.ts'
 import { idleCpuPercent, rssMib } from './process-figures.ts'
 import { pidsOf, type Stage } from './stage.ts'
 
@@ -43,8 +42,7 @@ export async function startRow({ options }: Stage): Promise<Line[]> {
       figure: 'exec to first record acknowledged',
       value: median(first),
       unit: 'ms',
-      aim: { most: 3_500 },
-      peer: KAFKA.startMs
+      aim: { most: 3_500 }
     },
     { figure: 'weir up --secure: ready so much later', value: median(secure), unit: 'ms', aim: { most: 1_000 } },
     { figure: 'SIGTERM to all drained and gone', value: median(stopped), unit: 'ms' }
@@ -133,8 +131,7 @@ export async function idleRow(stage: Stage): Promise<Line[]> {
       figure: 'RSS of an idle broker (largest)',
       value: most(cluster.brokers),
       unit: 'MiB',
-      aim: { most: 120 },
-      peer: KAFKA.idleRssMib
+      aim: { most: 120 }
     },
     {
       figure: 'RSS of an idle controller (largest)',
@@ -146,8 +143,7 @@ export async function idleRow(stage: Stage): Promise<Line[]> {
       figure: 'CPU of six idle processes',
       value: cpuPercent,
       unit: '% of a core',
-      aim: { most: 13.6 },
-      peer: KAFKA.idleCpuPercent
+      aim: { most: 13.6 }
     }
   ]
 }

@@ -21,6 +21,7 @@ import { INTENDED_DIFFERENCES } from '../differential/intended-differences.ts'
 import { APIS } from '../kafka/apis.ts'
 import { repoPath } from '../support/paths.ts'
 import { commands, globalOptions } from './command-line.ts'
+import { comparisonTables, headlineTable } from './figures.ts'
 import { code, table } from './markdown.ts'
 
 /** By the name that a page gives between its markers. */
@@ -44,6 +45,8 @@ export const PARTS: Readonly<Record<string, () => string>> = {
   'admin-methods': () => methods('admin.proto', 'Admin'),
   'node-methods': () => methods('node.proto', 'Node'),
   'transactions-methods': () => methods('transactions.proto', 'Transactions'),
+  'headline-figures': headlineTable,
+  'kafka-comparison': comparisonTables,
   errors: errors,
   permissions: permissions,
   metrics: () =>

@@ -1,9 +1,9 @@
-// `make bench-kafka`: a real Kafka and Weir on this machine, in turn under the same clients; prints the ratios and
-// writes them to test/bench/RESULTS.md. Over an hour.
+// `make bench-kafka`: runs the same clients against a real Kafka and against Weir on this machine, prints the ratios
+// and saves them in test/bench/results.json. A full run takes more than an hour. Run `make docs` afterwards.
 //
-// ONLY=match,match picks some, the others keep their lines; ROUNDS=n plays each n times (3).
+// ONLY=name,name selects benchmarks; the others keep their results. ROUNDS=n repeats each n times (default 3).
 
-import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { mkdirSync, rmSync } from 'node:fs'
 import { cpus } from 'node:os'
 
 import { LocalCluster } from '../../../../src/cli/local/local-cluster.ts'
@@ -11,16 +11,16 @@ import { secureNodes } from '../../../../src/cli/secure/secure-files.ts'
 import { table } from '../../../../src/cli/output/table.ts'
 import { connect } from '../../../../src/client/index.ts'
 import { findJars } from '../../../interop/jars.ts'
-import { repoPath } from '../../../support/paths.ts'
 import { KafkaClients } from './clients.ts'
 import { KafkaCluster } from './kafka-cluster.ts'
-import { play, type Spread, type Verdict } from './match.ts'
+import { play, type Verdict } from './match.ts'
 import { matches, warmUp } from './matches.ts'
+import { formatSpread, saveResults } from './results.ts'
 import { DIR, kafkaSide, weirSide } from './side.ts'
 
 const POM = 'test/bench/peers/kafka/pom.xml'
 const PORT = 19_392
-const RESULTS = repoPath('test/bench/RESULTS.md')
+const MACHINE = `${cpus().length} × ${cpus()[0]?.model ?? '?'}, Node.js ${process.version}`
 
 function say(text: string): void {
   process.stderr.write(`${text}\n`)
@@ -65,11 +65,13 @@ async function main(): Promise<void> {
     const verdicts: Verdict[] = []
     for (const [name, match] of all) {
       if (!only.includes(name)) continue
-      verdicts.push(...(await played(name, () => play(match, sides, rounds, say))))
-      writeFileSync(RESULTS, document(verdicts))
+      const results = await played(name, () => play(match, sides, rounds, say))
+      const date = new Date().toISOString().slice(0, 10)
+      saveResults(results.map((result) => ({ benchmark: name, ...result, date, machine: MACHINE })))
+      verdicts.push(...results)
     }
     await weir.close()
-    process.stdout.write(`\n${tableOf(verdicts)}\n${conditions(rounds)}\n`)
+    process.stdout.write(`\n${tableOf(verdicts)}\n${MACHINE}\n`)
   } finally {
     clients.close()
     await Promise.all([kafka.close(), cluster.close()])
@@ -96,52 +98,16 @@ function cells(verdict: Verdict): string[] {
   return [
     verdict.title,
     verdict.unit,
-    spreadText(verdict.kafka),
-    spreadText(verdict.weir),
-    spreadText(verdict.measured),
+    formatSpread(verdict.kafka),
+    formatSpread(verdict.weir),
+    formatSpread(verdict.measured),
     ceiling === undefined ? goal : `${goal}, and Weir ≤ ${ceiling}`,
     verdict.met ? 'yes' : 'no'
   ]
 }
 
-/** min / median / max. */
-function spreadText({ min, median, max }: Spread): string {
-  return [min, median, max].map((value) => String(Number(value.toPrecision(3)))).join(' / ')
-}
-
 function tableOf(verdicts: readonly Verdict[]): string {
   return table(HEAD, verdicts.map(cells))
-}
-
-/** Of one line: lines may come from different days. */
-function conditions(rounds: number): string {
-  return (
-    `${new Date().toISOString().slice(0, 10)}, ${cpus().length} × ${cpus()[0]?.model ?? '?'}, ` +
-    `Node ${process.version}, ${rounds} ${rounds === 1 ? 'round' : 'rounds'}`
-  )
-}
-
-/** Lines of matches that were not played stay as they are. */
-function document(verdicts: readonly Verdict[]): string {
-  const row = (of: readonly string[]) => `| ${of.join(' | ')} |`
-  const keyOf = (line: string) => line.split(' | ', 2).join()
-  const old = existsSync(RESULTS) ? readFileSync(RESULTS, 'utf8').split('\n') : []
-  const rows = new Map(
-    old
-      .filter((line) => line.startsWith('| '))
-      .slice(2)
-      .map((line) => [keyOf(line), line])
-  )
-  for (const verdict of verdicts) {
-    const line = row([...cells(verdict), conditions(verdict.rounds)])
-    rows.set(keyOf(line), line)
-  }
-  const head = [...HEAD, 'when']
-  return (
-    '# Weir beside Kafka\n\nWritten by `make bench-kafka`: the same unmodified Kafka clients against both, on one ' +
-    'machine, in turn; Kafka 4.4.0; min / median / max; the other cluster idles meanwhile.\n\n' +
-    [row(head), row(head.map(() => '---')), ...rows.values(), ''].join('\n')
-  )
 }
 
 await main()

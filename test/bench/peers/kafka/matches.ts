@@ -44,88 +44,88 @@ export function matches(clients: KafkaClients): ReadonlyMap<string, Match> {
   const all: Readonly<Record<string, Match>> = {
     'rf3-default': produce(
       clients,
-      'RF 3, acks=all, client defaults: flush before ack against page cache',
+      'Produce, RF 3, acks=all, client defaults: only Weir fsyncs',
       { weir: 'fsync', kafka: 'page cache' },
       { properties: DEFAULTS, replicas: 3, bytes: 1024, least: 1.5, cpu: 0.5 }
     ),
     'rf3-tuned': produce(
       clients,
-      'RF 3, acks=all, 128 KiB batches: flush before ack against page cache',
+      'Produce, RF 3, acks=all, 128 KiB batches: only Weir fsyncs',
       { weir: 'fsync', kafka: 'page cache' },
       { properties: TUNED, replicas: 3, bytes: 1024, least: 1.5, cpu: 0.4 }
     ),
     'rf3-fsync-default': produce(
       clients,
-      'RF 3, acks=all, client defaults: both flush before ack',
+      'Produce, RF 3, acks=all, client defaults: both fsync',
       { weir: 'fsync', kafka: 'fsync' },
       { properties: DEFAULTS, replicas: 3, bytes: 1024, least: 5 }
     ),
     'rf3-fsync-tuned': produce(
       clients,
-      'RF 3, acks=all, 128 KiB batches: both flush before ack',
+      'Produce, RF 3, acks=all, 128 KiB batches: both fsync',
       { weir: 'fsync', kafka: 'fsync' },
       { properties: TUNED, replicas: 3, bytes: 1024, least: 2.5 }
     ),
     'rf1-acks1-100': produce(
       clients,
-      'RF 1, acks=1, 100 B, page cache both',
+      'Produce, RF 1, acks=1, 100-byte records: neither fsyncs',
       { weir: 'page cache', kafka: 'page cache' },
       { properties: ['acks=1'], replicas: 1, bytes: 100, least: 1 }
     ),
     'rf1-acks1-1024': produce(
       clients,
-      'RF 1, acks=1, 1 KiB, page cache both',
+      'Produce, RF 1, acks=1, 1 KiB records: neither fsyncs',
       { weir: 'page cache', kafka: 'page cache' },
       { properties: ['acks=1'], replicas: 1, bytes: 1024, least: 1 }
     ),
     'rf1-all-100': produce(
       clients,
-      'RF 1, acks=all, 100 B, page cache both',
+      'Produce, RF 1, acks=all, 100-byte records: neither fsyncs',
       { weir: 'page cache', kafka: 'page cache' },
       { properties: DEFAULTS, replicas: 1, bytes: 100, least: 1 }
     ),
     'rf1-all-1024': produce(
       clients,
-      'RF 1, acks=all, 1 KiB, page cache both',
+      'Produce, RF 1, acks=all, 1 KiB records: neither fsyncs',
       { weir: 'page cache', kafka: 'page cache' },
       { properties: DEFAULTS, replicas: 1, bytes: 1024, least: 1 }
     ),
     'rf1-fsync-default': produce(
       clients,
-      'RF 1, acks=all, client defaults: both flush before ack',
+      'Produce, RF 1, acks=all, client defaults: both fsync',
       { weir: 'fsync', kafka: 'fsync' },
       { properties: DEFAULTS, replicas: 1, bytes: 1024, least: 5 }
     ),
     'rf1-fsync-tuned': produce(
       clients,
-      'RF 1, acks=all, 128 KiB batches: both flush before ack',
+      'Produce, RF 1, acks=all, 128 KiB batches: both fsync',
       { weir: 'fsync', kafka: 'fsync' },
       { properties: TUNED, replicas: 1, bytes: 1024, least: 1.5 }
     ),
     consume: consume(clients),
-    'commits-fsync': commits(clients, 'both flush before ack', { kafka: 'fsync', least: 2 }),
-    commits: commits(clients, 'flush before ack against page cache', { kafka: 'page cache', least: 1 }),
-    transactions: transactions(clients, 10, 'flush before ack against page cache', { kafka: 'page cache', least: 1.5 }),
-    'transactions-100': transactions(clients, 100, 'flush before ack against page cache', {
+    'commits-fsync': commits(clients, 'both fsync', { kafka: 'fsync', least: 2 }),
+    commits: commits(clients, 'only Weir fsyncs', { kafka: 'page cache', least: 1 }),
+    transactions: transactions(clients, 10, 'only Weir fsyncs', { kafka: 'page cache', least: 1.5 }),
+    'transactions-100': transactions(clients, 100, 'only Weir fsyncs', {
       kafka: 'page cache',
       least: 1.5
     }),
-    'transactions-fsync': transactions(clients, 10, 'both flush before ack', { kafka: 'fsync', least: 4 }),
-    'transactions-100-fsync': transactions(clients, 100, 'both flush before ack', { kafka: 'fsync', least: 4 }),
-    'transactions-many': transactions(clients, 100, 'flush before ack against page cache', {
+    'transactions-fsync': transactions(clients, 10, 'both fsync', { kafka: 'fsync', least: 4 }),
+    'transactions-100-fsync': transactions(clients, 100, 'both fsync', { kafka: 'fsync', least: 4 }),
+    'transactions-many': transactions(clients, 100, 'only Weir fsyncs', {
       kafka: 'page cache',
       least: 1.5,
       producers: MANY_PRODUCERS
     }),
-    'transactions-many-fsync': transactions(clients, 100, 'both flush before ack', {
+    'transactions-many-fsync': transactions(clients, 100, 'both fsync', {
       kafka: 'fsync',
       least: 4,
       producers: MANY_PRODUCERS
     }),
     'latency-linger0': pace(clients, 0),
     'latency-linger5': pace(clients, 5),
-    'end-to-end': endToEnd(clients, 'flush before ack against page cache', 'fsync'),
-    'end-to-end-cached': endToEnd(clients, 'page cache both', 'page cache'),
+    'end-to-end': endToEnd(clients, 'only Weir fsyncs', 'fsync'),
+    'end-to-end-cached': endToEnd(clients, 'neither fsyncs', 'page cache'),
     sdk: sdk(clients),
     idle: idle(),
     tls: tls(clients),
@@ -190,7 +190,7 @@ function produce(
     title,
     goals: [
       { key: 'mibPerSecond', unit: 'MiB/s', ratio: { least: of.least } },
-      ...(of.cpu === undefined ? [] : [{ key: 'cpuPerGb', unit: 'broker CPU-s/GB', ratio: { most: of.cpu } }])
+      ...(of.cpu === undefined ? [] : [{ key: 'cpuPerGb', unit: 'broker CPU seconds per GB', ratio: { most: of.cpu } }])
     ],
     run: (side) =>
       withTopic(
@@ -213,10 +213,10 @@ function produce(
 /** By assignment; the first pass over the records is not counted. */
 function consume(clients: KafkaClients): Match {
   return {
-    title: 'consume 1 KiB by assignment, RF 3, from the page cache',
+    title: 'Consume 1 KiB records from the page cache, RF 3, manual assignment',
     goals: [
       { key: 'mbPerSecond', unit: 'MB/s', ratio: { least: 1.2 } },
-      { key: 'cpuPerGb', unit: 'broker CPU-s/GB', ratio: { most: 1.5 } }
+      { key: 'cpuPerGb', unit: 'broker CPU seconds per GB', ratio: { most: 1.5 } }
     ],
     run: (side) =>
       withTopic(side, { partitions: PARTITIONS, replicas: 3, durability: 'page cache' }, async (topic) => {
@@ -250,10 +250,10 @@ function tls(clients: KafkaClients): Match {
       return { produce: mibPerSecond!, consume: mbPerSecond! }
     })
   return {
-    title: 'with TLS, as part of the rate without, RF 3, page cache, 128 KiB batches',
+    title: 'TLS throughput relative to plaintext, RF 3, 128 KiB batches: neither fsyncs',
     goals: [
-      { key: 'produce', unit: 'produced', ratio: { least: 1 } },
-      { key: 'consume', unit: 'consumed', ratio: { least: 1 } }
+      { key: 'produce', unit: 'produce', ratio: { least: 1 } },
+      { key: 'consume', unit: 'consume', ratio: { least: 1 } }
     ],
     run: async (side) => {
       const plain = await rates(side, [])
@@ -270,7 +270,7 @@ function commits(
 ): Match {
   const warm = new Set<Side>()
   return {
-    title: `committed offsets, ${COMMITTING_GROUPS} groups one commit at a time, RF 3: ${title}`,
+    title: `Synchronous offset commits by ${COMMITTING_GROUPS} groups, RF 3: ${title}`,
     goals: [{ key: 'commitsPerSecond', unit: 'commits/s', ratio: { least: of.least } }],
     run: (side) =>
       withTopic(side, { partitions: 1, replicas: 3, durability: 'page cache' }, async (topic) => {
@@ -297,9 +297,9 @@ function transactions(
   of: { readonly kafka: Durability; readonly least: number; readonly producers?: number }
 ): Match {
   const { producers = 1 } = of
-  const who = producers === 1 ? 'one after the other' : `by ${producers} producers`
+  const who = producers === 1 ? '1 producer' : `${producers} producers`
   return {
-    title: `transactions of 10 records, ${who}, each committed after ${intervalMs} ms, RF 3: ${title}`,
+    title: `Transactions of 10 records, ${who}, commit interval ${intervalMs} ms, RF 3: ${title}`,
     goals: [{ key: 'transactionsPerSecond', unit: 'transactions/s', ratio: { least: of.least } }],
     run: (side) =>
       withTopic(
@@ -327,7 +327,7 @@ function transactions(
 
 function killCoordinator(): Match {
   return {
-    title: `SIGKILL of a coordinator of ${MANY_GROUPS} groups: until the last of its groups has one again`,
+    title: `SIGKILL of a group coordinator, ${MANY_GROUPS.toLocaleString('en-US')} groups in the cluster: time until all its groups are served again`,
     goals: [{ key: 'ms', unit: 'ms', ratio: { most: 0.15 } }],
     run: (side) =>
       withTopic(side, { partitions: 1, replicas: 3, durability: 'page cache' }, async (topic) => {
@@ -355,7 +355,7 @@ function killCoordinator(): Match {
 
 function pace(clients: KafkaClients, lingerMs: number): Match {
   return {
-    title: `1,000 records/s of 1 KiB, RF 3, acks=all, linger ${lingerMs}: flush before ack against page cache`,
+    title: `Produce latency at 1,000 records/s, RF 3, acks=all, linger.ms=${lingerMs}: only Weir fsyncs`,
     goals: ['p50', 'p99', 'p999'].map((key) => ({ key, unit: `ms, ${key}`, ratio: { most: 1 } })),
     run: (side) =>
       paced(
@@ -401,7 +401,7 @@ function paced(
 
 function endToEnd(clients: KafkaClients, title: string, weir: Durability): Match {
   return {
-    title: `sent, acknowledged and read, one at a time, RF 3: ${title}`,
+    title: `End-to-end latency, one record at a time, RF 3: ${title}`,
     goals: [
       { key: 'average', unit: 'ms, average', ratio: { most: 1 } },
       { key: 'p50', unit: 'ms, p50', ratio: { most: 1 } },
@@ -418,11 +418,11 @@ function endToEnd(clients: KafkaClients, title: string, weir: Durability): Match
 
 function kill(clients: KafkaClients, prey: Prey): Match {
   return {
-    title: `SIGKILL of the ${prey} under 1,000 records/s: the longest time without an acknowledgement`,
+    title: `SIGKILL of the ${prey} at 1,000 records/s: longest gap between acknowledgements`,
     goals: [
       { key: 'gapMs', unit: 'ms', ratio: { most: 0.15 } },
       { key: 'missing', unit: 'records lost', ratio: { most: 0 } },
-      { key: 'duplicates', unit: 'records twice', ratio: { most: 0 } }
+      { key: 'duplicates', unit: 'records duplicated', ratio: { most: 0 } }
     ],
     run: (side) =>
       paced(clients, side, { partitions: 1, seconds: FAULT_SECONDS, properties: [] }, async (topic) => {
@@ -438,7 +438,7 @@ function kill(clients: KafkaClients, prey: Prey): Match {
 /** Each library with its own cluster. */
 function sdk(clients: KafkaClients): Match {
   return {
-    title: 'our own client library with Weir, the Java client with Kafka, RF 3, page cache, 128 KiB batches',
+    title: "Weir's SDK on Weir and the Java client on Kafka, RF 3, 128 KiB batches: neither fsyncs",
     goals: [
       { key: 'produce', unit: 'MB/s produced', ratio: { least: 0.7 } },
       { key: 'consume', unit: 'MB/s consumed', ratio: { least: 0.7 } }
@@ -477,7 +477,7 @@ function sdk(clients: KafkaClients): Match {
 
 function idle(): Match {
   return {
-    title: 'nobody does anything',
+    title: 'Idle cluster',
     goals: [{ key: 'cpuPercent', unit: '% of a core', ratio: { most: 0.7 } }],
     run: async (side) => ({ cpuPercent: await idleCpuPercent(side.pids()) })
   }

@@ -21,7 +21,7 @@ function within(ceiling: number, key: string, unit: string): Goal {
 
 export function start(clients: KafkaClients): Match {
   return {
-    title: 'a new cluster, from nothing to the first acknowledged record',
+    title: 'Start of a new cluster, including formatting, until the first record is acknowledged',
     goals: [atMost('seconds', 's', 0.15)],
     run: (side) => {
       const beganMs = performance.now()
@@ -76,11 +76,11 @@ export function manyPartitions(clients: KafkaClients): Match {
     isLong: true,
     goals: [
       within(5, 'create', 's to create'),
-      within(5, 'clean', 's to start after a clean stop'),
-      within(8, 'killed', 's to start after SIGKILL'),
-      atMost('empty', '% of a core, idle before'),
-      atMost('idle', '% of a core, idle'),
-      within(200, 'rss', 'MiB of a broker')
+      within(5, 'clean', 's to restart after a clean stop'),
+      within(8, 'killed', 's to restart after SIGKILL'),
+      atMost('empty', '% of a core when idle, before the topics are created'),
+      atMost('idle', '% of a core when idle'),
+      within(200, 'rss', 'MiB of broker memory (RSS)')
     ],
     run: (side) =>
       side.withOwnCluster(async (cluster) => {
@@ -109,8 +109,8 @@ export function manyLeaders(clients: KafkaClients): Match {
     isLong: true,
     goals: [
       atMost('create', 's to create'),
-      atMost('rss', 'MiB of a broker'),
-      within(1_500, 'p99', 'ms from SIGKILL of a broker to a record in each partition that it led, p99')
+      atMost('rss', 'MiB of broker memory (RSS)'),
+      within(1_500, 'p99', 'ms until the partitions of a killed leader accept writes, p99')
     ],
     run: (side) =>
       side.withOwnCluster(async (cluster) => {

@@ -1,0 +1,44 @@
+// Reads and updates test/bench/results.json, the source of every published comparison with Kafka.
+
+import { readFileSync, writeFileSync } from 'node:fs'
+
+import { repoPath } from '../../../support/paths.ts'
+import type { Spread, Verdict } from './match.ts'
+
+const RESULTS_FILE = repoPath('test/bench/results.json')
+
+/** One metric of one benchmark, measured on Weir and on Kafka in the same run. */
+export interface PairedResult extends Verdict {
+  /** The name that `ONLY=` selects. */
+  readonly benchmark: string
+  /** The day of the run, as YYYY-MM-DD. */
+  readonly date: string
+  readonly machine: string
+}
+
+export function readResults(): readonly PairedResult[] {
+  return JSON.parse(readFileSync(RESULTS_FILE, 'utf8')) as PairedResult[]
+}
+
+/** Replaces the stored results of the same benchmark and metric, and keeps all others. */
+export function saveResults(results: readonly PairedResult[]): void {
+  const merged = new Map([...readResults(), ...results].map((result) => [`${result.benchmark} ${result.key}`, result]))
+  const lines = [...merged.values()].map((result) =>
+    JSON.stringify(result, (_key, value: unknown) => (typeof value === 'number' ? rounded(value) : value))
+  )
+  writeFileSync(RESULTS_FILE, `[\n${lines.join(',\n')}\n]\n`)
+}
+
+/** Rounds to three significant digits. */
+export function rounded(value: number): number {
+  return Number(value.toPrecision(3))
+}
+
+/** Formats a spread as `median (min–max)`, or as one number if all rounds agree. */
+export function formatSpread({ min, median, max }: Spread): string {
+  return min === max ? formatNumber(median) : `${formatNumber(median)} (${formatNumber(min)}–${formatNumber(max)})`
+}
+
+export function formatNumber(value: number): string {
+  return value.toLocaleString('en-US', { maximumSignificantDigits: 3 })
+}
