@@ -22,7 +22,7 @@ import { baseOffset, isControl, isTransactional, producerId } from '../../src/re
 import { buildBatch } from '../../src/records/builder.ts'
 import { batchesIn, markerAt, recordsOf } from '../../src/records/record.ts'
 import { LatestRecords, type KeyedRecord } from './latest-records.ts'
-import type { LedPartition, RecordCodec, Shard, ShardContext, TransactionalProducer } from './shard.ts'
+import type { LedPartition, RecordCodec, Shard, ShardContext, ShardWrite, TransactionalProducer } from './shard.ts'
 import type { ShardHandle } from './shard-calls.ts'
 import { ShardTimers } from './shard-timers.ts'
 import type { Turns } from './load-scheduler.ts'
@@ -92,7 +92,8 @@ export class RunningShard<R, S extends Shard<R>> implements ShardHandle<S> {
         this.#boundary.spawn(task)
       },
       write: (records, producer) => this.#write(records, producer),
-      replicated: () => this.#replicated()
+      awaitReplication: () => this.#awaitReplication(),
+      readBarrier: () => this.#readBarrier()
     })
   }
 
@@ -257,9 +258,9 @@ export class RunningShard<R, S extends Shard<R>> implements ShardHandle<S> {
 
   // ---- write ------------------------------------------------------------------------------------------------
 
-  #write(records: readonly R[], producer?: TransactionalProducer): Promise<Result<undefined>> {
-    if (this.#state !== 'serving') return Promise.resolve(refuseWith(NOT_COORDINATOR))
-    if (records.length === 0) return this.#awaitReplicas(this.#partition.logEndOffset)
+  #write(records: readonly R[], producer?: TransactionalProducer): ShardWrite {
+    if (this.#state !== 'serving') return failedWrite(NOT_COORDINATOR)
+    if (records.length === 0) return { isAppended: false, replication: this.#awaitReplication() }
     const timestamp = this.#deps.clock.wallMs()
     const { batchBytesMax } = this.#partition
     const encoded = []
@@ -273,17 +274,22 @@ export class RunningShard<R, S extends Shard<R>> implements ShardHandle<S> {
     }
     const batch = buildBatch(encoded, producer === undefined ? {} : { ...producer, transactional: true })
     const appended = this.#partition.append(batch)
-    if (!appended.ok) return Promise.resolve(refuseWith(asCoordinatorFault(appended.fault)))
+    if (!appended.ok) return failedWrite(asCoordinatorFault(appended.fault))
     assert(encoded.length === records.length, 'a partition rejects a batch above its limit')
     for (const [index, record] of records.entries()) {
       const offset = appended.value - records.length + index
       if (producer === undefined) this.#shard.replay(record, offset)
       else this.#shard.replayInTransaction?.(producer.producerId, record, offset)
     }
-    return this.#awaitReplicas(appended.value)
+    return { isAppended: true, replication: this.#awaitReplicas(appended.value) }
   }
 
-  async #replicated(): Promise<Result<undefined>> {
+  #awaitReplication(): Promise<Result<undefined>> {
+    if (this.#state !== 'serving') return Promise.resolve(refuseWith(NOT_COORDINATOR))
+    return this.#awaitReplicas(this.#partition.logEndOffset)
+  }
+
+  async #readBarrier(): Promise<Result<undefined>> {
     const [replicated, leads] = await Promise.all([
       this.#awaitReplicas(this.#partition.logEndOffset),
       this.#confirmLeadership()
@@ -336,6 +342,10 @@ export class RunningShard<R, S extends Shard<R>> implements ShardHandle<S> {
       resolve(refuse('COORDINATOR_NOT_AVAILABLE', 'too many requests wait for replicas (max.parked.requests)', 'retry'))
     })
   }
+}
+
+function failedWrite(error: Fault): ShardWrite {
+  return { isAppended: false, replication: Promise.resolve(refuseWith(error)) }
 }
 
 /** Clients look for the coordinator again after these, and then retry. */

@@ -30,6 +30,17 @@ export interface TransactionalProducer {
   readonly producerEpoch: number
 }
 
+/** The outcome of `ShardContext.write`. */
+export interface ShardWrite {
+  /** True if the records are in the local log and the shard has replayed them. If false, nothing has changed. */
+  readonly isAppended: boolean
+  /**
+   * Resolves when the records are replicated, or with the error that prevented the append. After a successful append,
+   * an error means that the outcome is unknown: the records may still be committed.
+   */
+  readonly replication: Promise<Result<undefined>>
+}
+
 /** What a shard may use. */
 export interface ShardContext<R> {
   readonly partition: number
@@ -44,17 +55,18 @@ export interface ShardContext<R> {
   /** Takes a promise that nobody awaits. If it rejects, or if a timer throws, the shard is loaded again. */
   spawn(task: Promise<unknown>): void
   /**
-   * Appends `records` as one batch, which is in the log as a whole or not at all, and replays them, all in this turn.
-   * Resolves when they are replicated. A fault that comes at once (COORDINATOR_NOT_AVAILABLE, NOT_COORDINATOR,
-   * RECORD_LIST_TOO_LARGE) means that nothing happened; after a later one the records may still count. `producer`: the
-   * one in whose transaction the records are. Without records it waits for those that were written before.
+   * Synchronously appends `records` as one atomic batch and replays them. If `producer` is given, the records belong to
+   * its open transaction. The append can fail with COORDINATOR_NOT_AVAILABLE, NOT_COORDINATOR or RECORD_LIST_TOO_LARGE.
+   * An empty list appends nothing, and its `replication` is that of the earlier writes.
    */
-  write(records: readonly R[], producer?: TransactionalProducer): Promise<Result<undefined>>
+  write(records: readonly R[], producer?: TransactionalProducer): ShardWrite
+  /** Resolves when all records that this shard has replayed so far are replicated. */
+  awaitReplication(): Promise<Result<undefined>>
   /**
-   * Resolves when all that this shard has replayed is replicated, and no other broker was coordinator at the time of
-   * the call. Answers that tell of state without a write wait for it.
+   * Like `awaitReplication`, but also confirms that no other broker was the coordinator at the time of the call. A
+   * response that reports state without writing a record waits for this barrier.
    */
-  replicated(): Promise<Result<undefined>>
+  readBarrier(): Promise<Result<undefined>>
 }
 
 /** Bytes of the records of one internal topic. */

@@ -1,6 +1,7 @@
 // The groups of one partition of `__consumer_offsets`, of both protocols, and requests of their members.
 
 import type { Access } from '../../src/access/authorizer.ts'
+import { assert } from '../../src/base/assert.ts'
 import { fault, refuse, refuseWith, type Fault, type Result } from '../../src/base/error-code.ts'
 import { StringMap } from '../../src/base/string-map.ts'
 import type { MetadataDelta } from '../../src/metadata/delta.ts'
@@ -166,7 +167,7 @@ export class Groups {
   async join(request: JoinRequest, client: GroupClient): Promise<JoinAnswer> {
     const answer = await this.#join(request, client)
     if (answer.fault !== undefined) return answer
-    const confirmed = await this.#context.replicated()
+    const confirmed = await this.#context.readBarrier()
     return confirmed.ok ? answer : refusedJoin(confirmed.fault, answer.memberId)
   }
 
@@ -192,11 +193,10 @@ export class Groups {
     }
     if (memberId !== '' && !(known instanceof ClassicGroup)) return refused(unknownMember(groupId))
     // An empty group has no protocol.
-    if (known instanceof ConsumerGroup) this.#context.spawn(this.#context.write(known.tombstones()))
+    if (known instanceof ConsumerGroup && !this.#tryAppend(known.tombstones())) return refused(notWritable(groupId))
     const group = this.ensure(groupId)
-    return group instanceof ClassicGroup
-      ? group.join(request, client)
-      : refused(fault('COORDINATOR_NOT_AVAILABLE', `nothing can be written for group ${groupId} now`, 'retry'))
+    assert(group instanceof ClassicGroup, 'the tombstones have removed the consumer group')
+    return group.join(request, client)
   }
 
   sync(request: SyncRequest, client: GroupClient): Promise<Result<SyncAnswer>> {
@@ -271,11 +271,9 @@ export class Groups {
   #upgrade(classic: ClassicGroup): Result<ConsumerGroup> {
     const records = upgradeRecords(classic, this.#deps.settings, this.#context.image())
     if (!records.ok) return records
-    this.#context.spawn(this.#context.write(records.value))
+    if (!this.#tryAppend(records.value)) return refuseWith(notWritable(classic.id))
     const group = this.#groups.get(classic.id)
-    if (!(group instanceof ConsumerGroup)) {
-      return refuse('COORDINATOR_NOT_AVAILABLE', `nothing can be written for group ${classic.id} now`, 'retry')
-    }
+    assert(group instanceof ConsumerGroup, 'the upgrade records have created a consumer group')
     classic.stop(changedProtocol(classic.id))
     group.start()
     this.#context.logger.info('a consumer group has changed to the new protocol', { group: group.id })
@@ -286,13 +284,24 @@ export class Groups {
     if (!allowsDowngrade(this.#deps.settings)) return
     const { clock } = this.#context
     const value = classicRecordOf(group, this.#context.image(), clock.wallMs())
-    this.#context.spawn(this.#context.write([...group.tombstones(), { kind: 'classicGroup', group: group.id, value }]))
+    if (!this.#tryAppend([...group.tombstones(), { kind: 'classicGroup', group: group.id, value }])) return
     const classic = this.#revive(group.id)
     if (classic === undefined) return
     group.stop()
     classic.requestRebalance('left')
     this.#context.logger.info('a consumer group is back at the classic protocol', { group: group.id })
   }
+
+  /** Writes `records` without waiting for replication. Returns true if they were appended. */
+  #tryAppend(records: readonly GroupRecord[]): boolean {
+    const { isAppended, replication } = this.#context.write(records)
+    this.#context.spawn(replication)
+    return isAppended
+  }
+}
+
+function notWritable(groupId: string): Fault {
+  return fault('COORDINATOR_NOT_AVAILABLE', `nothing can be written for group ${groupId} now`, 'retry')
 }
 
 function changedProtocol(groupId: string): Fault {

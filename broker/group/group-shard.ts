@@ -169,7 +169,7 @@ export class GroupShard implements Shard<GroupRecord> {
   /** What cannot be written now is found again: at the next check, or by the next coordinator. */
   #writeInBatches(records: readonly GroupRecord[]): void {
     for (let at = 0; at < records.length; at += BATCH_RECORDS_MAX) {
-      this.#context.spawn(this.#context.write(records.slice(at, at + BATCH_RECORDS_MAX)))
+      this.#context.spawn(this.#context.write(records.slice(at, at + BATCH_RECORDS_MAX)).replication)
     }
   }
 
@@ -212,7 +212,7 @@ export class GroupShard implements Shard<GroupRecord> {
     const written = await this.#context.write(
       records.length <= UNCHECKED_OFFSETS_MAX ? records : lastOfEachPartition(records),
       producer
-    )
+    ).replication
     return written.ok ? ok(answers) : written
   }
 
@@ -269,7 +269,7 @@ export class GroupShard implements Shard<GroupRecord> {
       const committed = this.#offsets.get(groupId, topic, partition)
       return this.#topicExists(committed) ? fetched({ topic, partition, committed }) : none
     })
-    const replicated = await this.#context.replicated()
+    const replicated = await this.#context.readBarrier()
     return replicated.ok ? ok(found) : replicated
   }
 
@@ -308,7 +308,7 @@ export class GroupShard implements Shard<GroupRecord> {
             (this.#offsets.get(groupId, one.topic, one.partition) !== undefined || this.#hasPending(groupId, one))
         )
         .map((one) => offsetTombstone(groupId, one))
-    )
+    ).replication
     return written.ok ? ok(answers) : written
   }
 
@@ -336,7 +336,7 @@ export class GroupShard implements Shard<GroupRecord> {
     const written = await this.#context.write([
       ...offsets.map((one) => offsetTombstone(groupId, one)),
       ...group.tombstones()
-    ])
+    ]).replication
     if (!written.ok) return written.fault
     // A member may have joined meanwhile.
     if (group.state === 'Empty') this.groups.remove(group)

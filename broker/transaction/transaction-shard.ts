@@ -7,7 +7,7 @@ import { StringMap } from '../../src/base/string-map.ts'
 import type { TopicPartition } from '../../src/base/topic-partition.ts'
 import type { Timer } from '../../src/ports.ts'
 import type { IdLimit } from '../coordinator/id-limit.ts'
-import type { Shard, ShardContext } from '../coordinator/shard.ts'
+import type { Shard, ShardContext, ShardWrite } from '../coordinator/shard.ts'
 import type { TransactionMarkers } from './markers.ts'
 import type { TransactionRecord, TransactionState } from './transaction-records.ts'
 import {
@@ -144,15 +144,16 @@ export class TransactionShard implements Shard<TransactionRecord> {
 
   /** Fences the producer. What cannot be written now is tried again, since nothing else would end the transaction. */
   async #abort(transaction: Transaction): Promise<Result<undefined>> {
-    const { state } = transaction
-    const next = aborted(state, this.#context.clock.wallMs())
-    const written = this.#save(transaction, next)
-    if (transaction.state === state) {
+    const { isAppended, replication } = this.#save(
+      transaction,
+      aborted(transaction.state, this.#context.clock.wallMs())
+    )
+    if (!isAppended) {
       transaction.timer = this.#context.timers.after(RETRY_MS, () => {
         this.#timedOut(transaction)
       })
     }
-    return written
+    return replication
   }
 
   /** Writes markers until the transaction is over. Ends with the shard. */
@@ -161,7 +162,7 @@ export class TransactionShard implements Shard<TransactionRecord> {
     const { clock, timers } = this.#context
     // Whoever sees a marker must never hear of another decision. A replicated one is final whoever leads by now, so the
     // replicas need not be asked for that.
-    while (!(await this.#context.write([])).ok) await sleep(timers, RETRY_MS)
+    while (!(await this.#context.awaitReplication()).ok) await sleep(timers, RETRY_MS)
     if (transaction.state !== state) return
     await this.#deps.markers.write(
       {
@@ -174,21 +175,22 @@ export class TransactionShard implements Shard<TransactionRecord> {
       state.partitions,
       timers
     )
-    while (transaction.state === state) {
-      const written = await this.#save(transaction, completed(state, clock.wallMs()))
-      if (!written.ok) await sleep(timers, RETRY_MS)
+    for (;;) {
+      const { isAppended, replication } = this.#save(transaction, completed(state, clock.wallMs()))
+      if (isAppended) return this.#context.spawn(replication)
+      await sleep(timers, RETRY_MS)
     }
   }
 
-  /** Resolves when the state is replicated. It has not changed when `transaction.state` is the same at once. */
-  #save(transaction: Transaction, state: TransactionState): Promise<Result<undefined>> {
+  /** Writes the new state. If the append fails, `transaction.state` is unchanged when this call returns. */
+  #save(transaction: Transaction, state: TransactionState): ShardWrite {
     const { id, state: before } = transaction
-    const written = this.#context.write([{ transactionalId: id, value: state }])
-    if (transaction.state !== before) {
+    const write = this.#context.write([{ transactionalId: id, value: state }])
+    if (write.isAppended) {
       if (state.producerEpoch !== before.producerEpoch) transaction.formerEpoch = before.producerEpoch
       this.#goOn(transaction)
     }
-    return written
+    return write
   }
 
   #scheduleExpiry(): void {
@@ -205,7 +207,7 @@ export class TransactionShard implements Shard<TransactionRecord> {
     )
     for (let at = 0; at < over.length; at += TOMBSTONES_MAX) {
       const some = over.slice(at, at + TOMBSTONES_MAX)
-      this.#context.spawn(this.#context.write(some.map(({ id }) => ({ transactionalId: id, value: null }))))
+      this.#context.spawn(this.#context.write(some.map(({ id }) => ({ transactionalId: id, value: null }))).replication)
     }
   }
 
@@ -244,24 +246,24 @@ export class TransactionShard implements Shard<TransactionRecord> {
       const isReady = state.status === 'Empty' && state.timeoutMs === timeoutMs
       return this.#answer(
         isReady
-          ? this.#context.replicated()
+          ? this.#context.readBarrier()
           : this.#save(transaction, {
               ...initialized(state, timeoutMs, this.#context.clock.wallMs(), undefined, true),
               producerEpoch: state.producerEpoch
-            }),
+            }).replication,
         transaction
       )
     }
     const newId = isExhausted(state) ? await this.#deps.newProducerId() : ok(undefined)
     if (!newId.ok) return newId
     if (transaction.state !== state) return refuse('CONCURRENT_TRANSACTIONS', 'another instance was faster', 'retry')
-    const written = this.#save(
+    const { replication } = this.#save(
       transaction,
       initialized(state, timeoutMs, this.#context.clock.wallMs(), newId.value, former !== undefined)
     )
     // No instance before this one may go on.
     if (former === undefined) transaction.formerEpoch = -1
-    return this.#answer(written, transaction)
+    return this.#answer(replication, transaction)
   }
 
   async #begin(id: string, timeoutMs: number): Promise<Result<Producer>> {
@@ -271,7 +273,7 @@ export class TransactionShard implements Shard<TransactionRecord> {
     const exceeded = this.#deps.checkLimit()
     if (exceeded !== undefined) return refuseWith(exceeded)
     const value = newState(newId.value, timeoutMs, this.#context.clock.wallMs())
-    const written = await this.#context.write([{ transactionalId: id, value }])
+    const written = await this.#context.write([{ transactionalId: id, value }]).replication
     return written.ok ? ok(producerOf(value)) : written
   }
 
@@ -288,8 +290,8 @@ export class TransactionShard implements Shard<TransactionRecord> {
     const next = joined(id, transaction.state, producer, places, this.#context.clock.wallMs())
     if (!next.ok) return next.fault
     const written = await (next.value === transaction.state
-      ? this.#context.replicated()
-      : this.#save(transaction, next.value))
+      ? this.#context.readBarrier()
+      : this.#save(transaction, next.value).replication)
     return written.ok ? undefined : written.fault
   }
 
@@ -301,7 +303,7 @@ export class TransactionShard implements Shard<TransactionRecord> {
     if (state.status !== 'Ongoing' || !includes(state, place)) {
       return ending(state) ?? fault('INVALID_TXN_STATE', `${place.topic}-${place.partition} is in no open transaction`)
     }
-    const replicated = await this.#context.replicated()
+    const replicated = await this.#context.readBarrier()
     return replicated.ok ? undefined : replicated.fault
   }
 
@@ -316,7 +318,7 @@ export class TransactionShard implements Shard<TransactionRecord> {
     const next = ended(id, transaction.state, end, this.#context.clock.wallMs(), nextId.value)
     if (!next.ok) return next
     return this.#answer(
-      next.value === transaction.state ? this.#context.replicated() : this.#save(transaction, next.value),
+      next.value === transaction.state ? this.#context.readBarrier() : this.#save(transaction, next.value).replication,
       transaction
     )
   }

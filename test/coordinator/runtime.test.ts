@@ -228,19 +228,30 @@ describe('coordinator runtime', () => {
     it('counts for the shard at once, and for the client when it is replicated', async () => {
       const partition = new TestPartition()
       const shard = await lead(partition)
-      const written = shard.context.write(['a', 'b'])
-      const read = shard.context.replicated()
+      const { isAppended, replication: written } = shard.context.write(['a', 'b'])
+      expect(isAppended).to.equal(true)
+      const read = shard.context.readBarrier()
       expect([shard.replayed, partition.batches.length]).to.deep.equal([['a', 'b'], 1])
       expect([await stateOf(written), await stateOf(read)]).to.deep.equal(['waiting', 'waiting'])
       for (const wake of partition.waiting) wake(0)
       expect([await stateOf(written), await stateOf(read)]).to.deep.equal(['ok', 'ok'])
     })
 
+    it('can be awaited later without appending anything', async () => {
+      const partition = new TestPartition()
+      const { context } = await lead(partition)
+      context.write(['a'])
+      const replication = context.awaitReplication()
+      expect([await stateOf(replication), partition.batches.length]).to.deep.equal(['waiting', 1])
+      for (const wake of partition.waiting) wake(0)
+      expect(await stateOf(replication)).to.equal('ok')
+    })
+
     it('is not needed to learn that another broker has taken over', async () => {
       const partition = new TestPartition()
       const shard = await lead(partition)
       partition.isStillLeader = false
-      const read = shard.context.replicated()
+      const read = shard.context.readBarrier()
       for (const wake of partition.waiting) wake(0)
       expect(await stateOf(read)).to.equal('NOT_COORDINATOR')
     })
@@ -254,7 +265,8 @@ describe('coordinator runtime', () => {
         ['RECORD_LIST_TOO_LARGE', 'RECORD_LIST_TOO_LARGE']
       ] as const) {
         partition.refusal = refuse(refused, 'no')
-        expect(await stateOf(shard.context.write(['a']))).to.equal(told)
+        const { isAppended, replication } = shard.context.write(['a'])
+        expect([isAppended, await stateOf(replication)]).to.deep.equal([false, told])
       }
       expect(shard.replayed).to.deep.equal([])
     })
@@ -262,18 +274,18 @@ describe('coordinator runtime', () => {
     it('is answered when the replicas take too long, when too many wait, and when the leader changes', async () => {
       const partition = new TestPartition()
       const shard = await lead(partition)
-      const slow = shard.context.write(['a'])
+      const slow = shard.context.write(['a']).replication
       await time.advance(TIMEOUT_MS)
       expect(await stateOf(slow)).to.equal('COORDINATOR_NOT_AVAILABLE')
       expect(partition.waiting).to.deep.equal([])
       partition.mayWait = false
-      expect(await stateOf(shard.context.write(['b']))).to.equal('COORDINATOR_NOT_AVAILABLE')
+      expect(await stateOf(shard.context.write(['b']).replication)).to.equal('COORDINATOR_NOT_AVAILABLE')
       partition.mayWait = true
-      const lost = shard.context.write(['c'])
+      const lost = shard.context.write(['c']).replication
       partition.lose()
       for (const wake of partition.waiting) wake(ErrorCode.NOT_LEADER_OR_FOLLOWER)
       expect(await stateOf(lost)).to.equal('NOT_COORDINATOR')
-      expect(await stateOf(shard.context.write(['d']))).to.equal('NOT_COORDINATOR')
+      expect(await stateOf(shard.context.write(['d']).replication)).to.equal('NOT_COORDINATOR')
       expect(shard.state).to.equal('stopped')
     })
   })

@@ -53,11 +53,17 @@ class Coordinator {
         spawn: (task) => {
           task.catch(failOnInternalError)
         },
-        replicated: () => Promise.resolve(ok(undefined)),
+        awaitReplication: () => Promise.resolve(ok(undefined)),
+        readBarrier: () => Promise.resolve(ok(undefined)),
         write: (records, producer) => {
-          if (this.rejectsWrites) return Promise.resolve(refuse('COORDINATOR_NOT_AVAILABLE', 'too few replicas'))
+          if (this.rejectsWrites) {
+            return {
+              isAppended: false,
+              replication: Promise.resolve(refuse('COORDINATOR_NOT_AVAILABLE', 'too few replicas'))
+            }
+          }
           for (const record of records) this.append(record, producer?.producerId)
-          return Promise.resolve(ok(undefined))
+          return { isAppended: true, replication: Promise.resolve(ok(undefined)) }
         }
       },
       SETTINGS,

@@ -440,7 +440,7 @@ export class ClassicGroup implements Group, ClassicGroupView {
     this.#isSaved = true
     return this.#deps.context.write([
       { kind: 'classicGroup', group: this.id, value: classicGroupRecord(this, assigned) }
-    ])
+    ]).replication
   }
 
   // ---- members ----------------------------------------------------------------------------------------------

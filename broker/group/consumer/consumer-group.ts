@@ -8,7 +8,7 @@
 import { fault, type Fault, type Result } from '../../../src/base/error-code.ts'
 import type { Timer } from '../../../src/ports.ts'
 import { checkPartitionExists } from '../../coordinator/partition-check.ts'
-import type { ShardContext } from '../../coordinator/shard.ts'
+import type { ShardContext, ShardWrite } from '../../coordinator/shard.ts'
 import { deliveryAfter, mustSendAssignment } from './assignment-delivery.ts'
 import { ConsumerMembers } from './consumer-members.ts'
 import {
@@ -174,10 +174,10 @@ export class ConsumerGroup implements Group {
     const current = isPostponed ? member.current : next
     const records = [...before, ...(draft?.records ?? [])]
     if (current !== member.current) records.push(this.#currentRecord(member.id, current))
-    const { epoch } = this.#state
-    const written = this.#write(records)
-    if (this.#state.epoch > epoch) this.#beginRebalance(causeOf(step), member.id)
-    if (replaced !== undefined && !this.#state.members.has(replaced.id)) this.#live.end(replaced.id)
+    const bumpsEpoch = state.epoch > this.#state.epoch
+    const { isAppended, replication } = this.#write(records)
+    if (isAppended && bumpsEpoch) this.#beginRebalance(causeOf(step), member.id)
+    if (isAppended && replaced !== undefined && replaced.id !== member.id) this.#live.end(replaced.id)
     const after = this.#state.members.get(member.id)
     if (after !== undefined) {
       this.#live.heard(after, client)
@@ -186,7 +186,7 @@ export class ConsumerGroup implements Group {
       if (next.state === MemberState.unrevokedPartitions) this.#live.mustAct(after)
     }
     const mustSend = mustSendAssignment(delivery, { before: member.current, after: current, owned })
-    return { current, mustSend, written }
+    return { current, mustSend, written: replication }
   }
 
   /** The group after what the member says about itself; undefined when nothing changes. */
@@ -226,37 +226,38 @@ export class ConsumerGroup implements Group {
         state: MemberState.stable,
         partitionsPendingRevocation: []
       })
-    ])
+    ]).replication
   }
 
   remove(memberId: string, cause: RebalanceCause): Promise<Result<undefined>> {
-    const written = this.#removeInOneWrite([memberId], cause)
-    if (!this.#state.members.has(memberId)) this.#reportIfOnlyClassic()
-    return written
+    const { isAppended, replication } = this.#removeInOneWrite([memberId], cause)
+    if (isAppended) this.#reportIfOnlyClassic()
+    return replication
   }
 
   /** As `remove`, for callers that do not wait for the writes. */
   expel(memberIds: readonly string[], cause: RebalanceCause): void {
-    const { size } = this.#state.members
+    let hasRemoved = false
     const idLengthMax = memberIds.reduce((max, { length }) => Math.max(max, length), 0)
     const perWrite = Math.ceil(REMOVAL_CHARACTERS_MAX / (this.id.length + idLengthMax + RECORD_OVERHEAD_BYTES))
     for (let at = 0; at < memberIds.length; at += perWrite) {
-      this.#deps.context.spawn(this.#removeInOneWrite(memberIds.slice(at, at + perWrite), cause))
+      const { isAppended, replication } = this.#removeInOneWrite(memberIds.slice(at, at + perWrite), cause)
+      this.#deps.context.spawn(replication)
+      hasRemoved ||= isAppended
     }
-    if (this.#state.members.size < size) this.#reportIfOnlyClassic()
+    if (hasRemoved) this.#reportIfOnlyClassic()
   }
 
-  #removeInOneWrite(memberIds: readonly string[], cause: RebalanceCause): Promise<Result<undefined>> {
+  #removeInOneWrite(memberIds: readonly string[], cause: RebalanceCause): ShardWrite {
     const draft = new ConsumerDraft(this.#state)
     for (const record of memberIds.flatMap((memberId) => memberTombstones(this.id, memberId))) draft.add(record)
     this.#assign(draft, NO_EXPRESSIONS)
-    const written = this.#write(draft.records)
-    const { members } = this.#state
-    if (members.has(memberIds[0]!)) return written
+    const write = this.#write(draft.records)
+    if (!write.isAppended) return write
     for (const memberId of memberIds) this.#live.end(memberId)
-    if (members.size === 0) this.#emptySinceMs = this.#deps.context.clock.wallMs()
+    if (this.#state.members.size === 0) this.#emptySinceMs = this.#deps.context.clock.wallMs()
     this.#beginRebalance(cause, memberIds[0]!)
-    return written
+    return write
   }
 
   #reportIfOnlyClassic(): void {
@@ -306,12 +307,12 @@ export class ConsumerGroup implements Group {
     this.#matchTopics(draft, expressions)
     if (subscriptionHash(draft, this.#deps.context.image(), this.#deps.permissions) === this.#state.metadataHash) {
       // No member may describe the new matches, but a later one might.
-      if (draft.records.length > 0) this.#deps.context.spawn(this.#write(draft.records))
+      if (draft.records.length > 0) this.#deps.context.spawn(this.#write(draft.records).replication)
       return
     }
     this.#assign(draft, expressions)
     this.#outdated = expressions
-    this.#deps.context.spawn(this.#write(draft.records))
+    this.#deps.context.spawn(this.#write(draft.records).replication)
     if (this.#state.epoch === draft.epoch) this.#beginRebalance('topics changed', '')
   }
 
@@ -333,8 +334,9 @@ export class ConsumerGroup implements Group {
       if (this.#state.epoch === this.#state.assignmentEpoch) return
       const draft = new ConsumerDraft(this.#state)
       this.#assignNow(draft)
-      this.#deps.context.spawn(this.#write(draft.records))
-      if (this.#state.epoch > this.#state.assignmentEpoch) this.#assignLater(RETRY_MS)
+      const { isAppended, replication } = this.#write(draft.records)
+      this.#deps.context.spawn(replication)
+      if (!isAppended) this.#assignLater(RETRY_MS)
     })
   }
 
@@ -376,18 +378,19 @@ export class ConsumerGroup implements Group {
     }
   }
 
-  #write(records: readonly GroupRecord[]): Promise<Result<undefined>> {
+  #write(records: readonly GroupRecord[]): ShardWrite {
+    const { context } = this.#deps
+    if (records.length === 0) return { isAppended: false, replication: context.awaitReplication() }
     const { assignmentEpoch } = this.#state
-    const written = this.#deps.context.write(records)
-    if (records.length === 0) return written
+    const write = context.write(records)
     if (this.#state.assignmentEpoch > assignmentEpoch) {
       this.#outdated = undefined
-      this.#assignedMs = this.#deps.context.clock.monotonicMs()
+      this.#assignedMs = context.clock.monotonicMs()
     }
     if (this.#state.members.size > 0) this.#emptySinceMs = undefined
     this.#endRebalance()
     this.#live.notify()
-    return written
+    return write
   }
 
   #currentRecord(memberId: string, value: CurrentAssignment): GroupRecord {
