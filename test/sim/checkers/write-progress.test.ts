@@ -72,6 +72,14 @@ describe('the checker of progress during a fault', () => {
     expect(failures[0]).to.match(/^L6: .* b2 reach each other/)
   })
 
+  it('expects writes from a re-created replica that rejoined the ISR, even if the ISR shrinks again', () => {
+    const isolatedLeader = { replicas: ['b1', 'b2'], isr: ['b1'], minIsr: 1 }
+    progress.replicasChanged({ ...isolatedLeader, replicas: ['b1'] })
+    progress.replicasChanged({ ...isolatedLeader, isr: ['b1', 'b2'] })
+    failWrites(0, 2 * WITHIN_MS, topologyWith('b1'), isolatedLeader)
+    expect(failures[0]).to.match(/^L6: .* b2 reach each other/)
+  })
+
   it('reports a cluster that is healthy after 5 s without a write', () => {
     failWrites(0, 5_000)
     report(5_000, true)

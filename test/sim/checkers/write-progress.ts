@@ -26,7 +26,7 @@ export class WriteProgress {
    * to the wrong side of a network partition.
    */
   #eligible: readonly string[] | undefined
-  /** Those of them whose replica a move has deleted since. They have the records only while they are in the ISR. */
+  /** The eligible brokers whose replica a reassignment has deleted, until they rejoin the ISR. */
   readonly #deleted = new Set<string>()
   /** When the first of the current series of failed writes began, ms. */
   #failingSinceMs: number | undefined
@@ -51,7 +51,8 @@ export class WriteProgress {
   }
 
   /** Call it for every change of the replicas, since a later move may bring a broker back with an empty log. */
-  replicasChanged({ replicas }: PartitionState): void {
+  replicasChanged({ isr, replicas }: PartitionState): void {
+    for (const broker of isr) this.#deleted.delete(broker)
     for (const broker of this.#eligible ?? []) if (!replicas.includes(broker)) this.#deleted.add(broker)
   }
 
@@ -72,7 +73,8 @@ export class WriteProgress {
     this.#failingSinceMs ??= write.beganMs
     this.#hasFailedSinceHealthy = write.beganMs >= (this.#healthyAtMs ?? Infinity)
     this.#eligible ??= state.isr
-    const isr = this.#eligible.filter((broker) => !this.#deleted.has(broker) || state.isr.includes(broker))
+    this.replicasChanged(state)
+    const isr = this.#eligible.filter((broker) => !this.#deleted.has(broker))
     const able = promise && findWritableSet({ ...state, isr }, promise.topology)
     this.#overdueSinceMs = able && (this.#overdueSinceMs ?? write.beganMs)
     if (promise === undefined || able === undefined || write.endedMs - this.#overdueSinceMs! <= promise.withinMs) return
