@@ -166,6 +166,9 @@ export interface OffsetFetchRequest {
   readonly requireStable?: boolean
 }
 
+/** The member fields of an `OffsetFetchRequest` from a caller that is not a group member, such as an admin tool. */
+export const NOT_A_MEMBER = { memberId: null, memberEpoch: -1 } as const
+
 export interface FetchedOffset {
   readonly topic: string
   readonly partition: number

@@ -7,7 +7,7 @@ import { expect } from 'chai'
 import { CoordinatorRuntime } from '../../broker/coordinator/runtime.ts'
 import { GroupShard } from '../../broker/group/group-shard.ts'
 import { MemberSessions } from '../../broker/group/member-sessions.ts'
-import { GroupHandover } from '../../broker/listener/grpc/group-handover.ts'
+import { PartitionHandover } from '../../broker/group/stream/partition-handover.ts'
 import { Frames } from '../../broker/listener/kafka/frames.ts'
 import { Segment } from '../../broker/log/segment/segment.ts'
 import { BatchRecompression } from '../../broker/replica/batch-recompression.ts'
@@ -212,7 +212,7 @@ describe('an internal error', () => {
   })
 
   it('in the loop of a group stream closes that stream', async () => {
-    injectBug(GroupHandover.prototype, 'next')
+    injectBug(PartitionHandover.prototype, 'next')
     expect(await closed(methods.groups.join, { join: { group: 'looping', topics: ['t'] } } as never)).to.include(
       'an internal error occurred'
     )

@@ -2,8 +2,7 @@
 
 import { expect } from 'chai'
 
-import type { CoordinatorRouting } from '../../broker/listener/grpc/coordinator-routing.ts'
-import { GroupMembership, type MembershipOptions } from '../../broker/listener/grpc/group-membership.ts'
+import { StreamMember } from '../../broker/group/stream/stream-member.ts'
 import { OPEN_ACCESS } from '../../src/access/authorizer.ts'
 import { noop } from '../../src/base/async.ts'
 import { ok } from '../../src/base/error-code.ts'
@@ -20,16 +19,24 @@ describe('a commit right after a Join', () => {
       const topics = Array.from({ length: count }, (_, index) => (index === 0 ? 't' : `t${index}`))
       await time.result(new TestMember(bench, 'm', { subscribedTopicNames: topics }).join())
       const held = { topic: 't', partition: 0 }
-      const member = new GroupMembership(
-        { brokerId: 1, clock: time, timers: time, groups, access: OPEN_ACCESS, image: () => bench.image },
-        { coordinatorOf: () => Promise.resolve(ok(1)) } as unknown as CoordinatorRouting,
+      const member = new StreamMember(
+        {
+          brokerId: 1,
+          clock: time,
+          timers: time,
+          groups,
+          access: OPEN_ACCESS,
+          image: () => bench.image,
+          coordinatorOf: () => Promise.resolve(ok(1))
+        },
         {
           memberId: 'm',
-          incoming: { send: () => true, end: noop },
+          stream: { send: () => true, end: noop },
           hasReturned: () => false,
           caller: { principal: NODE, peer: 'h:1', signal: new AbortController().signal },
           join: {
             group: 'g',
+            memberId: 'm',
             topics,
             partitions: [held],
             clientId: 'm',
@@ -38,7 +45,7 @@ describe('a commit right after a Join', () => {
             topicRegex: '',
             rebalanceTimeoutMs: 0
           }
-        } as unknown as MembershipOptions
+        }
       )
       const ended = member.run()
       const offsets = [{ ...held, offset: 5, leaderEpoch: -1, metadata: '' }]

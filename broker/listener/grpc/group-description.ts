@@ -13,7 +13,7 @@ import { methods } from '../../../src/rpc/protos.ts'
 import { okStatus, statusOf } from '../../../src/rpc/status-codec.ts'
 import type { BrokerCalls, CallFor } from '../../cluster/broker-calls.ts'
 import type { GroupCoordinator } from '../../group/group-coordinator.ts'
-import type { FetchedOffset, GroupListing, MemberDescription } from '../../group/requests.ts'
+import { NOT_A_MEMBER, type FetchedOffset, type GroupListing, type MemberDescription } from '../../group/requests.ts'
 
 export interface GroupDescriptionDependencies {
   readonly brokerId: number
@@ -28,9 +28,6 @@ export const NO_DESCRIPTION: Omit<WireDescription, 'status' | 'listing'> = {
   partitions: [],
   rebalances: []
 }
-
-/** Asks for offsets as an admin does. */
-export const NOT_A_MEMBER = { memberId: null, memberEpoch: -1 } as const
 
 /** Throws WeirError when there is no such group here. */
 export async function describeGroup(

@@ -2,6 +2,7 @@
 
 import { valueOf, WeirError, weirError, type Fault } from '../../../src/base/error-code.ts'
 import type { Principal } from '../../../src/base/principal.ts'
+import type { BoundaryDependencies } from '../../../src/error-boundary.ts'
 import { OFFSETS_TOPIC } from '../../../src/metadata/topic-name.ts'
 import { stream, unary, type Caller, type Handler } from '../../../src/ports.ts'
 import type {
@@ -15,15 +16,11 @@ import type {
 import { methods } from '../../../src/rpc/protos.ts'
 import { checkRepeatedIds } from '../../../src/metadata/repeated-names.ts'
 import { statusOf } from '../../../src/rpc/status-codec.ts'
-import {
-  describeGroup,
-  NO_DESCRIPTION,
-  NOT_A_MEMBER,
-  wireListing,
-  type GroupDescriptionDependencies
-} from './group-description.ts'
-import { GroupMemberships, type GroupMembershipsDependencies } from './group-memberships.ts'
-import { resetOffsets } from './group-reset.ts'
+import { NOT_A_MEMBER } from '../../group/requests.ts'
+import { StreamMemberRegistry } from '../../group/stream/stream-member-registry.ts'
+import { describeGroup, NO_DESCRIPTION, wireListing, type GroupDescriptionDependencies } from './group-description.ts'
+import { serveJoinStream } from './group-join-stream.ts'
+import { serveResetOffsets, type GroupResetDependencies } from './group-reset.ts'
 import { CoordinatorRouting, type CoordinatorRoutingDependencies } from './coordinator-routing.ts'
 
 /** In one request. */
@@ -33,18 +30,19 @@ const PARTITIONS_MAX = 10_000
 export interface GroupServiceDependencies
   extends CoordinatorRoutingDependencies,
     GroupDescriptionDependencies,
-    GroupMembershipsDependencies {}
+    GroupResetDependencies,
+    BoundaryDependencies {}
 
 export function groupService(deps: GroupServiceDependencies): readonly Handler[] {
   const routing = new CoordinatorRouting(deps, OFFSETS_TOPIC)
-  const memberships = new GroupMemberships(deps, routing)
+  const members = new StreamMemberRegistry({ ...deps, coordinatorOf: (groupId) => routing.coordinatorOf(groupId) })
   return [
     stream(methods.groups.join, (incoming, caller) => {
-      memberships.serve(incoming, caller)
+      serveJoinStream(deps, members, incoming, caller)
     }),
     unary(methods.groups.commitOffsets, (request, caller) => {
       checkCount('partitions', request.partitions, PARTITIONS_MAX)
-      const local = () => commit(deps, memberships, request, caller.principal)
+      const local = () => commit(deps, members, request, caller.principal)
       return routing.atCoordinator(request.group, { method: methods.groups.commitOffsets, request, local }, caller)
     }),
     unary(methods.groups.fetchOffsets, (request, caller) => {
@@ -82,7 +80,7 @@ export function groupService(deps: GroupServiceDependencies): readonly Handler[]
     })),
     unary(methods.groups.resetOffsets, (request, caller) => {
       checkCount('partitions', request.partitions, PARTITIONS_MAX)
-      const local = () => resetOffsets(deps, request, caller)
+      const local = () => serveResetOffsets(deps, request, caller)
       return routing.atCoordinator(request.group, { method: methods.groups.resetOffsets, request, local }, caller)
     }),
     unary(methods.groups.deleteGroups, async ({ groups }, caller) => ({
@@ -135,7 +133,7 @@ function forEach<T>(
 
 async function commit(
   { groups }: GroupServiceDependencies,
-  memberships: GroupMemberships,
+  members: StreamMemberRegistry,
   request: CommitOffsetsRequest,
   who: Principal
 ): Promise<CommitOffsetsResponse> {
@@ -155,12 +153,7 @@ async function commit(
           who,
           transaction
         )
-      : await memberships.commit(
-          request.group,
-          request.memberId,
-          { offsets, transaction, sequence: request.sequence },
-          who
-        )
+      : await members.commit(request.group, request.memberId, { offsets, transaction, sequence: request.sequence }, who)
   )
   return {
     partitions: committed.map(({ fault: refused, partition, topic }) => ({

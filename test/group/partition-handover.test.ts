@@ -2,7 +2,8 @@
 
 import { expect } from 'chai'
 
-import { GroupHandover, type GroupPartition } from '../../broker/listener/grpc/group-handover.ts'
+import { PartitionHandover } from '../../broker/group/stream/partition-handover.ts'
+import type { MemberPartition } from '../../broker/group/stream/stream-messages.ts'
 import { EMPTY_IMAGE, type MetadataImage } from '../../src/metadata/image.ts'
 
 const IMAGE: MetadataImage = {
@@ -12,11 +13,11 @@ const IMAGE: MetadataImage = {
 }
 
 const of = (...partitions: readonly number[]) => (partitions.length === 0 ? [] : [{ topicId: 'id', partitions }])
-const numbers = (partitions: readonly GroupPartition[] | undefined) => partitions?.map(({ partition }) => partition)
+const numbers = (partitions: readonly MemberPartition[] | undefined) => partitions?.map(({ partition }) => partition)
 
-describe('GroupHandover', () => {
+describe('PartitionHandover', () => {
   it('owns what it has assigned at once, and what it has revoked until that is confirmed', () => {
-    const handover = new GroupHandover()
+    const handover = new PartitionHandover()
     handover.assign(of(0, 1), IMAGE)
     expect(numbers(handover.next()?.assigned)).to.deep.equal([0, 1])
     expect(handover.next(), 'all is said').to.equal(undefined)
@@ -35,7 +36,7 @@ describe('GroupHandover', () => {
   })
 
   it('assigns a partition anew that it gets back while the client gives it up', () => {
-    const handover = new GroupHandover()
+    const handover = new PartitionHandover()
     handover.assign(of(0), IMAGE)
     handover.next()
     handover.assign([], IMAGE)
@@ -47,11 +48,11 @@ describe('GroupHandover', () => {
   })
 
   it('lets a member that comes back go on, unless it was none for a while', () => {
-    const back = new GroupHandover()
+    const back = new PartitionHandover()
     back.resume([{ topic: 't', partition: 0 }], IMAGE)
     back.assign(of(0, 1), IMAGE)
     expect(back.next()).to.deep.include({ revoked: [], assigned: [{ topic: 't', topicId: 'id', partition: 1 }] })
-    const lost = new GroupHandover()
+    const lost = new PartitionHandover()
     lost.resume([{ topic: 't', partition: 0 }], IMAGE)
     lost.loseAll()
     lost.assign(of(0), IMAGE)

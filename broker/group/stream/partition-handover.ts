@@ -2,29 +2,23 @@
 // give one up before somebody else may have it.
 
 import { topicByName, type MetadataImage } from '../../../src/metadata/image.ts'
-import type { TopicPartitions } from '../../group/group-records.ts'
-
-export interface GroupPartition {
-  readonly topic: string
-  /** Absent or empty when the client identifies the topic by its name only. */
-  readonly topicId?: string | undefined
-  readonly partition: number
-}
+import type { TopicPartitions } from '../group-records.ts'
+import type { MemberPartition } from './stream-messages.ts'
 
 export interface HandoverStep {
   /** The client confirms with this number that it gave up `revoked`. */
   readonly number: number
-  readonly revoked: readonly GroupPartition[]
-  readonly assigned: readonly GroupPartition[]
+  readonly revoked: readonly MemberPartition[]
+  readonly assigned: readonly MemberPartition[]
 }
 
-interface Owned extends GroupPartition {
+interface Owned extends MemberPartition {
   readonly topicId: string
   /** Number of the step that revoked it. */
   revokedIn: number | undefined
 }
 
-export class GroupHandover {
+export class PartitionHandover {
   /** Until the client has confirmed that it gave them up. By topic id and partition, as `#target`. */
   readonly #owned = new Map<string, Owned>()
   #target: ReadonlyMap<string, Owned> = new Map()
@@ -36,7 +30,7 @@ export class GroupHandover {
   #number = 0
 
   /** The client still reads these partitions, from before it lost its stream. */
-  resume(partitions: readonly GroupPartition[], image: MetadataImage): void {
+  resume(partitions: readonly MemberPartition[], image: MetadataImage): void {
     for (const { partition, topic, topicId: heldId = '' } of partitions) {
       const topicId = heldId === '' ? (topicByName(image, topic)?.id ?? '') : heldId
       this.#owned.set(keyOf(topicId, partition), { topicId, topic, partition, revokedIn: undefined })
@@ -97,7 +91,7 @@ export class GroupHandover {
    * For each partition, the id of the topic in which the client owns it; undefined when it does not own it. During the
    * handover from a deleted topic to a new one of the same name, the name alone refers to the deleted one.
    */
-  ownedTopicIds(partitions: readonly GroupPartition[]): readonly (string | undefined)[] {
+  ownedTopicIds(partitions: readonly MemberPartition[]): readonly (string | undefined)[] {
     let byName: ReadonlyMap<string, string> | undefined
     return partitions.map(({ partition, topic, topicId = '' }) => {
       if (topicId !== '') return this.#owned.has(keyOf(topicId, partition)) ? topicId : undefined
@@ -123,6 +117,6 @@ function keyOf(topicId: string, partition: number): string {
   return `${topicId}-${partition}`
 }
 
-function nameOf({ partition, topic, topicId }: Owned): GroupPartition {
+function nameOf({ partition, topic, topicId }: Owned): MemberPartition {
   return { topic, topicId, partition }
 }

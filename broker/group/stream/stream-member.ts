@@ -16,21 +16,25 @@ import {
 import { pacer, sortedNames } from '../../../src/base/pacer.ts'
 import { hostOf, type Principal } from '../../../src/base/principal.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
-import type { Caller, Clock, MessageStream, Timers } from '../../../src/ports.ts'
-import type { AssignedPartition, JoinGroup, JoinRequest, JoinResponse } from '../../../src/rpc/messages.ts'
-import { okStatus, statusOf } from '../../../src/rpc/status-codec.ts'
-import { JOIN_EPOCH, LEAVE_EPOCH, STATIC_LEAVE_EPOCH } from '../../group/consumer/consumer-checks.ts'
-import type { CommitTransaction, GroupCoordinator } from '../../group/group-coordinator.ts'
+import type { Caller, Clock, Timers } from '../../../src/ports.ts'
+import { JOIN_EPOCH, LEAVE_EPOCH, STATIC_LEAVE_EPOCH } from '../consumer/consumer-checks.ts'
+import type { CommitTransaction, GroupCoordinator } from '../group-coordinator.ts'
 import type {
   CommitAnswer,
   ConsumerHeartbeat,
   ConsumerHeartbeatAnswer,
   GroupClient,
   OffsetToCommit
-} from '../../group/requests.ts'
-import { GroupHandover, type GroupPartition } from './group-handover.ts'
-import { checkSessionTimeout, StreamSession } from './group-stream-session.ts'
-import type { CoordinatorRouting } from './coordinator-routing.ts'
+} from '../requests.ts'
+import { PartitionHandover } from './partition-handover.ts'
+import type {
+  AssignedOffset,
+  MemberPartition,
+  MemberStream,
+  MemberUpdate,
+  StreamJoinRequest
+} from './stream-messages.ts'
+import { checkSessionTimeout, StreamSession } from './stream-session.ts'
 
 const REBALANCE_TIMEOUT_MS = 60_000
 /** How long a coordinator may take to begin its work, ms. Then the client is told, and can try again. */
@@ -48,22 +52,22 @@ const LOST = fault(
   'another one may read them'
 )
 
-export type JoinStream = MessageStream<JoinResponse, JoinRequest>
-
-export interface GroupMembershipDependencies {
+export interface StreamMemberDependencies {
   readonly brokerId: number
   readonly clock: Clock
   readonly timers: Timers
   readonly groups: GroupCoordinator
   readonly access: Access
   image(): MetadataImage
+  /** Resolves with the id of the broker that coordinates the group. */
+  coordinatorOf(groupId: string): Promise<Result<number>>
 }
 
-export interface MembershipOptions {
+export interface StreamMemberOptions {
   readonly memberId: string
-  readonly join: JoinGroup
-  readonly incoming: JoinStream
-  readonly caller: Caller
+  readonly join: StreamJoinRequest
+  readonly stream: MemberStream
+  readonly caller: Pick<Caller, 'peer' | 'principal' | 'signal'>
   /** True when the same member has joined by another stream. */
   hasReturned(): boolean
 }
@@ -75,12 +79,11 @@ export interface MemberCommit {
   readonly sequence: number | undefined
 }
 
-export class GroupMembership {
-  readonly #deps: GroupMembershipDependencies
-  readonly #routing: CoordinatorRouting
-  readonly #options: MembershipOptions
+export class StreamMember {
+  readonly #deps: StreamMemberDependencies
+  readonly #options: StreamMemberOptions
   readonly #client: GroupClient
-  readonly #handover = new GroupHandover()
+  readonly #handover = new PartitionHandover()
   /** Undefined for a client that sends no heartbeats. */
   #session: StreamSession | undefined
   /** Set when the session has expired. */
@@ -99,9 +102,8 @@ export class GroupMembership {
   /** Resolved when there is something to do before the next regular heartbeat. */
   #wakeUp = deferred<void>()
 
-  constructor(deps: GroupMembershipDependencies, routing: CoordinatorRouting, options: MembershipOptions) {
+  constructor(deps: StreamMemberDependencies, options: StreamMemberOptions) {
     this.#deps = deps
-    this.#routing = routing
     this.#options = options
     const { caller, join } = options
     this.#topics = join.topics
@@ -127,10 +129,10 @@ export class GroupMembership {
   heartbeat(number: number): void {
     if (this.#session === undefined) return
     this.#session.renew(number)
-    if (!this.#writeBlocked) this.#send({ status: okStatus, number: 0, revoked: [], assigned: [] })
+    if (!this.#writeBlocked) this.#send({ fault: undefined, number: 0, revoked: [], assigned: [] })
   }
 
-  drained(): void {
+  onDrain(): void {
     this.#writeBlocked = false
     this.#wakeUp.resolve()
   }
@@ -144,10 +146,10 @@ export class GroupMembership {
    * The stream is gone. The group itself notices when the client does not come back. One with an instance id may come
    * back as another member, which has to find its place free.
    */
-  closed(): void {
+  onClose(): void {
     if (this.#state === 'joined' && this.#session?.isUnresponsive === true) {
       this.#isDetached = true
-      return this.drained()
+      return this.onDrain()
     }
     if (this.#state === 'joined' && this.#options.join.instanceId !== '') return this.leave()
     this.#state = 'over'
@@ -155,7 +157,7 @@ export class GroupMembership {
   }
 
   /** The same member has joined by another stream. */
-  replaced(): void {
+  fence(): void {
     this.#end(fault('FENCED_MEMBER_EPOCH', `member ${this.#options.memberId} has joined again by another stream`))
   }
 
@@ -324,7 +326,7 @@ export class GroupMembership {
     return rebalanceTimeoutMs === 0 ? REBALANCE_TIMEOUT_MS : rebalanceTimeoutMs
   }
 
-  #enter(held: readonly GroupPartition[]): Promise<Fault | undefined> {
+  #enter(held: readonly MemberPartition[]): Promise<Fault | undefined> {
     const { join, memberId } = this.#options
     let hasResumed = false
     return this.#exchange(() => {
@@ -410,12 +412,12 @@ export class GroupMembership {
     const offsets = await this.#offsetsOf(step.assigned)
     if (!offsets.ok) return offsets.fault
     const assigned = offsets.value.map((one, index) => ({ ...one, topicId: step.assigned[index]!.topicId }))
-    this.#send({ status: okStatus, number: step.number, revoked: step.revoked, assigned })
+    this.#send({ fault: undefined, number: step.number, revoked: step.revoked, assigned })
     return undefined
   }
 
   /** Waits for open transactions that commit some of them, and keeps the place of the member meanwhile. */
-  async #offsetsOf(partitions: readonly GroupPartition[]): Promise<Result<readonly AssignedPartition[]>> {
+  async #offsetsOf(partitions: readonly MemberPartition[]): Promise<Result<readonly AssignedOffset[]>> {
     if (partitions.length === 0) return ok([])
     const { clock, groups, timers } = this.#deps
     const {
@@ -444,7 +446,7 @@ export class GroupMembership {
     const { brokerId, clock, timers } = this.#deps
     const deadlineMs = clock.monotonicMs() + COORDINATOR_TIMEOUT_MS
     for (;;) {
-      const coordinator = await this.#routing.coordinatorOf(this.#options.join.group)
+      const coordinator = await this.#deps.coordinatorOf(this.#options.join.group)
       if (coordinator.ok && coordinator.value !== brokerId) return refuseWith(this.#elsewhere(coordinator.value))
       const answer = coordinator.ok ? await ask() : coordinator
       if (answer.ok || !isRetriable(answer.fault.code) || clock.monotonicMs() > deadlineMs) return answer
@@ -474,17 +476,17 @@ export class GroupMembership {
     } while (this.#writeBlocked && this.#state === 'joined')
   }
 
-  #send(response: Omit<JoinResponse, 'heartbeat' | 'memberId'>): void {
+  #send(update: Omit<MemberUpdate, 'heartbeat' | 'memberId'>): void {
     if (this.#state === 'over' || this.#isDetached) return
-    const { incoming, memberId } = this.#options
-    if (!incoming.send({ ...response, memberId, heartbeat: this.#session?.lastHeartbeat })) this.#writeBlocked = true
+    const { memberId, stream } = this.#options
+    if (!stream.send({ ...update, memberId, heartbeat: this.#session?.lastHeartbeat })) this.#writeBlocked = true
   }
 
   #end(failure: Fault | undefined): void {
     if (this.#state === 'over') return
-    if (failure !== undefined) this.#send({ status: statusOf(failure), number: 0, revoked: [], assigned: [] })
+    if (failure !== undefined) this.#send({ fault: failure, number: 0, revoked: [], assigned: [] })
     this.#state = 'over'
-    this.#options.incoming.end()
+    this.#options.stream.end()
     this.#wakeUp.resolve()
   }
 }

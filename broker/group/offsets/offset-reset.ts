@@ -1,0 +1,200 @@
+// Groups.ResetOffsets: moves what a group has committed, or says where to it would be moved.
+
+import type { Access } from '../../../src/access/authorizer.ts'
+import { forAllowed } from '../../../src/access/for-allowed.ts'
+import { fault, valueOf, weirError, type Fault, type WeirError } from '../../../src/base/error-code.ts'
+import type { Principal } from '../../../src/base/principal.ts'
+import type { TopicPartition } from '../../../src/base/topic-partition.ts'
+import { topicByName, type MetadataImage } from '../../../src/metadata/image.ts'
+import type { GroupCoordinator } from '../group-coordinator.ts'
+import { NOT_A_MEMBER, type FetchedOffset, type MemberDescription } from '../requests.ts'
+
+/** Members named in an error. */
+const NAMED_MAX = 5
+/** As in ListOffsetsPartition. */
+const END = -1
+const START = -2
+/** Each partition of the topic. */
+const ALL = -1
+
+export interface OffsetResetDependencies {
+  readonly groups: GroupCoordinator
+  readonly access: Access
+  image(): MetadataImage
+}
+
+/** Asks the partition leaders for the offset at `timestamp`. Resolves with an offset or an error for each partition. */
+export type ListOffsets = (
+  partitions: readonly TopicPartition[],
+  timestamp: number
+) => Promise<readonly (number | Fault)[]>
+
+/** Exactly one of `timestamp`, `offset` and `shift` must be set. */
+export interface OffsetResetRequest {
+  readonly group: string
+  /** An empty list selects every partition for which the group has a committed offset. */
+  readonly partitions: readonly TopicPartition[]
+  readonly timestamp?: number | undefined
+  readonly offset?: number | undefined
+  readonly shift?: number | undefined
+  /** False for a dry run. */
+  readonly execute: boolean
+}
+
+interface SelectedPartition extends TopicPartition {
+  /** The committed offset before the reset, or -1 if there is none. */
+  readonly oldOffset: number
+}
+
+export interface PartitionReset extends SelectedPartition {
+  /** The offset after the reset, or -1 if it could not be determined. */
+  readonly newOffset: number
+  readonly fault: Fault | undefined
+}
+
+export interface OffsetResetResult {
+  readonly partitions: readonly PartitionReset[]
+  /** The group's current members. Only a dry run succeeds while there are any. */
+  readonly members: readonly MemberDescription[]
+}
+
+/** Must run on the group's coordinator. Throws a WeirError if the request fails as a whole. */
+export async function resetOffsets(
+  deps: OffsetResetDependencies,
+  request: OffsetResetRequest,
+  principal: Principal,
+  listOffsets: ListOffsets
+): Promise<OffsetResetResult> {
+  const { execute, group: groupId } = request
+  const found = deps.groups.describe(groupId, principal)
+  // A group may begin with a reset: then its first members start there.
+  const members = found.ok ? found.value.members : []
+  if (execute && members.length > 0) {
+    const error = nonEmpty(groupId, members)
+    deps.access.audit(principal, {
+      method: 'ResetOffsets',
+      resource: `GROUP:${groupId}`,
+      request,
+      fault: error.fault()
+    })
+    throw error
+  }
+  const committed = valueOf(await deps.groups.fetchOffsets({ groupId, ...NOT_A_MEMBER, partitions: null }, principal))
+  const image = deps.image()
+  const { access } = deps
+  const places = selected(request, committed, (topic) =>
+    access.may(principal, 'describeTopic', topic) ? (topicByName(image, topic)?.partitions.length ?? 0) : 0
+  )
+  const planned = await forAllowed(places, {
+    faultOf: ({ topic }) => access.fault(principal, 'describeTopic', topic),
+    refused: (place, why): PartitionReset => ({ ...place, fault: why, newOffset: -1 }),
+    run: (allowed) => plan(allowed, request, listOffsets)
+  })
+  const partitions = execute ? await carryOut(deps, { groupId, image }, planned, principal) : planned
+  return { partitions, members }
+}
+
+function nonEmpty(groupId: string, members: readonly MemberDescription[]): WeirError {
+  const names = members
+    .slice(0, NAMED_MAX)
+    .map(({ clientHost, clientId, memberId }) => `${clientId === '' ? memberId : clientId} at ${clientHost}`)
+  const more = members.length > NAMED_MAX ? ` and ${members.length - NAMED_MAX} more` : ''
+  return weirError(
+    'NON_EMPTY_GROUP',
+    `group ${groupId} has ${members.length} members, which would go on from where ` +
+      `they are: ${names.join(', ')}${more}`,
+    'stop them first'
+  )
+}
+
+function selected(
+  { partitions }: OffsetResetRequest,
+  committed: readonly FetchedOffset[],
+  partitionCount: (topic: string) => number
+): readonly SelectedPartition[] {
+  if (partitions.length === 0) {
+    return committed.map(({ offset, partition, topic }) => ({ topic, partition, oldOffset: offset }))
+  }
+  const offsets = new Map(committed.map(({ offset, partition, topic }) => [`${topic}-${partition}`, offset]))
+  return partitions.flatMap(({ partition, topic }) => {
+    const length = partitionCount(topic)
+    const indices = partition !== ALL || length === 0 ? [partition] : Array.from({ length }, (_, index) => index)
+    return indices.map((index) => ({ topic, partition: index, oldOffset: offsets.get(`${topic}-${index}`) ?? -1 }))
+  })
+}
+
+async function plan(
+  places: readonly SelectedPartition[],
+  request: OffsetResetRequest,
+  listOffsets: ListOffsets
+): Promise<readonly PartitionReset[]> {
+  const { timestamp } = request
+  const [starts, ends, found] = await Promise.all([
+    listOffsets(places, START),
+    listOffsets(places, END),
+    typeof timestamp === 'number' && timestamp >= 0 ? listOffsets(places, timestamp) : undefined
+  ])
+  return places.map((place, index) => {
+    const start = starts[index]!
+    const end = ends[index]!
+    const at = found === undefined ? -1 : found[index]!
+    const refused = [start, end, at].find((one) => typeof one === 'object')
+    if (refused !== undefined) return { ...place, fault: refused, newOffset: -1 }
+    const wanted = target(request, place, { start: start as number, end: end as number, found: at as number })
+    if (typeof wanted === 'object') return { ...place, fault: wanted, newOffset: -1 }
+    return { ...place, fault: undefined, newOffset: Math.min(Math.max(wanted, start as number), end as number) }
+  })
+}
+
+function target(
+  { offset, shift, timestamp }: OffsetResetRequest,
+  { oldOffset, partition, topic }: SelectedPartition,
+  { end, found, start }: { readonly start: number; readonly end: number; readonly found: number }
+): number | Fault {
+  if (typeof offset === 'number') return offset
+  if (typeof shift === 'number') {
+    return oldOffset >= 0
+      ? oldOffset + shift
+      : fault('INVALID_REQUEST', `${topic}-${partition} has no committed offset to count from`, 'name a position')
+  }
+  if (timestamp === START) return start
+  if (timestamp === END) return end
+  if (typeof timestamp === 'number' && timestamp >= 0) return found < 0 ? end : found
+  return fault('INVALID_REQUEST', 'the request does not say where to', 'set timestamp, offset or shift')
+}
+
+/** `image` is the one that the plan was based on: a topic that was re-created since then gets no offsets. */
+async function carryOut(
+  deps: OffsetResetDependencies,
+  { groupId, image }: { readonly groupId: string; readonly image: MetadataImage },
+  planned: readonly PartitionReset[],
+  principal: Principal
+): Promise<readonly PartitionReset[]> {
+  const ready = planned.filter((one) => one.fault === undefined)
+  if (ready.length === 0) return planned
+  const committed = valueOf(
+    await deps.groups.reset(
+      {
+        groupId,
+        memberId: '',
+        groupInstanceId: null,
+        generationIdOrMemberEpoch: -1,
+        retentionTimeMs: -1,
+        offsets: ready.map(({ newOffset, partition, topic }) => ({
+          topic,
+          topicId: image.topicIdByName.get(topic),
+          partition,
+          offset: newOffset,
+          leaderEpoch: -1,
+          metadata: ''
+        }))
+      },
+      principal
+    )
+  )
+  let next = 0
+  return planned.map((one) => {
+    const refused = one.fault === undefined ? committed[next++]!.fault : undefined
+    return refused === undefined ? one : { ...one, fault: refused }
+  })
+}

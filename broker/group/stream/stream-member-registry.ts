@@ -1,0 +1,67 @@
+// Tracks the group members that are connected to this broker, their group's coordinator, by a stream.
+
+import { refuse, refuseWith, type Result } from '../../../src/base/error-code.ts'
+import type { Principal } from '../../../src/base/principal.ts'
+import type { ErrorBoundary } from '../../../src/error-boundary.ts'
+import type { Random } from '../../../src/ports.ts'
+import type { CommitAnswer } from '../requests.ts'
+import {
+  StreamMember,
+  type MemberCommit,
+  type StreamMemberDependencies,
+  type StreamMemberOptions
+} from './stream-member.ts'
+
+export interface StreamMemberRegistryDependencies extends StreamMemberDependencies {
+  readonly random: Random
+}
+
+export class StreamMemberRegistry {
+  readonly #deps: StreamMemberRegistryDependencies
+  /** The connected members, keyed by group id and member id. */
+  readonly #members = new Map<string, StreamMember>()
+
+  constructor(deps: StreamMemberRegistryDependencies) {
+    this.#deps = deps
+  }
+
+  /** Creates the member for a new stream and runs it inside `boundary`. An earlier member with the same id is fenced. */
+  join(options: Omit<StreamMemberOptions, 'hasReturned' | 'memberId'>, boundary: ErrorBoundary): StreamMember {
+    const { caller, join } = options
+    const memberId = join.memberId === '' ? this.#deps.random.id() : join.memberId
+    const key = keyOf(join.group, memberId)
+    const member: StreamMember = new StreamMember(
+      { ...this.#deps, timers: boundary },
+      { ...options, memberId, hasReturned: () => this.#members.has(key) && this.#members.get(key) !== member }
+    )
+    // An unauthorized join is rejected by `run`, and must not displace the member whose id it specifies.
+    if (this.#deps.access.may(caller.principal, 'joinGroup', join.group)) {
+      this.#members.get(key)?.fence()
+      this.#members.set(key, member)
+    }
+    boundary.spawn(
+      member.run().finally(() => {
+        if (this.#members.get(key) === member) this.#members.delete(key)
+      })
+    )
+    return member
+  }
+
+  async commit(
+    groupId: string,
+    memberId: string,
+    wanted: MemberCommit,
+    who: Principal
+  ): Promise<Result<readonly CommitAnswer[]>> {
+    const refused = this.#deps.access.fault(who, 'commitOffsets', groupId)
+    if (refused !== undefined) return refuseWith(refused)
+    return (
+      this.#members.get(keyOf(groupId, memberId))?.commit(wanted, who) ??
+      refuse('UNKNOWN_MEMBER_ID', `no client is connected as member ${memberId} of group ${groupId}`, 'join again')
+    )
+  }
+}
+
+function keyOf(groupId: string, memberId: string): string {
+  return JSON.stringify([groupId, memberId])
+}

@@ -1,0 +1,49 @@
+// Serves `Groups.Join`: translates between the messages of a gRPC stream and a stream member.
+
+import { streamBoundary, type BoundaryDependencies } from '../../../src/error-boundary.ts'
+import type { Caller, MessageStream } from '../../../src/ports.ts'
+import type { JoinRequest, JoinResponse } from '../../../src/rpc/messages.ts'
+import { methods } from '../../../src/rpc/protos.ts'
+import { statusOf } from '../../../src/rpc/status-codec.ts'
+import type { StreamMemberRegistry } from '../../group/stream/stream-member-registry.ts'
+import type { StreamMember } from '../../group/stream/stream-member.ts'
+import type { MemberStream } from '../../group/stream/stream-messages.ts'
+
+export function serveJoinStream(
+  deps: BoundaryDependencies,
+  members: StreamMemberRegistry,
+  incoming: MessageStream<JoinResponse, JoinRequest>,
+  caller: Caller
+): void {
+  const boundary = streamBoundary(deps, methods.groups.join.path, incoming)
+  const stream: MemberStream = {
+    send: ({ fault, ...update }) => incoming.send({ ...update, status: statusOf(fault) }),
+    end: () => {
+      incoming.end()
+    }
+  }
+  let member: StreamMember | undefined
+  incoming.handle({
+    message: ({ confirm, heartbeat, join }) => {
+      if (member === undefined && join !== null && join !== undefined) {
+        member = members.join({ join, stream, caller }, boundary)
+      } else if (member !== undefined && typeof confirm === 'number') {
+        member.confirm(confirm)
+      } else if (member !== undefined && typeof heartbeat === 'number') {
+        member.heartbeat(heartbeat)
+      } else {
+        incoming.destroy('the first message must be `join`, every other one `confirm` or `heartbeat`')
+      }
+    },
+    drain: () => {
+      member?.onDrain()
+    },
+    end: () => {
+      if (member === undefined) incoming.end()
+      else member.leave()
+    },
+    close: () => {
+      member?.onClose()
+    }
+  })
+}
