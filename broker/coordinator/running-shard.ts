@@ -15,6 +15,7 @@ import {
   type Fault,
   type Result
 } from '../../src/base/error-code.ts'
+import type { ProducerIdAndEpoch } from '../../src/base/producer-id-and-epoch.ts'
 import { ErrorBoundary, INTERNAL_ERROR, type BoundaryDependencies } from '../../src/error-boundary.ts'
 import type { MetadataImage } from '../../src/metadata/image.ts'
 import type { Clock, Logger, Metrics, Random } from '../../src/ports.ts'
@@ -22,7 +23,7 @@ import { baseOffset, isControl, isTransactional, producerId } from '../../src/re
 import { buildBatch } from '../../src/records/builder.ts'
 import { batchesIn, markerAt, recordsOf } from '../../src/records/record.ts'
 import { LatestRecords, type KeyedRecord } from './latest-records.ts'
-import type { LedPartition, RecordCodec, Shard, ShardContext, ShardWrite, TransactionalProducer } from './shard.ts'
+import type { LedPartition, RecordCodec, Shard, ShardContext, ShardWrite } from './shard.ts'
 import type { ShardHandle } from './shard-calls.ts'
 import { ShardTimers } from './shard-timers.ts'
 import type { Turns } from './load-scheduler.ts'
@@ -258,7 +259,7 @@ export class RunningShard<R, S extends Shard<R>> implements ShardHandle<S> {
 
   // ---- write ------------------------------------------------------------------------------------------------
 
-  #write(records: readonly R[], producer?: TransactionalProducer): ShardWrite {
+  #write(records: readonly R[], producer?: ProducerIdAndEpoch): ShardWrite {
     if (this.#state !== 'serving') return failedWrite(NOT_COORDINATOR)
     if (records.length === 0) return { isAppended: false, replication: this.#awaitReplication() }
     const timestamp = this.#deps.clock.wallMs()

@@ -2,6 +2,7 @@
 // survive as records of that partition. Consumer groups are one kind, transactions another.
 
 import type { Result } from '../../src/base/error-code.ts'
+import type { ProducerIdAndEpoch } from '../../src/base/producer-id-and-epoch.ts'
 import type { MetadataDelta } from '../../src/metadata/delta.ts'
 import type { MetadataImage } from '../../src/metadata/image.ts'
 import type { Clock, Logger, Metrics, Random, Timers } from '../../src/ports.ts'
@@ -22,12 +23,6 @@ export interface Shard<R> {
   stop(): void
   /** Topics, partitions or brokers changed. Only between `start` and `stop`. */
   metadataChanged(delta: MetadataDelta, previous: MetadataImage, next: MetadataImage): void
-}
-
-/** Whoever has an open transaction in the partition. */
-export interface TransactionalProducer {
-  readonly producerId: number
-  readonly producerEpoch: number
 }
 
 /** The outcome of `ShardContext.write`. */
@@ -59,7 +54,7 @@ export interface ShardContext<R> {
    * its open transaction. The append can fail with COORDINATOR_NOT_AVAILABLE, NOT_COORDINATOR or RECORD_LIST_TOO_LARGE.
    * An empty list appends nothing, and its `replication` is that of the earlier writes.
    */
-  write(records: readonly R[], producer?: TransactionalProducer): ShardWrite
+  write(records: readonly R[], producer?: ProducerIdAndEpoch): ShardWrite
   /** Resolves when all records that this shard has replayed so far are replicated. */
   awaitReplication(): Promise<Result<undefined>>
   /**

@@ -6,10 +6,10 @@ import { answersFor } from '../../src/access/for-allowed.ts'
 import { nextTurn } from '../../src/base/async.ts'
 import { ErrorCode, fault, ok, refuse, refuseWith, type Fault, type Result } from '../../src/base/error-code.ts'
 import type { Principal } from '../../src/base/principal.ts'
+import type { ProducerIdAndEpoch } from '../../src/base/producer-id-and-epoch.ts'
 import type { TopicPartition } from '../../src/base/topic-partition.ts'
 import type { Timers } from '../../src/ports.ts'
 import type { CoordinatorRuntime } from '../coordinator/runtime.ts'
-import type { TransactionalProducer } from '../coordinator/shard.ts'
 import { asFault, callShard, callShardAsync, type ShardHandle } from '../coordinator/shard-calls.ts'
 import { refusedJoin } from './classic/classic-join.ts'
 import type { GroupShard } from './group-shard.ts'
@@ -44,21 +44,24 @@ const MOVED = fault('NOT_COORDINATOR', 'the group has moved', 'ask again')
 type FoundShard = Result<ShardHandle<GroupShard>>
 
 /** In which transaction offsets are committed, and by whom. */
-export interface CommitTransaction extends TransactionalProducer {
+export interface CommitTransaction extends ProducerIdAndEpoch {
   readonly transactionalId: string
-  /** The new protocol: the coordinator puts the offsets into the transaction. */
-  readonly joins: boolean
+  /**
+   * True if the client has already added the offsets partition to the transaction, so that the coordinator only
+   * verifies it. False with KIP-890, where the coordinator adds it.
+   */
+  readonly verifyOnly: boolean
 }
 
 /** Lets producers write to the partition in which a group keeps its offsets. */
 export interface GroupAdmission {
-  mustWait(producer: TransactionalProducer): boolean
+  mustWait(producer: ProducerIdAndEpoch): boolean
   run(
-    producer: TransactionalProducer,
+    producer: ProducerIdAndEpoch,
     ask: () => Promise<Fault | undefined>,
     admit: (refused: Fault | undefined) => void
   ): Promise<void>
-  ask(transaction: CommitTransaction, producer: TransactionalProducer): Promise<Fault | undefined>
+  ask(transaction: CommitTransaction, producer: ProducerIdAndEpoch): Promise<Fault | undefined>
 }
 
 export class GroupCoordinator {
@@ -207,7 +210,7 @@ export class GroupCoordinator {
     request: CommitRequest,
     transaction: CommitTransaction | undefined
   ): Promise<Result<readonly CommitAnswer[]>> {
-    const commit = (producer?: TransactionalProducer) =>
+    const commit = (producer?: ProducerIdAndEpoch) =>
       callShardAsync(found, (shard) => shard.commit(request, producer), refuseWith)
     if (transaction === undefined || !found.ok) return commit()
     const admission = this.#admission(request.groupId)

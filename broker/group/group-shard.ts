@@ -2,13 +2,14 @@
 
 import type { Access } from '../../src/access/authorizer.ts'
 import { fault, ok, refuse, refuseWith, type Fault, type Result } from '../../src/base/error-code.ts'
+import type { ProducerIdAndEpoch } from '../../src/base/producer-id-and-epoch.ts'
 import { StringMap } from '../../src/base/string-map.ts'
 import type { TopicPartition } from '../../src/base/topic-partition.ts'
 import type { MetadataDelta } from '../../src/metadata/delta.ts'
 import type { MetadataImage } from '../../src/metadata/image.ts'
 import type { IdLimit } from '../coordinator/id-limit.ts'
 import { checkPartitionExists } from '../coordinator/partition-check.ts'
-import type { Shard, ShardContext, TransactionalProducer } from '../coordinator/shard.ts'
+import type { Shard, ShardContext } from '../coordinator/shard.ts'
 import { ClassicGroup } from './classic/classic-group.ts'
 import { STRING_BYTES_MAX } from './consumer/consumer-checks.ts'
 import { expiredOffsets } from './offsets/offset-expiration.ts'
@@ -176,7 +177,7 @@ export class GroupShard implements Shard<GroupRecord> {
   // ---- offsets ----------------------------------------------------------------------------------------------
 
   /** Resolves when the offsets are replicated. With `producer` they count once its transaction is committed. */
-  async commit(request: CommitRequest, producer?: TransactionalProducer): Promise<Result<readonly CommitAnswer[]>> {
+  async commit(request: CommitRequest, producer?: ProducerIdAndEpoch): Promise<Result<readonly CommitAnswer[]>> {
     const refused = this.#checkCommit(request)
     if (refused !== undefined) return refuseWith(refused)
     const image = this.#context.image()

@@ -7,6 +7,7 @@ import type { Quotas } from '../../src/access/quotas.ts'
 import { assert } from '../../src/base/assert.ts'
 import { ErrorCode, fault, isRetriable, type Fault } from '../../src/base/error-code.ts'
 import type { Principal } from '../../src/base/principal.ts'
+import type { ProducerIdAndEpoch } from '../../src/base/producer-id-and-epoch.ts'
 import { ErrorBoundary, INTERNAL_ERROR, type BoundaryDependencies } from '../../src/error-boundary.ts'
 import type { Clock, Metrics, Timer } from '../../src/ports.ts'
 import { internalTopicFault, isInternalTopic } from '../../src/metadata/topic-name.ts'
@@ -17,18 +18,13 @@ import { findLeader, leadershipFault, type LookupDependencies } from './lookup.t
 import type { PartitionLeader } from './partition-leader.ts'
 import type { Partition } from './partition.ts'
 import type { ConversionFault } from './record-conversion.ts'
-import type {
-  JoinTransaction,
-  TransactionalProducer,
-  TransactionGuard,
-  TransactionName
-} from './transaction-admission.ts'
+import type { AddOrVerifyPartition, TransactionGuard, TransactionName } from './transaction-admission.ts'
 
 export interface ProduceDependencies extends LookupDependencies, BoundaryDependencies {
   readonly clock: Clock
   readonly metrics: Metrics
   readonly quotas: Quotas
-  readonly joinTransaction: JoinTransaction
+  readonly addOrVerifyPartition: AddOrVerifyPartition
 }
 
 export interface ProducePartition {
@@ -174,7 +170,7 @@ function admit(
     )
   }
   const place = { topic: partition.topic, partition: partition.index }
-  const join = () => deps.joinTransaction(transaction, producer, place)
+  const join = () => deps.addOrVerifyPartition(transaction, producer, place)
   pending.boundary.spawn(
     partition.admission.run(
       producer,
@@ -188,7 +184,7 @@ function admit(
   )
 }
 
-function producerOf(batch: Uint8Array): TransactionalProducer {
+function producerOf(batch: Uint8Array): ProducerIdAndEpoch {
   return { producerId: producerId(batch), producerEpoch: producerEpoch(batch) }
 }
 

@@ -2,27 +2,23 @@
 // will there be a marker that ends it. Later batches of the producer wait behind the first.
 
 import { fault, type Fault } from '../../src/base/error-code.ts'
+import type { ProducerIdAndEpoch } from '../../src/base/producer-id-and-epoch.ts'
 import { INTERNAL_ERROR } from '../../src/error-boundary.ts'
 import type { PartitionLog } from '../log/partition-log.ts'
 
 /** A transaction as a produce request names it. */
 export interface TransactionName {
   readonly transactionalId: string
-  /** The new protocol (KIP-890): the leader puts the partition on the list. Otherwise the client has done so. */
-  readonly joins: boolean
+  /** True if the client has already added the partition to the transaction. With KIP-890 the leader adds it. */
+  readonly verifyOnly: boolean
   /** Even a producer that the partition does not know must begin with sequence 0. */
   readonly startsAtZero?: boolean
 }
 
-export interface TransactionalProducer {
-  readonly producerId: number
-  readonly producerEpoch: number
-}
-
 /** Asks the coordinator of a transaction. Resolves with why the producer may not write; never rejects. */
-export type JoinTransaction = (
+export type AddOrVerifyPartition = (
   name: TransactionName,
-  producer: TransactionalProducer,
+  producer: ProducerIdAndEpoch,
   place: { readonly topic: string; readonly partition: number }
 ) => Promise<Fault | undefined>
 
@@ -39,7 +35,7 @@ interface Asking {
   readonly waiting: Admit[]
 }
 
-interface Guarded extends TransactionalProducer {
+interface Guarded extends ProducerIdAndEpoch {
   hasEnded: boolean
 }
 
@@ -55,7 +51,7 @@ export class TransactionAdmission {
     this.#log = log
   }
 
-  mustWait({ producerEpoch, producerId }: TransactionalProducer): boolean {
+  mustWait({ producerEpoch, producerId }: ProducerIdAndEpoch): boolean {
     return (
       this.#asking.has(producerId) ||
       !this.#log.transactions.has(producerId) ||
@@ -64,7 +60,7 @@ export class TransactionAdmission {
   }
 
   /** Calls `admit` later, in the order of the calls; it must not throw. Rejects when `ask` does. */
-  async run(producer: TransactionalProducer, ask: () => Promise<Fault | undefined>, admit: Admit): Promise<void> {
+  async run(producer: ProducerIdAndEpoch, ask: () => Promise<Fault | undefined>, admit: Admit): Promise<void> {
     const { producerEpoch, producerId } = producer
     const known = this.#asking.get(producerId)
     if (known?.producerEpoch === producerEpoch) {
@@ -85,7 +81,7 @@ export class TransactionAdmission {
   }
 
   /** Every wait between the arrival of a transactional batch and its append needs a guard. */
-  guard({ producerEpoch, producerId }: TransactionalProducer): TransactionGuard {
+  guard({ producerEpoch, producerId }: ProducerIdAndEpoch): TransactionGuard {
     const guarded: Guarded = { producerId, producerEpoch, hasEnded: false }
     this.#guarded.add(guarded)
     return {
@@ -97,7 +93,7 @@ export class TransactionAdmission {
   }
 
   /** A marker was appended. With the epoch of the producer itself it may overtake a batch that waits here. */
-  ended({ producerEpoch, producerId }: TransactionalProducer, raisesEpoch: boolean): void {
+  ended({ producerEpoch, producerId }: ProducerIdAndEpoch, raisesEpoch: boolean): void {
     // The log rejects batches of earlier epochs, and those of the raised epoch belong to the next transaction.
     if (raisesEpoch) return
     for (const guarded of this.#guarded) {

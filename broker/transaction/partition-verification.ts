@@ -10,7 +10,7 @@ import { methods } from '../../src/rpc/protos.ts'
 import { faultOf } from '../../src/rpc/status-codec.ts'
 import type { BrokerCalls } from '../cluster/broker-calls.ts'
 import { coordinatorPartition } from '../coordinator/coordinator-location.ts'
-import type { JoinTransaction } from '../replica/transaction-admission.ts'
+import type { AddOrVerifyPartition } from '../replica/transaction-admission.ts'
 
 /** Longest wait for an answer; then the client sends its batch again. */
 const TIMEOUT_MS = 2_000
@@ -34,7 +34,7 @@ export interface JoinDependencies {
   readonly image: () => MetadataImage
 }
 
-export function joinTransactionOver({ brokerCalls, clock, image, timers }: JoinDependencies): JoinTransaction {
+export function createPartitionVerifier({ brokerCalls, clock, image, timers }: JoinDependencies): AddOrVerifyPartition {
   const ask = async (
     request: Parameters<typeof methods.replica.joinTransaction.encodeRequest>[0],
     id: string,
@@ -53,9 +53,9 @@ export function joinTransactionOver({ brokerCalls, clock, image, timers }: JoinD
       throw error
     }
   }
-  return async ({ joins, transactionalId }, producer, place) => {
+  return async ({ transactionalId, verifyOnly }, producer, place) => {
     const deadlineMs = clock.monotonicMs() + TIMEOUT_MS
-    const request = { transactionalId, ...producer, ...place, joins }
+    const request = { transactionalId, ...producer, ...place, joins: !verifyOnly }
     for (let waitMs = RETRY_MS; ; waitMs = Math.min(waitMs * 2, RETRY_MAX_MS)) {
       const refused = await ask(request, transactionalId, deadlineMs - clock.monotonicMs())
       if (refused === undefined) return undefined

@@ -4,6 +4,7 @@ import type { ActionName } from '../../src/access/actions.ts'
 import type { Access } from '../../src/access/authorizer.ts'
 import { ErrorCode, fault, ok, refuse, refuseWith, type Fault, type Result } from '../../src/base/error-code.ts'
 import type { Principal } from '../../src/base/principal.ts'
+import type { ProducerIdAndEpoch } from '../../src/base/producer-id-and-epoch.ts'
 import type { MetadataImage } from '../../src/metadata/image.ts'
 import { checkPartitionExists } from '../coordinator/partition-check.ts'
 import type { CoordinatorRuntime } from '../coordinator/runtime.ts'
@@ -11,7 +12,7 @@ import { asFault, callShard, callShardAsync, type ShardHandle } from '../coordin
 import type { TransactionRecord, TransactionState } from './transaction-records.ts'
 import { unknownId, type TransactionListing, type TransactionShard } from './transaction-shard.ts'
 import type { TopicPartition } from '../../src/base/topic-partition.ts'
-import type { End, Producer } from './transitions.ts'
+import type { End } from './transitions.ts'
 
 /** The longest string that Kafka's records can hold. */
 const ID_BYTES_MAX = 32_767
@@ -47,9 +48,9 @@ export class TransactionCoordinator {
   async initialize(
     id: string,
     timeoutMs: number,
-    former: Producer | undefined,
+    former: ProducerIdAndEpoch | undefined,
     who: Principal
-  ): Promise<Result<Producer>> {
+  ): Promise<Result<ProducerIdAndEpoch>> {
     const found = await this.#shardFor(who, 'useTransaction', id)
     const currentState = () =>
       callShard(
@@ -70,7 +71,7 @@ export class TransactionCoordinator {
   /** Why the partitions are not in the transaction, for each of them. */
   async addPartitions(
     id: string,
-    producer: Producer,
+    producer: ProducerIdAndEpoch,
     places: readonly TopicPartition[],
     who: Principal
   ): Promise<readonly (Fault | undefined)[]> {
@@ -86,22 +87,32 @@ export class TransactionCoordinator {
   }
 
   /** `place`: where the group keeps its offsets. */
-  async addOffsets(id: string, producer: Producer, place: TopicPartition, who: Principal): Promise<Fault | undefined> {
+  async addOffsets(
+    id: string,
+    producer: ProducerIdAndEpoch,
+    place: TopicPartition,
+    who: Principal
+  ): Promise<Fault | undefined> {
     const found = await this.#shardFor(who, 'addOffsetsToTransaction', id)
     return callShardAsync(found, (shard) => shard.join(id, producer, [place]), asFault)
   }
 
-  async end(id: string, end: End, who: Principal): Promise<Result<Producer>> {
+  async end(id: string, end: End, who: Principal): Promise<Result<ProducerIdAndEpoch>> {
     const found = await this.#shardFor(who, 'useTransaction', id)
     return callShardAsync(found, (shard) => shard.end(id, end), refuseWith)
   }
 
   /** For the leader of `place`, which has a batch of the producer. With `joins` the place becomes part of it. */
-  async admit(id: string, producer: Producer, place: TopicPartition, joins: boolean): Promise<Fault | undefined> {
+  async addOrVerifyPartition(
+    id: string,
+    producer: ProducerIdAndEpoch,
+    place: TopicPartition,
+    verifyOnly: boolean
+  ): Promise<Fault | undefined> {
     const found = await this.#shard(id)
     return callShardAsync(
       found,
-      (shard) => (joins ? shard.join(id, producer, [place]) : shard.verify(id, producer, place)),
+      (shard) => (verifyOnly ? shard.verify(id, producer, place) : shard.join(id, producer, [place])),
       asFault
     )
   }

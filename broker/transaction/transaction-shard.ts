@@ -3,6 +3,7 @@
 
 import { sleep } from '../../src/base/async.ts'
 import { fault, ok, refuse, refuseWith, type Fault, type Result } from '../../src/base/error-code.ts'
+import type { ProducerIdAndEpoch } from '../../src/base/producer-id-and-epoch.ts'
 import { StringMap } from '../../src/base/string-map.ts'
 import type { TopicPartition } from '../../src/base/topic-partition.ts'
 import type { Timer } from '../../src/ports.ts'
@@ -24,8 +25,7 @@ import {
   newState,
   producerOf,
   unknownProducer,
-  type End,
-  type Producer
+  type End
 } from './transitions.ts'
 
 export interface TransactionSettings {
@@ -217,7 +217,11 @@ export class TransactionShard implements Shard<TransactionRecord> {
    * A new instance of a producer fences those before it, and ends what they left open. `former`: the producer itself,
    * which goes on after an error.
    */
-  async initialize(id: string, timeoutMs: number, former: Producer | undefined): Promise<Result<Producer>> {
+  async initialize(
+    id: string,
+    timeoutMs: number,
+    former: ProducerIdAndEpoch | undefined
+  ): Promise<Result<ProducerIdAndEpoch>> {
     const { timeoutMaxMs } = this.#deps.settings
     if (timeoutMs <= 0 || timeoutMs > timeoutMaxMs) {
       return refuse(
@@ -266,7 +270,7 @@ export class TransactionShard implements Shard<TransactionRecord> {
     return this.#answer(replication, transaction)
   }
 
-  async #begin(id: string, timeoutMs: number): Promise<Result<Producer>> {
+  async #begin(id: string, timeoutMs: number): Promise<Result<ProducerIdAndEpoch>> {
     const newId = await this.#deps.newProducerId()
     if (!newId.ok) return newId
     if (this.#transactions.has(id)) return refuse('CONCURRENT_TRANSACTIONS', 'another instance was faster', 'retry')
@@ -277,13 +281,13 @@ export class TransactionShard implements Shard<TransactionRecord> {
     return written.ok ? ok(producerOf(value)) : written
   }
 
-  async #answer(written: Promise<Result<undefined>>, { state }: Transaction): Promise<Result<Producer>> {
+  async #answer(written: Promise<Result<undefined>>, { state }: Transaction): Promise<Result<ProducerIdAndEpoch>> {
     const result = await written
     return result.ok ? ok(producerOf(state)) : result
   }
 
   /** Resolves when the partitions are in the transaction for good: then they will get a marker. */
-  async join(id: string, producer: Producer, places: readonly TopicPartition[]): Promise<Fault | undefined> {
+  async join(id: string, producer: ProducerIdAndEpoch, places: readonly TopicPartition[]): Promise<Fault | undefined> {
     const transaction = this.#transactions.get(id)
     if (transaction === undefined) return unknownProducer(id)
     await this.#whenOver(transaction)
@@ -296,7 +300,7 @@ export class TransactionShard implements Shard<TransactionRecord> {
   }
 
   /** Why this producer may not write to `place` now. */
-  async verify(id: string, producer: Producer, place: TopicPartition): Promise<Fault | undefined> {
+  async verify(id: string, producer: ProducerIdAndEpoch, place: TopicPartition): Promise<Fault | undefined> {
     const state = this.#transactions.get(id)?.state
     if (state?.producerId !== producer.producerId) return unknownProducer(id)
     if (state.producerEpoch !== producer.producerEpoch) return fenced(producer, state)
@@ -308,7 +312,7 @@ export class TransactionShard implements Shard<TransactionRecord> {
   }
 
   /** Resolves when the end is decided; the markers follow. */
-  async end(id: string, end: End): Promise<Result<Producer>> {
+  async end(id: string, end: End): Promise<Result<ProducerIdAndEpoch>> {
     const transaction = this.#transactions.get(id)
     if (transaction === undefined) return refuseWith(unknownProducer(id))
     await this.#whenOver(transaction)
@@ -366,7 +370,7 @@ export function unknownId(id: string): Fault {
 }
 
 /** Whether `former` may go on: it is this producer, or none was named. */
-function isCurrent({ formerEpoch, state }: Transaction, former: Producer | undefined): boolean {
+function isCurrent({ formerEpoch, state }: Transaction, former: ProducerIdAndEpoch | undefined): boolean {
   if (former === undefined) return true
   const { producerEpoch, producerId } = former
   if (producerId !== state.producerId) return producerId === state.previousProducerId

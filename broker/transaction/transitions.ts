@@ -4,6 +4,7 @@
 // raises it, so that nothing that was sent late can get into the next transaction.
 
 import { fault, ok, refuse, refuseWith, type Fault, type Result } from '../../src/base/error-code.ts'
+import type { ProducerIdAndEpoch } from '../../src/base/producer-id-and-epoch.ts'
 import type { TopicPartition } from '../../src/base/topic-partition.ts'
 import type { TransactionPartitions, TransactionState } from './transaction-records.ts'
 
@@ -11,16 +12,10 @@ import type { TransactionPartitions, TransactionState } from './transaction-reco
 const EPOCH_MAX = 32_766
 const NO_PARTITIONS: TransactionPartitions = new Map()
 
-/** A producer as its requests name it. */
-export interface Producer {
-  readonly producerId: number
-  readonly producerEpoch: number
-}
-
 const concurrent = (what: string): Fault =>
   fault('CONCURRENT_TRANSACTIONS', `the transaction before is still being ${what}`, 'retry')
 
-export function fenced({ producerEpoch }: Producer, state: TransactionState): Fault {
+export function fenced({ producerEpoch }: ProducerIdAndEpoch, state: TransactionState): Fault {
   return fault(
     'PRODUCER_FENCED',
     `epoch ${producerEpoch} of this producer is over; it is ${state.producerEpoch} now`,
@@ -98,7 +93,7 @@ export function initialized(
 export function joined(
   id: string,
   state: TransactionState,
-  producer: Producer,
+  producer: ProducerIdAndEpoch,
   places: readonly TopicPartition[],
   nowMs: number
 ): Result<TransactionState> {
@@ -140,7 +135,7 @@ export function aborted(state: TransactionState, nowMs: number): TransactionStat
   }
 }
 
-export interface End extends Producer {
+export interface End extends ProducerIdAndEpoch {
   readonly isCommitted: boolean
   /** The new protocol: the producer goes on with the next epoch, or another id. */
   readonly raisesEpoch: boolean
@@ -197,7 +192,7 @@ export function ended(
 }
 
 /** Whether this is the producer as it was before the last transaction ended. */
-function isFormer(state: TransactionState, { producerEpoch, producerId }: Producer): boolean {
+function isFormer(state: TransactionState, { producerEpoch, producerId }: ProducerIdAndEpoch): boolean {
   return producerId === state.producerId
     ? producerEpoch === state.producerEpoch - 1
     : producerId === state.previousProducerId && producerEpoch === EPOCH_MAX && state.producerEpoch === 0
@@ -220,6 +215,6 @@ export function completed(state: TransactionState, nowMs: number): TransactionSt
 }
 
 /** With whom the producer goes on after its request. */
-export function producerOf({ nextProducerId, producerEpoch, producerId }: TransactionState): Producer {
+export function producerOf({ nextProducerId, producerEpoch, producerId }: TransactionState): ProducerIdAndEpoch {
   return nextProducerId < 0 ? { producerId, producerEpoch } : { producerId: nextProducerId, producerEpoch: 0 }
 }

@@ -12,7 +12,7 @@ import { GroupCoordinator, type GroupAdmission } from '../group/group-coordinato
 import type { Partition } from '../replica/partition.ts'
 import type { MarkerDependencies } from '../replica/write-marker.ts'
 import { transactionRuntime, type TransactionParts } from './create-transaction-coordinator.ts'
-import { forOffsetCommits, joinTransactionOver } from '../transaction/partition-verification.ts'
+import { forOffsetCommits, createPartitionVerifier } from '../transaction/partition-verification.ts'
 import { TransactionCoordinator } from '../transaction/transaction-coordinator.ts'
 
 export interface CoordinatorDependencies extends TransactionParts {
@@ -27,7 +27,7 @@ export function coordinatorsOf(config: BrokerConfig, ports: Ports, deps: Coordin
   const { clock, timers } = ports
   const groupShards = groupRuntime(config, ports, image, access)
   const transactionShards = transactionRuntime(config, ports, deps)
-  const joinTransaction = joinTransactionOver({ brokerCalls, clock, timers, image })
+  const addOrVerifyPartition = createPartitionVerifier({ brokerCalls, clock, timers, image })
   /** Offsets that a group commits in a transaction are let in as records of the partition that keeps them. */
   const admissionOf = (groupId: string): GroupAdmission | undefined => {
     const place = coordinatorPartition(image(), OFFSETS_TOPIC, groupId)
@@ -38,7 +38,7 @@ export function coordinatorsOf(config: BrokerConfig, ports: Ports, deps: Coordin
       : {
           mustWait: (producer) => admission.mustWait(producer),
           run: (producer, ask, admit) => admission.run(producer, ask, admit),
-          ask: (transaction, producer) => joinTransaction(transaction, producer, place!).then(forOffsetCommits)
+          ask: (transaction, producer) => addOrVerifyPartition(transaction, producer, place!).then(forOffsetCommits)
         }
   }
   const onMarker: MarkerDependencies['onMarker'] = ({ index, topicId }, producerId, isCommitted) => {
@@ -49,7 +49,7 @@ export function coordinatorsOf(config: BrokerConfig, ports: Ports, deps: Coordin
   return {
     groupShards,
     transactionShards,
-    joinTransaction,
+    addOrVerifyPartition,
     onMarker,
     groups: new GroupCoordinator(groupShards, access, admissionOf, timers),
     transactions: new TransactionCoordinator(transactionShards, access, image),

@@ -71,7 +71,7 @@ async function startBroker(batchBytes: number) {
     quotas: new Quotas(time, () => limits),
     replicas: broker.replicas,
     image: broker.image,
-    joinTransaction: () => Promise.resolve(undefined),
+    addOrVerifyPartition: () => Promise.resolve(undefined),
     fetchBytesMax: 8 * MIB,
     fetchWaitMsMax: 1_000,
     produceBytesMax: 16 * MIB,

@@ -201,7 +201,7 @@ describe('the principal of an admin request', () => {
       internalTopics: undefined as never,
       transactions: undefined as never,
       logins: undefined,
-      joinTransaction: () => Promise.resolve(undefined),
+      addOrVerifyPartition: () => Promise.resolve(undefined),
       onMarker: noop
     })
     await listener.listen('broker:9092')

@@ -7,10 +7,11 @@ import { transactionCodec } from '../../broker/transaction/transaction-record-co
 import type { TransactionRecord } from '../../broker/transaction/transaction-records.ts'
 import { TransactionCoordinator } from '../../broker/transaction/transaction-coordinator.ts'
 import { TransactionShard } from '../../broker/transaction/transaction-shard.ts'
-import { newState, type Producer } from '../../broker/transaction/transitions.ts'
+import { newState } from '../../broker/transaction/transitions.ts'
 import { OPEN_ACCESS } from '../../src/access/authorizer.ts'
 import { errorName, ok, refuseWith, valueOf, type Result } from '../../src/base/error-code.ts'
 import { NODE } from '../../src/base/principal.ts'
+import type { ProducerIdAndEpoch } from '../../src/base/producer-id-and-epoch.ts'
 import { seededRandom } from '../../src/base/seeded-random.ts'
 import { COORDINATOR_POLICY } from '../../src/metadata/coordinator-topic.ts'
 import { MetadataDelta } from '../../src/metadata/delta.ts'
@@ -23,8 +24,8 @@ import { FakeTime } from '../support/fake-time.ts'
 const ID = 'billing'
 const TIMEOUT_MS = 1_000
 const PARTITION = { topic: 't', partition: 0 }
-const LAST: Producer = { producerId: 7, producerEpoch: 32_766 }
-const NEXT: Producer = { producerId: 8, producerEpoch: 0 }
+const LAST: ProducerIdAndEpoch = { producerId: 7, producerEpoch: 32_766 }
+const NEXT: ProducerIdAndEpoch = { producerId: 8, producerEpoch: 0 }
 const TOPIC_ID = '1'.repeat(32)
 
 /** The coordinator on a broker that was elected to lead the only partition of `__transaction_state`. */

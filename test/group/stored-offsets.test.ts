@@ -253,7 +253,7 @@ describe('an offset commit that waits for its transaction coordinator', () => {
         offsets: [{ ...PARTITION, offset: 5, leaderEpoch: -1, metadata: '' }]
       },
       NODE,
-      { ...PRODUCER, transactionalId: 'id', joins: true }
+      { ...PRODUCER, transactionalId: 'id', verifyOnly: false }
     )
     bench.close()
     expect(committed.ok || errorName(committed.fault.code)).to.equal('NOT_COORDINATOR')

@@ -53,7 +53,7 @@ async function brokerWith(...logs: readonly (readonly Uint8Array[])[]) {
     ...broker.ports,
     replicas: broker.replicas,
     image: broker.image,
-    joinTransaction: () => Promise.resolve(undefined),
+    addOrVerifyPartition: () => Promise.resolve(undefined),
     fetchBytesMax: 8 * MIB,
     fetchWaitMsMax: 0,
     produceBytesMax: MIB,

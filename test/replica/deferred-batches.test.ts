@@ -49,12 +49,12 @@ describe('a batch beyond the expansion budget', () => {
     }))
     return new Promise<(number | string)[]>((resolve) => {
       produce(
-        { ...deps(), timers, joinTransaction: () => Promise.resolve(undefined) },
+        { ...deps(), timers, addOrVerifyPartition: () => Promise.resolve(undefined) },
         {
           principal: ANONYMOUS,
           acks: 1,
           timeoutMs: 1_000,
-          transaction: { transactionalId: 'id', joins: false },
+          transaction: { transactionalId: 'id', verifyOnly: true },
           partitions
         },
         (outcomes) => {

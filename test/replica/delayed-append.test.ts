@@ -47,18 +47,18 @@ describe('a delayed append', () => {
       baseSequence,
       transactional: true
     })
-    const joinTransaction = () =>
+    const addOrVerifyPartition = () =>
       new Promise<undefined>((accept) => {
         verifications.push(accept)
       })
     return new Promise((resolve) => {
       produce(
-        { ...deps(), joinTransaction },
+        { ...deps(), addOrVerifyPartition },
         {
           principal: ANONYMOUS,
           acks: 1,
           timeoutMs: 10_000,
-          transaction: { transactionalId: 'id', joins: false },
+          transaction: { transactionalId: 'id', verifyOnly: true },
           partitions: [{ ...PARTITION, leaderEpoch: -1, batch }]
         },
         ([outcome]) => {

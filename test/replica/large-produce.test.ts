@@ -64,7 +64,7 @@ async function startDataService(bytesPerSecond?: number) {
     quotas: new Quotas(time, () => limits),
     replicas: broker.replicas,
     image: broker.image,
-    joinTransaction: () => Promise.resolve(undefined),
+    addOrVerifyPartition: () => Promise.resolve(undefined),
     fetchBytesMax: 0,
     fetchWaitMsMax: 0,
     produceBytesMax: 2 ** 24,
@@ -99,7 +99,7 @@ describe('a large gRPC Produce', () => {
         ...broker.ports,
         replicas: broker.replicas,
         image: broker.image,
-        joinTransaction: () => Promise.resolve(undefined)
+        addOrVerifyPartition: () => Promise.resolve(undefined)
       })
       const send = (peer: string, { bytes, partitions, records }: Shape) =>
         new Promise<ProduceOutcome[]>((resolve) => {

@@ -47,13 +47,13 @@ class Producing {
   produce(acks: number, ...partitions: readonly Partial<ProducePartition>[]): { text?: string; afterMs?: number } {
     const answer: { text?: string; afterMs?: number } = {}
     const fromMs = this.time.monotonicMs()
-    const joinTransaction = () => Promise.resolve(undefined)
+    const addOrVerifyPartition = () => Promise.resolve(undefined)
     produce(
       {
         ...this.broker.ports,
         replicas: this.broker.replicas,
         image: this.broker.image,
-        joinTransaction
+        addOrVerifyPartition
       },
       {
         principal: ANONYMOUS,

@@ -36,7 +36,7 @@ async function brokerWith(settings: Readonly<Record<string, string>>, partitions
     ...broker.ports,
     replicas: broker.replicas,
     image: broker.image,
-    joinTransaction: () => Promise.resolve(undefined)
+    addOrVerifyPartition: () => Promise.resolve(undefined)
   }
   const logOf = (partition: number) => broker.replicas.partition(TOPIC_ID, partition)!.log
   /** Resolves with the error, or with the number of records that were not flushed at the acknowledgement. */

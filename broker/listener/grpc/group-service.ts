@@ -138,7 +138,7 @@ async function commit(
   who: Principal
 ): Promise<CommitOffsetsResponse> {
   const offsets = request.partitions.map((one) => ({ ...one, leaderEpoch: -1 }))
-  const transaction = request.transaction ? { ...request.transaction, joins: true } : undefined
+  const transaction = request.transaction ? { ...request.transaction, verifyOnly: false } : undefined
   const committed = valueOf(
     request.memberId === ''
       ? await groups.commit(

@@ -163,7 +163,7 @@ export class ProduceIntake {
         acks: request.acks,
         partitions,
         timeoutMs: timeoutOf(request),
-        transaction: transactionalId === undefined ? undefined : { transactionalId, joins: true }
+        transaction: transactionalId === undefined ? undefined : { transactionalId, verifyOnly: false }
       },
       done
     )

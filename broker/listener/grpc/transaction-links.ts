@@ -34,7 +34,9 @@ export function transactionLinks(deps: TransactionLinkDependencies): readonly Ha
       return { partitions: results }
     }),
     unary(methods.replica.joinTransaction, async ({ joins, partition, topic, transactionalId, ...producer }) => ({
-      status: statusOf(await deps.transactions.admit(transactionalId, producer, { topic, partition }, joins))
+      status: statusOf(
+        await deps.transactions.addOrVerifyPartition(transactionalId, producer, { topic, partition }, !joins)
+      )
     }))
   ]
 }

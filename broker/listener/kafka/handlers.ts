@@ -12,7 +12,7 @@ import type { InternalTopics } from '../../cluster/internal-topic-creator.ts'
 import type { ProducerIdManager } from '../../cluster/producer-id-manager.ts'
 import type { GroupCoordinator } from '../../group/group-coordinator.ts'
 import type { ReplicaManager } from '../../replica/replica-manager.ts'
-import type { JoinTransaction } from '../../replica/transaction-admission.ts'
+import type { AddOrVerifyPartition } from '../../replica/transaction-admission.ts'
 import type { MarkerDependencies } from '../../replica/write-marker.ts'
 import type { TransactionCoordinator } from '../../transaction/transaction-coordinator.ts'
 import { aclHandlers } from './acl-apis.ts'
@@ -48,7 +48,7 @@ export interface HandlerDependencies {
   readonly producerIds: ProducerIdManager
   readonly groups: GroupCoordinator
   readonly transactions: TransactionCoordinator
-  readonly joinTransaction: JoinTransaction
+  readonly addOrVerifyPartition: AddOrVerifyPartition
   readonly onMarker: MarkerDependencies['onMarker']
   readonly internalTopics: InternalTopics
   readonly calls: AdminCalls
@@ -69,14 +69,14 @@ export function kafkaListener(deps: HandlerDependencies): KafkaListener {
     internalTopics,
     calls,
     image,
-    joinTransaction,
+    addOrVerifyPartition,
     logins,
     onMarker,
     transactions
   } = deps
   const { tcp, clock, timers, random, logger, metrics, onInternalError } = ports
   const lookup = { access, replicas, image }
-  const data = { ...lookup, quotas, clock, timers, logger, metrics, onInternalError, joinTransaction }
+  const data = { ...lookup, quotas, clock, timers, logger, metrics, onInternalError, addOrVerifyPartition }
   const admin = { access, calls, random, image }
   const autoCreation = new AutoCreation({
     enabled: config['auto.create.topics.enable'],

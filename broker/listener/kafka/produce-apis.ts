@@ -55,7 +55,7 @@ export function produceHandler(deps: ProduceDependencies): Handler {
           (one, { name }) => toPartition(name, one, version),
           pacer(timers)
         )
-    const joins = version >= JOINING_FROM
+    const verifyOnly = version < JOINING_FROM
     const timeoutMs = Math.min(adminTimeoutMs(request.timeoutMs), TIMEOUT_MS_MAX)
     const append = (partitions: readonly ProducePartition[]) =>
       new Promise<ProduceOutcome[]>((resolve) => {
@@ -70,7 +70,7 @@ export function produceHandler(deps: ProduceDependencies): Handler {
             transaction:
               request.transactionalId === null
                 ? undefined
-                : { transactionalId: request.transactionalId, joins, startsAtZero: joins }
+                : { transactionalId: request.transactionalId, verifyOnly, startsAtZero: !verifyOnly }
           },
           resolve
         )

@@ -110,7 +110,7 @@ export function transactionHandlers(deps: TransactionApiDependencies): readonly 
         deps.access.fault(who, 'commitOffsets', request.groupId)
       // Without a valid partition the request must not begin a transaction.
       const ownErrors = commit.offsets.map((offset) => partitionError(deps, who, offset))
-      const transaction = { transactionalId, joins: version >= RAISING_FROM, producerId, producerEpoch }
+      const transaction = { transactionalId, verifyOnly: version < RAISING_FROM, producerId, producerEpoch }
       const codes =
         denied !== undefined
           ? []
