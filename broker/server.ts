@@ -454,7 +454,6 @@ function grpcHandlers(config: BrokerConfig, ports: Ports, parts: GrpcParts): rea
     internalTopics,
     addOrVerifyPartition,
     metadata,
-    onMarker,
     onUnreachable,
     producerIds,
     quotas,
@@ -510,7 +509,6 @@ function grpcHandlers(config: BrokerConfig, ports: Ports, parts: GrpcParts): rea
       brokerCalls,
       internalTopics,
       image,
-      onMarker,
       producerIds,
       replicas,
       transactions
@@ -529,7 +527,7 @@ function grpcHandlers(config: BrokerConfig, ports: Ports, parts: GrpcParts): rea
     ...forNodesOnly('broker', (ping: PingRequest) => ping.brokerId, [parts.peers.handler]),
     ...forNodesOnly('broker', ({ open }: Partial<ReplicaRequest>) => open?.replicaId, [
       ...forNodes,
-      ...transactionLinks({ access, clock, image, onMarker, replicas, timers, transactions })
+      ...transactionLinks({ access, clock, image, replicas, timers, transactions })
     ])
   ]
 }

@@ -4,11 +4,13 @@
 export interface Watcher {
   /** The log end offset moved. */
   appended?(): void
-  highWatermarkMoved(): void
+  highWatermarkMoved?(): void
+  /** The leader appended a transaction marker, which is not replicated yet. */
+  markerAppended?(producerId: number, isCommitted: boolean): void
   /** Old records were deleted. */
   logStartMoved?(): void
   /** The replica no longer leads, or is gone. This is the last call. */
-  lost(code: number): void
+  lost?(code: number): void
 }
 
 export class Watchers {
@@ -25,7 +27,10 @@ export class Watchers {
     for (const watcher of this.#all) watcher.appended?.()
   }
   highWatermarkMoved(): void {
-    for (const watcher of this.#all) watcher.highWatermarkMoved()
+    for (const watcher of this.#all) watcher.highWatermarkMoved?.()
+  }
+  markerAppended(producerId: number, isCommitted: boolean): void {
+    for (const watcher of this.#all) watcher.markerAppended?.(producerId, isCommitted)
   }
   logStartMoved(): void {
     for (const watcher of this.#all) watcher.logStartMoved?.()
@@ -35,6 +40,6 @@ export class Watchers {
   lost(code: number): void {
     const watchers = [...this.#all]
     this.#all.clear()
-    for (const watcher of watchers) watcher.lost(code)
+    for (const watcher of watchers) watcher.lost?.(code)
   }
 }

@@ -11,8 +11,6 @@ import type { Partition } from './partition.ts'
 export interface MarkerDependencies extends LookupDependencies {
   readonly clock: Clock
   readonly timers: Timers
-  /** The marker is in the log. */
-  onMarker(partition: Partition, producerId: number, isCommitted: boolean): void
 }
 
 export interface WantedMarker {
@@ -77,7 +75,7 @@ function appendMarker(
       // Also after an internal error: a retry finds the marker in the log and does not get here.
       if (log.logEndOffset > endBefore) {
         partition.admission.ended(wanted, wanted.raisesEpoch)
-        deps.onMarker(partition, producerId, isCommitted)
+        partition.watchers.markerAppended(producerId, isCommitted)
       }
     }
   }

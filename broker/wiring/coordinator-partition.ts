@@ -71,12 +71,7 @@ export function ledPartition(partition: Partition, deps: LeadershipDependencies)
     },
     confirmLeadership: () => leadership.confirm(),
     onLost: (lost) => {
-      partition.watchers.add({
-        highWatermarkMoved: () => {
-          /* replicas are awaited above */
-        },
-        lost
-      })
+      partition.watchers.add({ lost })
     }
   }
 }

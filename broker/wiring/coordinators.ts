@@ -10,7 +10,6 @@ import { epochKnownBy, ledPartition } from './coordinator-partition.ts'
 import { groupRuntime } from './create-group-coordinator.ts'
 import { GroupCoordinator, type GroupAdmission } from '../group/group-coordinator.ts'
 import type { Partition } from '../replica/partition.ts'
-import type { MarkerDependencies } from '../replica/write-marker.ts'
 import { transactionRuntime, type TransactionParts } from './create-transaction-coordinator.ts'
 import { forOffsetCommits, createPartitionVerifier } from '../transaction/partition-verification.ts'
 import { TransactionCoordinator } from '../transaction/transaction-coordinator.ts'
@@ -41,16 +40,11 @@ export function coordinatorsOf(config: BrokerConfig, ports: Ports, deps: Coordin
           ask: (transaction, producer) => addOrVerifyPartition(transaction, producer, place!).then(forOffsetCommits)
         }
   }
-  const onMarker: MarkerDependencies['onMarker'] = ({ index, topicId }, producerId, isCommitted) => {
-    if (image().topicIdByName.get(OFFSETS_TOPIC) !== topicId) return
-    groupShards.endTransaction(index, producerId, isCommitted)
-  }
   const leadership = { timers, epochKnownBy: epochKnownBy(brokerCalls) }
   return {
     groupShards,
     transactionShards,
     addOrVerifyPartition,
-    onMarker,
     groups: new GroupCoordinator(groupShards, access, admissionOf, timers),
     transactions: new TransactionCoordinator(transactionShards, access, image),
     /** This broker leads the partition from now on. */
@@ -59,7 +53,13 @@ export function coordinatorsOf(config: BrokerConfig, ports: Ports, deps: Coordin
         [OFFSETS_TOPIC, groupShards],
         [TRANSACTIONS_TOPIC, transactionShards]
       ] as const) {
-        if (coordinatorTopic(image(), topic)?.id === led.topicId) runtime.lead(ledPartition(led, leadership))
+        if (coordinatorTopic(image(), topic)?.id !== led.topicId) continue
+        runtime.lead(ledPartition(led, leadership))
+        led.watchers.add({
+          markerAppended: (producerId, isCommitted) => {
+            runtime.endTransaction(led.index, producerId, isCommitted)
+          }
+        })
       }
     }
   }

@@ -13,7 +13,6 @@ import type { ActiveController } from '../../controller/active-controller.ts'
 import { CancellableDelays } from '../../controller/service/cancellable-delays.ts'
 import { Forwarder } from '../../controller/service/forwarder.ts'
 import { fault, weirError } from '../../src/base/error-code.ts'
-import { noop } from '../../src/base/async.ts'
 import { ANONYMOUS, type Principal } from '../../src/base/principal.ts'
 import { BROKER_KEYS, type BrokerConfig } from '../../src/config/keys.ts'
 import { writeRequest, type Api } from '../../src/kafka/api.ts'
@@ -201,8 +200,7 @@ describe('the principal of an admin request', () => {
       internalTopics: undefined as never,
       transactions: undefined as never,
       logins: undefined,
-      addOrVerifyPartition: () => Promise.resolve(undefined),
-      onMarker: noop
+      addOrVerifyPartition: () => Promise.resolve(undefined)
     })
     await listener.listen('broker:9092')
     listener.serve()

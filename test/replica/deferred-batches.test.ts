@@ -115,7 +115,7 @@ describe('a batch beyond the expansion budget', () => {
     spendBudget()
     const sent = send([[0, zeros(2 * MIB, { ...producer, baseSequence: 0, transactional: true })]])
     void writeMarker(
-      { ...deps(), onMarker: () => {} },
+      deps(),
       {
         topic: 't',
         partition: 0,

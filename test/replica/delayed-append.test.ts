@@ -76,7 +76,7 @@ describe('a delayed append', () => {
   /** The marker is appended before this returns. */
   function abort({ producerEpoch = 0, raisesEpoch = false } = {}): void {
     void writeMarker(
-      { ...deps(), onMarker: () => {} },
+      deps(),
       {
         ...PARTITION,
         producerId: 7,
@@ -144,7 +144,7 @@ describe('a delayed append', () => {
     const abortHanging = async (meanwhile: () => Promise<unknown>) => {
       const waited = deferred<boolean>()
       const aborting = abortHangingTransaction(
-        { ...deps(), onMarker: () => {}, isKnownToCoordinator: () => waited.promise },
+        { ...deps(), isKnownToCoordinator: () => waited.promise },
         { ...PARTITION, producerId: 7 },
         { principal: ANONYMOUS, timeoutMs: 1_000 }
       )

@@ -3,7 +3,6 @@
 import { expect } from 'chai'
 
 import { transactionLinks, type TransactionLinkDependencies } from '../../broker/listener/grpc/transaction-links.ts'
-import { noop } from '../../src/base/async.ts'
 import { ErrorCode } from '../../src/base/error-code.ts'
 import type { MarkerResult } from '../../src/rpc/messages.ts'
 import { methods } from '../../src/rpc/protos.ts'
@@ -20,7 +19,7 @@ describe('a call with very many transaction markers', () => {
     const broker = await start(time, fakeData(time))
     await broker.apply(...brokers(1, 2), ...topic(TOPIC_ID, 'orders', [1, 2]))
     await time.advance(100)
-    const deps = { ...broker.ports, replicas: broker.replicas, image: broker.image, onMarker: noop }
+    const deps = { ...broker.ports, replicas: broker.replicas, image: broker.image }
     const run = transactionLinks(deps as unknown as TransactionLinkDependencies).find(
       ({ method }) => method === methods.replica.writeMarkers
     )!.run as unknown as (request: unknown, caller: unknown) => Promise<{ partitions: MarkerResult[] }>

@@ -13,7 +13,6 @@ import type { ProducerIdManager } from '../../cluster/producer-id-manager.ts'
 import type { GroupCoordinator } from '../../group/group-coordinator.ts'
 import type { ReplicaManager } from '../../replica/replica-manager.ts'
 import type { AddOrVerifyPartition } from '../../replica/transaction-admission.ts'
-import type { MarkerDependencies } from '../../replica/write-marker.ts'
 import type { TransactionCoordinator } from '../../transaction/transaction-coordinator.ts'
 import { aclHandlers } from './acl-apis.ts'
 import { AutoCreation } from './auto-creation.ts'
@@ -49,7 +48,6 @@ export interface HandlerDependencies {
   readonly groups: GroupCoordinator
   readonly transactions: TransactionCoordinator
   readonly addOrVerifyPartition: AddOrVerifyPartition
-  readonly onMarker: MarkerDependencies['onMarker']
   readonly internalTopics: InternalTopics
   readonly calls: AdminCalls
   readonly image: () => MetadataImage
@@ -71,7 +69,6 @@ export function kafkaListener(deps: HandlerDependencies): KafkaListener {
     image,
     addOrVerifyPartition,
     logins,
-    onMarker,
     transactions
   } = deps
   const { tcp, clock, timers, random, logger, metrics, onInternalError } = ports
@@ -122,7 +119,7 @@ export function kafkaListener(deps: HandlerDependencies): KafkaListener {
         listOffsetsHandler(lookup),
         initProducerIdHandler(producerIds, transactions),
         ...transactionHandlers({ ...data, groups, internalTopics, transactions }),
-        ...transactionAdminHandlers({ ...data, onMarker, transactions }),
+        ...transactionAdminHandlers({ ...data, transactions }),
         ...clusterHandlers({ brokerId: config['node.id'], autoCreation, access, image }),
         ...groupHandlers({ access, groups, internalTopics, image }),
         ...consumerGroupHandlers({ access, groups, image }),
