@@ -16,6 +16,7 @@ import {
   type Result
 } from '../../src/base/error-code.ts'
 import type { ProducerIdAndEpoch } from '../../src/base/producer-id-and-epoch.ts'
+import { awaitParked } from '../../src/base/timed-wait.ts'
 import { ErrorBoundary, INTERNAL_ERROR, type BoundaryDependencies } from '../../src/error-boundary.ts'
 import type { MetadataImage } from '../../src/metadata/image.ts'
 import type { Clock, Logger, Metrics, Random } from '../../src/ports.ts'
@@ -321,26 +322,18 @@ export class RunningShard<R, S extends Shard<R>> implements ShardHandle<S> {
   }
 
   #awaitReplicas(endOffset: number): Promise<Result<undefined>> {
-    return new Promise((resolve) => {
-      const { timers, topic, writeTimeoutMs } = this.#deps
-      const timer = timers.after(writeTimeoutMs, () => {
-        giveUp?.()
-        resolve(
-          refuse(
-            'COORDINATOR_NOT_AVAILABLE',
-            `the replicas of ${topic}-${this.#partition.index} did not confirm ` +
-              `within offsets.commit.timeout.ms=${writeTimeoutMs}`,
-            'retry'
-          )
-        )
-      })
-      const giveUp = this.#partition.awaitReplicas(endOffset, (code) => {
-        timers.cancel(timer)
-        resolve(code === 0 ? ok(undefined) : refuseWith(NOT_COORDINATOR))
-      })
-      if (giveUp !== undefined) return
-      timers.cancel(timer)
-      resolve(refuse('COORDINATOR_NOT_AVAILABLE', 'too many requests wait for replicas (max.parked.requests)', 'retry'))
+    const { timers, topic, writeTimeoutMs } = this.#deps
+    return awaitParked(timers, writeTimeoutMs, (wake) => this.#partition.awaitReplicas(endOffset, wake), {
+      woken: (code) => (code === 0 ? ok(undefined) : refuseWith(NOT_COORDINATOR)),
+      timedOut: () =>
+        refuse(
+          'COORDINATOR_NOT_AVAILABLE',
+          `the replicas of ${topic}-${this.#partition.index} did not confirm ` +
+            `within offsets.commit.timeout.ms=${writeTimeoutMs}`,
+          'retry'
+        ),
+      queueFull: () =>
+        refuse('COORDINATOR_NOT_AVAILABLE', 'too many requests wait for replicas (max.parked.requests)', 'retry')
     })
   }
 }

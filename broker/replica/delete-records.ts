@@ -2,7 +2,8 @@
 // watermark, and answers when no in-sync replica has the records any more, even after a crash.
 
 import { assert } from '../../src/base/assert.ts'
-import { fault, ok, refuse, refuseWith, type Fault, type Refused, type Result } from '../../src/base/error-code.ts'
+import { ok, refuse, refuseWith, type Refused, type Result } from '../../src/base/error-code.ts'
+import { awaitParked } from '../../src/base/timed-wait.ts'
 import type { Caller, Timers } from '../../src/ports.ts'
 import { internalTopicFault, isInternalTopic } from '../../src/metadata/topic-name.ts'
 import { findLeader, leadershipFault, type LookupDependencies, type Wanted } from './lookup.ts'
@@ -56,28 +57,18 @@ function deleteOnLeader(
   assert(leader !== undefined, 'findLeader has checked that this replica leads')
   const offset = wanted.beforeOffset
   if (offset < 0 || offset > log.highWatermark) return Promise.resolve(outOfRange(partition, offset))
-  return new Promise((resolve) => {
-    const fail = (refused: Fault) => {
-      resolve(refuseWith(refused))
-    }
-    const cancel = leader.deleteRecordsBefore(offset, (code) => {
-      deps.timers.cancel(timer)
-      if (code === 0) resolve(ok({ logStartOffset: log.logStartOffset }))
-      else fail(leadershipFault(deps.image(), partition.topicId, wanted, code))
-    })
-    const timer = deps.timers.after(timeoutMs, () => {
-      cancel?.()
-      fail(
-        fault(
-          'REQUEST_TIMED_OUT',
-          `the in-sync replicas did not confirm within ${timeoutMs} ms that records before ${offset} are deleted`,
-          'ask again; `weir partition list --unhealthy` shows replicas that lag'
-        )
-      )
-    })
-    if (cancel !== undefined) return
-    deps.timers.cancel(timer)
-    fail(fault('THROTTLING_QUOTA_EXCEEDED', 'too many requests wait (max.parked.requests)', 'retry later'))
+  return awaitParked(deps.timers, timeoutMs, (wake) => leader.deleteRecordsBefore(offset, wake), {
+    woken: (code) =>
+      code === 0
+        ? ok({ logStartOffset: log.logStartOffset })
+        : refuseWith(leadershipFault(deps.image(), partition.topicId, wanted, code)),
+    timedOut: () =>
+      refuse(
+        'REQUEST_TIMED_OUT',
+        `the in-sync replicas did not confirm within ${timeoutMs} ms that records before ${offset} are deleted`,
+        'ask again; `weir partition list --unhealthy` shows replicas that lag'
+      ),
+    queueFull: () => refuse('THROTTLING_QUOTA_EXCEEDED', 'too many requests wait (max.parked.requests)', 'retry later')
   })
 }
 

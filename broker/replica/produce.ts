@@ -8,6 +8,7 @@ import { assert } from '../../src/base/assert.ts'
 import { ErrorCode, fault, isRetriable, type Fault } from '../../src/base/error-code.ts'
 import type { Principal } from '../../src/base/principal.ts'
 import type { ProducerIdAndEpoch } from '../../src/base/producer-id-and-epoch.ts'
+import { TimedWait } from '../../src/base/timed-wait.ts'
 import { ErrorBoundary, INTERNAL_ERROR, type BoundaryDependencies } from '../../src/error-boundary.ts'
 import type { Clock, Metrics, Timer } from '../../src/ports.ts'
 import { internalTopicFault, isInternalTopic } from '../../src/metadata/topic-name.ts'
@@ -360,10 +361,9 @@ class PendingProduce {
   readonly #request: ProduceRequest
   readonly #done: (outcomes: ProduceOutcome[]) => void
   readonly #outcomes: (ProduceOutcome | undefined)[]
-  readonly #cancels: (() => void)[] = []
+  readonly #wait: TimedWait<Timer>
   #open: number
   readonly #startedMs: number
-  #timer: Timer | undefined
   #finished = false
   #failure: Fault | undefined
 
@@ -371,6 +371,7 @@ class PendingProduce {
     this.boundary = new ErrorBoundary(deps, PLACE, () => {
       this.#failRemaining(INTERNAL_ERROR)
     })
+    this.#wait = new TimedWait(this.boundary)
     this.#deps = deps
     this.#request = request
     this.#done = done
@@ -416,7 +417,7 @@ class PendingProduce {
       return
     }
     if (this.#request.acks !== -1) return this.#settle(index, outcome)
-    const cancel = leader.awaitHighWatermark(
+    const unpark = leader.awaitHighWatermark(
       result.lastOffset + 1,
       this.boundary.guard((code) => {
         if (code !== 0) {
@@ -426,10 +427,7 @@ class PendingProduce {
         this.#settle(index, outcome)
       })
     )
-    if (cancel !== undefined) {
-      this.#cancels.push(cancel)
-      return
-    }
+    if (this.#wait.add(unpark)) return
     // Other requests took the last places while this one appended.
     outcome.fault = fault(
       'NOT_ENOUGH_REPLICAS_AFTER_APPEND',
@@ -444,7 +442,7 @@ class PendingProduce {
   allAppended(): void {
     if (this.#open === 0) this.#finish()
     else
-      this.#timer = this.boundary.after(this.#request.timeoutMs, () => {
+      this.#wait.startTimer(this.#request.timeoutMs, () => {
         this.#timedOut()
       })
   }
@@ -453,7 +451,7 @@ class PendingProduce {
     if (this.#finished || this.#outcomes[index] !== undefined) return
     this.#outcomes[index] = outcome
     this.#open--
-    if (this.#open === 0 && this.#timer !== undefined) this.#finish()
+    if (this.#open === 0 && this.#wait.isTimerStarted) this.#finish()
   }
 
   #timedOut(): void {
@@ -475,8 +473,7 @@ class PendingProduce {
 
   #finish(): void {
     this.#finished = true
-    if (this.#timer !== undefined) this.#deps.timers.cancel(this.#timer)
-    for (const cancel of this.#cancels) cancel()
+    this.#wait.close()
     this.#deps.metrics.observe('weir_produce_ms', this.#deps.clock.monotonicMs() - this.#startedMs)
     this.#done(this.#outcomes as ProduceOutcome[])
   }

@@ -3,6 +3,7 @@
 import { assert } from '../../src/base/assert.ts'
 import { fault, type Fault } from '../../src/base/error-code.ts'
 import { NODE, type Principal } from '../../src/base/principal.ts'
+import { awaitParked } from '../../src/base/timed-wait.ts'
 import type { Clock, Timers } from '../../src/ports.ts'
 import { buildControlBatch } from '../../src/records/builder.ts'
 import { findLeader, leadershipFault, type LookupDependencies } from './lookup.ts'
@@ -79,20 +80,12 @@ function appendMarker(
       }
     }
   }
-  return new Promise((resolve) => {
-    const timer = deps.timers.after(timeoutMs, () => {
-      cancel?.()
-      resolve(fault('REQUEST_TIMED_OUT', `the replicas did not confirm the marker within ${timeoutMs} ms`, 'retry'))
-    })
-    const cancel = leader.awaitHighWatermark(log.logEndOffset, (code) => {
-      deps.timers.cancel(timer)
-      resolve(
-        code === 0 ? undefined : leadershipFault(deps.image(), partition.topicId, { ...wanted, leaderEpoch: -1 }, code)
-      )
-    })
-    if (cancel !== undefined) return
-    deps.timers.cancel(timer)
-    resolve(fault('THROTTLING_QUOTA_EXCEEDED', 'too many requests wait (max.parked.requests)', 'retry later'))
+  return awaitParked(deps.timers, timeoutMs, (wake) => leader.awaitHighWatermark(log.logEndOffset, wake), {
+    woken: (code) =>
+      code === 0 ? undefined : leadershipFault(deps.image(), partition.topicId, { ...wanted, leaderEpoch: -1 }, code),
+    timedOut: () =>
+      fault('REQUEST_TIMED_OUT', `the replicas did not confirm the marker within ${timeoutMs} ms`, 'retry'),
+    queueFull: () => fault('THROTTLING_QUOTA_EXCEEDED', 'too many requests wait (max.parked.requests)', 'retry later')
   })
 }
 

@@ -89,9 +89,14 @@ class TestPartition implements LedPartition {
   }
   awaitReplicas(_endOffset: number, wake: (code: number) => void) {
     if (!this.mayWait) return undefined
-    this.waiting.push(wake)
+    let isWoken = false
+    const parked = (code: number) => {
+      isWoken = true
+      wake(code)
+    }
+    this.waiting.push(parked)
     return () => {
-      this.waiting.splice(this.waiting.indexOf(wake), 1)
+      if (!isWoken) this.waiting.splice(this.waiting.indexOf(parked), 1)
     }
   }
   confirmLeadership(): Promise<boolean> {
