@@ -305,8 +305,8 @@ function connect(config: BrokerConfig, ports: Ports, logs: LogManager, options: 
       failedReplicas.add(replica)
     },
     isDisconnected: (id) => peers.disconnected.has(id),
-    keepAlive: () => {
-      lifecycle.keepAlive()
+    sendHeartbeatIfOverdue: () => {
+      lifecycle.sendHeartbeatIfOverdue()
     },
     onLead: (partition) => {
       coordinators.onLead(partition)

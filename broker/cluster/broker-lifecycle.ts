@@ -93,7 +93,7 @@ export class BrokerLifecycle {
   }
 
   /** Call it within long work: sends the heartbeat whose timer cannot fire, so that a busy broker is not fenced. */
-  keepAlive(): void {
+  sendHeartbeatIfOverdue(): void {
     const { clock, heartbeatMs } = this.#deps
     if (this.#stream !== undefined && clock.monotonicMs() - this.#sentMs > 2 * heartbeatMs) this.#heartbeat()
   }

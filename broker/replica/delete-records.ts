@@ -6,7 +6,7 @@ import { ok, refuse, refuseWith, type Refused, type Result } from '../../src/bas
 import { awaitParked } from '../../src/base/timed-wait.ts'
 import type { Caller, Timers } from '../../src/ports.ts'
 import { internalTopicFault, isInternalTopic } from '../../src/metadata/topic-name.ts'
-import { findLeader, leadershipFault, type LookupDependencies, type Wanted } from './lookup.ts'
+import { authorizeAndFindLeader, leadershipFault, type LookupDependencies, type Wanted } from './lookup.ts'
 import type { Partition } from './partition.ts'
 
 export interface DeleteRecordsDependencies extends LookupDependencies {
@@ -29,7 +29,7 @@ export async function deleteRecordsBefore(
   wanted: DeleteRecordsRequest,
   { principal, timeoutMs }: Pick<Caller, 'principal' | 'timeoutMs'>
 ): Promise<Result<{ readonly logStartOffset: number }>> {
-  const found = findLeader(deps, principal, 'deleteRecords', wanted)
+  const found = authorizeAndFindLeader(deps, principal, 'deleteRecords', wanted)
   if (!found.ok) return found
   const { index, log, topic } = found.value
   const beforeOffset = wanted.beforeOffset === HIGH_WATERMARK ? log.highWatermark : wanted.beforeOffset

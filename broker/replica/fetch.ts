@@ -6,7 +6,7 @@ import type { Quotas, Usage } from '../../src/access/quotas.ts'
 import type { Principal } from '../../src/base/principal.ts'
 import type { Caller, Clock, Metrics, Timers } from '../../src/ports.ts'
 import { giveBack } from '../log/buffer-pool.ts'
-import { findReplica, type ReadScope } from './lookup.ts'
+import { authorizeAndFindReplica, type ReadScope } from './lookup.ts'
 import {
   readPartition,
   type FetchOutcome,
@@ -245,7 +245,7 @@ function watchForMove(
   const partitions: Partition[] = []
   return {
     watch: (wanted) => {
-      const found = findReplica(deps, reader, 'fetch', wanted)
+      const found = authorizeAndFindReplica(deps, reader, 'fetch', wanted)
       if (!found.ok) return
       found.value.watchers.add(watcher)
       partitions.push(found.value)

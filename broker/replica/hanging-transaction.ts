@@ -2,7 +2,7 @@
 
 import { fault, type Fault } from '../../src/base/error-code.ts'
 import type { Principal } from '../../src/base/principal.ts'
-import { findLeader } from './lookup.ts'
+import { authorizeAndFindLeader } from './lookup.ts'
 import type { Partition } from './partition.ts'
 import { writeMarker, type MarkerDependencies } from './write-marker.ts'
 
@@ -27,7 +27,7 @@ export async function abortHangingTransaction(
   { principal, timeoutMs }: { readonly principal: Principal; readonly timeoutMs: number }
 ): Promise<Fault | undefined> {
   const { partition, producerId, topic } = transaction
-  const found = findLeader(deps, principal, 'writeMarkers', { topic, partition, leaderEpoch: -1 })
+  const found = authorizeAndFindLeader(deps, principal, 'writeMarkers', { topic, partition, leaderEpoch: -1 })
   if (!found.ok) return found.fault
   const failure = await abortOnLeader(deps, found.value, transaction, timeoutMs)
   deps.access.audit(principal, {

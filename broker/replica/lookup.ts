@@ -16,7 +16,7 @@ import {
   type Result
 } from '../../src/base/error-code.ts'
 import type { Principal } from '../../src/base/principal.ts'
-import type { MetadataImage } from '../../src/metadata/image.ts'
+import type { MetadataImage, TopicImage } from '../../src/metadata/image.ts'
 import type { Partition } from './partition.ts'
 import type { ReplicaManager } from './replica-manager.ts'
 
@@ -35,82 +35,126 @@ export interface Wanted {
   readonly leaderEpoch: number
 }
 
-/** Nobody gets a partition without saying who wants it, and for what: `who` must be allowed to do `action`. */
-export function findLeader(
-  deps: LookupDependencies,
-  who: Principal,
-  action: ActionName,
-  wanted: Wanted
-): Result<Partition> {
-  const found = findReplica(deps, who, action, wanted)
-  const code = found.ok ? found.value.checkLeader(wanted.leaderEpoch) : 0
-  if (!found.ok || code === 0) return found
-  return refuseWith(leadershipFault(deps.image(), found.value.topicId, wanted, code))
-}
+type RequestedTopic = Pick<Wanted, 'topic' | 'topicId'>
 
 /**
- * Which replica may serve a reader, and how far: only the leader or any replica up to the high watermark, or any
- * replica up to its log end, where records may still be truncated.
+ * Which replicas may serve a read, and up to which offset. 'leader': only the leader, up to the high watermark.
+ * 'replica': any replica, up to the high watermark. 'log end': any replica, up to its log end offset, which includes
+ * records that may still be truncated.
  */
 export type ReadScope = 'leader' | 'replica' | 'log end'
 
-export function findReadable(
+/** Checks that `principal` may perform `action` on the topic, and returns the partition if this broker leads it. */
+export function authorizeAndFindLeader(
+  deps: LookupDependencies,
+  principal: Principal,
+  action: ActionName,
+  wanted: Wanted
+): Result<Partition> {
+  return authorizeAndFind(deps, principal, action, wanted, findLeader)
+}
+
+/** Checks that `reader` may fetch from the topic, and returns the local replica if it can serve reads in `scope`. */
+export function authorizeAndFindReadable(
   deps: LookupDependencies,
   reader: Principal,
   wanted: Wanted,
   scope: ReadScope
 ): Result<Partition> {
-  if (scope === 'leader') return findLeader(deps, reader, 'fetch', wanted)
-  const found = findReplica(deps, reader, 'fetch', wanted)
-  const code = found.ok ? found.value.checkReplica(wanted.leaderEpoch) : 0
-  if (!found.ok || code === 0) return found
-  return refuseWith(leadershipFault(deps.image(), found.value.topicId, wanted, code))
+  return authorizeAndFind(deps, reader, 'fetch', wanted, scope === 'leader' ? findLeader : findOnlineReplica)
 }
 
-/** Any replica on this broker. */
-export function findReplica(
+/** Checks that `principal` may perform `action` on the topic, and returns the local replica, whatever its role. */
+export function authorizeAndFindReplica(
   deps: LookupDependencies,
-  who: Principal,
+  principal: Principal,
   action: ActionName,
   wanted: Omit<Wanted, 'leaderEpoch'>
 ): Result<Partition> {
+  return authorizeAndFind(deps, principal, action, wanted, findReplica)
+}
+
+/** The `find` functions are not exported, so a listener cannot obtain a partition here without authorization. */
+function authorizeAndFind<Request extends Omit<Wanted, 'leaderEpoch'>>(
+  deps: LookupDependencies,
+  principal: Principal,
+  action: ActionName,
+  wanted: Request,
+  find: (deps: LookupDependencies, topicId: string, wanted: Request) => Result<Partition>
+): Result<Partition> {
   const image = deps.image()
-  if (image.offset < 0) {
-    return refuse('LEADER_NOT_AVAILABLE', 'this broker has no metadata yet', 'retry')
-  }
-  const { topicId: requestedId = '' } = wanted
-  const topicId = requestedId === '' ? image.topicIdByName.get(wanted.topic) : requestedId
-  const topic = topicId === undefined ? undefined : image.topics.get(topicId)
-  const name = topic?.name ?? (requestedId === '' ? wanted.topic : undefined)
-  const refused = name === undefined ? undefined : deps.access.fault(who, action, name)
-  if (refused !== undefined) {
-    const hidesName = requestedId !== '' && !deps.access.may(who, 'describeTopic', name)
-    return refuseWith(hidesName ? hiddenTopicIdFault(requestedId) : refused)
-  }
-  if (topic === undefined && requestedId !== '') {
-    return refuse(
-      'UNKNOWN_TOPIC_ID',
-      `there is no topic with id ${requestedId.slice(0, 100)}`,
-      'it was deleted, or is not known here yet: look for its name again'
-    )
-  }
-  if (topic === undefined) {
-    return refuse(
-      'UNKNOWN_TOPIC_OR_PARTITION',
-      `there is no topic ${quote(wanted.topic)}`,
-      '`weir topic list` shows all; `weir topic create` makes one'
-    )
-  }
+  if (image.offset < 0) return refuse('LEADER_NOT_AVAILABLE', 'this broker has no metadata yet', 'retry')
+  const topic = resolveTopic(image, wanted)
+  const denied = authorizeTopic(deps.access, principal, action, wanted, topic)
+  if (denied !== undefined) return refuseWith(denied)
+  if (topic === undefined) return refuseWith(unknownTopicFault(wanted))
   if (wanted.partition < 0 || wanted.partition >= topic.partitions.length) {
     return refuse(
       'UNKNOWN_TOPIC_OR_PARTITION',
       `topic ${topic.name} has partitions 0 to ${topic.partitions.length - 1}, not ${wanted.partition}`
     )
   }
-  deps.replicas.keepAlive()
-  const partition = deps.replicas.partition(topic.id, wanted.partition)
+  // A request with thousands of partitions is processed in one tick, during which the heartbeat timer cannot fire.
+  deps.replicas.sendHeartbeatIfOverdue()
+  return find(deps, topic.id, wanted)
+}
+
+function resolveTopic(image: MetadataImage, { topic, topicId = '' }: RequestedTopic): TopicImage | undefined {
+  const id = topicId === '' ? image.topicIdByName.get(topic) : topicId
+  return id === undefined ? undefined : image.topics.get(id)
+}
+
+/** Also authorizes names of topics that do not exist, so that the error does not reveal whether a topic exists. */
+function authorizeTopic(
+  access: Access,
+  principal: Principal,
+  action: ActionName,
+  { topic: requestedName, topicId = '' }: RequestedTopic,
+  topic: TopicImage | undefined
+): Fault | undefined {
+  const name = topic?.name ?? (topicId === '' ? requestedName : undefined)
+  const denied = name === undefined ? undefined : access.fault(principal, action, name)
+  if (denied === undefined) return undefined
+  const mustHideName = topicId !== '' && !access.may(principal, 'describeTopic', name)
+  return mustHideName ? hiddenTopicIdFault(topicId) : denied
+}
+
+function unknownTopicFault({ topic, topicId = '' }: RequestedTopic): Fault {
+  if (topicId !== '') {
+    return fault(
+      'UNKNOWN_TOPIC_ID',
+      `there is no topic with id ${topicId.slice(0, 100)}`,
+      'it was deleted, or is not known here yet: look for its name again'
+    )
+  }
+  return fault(
+    'UNKNOWN_TOPIC_OR_PARTITION',
+    `there is no topic ${quote(topic)}`,
+    '`weir topic list` shows all; `weir topic create` makes one'
+  )
+}
+
+function findLeader(deps: LookupDependencies, topicId: string, wanted: Wanted): Result<Partition> {
+  const found = findReplica(deps, topicId, wanted)
+  const code = found.ok ? found.value.checkLeader(wanted.leaderEpoch) : 0
+  return code === 0 ? found : refuseWith(leadershipFault(deps.image(), topicId, wanted, code))
+}
+
+function findOnlineReplica(deps: LookupDependencies, topicId: string, wanted: Wanted): Result<Partition> {
+  const found = findReplica(deps, topicId, wanted)
+  const code = found.ok ? found.value.checkReplica(wanted.leaderEpoch) : 0
+  return code === 0 ? found : refuseWith(leadershipFault(deps.image(), topicId, wanted, code))
+}
+
+function findReplica(
+  deps: LookupDependencies,
+  topicId: string,
+  wanted: Omit<Wanted, 'leaderEpoch'>
+): Result<Partition> {
+  const partition = deps.replicas.partition(topicId, wanted.partition)
   if (partition !== undefined) return ok(partition)
-  return refuseWith(leadershipFault(image, topic.id, { ...wanted, leaderEpoch: -1 }, ErrorCode.NOT_LEADER_OR_FOLLOWER))
+  const code = ErrorCode.NOT_LEADER_OR_FOLLOWER
+  return refuseWith(leadershipFault(deps.image(), topicId, { ...wanted, leaderEpoch: -1 }, code))
 }
 
 /** The fault for `code`, with the partition's leader as a hint. */

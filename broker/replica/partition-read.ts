@@ -6,7 +6,7 @@ import type { Ports } from '../../src/ports.ts'
 import type { AbortedTransaction } from '../../src/storage/aborted-index.ts'
 import { DamageError } from '../log/segment/corruption.ts'
 import { damageFault } from './damage-fault.ts'
-import { findReadable, type LookupDependencies, type ReadScope, type Wanted } from './lookup.ts'
+import { authorizeAndFindReadable, type LookupDependencies, type ReadScope, type Wanted } from './lookup.ts'
 import type { Partition } from './partition.ts'
 
 export interface ReadDependencies extends LookupDependencies, Pick<Ports, 'onInternalError'> {}
@@ -96,7 +96,7 @@ export async function readPartition(deps: ReadDependencies, from: ReadFrom, limi
 async function read(deps: ReadDependencies, from: ReadFrom, limits: ReadLimits): Promise<FetchOutcome> {
   const { atLeastOneBatch, borrows, isolation, reader, scope } = limits
   const maxBytes = limits.maxBytes === 0 && atLeastOneBatch ? 1 : limits.maxBytes
-  const found = findReadable(deps, reader, from, scope)
+  const found = authorizeAndFindReadable(deps, reader, from, scope)
   if (!found.ok) return refused(from, found.fault)
   const partition = found.value
   const { leaderEpoch, log } = partition
@@ -161,7 +161,7 @@ function isUnchanged(
     readonly leaderEpoch: number
   }
 ): boolean {
-  const found = findReadable(deps, reader, from, scope)
+  const found = authorizeAndFindReadable(deps, reader, from, scope)
   return found.ok && found.value === before.partition && found.value.leaderEpoch === before.leaderEpoch
 }
 

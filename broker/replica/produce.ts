@@ -15,7 +15,7 @@ import { internalTopicFault, isInternalTopic } from '../../src/metadata/topic-na
 import { baseSequence, isTransactional, producerEpoch, producerId } from '../../src/records/batch.ts'
 import { validateProduceBatch } from '../../src/records/validate.ts'
 import { compressionLevel } from './batch-recompression.ts'
-import { findLeader, leadershipFault, type LookupDependencies } from './lookup.ts'
+import { authorizeAndFindLeader, leadershipFault, type LookupDependencies } from './lookup.ts'
 import type { PartitionLeader } from './partition-leader.ts'
 import type { Partition } from './partition.ts'
 import type { ConversionFault } from './record-conversion.ts'
@@ -73,7 +73,7 @@ export function produce(
     const refused = fault('INVALID_REQUIRED_ACKS', `acks=${request.acks}: expected 0, 1 or -1 (all)`)
     done(
       request.partitions.map((wanted) => {
-        const found = findLeader(deps, request.principal, 'produce', wanted)
+        const found = authorizeAndFindLeader(deps, request.principal, 'produce', wanted)
         return refusedOutcome(!found.ok ? found.fault : wanted.batch instanceof Uint8Array ? refused : wanted.batch)
       })
     )
@@ -99,12 +99,12 @@ function append(
   index: number
 ): void {
   const { batch } = wanted
-  const found = findLeader(deps, request.principal, 'produce', wanted)
+  const found = authorizeAndFindLeader(deps, request.principal, 'produce', wanted)
   if (!found.ok) return pending.settle(index, found.fault)
   const partition = found.value
   if (!(batch instanceof Uint8Array)) {
-    if (batch.uncompressed !== undefined) partition.log.refusedForNow(batch.uncompressed)
-    return pending.settle(index, batch)
+    if (batch.uncompressed === undefined) return pending.settle(index, batch)
+    return pending.rejectBatch(index, { partition, batch: batch.uncompressed }, batch)
   }
   if (isInternalTopic(partition.topic)) return pending.settle(index, internalTopicFault(partition.topic))
   const { leader } = partition
@@ -126,12 +126,12 @@ function append(
         checkSameLeader(deps, request, valid) ??
         (isOverBudget ? validate(deps, partition, batch) : undefined)
       if (rejected === undefined) admit(deps, request, valid, pending, index)
-      else pending.settle(index, rejectAfterWait(valid, rejected))
+      else pending.rejectBatch(index, valid, rejected)
     })
   )
   if (full === undefined) return
   guard?.release()
-  pending.settle(index, rejectAfterWait(valid, full))
+  pending.rejectBatch(index, valid, full)
 }
 
 function validate(deps: ProduceDependencies, { config }: Partition, batch: Uint8Array): Fault | undefined {
@@ -158,15 +158,16 @@ function admit(
   const { batch, partition } = valid
   if (!isTransactional(batch)) return store(deps, request, valid, pending, index)
   const { transaction } = request
-  if (transaction === undefined) return pending.settle(index, MISSING_TRANSACTIONAL_ID)
+  if (transaction === undefined) return pending.rejectBatch(index, valid, MISSING_TRANSACTIONAL_ID)
   const refused = deps.access.fault(request.principal, 'addPartitionsToTransaction', transaction.transactionalId)
-  if (refused !== undefined) return pending.settle(index, refused)
+  if (refused !== undefined) return pending.rejectBatch(index, valid, refused)
   const producer = producerOf(batch)
   if (!partition.admission.mustWait(producer)) return store(deps, request, valid, pending, index)
   const knownEpoch = partition.log.producer(producer.producerId)?.epoch ?? -1
   if (producer.producerEpoch < knownEpoch) {
-    return pending.settle(
+    return pending.rejectBatch(
       index,
+      valid,
       fault('INVALID_PRODUCER_EPOCH', `producer fenced: epoch ${producer.producerEpoch} is older than ${knownEpoch}`)
     )
   }
@@ -179,7 +180,7 @@ function admit(
       pending.boundary.guard((why) => {
         const rejected = why ?? checkSameLeader(deps, request, valid)
         if (rejected === undefined) store(deps, request, valid, pending, index)
-        else pending.settle(index, rejectAfterWait(valid, rejected))
+        else pending.rejectBatch(index, valid, rejected)
       })
     )
   )
@@ -202,7 +203,7 @@ function checkSameLeader(
   { principal }: ProduceRequest,
   { leader, wanted }: ValidBatch
 ): Fault | undefined {
-  const found = findLeader(deps, principal, 'produce', wanted)
+  const found = authorizeAndFindLeader(deps, principal, 'produce', wanted)
   if (!found.ok) return found.fault
   return found.value.leader === leader
     ? undefined
@@ -211,12 +212,6 @@ function checkSameLeader(
         `the leader epoch of ${wanted.topic}-${wanted.partition} changed while the batch waited: nothing was written`,
         'retry'
       )
-}
-
-/** If the producer will retry, the batches that follow this one must not overtake it. Returns `rejected`. */
-function rejectAfterWait({ batch, partition }: ValidBatch, rejected: Fault): Fault {
-  if (isRetriable(rejected.code)) partition.log.refusedForNow(batch)
-  return rejected
 }
 
 export const MISSING_TRANSACTIONAL_ID = fault(
@@ -244,10 +239,7 @@ function store(
   const { config, recompression } = partition
   const type = config['compression.type']
   if (!recompression.mustWait(batch, type)) return write(deps, request, valid, pending, index)
-  if (recompression.isFull) {
-    partition.log.refusedForNow(batch)
-    return pending.settle(index, TOO_MANY_COMPRESS)
-  }
+  if (recompression.isFull) return pending.rejectBatch(index, valid, TOO_MANY_COMPRESS)
   const guard = guardTransaction(valid)
   pending.boundary.spawn(
     recompression.run(
@@ -255,11 +247,11 @@ function store(
       type,
       (stored) => {
         const late = guard?.release()
-        if (!(stored instanceof Uint8Array)) return pending.settle(index, rejectAfterWait(valid, stored))
+        if (!(stored instanceof Uint8Array)) return pending.rejectBatch(index, valid, stored)
         // Compressed by another codec it may be larger.
         const rejected = late ?? tooLarge(stored, config['max.message.bytes']) ?? checkSameLeader(deps, request, valid)
         if (rejected === undefined) write(deps, request, { ...valid, batch: stored }, pending, index)
-        else pending.settle(index, rejectAfterWait(valid, rejected))
+        else pending.rejectBatch(index, valid, rejected)
       },
       compressionLevel(config)
     )
@@ -270,10 +262,11 @@ function store(
 function write(
   deps: ProduceDependencies,
   request: ProduceRequest,
-  { batch, leader, partition, wanted }: ValidBatch,
+  valid: ValidBatch,
   pending: PendingProduce,
   index: number
 ): void {
+  const { batch, leader, partition, wanted } = valid
   // Checked before the append: a producer that sends a written batch again may write it twice.
   const notNow =
     request.acks !== -1
@@ -283,13 +276,11 @@ function write(
         : leader.mayWait
           ? undefined
           : TOO_MANY_WAIT
-  if (notNow !== undefined) {
-    partition.log.refusedForNow(batch)
-    return pending.settle(index, notNow)
-  }
+  if (notNow !== undefined) return pending.rejectBatch(index, valid, notNow)
   const outOfOrder = checkFirstSequence(request, partition, batch)
-  if (outOfOrder !== undefined) return pending.settle(index, outOfOrder)
+  if (outOfOrder !== undefined) return pending.rejectBatch(index, valid, outOfOrder)
   const result = leader.append(batch)
+  // The log itself preserves the order of a batch that it rejects.
   if (!result.ok) return pending.settle(index, result.fault)
   deps.metrics.count('weir_produced_batches_total')
   deps.metrics.count('weir_produced_bytes_total', batch.length)
@@ -387,6 +378,15 @@ class PendingProduce {
 
   settle(index: number, refused: Fault): void {
     this.#settle(index, refusedOutcome(refused))
+  }
+
+  /**
+   * Rejects a valid batch. If the error is retriable, the log is told to expect the batch again, so that the producer's
+   * later batches cannot be appended before it.
+   */
+  rejectBatch(index: number, { batch, partition }: Pick<ValidBatch, 'batch' | 'partition'>, error: Fault): void {
+    if (isRetriable(error.code)) partition.log.refusedForNow(batch)
+    this.settle(index, error)
   }
 
   appended(

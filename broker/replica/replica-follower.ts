@@ -30,8 +30,8 @@ export interface ReplicaFollowerDependencies {
   /** The leader's address in the newest image; undefined while it is not registered. */
   address(): string | undefined
   brokerEpoch(): number
-  /** See `BrokerLifecycle.keepAlive`. */
-  keepAlive(): void
+  /** See `BrokerLifecycle.sendHeartbeatIfOverdue`. */
+  sendHeartbeatIfOverdue(): void
   /** The connection to the leader was refused or reset. */
   onUnreachable(): void
   /** The volume of this broker is full: the partition cannot take the leader's records. */
@@ -292,7 +292,7 @@ export class ReplicaFollower {
   // ---- pushes ---------------------------------------------------------------------------------------------
 
   #pushed(push: ReplicaPush): void {
-    this.#deps.keepAlive()
+    this.#deps.sendHeartbeatIfOverdue()
     const followed = this.#bySubscription.get(push.subscription)
     if (followed === undefined || !this.#isCurrent(followed)) return
     const code = push.status?.code ?? 0

@@ -47,8 +47,8 @@ export interface ReplicaManagerDependencies {
   onUnreachable(brokerId: number): void
   /** See `PeerMonitor`. */
   isDisconnected(brokerId: number): boolean
-  /** See `BrokerLifecycle.keepAlive`. */
-  keepAlive(): void
+  /** See `BrokerLifecycle.sendHeartbeatIfOverdue`. */
+  sendHeartbeatIfOverdue(): void
   /** The log of a replica cannot be used, or takes no records: it leaves the ISR, and is restored by `restore`. */
   onReplicaFailed(replica: FailedReplica): void
 }
@@ -114,8 +114,8 @@ export class ReplicaManager {
   }
 
   /** For each partition of a request: one with thousands of them is worked off in one turn, to keep their order. */
-  keepAlive(): void {
-    this.#deps.keepAlive()
+  sendHeartbeatIfOverdue(): void {
+    this.#deps.sendHeartbeatIfOverdue()
   }
 
   start(): void {
@@ -407,8 +407,8 @@ export class ReplicaManager {
       network: ports.network,
       logger: ports.logger,
       metrics: ports.metrics,
-      keepAlive: () => {
-        this.keepAlive()
+      sendHeartbeatIfOverdue: () => {
+        this.sendHeartbeatIfOverdue()
       },
       backoffMs: config['replica.fetch.backoff.ms'],
       address: () => this.#deps.image().brokers.get(leaderId)?.address,

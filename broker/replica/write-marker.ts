@@ -6,7 +6,7 @@ import { NODE, type Principal } from '../../src/base/principal.ts'
 import { awaitParked } from '../../src/base/timed-wait.ts'
 import type { Clock, Timers } from '../../src/ports.ts'
 import { buildControlBatch } from '../../src/records/builder.ts'
-import { findLeader, leadershipFault, type LookupDependencies } from './lookup.ts'
+import { authorizeAndFindLeader, leadershipFault, type LookupDependencies } from './lookup.ts'
 import type { Partition } from './partition.ts'
 
 export interface MarkerDependencies extends LookupDependencies {
@@ -32,7 +32,7 @@ export async function writeMarker(
   timeoutMs: number,
   who: Principal = NODE
 ): Promise<Fault | undefined> {
-  const found = findLeader(deps, who, 'writeMarkers', { ...wanted, leaderEpoch: -1 })
+  const found = authorizeAndFindLeader(deps, who, 'writeMarkers', { ...wanted, leaderEpoch: -1 })
   if (!found.ok) return found.fault
   const failure = await appendMarker(deps, found.value, wanted, timeoutMs)
   deps.access.audit(who, {

@@ -140,9 +140,9 @@ describe('broker lifecycle', () => {
     const { busy, first, lifecycle, time } = await bench()
     await time.advance(50)
     const before = first.heartbeats.length
-    lifecycle.keepAlive()
+    lifecycle.sendHeartbeatIfOverdue()
     busy.ms = 3 * HEARTBEAT_MS
-    for (let count = 0; count < 5; count++) lifecycle.keepAlive()
+    for (let count = 0; count < 5; count++) lifecycle.sendHeartbeatIfOverdue()
     await time.advance(5)
     expect(first.heartbeats).to.have.length(before + 1)
     lifecycle.close()

@@ -119,7 +119,7 @@ export async function start(
     lastControllerResponseMs: () => time.monotonicMs(),
     onUnreachable: () => {},
     onLead: () => {},
-    keepAlive: () => {},
+    sendHeartbeatIfOverdue: () => {},
     onReplicaFailed: () => {
       faults++
     }

@@ -29,7 +29,7 @@ import { methods } from '../../../src/rpc/protos.ts'
 import { DecodeScheduler } from '../../replica/decode-scheduler.ts'
 import { fetch, quotaBytesMax, type FetchDependencies } from '../../replica/fetch.ts'
 import { offsetFor } from '../../replica/list-offsets.ts'
-import { findLeader } from '../../replica/lookup.ts'
+import { authorizeAndFindLeader } from '../../replica/lookup.ts'
 import type { FetchOutcome } from '../../replica/partition-read.ts'
 import { withoutAborted } from '../../replica/committed-batches.ts'
 import type { ProduceDependencies, ProduceOutcome } from '../../replica/produce.ts'
@@ -344,7 +344,7 @@ async function serveListOffsets(
   const partitions: ListOffsetsResult[] = []
   for (const [index, wanted] of request.partitions.entries()) {
     if (index > 0 && index % PARTITIONS_PER_TURN === 0) await nextTurn(deps.timers)
-    const found = findLeader(deps, who, 'findOffsets', { ...wanted, leaderEpoch: wanted.leaderEpoch ?? -1 })
+    const found = authorizeAndFindLeader(deps, who, 'findOffsets', { ...wanted, leaderEpoch: wanted.leaderEpoch ?? -1 })
     const answer = found.ok ? await offsetFor(found.value, wanted.timestamp, isolationOf(request.isolation)) : found
     partitions.push({
       topic: wanted.topic,

@@ -9,7 +9,7 @@ import { methods } from '../../../src/rpc/protos.ts'
 import { withoutAborted } from '../../replica/committed-batches.ts'
 import type { DecodeScheduler } from '../../replica/decode-scheduler.ts'
 import { consumerPolicy, quotaBytesMax, type FetchDependencies } from '../../replica/fetch.ts'
-import { findLeader, leadershipFault } from '../../replica/lookup.ts'
+import { authorizeAndFindLeader, leadershipFault } from '../../replica/lookup.ts'
 import { checkRange } from '../../replica/partition-read.ts'
 import { isolationOf } from '../../replica/partition-read.ts'
 import { PushStream, type Push, type PushPolicy, type Subscription } from '../../replica/push-stream.ts'
@@ -190,7 +190,10 @@ function subscribe(
   wanted: FetchPartition,
   { caller, session }: Consumer
 ): Fault | undefined {
-  const found = findLeader(deps, caller.principal, 'fetch', { ...wanted, leaderEpoch: wanted.leaderEpoch ?? -1 })
+  const found = authorizeAndFindLeader(deps, caller.principal, 'fetch', {
+    ...wanted,
+    leaderEpoch: wanted.leaderEpoch ?? -1
+  })
   if (!found.ok) return found.fault
   const partition = found.value
   const range = checkRange(partition, wanted.offset)

@@ -8,7 +8,7 @@ import type { LagPartition, PartitionLag } from '../../../src/rpc/messages.ts'
 import { okStatus, statusOf } from '../../../src/rpc/status-codec.ts'
 import { methods } from '../../../src/rpc/protos.ts'
 import { describeLogDir, type LogDirDependencies } from '../../replica/log-dir.ts'
-import { findLeader, findReplica, type LookupDependencies } from '../../replica/lookup.ts'
+import { authorizeAndFindLeader, authorizeAndFindReplica, type LookupDependencies } from '../../replica/lookup.ts'
 import { lagAt } from '../../replica/lag.ts'
 import { deleteRecordsBefore } from '../../replica/delete-records.ts'
 
@@ -33,7 +33,7 @@ export function logService(deps: BrokerServiceDependencies): readonly Handler[] 
         : { status: statusOf(deleted.fault), logStartOffset: -1 }
     }),
     unary(methods.data.describeProducers, (wanted, { principal }) => {
-      const found = findReplica(deps, principal, 'describeProducers', wanted)
+      const found = authorizeAndFindReplica(deps, principal, 'describeProducers', wanted)
       return Promise.resolve(
         found.ok
           ? {
@@ -69,7 +69,7 @@ async function describeLag(
   who: Principal,
   { offset, partition, topic }: LagPartition
 ): Promise<PartitionLag> {
-  const found = findLeader(deps, who, 'findOffsets', { topic, partition, leaderEpoch: -1 })
+  const found = authorizeAndFindLeader(deps, who, 'findOffsets', { topic, partition, leaderEpoch: -1 })
   const lag = found.ok ? await lagAt(found.value, offset) : found
   return lag.ok
     ? { topic, partition, status: okStatus, ...lag.value }

@@ -10,7 +10,7 @@ import type { Random, Timers } from '../../../src/ports.ts'
 import { abortedIn } from '../../replica/committed-batches.ts'
 import { findPreferredReadReplica } from '../../replica/preferred-read-replica.ts'
 import { fetch, release, type FetchDependencies, type FetchPartition } from '../../replica/fetch.ts'
-import { findReplica, type ReadScope } from '../../replica/lookup.ts'
+import { authorizeAndFindReplica, type ReadScope } from '../../replica/lookup.ts'
 import { isolationOf, type FetchOutcome } from '../../replica/partition-read.ts'
 import { handler, type Handler } from './dispatch.ts'
 import { leaderEndpoints, newLeaderOf } from './endpoints.ts'
@@ -144,7 +144,7 @@ function toRead(
   const wanted: Read = byId
     ? { topic, topicId: topic, partition, offset, leaderEpoch, previousFault, maxBytes, betterReplica: undefined }
     : { topic, partition, offset, leaderEpoch, previousFault, maxBytes, betterReplica: undefined }
-  const found = rack === '' ? undefined : findReplica(deps, reader, 'fetch', wanted)
+  const found = rack === '' ? undefined : authorizeAndFindReplica(deps, reader, 'fetch', wanted)
   const betterReplica =
     found?.ok !== true ? undefined : findPreferredReadReplica(deps.image(), found.value, deps.brokerId, rack, offset)
   return betterReplica === undefined ? wanted : { ...wanted, maxBytes: NO_BATCHES, betterReplica }

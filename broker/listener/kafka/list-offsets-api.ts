@@ -5,7 +5,7 @@ import { getOrCreate } from '../../../src/base/maps.ts'
 import type { Principal } from '../../../src/base/principal.ts'
 import { listOffsets } from '../../../src/kafka/messages/record-messages.ts'
 import { EARLIEST, LATEST, MAX_TIMESTAMP, offsetFor, type OffsetAnswer } from '../../replica/list-offsets.ts'
-import { findLeader, type LookupDependencies, type Wanted } from '../../replica/lookup.ts'
+import { authorizeAndFindLeader, type LookupDependencies, type Wanted } from '../../replica/lookup.ts'
 import { isolationOf } from '../../replica/partition-read.ts'
 import type { Handler } from './dispatch.ts'
 import { pacedHandler, type MapPaced } from './paced-handler.ts'
@@ -75,7 +75,7 @@ async function find(
   if (timestamp < 0 && (FIRST_VERSION_OF.get(timestamp) ?? Infinity) > version) {
     return refuse('UNSUPPORTED_VERSION', `timestamp ${timestamp} in ListOffsets v${version}`)
   }
-  const found = findLeader(deps, who, 'findOffsets', wanted)
+  const found = authorizeAndFindLeader(deps, who, 'findOffsets', wanted)
   if (!found.ok) return found
   // There is no tiered storage.
   if (timestamp === LATEST_TIERED) return ok(undefined)

@@ -4,7 +4,7 @@ import { describeLogDirs } from '../../../src/kafka/messages/cluster-messages.ts
 import { describeProducers } from '../../../src/kafka/messages/record-messages.ts'
 import { topicNameFault } from '../../../src/metadata/topic-name.ts'
 import { describeLogDir, type LogDirDependencies } from '../../replica/log-dir.ts'
-import { findReplica, type LookupDependencies } from '../../replica/lookup.ts'
+import { authorizeAndFindReplica, type LookupDependencies } from '../../replica/lookup.ts'
 import { byTopic, errorFields } from './admin-requests.ts'
 import type { Handler } from './dispatch.ts'
 import { partitionsByTopic } from './distinct.ts'
@@ -43,7 +43,7 @@ export function logHandlers(deps: LookupDependencies & LogDirDependencies): read
         topics: await mapPaced(wanted, async ([name, indexes]) => ({
           name,
           partitions: await mapPaced(indexes, (partitionIndex) => {
-            const found = findReplica(deps, client.principal, 'describeProducers', {
+            const found = authorizeAndFindReplica(deps, client.principal, 'describeProducers', {
               topic: name,
               partition: partitionIndex
             })

@@ -6,7 +6,7 @@ import { deleteRecords, offsetForLeaderEpoch } from '../../../src/kafka/messages
 import { electLeaders } from '../../../src/kafka/messages/topic-messages.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
 import type { AdminCaller } from '../../cluster/admin-calls.ts'
-import { findLeader } from '../../replica/lookup.ts'
+import { authorizeAndFindLeader } from '../../replica/lookup.ts'
 import { deleteRecordsBefore, type DeleteRecordsDependencies } from '../../replica/delete-records.ts'
 import { adminCaller, errorFields, resultOf, type AdminDependencies } from './admin-requests.ts'
 import type { Handler } from './dispatch.ts'
@@ -65,7 +65,7 @@ export function partitionHandlers(deps: AdminDependencies & DeleteRecordsDepende
       topics: await mapPaced(topics, async ({ topic, partitions }) => ({
         topic,
         partitions: await mapPaced(partitions, ({ partition, currentLeaderEpoch, leaderEpoch }) => {
-          const found = findLeader(deps, client.principal, 'findOffsets', {
+          const found = authorizeAndFindLeader(deps, client.principal, 'findOffsets', {
             topic,
             partition,
             leaderEpoch: currentLeaderEpoch

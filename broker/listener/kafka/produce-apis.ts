@@ -10,7 +10,7 @@ import type { Timers } from '../../../src/ports.ts'
 import { BATCH_HEADER_BYTES, codecOf, isTransactional } from '../../../src/records/batch.ts'
 import { checkSingleBatch } from '../../../src/records/validate.ts'
 import type { ProducerIdManager } from '../../cluster/producer-id-manager.ts'
-import { findLeader } from '../../replica/lookup.ts'
+import { authorizeAndFindLeader } from '../../replica/lookup.ts'
 import {
   MISSING_TRANSACTIONAL_ID,
   produce,
@@ -179,7 +179,7 @@ function partitionResponse(
 
 /** After an unknown producer id, a Java producer retries until a response has the log start offset. */
 function startOf(deps: ProduceDependencies, who: Principal, topic: string, partition: number): number {
-  const found = findLeader(deps, who, 'produce', { topic, partition, leaderEpoch: -1 })
+  const found = authorizeAndFindLeader(deps, who, 'produce', { topic, partition, leaderEpoch: -1 })
   return found.ok ? found.value.log.logStartOffset : -1
 }
 
