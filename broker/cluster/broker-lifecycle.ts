@@ -27,6 +27,10 @@ export interface BrokerLifecycleDependencies {
   readonly link: ControllerLink
   readonly metadata: MetadataLoader
   readonly heartbeatMs: number
+}
+
+/** Supplies the contents of registrations and heartbeats, and receives lifecycle events. */
+export interface BrokerLifecycleHooks {
   /** The registration to send; `previousBrokerEpoch` is known only after a clean stop. */
   registration(): Omit<RegisterBrokerRequest, 'hasState' | 'topicIds'>
   /** What the data directory held when this process started. */
@@ -42,6 +46,8 @@ export interface BrokerLifecycleDependencies {
 
 export class BrokerLifecycle {
   readonly #deps: BrokerLifecycleDependencies
+  /** Set by `start`. */
+  #hooks!: BrokerLifecycleHooks
   readonly #stopped = deferred<void>()
   #state: BrokerState = 'starting'
   #brokerEpoch = -1
@@ -76,7 +82,8 @@ export class BrokerLifecycle {
   }
 
   /** Runs until `close`. */
-  start(): void {
+  start(hooks: BrokerLifecycleHooks): void {
+    this.#hooks = hooks
     void this.#run()
   }
 
@@ -142,7 +149,7 @@ export class BrokerLifecycle {
     try {
       const response = await this.#deps.link.call(
         methods.brokerLink.register,
-        { ...this.#deps.registration(), ...this.#heldState() },
+        { ...this.#hooks.registration(), ...this.#heldState() },
         REGISTER_TIMEOUT_MS
       )
       const code = response.status?.code ?? 0
@@ -163,7 +170,8 @@ export class BrokerLifecycle {
 
   /** Lets the controller check that its metadata continue those that this broker has acted on. */
   #heldState(): Pick<RegisterBrokerRequest, 'hasState' | 'topicIds'> {
-    const { metadata, stored } = this.#deps
+    const { metadata } = this.#deps
+    const { stored } = this.#hooks
     if (metadata.receivedOffset < 0) return { hasState: stored.hasReplicas, topicIds: stored.topicIds }
     return { hasState: true, topicIds: [...metadata.image.topics.keys()].slice(0, REGISTRATION_TOPIC_IDS_MAX) }
   }
@@ -171,7 +179,7 @@ export class BrokerLifecycle {
   #registrationRefused(code: number, message: string): void {
     this.#deps.logger.warn('registration not taken', { code: errorName(code), message })
     if (code === ErrorCode.INCONSISTENT_CLUSTER_ID || code === ErrorCode.DUPLICATE_BROKER_REGISTRATION) {
-      this.#deps.onRefused(message)
+      this.#hooks.onRefused(message)
     }
   }
 
@@ -195,7 +203,7 @@ export class BrokerLifecycle {
           this.#unansweredHeartbeats = 0
           const code = message.status?.code ?? 0
           if (code === ErrorCode.STALE_BROKER_EPOCH) this.#brokerEpoch = -1
-          if (code === ErrorCode.INCONSISTENT_CLUSTER_ID) this.#deps.onRefused(message.status?.message ?? '')
+          if (code === ErrorCode.INCONSISTENT_CLUSTER_ID) this.#hooks.onRefused(message.status?.message ?? '')
           if (code === ErrorCode.NOT_CONTROLLER) hint = message.status?.leader?.address || undefined
           worked = code === 0 && metadata.accept(message)
           if (worked) {
@@ -258,12 +266,13 @@ export class BrokerLifecycle {
 
   /** The first heartbeat on a stream has the offset after which the feed continues, the others what is published. */
   #heartbeat(position: 'received' | 'published' = 'published'): void {
+    if (this.#stream === undefined) return
     const unreachable = [...this.#unreachable]
     const { receivedOffset, publishedOffset } = this.#deps.metadata
     const metadataOffset = position === 'received' ? receivedOffset : publishedOffset
-    const { brokerId, incarnationId } = this.#deps.registration()
+    const { brokerId, incarnationId } = this.#hooks.registration()
     const nowMs = this.#deps.clock.monotonicMs()
-    const sent = this.#stream?.send({
+    this.#stream.send({
       brokerId,
       incarnationId,
       brokerEpoch: this.#brokerEpoch,
@@ -273,10 +282,9 @@ export class BrokerLifecycle {
       acceptsParts: true,
       missesResponses: nowMs - this.#lastResponseMs > 2 * this.#deps.heartbeatMs,
       unreachable,
-      disconnected: [...this.#deps.disconnectedPeers()],
-      ...this.#deps.storage()
+      disconnected: [...this.#hooks.disconnectedPeers()],
+      ...this.#hooks.storage()
     })
-    if (sent === undefined) return
     this.#sentOffset = metadataOffset
     this.#sentMs = nowMs
     for (const id of unreachable) this.#reported.add(id)
@@ -288,6 +296,6 @@ export class BrokerLifecycle {
     if (this.#state === 'draining' && state !== 'stopped') return
     this.#state = state
     this.#deps.logger.info('broker state', { state })
-    this.#deps.onState(state)
+    this.#hooks.onState(state)
   }
 }

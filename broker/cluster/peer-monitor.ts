@@ -37,8 +37,6 @@ export interface PeerMonitorDependencies {
   image(): MetadataImage
   /** See `BrokerReadiness.isWithoutController`. */
   isWithoutController(): boolean
-  /** Called when `disconnected` has changed. */
-  onChange(): void
 }
 
 /** The state of one registration of another broker. */
@@ -61,6 +59,7 @@ export class PeerMonitor {
   readonly #disconnected = new Set<number>()
   readonly #incoming = new Set<MessageStream<PingResponse, PingRequest>>()
   #timer: Timer | undefined
+  #onChange: (() => void) | undefined
 
   constructor(deps: PeerMonitorDependencies) {
     this.#deps = deps
@@ -105,7 +104,9 @@ export class PeerMonitor {
     })
   }
 
-  start(): void {
+  /** Starts pinging the other brokers. Calls `onChange` whenever `disconnected` changes. */
+  start(onChange: () => void): void {
+    this.#onChange = onChange
     this.#deps.metrics.gauge('weir_disconnected_brokers', 0)
     this.#scheduleRound()
   }
@@ -193,6 +194,6 @@ export class PeerMonitor {
       logger.info('no longer disconnected from another broker', { peer: id })
     }
     metrics.gauge('weir_disconnected_brokers', this.#disconnected.size)
-    this.#deps.onChange()
+    this.#onChange?.()
   }
 }

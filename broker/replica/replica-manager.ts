@@ -42,8 +42,6 @@ export interface ReplicaManagerDependencies {
   lastControllerResponseMs: PartitionDependencies['lastControllerResponseMs']
   proposeIsr: PartitionDependencies['proposeIsr']
   readonly recompress: PartitionDependencies['recompress']
-  /** A replica has begun to lead, in a new leader epoch. Its `watchers` tell when that is over. */
-  onLead(partition: Partition): void
   onUnreachable(brokerId: number): void
   /** See `PeerMonitor`. */
   isDisconnected(brokerId: number): boolean
@@ -57,6 +55,8 @@ export class ReplicaManager {
   /** Shared by the producers of all partitions. */
   readonly recompress: PartitionDependencies['recompress']
   readonly expansionQueue: ExpansionQueue
+  /** Called when a replica becomes leader in a new epoch. Its `watchers` are notified when it loses leadership. */
+  onBecomeLeader: ((partition: Partition) => void) | undefined
   readonly #deps: ReplicaManagerDependencies
   readonly #partitionDeps: PartitionDependencies
   /** By the settings of a topic in the metadata, so that its partitions share them. */
@@ -284,7 +284,7 @@ export class ReplicaManager {
     if (partition === undefined) return
     this.#unfollow(partition)
     await this.#guard(change, () => partition.lead(change.image, logLevel))
-    if (partition.leader !== undefined) this.#deps.onLead(partition)
+    if (partition.leader !== undefined) this.onBecomeLeader?.(partition)
   }
 
   async #follow(change: LocalChange, image: MetadataImage): Promise<void> {

@@ -1,66 +1,124 @@
-// The coordinators of a broker, for groups and for transactions, and what ties them to the partitions that it leads.
+// Creates a broker's group and transaction coordinators, and attaches them to the partitions that the broker leads.
 
 import type { Access } from '../../src/access/authorizer.ts'
 import type { BrokerConfig } from '../../src/config/keys.ts'
 import { coordinatorTopic } from '../../src/metadata/coordinator-topic.ts'
-import { OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from '../../src/metadata/topic-name.ts'
+import { OFFSETS_TOPIC } from '../../src/metadata/topic-name.ts'
 import type { Ports } from '../../src/ports.ts'
+import { InternalTopics } from '../cluster/internal-topic-creator.ts'
+import { ProducerIdManager } from '../cluster/producer-id-manager.ts'
+import type { MissingTopic } from '../cluster/topic-creation.ts'
 import { coordinatorPartition } from '../coordinator/coordinator-location.ts'
-import { epochKnownBy, ledPartition } from './coordinator-partition.ts'
-import { groupRuntime } from './create-group-coordinator.ts'
+import type { CoordinatorRuntime } from '../coordinator/runtime.ts'
+import type { Shard } from '../coordinator/shard.ts'
 import { GroupCoordinator, type GroupAdmission } from '../group/group-coordinator.ts'
-import type { Partition } from '../replica/partition.ts'
-import { transactionRuntime, type TransactionParts } from './create-transaction-coordinator.ts'
+import type { ReplicaManager } from '../replica/replica-manager.ts'
+import type { AddOrVerifyPartition } from '../replica/transaction-admission.ts'
 import { forOffsetCommits, createPartitionVerifier } from '../transaction/partition-verification.ts'
 import { TransactionCoordinator } from '../transaction/transaction-coordinator.ts'
+import { epochKnownBy, ledPartition } from './coordinator-partition.ts'
+import { groupRuntime, offsetsTopic } from './create-group-coordinator.ts'
+import { transactionRuntime, transactionsTopic } from './create-transaction-coordinator.ts'
+import type { ClusterMembership } from './membership.ts'
 
-export interface CoordinatorDependencies extends TransactionParts {
-  readonly access: Access
-  readonly partition: (topicId: string, index: number) => Partition | undefined
+/** The methods of a coordinator runtime that do not depend on its record type. */
+type AnyCoordinatorRuntime = Pick<
+  CoordinatorRuntime<unknown, Shard<unknown>>,
+  'lead' | 'endTransaction' | 'metadataChanged' | 'countUnavailable' | 'close'
+>
+
+/** One kind of coordinator, and the internal topic that stores its state. */
+interface HostedCoordinator {
+  readonly topic: MissingTopic
+  readonly runtime: AnyCoordinatorRuntime
 }
 
-export type Coordinators = ReturnType<typeof coordinatorsOf>
+export interface Coordinators {
+  /** The runtimes of all coordinators, in shutdown order. */
+  readonly runtimes: readonly AnyCoordinatorRuntime[]
+  readonly groups: GroupCoordinator
+  readonly transactions: TransactionCoordinator
+  readonly addOrVerifyPartition: AddOrVerifyPartition
+  readonly producerIds: ProducerIdManager
+  readonly internalTopics: InternalTopics
+}
 
-export function coordinatorsOf(config: BrokerConfig, ports: Ports, deps: CoordinatorDependencies) {
-  const { access, brokerCalls, image, partition } = deps
-  const { clock, timers } = ports
+export function createCoordinators(
+  config: BrokerConfig,
+  ports: Ports,
+  membership: ClusterMembership,
+  replicas: ReplicaManager,
+  access: Access
+): Coordinators {
+  const { clock, logger, onInternalError, timers } = ports
+  const { adminCalls, brokerCalls, brokerEpoch, brokerId, image, link } = membership
+  const producerIds = new ProducerIdManager({ access, brokerId, clock, timers, link, brokerEpoch })
   const groupShards = groupRuntime(config, ports, image, access)
-  const transactionShards = transactionRuntime(config, ports, deps)
+  const transactionShards = transactionRuntime(config, ports, { brokerCalls, calls: adminCalls, image, producerIds })
+  const hosted: readonly HostedCoordinator[] = [
+    { topic: offsetsTopic(config), runtime: groupShards },
+    { topic: transactionsTopic(config), runtime: transactionShards }
+  ]
+  attachCoordinators(hosted, ports, membership, replicas)
   const addOrVerifyPartition = createPartitionVerifier({ brokerCalls, clock, timers, image })
-  /** Offsets that a group commits in a transaction are let in as records of the partition that keeps them. */
-  const admissionOf = (groupId: string): GroupAdmission | undefined => {
-    const place = coordinatorPartition(image(), OFFSETS_TOPIC, groupId)
-    const topicId = image().topicIdByName.get(OFFSETS_TOPIC)
-    const admission = place && partition(topicId!, place.partition)?.admission
-    return admission === undefined
-      ? undefined
-      : {
-          mustWait: (producer) => admission.mustWait(producer),
-          run: (producer, ask, admit) => admission.run(producer, ask, admit),
-          ask: (transaction, producer) => addOrVerifyPartition(transaction, producer, place!).then(forOffsetCommits)
-        }
-  }
-  const leadership = { timers, epochKnownBy: epochKnownBy(brokerCalls) }
   return {
-    groupShards,
-    transactionShards,
-    addOrVerifyPartition,
-    groups: new GroupCoordinator(groupShards, access, admissionOf, timers),
+    runtimes: hosted.map(({ runtime }) => runtime),
+    groups: new GroupCoordinator(
+      groupShards,
+      access,
+      createGroupAdmission(membership, replicas, addOrVerifyPartition),
+      timers
+    ),
     transactions: new TransactionCoordinator(transactionShards, access, image),
-    /** This broker leads the partition from now on. */
-    onLead: (led: Partition): void => {
-      for (const [topic, runtime] of [
-        [OFFSETS_TOPIC, groupShards],
-        [TRANSACTIONS_TOPIC, transactionShards]
-      ] as const) {
-        if (coordinatorTopic(image(), topic)?.id !== led.topicId) continue
-        runtime.lead(ledPartition(led, leadership))
-        led.watchers.add({
-          markerAppended: (producerId, isCommitted) => {
-            runtime.endTransaction(led.index, producerId, isCommitted)
-          }
-        })
-      }
+    addOrVerifyPartition,
+    producerIds,
+    internalTopics: new InternalTopics(
+      { brokerId, clock, timers, logger, onInternalError, calls: adminCalls, image },
+      hosted.map(({ topic }) => topic)
+    )
+  }
+}
+
+/** Subscribes the coordinators to metadata changes, and to the leadership and markers of their topics' partitions. */
+function attachCoordinators(
+  hosted: readonly HostedCoordinator[],
+  { timers }: Ports,
+  { brokerCalls, image, metadata }: ClusterMembership,
+  replicas: ReplicaManager
+): void {
+  const leadership = { timers, epochKnownBy: epochKnownBy(brokerCalls) }
+  replicas.onBecomeLeader = (partition) => {
+    for (const { runtime, topic } of hosted) {
+      if (coordinatorTopic(image(), topic.name)?.id !== partition.topicId) continue
+      runtime.lead(ledPartition(partition, leadership))
+      partition.watchers.add({
+        markerAppended: (producerId, isCommitted) => {
+          runtime.endTransaction(partition.index, producerId, isCommitted)
+        }
+      })
+    }
+  }
+  metadata.subscribe((delta, previous, next) => {
+    for (const { runtime } of hosted) runtime.metadataChanged(delta, previous, next)
+    return Promise.resolve()
+  })
+}
+
+/** A transactional offset commit is verified like a transactional batch for the group's offsets partition. */
+function createGroupAdmission(
+  { image }: ClusterMembership,
+  replicas: ReplicaManager,
+  addOrVerifyPartition: AddOrVerifyPartition
+): (groupId: string) => GroupAdmission | undefined {
+  return (groupId) => {
+    const location = coordinatorPartition(image(), OFFSETS_TOPIC, groupId)
+    const topicId = image().topicIdByName.get(OFFSETS_TOPIC)
+    const admission = location && replicas.partition(topicId!, location.partition)?.admission
+    if (admission === undefined) return undefined
+    return {
+      mustWait: (producer) => admission.mustWait(producer),
+      run: (producer, verify, admit) => admission.run(producer, verify, admit),
+      ask: (transaction, producer) => addOrVerifyPartition(transaction, producer, location!).then(forOffsetCommits)
     }
   }
 }

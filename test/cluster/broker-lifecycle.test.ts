@@ -93,7 +93,9 @@ async function bench(addressOf = (id: number) => `c${id}`) {
       network: network.node('b7'),
       logger,
       controllers: () => controllers.map(({ id }) => ({ id, address: addressOf(id) }))
-    }),
+    })
+  })
+  lifecycle.start({
     stored: { hasReplicas: false, topicIds: [] },
     registration: () => ({
       clusterId: 'c',
@@ -115,7 +117,6 @@ async function bench(addressOf = (id: number) => `c${id}`) {
       refusals.push(reason)
     }
   })
-  lifecycle.start()
   return { busy, logger, time, network, lifecycle, states, refusals, first: controllers[0], second: controllers[1] }
 }
 

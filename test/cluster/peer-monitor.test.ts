@@ -20,20 +20,22 @@ function twoBrokers() {
     const node = network.node(`h${brokerId}:1`)
     const changes: number[][] = []
     const [logger, metrics] = [new FakeLogger(), new FakeMetrics()]
-    const monitor: PeerMonitor = new PeerMonitor({
+    const monitor = new PeerMonitor({
       brokerId,
       timers: time,
       network: node,
       logger,
       metrics,
       isWithoutController: () => withoutController.has(brokerId),
-      image: () => cluster.image,
-      onChange: () => {
-        changes.push([...monitor.disconnected])
-      }
+      image: () => cluster.image
     })
     return {
       monitor,
+      start: () => {
+        monitor.start(() => {
+          changes.push([...monitor.disconnected])
+        })
+      },
       changes,
       logger,
       metrics,
@@ -45,9 +47,9 @@ function twoBrokers() {
 
 async function connectedBrokers() {
   const fixture = twoBrokers()
-  for (const { listen, monitor } of [fixture.first, fixture.second]) {
+  for (const { listen, start } of [fixture.first, fixture.second]) {
     await listen()
-    monitor.start()
+    start()
   }
   await fixture.time.advance(5_000)
   return fixture
@@ -94,8 +96,8 @@ describe('peer monitor', () => {
   it('reports at both ends when only one broker accepts no connections', async () => {
     const { first, second, time } = twoBrokers()
     await second.listen()
-    first.monitor.start()
-    second.monitor.start()
+    first.start()
+    second.start()
     await time.advance(1_300)
     expect([first.changes, second.changes]).to.deep.equal([[[2]], [[1]]])
   })
@@ -110,7 +112,7 @@ describe('peer monitor', () => {
   it('never reports a broker of a release without pings', async () => {
     const { first, second, time } = twoBrokers()
     await second.listen([])
-    first.monitor.start()
+    first.start()
     await time.advance(10_000)
     expect(first.changes).to.deep.equal([])
   })
@@ -135,7 +137,7 @@ describe('peer monitor', () => {
 
   it('starts afresh with a broker that has registered again', async () => {
     const { cluster, first, time } = twoBrokers()
-    first.monitor.start()
+    first.start()
     await time.advance(2_000)
     cluster.brokers(2)
     first.monitor.forgetFormerRegistrations()

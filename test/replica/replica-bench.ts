@@ -118,7 +118,6 @@ export async function start(
     isDisconnected: () => false,
     lastControllerResponseMs: () => time.monotonicMs(),
     onUnreachable: () => {},
-    onLead: () => {},
     sendHeartbeatIfOverdue: () => {},
     onReplicaFailed: () => {
       faults++

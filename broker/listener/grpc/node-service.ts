@@ -24,8 +24,7 @@ export interface NodeServiceDependencies {
   readonly peers: PeerMonitor
   readonly readiness: BrokerReadiness
   readonly replicas: ReplicaManager
-  readonly groupShards: Shards
-  readonly transactionShards: Shards
+  readonly coordinators: readonly Shards[]
   readonly controllers: () => readonly NodeEndpoint[]
 }
 
@@ -39,7 +38,7 @@ export function nodeService(deps: NodeServiceDependencies): readonly Handler[] {
 }
 
 function describeNode(deps: NodeServiceDependencies): DescribeNodeResponse {
-  const { brokerId, controllers, groupShards, metadata, peers, readiness, replicas, transactionShards } = deps
+  const { brokerId, controllers, coordinators, metadata, peers, readiness, replicas } = deps
   let stalledPartitions = 0
   for (const { leader } of replicas.partitions()) if ((leader?.stalledMs ?? 0) >= STALL_MS) stalledPartitions++
   return {
@@ -51,6 +50,6 @@ function describeNode(deps: NodeServiceDependencies): DescribeNodeResponse {
     disconnectedBrokers: [...peers.disconnected],
     stalledPartitions,
     metadataStalled: metadata.publishingMs >= STALL_MS,
-    unavailableCoordinators: groupShards.countUnavailable(STALL_MS) + transactionShards.countUnavailable(STALL_MS)
+    unavailableCoordinators: coordinators.reduce((sum, shards) => sum + shards.countUnavailable(STALL_MS), 0)
   }
 }

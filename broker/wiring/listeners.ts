@@ -1,0 +1,212 @@
+// Creates a broker's gRPC and Kafka listeners, and binds them to their addresses.
+
+import { forKnownCallers } from '../../src/authentication/grpc-authentication.ts'
+import { changedByFiles } from '../../src/config/admin-keys.ts'
+import { kafkaListeners, type SecurityProtocol } from '../../src/config/kafka-listeners.ts'
+import type { BrokerConfig } from '../../src/config/keys.ts'
+import type { Handler, Listener, Ports, Protection } from '../../src/ports.ts'
+import type { PingRequest, ReplicaRequest } from '../../src/rpc/messages.ts'
+import { forNodesOnly } from '../../src/rpc/node-callers.ts'
+import { adminService } from '../listener/grpc/admin-service.ts'
+import { dataService } from '../listener/grpc/data-service.ts'
+import { groupService } from '../listener/grpc/group-service.ts'
+import { logService } from '../listener/grpc/log-service.ts'
+import { nodeService } from '../listener/grpc/node-service.ts'
+import { replicaService } from '../listener/grpc/replica-service.ts'
+import { transactionLinks } from '../listener/grpc/transaction-links.ts'
+import { transactionService } from '../listener/grpc/transaction-service.ts'
+import type { KafkaListener } from '../listener/kafka/connections.ts'
+import { kafkaListener } from '../listener/kafka/handlers.ts'
+import { connectionsWithin } from '../log/directory/file-budget.ts'
+import type { ReplicaManager } from '../replica/replica-manager.ts'
+import { advertisedAddresses, type BrokerAddresses, type FindLocalHost } from './advertised-addresses.ts'
+import type { Coordinators } from './coordinators.ts'
+import type { ClusterMembership } from './membership.ts'
+import type { Security } from './security.ts'
+
+const PROTECTION: Readonly<Record<SecurityProtocol, Protection>> = {
+  PLAINTEXT: 'plain',
+  SASL_PLAINTEXT: 'plain',
+  SSL: 'certified',
+  SASL_SSL: 'encrypted'
+}
+
+/** The components that handle the requests of both listeners. */
+export interface RequestBackends {
+  readonly membership: ClusterMembership
+  readonly security: Security
+  readonly replicas: ReplicaManager
+  readonly coordinators: Coordinators
+}
+
+export interface BrokerListeners {
+  readonly grpc: Listener
+  readonly kafka: KafkaListener
+  readonly advertised: BrokerAddresses
+}
+
+/**
+ * Binds all listeners. At first, the gRPC health service reports NOT_SERVING, and the Kafka listener accepts
+ * connections without reading from them. Rejects if an address cannot be bound or advertised.
+ */
+export async function openListeners(
+  config: BrokerConfig,
+  ports: Ports,
+  backends: RequestBackends,
+  { findLocalHost, httpAddress }: { readonly findLocalHost: FindLocalHost; readonly httpAddress: string }
+): Promise<BrokerListeners> {
+  const kafka = createKafkaListener(config, ports, backends)
+  const grpc = await ports.network.listen(config.listen, [
+    ...forKnownCallers(ports, backends.security.logins, createClientHandlers(config, ports, backends)),
+    ...createInterBrokerHandlers(config, ports, backends)
+  ])
+  try {
+    const advertised = await advertisedAddresses(
+      {
+        grpc: config.advertised === 'auto' ? grpc.address : config.advertised,
+        kafka: await bindKafkaListener(config, kafka),
+        http: httpAddress
+      },
+      { controllers: config.controllers.map(({ address }) => address), logger: ports.logger, findLocalHost }
+    )
+    grpc.setServing(false)
+    return { grpc, kafka, advertised }
+  } catch (error) {
+    await grpc.close(0)
+    throw error
+  }
+}
+
+/** Resolves with the addresses to advertise, keyed by listener name. They may still contain wildcards. */
+async function bindKafkaListener(config: BrokerConfig, kafka: KafkaListener): Promise<ReadonlyMap<string, string>> {
+  const addresses = new Map<string, string>()
+  const overridesTlsMode = config['kafka.security'] !== ''
+  for (const { address, advertised, name, protocol } of kafkaListeners(config)) {
+    const bound = await kafka.listen(address, {
+      name,
+      needsLogin: protocol.startsWith('SASL'),
+      ...(overridesTlsMode ? { protection: PROTECTION[protocol] } : {})
+    })
+    addresses.set(name, advertised === 'auto' ? bound : advertised)
+  }
+  return addresses
+}
+
+function createKafkaListener(config: BrokerConfig, ports: Ports, backends: RequestBackends): KafkaListener {
+  const { coordinators, membership, replicas, security } = backends
+  return kafkaListener({
+    config: limitConnections(config, ports),
+    ports,
+    access: security.access,
+    quotas: security.quotas,
+    logins: security.logins,
+    image: membership.image,
+    calls: membership.adminCalls,
+    replicas,
+    groups: coordinators.groups,
+    transactions: coordinators.transactions,
+    addOrVerifyPartition: coordinators.addOrVerifyPartition,
+    producerIds: coordinators.producerIds,
+    internalTopics: coordinators.internalTopics
+  })
+}
+
+/** Lowers `max.connections` if necessary, so that Kafka clients cannot use up the file descriptors that logs need. */
+function limitConnections(config: BrokerConfig, { disk, logger }: Ports): BrokerConfig {
+  const openFilesMax = disk.openFilesMax()
+  const maxConnections = config['max.connections']
+  const connections = connectionsWithin(openFilesMax, maxConnections)
+  if (connections === maxConnections) return config
+  logger.warn('the limit of open files (ulimit -n) allows fewer Kafka clients than max.connections', {
+    openFilesMax,
+    maxConnections,
+    connections
+  })
+  return { ...config, 'max.connections': connections }
+}
+
+function createClientHandlers(config: BrokerConfig, ports: Ports, backends: RequestBackends): readonly Handler[] {
+  const { clock, disk, metrics, onInternalError, random, timers } = ports
+  const { replicas } = backends
+  const { access, quotas } = backends.security
+  const { adminCalls, brokerCalls, brokerId, controllers, image, metadata, peers, readiness } = backends.membership
+  const { groups, internalTopics, addOrVerifyPartition, producerIds, runtimes, transactions } = backends.coordinators
+  return [
+    ...dataService({
+      access,
+      quotas,
+      replicas,
+      clock,
+      timers,
+      metrics,
+      onInternalError,
+      image,
+      addOrVerifyPartition,
+      controllerId: () => metadata.controllerId,
+      fetchBytesMax: config['fetch.max.bytes'],
+      fetchWaitMsMax: config['fetch.max.wait.ms'],
+      produceBytesMax: config['max.inflight.produce.bytes']
+    }),
+    ...logService({
+      access,
+      replicas,
+      timers,
+      image,
+      disk,
+      dir: config['data.dir'],
+      staticConfig: changedByFiles(config)
+    }),
+    ...groupService({
+      access,
+      brokerId,
+      clock,
+      timers,
+      random,
+      onInternalError,
+      groups,
+      internalTopics,
+      brokerCalls,
+      image
+    }),
+    ...adminService(adminCalls),
+    ...nodeService({ access, brokerId, metadata, peers, readiness, replicas, coordinators: runtimes, controllers }),
+    ...transactionService({
+      access,
+      brokerId,
+      clock,
+      timers,
+      random,
+      brokerCalls,
+      internalTopics,
+      image,
+      producerIds,
+      replicas,
+      transactions
+    })
+  ]
+}
+
+function createInterBrokerHandlers(config: BrokerConfig, ports: Ports, backends: RequestBackends): readonly Handler[] {
+  const { clock, onInternalError, timers } = ports
+  const { replicas } = backends
+  const { access } = backends.security
+  const { brokerId, image, lifecycle, peers } = backends.membership
+  const { transactions } = backends.coordinators
+  const replication = replicaService({
+    brokerId,
+    timers,
+    onInternalError,
+    windowBytes: config['replica.fetch.window.bytes'],
+    partition: (topicId, index) => replicas.partition(topicId, index),
+    onFollowerLost: (id) => {
+      lifecycle.reportUnreachable(id)
+    }
+  })
+  return [
+    ...forNodesOnly('broker', (ping: PingRequest) => ping.brokerId, [peers.handler]),
+    ...forNodesOnly('broker', ({ open }: Partial<ReplicaRequest>) => open?.replicaId, [
+      ...replication,
+      ...transactionLinks({ access, clock, image, replicas, timers, transactions })
+    ])
+  ]
+}

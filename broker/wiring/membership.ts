@@ -1,0 +1,80 @@
+// Creates the components that make a broker a member of its cluster: its registration, its copy of the metadata, and
+// its connections to the controllers and to other brokers.
+
+import type { BrokerConfig, NodeAddress } from '../../src/config/keys.ts'
+import { ErrorBoundary } from '../../src/error-boundary.ts'
+import type { MetadataImage } from '../../src/metadata/image.ts'
+import type { Ports } from '../../src/ports.ts'
+import { adminCalls, type AdminCalls } from '../cluster/admin-calls.ts'
+import { BrokerCalls } from '../cluster/broker-calls.ts'
+import { BrokerLifecycle } from '../cluster/broker-lifecycle.ts'
+import { BrokerReadiness } from '../cluster/broker-readiness.ts'
+import { ControllerLink } from '../cluster/controller-link.ts'
+import { MetadataLoader } from '../cluster/metadata-loader.ts'
+import { PeerMonitor } from '../cluster/peer-monitor.ts'
+
+export interface ClusterMembership {
+  readonly brokerId: number
+  /** A random ID that distinguishes this process from other runs of the same broker. */
+  readonly incarnationId: string
+  /** Returns the epoch of this broker's current registration, or -1 if it is not registered. */
+  readonly brokerEpoch: () => number
+  /** Returns the latest metadata image. */
+  readonly image: () => MetadataImage
+  readonly controllers: () => readonly NodeAddress[]
+  readonly metadata: MetadataLoader
+  readonly link: ControllerLink
+  readonly lifecycle: BrokerLifecycle
+  readonly readiness: BrokerReadiness
+  readonly peers: PeerMonitor
+  readonly brokerCalls: BrokerCalls
+  readonly adminCalls: AdminCalls
+}
+
+export function createMembership(
+  config: BrokerConfig,
+  ports: Ports,
+  controllers: ClusterMembership['controllers']
+): ClusterMembership {
+  const { clock, logger, metrics, network, random, timers } = ports
+  const brokerId = config['node.id']
+  const heartbeatMs = config['broker.heartbeat.interval.ms']
+  const metadata = new MetadataLoader(logger, clock)
+  const image = () => metadata.image
+  const link = new ControllerLink({ clock, timers, network, logger, controllers })
+  const lifecycle = new BrokerLifecycle({ clock, timers, logger, link, metadata, heartbeatMs })
+  const brokerEpoch = () => lifecycle.brokerEpoch
+  // These two depend on each other, because brokers tell their peers whether they can reach a controller.
+  const readiness: BrokerReadiness = new BrokerReadiness({
+    clock,
+    timers: new ErrorBoundary(ports, { task: 'readiness check' }),
+    logger,
+    lifecycle,
+    heartbeatMs,
+    arePeersWithoutController: () => peers.areAllWithoutController
+  })
+  const peers = new PeerMonitor({
+    brokerId,
+    timers: new ErrorBoundary(ports, { task: 'peer monitor' }),
+    network,
+    logger,
+    metrics,
+    image,
+    isWithoutController: () => readiness.isWithoutController
+  })
+  metadata.subscribe(() => Promise.resolve(peers.forgetFormerRegistrations()))
+  return {
+    brokerId,
+    incarnationId: random.id(),
+    brokerEpoch,
+    image,
+    controllers,
+    metadata,
+    link,
+    lifecycle,
+    readiness,
+    peers,
+    brokerCalls: new BrokerCalls({ network, image, brokerId, brokerEpoch }),
+    adminCalls: adminCalls(link, { brokerId, brokerEpoch })
+  }
+}

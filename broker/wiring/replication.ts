@@ -1,0 +1,97 @@
+// Creates the components that host a broker's replicas, maintain their ISRs and recover them from failures.
+
+import { NODE } from '../../src/base/principal.ts'
+import type { BrokerConfig } from '../../src/config/keys.ts'
+import { partitionOf } from '../../src/metadata/image.ts'
+import type { Ports } from '../../src/ports.ts'
+import { methods } from '../../src/rpc/protos.ts'
+import type { LogManager } from '../log/log-manager.ts'
+import type { RecompressBatch } from '../replica/batch-recompression.ts'
+import { FailedReplicas } from '../replica/failed-replicas.ts'
+import { IsrUpdates } from '../replica/isr-updates.ts'
+import { Repairs } from '../replica/repairs.ts'
+import { ReplicaManager } from '../replica/replica-manager.ts'
+import type { ClusterMembership } from './membership.ts'
+
+const COPY_TIMEOUT_MS = 3_000
+
+export interface Replication {
+  readonly replicas: ReplicaManager
+  readonly isrUpdates: IsrUpdates
+  readonly failedReplicas: FailedReplicas
+  readonly repairs: Repairs
+}
+
+export function createReplication(
+  config: BrokerConfig,
+  ports: Ports,
+  membership: ClusterMembership,
+  logs: LogManager,
+  recompress: RecompressBatch
+): Replication {
+  const { clock, logger, timers } = ports
+  const { brokerEpoch, brokerId, image, lifecycle, link, metadata, peers } = membership
+  const isrUpdates = new IsrUpdates({
+    brokerId,
+    timers,
+    logger,
+    link,
+    brokerEpoch,
+    brokerEpochOf: (id) => image().brokers.get(id)?.epoch ?? -1
+  })
+  // These two depend on each other, because the replica manager both reports failed replicas and restores them.
+  const failedReplicas = new FailedReplicas({
+    brokerId,
+    clock,
+    timers,
+    logger,
+    link,
+    brokerEpoch,
+    restore: (replica, leaderEpoch) => replicas.restore(replica, leaderEpoch)
+  })
+  const replicas: ReplicaManager = new ReplicaManager({
+    brokerId,
+    ports,
+    config,
+    logs,
+    image,
+    brokerEpoch,
+    recompress,
+    lastControllerResponseMs: () => lifecycle.lastResponseMs,
+    isDisconnected: (id) => peers.disconnected.has(id),
+    proposeIsr: (partition, isr) => {
+      isrUpdates.propose(partition, isr)
+    },
+    onReplicaFailed: (replica) => {
+      failedReplicas.add(replica)
+    },
+    onUnreachable: (id) => {
+      lifecycle.reportUnreachable(id)
+    },
+    sendHeartbeatIfOverdue: () => {
+      lifecycle.sendHeartbeatIfOverdue()
+    }
+  })
+  metadata.subscribe((delta, previous, next) => replicas.apply(delta, previous, next))
+  return { replicas, isrUpdates, failedReplicas, repairs: createRepairs(ports, membership, logs) }
+}
+
+function createRepairs(
+  { clock, logger, metrics, timers }: Ports,
+  { brokerCalls, brokerId, image }: ClusterMembership,
+  logs: LogManager
+): Repairs {
+  const repairs = new Repairs({
+    clock,
+    timers,
+    logger,
+    metrics,
+    peersOf: (topicId, index) => partitionOf(image(), topicId, index)?.replicas.filter((id) => id !== brokerId) ?? [],
+    readCopy: (id, request) =>
+      brokerCalls.call(id, methods.replica.readCopy, request, { principal: NODE, timeoutMs: COPY_TIMEOUT_MS })
+  })
+  logs.onDamage = (hosted) => {
+    repairs.add(hosted)
+  }
+  return repairs
+}
