@@ -1,4 +1,4 @@
-// The reference of the command line, from the tree of commands that the program itself parses with.
+// Generates the command-line reference from the command tree that the program uses to parse its arguments.
 
 import type { Argument, Command, Option } from 'commander'
 
@@ -9,7 +9,7 @@ import { commandTree } from '../../src/cli/run-command-line.ts'
 import { code, table } from './markdown.ts'
 
 const silent = () => {
-  /* nobody reads it */
+  /* The output is discarded. */
 }
 
 export const tree: Command = commandTree(await allCommands(), new CommandLine(processIo()), {
@@ -21,7 +21,7 @@ export function globalOptions(): string {
   return optionTable(tree.options)
 }
 
-/** A section for each command, with its subcommands below it. */
+/** Returns a Markdown section for each command, with subsections for its subcommands. */
 export function commands(): string {
   return tree.commands.map((command) => section(command, 'weir', 3)).join('\n\n')
 }
@@ -48,8 +48,8 @@ function usageOf(argument: Argument): string {
 
 function optionTable(options: readonly Option[]): string {
   return table(
-    ['option', 'default', 'meaning'],
-    options.map((option) => [code(option.flags), defaultOf(option), meaningOf(option)])
+    ['Option', 'Default', 'Description'],
+    options.map((option) => [code(option.flags), defaultOf(option), describeOption(option)])
   )
 }
 
@@ -58,8 +58,8 @@ function defaultOf({ mandatory, defaultValue, defaultValueDescription }: Option)
   return defaultValue === undefined ? '' : code(defaultValueDescription ?? String(defaultValue))
 }
 
-function meaningOf({ description, envVar }: Option): string {
-  return envVar === undefined ? description : `${description}; also ${code(envVar)} in the environment`
+function describeOption({ description, envVar }: Option): string {
+  return envVar === undefined ? description : `${description} (environment variable: ${code(envVar)})`
 }
 
 function sentence(text: string): string {

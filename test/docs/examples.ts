@@ -1,11 +1,11 @@
-// Finds the command lines in examples of the manual, and those of their commands and options that do not exist.
+// Extracts the `weir` command lines from the manual's examples, and finds unknown commands and options in them.
 
 import type { Command } from 'commander'
 
 import { tree } from './command-line.ts'
 import { codeBlocks } from './markdown.ts'
 
-/** The words behind `weir` in each command of the blocks marked `sh`. */
+/** Returns the arguments of each `weir` command in the `sh` code blocks of `text`. */
 export function commandLines(text: string): readonly (readonly string[])[] {
   return codeBlocks(text, 'sh')
     .flatMap((block) => block.replaceAll('\\\n', ' ').split('\n'))
@@ -16,12 +16,12 @@ export function commandLines(text: string): readonly (readonly string[])[] {
     })
 }
 
-export function unknownIn(words: readonly string[]): readonly string[] {
+export function findUnknownArguments(words: readonly string[]): readonly string[] {
   const path: Command[] = [tree]
   for (const word of words) {
-    const nouns = path.at(-1)!.commands
-    if (nouns.length === 0 || word.startsWith('-')) break
-    const next = nouns.find((command) => command.name() === word)
+    const subcommands = path.at(-1)!.commands
+    if (subcommands.length === 0 || word.startsWith('-')) break
+    const next = subcommands.find((command) => command.name() === word)
     if (next === undefined) return [words.slice(0, path.length).join(' ')]
     path.push(next)
   }

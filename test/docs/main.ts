@@ -1,14 +1,14 @@
-// `make docs`: updates the generated parts of the manual.
+// Implements `make docs`, which updates the generated sections of the manual.
 
 import { writeFileSync } from 'node:fs'
 
 import { repoPath } from '../support/paths.ts'
-import { pages, read, rendered } from './pages.ts'
+import { pages, read, renderSections } from './pages.ts'
 
 for (const page of pages()) {
   const before = read(page)
-  const after = rendered(before)
+  const after = renderSections(before)
   if (after === before) continue
   writeFileSync(repoPath(page), after)
-  process.stdout.write(`${page} is updated\n`)
+  process.stdout.write(`updated ${page}\n`)
 }

@@ -1,4 +1,4 @@
-// The manual says what the code says: generated parts, links, command lines and settings in examples.
+// Checks the manual against the code: generated sections, links, and the commands and settings in examples.
 
 import { expect } from 'chai'
 import { existsSync } from 'node:fs'
@@ -7,32 +7,32 @@ import { parse } from 'yaml'
 
 import { BROKER_KEYS, CONTROLLER_KEYS, lookup } from '../../src/config/keys.ts'
 import { repoPath } from '../support/paths.ts'
-import { commandLines, unknownIn } from './examples.ts'
+import { commandLines, findUnknownArguments } from './examples.ts'
 import { anchors, codeBlocks, localLinks, table } from './markdown.ts'
-import { pages, partsIn, read, rendered } from './pages.ts'
-import { PARTS } from './parts.ts'
+import { pages, sectionNames, read, renderSections } from './pages.ts'
+import { GENERATED_SECTIONS } from './generated-sections.ts'
 
 const texts = new Map(pages().map((page) => [page, read(page)]))
 
 describe('the manual', () => {
   for (const [page, text] of texts) {
-    it(`${page} says what the code says (\`make docs\` updates it)`, () => {
-      expect(text).to.equal(rendered(text))
+    it(`${page} has up-to-date generated sections (run \`make docs\`)`, () => {
+      expect(text).to.equal(renderSections(text))
     })
 
-    it(`${page} links to what there is`, () => {
+    it(`${page} has no broken links`, () => {
       expect(brokenLinks(page, text)).to.deep.equal([])
     })
 
-    it(`${page} names files that there are`, () => {
+    it(`${page} mentions only source files that exist`, () => {
       expect(missingFiles(text)).to.deep.equal([])
     })
 
-    it(`${page} shows command lines that there are`, () => {
-      expect(commandLines(text).flatMap(unknownIn)).to.deep.equal([])
+    it(`${page} uses only commands and options that exist`, () => {
+      expect(commandLines(text).flatMap(findUnknownArguments)).to.deep.equal([])
     })
 
-    it(`${page} shows settings that there are`, () => {
+    it(`${page} uses only settings that exist`, () => {
       const names = codeBlocks(text, 'yaml').flatMap((block) => Object.keys(parse(block) as object))
       expect(names.filter((name) => lookup({ ...BROKER_KEYS, ...CONTROLLER_KEYS }, name) === undefined)).to.deep.equal(
         []
@@ -40,30 +40,30 @@ describe('the manual', () => {
     })
   }
 
-  it('has every generated part on one page', () => {
-    expect([...texts.values()].flatMap(partsIn).sort()).to.deep.equal(Object.keys(PARTS).sort())
+  it('includes each generated section exactly once', () => {
+    expect([...texts.values()].flatMap(sectionNames).sort()).to.deep.equal(Object.keys(GENERATED_SECTIONS).sort())
   })
 })
 
-describe('the checks of the manual', () => {
-  it('find broken links', () => {
+describe('documentation test helpers', () => {
+  it('report broken links', () => {
     const text = '# A `b`, c\n[x](#a-b-c) [y](#nowhere) [z](../README.md) [w](none.md) [v](https://example.org)\n'
     expect(brokenLinks('docs/page.md', text)).to.deep.equal(['#nowhere', 'none.md'])
   })
 
-  it('find names of missing files', () => {
+  it('report references to missing files', () => {
     const text = '`src/ports.ts` `src/none.ts` `broker` `topic/none.ts` `proto/`'
     expect(missingFiles(text)).to.deep.equal(['src/none.ts'])
   })
 
-  it('find unknown commands and options', () => {
+  it('report unknown commands and options', () => {
     const text =
       '```sh\nnpx weir topic create x -p 3 --config a=b | head\nweir topic mend x\n' +
       'weir topic list --wrong \\\n  --format json\n```\n'
-    expect(commandLines(text).flatMap(unknownIn)).to.deep.equal(['topic mend', '--wrong'])
+    expect(commandLines(text).flatMap(findUnknownArguments)).to.deep.equal(['topic mend', '--wrong'])
   })
 
-  it('make tables of cells with bars', () => {
+  it('escape pipe characters in table cells', () => {
     expect(table(['a'], [['b|c']])).to.equal('| a |\n|:--|\n| b\\|c |')
   })
 })
@@ -77,7 +77,7 @@ function brokenLinks(page: string, text: string): readonly string[] {
   })
 }
 
-/** Files and folders of the sources, named as code in `text`, that do not exist. */
+/** Returns the source paths that `text` mentions in inline code and that do not exist. */
 function missingFiles(text: string): readonly string[] {
   return [...text.matchAll(/`((?:src|broker|controller|proto|test)\/[\w./-]*)`/g)]
     .map((match) => match[1]!)

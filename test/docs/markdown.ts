@@ -1,15 +1,15 @@
-// Markdown as the manual uses it: tables written, and headings, links and blocks of code found.
+// Markdown helpers for the manual: formatting tables, and extracting headings, links and code blocks.
 
-export function table(heads: readonly string[], rows: readonly (readonly string[])[]): string {
+export function table(headers: readonly string[], rows: readonly (readonly string[])[]): string {
   const line = (cells: readonly string[]) => `| ${cells.map((cell) => cell.replaceAll('|', '\\|')).join(' | ')} |`
-  return [line(heads), `|${':--|'.repeat(heads.length)}`, ...rows.map(line)].join('\n')
+  return [line(headers), `|${':--|'.repeat(headers.length)}`, ...rows.map(line)].join('\n')
 }
 
 export function code(text: string): string {
   return text === '' ? '' : `\`${text}\``
 }
 
-/** Lines outside of fenced code, where `#` is a heading and `[…](…)` a link. */
+/** Returns the lines of `text` that are outside fenced code blocks. */
 function prose(text: string): readonly string[] {
   let fenced = false
   return text.split('\n').filter((line) => {
@@ -19,7 +19,7 @@ function prose(text: string): readonly string[] {
   })
 }
 
-/** The names by which GitHub links to the headings of a page. */
+/** Returns the anchors that GitHub generates for the headings in `text`. */
 export function anchors(text: string): ReadonlySet<string> {
   const found = new Set<string>()
   for (const line of prose(text)) {
@@ -36,7 +36,7 @@ export function anchors(text: string): ReadonlySet<string> {
   return found
 }
 
-/** Targets of all links that lead to no other site. */
+/** Returns the targets of all relative links in `text`. */
 export function localLinks(text: string): readonly string[] {
   const withoutCode = prose(text).map((line) => line.replaceAll(/`[^`]*`/g, ''))
   return withoutCode
@@ -44,7 +44,7 @@ export function localLinks(text: string): readonly string[] {
     .filter((target) => !/^[a-z]+:/.test(target))
 }
 
-/** The contents of fenced blocks in one language. */
+/** Returns the contents of the fenced code blocks in the given language. */
 export function codeBlocks(text: string, language: string): readonly string[] {
   return [...text.matchAll(/^```(\S*)\n(.*?)^```$/gms)]
     .filter((match) => match[1] === language)

@@ -1,13 +1,14 @@
-// The pages of the manual, and their generated parts: what stands between `<!-- generated: NAME -->` and `<!-- end -->`.
+// Lists the pages of the manual and renders their generated sections, which are enclosed in `<!-- generated: NAME -->`
+// and `<!-- end -->`.
 
 import { readdirSync, readFileSync } from 'node:fs'
 
 import { repoPath } from '../support/paths.ts'
-import { PARTS } from './parts.ts'
+import { GENERATED_SECTIONS } from './generated-sections.ts'
 
-const PART = /^(<!-- generated: (\S+) -->\n).*?^(<!-- end -->)$/gms
+const SECTION_PATTERN = /^(<!-- generated: (\S+) -->\n).*?^(<!-- end -->)$/gms
 
-/** Paths from the root of the repository. */
+/** Returns the paths of all pages, relative to the repository root. */
 export function pages(): readonly string[] {
   return [
     'README.md',
@@ -22,15 +23,18 @@ export function read(page: string): string {
   return readFileSync(repoPath(page), 'utf8')
 }
 
-/** `text` with its generated parts as the code has them now. Throws for a part that nobody makes. */
-export function rendered(text: string): string {
-  return text.replaceAll(PART, (_whole, begin: string, name: string, end: string) => {
-    const part = PARTS[name]
-    if (part === undefined) throw new Error(`there is no part ${name}: ${Object.keys(PARTS).join(', ')}`)
-    return `${begin}\n${part()}\n\n${end}`
+/** Returns `text` with its generated sections updated from the code. Throws if a section name is unknown. */
+export function renderSections(text: string): string {
+  return text.replaceAll(SECTION_PATTERN, (_whole, begin: string, name: string, end: string) => {
+    const generate = GENERATED_SECTIONS[name]
+    if (generate === undefined) {
+      const known = Object.keys(GENERATED_SECTIONS).join(', ')
+      throw new Error(`unknown generated section ${name}: expected one of ${known}`)
+    }
+    return `${begin}\n${generate()}\n\n${end}`
   })
 }
 
-export function partsIn(text: string): readonly string[] {
-  return [...text.matchAll(PART)].map((match) => match[2]!)
+export function sectionNames(text: string): readonly string[] {
+  return [...text.matchAll(SECTION_PATTERN)].map((match) => match[2]!)
 }

@@ -1,4 +1,4 @@
-// The programs of the README run as they stand, and twice, on a cluster with other addresses.
+// Runs each example program of the README twice against a test cluster, with only the addresses changed.
 
 import { expect } from 'chai'
 import { spawn, type ChildProcessByStdio } from 'node:child_process'
@@ -16,7 +16,7 @@ import { read } from './pages.ts'
 
 const RECORD = 'OAK {"delay":12}'
 
-describe('programs of the README @slow', () => {
+describe('README examples @slow', () => {
   let cluster: Cluster
   let scratch: ReturnType<typeof packageScratch>
 
@@ -30,27 +30,27 @@ describe('programs of the README @slow', () => {
     scratch.remove()
   })
 
-  /** A compiled or shell program, on the cluster of this test. */
+  /** Starts a program with WEIR_BOOTSTRAP set to the test cluster. */
   function start(command: string, args: readonly string[]): ChildProcessByStdio<null, Readable, Readable> {
     return spawn(command, args, {
       stdio: ['ignore', 'pipe', 'pipe'],
       timeout: PROCESS_TIMEOUT_MS,
       cwd: repoRoot,
-      // npx must find the command in this checkout, and never look elsewhere.
+      // Offline mode makes npx use the `weir` command of this checkout instead of downloading a package.
       env: { ...process.env, WEIR_BOOTSTRAP: cluster.bootstrap.join(','), npm_config_offline: 'true' }
     })
   }
 
-  /** Runs it to its end, or until `isDone` says so of what it has printed. Returns that. */
+  /** Runs a program until it exits or `isDone` returns true for its output, and returns that output. */
   async function run(command: string, args: readonly string[], isDone = (_out: string) => false): Promise<string> {
     const child = start(command, args)
     let out = ''
-    const take = (text: string) => {
+    const onData = (text: string) => {
       out += text
       if (isDone(out)) child.kill()
     }
-    child.stdout.setEncoding('utf8').on('data', take)
-    child.stderr.setEncoding('utf8').on('data', take)
+    child.stdout.setEncoding('utf8').on('data', onData)
+    child.stderr.setEncoding('utf8').on('data', onData)
     await once(child, 'close')
     expect(child.exitCode === 0 || isDone(out), out).to.equal(true)
     return out
@@ -62,7 +62,7 @@ describe('programs of the README @slow', () => {
     )
   }
 
-  it('in the shell', async () => {
+  it('runs the shell quick start', async () => {
     const text = programs('sh').find((block) => block.includes('weir topic create'))
     for (const times of [1, 2]) {
       const out = await run('sh', ['-ec', text!])
@@ -70,10 +70,10 @@ describe('programs of the README @slow', () => {
     }
   })
 
-  it('in TypeScript and JavaScript: write and read, alone and as a group, and test', async () => {
+  it('runs the SDK, kafkajs and test cluster examples', async () => {
     const [sdk, sdkGroup, testing, ...more] = programs('ts')
     const [kafka, kafkaGroup, ...others] = programs('js')
-    expect([...more, ...others], 'programs that this test does not know').to.deep.equal([])
+    expect([...more, ...others], 'README examples that this test does not cover').to.deep.equal([])
     for (const [name, text] of Object.entries({ sdk, sdkGroup, testing })) {
       writeFileSync(join(scratch.path, `${name}.ts`), text!)
     }

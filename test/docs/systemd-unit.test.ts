@@ -1,4 +1,4 @@
-// The systemd unit of docs/deployment.md, checked against the installed command.
+// Checks the systemd unit in docs/deployment.md against the installed `weir` command.
 
 import { expect } from 'chai'
 import { spawn } from 'node:child_process'
@@ -18,10 +18,10 @@ const PAGE = read('docs/deployment.md')
 const UNIT = codeBlocks(PAGE, 'ini')[0]!
 const setting = (name: string) => new RegExp(`^${name}=(.*)$`, 'm').exec(UNIT)![1]!
 
-describe('the systemd unit of the manual', () => {
+describe('the systemd unit in the manual', () => {
   const newDir = scratch('systemd-unit')
 
-  /** Runs ExecStart with this configuration, and stops the node as systemd does once it has logged its start. */
+  /** Runs ExecStart with `config`, sends SIGTERM once the node is listening, and returns the exit status. */
   async function exitStatus(kind: string, config: string): Promise<unknown> {
     const file = join(newDir(), `${kind}.yaml`)
     writeFileSync(file, config)
@@ -43,7 +43,7 @@ describe('the systemd unit of the manual', () => {
   }
 
   for (const kind of ['broker', 'controller']) {
-    it(`runs a ${kind}, which exits with 0 on SIGTERM and is not restarted with a wrong setting`, async () => {
+    it(`starts a ${kind} that exits with 0 on SIGTERM and is not restarted after a configuration error`, async () => {
       const { brokers, controllers } = await freePorts({ brokers: 1, controllers: 1 })
       const [broker, controller] = [...brokers, ...controllers].map(({ grpc }) => `127.0.0.1:${grpc}`)
       const config =
@@ -57,7 +57,7 @@ describe('the systemd unit of the manual', () => {
     })
   }
 
-  it('gives a broker the time to hand over its leaderships', () => {
+  it('allows a broker enough time to transfer leadership at shutdown', () => {
     expect(1_000 * Number(setting('TimeoutStopSec'))).to.be.above(BROKER_KEYS['drain.timeout.ms'].default)
   })
 })

@@ -1,4 +1,4 @@
-// The parts of the manual that say what the code says, each made from the table that the code itself uses.
+// Generates the reference sections of the manual from the same tables that the code uses.
 
 import { status as grpcStatus } from '@grpc/grpc-js'
 import protobuf from 'protobufjs'
@@ -24,8 +24,8 @@ import { commands, globalOptions } from './command-line.ts'
 import { comparisonTables, headlineTable } from './figures.ts'
 import { code, table } from './markdown.ts'
 
-/** By the name that a page gives between its markers. */
-export const PARTS: Readonly<Record<string, () => string>> = {
+/** The generator of each section, keyed by the name in the section's `generated:` marker. */
+export const GENERATED_SECTIONS: Readonly<Record<string, () => string>> = {
   'global-options': globalOptions,
   commands: commands,
   'topic-settings': () => settings(TOPIC_KEYS),
@@ -37,7 +37,7 @@ export const PARTS: Readonly<Record<string, () => string>> = {
   'kafka-apis': kafkaApis,
   'kafka-differences': () =>
     table(
-      ['here', 'with Kafka', 'why', 'cost'],
+      ['Weir', 'Kafka', 'Reason', 'Impact'],
       INTENDED_DIFFERENCES.map(({ here, kafka, why, cost }) => [here, kafka, why, cost])
     ),
   'data-methods': () => methods('data.proto', 'Data'),
@@ -51,12 +51,12 @@ export const PARTS: Readonly<Record<string, () => string>> = {
   permissions: permissions,
   metrics: () =>
     table(
-      ['metric', 'kind', 'meaning'],
+      ['Metric', 'Type', 'Description'],
       METRICS.map(({ name, kind, help }) => [code(name), kind, help])
     ),
   drills: () =>
     table(
-      ['drill', 'what happens', 'p99 that is still green'],
+      ['Drill', 'Scenario', 'Maximum p99 to pass'],
       DRILLS.map(({ name, about, limitMs }) => [code(name), about, `${limitMs} ms`])
     )
 }
@@ -65,7 +65,7 @@ export const PARTS: Readonly<Record<string, () => string>> = {
 
 function settings(keys: KeyTable): string {
   return table(
-    ['setting', 'default', 'unit', 'range', 'meaning'],
+    ['Setting', 'Default', 'Unit', 'Valid values', 'Description'],
     Object.entries(keys).map(([name, key]) => [
       code(name),
       key.required === true ? 'required' : key.default === '' ? 'empty' : code(valueText(key)),
@@ -76,14 +76,14 @@ function settings(keys: KeyTable): string {
   )
 }
 
-/** Those that only Kafka's tools know. */
+/** Returns a table of the settings in `all` that are not in `ours`, which exist only for Kafka's tools. */
 function kafkaSettings(all: KeyTable, ours: KeyTable): string {
   const others = Object.entries(all)
     .filter(([name]) => !Object.hasOwn(ours, name))
     .sort(([a], [b]) => (a < b ? -1 : 1))
   return table(
-    ['setting', 'value', 'meaning'],
-    others.map(([name, key]) => [code(name), key.dynamic === true ? code(valueText(key)) : 'of this broker', key.doc])
+    ['Setting', 'Value', 'Description'],
+    others.map(([name, key]) => [code(name), key.dynamic === true ? code(valueText(key)) : 'per broker', key.doc])
   )
 }
 
@@ -117,24 +117,27 @@ function numberText(digits: string): string {
 
 // ---- permissions ------------------------------------------------------------------------------------------
 
-const ALSO = {
+const ADDITIONAL_PERMISSIONS = {
   produce: 'write its topics',
   fetch: 'read its topics',
   describeTopic: 'describe its topics',
   joinGroup: 'read its group'
 } as const
 
-/** As on the command line. */
+/** Returns the command-line spelling of an ACL operation or resource type. */
 const nameOf = (name: string) => name.toLowerCase().replaceAll('_', '-')
 
 function permissions(): string {
   return table(
-    ['needed', 'for requests of Kafka clients', 'for gRPC methods'],
+    ['Required permission', 'Kafka requests', 'gRPC methods'],
     Object.values(ACTIONS).map(({ also, operation, requests, resource }: Action) => {
-      const ofKafka = requests.filter((name) => !name.includes('/'))
-      const ofGrpc = requests.filter((name) => name.includes('/')).map((name) => name.replace('/', '.'))
-      const needed = [`${nameOf(operation)} ${nameOf(resource)}`, ...(also ?? []).map((name) => ALSO[name])].join(', ')
-      return [needed, ofKafka.join(', '), ofGrpc.join(', ')]
+      const kafkaRequests = requests.filter((name) => !name.includes('/'))
+      const grpcMethods = requests.filter((name) => name.includes('/')).map((name) => name.replace('/', '.'))
+      const needed = [
+        `${nameOf(operation)} ${nameOf(resource)}`,
+        ...(also ?? []).map((name) => ADDITIONAL_PERMISSIONS[name])
+      ].join(', ')
+      return [needed, kafkaRequests.join(', '), grpcMethods.join(', ')]
     })
   )
 }
@@ -143,7 +146,7 @@ function permissions(): string {
 
 function kafkaApis(): string {
   return table(
-    ['API', 'key', 'versions'],
+    ['API', 'Key', 'Versions'],
     APIS.map(({ name, key, first, last }) => [
       name,
       String(key),
@@ -157,7 +160,7 @@ function methods(file: string, name: string): string {
   root.resolvePath = (_origin, target) => repoPath('proto', target)
   const service = root.loadSync(file, { alternateCommentMode: true }).lookupService(`weir.v1.${name}`)
   return table(
-    ['method', 'what it does'],
+    ['Method', 'Description'],
     service.methodsArray.map((method) => [
       `${code(method.name)}${method.requestStream === true ? ' (stream)' : ''}`,
       (method.comment ?? '').replaceAll(/\s+/g, ' ')
@@ -167,7 +170,7 @@ function methods(file: string, name: string): string {
 
 function errors(): string {
   return table(
-    ['number', 'name', 'try again', 'gRPC status'],
+    ['Code', 'Name', 'Retriable', 'gRPC status'],
     Object.entries(ErrorCode)
       .filter(([name]) => name !== 'NONE')
       .map(([name, number]) => [
