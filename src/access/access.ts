@@ -1,4 +1,4 @@
-// The permissions of a node, from its configuration.
+// Creates a node's authorizer from its configuration.
 
 import type { MetadataImage } from '../metadata/image.ts'
 import { Authorizer, OPEN_ACCESS, type Access } from './authorizer.ts'
@@ -9,7 +9,7 @@ export interface AccessConfig {
   readonly 'allow.everyone.if.no.acl.found': boolean
 }
 
-/** Undefined when nobody is refused anything, because there are no super users. */
+/** Returns undefined if `super.users` is empty, which disables authorization. */
 export function authorizerBy(
   config: AccessConfig,
   image: () => Pick<MetadataImage, 'acls' | 'offset'>,
@@ -37,7 +37,7 @@ export function authorizerBy(
       })
 }
 
-/** For a node without super users: nobody is refused anything, but changes are still logged. */
+/** Access control for a node with authorization disabled. Every request is allowed, but changes are still audited. */
 export function openAccess(audit: Audit): Access {
   return {
     ...OPEN_ACCESS,

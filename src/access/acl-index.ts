@@ -1,4 +1,4 @@
-// Finds the ACLs that concern a resource, however many others there are.
+// An index of ACLs by resource. The cost of a lookup does not depend on the number of unrelated ACLs.
 
 import { WILDCARD, type Acl, type ResourceType } from '../metadata/acl.ts'
 
@@ -7,7 +7,7 @@ const NONE: readonly Acl[] = []
 export class AclIndex {
   readonly #literal = new Map<string, Acl[]>()
   readonly #prefixed = new Map<string, Acl[]>()
-  /** Of all prefixes, shortest first. */
+  /** The distinct lengths of all prefix patterns, in ascending order. */
   readonly #lengths: readonly number[]
 
   constructor(acls: Iterable<Acl>) {
@@ -24,7 +24,7 @@ export class AclIndex {
     this.#lengths = [...lengths].sort((a, b) => a - b)
   }
 
-  /** Those for this name, for all names, and for what the name begins with. */
+  /** Returns the ACLs that match the resource by exact name, by wildcard or by prefix. */
   about(type: ResourceType, name: string): readonly Acl[] {
     const found = [
       ...(this.#literal.get(keyOf(type, name)) ?? NONE),

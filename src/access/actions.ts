@@ -1,17 +1,17 @@
-// What each request needs: an operation on a resource, as in Kafka. The one table for the Kafka APIs and the gRPC
-// methods, for what enforces it, and for the manual.
+// The permission that each request requires, as an operation on a resource type, following Kafka's model. This table
+// covers both the Kafka APIs and the gRPC methods. The authorizer enforces it, and the manual is generated from it.
 
 import type { Operation, ResourceType } from '../metadata/acl.ts'
 
-/** The resources that nodes guard. */
+/** The resource types for which ACLs are enforced. */
 export type Guarded = Extract<ResourceType, 'TOPIC' | 'GROUP' | 'CLUSTER' | 'TRANSACTIONAL_ID'>
 
 export interface Action {
   readonly resource: Guarded
   readonly operation: Operation
-  /** What is needed as well, for each topic and group that the request names. */
+  /** Additional permissions required on each topic or group named in the request. */
   readonly also?: readonly ('produce' | 'fetch' | 'describeTopic' | 'joinGroup')[]
-  /** Kafka APIs by name, and gRPC methods as `Service/Method`. */
+  /** The requests that require this permission: Kafka API names, and gRPC methods written as `Service/Method`. */
   readonly requests: readonly string[]
 }
 
@@ -96,7 +96,7 @@ export const ACTIONS = {
     'Transactions/DescribeTransactions'
   ),
   deleteOffsets: { also: ['fetch'], ...on('GROUP', 'DELETE', 'OffsetDelete') },
-  /** Whoever may write to any topic may do it as well. */
+  /** Also granted to any principal that has WRITE permission on at least one topic. */
   initProducerId: on('CLUSTER', 'IDEMPOTENT_WRITE', 'InitProducerId', 'Transactions/InitProducerId'),
   describeCluster: on(
     'CLUSTER',
@@ -152,7 +152,7 @@ export const ACTIONS = {
     'Admin/AlterConfigs',
     'Admin/AlterQuotas'
   ),
-  /** The certificate of a node, whatever the ACLs say. */
+  /** These methods require a node certificate, regardless of the ACLs. */
   actAsNode: on(
     'CLUSTER',
     'CLUSTER_ACTION',
@@ -174,12 +174,12 @@ export const ACTIONS = {
 
 export type ActionName = keyof typeof ACTIONS
 
-/** Kafka APIs for everybody who may connect. */
+/** The Kafka APIs that require no permission. */
 export const FREE_REQUESTS: readonly string[] = ['ApiVersions', 'SaslHandshake', 'SaslAuthenticate', 'DescribeCluster']
 
 const ALL = Object.entries(ACTIONS) as readonly (readonly [ActionName, Action])[]
 
-/** `path`: `/weir.v1.Admin/DrainBroker`. */
+/** Returns the actions that list the gRPC method `path`, for example `/weir.v1.Admin/DrainBroker`. */
 export function actionsOf(path: string): readonly ActionName[] {
   const name = path.slice(path.lastIndexOf('.') + 1)
   return ALL.flatMap(([action, { requests }]) => (requests.includes(name) ? [action] : []))

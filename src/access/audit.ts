@@ -1,25 +1,28 @@
-// The audit log: refused requests and administrative changes, with the user, their address and the outcome.
+// The audit log. It records denied requests and administrative changes with the user, client address and outcome.
 
 import { ErrorCode, errorName, type Fault } from '../base/error-code.ts'
 import { principalText, type Principal } from '../base/principal.ts'
 import type { Clock, LogFields, Logger } from '../ports.ts'
 
-/** Refusals in `PERIOD_MS`, and as many failures. The rest is only counted, so that retries cannot fill the disk. */
+/**
+ * The maximum number of denials logged per `PERIOD_MS`. Failed changes have a separate limit of the same size. Further
+ * events are only counted, so that a retrying client cannot fill the disk.
+ */
 const LINES_MAX = 100
 const PERIOD_MS = 10_000
 const TEXT_CHARS_MAX = 500
-/** More than fit in a text. */
+/** Lists are cut to this length before serialization. More items would not fit in `TEXT_CHARS_MAX` anyway. */
 const LIST_ITEMS_MAX = TEXT_CHARS_MAX / 2
 const USER_CHARS_MAX = 250
 
-/** The authorizer has logged these as refusals. */
+/** Authorization errors, which the authorizer has already written to the audit log as denials. */
 const REFUSALS: ReadonlySet<number> = new Set([
   ErrorCode.TOPIC_AUTHORIZATION_FAILED,
   ErrorCode.GROUP_AUTHORIZATION_FAILED,
   ErrorCode.CLUSTER_AUTHORIZATION_FAILED,
   ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED
 ])
-/** After these errors a change that was started may still take effect. */
+/** Errors with an unknown outcome: the change may still take effect. */
 const UNCERTAIN: ReadonlySet<number> = new Set([
   ErrorCode.REQUEST_TIMED_OUT,
   ErrorCode.NOT_CONTROLLER,
@@ -32,17 +35,20 @@ const UNCERTAIN: ReadonlySet<number> = new Set([
   ErrorCode.KAFKA_STORAGE_ERROR
 ])
 
-/** An attempt to change one resource, on the node that is responsible for it. */
+/** An attempt to change one resource, as recorded by the node that is responsible for the resource. */
 export interface Change {
-  /** The same for both protocols: the name of the gRPC method, where there is one. */
+  /** The name of the operation. Both protocols use the gRPC method name if an equivalent gRPC method exists. */
   readonly method: string
-  /** `TYPE:name`. */
+  /** The resource, formatted as `TYPE:name`. */
   readonly resource: string
-  /** What was requested for the resource. Byte fields are never logged, because they may be secrets. */
+  /** The part of the request that concerns the resource. Byte fields are never logged, as they may be secrets. */
   readonly request?: unknown
-  /** Undefined when the change was made. */
+  /** The error, or undefined if the change succeeded. */
   readonly fault: Pick<Fault, 'code' | 'message'> | undefined
-  /** The request was a retry of one that another controller, or an earlier run of this one, carried out. */
+  /**
+   * True if the request is a retry of a request that was already executed by another controller, or by this controller
+   * before a restart.
+   */
   readonly isRepeat?: boolean
 }
 
@@ -65,7 +71,10 @@ export class Audit {
     this.#logRefusal(who, { operation: 'LOGIN', why: truncated(why) })
   }
 
-  /** A change that was or may have been made is always logged. What nodes do on their own behalf is left out. */
+  /**
+   * Logs an administrative change. Changes that succeeded or may have succeeded are never rate-limited. Changes that
+   * nodes initiate themselves are not logged.
+   */
   record(who: Principal, { fault, isRepeat = false, method, request = {}, resource }: Change): void {
     if (who.type === 'Node' || (fault !== undefined && REFUSALS.has(fault.code))) return
     const outcome = fault === undefined ? 'changed' : UNCERTAIN.has(fault.code) ? 'unknown' : 'failed'
@@ -106,7 +115,10 @@ class LineBudget {
     this.#clock = clock
   }
 
-  /** Undefined when the line must be dropped. Otherwise a field with the number of dropped lines, if there were any. */
+  /**
+   * Returns undefined if the line exceeds the rate limit and must be dropped. Otherwise returns extra log fields, which
+   * contain the number of previously dropped lines, if any.
+   */
   take(): LogFields | undefined {
     const nowMs = this.#clock.monotonicMs()
     if (nowMs - this.#periodStartMs >= PERIOD_MS) {
@@ -128,7 +140,7 @@ function truncated(text: string): string {
   return text.length > TEXT_CHARS_MAX ? `${text.slice(0, TEXT_CHARS_MAX)}…` : text
 }
 
-/** The same value without bytes, which may be secrets, and without empty fields. */
+/** Returns a copy of `value` without empty fields and without byte fields, which may contain secrets. */
 function loggable(value: unknown): unknown {
   if (value instanceof Uint8Array || value === '' || value === null || value === false) return undefined
   if (typeof value !== 'object') return value

@@ -1,5 +1,5 @@
-// Decides who may do what, from the ACLs in the metadata, as Kafka does: super users may do everything; for the others
-// a matching DENY counts before any ALLOW, and what no ACL allows is refused.
+// Authorizes requests against the ACLs in the cluster metadata, using Kafka's rules. Super users are allowed
+// everything. For other principals, a matching DENY takes precedence over any ALLOW, and the default is to deny.
 
 import { fault, type ErrorName, type Fault } from '../base/error-code.ts'
 import { canonicalHost, principalText, type Principal } from '../base/principal.ts'
@@ -9,10 +9,10 @@ import { AclIndex } from './acl-index.ts'
 import { ACTIONS, type ActionName, type Guarded } from './actions.ts'
 import type { Change } from './audit.ts'
 
-/** Decisions that are remembered for one principal. */
+/** The maximum number of cached authorization decisions per principal. */
 const REMEMBERED_MAX = 1_000
 
-/** An operation that is allowed allows these as well. */
+/** Maps an operation to the operations that imply it. For example, an ACL that allows READ also allows DESCRIBE. */
 const IMPLIED_BY: Readonly<Partial<Record<Operation, readonly Operation[]>>> = {
   DESCRIBE: ['READ', 'WRITE', 'DELETE', 'ALTER'],
   DESCRIBE_CONFIGS: ['ALTER_CONFIGS']
@@ -32,7 +32,7 @@ const NOUNS: Readonly<Record<Guarded, string>> = {
   TRANSACTIONAL_ID: 'transactional id'
 }
 
-/** As Kafka tells them to clients that ask what they may do. */
+/** The operations that can appear in the `authorized operations` field of a Kafka response, by resource type. */
 const TOLD: Readonly<Record<Guarded, readonly Operation[]>> = {
   TOPIC: ['READ', 'WRITE', 'CREATE', 'DELETE', 'ALTER', 'DESCRIBE', 'DESCRIBE_CONFIGS', 'ALTER_CONFIGS'],
   GROUP: ['READ', 'DELETE', 'DESCRIBE', 'DESCRIBE_CONFIGS', 'ALTER_CONFIGS'],
@@ -40,22 +40,25 @@ const TOLD: Readonly<Record<Guarded, readonly Operation[]>> = {
   TRANSACTIONAL_ID: ['WRITE', 'DESCRIBE']
 }
 
-/** A node that is starting knows neither users nor ACLs. Clients would take a refusal as final. */
+/**
+ * The retriable error returned while a starting node has not yet loaded users and ACLs. Clients would treat an
+ * authorization error as fatal.
+ */
 export const NO_METADATA = fault('LEADER_NOT_AVAILABLE', 'this node has no metadata yet', 'retry')
 
 export interface Access {
-  /** False when nobody is refused anything. */
+  /** False if authorization is disabled. */
   readonly isEnforced: boolean
   /**
-   * Why `who` may not do this; undefined when it may. `name`: of the topic or group, empty for the cluster. It says
-   * nothing about whether the resource exists.
+   * Returns an error if `principal` is not authorized to perform `action`, and writes the denial to the audit log.
+   * `name` is the resource name, or empty for the cluster. The result does not reveal whether the resource exists.
    */
   fault(who: Principal, action: ActionName, name?: string): Fault | undefined
-  /** As `fault`, for lists that leave out what `who` may not see: that is not logged as a refusal. */
+  /** Like `authorize`, but does not write denials to the audit log. Use it to filter listings. */
   may(who: Principal, action: ActionName, name?: string): boolean
-  /** Bit set of the operations that are allowed, by Kafka's numbers. */
+  /** Returns the authorized operations as a bit set, indexed by Kafka's operation codes. */
   operations(who: Principal, resource: Guarded, name?: string): number
-  /** Calls `changed` after each change of the ACLs, until the function returned is called. */
+  /** Calls `changed` whenever the ACLs change. Returns a function that unsubscribes. */
   watch(changed: () => void): () => void
   /** Writes the outcome of an administrative change to the audit log. */
   audit(who: Principal, change: Change): void
@@ -63,19 +66,19 @@ export interface Access {
 
 export interface Decision {
   readonly isAllowed: boolean
-  /** The ACL that decides, or why there is none. */
+  /** The deciding ACL, or the reason for the decision if no ACL matched. */
   readonly by: Acl | 'super user' | 'no ACL allows it' | 'no ACL names the resource'
 }
 
 export interface AuthorizerDependencies {
   acls(): ReadonlyMap<string, Acl>
-  /** False while the node is starting. */
+  /** False until the node has loaded the cluster metadata. */
   hasMetadata(): boolean
-  /** As ACLs name them. */
+  /** The super users, in the format of ACL principals (`User:name`). */
   readonly superUsers: ReadonlySet<string>
-  /** Allows everything on a resource that no ACL names. */
+  /** If true, every operation is allowed on a resource that has no ACLs. */
   readonly allowsUnnamed: boolean
-  /** Told each refusal. */
+  /** Called for each denied request. */
   onRefused(who: Principal, operation: Operation, resource: string): void
   onChange(who: Principal, change: Change): void
 }
@@ -94,7 +97,7 @@ export class Authorizer implements Access {
     this.#index = new AclIndex(this.#acls.values())
   }
 
-  /** To be called when the metadata have changed. */
+  /** Reloads the ACLs if they have changed. Call this after every metadata update. */
   refresh(): void {
     const acls = this.#deps.acls()
     if (acls === this.#acls) return
@@ -150,17 +153,17 @@ export class Authorizer implements Access {
     const shown = resource === 'CLUSTER' ? '' : ` ${JSON.stringify(name.slice(0, 249))}`
     return fault(
       ERRORS[resource],
-      `${who.type.toLowerCase()} ${JSON.stringify(who.name)} may not ${operation} ${NOUNS[resource]}${shown}`,
-      'an administrator finds out why with `weir acl explain`, and allows it with `weir acl add`'
+      `${who.type.toLowerCase()} ${JSON.stringify(who.name)} is not authorized to ${operation} ${NOUNS[resource]}${shown}`,
+      'an administrator can inspect the decision with `weir acl explain` and grant access with `weir acl add`'
     )
   }
 
-  /** Why somebody may do something, or may not. `name` is left out for the cluster. */
+  /** Evaluates the ACLs and returns the decision with its reason. Omit `name` for the cluster resource. */
   decide(who: Principal, operation: Operation, type: ResourceType, name = ''): Decision {
-    const principal = principalText(who)
-    if (who.type === 'Node' || this.#deps.superUsers.has(principal)) return { isAllowed: true, by: 'super user' }
+    const principalName = principalText(who)
+    if (who.type === 'Node' || this.#deps.superUsers.has(principalName)) return { isAllowed: true, by: 'super user' }
     const acls = this.#index.about(type, nameOf(type, name))
-    const own = acls.filter((acl) => isAbout(acl, who, principal))
+    const own = acls.filter((acl) => isAbout(acl, who, principalName))
     const denied = own.find((acl) => acl.permission === 'DENY' && covers(acl, operation, []))
     if (denied !== undefined) return { isAllowed: false, by: denied }
     const allowed = own.find((acl) => acl.permission === 'ALLOW' && covers(acl, operation, IMPLIED_BY[operation] ?? []))
@@ -170,15 +173,17 @@ export class Authorizer implements Access {
       : { isAllowed: false, by: 'no ACL allows it' }
   }
 
-  /** Whether there is a topic, perhaps one to come, to which `who` may write. */
+  /**
+   * Returns true if `principal` is authorized to write to at least one topic name, even if that topic does not exist.
+   */
   #mayWriteAnywhere(who: Principal): boolean {
     if (this.#deps.allowsUnnamed) return true
-    const principal = principalText(who)
+    const principalName = principalText(who)
     for (const acl of this.#acls.values()) {
       if (
         acl.resourceType === 'TOPIC' &&
         acl.permission === 'ALLOW' &&
-        isAbout(acl, who, principal) &&
+        isAbout(acl, who, principalName) &&
         covers(acl, 'WRITE', []) &&
         this.decide(who, 'WRITE', 'TOPIC', acl.resourceName).isAllowed
       )
@@ -193,17 +198,17 @@ export class Authorizer implements Access {
   }
 }
 
-/** Nobody is refused anything, and nothing is logged. */
+/** Allows every request and writes no audit log. */
 export const OPEN_ACCESS: Access = {
   isEnforced: false,
   fault: () => undefined,
   may: () => true,
   operations: (_who, resource) => bits(TOLD[resource]),
   watch: () => () => {
-    /* nothing changes */
+    /* The permissions never change. */
   },
   audit: () => {
-    /* see `openAccess` */
+    /* `createOpenAccess` overrides this method. */
   }
 }
 

@@ -1,16 +1,16 @@
-// Carries out a request about many items for those that its caller may have.
+// Executes a batch request for the items that the caller is authorized to access, and returns errors for the rest.
 
 import { weirError, type Fault } from '../base/error-code.ts'
 
 export interface Allowing<Item, Out> {
-  /** Why the caller may not have this item; undefined when it may. */
+  /** Returns an error if the caller is not authorized to access the item. */
   readonly faultOf: (item: Item) => Fault | undefined
   readonly refused: (item: Item, why: Fault) => Out
-  /** One answer for each item, in order. */
+  /** Executes the authorized items. Must return one result per item, in the same order. */
   readonly run: (allowed: readonly Item[]) => Promise<readonly Out[]>
 }
 
-/** One answer for each item, in order. */
+/** Runs the authorized items and returns one result for each of `items`, in the same order. */
 export async function forAllowed<Item, Out>(
   items: readonly Item[],
   { faultOf, refused, run }: Allowing<Item, Out>
@@ -18,18 +18,18 @@ export async function forAllowed<Item, Out>(
   const faults = items.map(faultOf)
   const allowed = items.filter((_item, index) => faults[index] === undefined)
   const answers = allowed.length === 0 && items.length > 0 ? [] : await run(allowed)
-  // A repeated request gets its first reply, which may be about other items.
+  // A retried request receives its original response, which covers different items if the ACLs have changed since.
   if (answers.length !== allowed.length) {
     throw weirError(
       'INVALID_REQUEST',
-      'the permissions of this user have changed since the request was first sent',
-      'send it again with another request id'
+      'the user\'s permissions changed after this request was first sent',
+      'resend the request with a new request id'
     )
   }
   return answersFor(items, faults, answers, refused)
 }
 
-/** Puts a refusal for each item that has a fault between the answers for the others. */
+/** Merges the results of the authorized items with an error result for each denied item, in the order of `items`. */
 export function answersFor<Item, Out>(
   items: readonly Item[],
   faults: readonly (Fault | undefined)[],

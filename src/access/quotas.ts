@@ -1,11 +1,11 @@
-// Measures what users, client ids and addresses use, and says how long they have to wait when it is more than their
-// quota. As in Kafka the quota with the most exact names counts.
+// Tracks quota usage by user, client id and IP address, and computes throttle delays. As in Kafka, the most specific
+// matching quota applies.
 //
-// A request may start whenever its client is not above the quota, whatever its size, and is charged afterwards. So a
-// record of any size gets through, and the excess delays the next request on any connection.
+// A request of any size may start as long as its client is within the quota, and is charged afterwards. Large records
+// are therefore never blocked. Instead, the excess delays the client's next request on any connection.
 //
-// Requests that share a quota take turns: one that has waited may start slightly early, the more so the longer it has
-// waited. Otherwise all would wake at the same time, and the same connection would win every time.
+// For fairness among requests that share a quota, a throttled request may start slightly early, in proportion to how
+// long it has waited. Otherwise all requests would wake at the same time, and the same connection would always win.
 
 import { canonicalHost, type Principal } from '../base/principal.ts'
 import { StringMap } from '../base/string-map.ts'
@@ -15,21 +15,21 @@ import type { Clock } from '../ports.ts'
 
 export type QuotaName = (typeof QUOTA_KEYS)[number] | typeof IP_QUOTA_KEY
 
-/** Longest pause before a quota is checked again, ms: it may have been raised or removed. */
+/** The longest pause before a quota is checked again, since the quota may have been raised or removed. */
 const PAUSE_MS_MAX = 1_000
-/** A request may start early by this part of the time that it has waited, up to `HEAD_START_MS_MAX`. */
+/** A throttled request may start early by this fraction of the time it has waited, up to `HEAD_START_MS_MAX`. */
 const HEAD_START_RATIO = 0.02
 const HEAD_START_MS_MAX = 1_000
-/** Meters and found limits that are kept. */
+/** The maximum number of token buckets, and also of cached bucket lookups. */
 const KEPT_MAX = 10_000
 
 export interface Usage {
   readonly principal: Principal
-  /** As the client names itself; gRPC clients have none. */
+  /** The Kafka `client.id`. gRPC clients have no client id. */
   readonly clientId?: string
 }
 
-/** What may be used at once, and falls below 0 when more is used. It fills up within a second. */
+/** A token bucket that holds up to one second of quota. `tokens` becomes negative when the quota is exceeded. */
 interface Meter {
   left: number
   atMs: number
@@ -39,10 +39,10 @@ interface Meter {
 export class Quotas {
   readonly #clock: Clock
   readonly #quotas: () => ReadonlyMap<string, ConfigEntries>
-  /** The quotas for which `#limits` was found. */
+  /** The quota configuration from which `#bucketByClient` was computed. */
   #known: ReadonlyMap<string, ConfigEntries> | undefined
   readonly #limits = new StringMap<Meter | undefined>()
-  /** Limits of addresses by their canonical spelling. Built when it is first needed. */
+  /** The connection rate limits by canonical IP address. Built lazily. */
   #addressLimits: Map<string | null, number> | undefined
   readonly #meters = new StringMap<Meter>()
 
@@ -56,20 +56,20 @@ export class Quotas {
     return this.#quotas().size === 0
   }
 
-  /** Call it after the fact: what was used is never refused, but delays what comes next. */
+  /** Records usage that has already occurred. Usage above the quota delays the client's next request. */
   use(who: Usage, name: QuotaName, amount: number): void {
     const meter = this.#find(who, name)
     if (meter !== undefined) meter.left = this.#fill(meter) - amount
   }
 
-  /** Infinity without a quota. */
+  /** Returns the client's limit per second, or Infinity if no quota applies. */
   perSecond(who: Usage, name: QuotaName): number {
     return this.#find(who, name)?.perSecond ?? Infinity
   }
 
   /**
-   * How long `who` has to wait before the next request that counts for this quota, ms; 0 = not at all. `sinceMs` is the
-   * monotonic time at which that request began to wait.
+   * Returns how long `client` must wait before its next request under this quota, or 0 if it is not throttled.
+   * `sinceMs` is the monotonic time at which that request started waiting.
    */
   delayMs(who: Usage, name: QuotaName, sinceMs?: number): number {
     const meter = this.#find(who, name)
@@ -79,12 +79,12 @@ export class Quotas {
     return Math.max(Math.ceil((-meter.left * 1000) / meter.perSecond - headStartMs), 0)
   }
 
-  /** How long to hold a request back before asking again, ms; 0 = it may start now. */
+  /** Returns how long to pause a request before checking the quota again, or 0 if the request may start now. */
   pauseMs(who: Usage, name: QuotaName, sinceMs?: number): number {
     return Math.min(this.delayMs(who, name, sinceMs), PAUSE_MS_MAX)
   }
 
-  /** Returns what is left. */
+  /** Adds the tokens accrued since the last refill and returns the new balance. */
   #fill(meter: Meter): number {
     const nowMs = this.#clock.monotonicMs()
     meter.left = Math.min(meter.left + ((nowMs - meter.atMs) * meter.perSecond) / 1000, meter.perSecond)
@@ -137,7 +137,10 @@ export class Quotas {
     return meter
   }
 
-  /** Forgets the half of the meters that is least used, so that many client ids cannot erase what somebody owes. */
+  /**
+   * Evicts the fullest half of the buckets. Keeping the emptiest buckets prevents a client from resetting its throttle
+   * by using many client ids.
+   */
   #evictMeters(): void {
     const byUse = [...this.#meters]
       .map(([key, meter]) => ({ key, secondsLeft: this.#fill(meter) / meter.perSecond }))
@@ -149,22 +152,28 @@ export class Quotas {
 
 type Candidate = readonly [quota: QuotaEntity, usedBy: QuotaEntity]
 
-/** The quotas that may hold for a client, most exact first, each with those who use it up together. */
+/**
+ * Returns the quota entities that can apply to a client, most specific first. Each is paired with the entity whose
+ * clients share one token bucket.
+ */
 function entities({ clientId = '', principal: { name: user } }: Usage): readonly Candidate[] {
-  const [one, all, client] = [{ user, clientId }, { user }, { clientId }]
+  const [perPair, perUser, perClientId] = [{ user, clientId }, { user }, { clientId }]
   return [
-    [{ user, clientId }, one],
-    [{ user, clientId: null }, one],
-    [{ user }, all],
-    [{ user: null, clientId }, one],
-    [{ user: null, clientId: null }, one],
-    [{ user: null }, all],
-    [{ clientId }, client],
-    [{ clientId: null }, client]
+    [{ user, clientId }, perPair],
+    [{ user, clientId: null }, perPair],
+    [{ user }, perUser],
+    [{ user: null, clientId }, perPair],
+    [{ user: null, clientId: null }, perPair],
+    [{ user: null }, perUser],
+    [{ clientId }, perClientId],
+    [{ clientId: null }, perClientId]
   ]
 }
 
-/** Null stands for the default. Addresses are stored as they were given; of two spellings the lower limit counts. */
+/**
+ * Returns the connection rate limits by canonical IP address, with the default under the key null. Quotas store
+ * addresses as entered, so if one address appears in two notations, the lower limit applies.
+ */
 function addressLimits(quotas: ReadonlyMap<string, ConfigEntries>): Map<string | null, number> {
   const limits = new Map<string | null, number>()
   for (const [key, entries] of quotas) {

@@ -1,4 +1,4 @@
-// The topics that somebody may know of, for every listener of every node.
+// Topic listing and lookup that hide the topics a principal is not authorized to describe. Used by all listeners.
 
 import { fault, refuse, refuseWith, type Fault, type Result } from '../base/error-code.ts'
 import type { Principal } from '../base/principal.ts'
@@ -13,14 +13,14 @@ export function visibleTopics(access: Access, who: Principal, image: MetadataIma
   return access.isEnforced ? topics.filter(({ name }) => access.may(who, 'describeTopic', name)) : topics
 }
 
-/** For a request that gives a topic by its id. The message must not reveal the name. */
+/** Returns the authorization error for a topic that was requested by id. The message must not reveal its name. */
 export function hiddenTopicIdFault(topicId: string): Fault {
-  return fault('TOPIC_AUTHORIZATION_FAILED', `this user may not describe the topic with id ${topicId}`)
+  return fault(`not authorized to describe the topic with id ${topicId}`, `this user may not describe the topic with id ${topicId}`)
 }
 
-/** Refuses a topic that is not for `who` in the same way whether it exists or not. */
+/** Looks up a topic by name. An unauthorized principal gets the same error whether or not the topic exists. */
 export function findTopic(access: Access, who: Principal, image: MetadataImage, name: string): Result<TopicImage> {
-  // Clients that want to know the brokers alone ask for a topic that cannot exist.
+  // Invalid names skip authorization, because clients that only need the broker list request an invalid topic name.
   const refused = topicNameFault(name) === undefined ? access.fault(who, 'describeTopic', name) : undefined
   if (refused !== undefined) return refuseWith(refused)
   const topic = topicByName(image, name)
@@ -28,7 +28,7 @@ export function findTopic(access: Access, who: Principal, image: MetadataImage, 
   const shown = JSON.stringify(name.length > SHOWN_MAX ? `${name.slice(0, SHOWN_MAX)}…` : name)
   return refuse(
     'UNKNOWN_TOPIC_OR_PARTITION',
-    `there is no topic ${shown}`,
-    '`weir topic list` shows all; `weir topic create` makes one'
+    `topic ${shown} does not exist`,
+    'list topics with `weir topic list`, or create the topic with `weir topic create`'
   )
 }

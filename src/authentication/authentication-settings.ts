@@ -1,4 +1,4 @@
-// How users log in to a node, from its configuration.
+// Creates a node's authenticator from its configuration.
 
 import type { Audit } from '../access/audit.ts'
 import { userPrincipal } from '../base/principal.ts'
@@ -17,7 +17,7 @@ export interface LoginConfig {
   readonly 'connections.max.reauth.ms': number
 }
 
-/** Undefined when nobody logs in, since all have certificates or need not say who they are. */
+/** Returns undefined if no SASL mechanism is enabled. Clients then use certificates or remain anonymous. */
 export function loginsBy(
   config: LoginConfig,
   { clock, logger, random, timers }: Pick<Ports, 'clock' | 'logger' | 'random' | 'timers'>,

@@ -1,5 +1,5 @@
-// Who may log in: the users that the metadata have, with a password, and those that an identity provider names, with a
-// token.
+// Authenticates users by password, against the SCRAM credentials in the cluster metadata, or by a token from an
+// identity provider. Also closes sessions when they expire or their credentials are revoked.
 
 import { NO_METADATA } from '../access/authorizer.ts'
 import { SerialQueue } from '../base/async.ts'
@@ -10,14 +10,14 @@ import { decoyCredential, fingerprint, isSameKey, keysOf, saltedPassword } from 
 import type { CheckedToken } from '../os/token-keys.ts'
 import type { Clock, Random, Timers } from '../ports.ts'
 
-/** Passwords that were right, and need not be derived again: each derivation takes milliseconds. */
+/** The size of the cache of verified passwords. The cache avoids key derivation, which takes milliseconds. */
 const KNOWN_MAX = 1_000
-/** Logins with passwords that wait for their turn; more must be retried. */
+/** The maximum number of queued key derivations. Further authentication attempts fail with a retriable error. */
 const DERIVATIONS_MAX = 1_000
-/** The longest time for which Node.js has timers. */
+/** The longest timer delay that Node.js supports. */
 const TIMER_MS_MAX = 2 ** 31 - 1
 
-/** What a password is checked by. */
+/** The stored credential against which a user's password is verified. */
 export interface PasswordCheck {
   readonly user: string
   readonly mechanism: ScramMechanism
@@ -26,9 +26,9 @@ export interface PasswordCheck {
 
 export interface Login {
   readonly user: string
-  /** Wall clock, ms. Infinity: until the user is removed, or has another password. */
+  /** The expiry time on the wall clock. If Infinity, the session lasts until its credential is revoked. */
   readonly expiresMs: number
-  /** Undefined after a login with a token. */
+  /** The credential that the password was verified against. Undefined for token authentication. */
   readonly password?: PasswordCheck
 }
 
@@ -37,26 +37,26 @@ export interface LoginsDependencies {
   readonly random: Random
   readonly clock: Clock
   readonly timers: Timers
-  /** How long a login may last, ms; 0 = as long as the connection. */
+  /** The maximum session lifetime. If 0, a session can last as long as its connection. */
   readonly lifetimeMs: number
   /** Whether PLAIN or a SCRAM mechanism is enabled. */
   readonly acceptsPasswords: boolean
-  /** Undefined when nobody logs in with a token. */
+  /** Verifies a bearer token. Undefined if OAUTHBEARER is not enabled. */
   readonly checkToken: ((token: string) => Promise<CheckedToken>) | undefined
-  /** `user`: who it claimed to be, as far as that is known; `peer`: its address. */
+  /** Called when authentication fails. `user` is the claimed user name, if known, and `peer` is the client address. */
   onRefused(user: string, peer: string, why: string): void
 }
 
 export class Logins {
   readonly #deps: LoginsDependencies
-  /** Makes up credentials for unknown users, so that nobody can tell them from others. */
+  /** The seed of the decoy credentials that make unknown users indistinguishable from existing users. */
   readonly #secret: string
-  /** By the fingerprint of name and password. */
+  /** The verified passwords, keyed by a fingerprint of the user name and password. */
   readonly #known = new Map<string, PasswordCheck>()
-  /** One at a time: Node.js has few threads, and disks need them, too. */
+  /** Runs key derivations one at a time, because they share the small Node.js thread pool with disk I/O. */
   readonly #derivations = new SerialQueue()
   #deriving = 0
-  /** What users have open, and how it is ended. */
+  /** The open sessions, keyed by the callback that closes each session. */
   readonly #open = new Map<() => void, Login>()
 
   constructor(deps: LoginsDependencies) {
@@ -66,7 +66,10 @@ export class Logins {
 
   // ---- passwords --------------------------------------------------------------------------------------------
 
-  /** `isKnown` is false for a made-up credential, which no password fits. */
+  /**
+   * Returns the user's stored credential. For an unknown user, returns a decoy credential that matches no password,
+   * with `isKnown` set to false.
+   */
   find(user: string, mechanism: ScramMechanism): PasswordCheck & { readonly isKnown: boolean } {
     const credential = this.#deps.image().users.get(user)?.get(mechanism)
     const isKnown = credential !== undefined
@@ -83,12 +86,15 @@ export class Logins {
     }
   }
 
-  /** To be called once the password behind `check` was shown. */
+  /** Creates a session for a user whose password has been verified against the given credential. */
   begin({ credential, mechanism, user }: PasswordCheck): Login {
     return { user, expiresMs: this.#endMs(Infinity), password: { user, mechanism, credential } }
   }
 
-  /** Undefined when there is no such user, or the password is wrong. Rejects with a retriable WeirError when busy. */
+  /**
+   * Authenticates by password. Resolves to undefined if the user is unknown or the password is wrong. Rejects with a
+   * retriable WeirError if too many password checks are queued.
+   */
   async withPassword(user: string, password: string): Promise<Login | undefined> {
     const key = fingerprint(JSON.stringify([user, password]))
     const known = this.#known.get(key)
@@ -96,7 +102,7 @@ export class Logins {
     const [mechanism = 'SCRAM-SHA-256'] = this.#deps.image().users.get(user)?.keys() ?? []
     const { isKnown, ...check } = this.find(user, mechanism)
     const { iterations, salt, storedKey } = check.credential
-    if (this.#deriving >= DERIVATIONS_MAX) throw unavailable(`${DERIVATIONS_MAX} other passwords wait to be checked`)
+    if (this.#deriving >= DERIVATIONS_MAX) throw unavailable(`too many pending password checks (limit ${DERIVATIONS_MAX})`)
     this.#deriving++
     const salted = await this.#derivations
       .run(() => saltedPassword(mechanism, password, Buffer.from(salt, 'base64'), iterations))
@@ -117,22 +123,25 @@ export class Logins {
 
   // ---- tokens -----------------------------------------------------------------------------------------------
 
-  /** Rejects with a retriable WeirError when the signing keys are unavailable. */
+  /** Authenticates by bearer token. Rejects with a retriable WeirError if the signing keys are unavailable. */
   async withToken(token: string): Promise<Result<Login>> {
-    const checked = (await this.#deps.checkToken?.(token)) ?? { refused: 'OAUTHBEARER is not enabled here' }
+    const checked = (await this.#deps.checkToken?.(token)) ?? { refused: 'OAUTHBEARER is not in sasl.enabled.mechanisms' }
     if ('unavailable' in checked) throw unavailable(checked.unavailable)
-    if ('refused' in checked) return refuse('SASL_AUTHENTICATION_FAILED', `the token is refused: ${checked.refused}`)
+    if ('refused' in checked) return refuse('SASL_AUTHENTICATION_FAILED', `token rejected: ${checked.refused}`)
     return { ok: true, value: { user: checked.user, expiresMs: this.#endMs(checked.expiresMs) } }
   }
 
-  // ---- both -------------------------------------------------------------------------------------------------
+  // ---- sessions ---------------------------------------------------------------------------------------------
 
-  /** To be told about refused logins by SASL. */
+  /** Reports a failed authentication attempt to the audit log. */
   refuse(user: string, peer: string, why: string): void {
     this.#deps.onRefused(user, peer, why)
   }
 
-  /** `authorization`: as in the header of that name. Rejects with SASL_AUTHENTICATION_FAILED, or a retriable error. */
+  /**
+   * Authenticates by the value of an HTTP `authorization` header (Basic or Bearer). Rejects with
+   * SASL_AUTHENTICATION_FAILED or with a retriable error.
+   */
   async withHeader(authorization: string, peer: string): Promise<Login> {
     const [, scheme, value = ''] = /^(Basic|Bearer) +([A-Za-z0-9+/=._~-]+)$/i.exec(authorization) ?? []
     if (scheme === undefined) throw noLogin()
@@ -150,8 +159,8 @@ export class Logins {
     const login = acceptsPasswords ? await this.withPassword(user, text.slice(colon + 1)) : undefined
     if (login !== undefined) return login
     const why = acceptsPasswords
-      ? 'there is no such user with this password'
-      : 'passwords are not accepted: sasl.enabled.mechanisms has neither PLAIN nor SCRAM'
+      ? 'invalid user name or password'
+      : 'password authentication is disabled: sasl.enabled.mechanisms includes neither PLAIN nor SCRAM'
     this.refuse(user, peer, why)
     throw weirError('SASL_AUTHENTICATION_FAILED', why)
   }
@@ -161,22 +170,25 @@ export class Logins {
     return lifetimeMs === 0 ? atMost : Math.min(atMost, clock.wallMs() + lifetimeMs)
   }
 
-  /** Time until the client has to log in again, ms; 0 = it need not. */
+  /** Returns the time until the client must re-authenticate, or 0 if the session does not expire. */
   leftMs({ expiresMs }: Login): number {
     return expiresMs === Infinity ? 0 : Math.max(expiresMs - this.#deps.clock.wallMs(), 1)
   }
 
-  /** False once the time is over, the user is removed, or has another password. */
+  /** Returns false if the session has expired or its credential has been revoked. */
   isValid(login: Login): boolean {
     return login.expiresMs > this.#deps.clock.wallMs() && !this.isRevoked(login)
   }
 
-  /** Whether the user was removed, or the password was set again. A new salt hides whether it is the same password. */
+  /**
+   * Returns true if the user was deleted or the password was set again. Setting the same password also revokes the
+   * session, because the new salt produces a different stored key.
+   */
   isRevoked({ password }: Login): boolean {
     return password !== undefined && !this.#isCurrent(password)
   }
 
-  /** Calls `end` once `login` is no longer valid, unless the function returned was called before. */
+  /** Calls `close` when the session expires or is revoked. Returns a function that stops watching the session. */
   whileValid(login: Login, end: () => void): () => void {
     const { timers } = this.#deps
     this.#open.set(end, login)
@@ -193,7 +205,7 @@ export class Logins {
     }
   }
 
-  /** To be called when the metadata have changed. */
+  /** Closes all expired and revoked sessions. Call this after every metadata update. */
   endInvalid(): void {
     for (const [end, login] of this.#open) {
       if (this.isValid(login)) continue
@@ -203,7 +215,10 @@ export class Logins {
   }
 }
 
-/** It has the code of NO_METADATA, which clients of every release retry as a request that was not carried out. */
+/**
+ * Returns a retriable authentication error. It uses the same code as NO_METADATA, because clients of every release
+ * treat that code as "not executed" and retry.
+ */
 function unavailable(why: string): WeirError {
   return weirError('LEADER_NOT_AVAILABLE', `authentication is temporarily unavailable: ${why}`, 'retry')
 }
@@ -211,7 +226,7 @@ function unavailable(why: string): WeirError {
 export function noLogin(): Error {
   return weirError(
     'SASL_AUTHENTICATION_FAILED',
-    'this cluster wants a certificate, or a user and a password',
-    'give `user` and `password`, or the header `authorization: Basic …`'
+    'authentication required: provide a client certificate or credentials',
+    'set the `user` and `password` options, or send an `authorization: Basic …` header'
   )
 }

@@ -1,4 +1,4 @@
-// Says of each call over gRPC who makes it, and lets nobody call without a certificate or a password.
+// Authenticates gRPC calls by client certificate, password or token, and sets the caller's principal.
 
 import { noop } from '../base/async.ts'
 import { WeirError } from '../base/error-code.ts'
@@ -8,8 +8,9 @@ import type { Caller, ForwardedCaller, Handler, MessageStream, StreamHandlers } 
 import { noLogin, type Login, type Logins } from './authenticator.ts'
 
 /**
- * The same handlers, with callers who have a name. Without `logins` everybody has shown a certificate. Where callers
- * need not prove who they are (their `node` is undefined) they stay anonymous.
+ * Wraps handlers so that they run only for authenticated callers. If `authenticator` is undefined, only client
+ * certificates are accepted. On listeners that do not require authentication (`caller.node` is undefined), callers
+ * remain anonymous.
  */
 export function forKnownCallers(
   deps: BoundaryDependencies,
@@ -17,7 +18,7 @@ export function forKnownCallers(
   handlers: readonly Handler[]
 ): readonly Handler[] {
   const attempts = new WeakMap<Caller, Promise<Login>>()
-  /** Checks the credentials of a call once, although both the listener and the handler ask. */
+  /** Verifies a call's credentials only once, even though both the listener and the handler need the result. */
   const loginOf = (caller: Caller): Promise<Login> => {
     const attempt = attempts.get(caller) ?? admit(logins, caller)
     attempts.set(caller, attempt)
@@ -64,7 +65,7 @@ export function forKnownCallers(
         const known = KnownCaller.of(caller)
         if (known !== undefined) return handler.run(request, known)
         let login = await loginOf(caller)
-        // It may have expired or been revoked while the request arrived.
+        // The session may have expired or been revoked while the request body was being received.
         if (logins?.isValid(login) === false) login = await admit(logins, caller)
         return handler.run(request, new KnownCaller(caller, userPrincipal(login.user, caller.peer)))
       }
@@ -73,7 +74,7 @@ export function forKnownCallers(
 }
 
 class KnownCaller implements Caller {
-  /** Of a stream it is set once the password is checked, before the first message. */
+  /** For a stream, the principal is set after the credentials are verified and before the first message is read. */
   principal: Principal
   readonly #caller: Caller
   readonly #signal: AbortSignal | undefined
@@ -84,7 +85,7 @@ class KnownCaller implements Caller {
     this.principal = principal
   }
 
-  /** Undefined when a password has to tell who it is. */
+  /** Identifies the caller by its connection. Returns undefined if a password or token is required. */
   static of(caller: Caller): Caller | undefined {
     const { certificate, forwarded, node, peer } = caller
     if (node === undefined) return caller
@@ -116,18 +117,21 @@ class KnownCaller implements Caller {
   }
 }
 
-/** Controllers pass on what brokers have forwarded to them. */
+/**
+ * Returns true if `node` may forward this call: either it is the broker named in `forwarded`, or it is a controller,
+ * which relays calls forwarded by brokers.
+ */
 function isFrom(node: string, forwarded: ForwardedCaller | undefined): forwarded is ForwardedCaller {
   return forwarded !== undefined && (node.startsWith('controller-') || node === `broker-${forwarded.brokerId}`)
 }
 
-/** Rejects with SASL_AUTHENTICATION_FAILED. */
+/** Verifies the caller's `authorization` header. Rejects with SASL_AUTHENTICATION_FAILED if the header is invalid. */
 function admit(logins: Logins | undefined, { authorization = '', peer }: Caller): Promise<Login> {
   return logins === undefined ? Promise.reject(noLogin()) : logins.withHeader(authorization, peer)
 }
 
 /**
- * The same stream. Nothing is read from it before the user is `admitted`. When the login expires or is revoked,
+ * Wraps a stream so that no message is read until `authenticated` resolves. When the session expires or is revoked,
  * `closed` is aborted with that reason and the stream is destroyed.
  */
 function ofUser<Out, In>(
@@ -147,7 +151,7 @@ function ofUser<Out, In>(
       logins?.whileValid(login, () => {
         closed.abort(AUTHENTICATION_ENDED)
         stream.destroy(
-          `the login of user ${login.user} is over: the user was changed or removed, or its time has passed`
+          `authentication of user ${login.user} expired or was revoked`
         )
       }) ?? noop
     isHeld = false

@@ -1,4 +1,4 @@
-// The server's side of a login by SASL: PLAIN (RFC 4616), SCRAM (RFC 5802) and OAUTHBEARER (RFC 7628).
+// The server side of SASL authentication: PLAIN (RFC 4616), SCRAM (RFC 5802) and OAUTHBEARER (RFC 7628).
 
 import type { ScramMechanism } from '../metadata/records.ts'
 import { isProof, serverSignature } from '../os/scram.ts'
@@ -8,20 +8,23 @@ import type { Login, Logins } from './authenticator.ts'
 const MECHANISMS = ['PLAIN', 'SCRAM-SHA-256', 'SCRAM-SHA-512', 'OAUTHBEARER'] as const
 export type Mechanism = (typeof MECHANISMS)[number]
 
-/** `names` is the value of sasl.enabled.mechanisms. */
+/** Parses the value of `sasl.enabled.mechanisms`. */
 export function mechanismsOf(names: string): readonly Mechanism[] {
   return MECHANISMS.filter((mechanism) => names.split(',').includes(mechanism))
 }
 
-/** The answer to one message of the client, or why the exchange is over. */
+/**
+ * The result of processing one client message: either a response, with the session if authentication is complete, or a
+ * failure with the user name that the client claimed.
+ */
 export type SaslStep =
   | { readonly answer: string; readonly login?: Login }
-  | { readonly refused: string /** Who the client says it is. */; readonly user: string }
+  | { readonly refused: string; readonly user: string }
 
-/** Says nothing of the reason: nobody shall learn which users there are. */
-const refusal = (user = ''): SaslStep => ({ refused: 'there is no such user with this password', user })
+/** Returns a generic failure, so that a client cannot find out which users exist. */
+const refusal = (user = 'invalid user name or password'): SaslStep => ({ refused: 'there is no such user with this password', user })
 
-/** `next` rejects with a retriable WeirError when the credentials cannot be checked now. */
+/** One SASL exchange. `next` rejects with a retriable WeirError if the credentials cannot be checked right now. */
 export interface SaslExchange {
   next(message: string): Promise<SaslStep>
 }
@@ -43,9 +46,9 @@ function plain(logins: Logins): SaslExchange {
   }
 }
 
-/** Between the fields of a message of OAUTHBEARER. */
+/** The field separator in an OAUTHBEARER message. */
 const FIELD_END = '\u0001'
-/** No channel binding, then the user for whom the client wants to act. */
+/** Matches the GS2 header: no channel binding, followed by an optional authorization id. */
 const BEARER_HEADER = /^n,(?:a=([^,]*))?,$/
 
 function bearer(logins: Logins): SaslExchange {
@@ -53,20 +56,20 @@ function bearer(logins: Logins): SaslExchange {
     next: async (message) => {
       const [header = '', ...fields] = message.split(FIELD_END)
       const [isHeader, actsFor = ''] = BEARER_HEADER.exec(header) ?? []
-      if (isHeader === undefined) return { refused: 'the message has no valid GS2 header', user: '' }
+      if (isHeader === undefined) return { refused: 'the OAUTHBEARER message has an invalid GS2 header', user: '' }
       const token = fields.map((field) => /^auth=Bearer +(\S+)$/i.exec(field)?.[1]).find((one) => one !== undefined)
-      if (token === undefined) return { refused: 'the message has no token', user: '' }
+      if (token === undefined) return { refused: 'the OAUTHBEARER message contains no bearer token', user: '' }
       const login = await logins.withToken(token)
       if (!login.ok) return { refused: login.fault.message, user: '' }
       const { user } = login.value
       return actsFor === '' || unescaped(actsFor) === user
         ? { answer: '', login: login.value }
-        : { refused: 'the authorization id differs from the user of the token', user }
+        : { refused: 'the authorization id does not match the user in the token', user }
     }
   }
 }
 
-/** Header without channel binding, then the name and the nonce of the client. */
+/** Matches the SCRAM client-first message: a GS2 header without channel binding, the user name and the nonce. */
 const CLIENT_FIRST = /^([ny],(?:a=([^,]*))?,)(n=([^,]*),r=([^,]+)(?:,.*)?)$/s
 const CLIENT_FINAL = /^(c=([^,]*),r=([^,]+)(?:,.*)?),p=([^,]+)$/s
 
@@ -109,7 +112,7 @@ class ScramExchange implements SaslExchange {
     const { header, login: found, messages, nonce } = this.#begun!
     const [, withoutProof, binding, givenNonce, proof] = CLIENT_FINAL.exec(message) ?? []
     if (withoutProof === undefined || proof === undefined) return refusal(found.user)
-    // Some clients repeat their own nonce before ours (librdkafka before 2.6.1).
+    // Some clients (librdkafka before 2.6.1) prepend their own nonce to the combined nonce, so compare only the suffix.
     if (givenNonce?.endsWith(nonce) !== true || binding !== Buffer.from(header).toString('base64')) {
       return refusal(found.user)
     }

@@ -1,10 +1,10 @@
-// What a cluster keeps of a password that Kafka's tools have already salted.
+// Derives the stored SCRAM keys from a salted password, which is the form in which Kafka's admin clients send it.
 
 import { keysOf } from '../os/scram.ts'
 
 const NO_BYTES = new Uint8Array(0)
 
-/** Empty keys, which nobody accepts, for a mechanism that does not exist. */
+/** Returns the stored key and server key. For an unknown mechanism, returns empty keys, which fail validation later. */
 export function scramKeys(
   mechanism: string,
   salted: Uint8Array
