@@ -23,7 +23,7 @@ export const brokerProgram: NodeProgram<typeof BROKER_KEYS> = {
         const { ready, state } = broker.readiness()
         return { ok: ready, detail: { kind: 'broker', id: broker.id, state, ...broker.status() } }
       },
-      visitorFault: broker.visitorFault,
+      authorizeHttpRequest: broker.authorizeHttpRequest,
       close: () => broker.close()
     }
   }

@@ -1,7 +1,7 @@
 // The composition root of a broker. It creates the components with the builders in ./wiring, and defines the order in
 // which they start and shut down.
 
-import type { VisitorFault } from '../src/authentication/http-authorization.ts'
+import type { HttpAuthorizer } from '../src/authentication/http-authorization.ts'
 import { sleep } from '../src/base/async.ts'
 import { writeListeners } from '../src/base/listeners.ts'
 import type { BrokerConfig, NodeAddress } from '../src/config/keys.ts'
@@ -49,7 +49,7 @@ export interface RunningBroker {
   state(): BrokerState
   readiness(): Readiness
   status(): BrokerStatus
-  readonly visitorFault: VisitorFault
+  readonly authorizeHttpRequest: HttpAuthorizer
   /**
    * Shuts down gracefully: waits up to `drain.timeout.ms` for leadership to move to other brokers, responds to parked
    * requests, flushes the logs and writes the clean shutdown marker.
@@ -109,7 +109,7 @@ export async function startBroker(
         replicas: partitions.length
       }
     },
-    visitorFault: components.security.visitorFault,
+    authorizeHttpRequest: components.security.authorizeHttpRequest,
     close: () => (closing ??= shutDown(config, components))
   }
 }

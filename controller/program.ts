@@ -15,7 +15,7 @@ export const controllerProgram: NodeProgram<typeof CONTROLLER_KEYS> = {
         const status = controller.status()
         return { ok: status.leaderId !== -1, detail: { kind: 'controller', id: controller.id, ...status } }
       },
-      visitorFault: controller.visitorFault,
+      authorizeHttpRequest: controller.authorizeHttpRequest,
       close: () => controller.close()
     }
   }

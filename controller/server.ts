@@ -2,16 +2,16 @@
 
 import { WeirError, weirError } from '../src/base/error-code.ts'
 import { formatValue, type ControllerConfig, type NodeAddress } from '../src/config/keys.ts'
-import { authorizerBy, openAccess } from '../src/access/access.ts'
-import { Audit } from '../src/access/audit.ts'
+import { createAuthorizer, createOpenAccess } from '../src/access/access.ts'
+import { AuditLog } from '../src/access/audit.ts'
 import type { Access, Authorizer } from '../src/access/authorizer.ts'
 import { Quotas } from '../src/access/quotas.ts'
 import { ErrorBoundary } from '../src/error-boundary.ts'
 import { DataDirectory } from '../src/observe/data-directory.ts'
-import { forKnownCallers } from '../src/authentication/grpc-authentication.ts'
-import { loginsBy } from '../src/authentication/authentication-settings.ts'
-import { visitorFault, type VisitorFault } from '../src/authentication/http-authorization.ts'
-import type { Logins } from '../src/authentication/authenticator.ts'
+import { requireAuthentication } from '../src/authentication/grpc-authentication.ts'
+import { createAuthenticator } from '../src/authentication/authentication-settings.ts'
+import { createHttpAuthorizer, type HttpAuthorizer } from '../src/authentication/http-authorization.ts'
+import type { Authenticator } from '../src/authentication/authenticator.ts'
 import { NetworkError, type Clock, type Handler, type Listener, type Ports } from '../src/ports.ts'
 import type { RaftEnvelope, WatchRequest } from '../src/rpc/messages.ts'
 import { forNodesOnly } from '../src/rpc/node-callers.ts'
@@ -57,7 +57,7 @@ export interface RunningController {
   /** host:port of the gRPC listener. */
   readonly address: string
   status(): ControllerStatus
-  readonly visitorFault: VisitorFault
+  readonly authorizeHttpRequest: HttpAuthorizer
   /** Transfers Raft leadership if this node has it, ends all streams and closes the store. */
   close(): Promise<void>
 }
@@ -123,7 +123,7 @@ export async function startController(
       const { leaderId, term } = parts.controller.leadership
       return { active: parts.controller.isActive, leaderId, term, metadataOffset: parts.controller.image.offset }
     },
-    visitorFault: parts.visitorFault,
+    authorizeHttpRequest: parts.authorizeHttpRequest,
     close: () => {
       closing ??= stop(parts, ports, listener, store)
       return closing
@@ -208,12 +208,12 @@ function connect(config: ControllerConfig, ports: Ports, store: RaftStore, optio
     isNearlyFull: () => directory.isNearlyFull
   })
   const delays = new CancellableDelays(timers)
-  const audit = new Audit({ clock, logger })
-  const authorizer = authorizerBy(config, () => controller.image, audit)
-  const access = authorizer ?? openAccess(audit)
+  const audit = new AuditLog({ clock, logger })
+  const authorizer = createAuthorizer(config, () => controller.image, audit)
+  const access = authorizer ?? createOpenAccess(audit)
   const forwarder = new Forwarder({ controller, network, clock, timers: ports.timers, delays, access })
   const loginTimers = new ErrorBoundary(ports, { task: 'authentication' })
-  const logins = loginsBy(config, { ...ports, timers: loginTimers }, () => controller.image, audit)
+  const authenticator = createAuthenticator(config, { ...ports, timers: loginTimers }, () => controller.image, audit)
   const services = {
     access,
     authorizer,
@@ -225,7 +225,7 @@ function connect(config: ControllerConfig, ports: Ports, store: RaftStore, optio
     feed,
     brokerStreams,
     forwarder,
-    logins,
+    authenticator,
     quotas: new Quotas(clock, () => controller.image.quotas),
     recovery,
     sessions,
@@ -242,7 +242,7 @@ function connect(config: ControllerConfig, ports: Ports, store: RaftStore, optio
     brokerStreams,
     readiness,
     handlers: handlersOf({ ...ports, logger }, services),
-    visitorFault: visitorFault(logins, access)
+    authorizeHttpRequest: createHttpAuthorizer(authenticator, access)
   }
 }
 
@@ -335,7 +335,7 @@ interface Services {
   readonly feed: MetadataFeed
   readonly brokerStreams: Set<BrokerStream>
   readonly forwarder: Forwarder
-  readonly logins: Logins | undefined
+  readonly authenticator: Authenticator | undefined
   readonly recovery: RecoveryGate
   readonly sessions: BrokerSessions
   readonly transport: RaftTransport
@@ -343,7 +343,7 @@ interface Services {
 
 function handlersOf(ports: Ports, of: Services): readonly Handler[] {
   const { clock, network, random } = ports
-  const { access, config, controller, controllers, delays, driver, forwarder, logins, sessions, transport } = of
+  const { access, config, controller, controllers, delays, driver, forwarder, authenticator, sessions, transport } = of
   const nodeId = config['node.id']
   const stranded = strandedBrokers(ports, of)
   return [
@@ -353,7 +353,7 @@ function handlersOf(ports: Ports, of: Services): readonly Handler[] {
       ({ brokerId }: WatchRequest) => brokerId,
       brokerService({ ...ports, ...of, nodeId, stranded })
     ),
-    ...forKnownCallers(ports, logins, [
+    ...requireAuthentication(ports, authenticator, [
       ...topicService({ ...of, random }),
       ...configService({ ...of, network }),
       ...reassignmentService({ controller, forwarder, random }),

@@ -319,7 +319,7 @@ export class NetworkError extends Error {
 }
 
 /** Who asks the HTTP endpoint. */
-export interface Visitor {
+export interface HttpClient {
   /** See `Caller`. */
   readonly certificate: string | undefined
   readonly authorization: string | undefined
@@ -337,12 +337,12 @@ export interface Tcp {
   listen(
     address: string,
     accept: (connection: Connection) => ConnectionHandlers,
-    protection?: Protection
+    tlsMode?: TlsMode
   ): Promise<TcpListener>
 }
 
 /** No TLS; TLS; or TLS with a certificate of the client. */
-export type Protection = 'plain' | 'encrypted' | 'certified'
+export type TlsMode = 'plain' | 'tls' | 'mtls'
 
 export interface TcpListener {
   /** The bound host:port. */
@@ -354,7 +354,7 @@ export interface TcpListener {
 export interface Connection {
   readonly principal: Principal
   /** Whether the client has shown a certificate of a trusted authority that names a user. */
-  readonly isCertified?: boolean
+  readonly hasClientCertificate?: boolean
   /** Remote address without port. */
   readonly peer: string
   /** The address of this machine that the client reached, without port. */

@@ -34,7 +34,7 @@ export class ProducerIdManager {
 
   /** Rejects with WeirError REQUEST_TIMED_OUT when no block came within `timeoutMs`. */
   async next(who: Principal, timeoutMs: number): Promise<number> {
-    const refused = this.#deps.access.fault(who, 'initProducerId')
+    const refused = this.#deps.access.authorize(who, 'initProducerId')
     if (refused !== undefined) throw new WeirError(refused)
     const deadlineMs = this.#deps.clock.monotonicMs() + timeoutMs
     while (this.#next >= this.#end) {

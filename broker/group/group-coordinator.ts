@@ -2,7 +2,7 @@
 
 import type { ActionName } from '../../src/access/actions.ts'
 import type { Access } from '../../src/access/authorizer.ts'
-import { answersFor } from '../../src/access/for-allowed.ts'
+import { mergeDenials } from '../../src/access/batch-authorization.ts'
 import { nextTurn } from '../../src/base/async.ts'
 import { ErrorCode, fault, ok, refuse, refuseWith, type Fault, type Result } from '../../src/base/error-code.ts'
 import type { Principal } from '../../src/base/principal.ts'
@@ -88,7 +88,7 @@ export class GroupCoordinator {
    * an empty name.
    */
   #shardFor(who: Principal, action: ActionName, groupId: string, mayBeEmpty = false): FoundShard {
-    const refused = this.#access.fault(who, action, groupId)
+    const refused = this.#access.authorize(who, action, groupId)
     return refused === undefined ? this.#shard(groupId, mayBeEmpty) : refuseWith(refused)
   }
 
@@ -155,10 +155,10 @@ export class GroupCoordinator {
   async consumerHeartbeat(request: ConsumerHeartbeat, client: GroupClient): Promise<Result<ConsumerHeartbeatAnswer>> {
     const { groupId } = request
     const names = request.subscribedTopicNames ?? []
-    let forbidden = this.#access.fault(client.principal, 'joinGroup', groupId)
+    let forbidden = this.#access.authorize(client.principal, 'joinGroup', groupId)
     for (let index = 0; index < names.length && forbidden === undefined; index++) {
       if (index > 0 && index % TOPICS_PER_TURN === 0) await nextTurn(this.#timers)
-      forbidden = this.#access.fault(client.principal, 'describeTopic', names[index])
+      forbidden = this.#access.authorize(client.principal, 'describeTopic', names[index])
     }
     if (forbidden !== undefined) return refuseWith(forbidden)
     return this.#whenLoaded(client.principal, 'joinGroup', groupId, (shard) =>
@@ -195,14 +195,14 @@ export class GroupCoordinator {
     who: Principal,
     transaction?: CommitTransaction
   ): Promise<Result<readonly CommitAnswer[]>> {
-    const refused = transaction && this.#access.fault(who, 'commitInTransaction', transaction.transactionalId)
+    const refused = transaction && this.#access.authorize(who, 'commitInTransaction', transaction.transactionalId)
     if (refused !== undefined) return refuseWith(refused)
-    const faults = request.offsets.map(({ topic }) => this.#access.fault(who, 'fetch', topic))
+    const faults = request.offsets.map(({ topic }) => this.#access.authorize(who, 'fetch', topic))
     const allowed = { ...request, offsets: request.offsets.filter((_offset, index) => faults[index] === undefined) }
     const committed = await this.#whenLoaded(who, 'commitOffsets', request.groupId, (found) =>
       this.#commit(found, allowed, transaction)
     )
-    return committed.ok ? ok(answersFor(request.offsets, faults, committed.value, refusedPartition)) : committed
+    return committed.ok ? ok(mergeDenials(request.offsets, faults, committed.value, refusedPartition)) : committed
   }
 
   #commit(
@@ -232,7 +232,7 @@ export class GroupCoordinator {
 
   async fetchOffsets(request: OffsetFetchRequest, who: Principal): Promise<Result<readonly FetchedOffset[]>> {
     const { groupId, partitions } = request
-    const faults = partitions?.map(({ topic }) => this.#access.fault(who, 'describeTopic', topic)) ?? []
+    const faults = partitions?.map(({ topic }) => this.#access.authorize(who, 'describeTopic', topic)) ?? []
     const allowed = partitions?.filter((_place, index) => faults[index] === undefined) ?? null
     const fetched = await this.#whenLoaded(who, 'fetchOffsets', groupId, (found) =>
       callShardAsync(found, (shard) => shard.fetch({ ...request, partitions: allowed }), refuseWith)
@@ -240,8 +240,8 @@ export class GroupCoordinator {
     if (!fetched.ok) return fetched
     return ok(
       partitions === null
-        ? fetched.value.filter(({ topic }) => this.#access.may(who, 'describeTopic', topic))
-        : answersFor(partitions, faults, fetched.value, (place, refused) => ({
+        ? fetched.value.filter(({ topic }) => this.#access.isAuthorized(who, 'describeTopic', topic))
+        : mergeDenials(partitions, faults, fetched.value, (place, refused) => ({
             ...refusedPartition(place, refused),
             offset: -1,
             leaderEpoch: -1,
@@ -257,7 +257,7 @@ export class GroupCoordinator {
   ): Promise<Result<readonly CommitAnswer[]>> {
     const found = this.#shardFor(who, 'deleteOffsets', groupId)
     if (!found.ok) return found
-    const faults = partitions.map(({ topic }) => this.#access.fault(who, 'fetch', topic))
+    const faults = partitions.map(({ topic }) => this.#access.authorize(who, 'fetch', topic))
     const allowed = partitions.filter((_place, index) => faults[index] === undefined)
     const deleted = await callShardAsync(found, (shard) => shard.deleteOffsets(groupId, allowed), refuseWith)
     for (const [index, { partition, topic }] of allowed.entries()) {
@@ -265,7 +265,7 @@ export class GroupCoordinator {
       const failure = deleted.ok ? deleted.value[index]!.fault : deleted.fault
       this.#audit(who, 'DeleteOffsets', groupId, failure, { topic, partition })
     }
-    return deleted.ok ? ok(answersFor(partitions, faults, deleted.value, refusedPartition)) : deleted
+    return deleted.ok ? ok(mergeDenials(partitions, faults, deleted.value, refusedPartition)) : deleted
   }
 
   // ---- administration ---------------------------------------------------------------------------------------
@@ -275,8 +275,10 @@ export class GroupCoordinator {
     const listed = this.#runtime.listAll((shard) => shard.list())
     if (!listed.ok) return listed
     const groups = listed.value
-    const seesAll = this.#access.may(who, 'describeCluster')
-    return ok(seesAll ? groups : groups.filter(({ groupId }) => this.#access.may(who, 'describeGroup', groupId)))
+    const seesAll = this.#access.isAuthorized(who, 'describeCluster')
+    return ok(
+      seesAll ? groups : groups.filter(({ groupId }) => this.#access.isAuthorized(who, 'describeGroup', groupId))
+    )
   }
 
   describe(groupId: string, who: Principal): Result<VisibleDescription> {
@@ -286,7 +288,7 @@ export class GroupCoordinator {
         const group = shard.describe(groupId)
         return group === undefined
           ? refuseWith(noGroup(groupId))
-          : ok(visibleDescription(group, (topic) => this.#access.may(who, 'describeTopic', topic)))
+          : ok(visibleDescription(group, (topic) => this.#access.isAuthorized(who, 'describeTopic', topic)))
       },
       refuseWith
     )

@@ -2,7 +2,7 @@
 
 import { nextTurn } from '../../src/base/async.ts'
 import { ErrorCode } from '../../src/base/error-code.ts'
-import type { Quotas, Usage } from '../../src/access/quotas.ts'
+import type { Quotas, QuotaClient } from '../../src/access/quotas.ts'
 import type { Principal } from '../../src/base/principal.ts'
 import type { Caller, Clock, Metrics, Timers } from '../../src/ports.ts'
 import { giveBack } from '../log/buffer-pool.ts'
@@ -110,7 +110,7 @@ export async function fetch(
           return withhold(request, answer)
         }
         deps.metrics.count('weir_fetched_bytes_total', fetched)
-        deps.quotas.use(caller, 'consumer_byte_rate', fetched)
+        deps.quotas.record(caller, 'consumer_byte_rate', fetched)
         return answer
       }
       release(outcomes)
@@ -131,7 +131,7 @@ export async function fetch(
 }
 
 /** Most bytes in one response or push that the consumer's quota allows; Infinity without one. */
-export function quotaBytesMax({ quotas }: FetchDependencies, caller: Usage): number {
+export function quotaBytesMax({ quotas }: FetchDependencies, caller: QuotaClient): number {
   return Math.ceil(quotas.perSecond(caller, 'consumer_byte_rate'))
 }
 
@@ -293,7 +293,7 @@ export function consumerPolicy(
       throttledSinceMs = undefined
       credit.bytes -= bytes
       metrics.count('weir_fetched_bytes_total', bytes)
-      quotas.use(caller, 'consumer_byte_rate', bytes)
+      quotas.record(caller, 'consumer_byte_rate', bytes)
     },
     highWatermarkDelayMs: 0,
     emit

@@ -37,7 +37,7 @@ export async function describeLogDir(
   { access, replicas, disk, dir }: LogDirDependencies,
   who: Principal
 ): Promise<LogDir> {
-  const refused = access.fault(who, 'describeCluster')
+  const refused = access.authorize(who, 'describeCluster')
   if (refused !== undefined) throw new WeirError(refused)
   const space = await disk.space(dir).catch((error: unknown) => {
     if (error instanceof DiskError) return { totalBytes: -1, usableBytes: -1 }

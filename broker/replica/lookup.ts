@@ -113,9 +113,9 @@ function authorizeTopic(
   topic: TopicImage | undefined
 ): Fault | undefined {
   const name = topic?.name ?? (topicId === '' ? requestedName : undefined)
-  const denied = name === undefined ? undefined : access.fault(principal, action, name)
+  const denied = name === undefined ? undefined : access.authorize(principal, action, name)
   if (denied === undefined) return undefined
-  const mustHideName = topicId !== '' && !access.may(principal, 'describeTopic', name)
+  const mustHideName = topicId !== '' && !access.isAuthorized(principal, 'describeTopic', name)
   return mustHideName ? hiddenTopicIdFault(topicId) : denied
 }
 

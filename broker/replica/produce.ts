@@ -79,7 +79,7 @@ export function produce(
     )
     return
   }
-  deps.quotas.use(request, 'producer_byte_rate', bytesOf(request))
+  deps.quotas.record(request, 'producer_byte_rate', bytesOf(request))
   const pending = new PendingProduce(deps, request, done)
   pending.boundary.run(() => {
     for (const [index, wanted] of request.partitions.entries()) append(deps, request, wanted, pending, index)
@@ -159,7 +159,7 @@ function admit(
   if (!isTransactional(batch)) return store(deps, request, valid, pending, index)
   const { transaction } = request
   if (transaction === undefined) return pending.rejectBatch(index, valid, MISSING_TRANSACTIONAL_ID)
-  const refused = deps.access.fault(request.principal, 'addPartitionsToTransaction', transaction.transactionalId)
+  const refused = deps.access.authorize(request.principal, 'addPartitionsToTransaction', transaction.transactionalId)
   if (refused !== undefined) return pending.rejectBatch(index, valid, refused)
   const producer = producerOf(batch)
   if (!partition.admission.mustWait(producer)) return store(deps, request, valid, pending, index)

@@ -33,7 +33,7 @@ export class TransactionCoordinator {
   }
 
   async #shardFor(who: Principal, action: ActionName, id: string): Promise<FoundShard> {
-    const refused = this.#access.fault(who, action, id)
+    const refused = this.#access.authorize(who, action, id)
     return refused === undefined ? this.#shard(id) : refuseWith(refused)
   }
 
@@ -79,7 +79,7 @@ export class TransactionCoordinator {
     if (!found.ok) return places.map(() => found.fault)
     const image = this.#image()
     const faults = places.map(
-      (place) => this.#access.fault(who, 'produce', place.topic) ?? checkPartitionExists(image, place)
+      (place) => this.#access.authorize(who, 'produce', place.topic) ?? checkPartitionExists(image, place)
     )
     if (faults.some((one) => one !== undefined)) return faults.map((one) => one ?? NOT_ATTEMPTED)
     const refused = await callShardAsync(found, (shard) => shard.join(id, producer, places), asFault)
@@ -125,7 +125,9 @@ export class TransactionCoordinator {
     const listed = this.#runtime.listAll((shard) => shard.list())
     if (!listed.ok) return listed
     return ok(
-      listed.value.filter(({ transactionalId }) => this.#access.may(who, 'describeTransaction', transactionalId))
+      listed.value.filter(({ transactionalId }) =>
+        this.#access.isAuthorized(who, 'describeTransaction', transactionalId)
+      )
     )
   }
 
@@ -137,7 +139,9 @@ export class TransactionCoordinator {
       (shard) => {
         const state = shard.describe(id)
         if (state === undefined) return refuseWith(unknownId(id))
-        const visible = [...state.partitions].filter(([topic]) => this.#access.may(who, 'describeTopic', topic))
+        const visible = [...state.partitions].filter(([topic]) =>
+          this.#access.isAuthorized(who, 'describeTopic', topic)
+        )
         return ok({ ...state, partitions: new Map(visible) })
       },
       refuseWith

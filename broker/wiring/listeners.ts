@@ -1,10 +1,10 @@
 // Creates a broker's gRPC and Kafka listeners, and binds them to their addresses.
 
-import { forKnownCallers } from '../../src/authentication/grpc-authentication.ts'
+import { requireAuthentication } from '../../src/authentication/grpc-authentication.ts'
 import { changedByFiles } from '../../src/config/admin-keys.ts'
 import { kafkaListeners, type SecurityProtocol } from '../../src/config/kafka-listeners.ts'
 import type { BrokerConfig } from '../../src/config/keys.ts'
-import type { Handler, Listener, Ports, Protection } from '../../src/ports.ts'
+import type { Handler, Listener, Ports, TlsMode } from '../../src/ports.ts'
 import type { PingRequest, ReplicaRequest } from '../../src/rpc/messages.ts'
 import { forNodesOnly } from '../../src/rpc/node-callers.ts'
 import { adminService } from '../listener/grpc/admin-service.ts'
@@ -24,11 +24,11 @@ import type { Coordinators } from './coordinators.ts'
 import type { ClusterMembership } from './membership.ts'
 import type { Security } from './security.ts'
 
-const PROTECTION: Readonly<Record<SecurityProtocol, Protection>> = {
+const TLS_MODES: Readonly<Record<SecurityProtocol, TlsMode>> = {
   PLAINTEXT: 'plain',
   SASL_PLAINTEXT: 'plain',
-  SSL: 'certified',
-  SASL_SSL: 'encrypted'
+  SSL: 'mtls',
+  SASL_SSL: 'tls'
 }
 
 /** The components that handle the requests of both listeners. */
@@ -57,7 +57,7 @@ export async function openListeners(
 ): Promise<BrokerListeners> {
   const kafka = createKafkaListener(config, ports, backends)
   const grpc = await ports.network.listen(config.listen, [
-    ...forKnownCallers(ports, backends.security.logins, createClientHandlers(config, ports, backends)),
+    ...requireAuthentication(ports, backends.security.authenticator, createClientHandlers(config, ports, backends)),
     ...createInterBrokerHandlers(config, ports, backends)
   ])
   try {
@@ -84,8 +84,8 @@ async function bindKafkaListener(config: BrokerConfig, kafka: KafkaListener): Pr
   for (const { address, advertised, name, protocol } of kafkaListeners(config)) {
     const bound = await kafka.listen(address, {
       name,
-      needsLogin: protocol.startsWith('SASL'),
-      ...(overridesTlsMode ? { protection: PROTECTION[protocol] } : {})
+      requiresSasl: protocol.startsWith('SASL'),
+      ...(overridesTlsMode ? { tlsMode: TLS_MODES[protocol] } : {})
     })
     addresses.set(name, advertised === 'auto' ? bound : advertised)
   }
@@ -99,7 +99,7 @@ function createKafkaListener(config: BrokerConfig, ports: Ports, backends: Reque
     ports,
     access: security.access,
     quotas: security.quotas,
-    logins: security.logins,
+    authenticator: security.authenticator,
     image: membership.image,
     calls: membership.adminCalls,
     replicas,

@@ -1,14 +1,14 @@
 // What protects a broker: who may log in, what users may do, and how much they may use.
 
-import { authorizerBy, openAccess } from '../../src/access/access.ts'
-import { Audit } from '../../src/access/audit.ts'
+import { createAuthorizer, createOpenAccess } from '../../src/access/access.ts'
+import { AuditLog } from '../../src/access/audit.ts'
 import type { Access } from '../../src/access/authorizer.ts'
 import { Quotas } from '../../src/access/quotas.ts'
 import type { BrokerConfig } from '../../src/config/keys.ts'
 import { ErrorBoundary } from '../../src/error-boundary.ts'
-import { loginsBy } from '../../src/authentication/authentication-settings.ts'
-import type { Logins } from '../../src/authentication/authenticator.ts'
-import { visitorFault, type VisitorFault } from '../../src/authentication/http-authorization.ts'
+import { createAuthenticator } from '../../src/authentication/authentication-settings.ts'
+import type { Authenticator } from '../../src/authentication/authenticator.ts'
+import { createHttpAuthorizer, type HttpAuthorizer } from '../../src/authentication/http-authorization.ts'
 import type { Ports } from '../../src/ports.ts'
 import type { MetadataLoader } from '../cluster/metadata-loader.ts'
 
@@ -16,29 +16,29 @@ export interface Security {
   readonly access: Access
   readonly quotas: Quotas
   /** Undefined when nobody needs to log in. */
-  readonly logins: Logins | undefined
-  readonly visitorFault: VisitorFault
+  readonly authenticator: Authenticator | undefined
+  readonly authorizeHttpRequest: HttpAuthorizer
 }
 
 /** Its rules are those in the metadata, and change with them. */
 export function securityOf(config: BrokerConfig, ports: Ports, metadata: MetadataLoader): Security {
   const image = () => metadata.image
-  const audit = new Audit(ports)
-  const authorizer = authorizerBy(config, image, audit)
-  const access = authorizer ?? openAccess(audit)
+  const audit = new AuditLog(ports)
+  const authorizer = createAuthorizer(config, image, audit)
+  const access = authorizer ?? createOpenAccess(audit)
   const boundary = new ErrorBoundary(ports, { task: 'authentication' })
-  const logins = loginsBy(config, { ...ports, timers: boundary }, image, audit)
+  const authenticator = createAuthenticator(config, { ...ports, timers: boundary }, image, audit)
   metadata.subscribe(() => {
     boundary.run(() => {
-      logins?.endInvalid()
+      authenticator?.closeInvalidSessions()
     })
     authorizer?.refresh()
     return Promise.resolve()
   })
   return {
     access,
-    logins,
+    authenticator,
     quotas: new Quotas(ports.clock, () => image().quotas),
-    visitorFault: visitorFault(logins, access)
+    authorizeHttpRequest: createHttpAuthorizer(authenticator, access)
   }
 }

@@ -1,6 +1,6 @@
 // Admin service: access control lists, and quotas.
 
-import type { Authorizer, Decision } from '../../src/access/authorizer.ts'
+import type { Authorizer, AclDecision } from '../../src/access/authorizer.ts'
 import { valueOf, weirError } from '../../src/base/error-code.ts'
 import { canonicalHost } from '../../src/base/principal.ts'
 import { aclFilterOf, aclOf, matchesAcl, type Operation, type ResourceType } from '../../src/metadata/acl.ts'
@@ -138,6 +138,6 @@ function enforced({ authorizer }: AccessServiceDependencies, items: readonly unk
   )
 }
 
-function reasonOf(by: Decision['by']): string {
+function reasonOf(by: AclDecision['by']): string {
   return typeof by === 'string' ? by : 'an ACL'
 }

@@ -155,7 +155,7 @@ function describeBroker(
     kafkaAddress,
     full: sessions.fullFor(0).includes(id),
     failedReplicas: sessions.failedReplicas(id),
-    damaged: sessions.damaged(id).filter(({ topic }) => access.may(who, 'describeTopic', topic))
+    damaged: sessions.damaged(id).filter(({ topic }) => access.isAuthorized(who, 'describeTopic', topic))
   }
 }
 

@@ -1,7 +1,7 @@
 // Admin service: configuration of topics and brokers.
 
 import type { Access } from '../../src/access/authorizer.ts'
-import { forAllowed } from '../../src/access/for-allowed.ts'
+import { runAuthorized } from '../../src/access/batch-authorization.ts'
 import type { ControllerConfig } from '../../src/config/keys.ts'
 import { bounded } from '../../src/metadata/bounded.ts'
 import type { Handler, Network } from '../../src/ports.ts'
@@ -32,24 +32,24 @@ export function configService(deps: ConfigServiceDependencies): readonly Handler
       bounded(resources)
       const image = await controller.read()
       return {
-        resources: await forAllowed(resources, {
-          faultOf: (resource) =>
+        resources: await runAuthorized(resources, {
+          authorize: (resource) =>
             resource.scope === TOPIC_SCOPE
-              ? access.fault(principal, 'describeTopicConfigs', resource.name)
-              : access.fault(principal, 'describeClusterConfigs'),
-          refused: (resource, why) => ({ resource, status: statusOf(why), values: [] }),
+              ? access.authorize(principal, 'describeTopicConfigs', resource.name)
+              : access.authorize(principal, 'describeClusterConfigs'),
+          denied: (resource, why) => ({ resource, status: statusOf(why), values: [] }),
           run: (allowed) => Promise.all(allowed.map((resource) => describeConfigs(deps, image, resource)))
         })
       }
     }),
     forwarder.idempotent(methods.admin.alterConfigs, async (request, { principal }) => {
       bounded(request.resources)
-      const resources = await forAllowed(request.resources, {
-        faultOf: ({ resource }) =>
+      const resources = await runAuthorized(request.resources, {
+        authorize: ({ resource }) =>
           (resource?.scope ?? TOPIC_SCOPE) === TOPIC_SCOPE
-            ? access.fault(principal, 'alterTopicConfigs', resource?.name)
-            : access.fault(principal, 'alterClusterConfigs'),
-        refused: ({ resource }, why) => ({ resource, status: statusOf(why) }),
+            ? access.authorize(principal, 'alterTopicConfigs', resource?.name)
+            : access.authorize(principal, 'alterClusterConfigs'),
+        denied: ({ resource }, why) => ({ resource, status: statusOf(why) }),
         run: async (allowed) => (await alterConfigs(controller, { ...request, resources: allowed })).resources
       })
       if (!request.validateOnly) await brokersCaughtUp(deps)

@@ -118,7 +118,7 @@ export class Forwarder {
     const isChange = actions.some((action) => !isDescription(action))
     const run = isChange ? this.#audit.audited(path, handle) : handle
     return async (request, caller) => {
-      const refused = whole === undefined ? undefined : access.fault(caller.principal, whole)
+      const refused = whole === undefined ? undefined : access.authorize(caller.principal, whole)
       if (refused !== undefined) throw new WeirError(refused)
       return run(this.#withScopedId(request, caller.principal), caller)
     }

@@ -2,7 +2,7 @@
 
 import type { ActionName } from '../../src/access/actions.ts'
 import type { Access } from '../../src/access/authorizer.ts'
-import { forAllowed } from '../../src/access/for-allowed.ts'
+import { runAuthorized } from '../../src/access/batch-authorization.ts'
 import type { Quotas } from '../../src/access/quotas.ts'
 import { findTopic, visibleTopics } from '../../src/access/visible-topics.ts'
 import { fault, type Fault } from '../../src/base/error-code.ts'
@@ -45,7 +45,7 @@ export function topicService(deps: TopicServiceDependencies): readonly Handler[]
   const { access, controller, forwarder, quotas } = deps
   /** Why `who` may not change partitions now. */
   const changeFault = (who: Principal, action: ActionName, name: string): Fault | undefined =>
-    access.fault(who, action, name) ??
+    access.authorize(who, action, name) ??
     (quotas.delayMs({ principal: who }, MUTATIONS) === 0
       ? undefined
       : fault(
@@ -59,15 +59,15 @@ export function topicService(deps: TopicServiceDependencies): readonly Handler[]
     const countIn = (image: MetadataImage, name: string) => topicByName(image, name)?.partitions.length ?? 0
     for (const { fault: refused, name } of results) {
       if (refused !== undefined) continue
-      quotas.use({ principal }, MUTATIONS, Math.abs(countIn(controller.image, name) - countIn(before, name)))
+      quotas.record({ principal }, MUTATIONS, Math.abs(countIn(controller.image, name) - countIn(before, name)))
     }
   }
   return [
     forwarder.idempotent(methods.admin.createTopics, async (request, { principal }) => {
       bounded(request.topics)
-      const topics = await forAllowed(request.topics, {
-        faultOf: ({ name }) => changeFault(principal, 'createTopic', name),
-        refused: ({ name }, why) => ({
+      const topics = await runAuthorized(request.topics, {
+        authorize: ({ name }) => changeFault(principal, 'createTopic', name),
+        denied: ({ name }, why) => ({
           name,
           status: statusOf(why),
           topicId: '',
@@ -77,7 +77,7 @@ export function topicService(deps: TopicServiceDependencies): readonly Handler[]
         run: async (allowed) => (await createTopics(deps, { ...request, topics: allowed })).topics
       })
       if (!request.validateOnly) await awaitBrokers()
-      quotas.use(
+      quotas.record(
         { principal },
         MUTATIONS,
         topics.reduce((sum, { partitions }) => sum + partitions, 0)
@@ -87,9 +87,9 @@ export function topicService(deps: TopicServiceDependencies): readonly Handler[]
     forwarder.idempotent(methods.admin.deleteTopics, async ({ names, requestId }, { principal }) => {
       bounded(names)
       const before = controller.image
-      const results = await forAllowed(names, {
-        faultOf: (name) => changeFault(principal, 'deleteTopic', name),
-        refused: (name, why) => ({ name, fault: why }),
+      const results = await runAuthorized(names, {
+        authorize: (name) => changeFault(principal, 'deleteTopic', name),
+        denied: (name, why) => ({ name, fault: why }),
         run: (allowed) => controller.submit({ kind: 'deleteTopics', names: allowed }, requestId)
       })
       chargeChanges(principal, before, results)
@@ -99,9 +99,9 @@ export function topicService(deps: TopicServiceDependencies): readonly Handler[]
     forwarder.idempotent(methods.admin.addPartitions, async (request, { principal }) => {
       bounded(request.topics)
       const before = controller.image
-      const results = await forAllowed(request.topics, {
-        faultOf: ({ name }) => changeFault(principal, 'addPartitions', name),
-        refused: ({ name }, why) => ({ name, fault: why }),
+      const results = await runAuthorized(request.topics, {
+        authorize: ({ name }) => changeFault(principal, 'addPartitions', name),
+        denied: ({ name }, why) => ({ name, fault: why }),
         run: (allowed) => addPartitions(deps, { ...request, topics: allowed })
       })
       chargeChanges(principal, before, results)
@@ -223,7 +223,7 @@ function describeTopic(access: Access, who: Principal, image: MetadataImage, nam
     return { topic: { status, name, topicId: '', partitions: [], internal: isInternalTopic(name) }, configs: [] }
   }
   const topic = found.value
-  const showsConfigs = access.may(who, 'describeTopicConfigs', name)
+  const showsConfigs = access.isAuthorized(who, 'describeTopicConfigs', name)
   const configs = (showsConfigs ? image.configs.topics.get(topic.id) : undefined) ?? NO_CONFIGS
   return {
     topic: topicMetadata(topic, isInternalTopic(name)),

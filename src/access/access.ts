@@ -2,7 +2,7 @@
 
 import type { MetadataImage } from '../metadata/image.ts'
 import { Authorizer, OPEN_ACCESS, type Access } from './authorizer.ts'
-import type { Audit } from './audit.ts'
+import type { AuditLog } from './audit.ts'
 
 export interface AccessConfig {
   readonly 'super.users': string
@@ -10,10 +10,10 @@ export interface AccessConfig {
 }
 
 /** Returns undefined if `super.users` is empty, which disables authorization. */
-export function authorizerBy(
+export function createAuthorizer(
   config: AccessConfig,
   image: () => Pick<MetadataImage, 'acls' | 'offset'>,
-  audit: Audit
+  audit: AuditLog
 ): Authorizer | undefined {
   const superUsers = new Set(
     config['super.users']
@@ -27,22 +27,22 @@ export function authorizerBy(
         superUsers,
         acls: () => image().acls,
         hasMetadata: () => image().offset >= 0,
-        allowsUnnamed: config['allow.everyone.if.no.acl.found'],
-        onChange: (who, change) => {
-          audit.record(who, change)
+        allowsIfNoAclFound: config['allow.everyone.if.no.acl.found'],
+        onChange: (principal, change) => {
+          audit.record(principal, change)
         },
-        onRefused: (who, operation, resource) => {
-          audit.refused(who, operation, resource)
+        onDenied: (principal, operation, resource) => {
+          audit.recordDenial(principal, operation, resource)
         }
       })
 }
 
 /** Access control for a node with authorization disabled. Every request is allowed, but changes are still audited. */
-export function openAccess(audit: Audit): Access {
+export function createOpenAccess(audit: AuditLog): Access {
   return {
     ...OPEN_ACCESS,
-    audit: (who, change) => {
-      audit.record(who, change)
+    audit: (principal, change) => {
+      audit.record(principal, change)
     }
   }
 }

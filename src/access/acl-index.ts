@@ -17,24 +17,24 @@ export class AclIndex {
       if (isPrefix) lengths.add(acl.resourceName.length)
       const lists = isPrefix ? this.#prefixed : this.#literal
       const key = keyOf(acl.resourceType, acl.resourceName)
-      const known = lists.get(key)
-      if (known === undefined) lists.set(key, [acl])
-      else known.push(acl)
+      const existing = lists.get(key)
+      if (existing === undefined) lists.set(key, [acl])
+      else existing.push(acl)
     }
     this.#lengths = [...lengths].sort((a, b) => a - b)
   }
 
   /** Returns the ACLs that match the resource by exact name, by wildcard or by prefix. */
-  about(type: ResourceType, name: string): readonly Acl[] {
-    const found = [
+  matching(type: ResourceType, name: string): readonly Acl[] {
+    const matches = [
       ...(this.#literal.get(keyOf(type, name)) ?? NONE),
       ...(name === WILDCARD ? NONE : (this.#literal.get(keyOf(type, WILDCARD)) ?? NONE))
     ]
     for (const length of this.#lengths) {
       if (length > name.length) break
-      found.push(...(this.#prefixed.get(keyOf(type, name.slice(0, length))) ?? NONE))
+      matches.push(...(this.#prefixed.get(keyOf(type, name.slice(0, length))) ?? NONE))
     }
-    return found
+    return matches
   }
 }
 

@@ -4,10 +4,10 @@
 import type { Operation, ResourceType } from '../metadata/acl.ts'
 
 /** The resource types for which ACLs are enforced. */
-export type Guarded = Extract<ResourceType, 'TOPIC' | 'GROUP' | 'CLUSTER' | 'TRANSACTIONAL_ID'>
+export type ProtectedResource = Extract<ResourceType, 'TOPIC' | 'GROUP' | 'CLUSTER' | 'TRANSACTIONAL_ID'>
 
 export interface Action {
-  readonly resource: Guarded
+  readonly resource: ProtectedResource
   readonly operation: Operation
   /** Additional permissions required on each topic or group named in the request. */
   readonly also?: readonly ('produce' | 'fetch' | 'describeTopic' | 'joinGroup')[]
@@ -15,7 +15,7 @@ export interface Action {
   readonly requests: readonly string[]
 }
 
-const on = (resource: Guarded, operation: Operation, ...requests: readonly string[]): Action => ({
+const on = (resource: ProtectedResource, operation: Operation, ...requests: readonly string[]): Action => ({
   resource,
   operation,
   requests
@@ -175,7 +175,12 @@ export const ACTIONS = {
 export type ActionName = keyof typeof ACTIONS
 
 /** The Kafka APIs that require no permission. */
-export const FREE_REQUESTS: readonly string[] = ['ApiVersions', 'SaslHandshake', 'SaslAuthenticate', 'DescribeCluster']
+export const UNRESTRICTED_APIS: readonly string[] = [
+  'ApiVersions',
+  'SaslHandshake',
+  'SaslAuthenticate',
+  'DescribeCluster'
+]
 
 const ALL = Object.entries(ACTIONS) as readonly (readonly [ActionName, Action])[]
 

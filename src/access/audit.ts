@@ -16,14 +16,14 @@ const LIST_ITEMS_MAX = TEXT_CHARS_MAX / 2
 const USER_CHARS_MAX = 250
 
 /** Authorization errors, which the authorizer has already written to the audit log as denials. */
-const REFUSALS: ReadonlySet<number> = new Set([
+const AUTHORIZATION_ERRORS: ReadonlySet<number> = new Set([
   ErrorCode.TOPIC_AUTHORIZATION_FAILED,
   ErrorCode.GROUP_AUTHORIZATION_FAILED,
   ErrorCode.CLUSTER_AUTHORIZATION_FAILED,
   ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED
 ])
 /** Errors with an unknown outcome: the change may still take effect. */
-const UNCERTAIN: ReadonlySet<number> = new Set([
+const UNKNOWN_OUTCOME_ERRORS: ReadonlySet<number> = new Set([
   ErrorCode.REQUEST_TIMED_OUT,
   ErrorCode.NOT_CONTROLLER,
   ErrorCode.NOT_COORDINATOR,
@@ -36,7 +36,7 @@ const UNCERTAIN: ReadonlySet<number> = new Set([
 ])
 
 /** An attempt to change one resource, as recorded by the node that is responsible for the resource. */
-export interface Change {
+export interface AuditedChange {
   /** The name of the operation. Both protocols use the gRPC method name if an equivalent gRPC method exists. */
   readonly method: string
   /** The resource, formatted as `TYPE:name`. */
@@ -52,60 +52,60 @@ export interface Change {
   readonly isRepeat?: boolean
 }
 
-export class Audit {
+export class AuditLog {
   readonly #logger: Logger
-  readonly #refusals: LineBudget
-  readonly #failures: LineBudget
+  readonly #denials: LogRateLimiter
+  readonly #failures: LogRateLimiter
 
   constructor({ clock, logger }: { readonly clock: Clock; readonly logger: Logger }) {
     this.#logger = logger
-    this.#refusals = new LineBudget(clock)
-    this.#failures = new LineBudget(clock)
+    this.#denials = new LogRateLimiter(clock)
+    this.#failures = new LogRateLimiter(clock)
   }
 
-  refused(who: Principal, operation: string, resource: string): void {
-    this.#logRefusal(who, { operation, resource: truncated(resource) })
+  recordDenial(principal: Principal, operation: string, resource: string): void {
+    this.#logDenial(principal, { operation, resource: truncate(resource) })
   }
 
-  loginRefused(who: Principal, why: string): void {
-    this.#logRefusal(who, { operation: 'LOGIN', why: truncated(why) })
+  recordAuthenticationFailure(principal: Principal, reason: string): void {
+    this.#logDenial(principal, { operation: 'LOGIN', why: truncate(reason) })
   }
 
   /**
    * Logs an administrative change. Changes that succeeded or may have succeeded are never rate-limited. Changes that
    * nodes initiate themselves are not logged.
    */
-  record(who: Principal, { fault, isRepeat = false, method, request = {}, resource }: Change): void {
-    if (who.type === 'Node' || (fault !== undefined && REFUSALS.has(fault.code))) return
-    const outcome = fault === undefined ? 'changed' : UNCERTAIN.has(fault.code) ? 'unknown' : 'failed'
-    const counted = outcome === 'failed' ? this.#failures.take() : {}
-    if (counted === undefined) return
-    this.#log(outcome === 'changed' ? 'info' : 'warn', outcome, who, {
+  record(principal: Principal, { fault, isRepeat = false, method, request = {}, resource }: AuditedChange): void {
+    if (principal.type === 'Node' || (fault !== undefined && AUTHORIZATION_ERRORS.has(fault.code))) return
+    const outcome = fault === undefined ? 'changed' : UNKNOWN_OUTCOME_ERRORS.has(fault.code) ? 'unknown' : 'failed'
+    const extraFields = outcome === 'failed' ? this.#failures.take() : {}
+    if (extraFields === undefined) return
+    this.#log(outcome === 'changed' ? 'info' : 'warn', outcome, principal, {
       method,
-      resource: truncated(resource),
-      request: truncated(JSON.stringify(loggable(request) ?? {})),
-      ...(fault === undefined ? {} : { error: errorName(fault.code), why: truncated(fault.message) }),
+      resource: truncate(resource),
+      request: truncate(JSON.stringify(loggable(request) ?? {})),
+      ...(fault === undefined ? {} : { error: errorName(fault.code), why: truncate(fault.message) }),
       ...(isRepeat ? { repeated: true } : {}),
-      ...counted
+      ...extraFields
     })
   }
 
-  #logRefusal(who: Principal, fields: LogFields): void {
-    const counted = this.#refusals.take()
-    if (counted !== undefined) this.#log('warn', 'refused', who, { ...fields, ...counted })
+  #logDenial(principal: Principal, fields: LogFields): void {
+    const extraFields = this.#denials.take()
+    if (extraFields !== undefined) this.#log('warn', 'refused', principal, { ...fields, ...extraFields })
   }
 
-  #log(level: 'info' | 'warn', audit: string, who: Principal, fields: LogFields): void {
+  #log(level: 'info' | 'warn', audit: string, principal: Principal, fields: LogFields): void {
     this.#logger[level]('audit', {
       audit,
-      user: principalText(who).slice(0, USER_CHARS_MAX),
-      from: who.host ?? '',
+      user: principalText(principal).slice(0, USER_CHARS_MAX),
+      from: principal.host ?? '',
       ...fields
     })
   }
 }
 
-class LineBudget {
+class LogRateLimiter {
   readonly #clock: Clock
   #periodStartMs = -Infinity
   #lines = 0
@@ -136,7 +136,7 @@ class LineBudget {
   }
 }
 
-function truncated(text: string): string {
+function truncate(text: string): string {
   return text.length > TEXT_CHARS_MAX ? `${text.slice(0, TEXT_CHARS_MAX)}…` : text
 }
 

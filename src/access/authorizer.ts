@@ -6,11 +6,11 @@ import { canonicalHost, principalText, type Principal } from '../base/principal.
 import { StringMap } from '../base/string-map.ts'
 import { CLUSTER_NAME, WILDCARD, OPERATIONS, type Acl, type Operation, type ResourceType } from '../metadata/acl.ts'
 import { AclIndex } from './acl-index.ts'
-import { ACTIONS, type ActionName, type Guarded } from './actions.ts'
-import type { Change } from './audit.ts'
+import { ACTIONS, type ActionName, type ProtectedResource } from './actions.ts'
+import type { AuditedChange } from './audit.ts'
 
 /** The maximum number of cached authorization decisions per principal. */
-const REMEMBERED_MAX = 1_000
+const CACHED_DECISIONS_MAX = 1_000
 
 /** Maps an operation to the operations that imply it. For example, an ACL that allows READ also allows DESCRIBE. */
 const IMPLIED_BY: Readonly<Partial<Record<Operation, readonly Operation[]>>> = {
@@ -23,9 +23,9 @@ const ERRORS = {
   GROUP: 'GROUP_AUTHORIZATION_FAILED',
   CLUSTER: 'CLUSTER_AUTHORIZATION_FAILED',
   TRANSACTIONAL_ID: 'TRANSACTIONAL_ID_AUTHORIZATION_FAILED'
-} as const satisfies Readonly<Record<Guarded, ErrorName>>
+} as const satisfies Readonly<Record<ProtectedResource, ErrorName>>
 
-const NOUNS: Readonly<Record<Guarded, string>> = {
+const NOUNS: Readonly<Record<ProtectedResource, string>> = {
   TOPIC: 'topic',
   GROUP: 'group',
   CLUSTER: 'the cluster',
@@ -33,7 +33,7 @@ const NOUNS: Readonly<Record<Guarded, string>> = {
 }
 
 /** The operations that can appear in the `authorized operations` field of a Kafka response, by resource type. */
-const TOLD: Readonly<Record<Guarded, readonly Operation[]>> = {
+const REPORTED_OPERATIONS: Readonly<Record<ProtectedResource, readonly Operation[]>> = {
   TOPIC: ['READ', 'WRITE', 'CREATE', 'DELETE', 'ALTER', 'DESCRIBE', 'DESCRIBE_CONFIGS', 'ALTER_CONFIGS'],
   GROUP: ['READ', 'DELETE', 'DESCRIBE', 'DESCRIBE_CONFIGS', 'ALTER_CONFIGS'],
   CLUSTER: ['CREATE', 'ALTER', 'DESCRIBE', 'CLUSTER_ACTION', 'DESCRIBE_CONFIGS', 'ALTER_CONFIGS', 'IDEMPOTENT_WRITE'],
@@ -53,18 +53,18 @@ export interface Access {
    * Returns an error if `principal` is not authorized to perform `action`, and writes the denial to the audit log.
    * `name` is the resource name, or empty for the cluster. The result does not reveal whether the resource exists.
    */
-  fault(who: Principal, action: ActionName, name?: string): Fault | undefined
+  authorize(principal: Principal, action: ActionName, name?: string): Fault | undefined
   /** Like `authorize`, but does not write denials to the audit log. Use it to filter listings. */
-  may(who: Principal, action: ActionName, name?: string): boolean
+  isAuthorized(principal: Principal, action: ActionName, name?: string): boolean
   /** Returns the authorized operations as a bit set, indexed by Kafka's operation codes. */
-  operations(who: Principal, resource: Guarded, name?: string): number
+  authorizedOperations(principal: Principal, resource: ProtectedResource, name?: string): number
   /** Calls `changed` whenever the ACLs change. Returns a function that unsubscribes. */
   watch(changed: () => void): () => void
   /** Writes the outcome of an administrative change to the audit log. */
-  audit(who: Principal, change: Change): void
+  audit(principal: Principal, change: AuditedChange): void
 }
 
-export interface Decision {
+export interface AclDecision {
   readonly isAllowed: boolean
   /** The deciding ACL, or the reason for the decision if no ACL matched. */
   readonly by: Acl | 'super user' | 'no ACL allows it' | 'no ACL names the resource'
@@ -77,10 +77,10 @@ export interface AuthorizerDependencies {
   /** The super users, in the format of ACL principals (`User:name`). */
   readonly superUsers: ReadonlySet<string>
   /** If true, every operation is allowed on a resource that has no ACLs. */
-  readonly allowsUnnamed: boolean
+  readonly allowsIfNoAclFound: boolean
   /** Called for each denied request. */
-  onRefused(who: Principal, operation: Operation, resource: string): void
-  onChange(who: Principal, change: Change): void
+  onDenied(principal: Principal, operation: Operation, resource: string): void
+  onChange(principal: Principal, change: AuditedChange): void
 }
 
 export class Authorizer implements Access {
@@ -89,7 +89,7 @@ export class Authorizer implements Access {
   readonly #watchers = new Set<() => void>()
   #acls: ReadonlyMap<string, Acl>
   #index: AclIndex
-  #remembered = new WeakMap<Principal, Map<string, Fault | undefined>>()
+  #decisionCache = new WeakMap<Principal, Map<string, Fault | undefined>>()
 
   constructor(deps: AuthorizerDependencies) {
     this.#deps = deps
@@ -103,7 +103,7 @@ export class Authorizer implements Access {
     if (acls === this.#acls) return
     this.#acls = acls
     this.#index = new AclIndex(acls.values())
-    this.#remembered = new WeakMap()
+    this.#decisionCache = new WeakMap()
     for (const changed of this.#watchers) changed()
   }
 
@@ -114,96 +114,101 @@ export class Authorizer implements Access {
     }
   }
 
-  fault(who: Principal, action: ActionName, name = ''): Fault | undefined {
-    const found = this.#remember(who, action, name)
-    if (found === undefined) return undefined
+  authorize(principal: Principal, action: ActionName, name = ''): Fault | undefined {
+    const denial = this.#checkCached(principal, action, name)
+    if (denial === undefined) return undefined
     if (!this.#deps.hasMetadata()) return NO_METADATA
     const { operation, resource } = ACTIONS[action]
-    this.#deps.onRefused(who, operation, resource === 'CLUSTER' ? resource : `${resource}:${name}`)
-    return found
+    this.#deps.onDenied(principal, operation, resource === 'CLUSTER' ? resource : `${resource}:${name}`)
+    return denial
   }
 
-  may(who: Principal, action: ActionName, name = ''): boolean {
-    return this.#remember(who, action, name) === undefined
+  isAuthorized(principal: Principal, action: ActionName, name = ''): boolean {
+    return this.#checkCached(principal, action, name) === undefined
   }
 
-  audit(who: Principal, change: Change): void {
-    this.#deps.onChange(who, change)
+  audit(principal: Principal, change: AuditedChange): void {
+    this.#deps.onChange(principal, change)
   }
 
-  #remember(who: Principal, action: ActionName, name: string): Fault | undefined {
+  #checkCached(principal: Principal, action: ActionName, name: string): Fault | undefined {
     this.refresh()
-    let remembered = this.#remembered.get(who)
-    if (remembered === undefined) this.#remembered.set(who, (remembered = new StringMap<Fault | undefined>()))
+    let decisions = this.#decisionCache.get(principal)
+    if (decisions === undefined) this.#decisionCache.set(principal, (decisions = new StringMap<Fault | undefined>()))
     const key = `${action} ${name}`
-    let found = remembered.get(key)
-    if (found === undefined && !remembered.has(key)) {
-      found = this.#check(who, action, name)
-      if (remembered.size >= REMEMBERED_MAX) remembered.clear()
-      remembered.set(key, found)
+    let denial = decisions.get(key)
+    if (denial === undefined && !decisions.has(key)) {
+      denial = this.#check(principal, action, name)
+      if (decisions.size >= CACHED_DECISIONS_MAX) decisions.clear()
+      decisions.set(key, denial)
     }
-    return found
+    return denial
   }
 
-  #check(who: Principal, action: ActionName, name: string): Fault | undefined {
+  #check(principal: Principal, action: ActionName, name: string): Fault | undefined {
     const { operation, resource } = ACTIONS[action]
-    if (this.decide(who, operation, resource, name).isAllowed) return undefined
-    if (action === 'createTopic' && this.decide(who, operation, 'CLUSTER').isAllowed) return undefined
-    if (action === 'initProducerId' && this.#mayWriteAnywhere(who)) return undefined
+    if (this.decide(principal, operation, resource, name).isAllowed) return undefined
+    if (action === 'createTopic' && this.decide(principal, operation, 'CLUSTER').isAllowed) return undefined
+    if (action === 'initProducerId' && this.#canWriteAnyTopic(principal)) return undefined
     const shown = resource === 'CLUSTER' ? '' : ` ${JSON.stringify(name.slice(0, 249))}`
     return fault(
       ERRORS[resource],
-      `${who.type.toLowerCase()} ${JSON.stringify(who.name)} is not authorized to ${operation} ${NOUNS[resource]}${shown}`,
+      `${principal.type.toLowerCase()} ${JSON.stringify(principal.name)} is not authorized to ${operation} ${NOUNS[resource]}${shown}`,
       'an administrator can inspect the decision with `weir acl explain` and grant access with `weir acl add`'
     )
   }
 
   /** Evaluates the ACLs and returns the decision with its reason. Omit `name` for the cluster resource. */
-  decide(who: Principal, operation: Operation, type: ResourceType, name = ''): Decision {
-    const principalName = principalText(who)
-    if (who.type === 'Node' || this.#deps.superUsers.has(principalName)) return { isAllowed: true, by: 'super user' }
-    const acls = this.#index.about(type, nameOf(type, name))
-    const own = acls.filter((acl) => isAbout(acl, who, principalName))
-    const denied = own.find((acl) => acl.permission === 'DENY' && covers(acl, operation, []))
+  decide(principal: Principal, operation: Operation, type: ResourceType, name = ''): AclDecision {
+    const principalName = principalText(principal)
+    if (principal.type === 'Node' || this.#deps.superUsers.has(principalName))
+      return { isAllowed: true, by: 'super user' }
+    const acls = this.#index.matching(type, nameOf(type, name))
+    const matching = acls.filter((acl) => matchesPrincipal(acl, principal, principalName))
+    const denied = matching.find((acl) => acl.permission === 'DENY' && covers(acl, operation, []))
     if (denied !== undefined) return { isAllowed: false, by: denied }
-    const allowed = own.find((acl) => acl.permission === 'ALLOW' && covers(acl, operation, IMPLIED_BY[operation] ?? []))
+    const allowed = matching.find(
+      (acl) => acl.permission === 'ALLOW' && covers(acl, operation, IMPLIED_BY[operation] ?? [])
+    )
     if (allowed !== undefined) return { isAllowed: true, by: allowed }
     return acls.length === 0
-      ? { isAllowed: this.#deps.allowsUnnamed, by: 'no ACL names the resource' }
+      ? { isAllowed: this.#deps.allowsIfNoAclFound, by: 'no ACL names the resource' }
       : { isAllowed: false, by: 'no ACL allows it' }
   }
 
   /**
    * Returns true if `principal` is authorized to write to at least one topic name, even if that topic does not exist.
    */
-  #mayWriteAnywhere(who: Principal): boolean {
-    if (this.#deps.allowsUnnamed) return true
-    const principalName = principalText(who)
+  #canWriteAnyTopic(principal: Principal): boolean {
+    if (this.#deps.allowsIfNoAclFound) return true
+    const principalName = principalText(principal)
     for (const acl of this.#acls.values()) {
       if (
         acl.resourceType === 'TOPIC' &&
         acl.permission === 'ALLOW' &&
-        isAbout(acl, who, principalName) &&
+        matchesPrincipal(acl, principal, principalName) &&
         covers(acl, 'WRITE', []) &&
-        this.decide(who, 'WRITE', 'TOPIC', acl.resourceName).isAllowed
+        this.decide(principal, 'WRITE', 'TOPIC', acl.resourceName).isAllowed
       )
         return true
     }
     return false
   }
 
-  operations(who: Principal, resource: Guarded, name = ''): number {
+  authorizedOperations(principal: Principal, resource: ProtectedResource, name = ''): number {
     this.refresh()
-    return bits(TOLD[resource].filter((operation) => this.decide(who, operation, resource, name).isAllowed))
+    return toBitSet(
+      REPORTED_OPERATIONS[resource].filter((operation) => this.decide(principal, operation, resource, name).isAllowed)
+    )
   }
 }
 
 /** Allows every request and writes no audit log. */
 export const OPEN_ACCESS: Access = {
   isEnforced: false,
-  fault: () => undefined,
-  may: () => true,
-  operations: (_who, resource) => bits(TOLD[resource]),
+  authorize: () => undefined,
+  isAuthorized: () => true,
+  authorizedOperations: (_principal, resource) => toBitSet(REPORTED_OPERATIONS[resource]),
   watch: () => () => {
     /* The permissions never change. */
   },
@@ -216,17 +221,17 @@ function nameOf(type: ResourceType, name: string): string {
   return type === 'CLUSTER' ? CLUSTER_NAME : name
 }
 
-function isAbout(acl: Acl, { host, type }: Principal, principal: string): boolean {
+function matchesPrincipal(acl: Acl, { host, type }: Principal, principal: string): boolean {
   return (
     (acl.principal === principal || acl.principal === `${type}:${WILDCARD}`) &&
     (acl.host === WILDCARD || canonicalHost(acl.host) === host)
   )
 }
 
-function covers({ operation }: Acl, wanted: Operation, impliedBy: readonly Operation[]): boolean {
-  return operation === 'ALL' || operation === wanted || impliedBy.includes(operation)
+function covers({ operation }: Acl, requested: Operation, impliedBy: readonly Operation[]): boolean {
+  return operation === 'ALL' || operation === requested || impliedBy.includes(operation)
 }
 
-function bits(operations: readonly Operation[]): number {
+function toBitSet(operations: readonly Operation[]): number {
   return operations.reduce((set, operation) => set | (1 << OPERATIONS[operation]), 0)
 }

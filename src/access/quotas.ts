@@ -21,18 +21,18 @@ const PAUSE_MS_MAX = 1_000
 const HEAD_START_RATIO = 0.02
 const HEAD_START_MS_MAX = 1_000
 /** The maximum number of token buckets, and also of cached bucket lookups. */
-const KEPT_MAX = 10_000
+const BUCKETS_MAX = 10_000
 
-export interface Usage {
+export interface QuotaClient {
   readonly principal: Principal
   /** The Kafka `client.id`. gRPC clients have no client id. */
   readonly clientId?: string
 }
 
 /** A token bucket that holds up to one second of quota. `tokens` becomes negative when the quota is exceeded. */
-interface Meter {
-  left: number
-  atMs: number
+interface TokenBucket {
+  tokens: number
+  refilledAtMs: number
   perSecond: number
 }
 
@@ -40,11 +40,11 @@ export class Quotas {
   readonly #clock: Clock
   readonly #quotas: () => ReadonlyMap<string, ConfigEntries>
   /** The quota configuration from which `#bucketByClient` was computed. */
-  #known: ReadonlyMap<string, ConfigEntries> | undefined
-  readonly #limits = new StringMap<Meter | undefined>()
+  #cachedQuotas: ReadonlyMap<string, ConfigEntries> | undefined
+  readonly #bucketByClient = new StringMap<TokenBucket | undefined>()
   /** The connection rate limits by canonical IP address. Built lazily. */
   #addressLimits: Map<string | null, number> | undefined
-  readonly #meters = new StringMap<Meter>()
+  readonly #buckets = new StringMap<TokenBucket>()
 
   constructor(clock: Clock, quotas: () => ReadonlyMap<string, ConfigEntries>) {
     this.#clock = clock
@@ -57,106 +57,109 @@ export class Quotas {
   }
 
   /** Records usage that has already occurred. Usage above the quota delays the client's next request. */
-  use(who: Usage, name: QuotaName, amount: number): void {
-    const meter = this.#find(who, name)
-    if (meter !== undefined) meter.left = this.#fill(meter) - amount
+  record(client: QuotaClient, name: QuotaName, amount: number): void {
+    const bucket = this.#findBucket(client, name)
+    if (bucket !== undefined) bucket.tokens = this.#refill(bucket) - amount
   }
 
   /** Returns the client's limit per second, or Infinity if no quota applies. */
-  perSecond(who: Usage, name: QuotaName): number {
-    return this.#find(who, name)?.perSecond ?? Infinity
+  perSecond(client: QuotaClient, name: QuotaName): number {
+    return this.#findBucket(client, name)?.perSecond ?? Infinity
   }
 
   /**
    * Returns how long `client` must wait before its next request under this quota, or 0 if it is not throttled.
    * `sinceMs` is the monotonic time at which that request started waiting.
    */
-  delayMs(who: Usage, name: QuotaName, sinceMs?: number): number {
-    const meter = this.#find(who, name)
-    if (meter === undefined || this.#fill(meter) >= 0) return 0
-    const waitedMs = sinceMs === undefined ? 0 : meter.atMs - sinceMs
+  delayMs(client: QuotaClient, name: QuotaName, sinceMs?: number): number {
+    const bucket = this.#findBucket(client, name)
+    if (bucket === undefined || this.#refill(bucket) >= 0) return 0
+    const waitedMs = sinceMs === undefined ? 0 : bucket.refilledAtMs - sinceMs
     const headStartMs = Math.min(waitedMs * HEAD_START_RATIO, HEAD_START_MS_MAX)
-    return Math.max(Math.ceil((-meter.left * 1000) / meter.perSecond - headStartMs), 0)
+    return Math.max(Math.ceil((-bucket.tokens * 1000) / bucket.perSecond - headStartMs), 0)
   }
 
   /** Returns how long to pause a request before checking the quota again, or 0 if the request may start now. */
-  pauseMs(who: Usage, name: QuotaName, sinceMs?: number): number {
-    return Math.min(this.delayMs(who, name, sinceMs), PAUSE_MS_MAX)
+  pauseMs(client: QuotaClient, name: QuotaName, sinceMs?: number): number {
+    return Math.min(this.delayMs(client, name, sinceMs), PAUSE_MS_MAX)
   }
 
   /** Adds the tokens accrued since the last refill and returns the new balance. */
-  #fill(meter: Meter): number {
+  #refill(bucket: TokenBucket): number {
     const nowMs = this.#clock.monotonicMs()
-    meter.left = Math.min(meter.left + ((nowMs - meter.atMs) * meter.perSecond) / 1000, meter.perSecond)
-    meter.atMs = nowMs
-    return meter.left
+    bucket.tokens = Math.min(
+      bucket.tokens + ((nowMs - bucket.refilledAtMs) * bucket.perSecond) / 1000,
+      bucket.perSecond
+    )
+    bucket.refilledAtMs = nowMs
+    return bucket.tokens
   }
 
-  #find(who: Usage, name: QuotaName): Meter | undefined {
+  #findBucket(client: QuotaClient, name: QuotaName): TokenBucket | undefined {
     const quotas = this.#quotas()
-    if (quotas.size === 0 || who.principal.type !== 'User') return undefined
-    if (quotas !== this.#known) this.#addressLimits = undefined
-    if (quotas !== this.#known || this.#limits.size >= KEPT_MAX) {
-      this.#known = quotas
-      this.#limits.clear()
+    if (quotas.size === 0 || client.principal.type !== 'User') return undefined
+    if (quotas !== this.#cachedQuotas) this.#addressLimits = undefined
+    if (quotas !== this.#cachedQuotas || this.#bucketByClient.size >= BUCKETS_MAX) {
+      this.#cachedQuotas = quotas
+      this.#bucketByClient.clear()
     }
     const {
       clientId = '',
       principal: { host = '', name: user }
-    } = who
+    } = client
     const key = name === IP_QUOTA_KEY ? `${name} ${host}` : `${name} ${user.length} ${user}${clientId}`
-    let meter = this.#limits.get(key)
-    if (meter === undefined && !this.#limits.has(key)) {
-      meter = name === IP_QUOTA_KEY ? this.#addressMeter(canonicalHost(host)) : this.#clientMeter(who, name)
-      this.#limits.set(key, meter)
+    let bucket = this.#bucketByClient.get(key)
+    if (bucket === undefined && !this.#bucketByClient.has(key)) {
+      bucket = name === IP_QUOTA_KEY ? this.#addressBucket(canonicalHost(host)) : this.#clientBucket(client, name)
+      this.#bucketByClient.set(key, bucket)
     }
-    return meter
+    return bucket
   }
 
-  #clientMeter(who: Usage, name: QuotaName): Meter | undefined {
-    for (const [entity, shared] of entities(who)) {
+  #clientBucket(client: QuotaClient, name: QuotaName): TokenBucket | undefined {
+    for (const [entity, shared] of candidatesFor(client)) {
       const value = this.#quotas().get(quotaKey(entity))?.get(name)
-      if (value !== undefined) return this.#meter(`${name} ${quotaKey(shared)}`, Number(value))
+      if (value !== undefined) return this.#getOrCreateBucket(`${name} ${quotaKey(shared)}`, Number(value))
     }
     return undefined
   }
 
-  #addressMeter(ip: string): Meter | undefined {
+  #addressBucket(ip: string): TokenBucket | undefined {
     this.#addressLimits ??= addressLimits(this.#quotas())
     const perSecond = this.#addressLimits.get(ip) ?? this.#addressLimits.get(null)
-    return perSecond === undefined ? undefined : this.#meter(`${IP_QUOTA_KEY} ${ip}`, perSecond)
+    return perSecond === undefined ? undefined : this.#getOrCreateBucket(`${IP_QUOTA_KEY} ${ip}`, perSecond)
   }
 
-  #meter(key: string, perSecond: number): Meter {
-    let meter = this.#meters.get(key)
-    if (meter === undefined) {
-      if (this.#meters.size >= KEPT_MAX) this.#evictMeters()
-      this.#meters.set(key, (meter = { left: perSecond, atMs: this.#clock.monotonicMs(), perSecond }))
+  #getOrCreateBucket(key: string, perSecond: number): TokenBucket {
+    let bucket = this.#buckets.get(key)
+    if (bucket === undefined) {
+      if (this.#buckets.size >= BUCKETS_MAX) this.#evictBuckets()
+      this.#buckets.set(key, (bucket = { tokens: perSecond, refilledAtMs: this.#clock.monotonicMs(), perSecond }))
     }
-    meter.perSecond = perSecond
-    return meter
+    bucket.perSecond = perSecond
+    return bucket
   }
 
   /**
    * Evicts the fullest half of the buckets. Keeping the emptiest buckets prevents a client from resetting its throttle
    * by using many client ids.
    */
-  #evictMeters(): void {
-    const byUse = [...this.#meters]
-      .map(([key, meter]) => ({ key, secondsLeft: this.#fill(meter) / meter.perSecond }))
+  #evictBuckets(): void {
+    const byUse = [...this.#buckets]
+      .map(([key, bucket]) => ({ key, secondsLeft: this.#refill(bucket) / bucket.perSecond }))
       .sort((a, b) => a.secondsLeft - b.secondsLeft)
-    for (const { key } of byUse.slice(KEPT_MAX / 2)) this.#meters.delete(key)
-    this.#limits.clear()
+    for (const { key } of byUse.slice(BUCKETS_MAX / 2)) this.#buckets.delete(key)
+    this.#bucketByClient.clear()
   }
 }
 
-type Candidate = readonly [quota: QuotaEntity, usedBy: QuotaEntity]
+type QuotaCandidate = readonly [quota: QuotaEntity, usedBy: QuotaEntity]
 
 /**
  * Returns the quota entities that can apply to a client, most specific first. Each is paired with the entity whose
  * clients share one token bucket.
  */
-function entities({ clientId = '', principal: { name: user } }: Usage): readonly Candidate[] {
+function candidatesFor({ clientId = '', principal: { name: user } }: QuotaClient): readonly QuotaCandidate[] {
   const [perPair, perUser, perClientId] = [{ user, clientId }, { user }, { clientId }]
   return [
     [{ user, clientId }, perPair],

@@ -6,26 +6,31 @@ import { topicByName, type MetadataImage, type TopicImage } from '../metadata/im
 import { topicNameFault } from '../metadata/topic-name.ts'
 import type { Access } from './authorizer.ts'
 
-const SHOWN_MAX = 249
+const NAME_CHARS_MAX = 249
 
-export function visibleTopics(access: Access, who: Principal, image: MetadataImage): readonly TopicImage[] {
+export function visibleTopics(access: Access, principal: Principal, image: MetadataImage): readonly TopicImage[] {
   const topics = [...image.topics.values()]
-  return access.isEnforced ? topics.filter(({ name }) => access.may(who, 'describeTopic', name)) : topics
+  return access.isEnforced ? topics.filter(({ name }) => access.isAuthorized(principal, 'describeTopic', name)) : topics
 }
 
 /** Returns the authorization error for a topic that was requested by id. The message must not reveal its name. */
 export function hiddenTopicIdFault(topicId: string): Fault {
-  return fault(`not authorized to describe the topic with id ${topicId}`, `this user may not describe the topic with id ${topicId}`)
+  return fault('TOPIC_AUTHORIZATION_FAILED', `not authorized to describe the topic with id ${topicId}`)
 }
 
 /** Looks up a topic by name. An unauthorized principal gets the same error whether or not the topic exists. */
-export function findTopic(access: Access, who: Principal, image: MetadataImage, name: string): Result<TopicImage> {
+export function findTopic(
+  access: Access,
+  principal: Principal,
+  image: MetadataImage,
+  name: string
+): Result<TopicImage> {
   // Invalid names skip authorization, because clients that only need the broker list request an invalid topic name.
-  const refused = topicNameFault(name) === undefined ? access.fault(who, 'describeTopic', name) : undefined
-  if (refused !== undefined) return refuseWith(refused)
+  const denial = topicNameFault(name) === undefined ? access.authorize(principal, 'describeTopic', name) : undefined
+  if (denial !== undefined) return refuseWith(denial)
   const topic = topicByName(image, name)
   if (topic !== undefined) return { ok: true, value: topic }
-  const shown = JSON.stringify(name.length > SHOWN_MAX ? `${name.slice(0, SHOWN_MAX)}…` : name)
+  const shown = JSON.stringify(name.length > NAME_CHARS_MAX ? `${name.slice(0, NAME_CHARS_MAX)}…` : name)
   return refuse(
     'UNKNOWN_TOPIC_OR_PARTITION',
     `topic ${shown} does not exist`,

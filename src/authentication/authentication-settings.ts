@@ -1,14 +1,14 @@
 // Creates a node's authenticator from its configuration.
 
-import type { Audit } from '../access/audit.ts'
+import type { AuditLog } from '../access/audit.ts'
 import { userPrincipal } from '../base/principal.ts'
 import type { MetadataImage } from '../metadata/image.ts'
 import { tokenCheck } from '../os/token-keys.ts'
 import type { Ports } from '../ports.ts'
-import { Logins } from './authenticator.ts'
+import { Authenticator } from './authenticator.ts'
 import { mechanismsOf } from './sasl.ts'
 
-export interface LoginConfig {
+export interface AuthenticationConfig {
   readonly 'sasl.enabled.mechanisms': string
   readonly 'sasl.oauthbearer.jwks.endpoint.url': string
   readonly 'sasl.oauthbearer.expected.issuer': string
@@ -18,24 +18,24 @@ export interface LoginConfig {
 }
 
 /** Returns undefined if no SASL mechanism is enabled. Clients then use certificates or remain anonymous. */
-export function loginsBy(
-  config: LoginConfig,
+export function createAuthenticator(
+  config: AuthenticationConfig,
   { clock, logger, random, timers }: Pick<Ports, 'clock' | 'logger' | 'random' | 'timers'>,
   image: () => MetadataImage,
-  audit: Audit
-): Logins | undefined {
+  audit: AuditLog
+): Authenticator | undefined {
   const mechanisms = config['sasl.enabled.mechanisms']
   return mechanisms === ''
     ? undefined
-    : new Logins({
+    : new Authenticator({
         image,
         clock,
         random,
         timers,
         lifetimeMs: config['connections.max.reauth.ms'],
         acceptsPasswords: mechanismsOf(mechanisms).some((mechanism) => mechanism !== 'OAUTHBEARER'),
-        onRefused: (user, peer, why) => {
-          audit.loginRefused(userPrincipal(user, peer), why)
+        onFailure: (user, peer, reason) => {
+          audit.recordAuthenticationFailure(userPrincipal(user, peer), reason)
         },
         checkToken: !mechanisms.includes('OAUTHBEARER')
           ? undefined

@@ -11,28 +11,28 @@ import type { CheckedToken } from '../os/token-keys.ts'
 import type { Clock, Random, Timers } from '../ports.ts'
 
 /** The size of the cache of verified passwords. The cache avoids key derivation, which takes milliseconds. */
-const KNOWN_MAX = 1_000
+const VERIFIED_PASSWORDS_MAX = 1_000
 /** The maximum number of queued key derivations. Further authentication attempts fail with a retriable error. */
 const DERIVATIONS_MAX = 1_000
 /** The longest timer delay that Node.js supports. */
 const TIMER_MS_MAX = 2 ** 31 - 1
 
 /** The stored credential against which a user's password is verified. */
-export interface PasswordCheck {
+export interface UserCredential {
   readonly user: string
   readonly mechanism: ScramMechanism
   readonly credential: ScramCredential
 }
 
-export interface Login {
+export interface AuthenticatedSession {
   readonly user: string
   /** The expiry time on the wall clock. If Infinity, the session lasts until its credential is revoked. */
   readonly expiresMs: number
   /** The credential that the password was verified against. Undefined for token authentication. */
-  readonly password?: PasswordCheck
+  readonly password?: UserCredential
 }
 
-export interface LoginsDependencies {
+export interface AuthenticatorDependencies {
   image(): MetadataImage
   readonly random: Random
   readonly clock: Clock
@@ -44,22 +44,22 @@ export interface LoginsDependencies {
   /** Verifies a bearer token. Undefined if OAUTHBEARER is not enabled. */
   readonly checkToken: ((token: string) => Promise<CheckedToken>) | undefined
   /** Called when authentication fails. `user` is the claimed user name, if known, and `peer` is the client address. */
-  onRefused(user: string, peer: string, why: string): void
+  onFailure(user: string, peer: string, reason: string): void
 }
 
-export class Logins {
-  readonly #deps: LoginsDependencies
+export class Authenticator {
+  readonly #deps: AuthenticatorDependencies
   /** The seed of the decoy credentials that make unknown users indistinguishable from existing users. */
   readonly #secret: string
   /** The verified passwords, keyed by a fingerprint of the user name and password. */
-  readonly #known = new Map<string, PasswordCheck>()
+  readonly #verifiedPasswords = new Map<string, UserCredential>()
   /** Runs key derivations one at a time, because they share the small Node.js thread pool with disk I/O. */
   readonly #derivations = new SerialQueue()
-  #deriving = 0
+  #pendingDerivations = 0
   /** The open sessions, keyed by the callback that closes each session. */
-  readonly #open = new Map<() => void, Login>()
+  readonly #sessions = new Map<() => void, AuthenticatedSession>()
 
-  constructor(deps: LoginsDependencies) {
+  constructor(deps: AuthenticatorDependencies) {
     this.#deps = deps
     this.#secret = deps.random.id()
   }
@@ -70,7 +70,7 @@ export class Logins {
    * Returns the user's stored credential. For an unknown user, returns a decoy credential that matches no password,
    * with `isKnown` set to false.
    */
-  find(user: string, mechanism: ScramMechanism): PasswordCheck & { readonly isKnown: boolean } {
+  findCredential(user: string, mechanism: ScramMechanism): UserCredential & { readonly isKnown: boolean } {
     const credential = this.#deps.image().users.get(user)?.get(mechanism)
     const isKnown = credential !== undefined
     return { user, mechanism, credential: credential ?? this.#decoy(user, mechanism), isKnown }
@@ -87,130 +87,134 @@ export class Logins {
   }
 
   /** Creates a session for a user whose password has been verified against the given credential. */
-  begin({ credential, mechanism, user }: PasswordCheck): Login {
-    return { user, expiresMs: this.#endMs(Infinity), password: { user, mechanism, credential } }
+  createSession({ credential, mechanism, user }: UserCredential): AuthenticatedSession {
+    return { user, expiresMs: this.#expiryMs(Infinity), password: { user, mechanism, credential } }
   }
 
   /**
    * Authenticates by password. Resolves to undefined if the user is unknown or the password is wrong. Rejects with a
    * retriable WeirError if too many password checks are queued.
    */
-  async withPassword(user: string, password: string): Promise<Login | undefined> {
+  async authenticatePassword(user: string, password: string): Promise<AuthenticatedSession | undefined> {
     const key = fingerprint(JSON.stringify([user, password]))
-    const known = this.#known.get(key)
-    if (known !== undefined && this.#isCurrent(known)) return this.begin(known)
+    const cached = this.#verifiedPasswords.get(key)
+    if (cached !== undefined && this.#isCurrent(cached)) return this.createSession(cached)
     const [mechanism = 'SCRAM-SHA-256'] = this.#deps.image().users.get(user)?.keys() ?? []
-    const { isKnown, ...check } = this.find(user, mechanism)
+    const { isKnown, ...check } = this.findCredential(user, mechanism)
     const { iterations, salt, storedKey } = check.credential
-    if (this.#deriving >= DERIVATIONS_MAX) throw unavailable(`too many pending password checks (limit ${DERIVATIONS_MAX})`)
-    this.#deriving++
+    if (this.#pendingDerivations >= DERIVATIONS_MAX)
+      throw unavailable(`too many pending password checks (limit ${DERIVATIONS_MAX})`)
+    this.#pendingDerivations++
     const salted = await this.#derivations
       .run(() => saltedPassword(mechanism, password, Buffer.from(salt, 'base64'), iterations))
       .finally(() => {
-        this.#deriving--
+        this.#pendingDerivations--
       })
-    const isRight = isSameKey(keysOf(mechanism, salted).storedKey, Buffer.from(storedKey, 'base64'))
-    if (!isKnown || !isRight) return undefined
-    this.#known.set(key, check)
-    const [oldest] = this.#known.keys()
-    if (this.#known.size > KNOWN_MAX && oldest !== undefined) this.#known.delete(oldest)
-    return this.begin(check)
+    const isMatch = isSameKey(keysOf(mechanism, salted).storedKey, Buffer.from(storedKey, 'base64'))
+    if (!isKnown || !isMatch) return undefined
+    this.#verifiedPasswords.set(key, check)
+    const [oldest] = this.#verifiedPasswords.keys()
+    if (this.#verifiedPasswords.size > VERIFIED_PASSWORDS_MAX && oldest !== undefined)
+      this.#verifiedPasswords.delete(oldest)
+    return this.createSession(check)
   }
 
-  #isCurrent({ credential, mechanism, user }: PasswordCheck): boolean {
+  #isCurrent({ credential, mechanism, user }: UserCredential): boolean {
     return this.#deps.image().users.get(user)?.get(mechanism)?.storedKey === credential.storedKey
   }
 
   // ---- tokens -----------------------------------------------------------------------------------------------
 
   /** Authenticates by bearer token. Rejects with a retriable WeirError if the signing keys are unavailable. */
-  async withToken(token: string): Promise<Result<Login>> {
-    const checked = (await this.#deps.checkToken?.(token)) ?? { refused: 'OAUTHBEARER is not in sasl.enabled.mechanisms' }
+  async authenticateToken(token: string): Promise<Result<AuthenticatedSession>> {
+    const checked = (await this.#deps.checkToken?.(token)) ?? {
+      refused: 'OAUTHBEARER is not in sasl.enabled.mechanisms'
+    }
     if ('unavailable' in checked) throw unavailable(checked.unavailable)
     if ('refused' in checked) return refuse('SASL_AUTHENTICATION_FAILED', `token rejected: ${checked.refused}`)
-    return { ok: true, value: { user: checked.user, expiresMs: this.#endMs(checked.expiresMs) } }
+    return { ok: true, value: { user: checked.user, expiresMs: this.#expiryMs(checked.expiresMs) } }
   }
 
   // ---- sessions ---------------------------------------------------------------------------------------------
 
   /** Reports a failed authentication attempt to the audit log. */
-  refuse(user: string, peer: string, why: string): void {
-    this.#deps.onRefused(user, peer, why)
+  reportFailure(user: string, peer: string, reason: string): void {
+    this.#deps.onFailure(user, peer, reason)
   }
 
   /**
    * Authenticates by the value of an HTTP `authorization` header (Basic or Bearer). Rejects with
    * SASL_AUTHENTICATION_FAILED or with a retriable error.
    */
-  async withHeader(authorization: string, peer: string): Promise<Login> {
+  async authenticateHeader(authorization: string, peer: string): Promise<AuthenticatedSession> {
     const [, scheme, value = ''] = /^(Basic|Bearer) +([A-Za-z0-9+/=._~-]+)$/i.exec(authorization) ?? []
-    if (scheme === undefined) throw noLogin()
+    if (scheme === undefined) throw authenticationRequired()
     if (scheme.toLowerCase() === 'bearer') {
-      const login = await this.withToken(value)
-      if (login.ok) return login.value
-      this.refuse('', peer, login.fault.message)
-      throw weirError('SASL_AUTHENTICATION_FAILED', login.fault.message)
+      const session = await this.authenticateToken(value)
+      if (session.ok) return session.value
+      this.reportFailure('', peer, session.fault.message)
+      throw weirError('SASL_AUTHENTICATION_FAILED', session.fault.message)
     }
     const text = Buffer.from(value, 'base64').toString()
     const colon = text.indexOf(':')
     const user = text.slice(0, colon)
     const { acceptsPasswords } = this.#deps
     if (acceptsPasswords && this.#deps.image().offset < 0) throw new WeirError(NO_METADATA)
-    const login = acceptsPasswords ? await this.withPassword(user, text.slice(colon + 1)) : undefined
-    if (login !== undefined) return login
-    const why = acceptsPasswords
+    const session = acceptsPasswords ? await this.authenticatePassword(user, text.slice(colon + 1)) : undefined
+    if (session !== undefined) return session
+    const reason = acceptsPasswords
       ? 'invalid user name or password'
       : 'password authentication is disabled: sasl.enabled.mechanisms includes neither PLAIN nor SCRAM'
-    this.refuse(user, peer, why)
-    throw weirError('SASL_AUTHENTICATION_FAILED', why)
+    this.reportFailure(user, peer, reason)
+    throw weirError('SASL_AUTHENTICATION_FAILED', reason)
   }
 
-  #endMs(atMost: number): number {
+  #expiryMs(atMost: number): number {
     const { clock, lifetimeMs } = this.#deps
     return lifetimeMs === 0 ? atMost : Math.min(atMost, clock.wallMs() + lifetimeMs)
   }
 
   /** Returns the time until the client must re-authenticate, or 0 if the session does not expire. */
-  leftMs({ expiresMs }: Login): number {
+  remainingMs({ expiresMs }: AuthenticatedSession): number {
     return expiresMs === Infinity ? 0 : Math.max(expiresMs - this.#deps.clock.wallMs(), 1)
   }
 
   /** Returns false if the session has expired or its credential has been revoked. */
-  isValid(login: Login): boolean {
-    return login.expiresMs > this.#deps.clock.wallMs() && !this.isRevoked(login)
+  isValid(session: AuthenticatedSession): boolean {
+    return session.expiresMs > this.#deps.clock.wallMs() && !this.isRevoked(session)
   }
 
   /**
    * Returns true if the user was deleted or the password was set again. Setting the same password also revokes the
    * session, because the new salt produces a different stored key.
    */
-  isRevoked({ password }: Login): boolean {
+  isRevoked({ password }: AuthenticatedSession): boolean {
     return password !== undefined && !this.#isCurrent(password)
   }
 
   /** Calls `close` when the session expires or is revoked. Returns a function that stops watching the session. */
-  whileValid(login: Login, end: () => void): () => void {
+  watchSession(session: AuthenticatedSession, close: () => void): () => void {
     const { timers } = this.#deps
-    this.#open.set(end, login)
-    const leftMs = this.leftMs(login)
+    this.#sessions.set(close, session)
+    const remainingMs = this.remainingMs(session)
     const timer =
-      leftMs === 0 || leftMs > TIMER_MS_MAX
+      remainingMs === 0 || remainingMs > TIMER_MS_MAX
         ? undefined
-        : timers.after(leftMs, () => {
-            this.endInvalid()
+        : timers.after(remainingMs, () => {
+            this.closeInvalidSessions()
           })
     return () => {
-      this.#open.delete(end)
+      this.#sessions.delete(close)
       if (timer !== undefined) timers.cancel(timer)
     }
   }
 
   /** Closes all expired and revoked sessions. Call this after every metadata update. */
-  endInvalid(): void {
-    for (const [end, login] of this.#open) {
-      if (this.isValid(login)) continue
-      this.#open.delete(end)
-      end()
+  closeInvalidSessions(): void {
+    for (const [close, session] of this.#sessions) {
+      if (this.isValid(session)) continue
+      this.#sessions.delete(close)
+      close()
     }
   }
 }
@@ -219,11 +223,11 @@ export class Logins {
  * Returns a retriable authentication error. It uses the same code as NO_METADATA, because clients of every release
  * treat that code as "not executed" and retry.
  */
-function unavailable(why: string): WeirError {
-  return weirError('LEADER_NOT_AVAILABLE', `authentication is temporarily unavailable: ${why}`, 'retry')
+function unavailable(reason: string): WeirError {
+  return weirError('LEADER_NOT_AVAILABLE', `authentication is temporarily unavailable: ${reason}`, 'retry')
 }
 
-export function noLogin(): Error {
+export function authenticationRequired(): Error {
   return weirError(
     'SASL_AUTHENTICATION_FAILED',
     'authentication required: provide a client certificate or credentials',

@@ -5,34 +5,34 @@ import { WeirError } from '../base/error-code.ts'
 import { AUTHENTICATION_ENDED, NODE, userPrincipal, type Principal } from '../base/principal.ts'
 import { streamBoundary, type BoundaryDependencies, type ErrorBoundary } from '../error-boundary.ts'
 import type { Caller, ForwardedCaller, Handler, MessageStream, StreamHandlers } from '../ports.ts'
-import { noLogin, type Login, type Logins } from './authenticator.ts'
+import { authenticationRequired, type AuthenticatedSession, type Authenticator } from './authenticator.ts'
 
 /**
  * Wraps handlers so that they run only for authenticated callers. If `authenticator` is undefined, only client
  * certificates are accepted. On listeners that do not require authentication (`caller.node` is undefined), callers
  * remain anonymous.
  */
-export function forKnownCallers(
+export function requireAuthentication(
   deps: BoundaryDependencies,
-  logins: Logins | undefined,
+  authenticator: Authenticator | undefined,
   handlers: readonly Handler[]
 ): readonly Handler[] {
-  const attempts = new WeakMap<Caller, Promise<Login>>()
+  const attempts = new WeakMap<Caller, Promise<AuthenticatedSession>>()
   /** Verifies a call's credentials only once, even though both the listener and the handler need the result. */
-  const loginOf = (caller: Caller): Promise<Login> => {
-    const attempt = attempts.get(caller) ?? admit(logins, caller)
+  const sessionOf = (caller: Caller): Promise<AuthenticatedSession> => {
+    const attempt = attempts.get(caller) ?? verifyCredentials(authenticator, caller)
     attempts.set(caller, attempt)
     return attempt
   }
-  const authenticate = async (caller: Caller) => KnownCaller.of(caller) ?? loginOf(caller)
+  const authenticate = async (caller: Caller) => AuthenticatedCaller.of(caller) ?? sessionOf(caller)
   return handlers.map((handler): Handler => {
     if (handler.kind === 'stream') {
       return {
         ...handler,
         authenticate,
         run: (stream: MessageStream<never, never>, caller: Caller) => {
-          const known = KnownCaller.of(caller)
-          if (known !== undefined) return handler.run(stream, known)
+          const identified = AuthenticatedCaller.of(caller)
+          if (identified !== undefined) return handler.run(stream, identified)
           const closed = new AbortController()
           caller.signal.addEventListener(
             'abort',
@@ -41,13 +41,13 @@ export function forKnownCallers(
             },
             { once: true }
           )
-          const user = new KnownCaller(caller, caller.principal, closed.signal)
+          const user = new AuthenticatedCaller(caller, caller.principal, closed.signal)
           handler.run(
-            ofUser(
-              logins,
-              loginOf(caller).then((login) => {
-                user.principal = userPrincipal(login.user, caller.peer)
-                return login
+            authenticatedStream(
+              authenticator,
+              sessionOf(caller).then((session) => {
+                user.principal = userPrincipal(session.user, caller.peer)
+                return session
               }),
               stream,
               closed,
@@ -62,18 +62,18 @@ export function forKnownCallers(
       ...handler,
       authenticate,
       run: async (request: never, caller: Caller) => {
-        const known = KnownCaller.of(caller)
-        if (known !== undefined) return handler.run(request, known)
-        let login = await loginOf(caller)
+        const identified = AuthenticatedCaller.of(caller)
+        if (identified !== undefined) return handler.run(request, identified)
+        let session = await sessionOf(caller)
         // The session may have expired or been revoked while the request body was being received.
-        if (logins?.isValid(login) === false) login = await admit(logins, caller)
-        return handler.run(request, new KnownCaller(caller, userPrincipal(login.user, caller.peer)))
+        if (authenticator?.isValid(session) === false) session = await verifyCredentials(authenticator, caller)
+        return handler.run(request, new AuthenticatedCaller(caller, userPrincipal(session.user, caller.peer)))
       }
     }
   })
 }
 
-class KnownCaller implements Caller {
+class AuthenticatedCaller implements Caller {
   /** For a stream, the principal is set after the credentials are verified and before the first message is read. */
   principal: Principal
   readonly #caller: Caller
@@ -89,9 +89,9 @@ class KnownCaller implements Caller {
   static of(caller: Caller): Caller | undefined {
     const { certificate, forwarded, node, peer } = caller
     if (node === undefined) return caller
-    if (node !== '') return new KnownCaller(caller, isFrom(node, forwarded) ? forwarded.principal : NODE)
+    if (node !== '') return new AuthenticatedCaller(caller, canForward(node, forwarded) ? forwarded.principal : NODE)
     if (certificate === undefined) return undefined
-    return new KnownCaller(caller, userPrincipal(certificate, peer))
+    return new AuthenticatedCaller(caller, userPrincipal(certificate, peer))
   }
 
   get forwarded(): ForwardedCaller | undefined {
@@ -121,22 +121,27 @@ class KnownCaller implements Caller {
  * Returns true if `node` may forward this call: either it is the broker named in `forwarded`, or it is a controller,
  * which relays calls forwarded by brokers.
  */
-function isFrom(node: string, forwarded: ForwardedCaller | undefined): forwarded is ForwardedCaller {
+function canForward(node: string, forwarded: ForwardedCaller | undefined): forwarded is ForwardedCaller {
   return forwarded !== undefined && (node.startsWith('controller-') || node === `broker-${forwarded.brokerId}`)
 }
 
 /** Verifies the caller's `authorization` header. Rejects with SASL_AUTHENTICATION_FAILED if the header is invalid. */
-function admit(logins: Logins | undefined, { authorization = '', peer }: Caller): Promise<Login> {
-  return logins === undefined ? Promise.reject(noLogin()) : logins.withHeader(authorization, peer)
+function verifyCredentials(
+  authenticator: Authenticator | undefined,
+  { authorization = '', peer }: Caller
+): Promise<AuthenticatedSession> {
+  return authenticator === undefined
+    ? Promise.reject(authenticationRequired())
+    : authenticator.authenticateHeader(authorization, peer)
 }
 
 /**
  * Wraps a stream so that no message is read until `authenticated` resolves. When the session expires or is revoked,
  * `closed` is aborted with that reason and the stream is destroyed.
  */
-function ofUser<Out, In>(
-  logins: Logins | undefined,
-  admitted: Promise<Login>,
+function authenticatedStream<Out, In>(
+  authenticator: Authenticator | undefined,
+  authenticated: Promise<AuthenticatedSession>,
   stream: MessageStream<Out, In>,
   closed: AbortController,
   boundary: ErrorBoundary
@@ -144,15 +149,13 @@ function ofUser<Out, In>(
   let isHeld = true
   let isPaused = false
   let isClosed = false
-  let forget = noop
-  const release = (login: Login) => {
+  let unwatch = noop
+  const release = (session: AuthenticatedSession) => {
     if (isClosed) return
-    forget =
-      logins?.whileValid(login, () => {
+    unwatch =
+      authenticator?.watchSession(session, () => {
         closed.abort(AUTHENTICATION_ENDED)
-        stream.destroy(
-          `authentication of user ${login.user} expired or was revoked`
-        )
+        stream.destroy(`authentication of user ${session.user} expired or was revoked`)
       }) ?? noop
     isHeld = false
     if (!isPaused) stream.resume()
@@ -179,12 +182,12 @@ function ofUser<Out, In>(
         ...handlers,
         close: (error) => {
           isClosed = true
-          forget()
+          unwatch()
           handlers.close(error)
         }
       })
       boundary.spawn(
-        admitted.then(release, (error: unknown) => {
+        authenticated.then(release, (error: unknown) => {
           if (!(error instanceof WeirError)) throw error
           stream.destroy(error.message)
         })

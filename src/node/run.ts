@@ -16,7 +16,7 @@ import { EPHEMERAL_DIR_VARIABLE, onParentGone, PARENT_PIPE_VARIABLE, removeEphem
 import { dieWith, EXIT, exit, installCrashPolicy, logWarnings, onSignals, readEnv, setExitCode } from '../os/process.ts'
 import { systemClock, systemRandom, systemTimers } from '../os/system.ts'
 import { systemTcp } from '../os/tcp.ts'
-import { DiskError, NetworkError, type Logger, type Ports, type Visitor } from '../ports.ts'
+import { DiskError, NetworkError, type Logger, type Ports, type HttpClient } from '../ports.ts'
 import { grpcNetwork } from '../rpc/grpc-network.ts'
 import { listenerLimits, type ListenerLimitConfig } from '../rpc/listener-limits.ts'
 import { nodeTls, type TlsConfig } from '../rpc/node-tls.ts'
@@ -34,7 +34,7 @@ export interface RunningNode {
   readonly address: string
   health(): Health
   /** See `EndpointOptions.faultOf`. */
-  readonly visitorFault: (visitor: Visitor) => Promise<string | undefined>
+  readonly authorizeHttpRequest: (client: HttpClient) => Promise<string | undefined>
   /** Hands leadership over, flushes, and closes. */
   close(): Promise<void>
 }
@@ -84,7 +84,8 @@ export async function runNode<T extends KeyTable>(program: NodeProgram<T>, confi
     tls = nodeTls(common, { clock, logger })
     if (tls !== undefined) endWatch = watchExpiry(tls.certificates, { logger, metrics, timers, onInternalError })
     const health = () => node?.health() ?? { ok: false, detail: 'starting' }
-    const faultOf = (visitor: Visitor) => node?.visitorFault(visitor) ?? Promise.resolve('the node still starts')
+    const faultOf = (client: HttpClient) =>
+      node?.authorizeHttpRequest(client) ?? Promise.resolve('the node still starts')
     if (common.http !== '') {
       endpoint = await startEndpoint({
         address: common.http,

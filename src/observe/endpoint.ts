@@ -8,7 +8,7 @@ import { INTERNAL_ERROR } from '../error-boundary.ts'
 import { contextOptions } from '../os/certificates.ts'
 import { bind } from '../os/sockets.ts'
 import { verifiedName, type TlsAcceptance } from '../os/tls-server.ts'
-import type { Ports, Visitor } from '../ports.ts'
+import type { Ports, HttpClient } from '../ports.ts'
 import type { RenderedMetrics } from './metrics.ts'
 
 const MAX_HEADER_BYTES = 8 * 1024
@@ -36,7 +36,7 @@ export interface EndpointOptions {
   /** Without it, and while it allows plain connections, the endpoint has no TLS. */
   readonly tls?: TlsAcceptance | undefined
   /** Why somebody may not read more than the probes /live and /health; undefined when it may. Only with TLS. */
-  readonly faultOf?: (visitor: Visitor) => Promise<string | undefined>
+  readonly faultOf?: (client: HttpClient) => Promise<string | undefined>
 }
 
 export interface Endpoint {

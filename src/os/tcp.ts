@@ -1,7 +1,7 @@
 // The Tcp port over Node's sockets.
 
 import { ANONYMOUS, userPrincipal } from '../base/principal.ts'
-import type { Connection, ConnectionHandlers, Protection, Tcp } from '../ports.ts'
+import type { Connection, ConnectionHandlers, TlsMode, Tcp } from '../ports.ts'
 import { listenForSockets, type Socket } from './sockets.ts'
 import { verifiedName, type TlsAcceptance } from './tls-server.ts'
 
@@ -10,8 +10,8 @@ const HIGH_WATER_BYTES = 256 * 1024
 
 export function systemTcp(tls?: TlsAcceptance): Tcp {
   return {
-    listen: async (address, accept, protection) => {
-      const own = tlsFor(protection, tls)
+    listen: async (address, accept, tlsMode) => {
+      const own = tlsFor(tlsMode, tls)
       const listener = await listenForSockets(
         address,
         (socket) => {
@@ -27,11 +27,9 @@ export function systemTcp(tls?: TlsAcceptance): Tcp {
   }
 }
 
-function tlsFor(protection: Protection | undefined, tls: TlsAcceptance | undefined): TlsAcceptance | undefined {
-  if (protection === undefined || tls === undefined) return tls
-  return protection === 'plain'
-    ? undefined
-    : { ...tls, allowsPlain: false, needsCertificate: protection === 'certified' }
+function tlsFor(tlsMode: TlsMode | undefined, tls: TlsAcceptance | undefined): TlsAcceptance | undefined {
+  if (tlsMode === undefined || tls === undefined) return tls
+  return tlsMode === 'plain' ? undefined : { ...tls, allowsPlain: false, needsCertificate: tlsMode === 'mtls' }
 }
 
 /** `user`: the name in the client's certificate. */
@@ -46,7 +44,7 @@ function connect(
   }
   const handlers = accept({
     principal: userPrincipal(user ?? ANONYMOUS.name, peer),
-    isCertified: user !== undefined,
+    hasClientCertificate: user !== undefined,
     peer,
     dialled: socket.localAddress ?? '',
     write: (parts, whenSent) => {

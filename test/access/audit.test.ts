@@ -4,8 +4,8 @@ import { expect } from 'chai'
 
 import { OutcomeUnknown, type ActiveController } from '../../controller/active-controller.ts'
 import { AdminAudit } from '../../controller/service/admin-audit.ts'
-import { openAccess } from '../../src/access/access.ts'
-import { Audit } from '../../src/access/audit.ts'
+import { createOpenAccess } from '../../src/access/access.ts'
+import { AuditLog } from '../../src/access/audit.ts'
 import { noop } from '../../src/base/async.ts'
 import { fault, WeirError } from '../../src/base/error-code.ts'
 import { NODE, userPrincipal } from '../../src/base/principal.ts'
@@ -21,14 +21,14 @@ const change = { method: 'AlterUsers', resource: 'USER:bob', fault: undefined }
 describe('the audit log', () => {
   let time: FakeTime
   let logger: FakeLogger
-  let audit: Audit
+  let audit: AuditLog
   const linesOf = (outcome: string) =>
     logger.lines.map(({ fields }) => fields).filter((one) => one?.['audit'] === outcome)
 
   beforeEach(() => {
     time = new FakeTime()
     logger = new FakeLogger()
-    audit = new Audit({ clock: time, logger })
+    audit = new AuditLog({ clock: time, logger })
   })
 
   it('names the user, the address and the change, but no secret and nothing that nodes do', () => {
@@ -50,7 +50,7 @@ describe('the audit log', () => {
 
   it('limits refusals and failures separately, and never drops a change or an unknown outcome', async () => {
     const logEach = () => {
-      audit.refused(alice, 'READ', 'TOPIC:t')
+      audit.recordDenial(alice, 'READ', 'TOPIC:t')
       audit.record(alice, { ...change, fault: fault('INVALID_REQUEST', 'bad') })
       audit.record(alice, { ...change, fault: fault('REQUEST_TIMED_OUT', 'late') })
       audit.record(alice, change)
@@ -61,14 +61,14 @@ describe('the audit log', () => {
     ])
     expect(logger.texts('warn')).to.have.length(700)
     await time.advance(10_000)
-    audit.loginRefused(alice, 'wrong password')
+    audit.recordAuthenticationFailure(alice, 'wrong password')
     logEach()
     expect(linesOf('refused').at(-2)).to.include({ operation: 'LOGIN', unlogged: 400 })
     expect(linesOf('failed').at(-1)).to.include({ unlogged: 400, error: 'INVALID_REQUEST', why: 'bad' })
   })
 
   it('truncates long names and requests', () => {
-    audit.refused(alice, 'READ', 'x'.repeat(30_000))
+    audit.recordDenial(alice, 'READ', 'x'.repeat(30_000))
     audit.record(alice, { ...change, request: { value: 'x'.repeat(30_000) } })
     expect(linesOf('refused')[0]!['resource']).to.have.length(501)
     expect(linesOf('changed')[0]!['request']).to.have.length(501)
@@ -78,7 +78,7 @@ describe('the audit log', () => {
     const controller = { latestImage: EMPTY_IMAGE, leadership: { leaderId: 1 }, commandsWithoutEffect: 0 }
     let recorded = 0
     const access = {
-      ...openAccess(audit),
+      ...createOpenAccess(audit),
       audit: () => {
         recorded++
       }
@@ -99,7 +99,7 @@ describe('the audit log', () => {
     const drainOn = (hasRequest: boolean, error?: WeirError) => {
       const latestImage = { ...EMPTY_IMAGE, requests: new Map(hasRequest ? [['r', {}]] : []) }
       const controller = { latestImage, leadership: { leaderId: 1 }, commandsWithoutEffect: 0 }
-      const handle = new AdminAudit(controller as unknown as ActiveController, openAccess(audit), time).audited(
+      const handle = new AdminAudit(controller as unknown as ActiveController, createOpenAccess(audit), time).audited(
         methods.admin.drainBroker.path,
         () => (error === undefined ? Promise.resolve({}) : Promise.reject(error))
       )

@@ -37,11 +37,11 @@ describe('an authorizer', () => {
       acls: () => acls,
       hasMetadata: () => true,
       superUsers: new Set(['User:root, "the" ✓ admin']),
-      allowsUnnamed,
+      allowsIfNoAclFound: allowsUnnamed,
       onChange: () => {
         /* see audit.test.ts */
       },
-      onRefused: (who, operation, resource) => {
+      onDenied: (who, operation, resource) => {
         refused.push(`${who.name} ${operation} ${resource}`)
       }
     })
@@ -59,9 +59,9 @@ describe('an authorizer', () => {
     expect(may('READ')).to.equal(false)
     expect(may('READ', 'orders', userPrincipal('root, "the" ✓ admin', '::1'))).to.equal(true)
     expect(may('READ', 'orders', NODE)).to.equal(true)
-    expect(authorizer.fault(alice, 'fetch', 'orders')).to.deep.include({
+    expect(authorizer.authorize(alice, 'fetch', 'orders')).to.deep.include({
       code: ErrorCode.TOPIC_AUTHORIZATION_FAILED,
-      message: 'user "alice" may not READ topic "orders"'
+      message: 'user "alice" is not authorized to READ topic "orders"'
     })
     expect(refused).to.deep.equal(['alice READ TOPIC:orders'])
   })
@@ -138,7 +138,7 @@ describe('an authorizer', () => {
   })
 
   it('lets those who may create topics in the cluster, and producers who may write anywhere, do so', () => {
-    const allows = (action: 'createTopic' | 'initProducerId') => authorizer.fault(alice, action, 't') === undefined
+    const allows = (action: 'createTopic' | 'initProducerId') => authorizer.authorize(alice, action, 't') === undefined
     expect([allows('createTopic'), allows('initProducerId')]).to.deep.equal([false, false])
     set({ resourceType: 'CLUSTER', resourceName: 'kafka-cluster', operation: 'CREATE' }, { operation: 'WRITE' })
     expect([allows('createTopic'), allows('initProducerId')]).to.deep.equal([true, true])
@@ -151,20 +151,20 @@ describe('an authorizer', () => {
     const unwatch = authorizer.watch(() => {
       changes++
     })
-    expect(authorizer.may(alice, 'fetch', 'orders')).to.equal(false)
+    expect(authorizer.isAuthorized(alice, 'fetch', 'orders')).to.equal(false)
     set({})
-    expect(authorizer.may(alice, 'fetch', 'orders')).to.equal(true)
+    expect(authorizer.isAuthorized(alice, 'fetch', 'orders')).to.equal(true)
     unwatch()
     set()
-    expect([authorizer.may(alice, 'fetch', 'orders'), changes]).to.deep.equal([false, 1])
+    expect([authorizer.isAuthorized(alice, 'fetch', 'orders'), changes]).to.deep.equal([false, 1])
   })
 
   it('tells clients what they may do by the numbers of Kafka', () => {
-    expect(['TOPIC', 'GROUP', 'CLUSTER'].map((type) => OPEN_ACCESS.operations(alice, type as 'TOPIC'))).to.deep.equal([
-      0b1101_1111_1000, 0b1101_0100_1000, 0b1_1111_1010_0000
-    ])
+    expect(
+      ['TOPIC', 'GROUP', 'CLUSTER'].map((type) => OPEN_ACCESS.authorizedOperations(alice, type as 'TOPIC'))
+    ).to.deep.equal([0b1101_1111_1000, 0b1101_0100_1000, 0b1_1111_1010_0000])
     set({})
-    expect(authorizer.operations(alice, 'TOPIC', 'orders')).to.equal(0b1_0000_1000)
+    expect(authorizer.authorizedOperations(alice, 'TOPIC', 'orders')).to.equal(0b1_0000_1000)
   })
 })
 

@@ -25,20 +25,20 @@ describe('quotas', () => {
   })
 
   it('delay nobody without a limit', () => {
-    quotas.use(user('alice'), BYTES, 1e12)
+    quotas.record(user('alice'), BYTES, 1e12)
     expect([quotas.isEmpty, quotas.delayMs(user('alice'), BYTES)]).to.deep.equal([true, 0])
   })
 
   it('allow what a second has room for, and delay what is beyond it', async () => {
     set([{ user: 'alice' }, 1_000])
-    quotas.use(user('alice'), BYTES, 1_000)
+    quotas.record(user('alice'), BYTES, 1_000)
     expect(quotas.delayMs(user('alice'), BYTES)).to.equal(0)
-    quotas.use(user('alice'), BYTES, 2_000)
+    quotas.record(user('alice'), BYTES, 2_000)
     expect(quotas.delayMs(user('alice'), BYTES)).to.equal(2_000)
     expect(quotas.delayMs(user('bob'), BYTES)).to.equal(0)
     await time.advance(1_500)
     expect(quotas.delayMs(user('alice'), BYTES)).to.equal(500)
-    quotas.use(user('alice'), BYTES, 1e9)
+    quotas.record(user('alice'), BYTES, 1e9)
     expect(quotas.delayMs(user('alice'), BYTES)).to.equal(1e9 + 500)
     expect(quotas.pauseMs(user('alice'), BYTES), 'the quota is checked again').to.equal(1_000)
   })
@@ -50,11 +50,11 @@ describe('quotas', () => {
       [{ user: null }, 10],
       [{ clientId: null }, 1]
     )
-    quotas.use(user('alice', 'big'), BYTES, 5_000)
+    quotas.record(user('alice', 'big'), BYTES, 5_000)
     expect(quotas.delayMs(user('alice', 'big'), BYTES)).to.equal(0)
-    quotas.use(user('alice', 'one'), BYTES, 3_000)
+    quotas.record(user('alice', 'one'), BYTES, 3_000)
     expect(quotas.delayMs(user('alice', 'other'), BYTES)).to.equal(2_000)
-    quotas.use(user('bob'), BYTES, 20)
+    quotas.record(user('bob'), BYTES, 20)
     expect([quotas.delayMs(user('bob'), BYTES), quotas.delayMs(user('carol'), BYTES)]).to.deep.equal([1_000, 0])
   })
 
@@ -67,15 +67,15 @@ describe('quotas', () => {
     ] as const) {
       limits = new Map([[quotaKey({ ip }), new Map([[name, '1']])]])
       const who = { principal: userPrincipal('alice', peer) }
-      quotas.use(who, name, 2)
+      quotas.record(who, name, 2)
       expect(quotas.delayMs(who, name), ip).to.equal(1_000)
     }
   })
 
   it('remember who is above them, however many client ids come and go', () => {
     set([{ clientId: null }, 1_000])
-    quotas.use(user('alice'), BYTES, 3_000)
-    for (let id = 0; id < 25_000; id++) quotas.use(user('alice', String(id)), BYTES, 1)
+    quotas.record(user('alice'), BYTES, 3_000)
+    for (let id = 0; id < 25_000; id++) quotas.record(user('alice', String(id)), BYTES, 1)
     expect(quotas.delayMs(user('alice'), BYTES)).to.equal(2_000)
   })
 

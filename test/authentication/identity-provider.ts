@@ -1,4 +1,4 @@
-// An identity provider for tests: it signs tokens, and publishes its keys.
+// A test identity provider that signs tokens and publishes its public keys.
 
 import { writeFileSync } from 'node:fs'
 import { pathToFileURL } from 'node:url'
@@ -9,7 +9,7 @@ export const ISSUER = 'https://id.example'
 export const AUDIENCE = 'weir'
 
 export interface IdentityProvider {
-  /** The keys as an identity provider publishes them. */
+  /** The public keys as a JSON Web Key Set. */
   readonly jwks: { readonly keys: readonly object[] }
   token(claims: JWTPayload, expires?: string | number): Promise<string>
   /** Writes the keys to a file, and returns its URL. */

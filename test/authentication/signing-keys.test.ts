@@ -1,4 +1,4 @@
-// Tokens while the endpoint with the identity provider's keys rotates them, fails and recovers.
+// Tests token verification while the identity provider's JWKS endpoint rotates keys, fails and recovers.
 
 import { once } from 'node:events'
 import { createServer, type Server, type ServerResponse } from 'node:http'
@@ -12,7 +12,7 @@ import { AUDIENCE, identityProvider, ISSUER, type IdentityProvider } from './ide
 
 const TEN_MINUTES_MS = 600_000
 
-describe('the signing keys of tokens', () => {
+describe('token signing keys', () => {
   let server: Server
   let old: IdentityProvider
   let rotated: IdentityProvider
@@ -82,7 +82,7 @@ describe('the signing keys of tokens', () => {
     expect([await outcome(old), await outcome(rotated), requests]).to.deep.equal(['user', 'refused', 2])
   })
 
-  it('are reloaded for an unknown key at most every 30 seconds, with one request for all logins', async () => {
+  it('are reloaded for an unknown key id at most every 30 seconds, with one request shared by all clients', async () => {
     await outcome(old)
     publish(rotated)
     expect([await outcome(rotated), requests]).to.deep.equal(['refused', 1])
@@ -90,14 +90,14 @@ describe('the signing keys of tokens', () => {
     expect([...(await Promise.all([outcome(rotated), outcome(rotated)])), requests]).to.deep.equal(['user', 'user', 2])
   })
 
-  it('lose a withdrawn key after ten minutes', async () => {
+  it('no longer include a withdrawn key after ten minutes', async () => {
     await outcome(old)
     publish(rotated)
     nowMs += TEN_MINUTES_MS
     expect(await outcome(old)).to.equal('refused')
   })
 
-  it('do not delay logins with a known key while the endpoint hangs during an outage', async () => {
+  it('do not delay authentication with a known key while the endpoint hangs', async () => {
     await outcome(old)
     fail()
     nowMs += TEN_MINUTES_MS

@@ -1,4 +1,4 @@
-// Credentials of any size that an administrator can send are either rejected or safe to use.
+// Tests that stored credentials of any size are either rejected or safe to use.
 
 import { expect } from 'chai'
 

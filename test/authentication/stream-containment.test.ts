@@ -1,28 +1,32 @@
-// An internal error during the login of a stream is reported and closes that stream.
+// Tests that an internal error while authenticating a stream is reported and closes only that stream.
 
 import { expect } from 'chai'
 
 import { noop } from '../../src/base/async.ts'
 import { weirError } from '../../src/base/error-code.ts'
-import { forKnownCallers } from '../../src/authentication/grpc-authentication.ts'
-import type { Logins } from '../../src/authentication/authenticator.ts'
+import { requireAuthentication } from '../../src/authentication/grpc-authentication.ts'
+import type { Authenticator } from '../../src/authentication/authenticator.ts'
 import { stream, type Caller, type MessageStream } from '../../src/ports.ts'
 import { methods } from '../../src/rpc/protos.ts'
 import { FakeTime } from '../support/fake-time.ts'
 
-describe('the login of a stream', () => {
+describe('stream authentication', () => {
   const bug = new TypeError('a bug')
   const INTERNAL = 'an internal error occurred: see the log of the node'
 
-  async function open(logins: Partial<Logins>): Promise<{ reported: unknown[]; reasons: string[] }> {
+  async function open(authenticator: Partial<Authenticator>): Promise<{ reported: unknown[]; reasons: string[] }> {
     const timers = new FakeTime()
     const reported: unknown[] = []
     const reasons: string[] = []
-    const [handler] = forKnownCallers({ timers, onInternalError: (error) => reported.push(error) }, logins as Logins, [
-      stream(methods.data.fetchStream, (incoming) => {
-        incoming.handle({ message: noop, close: noop })
-      })
-    ])
+    const [handler] = requireAuthentication(
+      { timers, onInternalError: (error) => reported.push(error) },
+      authenticator as Authenticator,
+      [
+        stream(methods.data.fetchStream, (incoming) => {
+          incoming.handle({ message: noop, close: noop })
+        })
+      ]
+    )
     const incoming: MessageStream<never, never> = {
       send: () => true,
       end: noop,
@@ -37,28 +41,28 @@ describe('the login of a stream', () => {
     return { reported, reasons }
   }
 
-  it('reports an error in the check of the credentials, and keeps its text from the client', async () => {
-    expect(await open({ withHeader: () => Promise.reject(bug) })).to.deep.equal({
+  it('reports an internal error during credential verification without revealing it to the client', async () => {
+    expect(await open({ authenticateHeader: () => Promise.reject(bug) })).to.deep.equal({
       reported: [bug],
       reasons: [INTERNAL]
     })
   })
 
-  it('contains an error after the check', async () => {
-    const withHeader = () => Promise.resolve({ user: 'alice', expiresMs: Infinity })
+  it('reports an internal error that occurs after credential verification', async () => {
+    const authenticateHeader = () => Promise.resolve({ user: 'alice', expiresMs: Infinity })
     expect(
       await open({
-        withHeader,
-        whileValid: () => {
+        authenticateHeader,
+        watchSession: () => {
           throw bug
         }
       })
     ).to.deep.equal({ reported: [bug], reasons: [INTERNAL] })
   })
 
-  it('does not report wrong credentials', async () => {
+  it('does not report invalid credentials as an internal error', async () => {
     expect(
-      await open({ withHeader: () => Promise.reject(weirError('SASL_AUTHENTICATION_FAILED', 'wrong')) })
+      await open({ authenticateHeader: () => Promise.reject(weirError('SASL_AUTHENTICATION_FAILED', 'wrong')) })
     ).to.deep.equal({ reported: [], reasons: ['wrong'] })
   })
 })

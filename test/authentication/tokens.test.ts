@@ -1,4 +1,4 @@
-// Tokens of an identity provider: which are taken, and why others are refused.
+// Tests the verification of bearer tokens from an identity provider.
 
 import { join } from 'node:path'
 
@@ -6,8 +6,8 @@ import { expect } from 'chai'
 import { SignJWT, UnsecuredJWT } from 'jose'
 
 import { noop } from '../../src/base/async.ts'
-import { Logins } from '../../src/authentication/authenticator.ts'
-import { saslExchange } from '../../src/authentication/sasl.ts'
+import { Authenticator } from '../../src/authentication/authenticator.ts'
+import { createSaslExchange } from '../../src/authentication/sasl.ts'
 import { EMPTY_IMAGE } from '../../src/metadata/image.ts'
 import { tokenCheck } from '../../src/os/token-keys.ts'
 import { systemClock, systemRandom, systemTimers } from '../../src/os/system.ts'
@@ -26,13 +26,13 @@ describe('a token', () => {
     check = tokenCheck({ ...RULES, keys: provider.publish(join(newDir(), 'keys.json')) }, PORTS)
   })
 
-  it('names a user until it ends', async () => {
+  it('provides the user name and the expiry time', async () => {
     const checked = await check(await provider.token({ sub: 'alice' }))
     expect(checked).to.include({ user: 'alice' })
     expect((checked as { expiresMs: number }).expiresMs).to.be.within(Date.now() + 3.5e6, Date.now() + 3.7e6)
   })
 
-  it('expires at a whole, safe number of milliseconds, whatever number its claim has', async () => {
+  it('has an expiry time that is a safe integer for any numeric exp claim', async () => {
     for (const [seconds, expiresMs] of [
       [4_102_444_800.0005, 4_102_444_800_000],
       [1e300, Number.MAX_SAFE_INTEGER]
@@ -41,7 +41,7 @@ describe('a token', () => {
     }
   })
 
-  it('is refused when it is false, over, or for somebody else, and the reason has nothing of it', async () => {
+  it('is rejected if it is forged, expired or has invalid claims, without being quoted in the error', async () => {
     const other = await identityProvider()
     const claims = { sub: 'alice', iss: ISSUER, aud: AUDIENCE }
     const publicKey = new TextEncoder().encode(JSON.stringify(provider.jwks.keys[0]))
@@ -65,46 +65,51 @@ describe('a token', () => {
     }
   })
 
-  it('logs in by OAUTHBEARER, for as long as it is good', async () => {
+  it('authenticates an OAUTHBEARER session that lasts until the token expires', async () => {
     const clock = systemClock()
-    const logins = new Logins({
+    const authenticator = new Authenticator({
       image: () => EMPTY_IMAGE,
       random: systemRandom(),
       clock,
       timers: systemTimers(),
       lifetimeMs: 0,
       checkToken: check,
-      onRefused: noop,
+      onFailure: noop,
       acceptsPasswords: false
     })
-    const login = async (message: string) => saslExchange('OAUTHBEARER', logins, systemRandom()).next(message)
+    const authenticate = async (message: string) =>
+      createSaslExchange('OAUTHBEARER', authenticator, systemRandom()).next(message)
     const token = await provider.token({ sub: 'alice' })
-    const step = await login(`n,,\u0001auth=Bearer ${token}\u0001\u0001`)
-    if ('refused' in step) throw new Error(step.refused)
-    expect([step.login!.user, logins.isValid(step.login!)]).to.deep.equal(['alice', true])
-    expect(logins.leftMs(step.login!)).to.be.within(3.5e6, 3.7e6)
+    const step = await authenticate(`n,,\u0001auth=Bearer ${token}\u0001\u0001`)
+    if ('failure' in step) throw new Error(step.failure)
+    expect([step.session!.user, authenticator.isValid(step.session!)]).to.deep.equal(['alice', true])
+    expect(authenticator.remainingMs(step.session!)).to.be.within(3.5e6, 3.7e6)
     for (const wrong of ['', 'n,,', `n,,\u0001auth=Basic ${token}\u0001\u0001`, `n,,\u0001auth=Bearer x\u0001\u0001`]) {
-      expect(await login(wrong), wrong).to.have.property('refused')
+      expect(await authenticate(wrong), wrong).to.have.property('failure')
     }
   })
 
   it('is rejected with an authorization id other than its user', async () => {
-    const logins = new Logins({
+    const authenticator = new Authenticator({
       image: () => EMPTY_IMAGE,
       random: systemRandom(),
       clock: systemClock(),
       timers: systemTimers(),
       lifetimeMs: 0,
       checkToken: check,
-      onRefused: noop,
+      onFailure: noop,
       acceptsPasswords: false
     })
     const token = await provider.token({ sub: 'a,b' })
-    const login = (header: string) =>
-      saslExchange('OAUTHBEARER', logins, systemRandom()).next(`${header}\u0001auth=Bearer ${token}\u0001\u0001`)
+    const authenticate = (header: string) =>
+      createSaslExchange('OAUTHBEARER', authenticator, systemRandom()).next(
+        `${header}\u0001auth=Bearer ${token}\u0001\u0001`
+      )
     for (const header of ['n,a=admin,', 'n,a=admin', 'n,admin,']) {
-      expect(await login(header), header).to.have.property('refused')
+      expect(await authenticate(header), header).to.have.property('failure')
     }
-    for (const header of ['n,,', 'n,a=,', 'n,a=a=2Cb,']) expect(await login(header), header).to.have.property('login')
+    for (const header of ['n,,', 'n,a=,', 'n,a=a=2Cb,']) {
+      expect(await authenticate(header), header).to.have.property('session')
+    }
   })
 })

@@ -199,7 +199,7 @@ describe('the principal of an admin request', () => {
       groups: undefined as never,
       internalTopics: undefined as never,
       transactions: undefined as never,
-      logins: undefined,
+      authenticator: undefined,
       addOrVerifyPartition: () => Promise.resolve(undefined)
     })
     await listener.listen('broker:9092')

@@ -5,7 +5,7 @@ import { readFileSync } from 'node:fs'
 
 import { expect } from 'chai'
 
-import { ACTIONS, actionsOf, FREE_REQUESTS, type Action, type ActionName } from '../../src/access/actions.ts'
+import { ACTIONS, actionsOf, UNRESTRICTED_APIS, type Action, type ActionName } from '../../src/access/actions.ts'
 import { ErrorCode, WeirError } from '../../src/base/error-code.ts'
 import { LocalCluster } from '../../src/cli/local/local-cluster.ts'
 import { connect, readClientFile, type NewAcl, type Weir } from '../../src/client/index.ts'
@@ -105,11 +105,11 @@ describe('permissions', () => {
   it('are written down for each Kafka API and each gRPC method, once for each kind of resource', () => {
     const listed = rows.map(({ request }) => request)
     const kafka = APIS.map(({ name }) => name)
-    expect(kafka.filter((name) => !listed.includes(name) && !FREE_REQUESTS.includes(name))).to.deep.equal([])
+    expect(kafka.filter((name) => !listed.includes(name) && !UNRESTRICTED_APIS.includes(name))).to.deep.equal([])
     expect([...METHODS.keys()].filter((name) => !listed.includes(name))).to.deep.equal([])
-    expect([...listed, ...FREE_REQUESTS].filter((name) => !kafka.includes(name) && !METHODS.has(name))).to.deep.equal(
-      []
-    )
+    expect(
+      [...listed, ...UNRESTRICTED_APIS].filter((name) => !kafka.includes(name) && !METHODS.has(name))
+    ).to.deep.equal([])
     for (const name of METHODS.keys()) expect(actionsOf(`/weir.v1.${name}`), name).to.have.length.within(1, 2)
   })
 
@@ -132,7 +132,9 @@ describe('permissions', () => {
 function outcomeOf(answer: unknown, { isList }: Sample): string {
   if (answer instanceof WeirError) return REFUSALS.has(answer.code) ? 'refused' : 'served'
   if (answer instanceof Error) {
-    return /connection is closed|may not|wants a certificate|certificate of the caller/.test(answer.message)
+    return /connection is closed|may not|not authorized|authentication required|certificate of the caller/.test(
+      answer.message
+    )
       ? 'refused'
       : answer.message
   }

@@ -107,7 +107,7 @@ describe('users with passwords', () => {
     for (const mechanism of ['plain', 'scram-sha-256', 'scram-sha-512'] as const) {
       const sasl = (password: string) => ({ mechanism, username: 'alice', password }) as SASLOptions
       expect(await send(kafka(sasl(PASSWORD))), mechanism).to.equal('sent')
-      expect(await send(kafka(sasl('wrong'))), mechanism).to.match(/no such user/)
+      expect(await send(kafka(sasl('wrong'))), mechanism).to.match(/invalid user name or password/)
     }
     expect(await send(kafka(undefined))).to.not.equal('sent')
   })

@@ -19,8 +19,8 @@ describe('regex subscriptions under ACLs', () => {
       acls: () => image().acls,
       hasMetadata: () => true,
       superUsers: new Set(),
-      allowsUnnamed: false,
-      onRefused: noop,
+      allowsIfNoAclFound: false,
+      onDenied: noop,
       onChange: noop
     })
     isEnforced = true

@@ -201,8 +201,8 @@ describe('an OffsetFetch of more than 1,000 partitions', () => {
     const logged = new Set<string>()
     const access: Access = {
       ...OPEN_ACCESS,
-      may: (_who, _action, name = '') => !names.includes(name),
-      fault: (_who, _action, name = '') => {
+      isAuthorized: (_who, _action, name = '') => !names.includes(name),
+      authorize: (_who, _action, name = '') => {
         if (!names.includes(name)) return undefined
         logged.add(name)
         return fault('TOPIC_AUTHORIZATION_FAILED', 'denied')

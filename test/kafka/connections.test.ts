@@ -5,7 +5,7 @@ import { expect } from 'chai'
 
 import { Quotas } from '../../src/access/quotas.ts'
 import { CloseConnection, Dispatch, handler, NO_RESPONSE, type Handler } from '../../broker/listener/kafka/dispatch.ts'
-import { KafkaListener, type KafkaLimits, type ListenerPlace } from '../../broker/listener/kafka/connections.ts'
+import { KafkaListener, type KafkaLimits, type ListenerConfig } from '../../broker/listener/kafka/connections.ts'
 import { deferred, type Deferred } from '../../src/base/async.ts'
 import { ANONYMOUS, userPrincipal, type Principal } from '../../src/base/principal.ts'
 import { readResponse, writeRequest, type Api } from '../../src/kafka/api.ts'
@@ -92,7 +92,7 @@ interface Bench {
 async function bench(
   limits: Partial<KafkaLimits> = {},
   quotaValues: ReadonlyMap<string, ReadonlyMap<string, string>> = new Map(),
-  place?: ListenerPlace
+  place?: ListenerConfig
 ): Promise<Bench> {
   const time = new FakeTime()
   const logger = new FakeLogger()
@@ -385,7 +385,7 @@ describe('Kafka connections', () => {
     })
 
     it('when somebody who has to log in does not', async () => {
-      const { time, logger, connect } = await bench({}, new Map(), { name: '', needsLogin: true })
+      const { time, logger, connect } = await bench({}, new Map(), { name: '', requiresSasl: true })
       const [peer, silent] = [connect(), connect()]
       peer.send(apiVersions, 1, {})
       await time.advance(9_000)

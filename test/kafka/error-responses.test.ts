@@ -23,12 +23,12 @@ const client = {
   dialled: '127.0.0.1',
   signal: new AbortController().signal,
   clientId: '',
-  isCertified: false,
+  hasClientCertificate: false,
   listener: '',
-  needsLogin: false,
+  requiresSasl: false,
   exchange: undefined,
   onSaslToken: undefined,
-  login: undefined,
+  saslSession: undefined,
   finish: () => {
     /* it stays open */
   },

@@ -24,7 +24,7 @@ export const COORDINATOR_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'broker/group/group-coordinator.ts',
-        find: "visibleDescription(group, (topic) => this.#access.may(who, 'describeTopic', topic))",
+        find: "visibleDescription(group, (topic) => this.#access.isAuthorized(who, 'describeTopic', topic))",
         replace: 'visibleDescription(group, () => true)'
       }
     ]

@@ -46,7 +46,7 @@ async function brokerWith(...logs: readonly (readonly Uint8Array[])[]) {
   }
   await time.advance(100)
   let quotaBytes = 0
-  broker.ports.quotas.use = (_who, _name, bytes) => {
+  broker.ports.quotas.record = (_who, _name, bytes) => {
     quotaBytes += bytes
   }
   const deps = {

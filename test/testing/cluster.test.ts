@@ -68,7 +68,7 @@ describe('startCluster', () => {
     await admin.addPartitions('flights', 4)
     expect(await leaders).to.deep.equal([1, 1])
     const [topic, partition] = await missing
-    expect(topic).to.be.instanceOf(WeirError).with.property('message', 'there is no topic "fligths"')
+    expect(topic).to.be.instanceOf(WeirError).with.property('message', 'topic "fligths" does not exist')
     expect(partition).to.have.property('message', 'topic flights has partitions 0 to 3, not 4')
   })
 

@@ -40,7 +40,7 @@ export class RegexPermissions {
     let bySubscriber = this.#permitted.get(matching)
     if (bySubscriber === undefined) this.#permitted.set(matching, (bySubscriber = new Map<string, readonly string[]>()))
     return getOrCreate(bySubscriber, subscriberKey(member), () =>
-      matching.filter((topic) => this.#access.may(who, 'describeTopic', topic))
+      matching.filter((topic) => this.#access.isAuthorized(who, 'describeTopic', topic))
     )
   }
 }

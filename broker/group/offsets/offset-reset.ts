@@ -1,7 +1,7 @@
 // Groups.ResetOffsets: moves what a group has committed, or says where to it would be moved.
 
 import type { Access } from '../../../src/access/authorizer.ts'
-import { forAllowed } from '../../../src/access/for-allowed.ts'
+import { runAuthorized } from '../../../src/access/batch-authorization.ts'
 import { fault, valueOf, weirError, type Fault, type WeirError } from '../../../src/base/error-code.ts'
 import type { Principal } from '../../../src/base/principal.ts'
 import type { TopicPartition } from '../../../src/base/topic-partition.ts'
@@ -83,11 +83,11 @@ export async function resetOffsets(
   const image = deps.image()
   const { access } = deps
   const places = selected(request, committed, (topic) =>
-    access.may(principal, 'describeTopic', topic) ? (topicByName(image, topic)?.partitions.length ?? 0) : 0
+    access.isAuthorized(principal, 'describeTopic', topic) ? (topicByName(image, topic)?.partitions.length ?? 0) : 0
   )
-  const planned = await forAllowed(places, {
-    faultOf: ({ topic }) => access.fault(principal, 'describeTopic', topic),
-    refused: (place, why): PartitionReset => ({ ...place, fault: why, newOffset: -1 }),
+  const planned = await runAuthorized(places, {
+    authorize: ({ topic }) => access.authorize(principal, 'describeTopic', topic),
+    denied: (place, why): PartitionReset => ({ ...place, fault: why, newOffset: -1 }),
     run: (allowed) => plan(allowed, request, listOffsets)
   })
   const partitions = execute ? await carryOut(deps, { groupId, image }, planned, principal) : planned

@@ -35,7 +35,7 @@ export class StreamMemberRegistry {
       { ...options, memberId, hasReturned: () => this.#members.has(key) && this.#members.get(key) !== member }
     )
     // An unauthorized join is rejected by `run`, and must not displace the member whose id it specifies.
-    if (this.#deps.access.may(caller.principal, 'joinGroup', join.group)) {
+    if (this.#deps.access.isAuthorized(caller.principal, 'joinGroup', join.group)) {
       this.#members.get(key)?.fence()
       this.#members.set(key, member)
     }
@@ -53,7 +53,7 @@ export class StreamMemberRegistry {
     wanted: MemberCommit,
     who: Principal
   ): Promise<Result<readonly CommitAnswer[]>> {
-    const refused = this.#deps.access.fault(who, 'commitOffsets', groupId)
+    const refused = this.#deps.access.authorize(who, 'commitOffsets', groupId)
     if (refused !== undefined) return refuseWith(refused)
     return (
       this.#members.get(keyOf(groupId, memberId))?.commit(wanted, who) ??

@@ -401,7 +401,7 @@ export class StreamMember {
     const topic = this.#deps.image().topics.get(topicId)?.name
     return (
       topic === undefined ||
-      this.#deps.access.may(this.#client.principal, 'describeTopic', topic) ||
+      this.#deps.access.isAuthorized(this.#client.principal, 'describeTopic', topic) ||
       this.#options.join.topics.includes(topic)
     )
   }

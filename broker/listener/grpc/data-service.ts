@@ -289,7 +289,7 @@ async function serveFetch(
   }
   // `fetch` has charged the stored bytes.
   const expansion = (decoder?.bytes ?? 0) - storedBytes
-  if (expansion > 0) deps.quotas.use(caller, quota, expansion)
+  if (expansion > 0) deps.quotas.record(caller, quota, expansion)
   return { partitions }
 }
 

@@ -73,7 +73,7 @@ function endForbidden(deps: FetchDependencies, { caller, session }: Consumer, in
     offset,
     partition: { index, topic }
   } of [...session.subscriptions]) {
-    const refused = deps.access.fault(caller.principal, 'fetch', topic)
+    const refused = deps.access.authorize(caller.principal, 'fetch', topic)
     if (refused === undefined) continue
     session.remove(id)
     incoming.send({ partitions: [refusal(id, { topic, partition: index, offset }, refused)] })
@@ -134,7 +134,7 @@ function open(
     const hadCredit = credit.bytes > 0
     const expansion = (push.decoded?.bytes ?? 0) - push.bytes.length
     credit.bytes -= expansion
-    if (expansion > 0) deps.quotas.use(caller, 'consumer_byte_rate', expansion)
+    if (expansion > 0) deps.quotas.record(caller, 'consumer_byte_rate', expansion)
     if (!hadCredit && credit.bytes > 0) session.replenished()
     return push
   }

@@ -54,7 +54,7 @@ export function logService(deps: BrokerServiceDependencies): readonly Handler[] 
     }),
     unary(methods.data.describeLogDir, (_request, { principal }) => describeLogDir(deps, principal)),
     unary(methods.data.describeStaticConfig, (_request, { principal }) => {
-      const refused = deps.access.fault(principal, 'describeClusterConfigs')
+      const refused = deps.access.authorize(principal, 'describeClusterConfigs')
       return refused !== undefined
         ? Promise.reject(new WeirError(refused))
         : Promise.resolve({

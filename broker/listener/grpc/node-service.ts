@@ -31,7 +31,7 @@ export interface NodeServiceDependencies {
 export function nodeService(deps: NodeServiceDependencies): readonly Handler[] {
   return [
     unary(methods.node.describeNode, (_request, { principal }) => {
-      const refused = deps.access.fault(principal, 'describeCluster')
+      const refused = deps.access.authorize(principal, 'describeCluster')
       return refused === undefined ? Promise.resolve(describeNode(deps)) : Promise.reject(new WeirError(refused))
     })
   ]

@@ -87,7 +87,7 @@ export class ProduceIntake {
     const { quotas } = this.#deps
     const bytes = sizeOf(request)
     const reservedBytes = quotas.isEmpty ? 0 : bytes
-    quotas.use(caller, 'producer_byte_rate', reservedBytes)
+    quotas.record(caller, 'producer_byte_rate', reservedBytes)
     // Small requests share turns. At one for each turn, the backlog of a busy connection would never end.
     const ownWork = work + bytes / COMPRESSED_BYTES_PER_WORK
     const sharedWork = (earlier?.turnWork ?? 0) + ownWork
@@ -96,7 +96,7 @@ export class ProduceIntake {
       this.#appendInTurns(caller, request, { nowMs, isLarge, startsTurn })
     )
     const last = appended.then(noop, noop).then(() => {
-      quotas.use(caller, 'producer_byte_rate', -reservedBytes)
+      quotas.record(caller, 'producer_byte_rate', -reservedBytes)
       if (this.#backlogByPeer.get(peer)?.last === last) this.#backlogByPeer.delete(peer)
     })
     this.#backlogByPeer.set(peer, { last, turnWork: startsTurn ? ownWork : sharedWork })

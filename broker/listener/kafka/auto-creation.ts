@@ -24,7 +24,9 @@ export class AutoCreation {
   /** Why a missing topic was not made for `who`. */
   fault(name: string, who: Principal): Fault | undefined {
     const { access, enabled } = this.#deps
-    return enabled && !this.#deps.image().topicIdByName.has(name) ? access.fault(who, 'createTopic', name) : undefined
+    return enabled && !this.#deps.image().topicIdByName.has(name)
+      ? access.authorize(who, 'createTopic', name)
+      : undefined
   }
 
   /**
@@ -39,7 +41,7 @@ export class AutoCreation {
         !this.#deps.image().topicIdByName.has(name) &&
         topicNameFault(name) === undefined &&
         !isInternalTopic(name) &&
-        this.#deps.access.may(principal, 'createTopic', name)
+        this.#deps.access.isAuthorized(principal, 'createTopic', name)
     )
     const missing = names.filter((_name, index) => isMissing[index]!)
     if (!this.#deps.enabled || missing.length === 0) return

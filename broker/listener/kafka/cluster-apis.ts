@@ -45,7 +45,7 @@ export function clusterHandlers(deps: ClusterDependencies): readonly Handler[] {
         controllerId: deps.brokerId,
         topics,
         clusterAuthorizedOperations: request.includeClusterAuthorizedOperations
-          ? deps.access.operations(client.principal, 'CLUSTER')
+          ? deps.access.authorizedOperations(client.principal, 'CLUSTER')
           : NOT_ASKED
       }
     }),
@@ -63,7 +63,7 @@ export function clusterHandlers(deps: ClusterDependencies): readonly Handler[] {
           ...endpoint
         })),
         clusterAuthorizedOperations: includeClusterAuthorizedOperations
-          ? deps.access.operations(client.principal, 'CLUSTER')
+          ? deps.access.authorizedOperations(client.principal, 'CLUSTER')
           : NOT_ASKED
       }
     }),
@@ -92,7 +92,7 @@ async function topicsOf(
   const { access, autoCreation } = deps
   const wanted = request.topics === null ? null : await distinctLookups(request.topics, version, mapPaced)
   const operationsOn = (name: string) =>
-    request.includeTopicAuthorizedOperations ? access.operations(principal, 'TOPIC', name) : NOT_ASKED
+    request.includeTopicAuthorizedOperations ? access.authorizedOperations(principal, 'TOPIC', name) : NOT_ASKED
   if (wanted === null || (version === 0 && wanted.length === 0)) {
     const image = deps.image()
     return visibleTopics(access, principal, image).map((topic) => topicMetadata(image, topic, operationsOn(topic.name)))
@@ -111,7 +111,7 @@ async function topicsOf(
     if (found.ok) return topicMetadata(image, found.value, operationsOn(found.value.name))
     // An id tells nobody that there is such a topic.
     if (name === null) return { name, topicId, partitions: [], errorCode: ErrorCode.UNKNOWN_TOPIC_ID }
-    const hidden = topicNameFault(name) === undefined ? found.fault : access.fault(principal, 'describeTopic', name)
+    const hidden = topicNameFault(name) === undefined ? found.fault : access.authorize(principal, 'describeTopic', name)
     if (hidden?.code === ErrorCode.TOPIC_AUTHORIZATION_FAILED) {
       return { name, topicId, partitions: [], errorCode: hidden.code }
     }
@@ -211,7 +211,7 @@ async function topicPartitions(
   const visible: string[] = []
   // Every page names all of the topics that the caller may not describe.
   await mapPaced(wanted, (name) => {
-    const refused = access.fault(who, 'describeTopic', name)
+    const refused = access.authorize(who, 'describeTopic', name)
     if (refused === undefined) visible.push(name)
     else topics.push({ errorCode: refused.code, name, topicId: NO_UUID, partitions: [] })
   })
@@ -220,7 +220,7 @@ async function topicPartitions(
     if (left === 0) nextCursor ??= { topicName: name, partitionIndex: 0 }
     if (nextCursor !== null) return
     const found = findTopic(access, who, image, name)
-    const topicAuthorizedOperations = access.operations(who, 'TOPIC', name)
+    const topicAuthorizedOperations = access.authorizedOperations(who, 'TOPIC', name)
     if (!found.ok) {
       const errorCode = topicNameFault(name)?.code ?? found.fault.code
       topics.push({ errorCode, name, topicId: NO_UUID, partitions: [], topicAuthorizedOperations })

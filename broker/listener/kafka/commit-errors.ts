@@ -20,7 +20,7 @@ export function partitionError(
   entry: Pick<OffsetToCommit, 'topic' | 'partition'>,
   action: ActionName = 'fetch'
 ): number | undefined {
-  return deps.access.may(who, action, entry.topic)
+  return deps.access.isAuthorized(who, action, entry.topic)
     ? checkPartitionExists(deps.image(), entry)?.code
     : ErrorCode.TOPIC_AUTHORIZATION_FAILED
 }

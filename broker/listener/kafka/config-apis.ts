@@ -113,7 +113,7 @@ async function forEachResource<R extends Resource, A, Out>(
 function descriptionFault({ access }: AdminDependencies, { principal }: Client, resource: Resource): Fault | undefined {
   if (resource.resourceType !== TOPIC_RESOURCE) return typeFault(resource)
   const invalid = topicNameFault(resource.resourceName)
-  return invalid && (access.fault(principal, 'describeTopicConfigs', resource.resourceName) ?? invalid)
+  return invalid && (access.authorize(principal, 'describeTopicConfigs', resource.resourceName) ?? invalid)
 }
 
 function typeFault({ resourceType }: Resource): Fault | undefined {
@@ -247,7 +247,7 @@ function alterationFault(deps: AdminDependencies, client: Client, resource: Alte
       : topicNameFault(resource.resourceName)
   const wrong =
     noList === undefined ? invalid : fault('INVALID_CONFIG', `${noList.name} is not a list`, 'set it instead')
-  return wrong && (deps.access.fault(client.principal, 'alterTopicConfigs', resource.resourceName) ?? wrong)
+  return wrong && (deps.access.authorize(client.principal, 'alterTopicConfigs', resource.resourceName) ?? wrong)
 }
 
 function mayBeEmpty({ resourceType }: Resource, name: string): boolean {

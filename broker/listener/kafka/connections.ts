@@ -8,7 +8,7 @@ import type { Quotas } from '../../../src/access/quotas.ts'
 import { Fifo } from '../../../src/base/fifo.ts'
 import { AUTHENTICATION_ENDED, userPrincipal, type Principal } from '../../../src/base/principal.ts'
 import { ErrorBoundary, type BoundaryDependencies } from '../../../src/error-boundary.ts'
-import type { Login } from '../../../src/authentication/authenticator.ts'
+import type { AuthenticatedSession } from '../../../src/authentication/authenticator.ts'
 import type { SaslExchange } from '../../../src/authentication/sasl.ts'
 import type {
   Clock,
@@ -17,7 +17,7 @@ import type {
   LogFields,
   Logger,
   Metrics,
-  Protection,
+  TlsMode,
   Tcp,
   TcpListener,
   Timer
@@ -67,20 +67,20 @@ export interface KafkaListenerDependencies extends BoundaryDependencies {
   readonly dispatch: Dispatch
   readonly quotas: Quotas
   /** Whether the credentials behind a login were changed or removed. */
-  isRevoked(login: Login): boolean
+  isRevoked(session: AuthenticatedSession): boolean
 }
 
 /** One of the addresses at which a broker listens. */
-export interface ListenerPlace {
+export interface ListenerConfig {
   /** Clients are told the addresses of the same name at other brokers. */
   readonly name: string
   /** Of its connections; undefined: as all of the node. */
-  readonly protection?: Protection
+  readonly tlsMode?: TlsMode
   /** Whether clients without a certificate have to log in. */
-  readonly needsLogin: boolean
+  readonly requiresSasl: boolean
 }
 
-const ANYWHERE: ListenerPlace = { name: '', needsLogin: false }
+const ANYWHERE: ListenerConfig = { name: '', requiresSasl: false }
 
 export class KafkaListener {
   readonly deps: KafkaListenerDependencies
@@ -99,9 +99,9 @@ export class KafkaListener {
    * Accepts connections, and reads from them once `serve` was called. Resolves with the bound host:port. Rejects with
    * NetworkError.
    */
-  async listen(address: string, place: ListenerPlace = ANYWHERE): Promise<string> {
-    const { protection } = place
-    const listener = await this.deps.tcp.listen(address, (connection) => this.#accept(connection, place), protection)
+  async listen(address: string, place: ListenerConfig = ANYWHERE): Promise<string> {
+    const { tlsMode } = place
+    const listener = await this.deps.tcp.listen(address, (connection) => this.#accept(connection, place), tlsMode)
     this.#listeners.push(listener)
     if (this.#timeoutCheck === undefined) this.#scheduleTimeoutCheck()
     return listener.address
@@ -142,7 +142,7 @@ export class KafkaListener {
     await Promise.all(this.#listeners.map((listener) => listener.close()))
   }
 
-  #accept(connection: Connection, place: ListenerPlace): ConnectionHandlers {
+  #accept(connection: Connection, place: ListenerConfig): ConnectionHandlers {
     const client = new ClientConnection(this, connection, place)
     const { boundary } = client
     boundary.run(() => {
@@ -176,7 +176,7 @@ export class KafkaListener {
     } else if (reason === undefined) {
       this.#clients.add(client)
       metrics.gauge('weir_kafka_connections', this.#clients.size)
-      quotas.use(client, 'connection_creation_rate', 1)
+      quotas.record(client, 'connection_creation_rate', 1)
       client.throttle(quotas.delayMs(client, 'connection_creation_rate'))
     } else {
       client.abort('too many connections, or too late', { reason })
@@ -232,11 +232,11 @@ class ClientConnection implements ConnectionHandlers, Client {
   readonly boundary: ErrorBoundary
   clientId = ''
   readonly listener: string
-  readonly needsLogin: boolean
+  readonly requiresSasl: boolean
   exchange: SaslExchange | undefined
   throttledSinceMs: number | undefined
   onSaslToken: Client['onSaslToken']
-  #login: Login | undefined
+  #login: AuthenticatedSession | undefined
   #principal: Principal
   readonly openedMs: number
   closedMs = Infinity
@@ -265,12 +265,12 @@ class ClientConnection implements ConnectionHandlers, Client {
   #idleSinceMs: number
   #frameSinceMs: number
 
-  constructor(listener: KafkaListener, connection: Connection, { name, needsLogin }: ListenerPlace) {
+  constructor(listener: KafkaListener, connection: Connection, { name, requiresSasl: needsLogin }: ListenerConfig) {
     this.boundary = new ErrorBoundary(listener.deps, { peer: connection.peer }, () => {
       this.abort('internal error')
     })
     this.listener = name
-    this.needsLogin = needsLogin
+    this.requiresSasl = needsLogin
     this.#listener = listener
     this.#connection = connection
     this.#principal = connection.principal
@@ -282,18 +282,18 @@ class ClientConnection implements ConnectionHandlers, Client {
   get principal(): Principal {
     return this.#principal
   }
-  get login(): Login | undefined {
+  get saslSession(): AuthenticatedSession | undefined {
     return this.#login
   }
-  set login(login: Login | undefined) {
-    this.#login = login
-    if (login !== undefined) this.#principal = userPrincipal(login.user, this.peer)
+  set saslSession(session: AuthenticatedSession | undefined) {
+    this.#login = session
+    if (session !== undefined) this.#principal = userPrincipal(session.user, this.peer)
   }
   get peer(): string {
     return this.#connection.peer
   }
-  get isCertified(): boolean {
-    return this.#connection.isCertified === true
+  get hasClientCertificate(): boolean {
+    return this.#connection.hasClientCertificate === true
   }
   get dialled(): string {
     return this.#connection.dialled
@@ -389,7 +389,7 @@ class ClientConnection implements ConnectionHandlers, Client {
   }
 
   get #mustAuthenticate(): boolean {
-    return this.needsLogin && !this.isCertified && this.login === undefined
+    return this.requiresSasl && !this.hasClientCertificate && this.saslSession === undefined
   }
 
   /** Whether the next frame is too large for a client that has yet to authenticate, or is re-authenticating. */
@@ -510,9 +510,9 @@ class ClientConnection implements ConnectionHandlers, Client {
       return
     }
     // As in Kafka, an expired session may re-authenticate: only another request closes its connection.
-    if (this.login !== undefined && this.#listener.deps.isRevoked(this.login)) {
+    if (this.saslSession !== undefined && this.#listener.deps.isRevoked(this.saslSession)) {
       this.endAuthentication()
-      return this.abort('credentials changed or removed', { user: this.login.user })
+      return this.abort('credentials changed or removed', { user: this.saslSession.user })
     }
     if (this.#slots.length > 0) return
     if (this.#mustAuthenticate && nowMs - this.openedMs > LOGIN_MS) {

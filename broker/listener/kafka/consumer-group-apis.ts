@@ -62,7 +62,7 @@ export function consumerGroupHandlers(deps: ConsumerGroupDependencies): readonly
           ...group,
           authorizedOperations:
             request.includeAuthorizedOperations && group.errorCode === 0
-              ? access.operations(principal, 'GROUP', groupId)
+              ? access.authorizedOperations(principal, 'GROUP', groupId)
               : NOT_ASKED
         }
       })

@@ -20,7 +20,7 @@ import { apiVersions } from '../../../src/kafka/messages/cluster-messages.ts'
 import { fetch, produce } from '../../../src/kafka/messages/record-messages.ts'
 import type { Received, Sent, Shape } from '../../../src/kafka/schema.ts'
 import type { Sliced } from '../../../src/kafka/sliced-codec.ts'
-import type { Login } from '../../../src/authentication/authenticator.ts'
+import type { AuthenticatedSession } from '../../../src/authentication/authenticator.ts'
 import type { SaslExchange } from '../../../src/authentication/sasl.ts'
 import type { Clock, Ports, Timers } from '../../../src/ports.ts'
 import { messageOf } from './admin-requests.ts'
@@ -37,16 +37,16 @@ export interface Client {
   /** Name of the listener at which it came; empty = it has none. */
   readonly listener: string
   /** Whether it has to log in unless it has a certificate. */
-  readonly needsLogin: boolean
+  readonly requiresSasl: boolean
   /** Aborted when the connection is closed. */
   readonly signal: AbortSignal
   /** As the last request named it; empty = it has none. */
   clientId: string
   /** Whether it has shown a certificate of a trusted authority. */
-  readonly isCertified: boolean
+  readonly hasClientCertificate: boolean
   /** The login under way, and the last one that succeeded. */
   exchange: SaslExchange | undefined
-  login: Login | undefined
+  saslSession: AuthenticatedSession | undefined
   /** Set after SaslHandshake v0 until authentication ends. Meanwhile frames are SASL tokens, not requests. */
   onSaslToken: ((token: Uint8Array) => Promise<DispatchResult>) | undefined
   /** Since when its fetches have had no records while it was above its quota, monotonic ms. */
@@ -222,7 +222,7 @@ export class Dispatch {
     try {
       const running = run(request as never, call)
       const tookMs = this.#deps.clock.monotonicMs() - startedMs
-      if (meter === undefined) this.#deps.quotas.use(client, 'request_percentage', tookMs / MS_PER_PERCENT)
+      if (meter === undefined) this.#deps.quotas.record(client, 'request_percentage', tookMs / MS_PER_PERCENT)
       const result = await running
       meter?.charge()
       const encoded = encode(api, header, this.#throttled(api, client, result), call, call.whenSent)

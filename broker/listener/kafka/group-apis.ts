@@ -71,7 +71,7 @@ function findCoordinatorHandler(deps: GroupDependencies): Handler {
       const found =
         kind === undefined
           ? fault('INVALID_REQUEST', `key type ${keyType}: groups are 0, transactions 1`)
-          : (deps.access.fault(client.principal, kind.action, id) ??
+          : (deps.access.authorize(client.principal, kind.action, id) ??
             coordinatorOf(deps.image(), id, kind.topic, endpoints))
       return 'nodeId' in found
         ? { key: id, ...found, errorCode: 0, errorMessage: null }
@@ -115,7 +115,7 @@ function memberHandlers({ access, groups }: GroupDependencies): readonly Handler
     handler(syncGroup, async (request, call) => {
       const { assignments, protocolName, protocolType } = request
       const isUnnamed = call.version >= NAMED_PROTOCOL_FROM && (protocolType === null || protocolName === null)
-      if (isUnnamed && access.may(call.client.principal, 'joinGroup', request.groupId)) {
+      if (isUnnamed && access.isAuthorized(call.client.principal, 'joinGroup', request.groupId)) {
         return { errorCode: ErrorCode.INCONSISTENT_GROUP_PROTOCOL, assignment: NO_BYTES }
       }
       const synced = await groups.sync(
@@ -181,7 +181,7 @@ function adminHandlers({ access, groups }: GroupDependencies): readonly Handler[
           ...group,
           authorizedOperations:
             request.includeAuthorizedOperations && group.errorCode === 0
-              ? access.operations(principal, 'GROUP', groupId)
+              ? access.authorizedOperations(principal, 'GROUP', groupId)
               : NOT_ASKED
         }
       })

@@ -3,7 +3,7 @@
 import type { Access } from '../../../src/access/authorizer.ts'
 import type { Quotas } from '../../../src/access/quotas.ts'
 import type { BrokerConfig } from '../../../src/config/keys.ts'
-import type { Logins } from '../../../src/authentication/authenticator.ts'
+import type { Authenticator } from '../../../src/authentication/authenticator.ts'
 import { mechanismsOf } from '../../../src/authentication/sasl.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
 import type { Ports } from '../../../src/ports.ts'
@@ -52,7 +52,7 @@ export interface HandlerDependencies {
   readonly calls: AdminCalls
   readonly image: () => MetadataImage
   /** Undefined when nobody needs to log in. */
-  readonly logins: Logins | undefined
+  readonly authenticator: Authenticator | undefined
 }
 
 export function kafkaListener(deps: HandlerDependencies): KafkaListener {
@@ -68,7 +68,7 @@ export function kafkaListener(deps: HandlerDependencies): KafkaListener {
     calls,
     image,
     addOrVerifyPartition,
-    logins,
+    authenticator,
     transactions
   } = deps
   const { tcp, clock, timers, random, logger, metrics, onInternalError } = ports
@@ -99,13 +99,13 @@ export function kafkaListener(deps: HandlerDependencies): KafkaListener {
       connectionsPerAddress: config['max.connections.per.ip'],
       idleMs: config['connections.max.idle.ms']
     },
-    isRevoked: (login) => logins?.isRevoked(login) === true,
+    isRevoked: (session) => authenticator?.isRevoked(session) === true,
     dispatch: new Dispatch(
       [
         ...saslHandlers(
-          logins === undefined
+          authenticator === undefined
             ? undefined
-            : { logins, random, mechanisms: mechanismsOf(config['sasl.enabled.mechanisms']) }
+            : { authenticator, random, mechanisms: mechanismsOf(config['sasl.enabled.mechanisms']) }
         ),
         produceHandler(data),
         fetchHandler({
@@ -138,7 +138,7 @@ export function kafkaListener(deps: HandlerDependencies): KafkaListener {
         clock,
         timers,
         quotas,
-        faultOf: (api, client) => loginFault(logins, api, client),
+        faultOf: (api, client) => loginFault(authenticator, api, client),
         checkLimits: requestLimits(config['group.max.size'])
       }
     )

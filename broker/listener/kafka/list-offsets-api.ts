@@ -26,7 +26,7 @@ export function listOffsetsHandler(deps: LookupDependencies): Handler {
     topics: await mapPaced(await merged(topics, mapPaced), async ([name, partitions]) => ({
       name,
       partitions: await mapPaced(partitions, async ([partitionIndex, wanted]) => {
-        const refused = deps.access.fault(client.principal, 'findOffsets', name)
+        const refused = deps.access.authorize(client.principal, 'findOffsets', name)
         const found =
           refused !== undefined
             ? refuseWith(refused)

@@ -64,7 +64,7 @@ export function offsetHandlers(deps: OffsetDependencies): readonly Handler[] {
         offsets: reduced.partitions
       })
       const denied =
-        committed.ok || deps.access.may(client.principal, 'commitOffsets', request.groupId)
+        committed.ok || deps.access.isAuthorized(client.principal, 'commitOffsets', request.groupId)
           ? undefined
           : committed.fault.code
       const codes = commitErrors(deps, client.principal, reduced.partitions, committed)

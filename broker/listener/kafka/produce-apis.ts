@@ -161,7 +161,7 @@ function checkTransactionalId(
   const refused =
     transactionalId === null
       ? MISSING_TRANSACTIONAL_ID
-      : access.fault(who, 'addPartitionsToTransaction', transactionalId)
+      : access.authorize(who, 'addPartitionsToTransaction', transactionalId)
   if (refused !== undefined) throw new WeirError(refused)
 }
 

@@ -1,6 +1,6 @@
 // Charges the turns of the event loop that a request takes to its client's request_percentage quota.
 
-import type { Quotas, Usage } from '../../../src/access/quotas.ts'
+import type { Quotas, QuotaClient } from '../../../src/access/quotas.ts'
 import type { Clock, Timer, Timers } from '../../../src/ports.ts'
 
 /** One percent of a second. */
@@ -15,11 +15,11 @@ interface MeterDependencies {
 /** The timers of one request. What `soon` runs is charged, including the promise callbacks that follow from it. */
 export class RequestMeter implements Timers {
   readonly #deps: MeterDependencies
-  readonly #client: Usage
+  readonly #client: QuotaClient
   /** Undefined between the turns of the request. */
   #chargedUntilMs: number | undefined
 
-  constructor(deps: MeterDependencies, client: Usage) {
+  constructor(deps: MeterDependencies, client: QuotaClient) {
     this.#deps = deps
     this.#client = client
   }
@@ -48,7 +48,7 @@ export class RequestMeter implements Timers {
   charge(): void {
     if (this.#chargedUntilMs === undefined) return
     const nowMs = this.#deps.clock.monotonicMs()
-    this.#deps.quotas.use(this.#client, 'request_percentage', (nowMs - this.#chargedUntilMs) / MS_PER_PERCENT)
+    this.#deps.quotas.record(this.#client, 'request_percentage', (nowMs - this.#chargedUntilMs) / MS_PER_PERCENT)
     this.#chargedUntilMs = nowMs
   }
 }

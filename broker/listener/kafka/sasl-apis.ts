@@ -3,8 +3,8 @@
 import { ErrorCode, WeirError } from '../../../src/base/error-code.ts'
 import type { Api } from '../../../src/kafka/api.ts'
 import { apiVersions, saslAuthenticate, saslHandshake } from '../../../src/kafka/messages/cluster-messages.ts'
-import type { Logins } from '../../../src/authentication/authenticator.ts'
-import { saslExchange, type Mechanism } from '../../../src/authentication/sasl.ts'
+import type { Authenticator } from '../../../src/authentication/authenticator.ts'
+import { createSaslExchange, type SaslMechanism } from '../../../src/authentication/sasl.ts'
 import type { Random } from '../../../src/ports.ts'
 import { CloseConnection, handler, NO_RESPONSE, type Client, type DispatchResult, type Handler } from './dispatch.ts'
 
@@ -12,8 +12,8 @@ const NOTHING = new Uint8Array(0)
 const BEFORE_LOGIN: ReadonlySet<number> = new Set([apiVersions.key, saslHandshake.key, saslAuthenticate.key])
 
 export interface SaslDependencies {
-  readonly logins: Logins
-  readonly mechanisms: readonly Mechanism[]
+  readonly authenticator: Authenticator
+  readonly mechanisms: readonly SaslMechanism[]
   readonly random: Random
 }
 
@@ -22,7 +22,7 @@ export function saslHandlers(deps: SaslDependencies | undefined): readonly Handl
   if (deps === undefined) {
     return [handler(saslHandshake, () => ({ errorCode: ErrorCode.ILLEGAL_SASL_STATE, mechanisms: [] }))]
   }
-  const { logins, mechanisms, random } = deps
+  const { authenticator, mechanisms, random } = deps
   return [
     handler(saslHandshake, ({ mechanism: wanted }, { client, version }) => {
       if (client.exchange !== undefined) {
@@ -34,33 +34,38 @@ export function saslHandlers(deps: SaslDependencies | undefined): readonly Handl
         client.finish()
         return { errorCode: ErrorCode.UNSUPPORTED_SASL_MECHANISM, mechanisms }
       }
-      client.exchange = saslExchange(mechanism, logins, random)
-      if (version === 0) client.onSaslToken = (token) => authenticateWithBareToken(logins, client, token)
+      client.exchange = createSaslExchange(mechanism, authenticator, random)
+      if (version === 0) client.onSaslToken = (token) => authenticateWithBareToken(authenticator, client, token)
       return { errorCode: 0, mechanisms }
     }),
-    handler(saslAuthenticate, ({ authBytes }, { client }) => authenticate(logins, client, authBytes))
+    handler(saslAuthenticate, ({ authBytes }, { client }) => authenticate(authenticator, client, authBytes))
   ]
 }
 
 /** Passes one token of the client to its SASL exchange. */
-async function authenticate(logins: Logins, client: Client, token: Uint8Array) {
+async function authenticate(authenticator: Authenticator, client: Client, token: Uint8Array) {
   const { exchange } = client
   if (exchange === undefined) return refused(client, ErrorCode.ILLEGAL_SASL_STATE, 'SaslHandshake comes first')
   const step = await exchange.next(Buffer.from(token).toString()).catch(closeIfRetriable)
   if (step instanceof CloseConnection) return step
-  if ('refused' in step) {
-    logins.refuse(step.user, client.peer, step.refused)
-    return refused(client, ErrorCode.SASL_AUTHENTICATION_FAILED, step.refused)
+  if ('failure' in step) {
+    authenticator.reportFailure(step.user, client.peer, step.failure)
+    return refused(client, ErrorCode.SASL_AUTHENTICATION_FAILED, step.failure)
   }
-  const { answer, login } = step
-  if (login === undefined) return { errorCode: 0, errorMessage: null, authBytes: Buffer.from(answer) }
+  const { response: answer, session } = step
+  if (session === undefined) return { errorCode: 0, errorMessage: null, authBytes: Buffer.from(answer) }
   client.exchange = undefined
   // A login may be renewed, but not passed on to somebody else.
-  if (client.login !== undefined && client.login.user !== login.user) {
+  if (client.saslSession !== undefined && client.saslSession.user !== session.user) {
     return refused(client, ErrorCode.SASL_AUTHENTICATION_FAILED, 'a connection keeps its user')
   }
-  client.login = login
-  return { errorCode: 0, errorMessage: null, authBytes: Buffer.from(answer), sessionLifetimeMs: logins.leftMs(login) }
+  client.saslSession = session
+  return {
+    errorCode: 0,
+    errorMessage: null,
+    authBytes: Buffer.from(answer),
+    sessionLifetimeMs: authenticator.remainingMs(session)
+  }
 }
 
 /** Clients treat every error code of SaslAuthenticate as final, but connect again after a closed connection. */
@@ -70,8 +75,12 @@ function closeIfRetriable(error: unknown): CloseConnection {
 }
 
 /** After SaslHandshake v0 a token has only a length prefix. There is no error code: a failure closes the connection. */
-async function authenticateWithBareToken(logins: Logins, client: Client, token: Uint8Array): Promise<DispatchResult> {
-  const result = await authenticate(logins, client, token)
+async function authenticateWithBareToken(
+  authenticator: Authenticator,
+  client: Client,
+  token: Uint8Array
+): Promise<DispatchResult> {
+  const result = await authenticate(authenticator, client, token)
   if (result instanceof CloseConnection) return result
   const { authBytes, errorCode } = result
   if (errorCode !== 0) return NO_RESPONSE
@@ -87,14 +96,18 @@ function refused(client: Client, errorCode: number, errorMessage: string) {
 }
 
 /** Why `client` may not send this request, and has its connection closed; undefined when it may. */
-export function loginFault(logins: Logins | undefined, { key, name }: Api, client: Client): string | undefined {
-  if (logins === undefined || BEFORE_LOGIN.has(key)) return undefined
-  if (client.login === undefined) {
-    return !client.needsLogin || client.isCertified
+export function loginFault(
+  authenticator: Authenticator | undefined,
+  { key, name }: Api,
+  client: Client
+): string | undefined {
+  if (authenticator === undefined || BEFORE_LOGIN.has(key)) return undefined
+  if (client.saslSession === undefined) {
+    return !client.requiresSasl || client.hasClientCertificate
       ? undefined
       : `${name} before a login: set sasl.mechanism, and security.protocol=SASL_SSL`
   }
-  if (logins.isValid(client.login)) return undefined
+  if (authenticator.isValid(client.saslSession)) return undefined
   client.endAuthentication()
-  return `authentication of user ${JSON.stringify(client.login.user)} expired or was revoked`
+  return `authentication of user ${JSON.stringify(client.saslSession.user)} expired or was revoked`
 }

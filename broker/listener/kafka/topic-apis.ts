@@ -79,7 +79,7 @@ async function create(
     byName,
     ([name, topic]) => {
       if (!topic.ok) return { name, configs: [], ...errorFields(topic.fault) }
-      const showsConfigs = deps.access.may(caller.principal, 'describeTopicConfigs', name)
+      const showsConfigs = deps.access.isAuthorized(caller.principal, 'describeTopicConfigs', name)
       const created = createdAs(made, indexes.get(name)!, topic.value, showsConfigs)
       // Kafka returns the id that the topic would have had.
       const hasId = validateOnly && created.errorCode === 0
@@ -124,7 +124,7 @@ function checked(
   if (converted.ok) return converted
   const { name, configs } = topic
   return refuseWith(
-    access.fault(principal, 'createTopic', name) ??
+    access.authorize(principal, 'createTopic', name) ??
       topicNameFault(name) ??
       (image().topicIdByName.has(name) ? fault('TOPIC_ALREADY_EXISTS', `topic ${name} exists`) : undefined) ??
       existing.check(name) ??
@@ -237,7 +237,7 @@ async function remove(
       continue
     }
     const nameOfId = topics.get(topicId)?.name
-    if (nameOfId !== undefined && access.fault(caller.principal, 'describeTopic', nameOfId) !== undefined) {
+    if (nameOfId !== undefined && access.authorize(caller.principal, 'describeTopic', nameOfId) !== undefined) {
       refused.push({ name, topicId, ...errorFields(hiddenTopicIdFault(topicId)) })
       continue
     }
@@ -266,7 +266,7 @@ async function remove(
       if (
         outcome.errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED &&
         !topicIdByName.has(key) &&
-        access.may(caller.principal, 'describeTopic', key)
+        access.isAuthorized(caller.principal, 'describeTopic', key)
       ) {
         return { name: key, topicId, ...errorFields(fault('UNKNOWN_TOPIC_OR_PARTITION', `there is no topic ${key}`)) }
       }

@@ -70,8 +70,8 @@ export function transactionHandlers(deps: TransactionApiDependencies): readonly 
       await deps.internalTopics.ensure(OFFSETS_TOPIC)
       const place = coordinatorPartition(deps.image(), OFFSETS_TOPIC, groupId)
       const refused =
-        deps.access.fault(who, 'addOffsetsToTransaction', transactionalId) ??
-        deps.access.fault(who, 'joinGroup', groupId) ??
+        deps.access.authorize(who, 'addOffsetsToTransaction', transactionalId) ??
+        deps.access.authorize(who, 'joinGroup', groupId) ??
         (place === undefined ? NO_GROUPS : await transactions.addOffsets(transactionalId, producer, place, who))
       return { errorCode: refused?.code ?? 0 }
     }),
@@ -106,8 +106,8 @@ export function transactionHandlers(deps: TransactionApiDependencies): readonly 
       const reduced = await reducePartitions(offsets, (one) => partitionError(deps, who, one), mapPaced)
       const commit = { ...request, retentionTimeMs: -1, isTxnOffsetCommit: true, offsets: reduced.partitions }
       const denied =
-        deps.access.fault(who, 'commitInTransaction', transactionalId) ??
-        deps.access.fault(who, 'commitOffsets', request.groupId)
+        deps.access.authorize(who, 'commitInTransaction', transactionalId) ??
+        deps.access.authorize(who, 'commitOffsets', request.groupId)
       // Without a valid partition the request must not begin a transaction.
       const ownErrors = commit.offsets.map((offset) => partitionError(deps, who, offset))
       const transaction = { transactionalId, verifyOnly: version < RAISING_FROM, producerId, producerEpoch }
@@ -118,7 +118,7 @@ export function transactionHandlers(deps: TransactionApiDependencies): readonly 
             ? commit.offsets.map(
                 ({ topic }, index) =>
                   // Unlike `partitionError`, this logs a denial.
-                  deps.access.fault(who, 'fetch', topic)?.code ?? ownErrors[index]
+                  deps.access.authorize(who, 'fetch', topic)?.code ?? ownErrors[index]
               )
             : commitErrors(
                 deps,

@@ -2,43 +2,43 @@
 
 import { weirError, type Fault } from '../base/error-code.ts'
 
-export interface Allowing<Item, Out> {
+export interface BatchAuthorization<Item, Out> {
   /** Returns an error if the caller is not authorized to access the item. */
-  readonly faultOf: (item: Item) => Fault | undefined
-  readonly refused: (item: Item, why: Fault) => Out
+  readonly authorize: (item: Item) => Fault | undefined
+  readonly denied: (item: Item, error: Fault) => Out
   /** Executes the authorized items. Must return one result per item, in the same order. */
   readonly run: (allowed: readonly Item[]) => Promise<readonly Out[]>
 }
 
 /** Runs the authorized items and returns one result for each of `items`, in the same order. */
-export async function forAllowed<Item, Out>(
+export async function runAuthorized<Item, Out>(
   items: readonly Item[],
-  { faultOf, refused, run }: Allowing<Item, Out>
+  { authorize, denied, run }: BatchAuthorization<Item, Out>
 ): Promise<readonly Out[]> {
-  const faults = items.map(faultOf)
+  const faults = items.map(authorize)
   const allowed = items.filter((_item, index) => faults[index] === undefined)
-  const answers = allowed.length === 0 && items.length > 0 ? [] : await run(allowed)
+  const results = allowed.length === 0 && items.length > 0 ? [] : await run(allowed)
   // A retried request receives its original response, which covers different items if the ACLs have changed since.
-  if (answers.length !== allowed.length) {
+  if (results.length !== allowed.length) {
     throw weirError(
       'INVALID_REQUEST',
-      'the user\'s permissions changed after this request was first sent',
+      "the user's permissions changed after this request was first sent",
       'resend the request with a new request id'
     )
   }
-  return answersFor(items, faults, answers, refused)
+  return mergeDenials(items, faults, results, denied)
 }
 
 /** Merges the results of the authorized items with an error result for each denied item, in the order of `items`. */
-export function answersFor<Item, Out>(
+export function mergeDenials<Item, Out>(
   items: readonly Item[],
   faults: readonly (Fault | undefined)[],
-  answers: readonly Out[],
-  refused: (item: Item, why: Fault) => Out
+  results: readonly Out[],
+  denied: (item: Item, error: Fault) => Out
 ): readonly Out[] {
   let next = 0
   return items.map((item, index) => {
-    const why = faults[index]
-    return why === undefined ? answers[next++]! : refused(item, why)
+    const error = faults[index]
+    return error === undefined ? results[next++]! : denied(item, error)
   })
 }
