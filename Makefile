@@ -36,7 +36,7 @@ TRIALS ?= 3
 WEIR := node dist/src/cli/main.js
 
 .PHONY: build test test-slow e2e lint verify fix proto proto-check demo bench bench-kafka profile cluster fuzz clean test-nodes drill-smoke interop \
-	bad-network pack-test pack-test-all kafka-messages kafka-answers differential sim sim-shrink sim-raft mutants compat-sample docs
+	bad-network pack-test pack-test-all kafka-messages kafka-responses differential sim sim-shrink sim-raft mutants compat-sample docs
 
 # Installs when node_modules is missing or older than the lock file.
 node_modules/.package-lock.json: package-lock.json
@@ -165,8 +165,8 @@ kafka-messages: build
 	@UPDATE=1 $(MOCHA) dist/test/interop/kafka-messages.test.js
 
 # Plays the conversations of test/group with a real Kafka, and keeps its answers for `make test`. Needs the same.
-kafka-answers: build
-	@UPDATE=1 $(MOCHA) dist/test/interop/kafka-answers.test.js
+kafka-responses: build
+	@UPDATE=1 $(MOCHA) dist/test/interop/kafka-responses.test.js
 
 # The same random conversations with a real Kafka and with Weir: RUNS seeds (200) from SEED on. Needs the same.
 differential: build

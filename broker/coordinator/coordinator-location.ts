@@ -4,7 +4,7 @@ import { coordinatorTopic } from '../../src/metadata/coordinator-topic.ts'
 import type { MetadataImage } from '../../src/metadata/image.ts'
 import { partitionOfId } from './partition-of-id.ts'
 
-export interface CoordinatorPlace {
+export interface CoordinatorLocation {
   readonly topic: string
   readonly partition: number
   /** Broker id; -1 = none now. */
@@ -12,7 +12,7 @@ export interface CoordinatorPlace {
 }
 
 /** Undefined while there is no such topic. */
-export function coordinatorPartition(image: MetadataImage, topic: string, id: string): CoordinatorPlace | undefined {
+export function coordinatorPartition(image: MetadataImage, topic: string, id: string): CoordinatorLocation | undefined {
   const partitions = coordinatorTopic(image, topic)?.partitions
   if (partitions === undefined) return undefined
   const partition = partitionOfId(id, partitions.length)

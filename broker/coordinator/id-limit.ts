@@ -19,7 +19,7 @@ export interface IdLimitOptions {
 /** Returns why no id may be added now, if that is so. */
 export type IdLimit = () => Fault | undefined
 
-export function idLimit(
+export function createIdLimit(
   options: IdLimitOptions,
   { clock, logger }: { readonly clock: Clock; readonly logger: Logger }
 ): IdLimit {

@@ -8,7 +8,7 @@ import { RecordWalker, type StoredRecord } from '../../src/records/record.ts'
 export type KeyedRecord = Pick<StoredRecord, 'offset' | 'key' | 'value'>
 
 /** Where a record is in `bytes`; a null value begins at -1. */
-interface Place {
+interface RecordSpan {
   readonly bytes: Uint8Array
   readonly offset: number
   readonly keyStart: number
@@ -19,7 +19,7 @@ interface Place {
 
 export class LatestRecords {
   /** By the bytes of the key, each as one character. */
-  readonly #places = new StringMap<Place>()
+  readonly #spans = new StringMap<RecordSpan>()
   /** The bytes in which the latest batch has its records. */
   #buffer: Buffer = Buffer.alloc(0)
 
@@ -39,14 +39,14 @@ export class LatestRecords {
       count++
       const key = keyStart < 0 ? '' : this.#buffer.toString('latin1', keyStart, keyEnd)
       // A key that is set again keeps its former place in the order of a Map.
-      this.#places.delete(key)
-      this.#places.set(key, { bytes, offset, keyStart, keyEnd, valueStart, valueEnd })
+      this.#spans.delete(key)
+      this.#spans.set(key, { bytes, offset, keyStart, keyEnd, valueStart, valueEnd })
     }
     return count
   }
 
   *[Symbol.iterator](): Generator<KeyedRecord, void, undefined> {
-    for (const { bytes, keyEnd, keyStart, offset, valueEnd, valueStart } of this.#places.values()) {
+    for (const { bytes, keyEnd, keyStart, offset, valueEnd, valueStart } of this.#spans.values()) {
       yield {
         offset,
         key: keyStart < 0 ? null : bytes.subarray(keyStart, keyEnd),

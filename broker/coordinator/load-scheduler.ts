@@ -3,7 +3,7 @@
 
 import type { Timers } from '../../src/ports.ts'
 
-export class Turns {
+export class LoadScheduler {
   readonly #timers: Timers
   /** By load, in the order in which they began. */
   readonly #waiting = new Map<number, () => void>()
@@ -18,7 +18,7 @@ export class Turns {
    * Begins a load. The result resolves at the beginning of a turn that no other load gets. Loads that began earlier go
    * first: their groups are served while later ones still wait.
    */
-  begin(): () => Promise<void> {
+  register(): () => Promise<void> {
     const load = ++this.#loads
     return () =>
       new Promise((resolve) => {

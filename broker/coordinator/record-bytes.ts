@@ -10,10 +10,10 @@ export function writeVersioned(version: number, shape: Shape, fields: unknown, f
   to.small.int16(version)
   codecFor(shape, { version, flexible }).write(to, fields)
   const parts = to.finish()
-  return parts.length === 1 ? parts[0]! : joined(parts)
+  return parts.length === 1 ? parts[0]! : concat(parts)
 }
 
-function joined(parts: readonly Uint8Array[]): Uint8Array {
+function concat(parts: readonly Uint8Array[]): Uint8Array {
   const all = new Uint8Array(parts.reduce((sum, { length }) => sum + length, 0))
   let at = 0
   for (const part of parts) {

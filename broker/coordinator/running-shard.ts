@@ -24,12 +24,12 @@ import { baseOffset, isControl, isTransactional, producerId } from '../../src/re
 import { buildBatch } from '../../src/records/builder.ts'
 import { batchesIn, markerAt, recordsOf } from '../../src/records/record.ts'
 import { LatestRecords, type KeyedRecord } from './latest-records.ts'
-import type { LedPartition, RecordCodec, Shard, ShardContext, ShardWrite } from './shard.ts'
+import type { CoordinatorLog, RecordCodec, Shard, ShardContext, ShardWrite } from './shard.ts'
 import type { ShardHandle } from './shard-calls.ts'
 import { ShardTimers } from './shard-timers.ts'
-import type { Turns } from './load-scheduler.ts'
+import type { LoadScheduler } from './load-scheduler.ts'
 
-export interface CoordinatorDependencies<R, S extends Shard<R>> extends BoundaryDependencies {
+export interface CoordinatorRuntimeDependencies<R, S extends Shard<R>> extends BoundaryDependencies {
   /** The internal topic. */
   readonly topic: string
   readonly brokerId: number
@@ -47,17 +47,17 @@ export interface CoordinatorDependencies<R, S extends Shard<R>> extends Boundary
 const NOT_COORDINATOR = fault('NOT_COORDINATOR', 'this broker is no longer the coordinator', 'look for it again')
 export const LOADING = fault('COORDINATOR_LOAD_IN_PROGRESS', 'the coordinator still reads its log', 'retry')
 /** Time until a log that could not be read is tried again. */
-const READ_AGAIN_MS = 1_000
+const READ_RETRY_MS = 1_000
 /** Replayed in one turn, at most: a few milliseconds. */
 const SLICE_RECORDS = 500
 /** Looked at in one turn, more or less, to find those that are replayed. */
-const SLICE_SKIMMED = 2_000
+const SLICE_SCANNED_RECORDS = 2_000
 
 export class RunningShard<R, S extends Shard<R>> implements ShardHandle<S> {
-  readonly #deps: CoordinatorDependencies<R, S>
+  readonly #deps: CoordinatorRuntimeDependencies<R, S>
   /** Resolves when this shard may replay some records. */
-  readonly #nextTurn: () => Promise<void>
-  readonly #partition: LedPartition
+  readonly #nextSlice: () => Promise<void>
+  readonly #partition: CoordinatorLog
   readonly #boundary: ErrorBoundary
   readonly #timers: ShardTimers
   /** Ends each request in progress. */
@@ -66,9 +66,14 @@ export class RunningShard<R, S extends Shard<R>> implements ShardHandle<S> {
   #state: 'loading' | 'serving' | 'stopped' = 'loading'
 
   /** `onFailure` is called at most once, after an unexpected error has stopped the shard. */
-  constructor(deps: CoordinatorDependencies<R, S>, turns: Turns, partition: LedPartition, onFailure: () => void) {
+  constructor(
+    deps: CoordinatorRuntimeDependencies<R, S>,
+    scheduler: LoadScheduler,
+    partition: CoordinatorLog,
+    onFailure: () => void
+  ) {
     this.#deps = deps
-    this.#nextTurn = turns.begin()
+    this.#nextSlice = scheduler.register()
     this.#partition = partition
     this.#boundary = new ErrorBoundary(deps, { coordinator: `${deps.topic}-${partition.index}` }, () => {
       const wasStopped = this.#state === 'stopped'
@@ -118,21 +123,21 @@ export class RunningShard<R, S extends Shard<R>> implements ShardHandle<S> {
       })
   }
 
-  call<T>(use: (shard: S) => T, refused: (reason: Fault) => T): T {
-    if (!this.isServing) return refused(NOT_COORDINATOR)
+  call<T>(use: (shard: S) => T, onError: (reason: Fault) => T): T {
+    if (!this.isServing) return onError(NOT_COORDINATOR)
     try {
       return use(this.#shard)
     } catch (error) {
       this.#boundary.fail(error)
-      return refused(INTERNAL_ERROR)
+      return onError(INTERNAL_ERROR)
     }
   }
 
-  async callAsync<T>(use: (shard: S) => Promise<T>, refused: (reason: Fault) => T): Promise<T> {
-    if (!this.isServing) return refused(NOT_COORDINATOR)
+  async callAsync<T>(use: (shard: S) => Promise<T>, onError: (reason: Fault) => T): Promise<T> {
+    if (!this.isServing) return onError(NOT_COORDINATOR)
     const { promise, reject, resolve } = deferred<T>()
     const end = () => {
-      resolve(refused(NOT_COORDINATOR))
+      resolve(onError(NOT_COORDINATOR))
     }
     this.#requests.add(end)
     try {
@@ -140,7 +145,7 @@ export class RunningShard<R, S extends Shard<R>> implements ShardHandle<S> {
       return await promise
     } catch (error) {
       this.#boundary.fail(error)
-      return refused(INTERNAL_ERROR)
+      return onError(INTERNAL_ERROR)
     } finally {
       this.#requests.delete(end)
     }
@@ -164,7 +169,7 @@ export class RunningShard<R, S extends Shard<R>> implements ShardHandle<S> {
       }
       if (!isReported) logger.error('the log of a coordinator cannot be read', { topic, partition: index, offset })
       isReported = true
-      await sleep(this.#timers, READ_AGAIN_MS)
+      await sleep(this.#timers, READ_RETRY_MS)
     }
     if (this.#state !== 'loading') return
     this.#state = 'serving'
@@ -184,11 +189,11 @@ export class RunningShard<R, S extends Shard<R>> implements ShardHandle<S> {
     const bytes = new Uint8Array(read.buffer, read.byteOffset, read.length)
     let latest = new LatestRecords()
     let count = 0
-    let turnEnd = 0
+    let sliceEnd = 0
     for (const at of batchesIn(bytes)) {
-      if (count >= turnEnd) {
-        await this.#nextTurn()
-        turnEnd = count + SLICE_SKIMMED
+      if (count >= sliceEnd) {
+        await this.#nextSlice()
+        sliceEnd = count + SLICE_SCANNED_RECORDS
       }
       try {
         if (isTransactional(bytes, at)) {
@@ -209,9 +214,9 @@ export class RunningShard<R, S extends Shard<R>> implements ShardHandle<S> {
   async #replayLatest(latest: LatestRecords): Promise<void> {
     let replayed = 0
     for (const record of latest) {
-      if (replayed++ % SLICE_RECORDS === 0) await this.#nextTurn()
+      if (replayed++ % SLICE_RECORDS === 0) await this.#nextSlice()
       if (this.#state !== 'loading') return
-      const decoded = this.#decoded(record)
+      const decoded = this.#decode(record)
       if (decoded !== undefined) this.#shard.replay(decoded, record.offset)
     }
   }
@@ -226,13 +231,13 @@ export class RunningShard<R, S extends Shard<R>> implements ShardHandle<S> {
     let count = 0
     for (const record of recordsOf(bytes, at)) {
       count++
-      const decoded = this.#decoded(record)
+      const decoded = this.#decode(record)
       if (decoded !== undefined) this.#shard.replayInTransaction?.(id, decoded, record.offset)
     }
     return count
   }
 
-  #decoded({ offset, key, value }: KeyedRecord): R | undefined {
+  #decode({ offset, key, value }: KeyedRecord): R | undefined {
     const decoded: Result<R | undefined> =
       key === null ? refuse('INVALID_RECORD', 'a record without a key') : this.#deps.codec.decode(key, value)
     if (decoded.ok) return decoded.value
@@ -292,11 +297,11 @@ export class RunningShard<R, S extends Shard<R>> implements ShardHandle<S> {
   }
 
   async #readBarrier(): Promise<Result<undefined>> {
-    const [replicated, leads] = await Promise.all([
+    const [replicated, isLeader] = await Promise.all([
       this.#awaitReplicas(this.#partition.logEndOffset),
       this.#confirmLeadership()
     ])
-    return replicated.ok ? leads : replicated
+    return replicated.ok ? isLeader : replicated
   }
 
   #confirmLeadership(): Promise<Result<undefined>> {
@@ -313,9 +318,9 @@ export class RunningShard<R, S extends Shard<R>> implements ShardHandle<S> {
         )
       })
       this.#boundary.spawn(
-        this.#partition.confirmLeadership().then((leads) => {
+        this.#partition.confirmLeadership().then((isLeader) => {
           timers.cancel(timer)
-          resolve(leads ? ok(undefined) : refuseWith(NOT_COORDINATOR))
+          resolve(isLeader ? ok(undefined) : refuseWith(NOT_COORDINATOR))
         })
       )
     })

@@ -8,13 +8,13 @@ import { coordinatorTopic } from '../../src/metadata/coordinator-topic.ts'
 import type { MetadataImage } from '../../src/metadata/image.ts'
 import type { Timer } from '../../src/ports.ts'
 import { partitionOfId } from './partition-of-id.ts'
-import { LOADING, RunningShard, type CoordinatorDependencies } from './running-shard.ts'
-import type { LedPartition, Shard } from './shard.ts'
+import { LOADING, RunningShard, type CoordinatorRuntimeDependencies } from './running-shard.ts'
+import type { CoordinatorLog, Shard } from './shard.ts'
 import type { ShardHandle } from './shard-calls.ts'
-import { Turns } from './load-scheduler.ts'
+import { LoadScheduler } from './load-scheduler.ts'
 
 /** Longest wait for a shard that loads, ms. Clients that are sent away ask again after 100 ms at the soonest. */
-const LOADED_WITHIN_MS = 500
+const LOAD_WAIT_MS = 500
 const POLL_MS = 5
 /** The wait before a failed shard is loaded again doubles from the first to the maximum, ms. */
 const RELOAD_BACKOFF = { firstMs: 100, maxMs: 10_000 }
@@ -22,8 +22,8 @@ const RELOAD_BACKOFF = { firstMs: 100, maxMs: 10_000 }
 const STABLE_MS = 30_000
 
 /** A partition that this broker leads. While `reload` is set, `running` has failed. */
-interface Slot<R, S extends Shard<R>> {
-  readonly partition: LedPartition
+interface ShardSlot<R, S extends Shard<R>> {
+  readonly partition: CoordinatorLog
   readonly running: RunningShard<R, S>
   /** When `running` began to load, on the monotonic clock. */
   readonly startedMs: number
@@ -32,36 +32,36 @@ interface Slot<R, S extends Shard<R>> {
 }
 
 export class CoordinatorRuntime<R, S extends Shard<R>> {
-  readonly #deps: CoordinatorDependencies<R, S>
-  readonly #turns: Turns
-  readonly #slots = new Map<number, Slot<R, S>>()
+  readonly #deps: CoordinatorRuntimeDependencies<R, S>
+  readonly #scheduler: LoadScheduler
+  readonly #slots = new Map<number, ShardSlot<R, S>>()
   /** One timer for all who wait for a shard. */
-  #nextLook: Promise<void> | undefined
+  #nextPoll: Promise<void> | undefined
 
-  constructor(deps: CoordinatorDependencies<R, S>) {
+  constructor(deps: CoordinatorRuntimeDependencies<R, S>) {
     this.#deps = deps
-    this.#turns = new Turns(deps.timers)
+    this.#scheduler = new LoadScheduler(deps.timers)
   }
 
   /** This broker has begun to lead `partition` of the internal topic. */
-  lead(partition: LedPartition): void {
+  lead(partition: CoordinatorLog): void {
     this.#load(partition, 0)
     partition.onLost(() => {
       if (this.#slots.get(partition.index)?.partition === partition) this.#unload(partition.index)
     })
   }
 
-  #load(partition: LedPartition, failures: number): void {
+  #load(partition: CoordinatorLog, failures: number): void {
     const { clock, random, timers } = this.#deps
     const startedMs = clock.monotonicMs()
-    const running = new RunningShard(this.#deps, this.#turns, partition, () => {
+    const running = new RunningShard(this.#deps, this.#scheduler, partition, () => {
       const attempt = clock.monotonicMs() - startedMs < STABLE_MS ? failures : 0
       const delayMs = backoffMs({ ...RELOAD_BACKOFF, attempt, unit: random.uint32() / 2 ** 32 })
       slot.reload = timers.after(delayMs, () => {
         this.#load(partition, attempt + 1)
       })
     })
-    const slot: Slot<R, S> = { partition, running, startedMs, isReload: failures > 0, reload: undefined }
+    const slot: ShardSlot<R, S> = { partition, running, startedMs, isReload: failures > 0, reload: undefined }
     this.#unload(partition.index)
     this.#slots.set(partition.index, slot)
     running.start()
@@ -95,15 +95,15 @@ export class CoordinatorRuntime<R, S extends Shard<R>> {
   /** As `find`, but waits a moment while the shard loads, as it does after the death of the coordinator before. */
   async findLoaded(id: string): Promise<Result<ShardHandle<S>>> {
     const { clock, timers } = this.#deps
-    const deadlineMs = clock.monotonicMs() + LOADED_WITHIN_MS
+    const deadlineMs = clock.monotonicMs() + LOAD_WAIT_MS
     for (;;) {
       const found = this.find(id)
       const isLoading = !found.ok && found.fault.code === LOADING.code
       if (!isLoading || clock.monotonicMs() >= deadlineMs) return found
-      this.#nextLook ??= sleep(timers, POLL_MS).finally(() => {
-        this.#nextLook = undefined
+      this.#nextPoll ??= sleep(timers, POLL_MS).finally(() => {
+        this.#nextPoll = undefined
       })
-      await this.#nextLook
+      await this.#nextPoll
     }
   }
 
@@ -112,7 +112,7 @@ export class CoordinatorRuntime<R, S extends Shard<R>> {
     const { brokerId, topic } = this.#deps
     const partitions = coordinatorTopic(this.#deps.image(), topic)?.partitions ?? []
     const opening = partitions.filter(({ leader }, index) => leader === brokerId && !this.#slots.has(index)).length
-    const serving = this.#serving()
+    const serving = this.#servingShards()
     const missing = opening + this.#slots.size - serving.length
     if (missing > 0) return refuse('COORDINATOR_LOAD_IN_PROGRESS', `${missing} coordinators still read their logs`)
     const lists = serving.map((handle) => handle.call<Result<readonly T[]>>((shard) => ok(list(shard)), refuseWith))
@@ -121,7 +121,7 @@ export class CoordinatorRuntime<R, S extends Shard<R>> {
 
   /** Adds up `countOf` over the shards that are loaded. */
   sum(countOf: (shard: S) => number): number {
-    return this.#serving().reduce((sum, handle) => sum + handle.call(countOf, () => 0), 0)
+    return this.#servingShards().reduce((sum, handle) => sum + handle.call(countOf, () => 0), 0)
   }
 
   /** The shards that have not recovered from a failure, or have been loading for `loadingMs`. */
@@ -133,13 +133,13 @@ export class CoordinatorRuntime<R, S extends Shard<R>> {
     ).length
   }
 
-  #serving(): ShardHandle<S>[] {
+  #servingShards(): ShardHandle<S>[] {
     return [...this.#slots].sort(([a], [b]) => a - b).flatMap(([, { running }]) => (running.isServing ? [running] : []))
   }
 
   /** Metadata subscriber. */
   metadataChanged(delta: MetadataDelta, previous: MetadataImage, next: MetadataImage): void {
-    for (const handle of this.#serving())
+    for (const handle of this.#servingShards())
       handle.call((shard) => {
         shard.metadataChanged(delta, previous, next)
       }, noop)

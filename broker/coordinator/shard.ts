@@ -72,7 +72,7 @@ export interface RecordCodec<R> {
 }
 
 /** A partition of an internal topic, as long as this broker leads it. */
-export interface LedPartition {
+export interface CoordinatorLog {
   readonly index: number
   readonly leaderEpoch: number
   readonly logStartOffset: number
@@ -91,5 +91,5 @@ export interface LedPartition {
   /** Resolves with false when another broker led the partition at the time of the call. */
   confirmLeadership(): Promise<boolean>
   /** Calls `lost` once, when this broker no longer leads the partition in this epoch. */
-  onLost(lost: () => void): void
+  onLost(listener: () => void): void
 }

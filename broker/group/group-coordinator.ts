@@ -11,25 +11,25 @@ import type { TopicPartition } from '../../src/base/topic-partition.ts'
 import type { Timers } from '../../src/ports.ts'
 import type { CoordinatorRuntime } from '../coordinator/runtime.ts'
 import { asFault, callShard, callShardAsync, type ShardHandle } from '../coordinator/shard-calls.ts'
-import { refusedJoin } from './classic/classic-join.ts'
+import { joinErrorResponse } from './classic/classic-join.ts'
 import type { GroupShard } from './group-shard.ts'
 import type { GroupRecord } from './group-records.ts'
 import type {
-  CommitAnswer,
+  PartitionCommitResult,
   CommitRequest,
   ConsumerHeartbeat,
-  ConsumerHeartbeatAnswer,
+  ConsumerHeartbeatResponse,
   FetchedOffset,
   GroupClient,
   GroupListing,
-  JoinAnswer,
-  JoinRequest,
+  ClassicJoinResponse,
+  ClassicJoinRequest,
   LeavingMember,
-  LeftMember,
+  MemberLeaveResult,
   MemberIdentity,
   OffsetFetchRequest,
-  SyncAnswer,
-  SyncRequest
+  ClassicSyncResponse,
+  ClassicSyncRequest
 } from './requests.ts'
 import { visibleDescription, type VisibleDescription } from './visible-description.ts'
 
@@ -41,7 +41,7 @@ const AUDIT_LINES_PER_TURN = 1_000
 const TOPICS_PER_TURN = 5_000
 const MOVED = fault('NOT_COORDINATOR', 'the group has moved', 'ask again')
 
-type FoundShard = Result<ShardHandle<GroupShard>>
+type GroupShardLookup = Result<ShardHandle<GroupShard>>
 
 /** In which transaction offsets are committed, and by whom. */
 export interface CommitTransaction extends ProducerIdAndEpoch {
@@ -59,7 +59,7 @@ export interface GroupAdmission {
   run(
     producer: ProducerIdAndEpoch,
     ask: () => Promise<Fault | undefined>,
-    admit: (refused: Fault | undefined) => void
+    admit: (error: Fault | undefined) => void
   ): Promise<void>
   ask(transaction: CommitTransaction, producer: ProducerIdAndEpoch): Promise<Fault | undefined>
 }
@@ -87,12 +87,17 @@ export class GroupCoordinator {
    * The shard of a group in which members join, for somebody who may do `action`. A group of simple consumers may have
    * an empty name.
    */
-  #shardFor(who: Principal, action: ActionName, groupId: string, mayBeEmpty = false): FoundShard {
-    const refused = this.#access.authorize(who, action, groupId)
-    return refused === undefined ? this.#shard(groupId, mayBeEmpty) : refuseWith(refused)
+  #authorizeAndFindShard(
+    principal: Principal,
+    action: ActionName,
+    groupId: string,
+    mayBeEmpty = false
+  ): GroupShardLookup {
+    const error = this.#access.authorize(principal, action, groupId)
+    return error === undefined ? this.#findShard(groupId, mayBeEmpty) : refuseWith(error)
   }
 
-  #shard(groupId: string, mayBeEmpty = false): FoundShard {
+  #findShard(groupId: string, mayBeEmpty = false): GroupShardLookup {
     const bytes = Buffer.byteLength(groupId)
     if ((bytes === 0 && !mayBeEmpty) || bytes > GROUP_ID_BYTES_MAX) {
       return refuse('INVALID_GROUP_ID', `a group id of ${bytes} bytes: 1 to ${GROUP_ID_BYTES_MAX}`)
@@ -102,57 +107,61 @@ export class GroupCoordinator {
 
   /** Calls `use` in this turn, or as soon as the shard of the group is loaded, if it is about to be. */
   #whenLoaded<T>(
-    who: Principal,
+    principal: Principal,
     action: ActionName,
     groupId: string,
-    use: (shard: FoundShard) => Promise<T>
+    use: (shard: GroupShardLookup) => Promise<T>
   ): Promise<T> {
-    const shard = this.#shardFor(who, action, groupId, action !== 'joinGroup')
+    const shard = this.#authorizeAndFindShard(principal, action, groupId, action !== 'joinGroup')
     const isLoading = !shard.ok && shard.fault.code === ErrorCode.COORDINATOR_LOAD_IN_PROGRESS
     return isLoading ? this.#runtime.findLoaded(groupId).then(use) : use(shard)
   }
 
   // ---- classic protocol -------------------------------------------------------------------------------------
 
-  join(request: JoinRequest, client: GroupClient): Promise<JoinAnswer> {
+  join(request: ClassicJoinRequest, client: GroupClient): Promise<ClassicJoinResponse> {
     return this.#whenLoaded(client.principal, 'joinGroup', request.groupId, (shard) =>
       callShardAsync(
         shard,
         ({ groups }) => groups.join(request, client),
-        (refused) => refusedJoin(refused, request.memberId)
+        (error) => joinErrorResponse(error, request.memberId)
       )
     )
   }
 
-  sync(request: SyncRequest, client: GroupClient): Promise<Result<SyncAnswer>> {
-    const shard = this.#shardFor(client.principal, 'joinGroup', request.groupId)
+  sync(request: ClassicSyncRequest, client: GroupClient): Promise<Result<ClassicSyncResponse>> {
+    const shard = this.#authorizeAndFindShard(client.principal, 'joinGroup', request.groupId)
     return callShardAsync(shard, ({ groups }) => groups.sync(request, client), refuseWith)
   }
 
   heartbeat(request: MemberIdentity, client: GroupClient): Fault | undefined {
-    const shard = this.#shardFor(client.principal, 'joinGroup', request.groupId)
+    const shard = this.#authorizeAndFindShard(client.principal, 'joinGroup', request.groupId)
     return callShard(shard, ({ groups }) => groups.heartbeat(request, client), asFault)
   }
 
-  leave(groupId: string, members: readonly LeavingMember[], who: Principal): Result<readonly LeftMember[]> {
-    const shard = this.#shardFor(who, 'joinGroup', groupId)
+  leave(
+    groupId: string,
+    members: readonly LeavingMember[],
+    principal: Principal
+  ): Result<readonly MemberLeaveResult[]> {
+    const shard = this.#authorizeAndFindShard(principal, 'joinGroup', groupId)
     const left = callShard(
       shard,
-      ({ groups }): Result<readonly LeftMember[]> => ok(groups.leave(groupId, members)),
+      ({ groups }): Result<readonly MemberLeaveResult[]> => ok(groups.leave(groupId, members)),
       refuseWith
     )
     if (!left.ok) return left
     for (const [index, member] of members.entries()) {
       // A member that leaves by itself gives its member id.
       const isRemoved = member.memberId === '' || member.reason === ADMIN_REASON
-      if (isRemoved) this.#audit(who, 'RemoveMembers', groupId, left.value[index]!.fault, member)
+      if (isRemoved) this.#audit(principal, 'RemoveMembers', groupId, left.value[index]!.fault, member)
     }
     return left
   }
 
   // ---- new protocol -----------------------------------------------------------------------------------------
 
-  async consumerHeartbeat(request: ConsumerHeartbeat, client: GroupClient): Promise<Result<ConsumerHeartbeatAnswer>> {
+  async consumerHeartbeat(request: ConsumerHeartbeat, client: GroupClient): Promise<Result<ConsumerHeartbeatResponse>> {
     const { groupId } = request
     const names = request.subscribedTopicNames ?? []
     let forbidden = this.#access.authorize(client.principal, 'joinGroup', groupId)
@@ -171,7 +180,7 @@ export class GroupCoordinator {
    * another epoch, or that the member, its group or this coordinator is gone. Ends with the function returned.
    */
   watchMember(groupId: string, memberId: string, onChange: () => void): () => void {
-    const shard = this.#shard(groupId)
+    const shard = this.#findShard(groupId)
     const unwatch = callShard(
       shard,
       ({ groups }) => groups.watchMember(groupId, memberId, onChange),
@@ -192,24 +201,24 @@ export class GroupCoordinator {
   /** With `transaction` the offsets count once it is committed. */
   async commit(
     request: CommitRequest,
-    who: Principal,
+    principal: Principal,
     transaction?: CommitTransaction
-  ): Promise<Result<readonly CommitAnswer[]>> {
-    const refused = transaction && this.#access.authorize(who, 'commitInTransaction', transaction.transactionalId)
-    if (refused !== undefined) return refuseWith(refused)
-    const faults = request.offsets.map(({ topic }) => this.#access.authorize(who, 'fetch', topic))
+  ): Promise<Result<readonly PartitionCommitResult[]>> {
+    const error = transaction && this.#access.authorize(principal, 'commitInTransaction', transaction.transactionalId)
+    if (error !== undefined) return refuseWith(error)
+    const faults = request.offsets.map(({ topic }) => this.#access.authorize(principal, 'fetch', topic))
     const allowed = { ...request, offsets: request.offsets.filter((_offset, index) => faults[index] === undefined) }
-    const committed = await this.#whenLoaded(who, 'commitOffsets', request.groupId, (found) =>
+    const committed = await this.#whenLoaded(principal, 'commitOffsets', request.groupId, (found) =>
       this.#commit(found, allowed, transaction)
     )
-    return committed.ok ? ok(mergeDenials(request.offsets, faults, committed.value, refusedPartition)) : committed
+    return committed.ok ? ok(mergeDenials(request.offsets, faults, committed.value, partitionError)) : committed
   }
 
   #commit(
-    found: FoundShard,
+    found: GroupShardLookup,
     request: CommitRequest,
     transaction: CommitTransaction | undefined
-  ): Promise<Result<readonly CommitAnswer[]>> {
+  ): Promise<Result<readonly PartitionCommitResult[]>> {
     const commit = (producer?: ProducerIdAndEpoch) =>
       callShardAsync(found, (shard) => shard.commit(request, producer), refuseWith)
     if (transaction === undefined || !found.ok) return commit()
@@ -222,27 +231,27 @@ export class GroupCoordinator {
         .run(
           producer,
           () => admission.ask(transaction, producer),
-          (refused) => {
-            resolve(refused === undefined ? commit(producer) : refuseWith(refused))
+          (error) => {
+            resolve(error === undefined ? commit(producer) : refuseWith(error))
           }
         )
         .catch(reject)
     })
   }
 
-  async fetchOffsets(request: OffsetFetchRequest, who: Principal): Promise<Result<readonly FetchedOffset[]>> {
+  async fetchOffsets(request: OffsetFetchRequest, principal: Principal): Promise<Result<readonly FetchedOffset[]>> {
     const { groupId, partitions } = request
-    const faults = partitions?.map(({ topic }) => this.#access.authorize(who, 'describeTopic', topic)) ?? []
-    const allowed = partitions?.filter((_place, index) => faults[index] === undefined) ?? null
-    const fetched = await this.#whenLoaded(who, 'fetchOffsets', groupId, (found) =>
+    const faults = partitions?.map(({ topic }) => this.#access.authorize(principal, 'describeTopic', topic)) ?? []
+    const allowed = partitions?.filter((_partition, index) => faults[index] === undefined) ?? null
+    const fetched = await this.#whenLoaded(principal, 'fetchOffsets', groupId, (found) =>
       callShardAsync(found, (shard) => shard.fetch({ ...request, partitions: allowed }), refuseWith)
     )
     if (!fetched.ok) return fetched
     return ok(
       partitions === null
-        ? fetched.value.filter(({ topic }) => this.#access.isAuthorized(who, 'describeTopic', topic))
-        : mergeDenials(partitions, faults, fetched.value, (place, refused) => ({
-            ...refusedPartition(place, refused),
+        ? fetched.value.filter(({ topic }) => this.#access.isAuthorized(principal, 'describeTopic', topic))
+        : mergeDenials(partitions, faults, fetched.value, (topicPartition, error) => ({
+            ...partitionError(topicPartition, error),
             offset: -1,
             leaderEpoch: -1,
             metadata: ''
@@ -253,59 +262,59 @@ export class GroupCoordinator {
   async deleteOffsets(
     groupId: string,
     partitions: readonly TopicPartition[],
-    who: Principal
-  ): Promise<Result<readonly CommitAnswer[]>> {
-    const found = this.#shardFor(who, 'deleteOffsets', groupId)
+    principal: Principal
+  ): Promise<Result<readonly PartitionCommitResult[]>> {
+    const found = this.#authorizeAndFindShard(principal, 'deleteOffsets', groupId)
     if (!found.ok) return found
-    const faults = partitions.map(({ topic }) => this.#access.authorize(who, 'fetch', topic))
-    const allowed = partitions.filter((_place, index) => faults[index] === undefined)
+    const faults = partitions.map(({ topic }) => this.#access.authorize(principal, 'fetch', topic))
+    const allowed = partitions.filter((_partition, index) => faults[index] === undefined)
     const deleted = await callShardAsync(found, (shard) => shard.deleteOffsets(groupId, allowed), refuseWith)
     for (const [index, { partition, topic }] of allowed.entries()) {
       if (index > 0 && index % AUDIT_LINES_PER_TURN === 0) await nextTurn(this.#timers)
       const failure = deleted.ok ? deleted.value[index]!.fault : deleted.fault
-      this.#audit(who, 'DeleteOffsets', groupId, failure, { topic, partition })
+      this.#audit(principal, 'DeleteOffsets', groupId, failure, { topic, partition })
     }
-    return deleted.ok ? ok(mergeDenials(partitions, faults, deleted.value, refusedPartition)) : deleted
+    return deleted.ok ? ok(mergeDenials(partitions, faults, deleted.value, partitionError)) : deleted
   }
 
   // ---- administration ---------------------------------------------------------------------------------------
 
   /** The groups of this broker that `who` may see. Each broker has others. */
-  list(who: Principal): Result<readonly GroupListing[]> {
+  list(principal: Principal): Result<readonly GroupListing[]> {
     const listed = this.#runtime.listAll((shard) => shard.list())
     if (!listed.ok) return listed
     const groups = listed.value
-    const seesAll = this.#access.isAuthorized(who, 'describeCluster')
+    const seesAll = this.#access.isAuthorized(principal, 'describeCluster')
     return ok(
-      seesAll ? groups : groups.filter(({ groupId }) => this.#access.isAuthorized(who, 'describeGroup', groupId))
+      seesAll ? groups : groups.filter(({ groupId }) => this.#access.isAuthorized(principal, 'describeGroup', groupId))
     )
   }
 
-  describe(groupId: string, who: Principal): Result<VisibleDescription> {
+  describe(groupId: string, principal: Principal): Result<VisibleDescription> {
     return callShard(
-      this.#shardFor(who, 'describeGroup', groupId, true),
+      this.#authorizeAndFindShard(principal, 'describeGroup', groupId, true),
       (shard) => {
         const group = shard.describe(groupId)
         return group === undefined
-          ? refuseWith(noGroup(groupId))
-          : ok(visibleDescription(group, (topic) => this.#access.isAuthorized(who, 'describeTopic', topic)))
+          ? refuseWith(groupNotFound(groupId))
+          : ok(visibleDescription(group, (topic) => this.#access.isAuthorized(principal, 'describeTopic', topic)))
       },
       refuseWith
     )
   }
 
-  async delete(groupId: string, who: Principal): Promise<Fault | undefined> {
-    const found = this.#shardFor(who, 'deleteGroup', groupId, true)
+  async delete(groupId: string, principal: Principal): Promise<Fault | undefined> {
+    const found = this.#authorizeAndFindShard(principal, 'deleteGroup', groupId, true)
     if (!found.ok) return found.fault
     const failure = await callShardAsync(found, (shard) => shard.delete(groupId), asFault)
-    this.#audit(who, 'DeleteGroups', groupId, failure)
+    this.#audit(principal, 'DeleteGroups', groupId, failure)
     return failure
   }
 
   /** Whether the request has an offset below the one that the group has committed. */
   movesBack(request: CommitRequest): boolean {
     return callShard(
-      this.#shard(request.groupId, true),
+      this.#findShard(request.groupId, true),
       (shard) => shard.movesBack(request),
       () => false
     )
@@ -317,30 +326,30 @@ export class GroupCoordinator {
    */
   async reset(
     request: CommitRequest,
-    who: Principal,
-    isLogged: (outcome: Result<readonly CommitAnswer[]>) => boolean = () => true
-  ): Promise<Result<readonly CommitAnswer[]>> {
+    principal: Principal,
+    isLogged: (outcome: Result<readonly PartitionCommitResult[]>) => boolean = () => true
+  ): Promise<Result<readonly PartitionCommitResult[]>> {
     const { groupId, offsets } = request
-    const isCoordinator = this.#shard(groupId, true).ok
-    const committed = await this.commit(request, who)
+    const isCoordinator = this.#findShard(groupId, true).ok
+    const committed = await this.commit(request, principal)
     if ((!committed.ok && !isCoordinator) || !isLogged(committed)) return committed
     for (const [index, { offset, partition, topic }] of offsets.entries()) {
       if (index > 0 && index % AUDIT_LINES_PER_TURN === 0) await nextTurn(this.#timers)
       const failure = committed.ok ? committed.value[index]!.fault : committed.fault
-      this.#audit(who, 'ResetOffsets', groupId, failure, { topic, partition, offset })
+      this.#audit(principal, 'ResetOffsets', groupId, failure, { topic, partition, offset })
     }
     return committed
   }
 
-  #audit(who: Principal, method: string, groupId: string, failure: Fault | undefined, request = {}): void {
-    this.#access.audit(who, { method, resource: `GROUP:${groupId}`, request, fault: failure })
+  #audit(principal: Principal, method: string, groupId: string, failure: Fault | undefined, request = {}): void {
+    this.#access.audit(principal, { method, resource: `GROUP:${groupId}`, request, fault: failure })
   }
 }
 
-function refusedPartition({ partition, topic }: TopicPartition, refused: Fault): CommitAnswer {
-  return { topic, partition, fault: refused }
+function partitionError({ partition, topic }: TopicPartition, error: Fault): PartitionCommitResult {
+  return { topic, partition, fault: error }
 }
 
-function noGroup(groupId: string): Fault {
+function groupNotFound(groupId: string): Fault {
   return fault('GROUP_ID_NOT_FOUND', `there is no group ${groupId}`, '`weir group list` shows all')
 }

@@ -9,11 +9,11 @@ import { readFields, writeVersioned } from '../coordinator/record-bytes.ts'
 import type { RecordCodec } from '../coordinator/shard.ts'
 import type { GroupRecord } from './group-records.ts'
 
-type Kind = GroupRecord['kind']
-type Fields = Readonly<Record<string, unknown>>
+type GroupRecordKind = GroupRecord['kind']
+type GroupRecordFields = Readonly<Record<string, unknown>>
 
 export interface RecordFormat {
-  readonly kind: Kind
+  readonly kind: GroupRecordKind
   /** Versions of the key that mean this kind; the last is written. */
   readonly keys: readonly number[]
   readonly key: Shape
@@ -179,21 +179,21 @@ const SUBSCRIBER_SUFFIX = { type: bytes, name: bytes, host: bytes }
 const SUBSCRIBER_VERSION = 0
 
 /** The value of a tagged field that was left out. */
-const ABSENT: Readonly<Partial<Record<Kind, Fields>>> = {
+const ABSENT: Readonly<Partial<Record<GroupRecordKind, GroupRecordFields>>> = {
   offset: { topicId: '' },
   groupEpoch: { metadataHash: 0 },
   member: { classicMemberMetadata: null }
 }
 
 /** Kinds of records with fields that are read as views. */
-const HAVE_BYTES: ReadonlySet<Kind> = new Set(['classicGroup', 'member'])
+const HAVE_BYTES: ReadonlySet<GroupRecordKind> = new Set(['classicGroup', 'member'])
 
 export const recordCodec: RecordCodec<GroupRecord> = {
   encode: (record) => {
     const format = byKind.get(record.kind)!
     return {
       key: writeVersioned(format.keys.at(-1)!, format.key, record, false),
-      value: record.value === null ? null : encodeValue(format, record.value as Fields)
+      value: record.value === null ? null : encodeValue(format, record.value as GroupRecordFields)
     }
   },
   decode: (keyBytes, valueBytes) => {
@@ -201,7 +201,7 @@ export const recordCodec: RecordCodec<GroupRecord> = {
     const format = byKey.get(keyReader.int16())
     if (format === undefined && keyReader.fault === undefined) return ok(undefined)
     const key: Record<string, unknown> = format === undefined ? {} : readFields(format.key, 0, false, keyReader)
-    if (format === undefined || keyReader.fault !== undefined) return damaged('key', keyReader)
+    if (format === undefined || keyReader.fault !== undefined) return corruptRecord('key', keyReader)
     key['kind'] = format.kind
     key['value'] = null
     if (valueBytes === null) return ok(key as unknown as GroupRecord)
@@ -219,13 +219,16 @@ export const recordCodec: RecordCodec<GroupRecord> = {
     if (format.kind === 'member' && reader.remaining > 0 && reader.int16() === SUBSCRIBER_VERSION) {
       Object.assign(value, { regexSubscriber: readSubscriber(reader) })
     }
-    if (reader.fault !== undefined) return damaged('value', reader)
+    if (reader.fault !== undefined) return corruptRecord('value', reader)
     key['value'] = withAbsent(format.kind, value)
     return ok(key as unknown as GroupRecord)
   }
 }
 
-function encodeValue({ flexibleFrom, kind, value: shape, written }: RecordFormat, value: Fields): Uint8Array {
+function encodeValue(
+  { flexibleFrom, kind, value: shape, written }: RecordFormat,
+  value: GroupRecordFields
+): Uint8Array {
   if (kind === 'offset' && (value['expireTimestamp'] as number) >= 0) {
     return writeVersioned(RETENTION_VERSION, value['topicId'] === '' ? shape : OFFSET_WITH_SUFFIX, value, false)
   }
@@ -250,7 +253,7 @@ function readSubscriber(reader: ByteReader): Principal {
 }
 
 /** A tagged field with its usual value is left out. */
-function withoutAbsent(kind: Kind, fields: Fields): Fields {
+function withoutAbsent(kind: GroupRecordKind, fields: GroupRecordFields): GroupRecordFields {
   const absent = ABSENT[kind]
   if (absent === undefined) return fields
   const written: Record<string, unknown> = { ...fields }
@@ -261,12 +264,12 @@ function withoutAbsent(kind: Kind, fields: Fields): Fields {
 }
 
 /** Changes `fields`, which were just read. */
-function withAbsent(kind: Kind, fields: Record<string, unknown>): Fields {
+function withAbsent(kind: GroupRecordKind, fields: Record<string, unknown>): GroupRecordFields {
   const absent = ABSENT[kind] ?? {}
   for (const name of Object.keys(absent)) if (fields[name] === undefined) fields[name] = absent[name]
   return fields
 }
 
-function damaged(what: string, { fault }: ByteReader): Result<never> {
-  return refuse('INVALID_RECORD', `the ${what} of a group's record is damaged: ${fault}`)
+function corruptRecord(part: string, { fault }: ByteReader): Result<never> {
+  return refuse('INVALID_RECORD', `the ${part} of a group's record is damaged: ${fault}`)
 }

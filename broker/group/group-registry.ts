@@ -9,7 +9,7 @@ import type { MetadataImage } from '../../src/metadata/image.ts'
 import type { IdLimit } from '../coordinator/id-limit.ts'
 import type { ShardContext } from '../coordinator/shard.ts'
 import { ClassicGroup } from './classic/classic-group.ts'
-import { checkProtocolCount, refusedJoin } from './classic/classic-join.ts'
+import { checkProtocolCount, joinErrorResponse } from './classic/classic-join.ts'
 import {
   heartbeatToConsumerGroup,
   joinConsumerGroup,
@@ -26,22 +26,22 @@ import type { ClassicGroupRecord, GroupRecord } from './group-records.ts'
 import { RegexPermissions } from './consumer/regex-permissions.ts'
 import type {
   ConsumerHeartbeat,
-  ConsumerHeartbeatAnswer,
+  ConsumerHeartbeatResponse,
   GroupClient,
-  JoinAnswer,
-  JoinRequest,
+  ClassicJoinResponse,
+  ClassicJoinRequest,
   LeavingMember,
-  LeftMember,
+  MemberLeaveResult,
   MemberIdentity,
-  SyncAnswer,
-  SyncRequest
+  ClassicSyncResponse,
+  ClassicSyncRequest
 } from './requests.ts'
-import type { GroupSettings } from './group-settings.ts'
+import type { GroupCoordinatorSettings } from './group-settings.ts'
 import { TopicExpressions, type TopicPattern } from './consumer/regex-subscriptions.ts'
 
 const STOPPED = fault('NOT_COORDINATOR', 'this broker is no longer the coordinator of the group', 'look for it again')
 
-export class Groups {
+export class GroupRegistry {
   readonly #context: ShardContext<GroupRecord>
   readonly #deps: ConsumerGroupDependencies
   readonly #expressions: TopicExpressions
@@ -53,7 +53,7 @@ export class Groups {
 
   constructor(
     context: ShardContext<GroupRecord>,
-    settings: GroupSettings,
+    settings: GroupCoordinatorSettings,
     compile: (text: string) => Result<TopicPattern>,
     access: Access,
     checkLimit: IdLimit
@@ -83,7 +83,7 @@ export class Groups {
   }
 
   /** Makes an empty group when there is none. */
-  ensure(id: string): Group {
+  getOrCreate(id: string): Group {
     let group = this.#groups.get(id)
     if (group === undefined) this.#groups.set(id, (group = new ClassicGroup(this.#deps, id)))
     return group
@@ -117,10 +117,10 @@ export class Groups {
       group.start()
       this.#context.spawn(this.#matchTopics(group))
     }
-    for (const id of [...this.#saved.keys()]) this.#revive(id)
+    for (const id of [...this.#saved.keys()]) this.#restoreClassicGroup(id)
   }
 
-  #revive(id: string): ClassicGroup | undefined {
+  #restoreClassicGroup(id: string): ClassicGroup | undefined {
     const saved = this.#saved.get(id)
     if (saved === undefined) return undefined
     const group = ClassicGroup.restore(this.#deps, id, saved)
@@ -158,25 +158,25 @@ export class Groups {
       const topics = await this.#expressions.topicsOf(expression)
       if (topics.ok) matching.set(expression, topics.value)
     }
-    if (this.#groups.get(group.id) === group) group.topicsChanged(matching)
+    if (this.#groups.get(group.id) === group) group.onTopicsChanged(matching)
   }
 
   // ---- classic protocol -------------------------------------------------------------------------------------
 
   /** A coordinator that was replaced, and does not know it yet, must not begin generations of its own. */
-  async join(request: JoinRequest, client: GroupClient): Promise<JoinAnswer> {
-    const answer = await this.#join(request, client)
-    if (answer.fault !== undefined) return answer
+  async join(request: ClassicJoinRequest, client: GroupClient): Promise<ClassicJoinResponse> {
+    const response = await this.#join(request, client)
+    if (response.fault !== undefined) return response
     const confirmed = await this.#context.readBarrier()
-    return confirmed.ok ? answer : refusedJoin(confirmed.fault, answer.memberId)
+    return confirmed.ok ? response : joinErrorResponse(confirmed.fault, response.memberId)
   }
 
-  #join(request: JoinRequest, client: GroupClient): Promise<JoinAnswer> {
+  #join(request: ClassicJoinRequest, client: GroupClient): Promise<ClassicJoinResponse> {
     const { groupId, memberId, sessionTimeoutMs } = request
     const { sessionTimeoutMaxMs: max, sessionTimeoutMinMs: min } = this.#deps.settings
-    const refused = (reason: Fault) => Promise.resolve(refusedJoin(reason, memberId))
+    const reject = (reason: Fault) => Promise.resolve(joinErrorResponse(reason, memberId))
     if (sessionTimeoutMs < min || sessionTimeoutMs > max) {
-      return refused(
+      return reject(
         fault(
           'INVALID_SESSION_TIMEOUT',
           `session time-out of ${sessionTimeoutMs} ms: from ${min} ` +
@@ -187,19 +187,19 @@ export class Groups {
     const known = this.#groups.get(groupId)
     const exceeded =
       checkProtocolCount(request) ?? (known === undefined && memberId === '' ? this.checkLimit() : undefined)
-    if (exceeded !== undefined) return refused(exceeded)
+    if (exceeded !== undefined) return reject(exceeded)
     if (known instanceof ConsumerGroup && known.members.size > 0) {
       return joinConsumerGroup(this.#classicDeps, known, request, client)
     }
-    if (memberId !== '' && !(known instanceof ClassicGroup)) return refused(unknownMember(groupId))
+    if (memberId !== '' && !(known instanceof ClassicGroup)) return reject(unknownMember(groupId))
     // An empty group has no protocol.
-    if (known instanceof ConsumerGroup && !this.#tryAppend(known.tombstones())) return refused(notWritable(groupId))
-    const group = this.ensure(groupId)
+    if (known instanceof ConsumerGroup && !this.#tryAppend(known.tombstones())) return reject(notWritable(groupId))
+    const group = this.getOrCreate(groupId)
     assert(group instanceof ClassicGroup, 'the tombstones have removed the consumer group')
     return group.join(request, client)
   }
 
-  sync(request: SyncRequest, client: GroupClient): Promise<Result<SyncAnswer>> {
+  sync(request: ClassicSyncRequest, client: GroupClient): Promise<Result<ClassicSyncResponse>> {
     const group = this.#groups.get(request.groupId)
     if (group instanceof ConsumerGroup) {
       return Promise.resolve(syncWithConsumerGroup(this.#classicDeps, group, request, client))
@@ -215,7 +215,7 @@ export class Groups {
     return group instanceof ClassicGroup ? group.heartbeat(request, client) : unknownMember(request.groupId)
   }
 
-  leave(groupId: string, members: readonly LeavingMember[]): readonly LeftMember[] {
+  leave(groupId: string, members: readonly LeavingMember[]): readonly MemberLeaveResult[] {
     const group = this.#groups.get(groupId)
     if (group instanceof ConsumerGroup) return leaveConsumerGroup(group, members)
     return group instanceof ClassicGroup
@@ -230,9 +230,9 @@ export class Groups {
 
   // ---- new protocol -----------------------------------------------------------------------------------------
 
-  async consumerHeartbeat(request: ConsumerHeartbeat, client: GroupClient): Promise<Result<ConsumerHeartbeatAnswer>> {
-    const wrong = checkHeartbeat(request, client.clientId)
-    if (wrong !== undefined) return refuseWith(wrong)
+  async consumerHeartbeat(request: ConsumerHeartbeat, client: GroupClient): Promise<Result<ConsumerHeartbeatResponse>> {
+    const error = checkHeartbeat(request, client.clientId)
+    if (error !== undefined) return refuseWith(error)
     const { groupId, subscribedTopicRegex: expression } = request
     const expressions = new Map<string, readonly string[]>()
     if (expression !== null && expression !== '') {
@@ -253,11 +253,11 @@ export class Groups {
     if (exceeded !== undefined) return refuseWith(exceeded)
     const group = new ConsumerGroup(this.#deps, groupId)
     this.#groups.set(groupId, group)
-    const answer = heartbeat(deps, group, request, client, known?.tombstones())
+    const response = heartbeat(deps, group, request, client, known?.tombstones())
     if (group.exists) known?.stop(changedProtocol(groupId))
     else if (known === undefined) this.#groups.delete(groupId)
     else this.#groups.set(groupId, known)
-    return answer
+    return response
   }
 
   /** Undefined when there is no such group of the new protocol. */
@@ -285,7 +285,7 @@ export class Groups {
     const { clock } = this.#context
     const value = classicRecordOf(group, this.#context.image(), clock.wallMs())
     if (!this.#tryAppend([...group.tombstones(), { kind: 'classicGroup', group: group.id, value }])) return
-    const classic = this.#revive(group.id)
+    const classic = this.#restoreClassicGroup(group.id)
     if (classic === undefined) return
     group.stop()
     classic.requestRebalance('left')

@@ -3,7 +3,7 @@
 /** To what the first member of the other protocol may change a group. */
 export type MigrationPolicy = 'bidirectional' | 'disabled' | 'downgrade' | 'upgrade'
 
-export interface GroupSettings {
+export interface GroupCoordinatorSettings {
   /** group.min.session.timeout.ms and group.max.session.timeout.ms */
   readonly sessionTimeoutMinMs: number
   readonly sessionTimeoutMaxMs: number

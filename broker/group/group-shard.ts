@@ -13,12 +13,12 @@ import type { Shard, ShardContext } from '../coordinator/shard.ts'
 import { ClassicGroup } from './classic/classic-group.ts'
 import { STRING_BYTES_MAX } from './consumer/consumer-checks.ts'
 import { expiredOffsets } from './offsets/offset-expiration.ts'
-import { Groups } from './group-registry.ts'
-import { Offsets, offsetTombstone, type StoredOffset } from './offsets/committed-offsets.ts'
+import { GroupRegistry } from './group-registry.ts'
+import { CommittedOffsets, offsetTombstone, type StoredOffset } from './offsets/committed-offsets.ts'
 import { PendingOffsets } from './offsets/pending-offsets.ts'
 import type { CommittedOffset, GroupRecord } from './group-records.ts'
 import type {
-  CommitAnswer,
+  PartitionCommitResult,
   CommitRequest,
   FetchedOffset,
   GroupDescription,
@@ -26,7 +26,7 @@ import type {
   OffsetFetchRequest,
   OffsetToCommit
 } from './requests.ts'
-import type { GroupSettings } from './group-settings.ts'
+import type { GroupCoordinatorSettings } from './group-settings.ts'
 import type { TopicPattern } from './consumer/regex-subscriptions.ts'
 
 /** A commit with more offsets is searched for repeated partitions: encoding 200,000 records takes seconds. */
@@ -40,24 +40,24 @@ const BATCH_RECORDS_MAX = 1_000
 
 export class GroupShard implements Shard<GroupRecord> {
   readonly #context: ShardContext<GroupRecord>
-  readonly #settings: GroupSettings
+  readonly #settings: GroupCoordinatorSettings
   /** With the requests of their members. */
-  readonly groups: Groups
-  readonly #offsets = new Offsets()
+  readonly groups: GroupRegistry
+  readonly #offsets = new CommittedOffsets()
   readonly #pending = new PendingOffsets()
   #isStarted = false
 
   /** `compile` reads the regular expressions to which members subscribe. */
   constructor(
     context: ShardContext<GroupRecord>,
-    settings: GroupSettings,
+    settings: GroupCoordinatorSettings,
     compile: (text: string) => Result<TopicPattern>,
     access: Access,
     checkLimit: IdLimit
   ) {
     this.#context = context
     this.#settings = settings
-    this.groups = new Groups(context, settings, compile, access, checkLimit)
+    this.groups = new GroupRegistry(context, settings, compile, access, checkLimit)
   }
 
   // ---- shard ------------------------------------------------------------------------------------------------
@@ -77,14 +77,14 @@ export class GroupShard implements Shard<GroupRecord> {
       if (!isCommitted) continue
       this.replay(record, offset)
       // Before, the groups are being read.
-      if (this.#isStarted) this.groups.ensure(record.group)
+      if (this.#isStarted) this.groups.getOrCreate(record.group)
     }
   }
 
   start(): void {
     this.#isStarted = true
     this.groups.start()
-    for (const id of this.#offsets.groups) this.groups.ensure(id)
+    for (const id of this.#offsets.groups) this.groups.getOrCreate(id)
     this.#addMissingTopicIds()
     this.#deleteOffsetsOfDeletedTopics()
     this.#scheduleExpiry()
@@ -153,17 +153,17 @@ export class GroupShard implements Shard<GroupRecord> {
         (one) => !this.#hasPending(group.id, one)
       )
       // A new member that was given an id is about to join.
-      const awaitsMember = group instanceof ClassicGroup && group.members.expected > 0
-      const isOver =
+      const awaitsMember = group instanceof ClassicGroup && group.members.pendingCount > 0
+      const isExpired =
         group.state === 'Empty' &&
         !awaitsMember &&
         expired.length === offsets.length &&
         !groupsInTransactions.has(group.id)
       this.#writeInBatches([
         ...expired.map((one) => offsetTombstone(group.id, one)),
-        ...(isOver ? group.tombstones() : [])
+        ...(isExpired ? group.tombstones() : [])
       ])
-      if (isOver && !this.#offsets.has(group.id)) this.groups.remove(group)
+      if (isExpired && !this.#offsets.has(group.id)) this.groups.remove(group)
     }
   }
 
@@ -177,19 +177,22 @@ export class GroupShard implements Shard<GroupRecord> {
   // ---- offsets ----------------------------------------------------------------------------------------------
 
   /** Resolves when the offsets are replicated. With `producer` they count once its transaction is committed. */
-  async commit(request: CommitRequest, producer?: ProducerIdAndEpoch): Promise<Result<readonly CommitAnswer[]>> {
-    const refused = this.#checkCommit(request)
-    if (refused !== undefined) return refuseWith(refused)
+  async commit(
+    request: CommitRequest,
+    producer?: ProducerIdAndEpoch
+  ): Promise<Result<readonly PartitionCommitResult[]>> {
+    const error = this.#checkCommit(request)
+    if (error !== undefined) return refuseWith(error)
     const image = this.#context.image()
     const commitTimestamp = this.#context.clock.wallMs()
     const { retentionTimeMs } = request
     const expireTimestamp =
       retentionTimeMs < 0 ? -1 : Math.min(commitTimestamp + retentionTimeMs, Number.MAX_SAFE_INTEGER)
     const records: OffsetRecord[] = []
-    const answers = request.offsets.map((one): CommitAnswer => {
+    const results = request.offsets.map((one): PartitionCommitResult => {
       const { leaderEpoch, metadata, offset, partition, topic } = one
-      const wrong = this.#checkOffset(image, one)
-      if (wrong === undefined) {
+      const error = this.#checkOffset(image, one)
+      if (error === undefined) {
         const topicId = image.topicIdByName.get(topic)!
         records.push({
           kind: 'offset',
@@ -206,15 +209,15 @@ export class GroupShard implements Shard<GroupRecord> {
           }
         })
       }
-      return { topic, partition, fault: wrong }
+      return { topic, partition, fault: error }
     })
-    if (records.length === 0) return ok(answers)
-    this.groups.ensure(request.groupId)
+    if (records.length === 0) return ok(results)
+    this.groups.getOrCreate(request.groupId)
     const written = await this.#context.write(
       records.length <= UNCHECKED_OFFSETS_MAX ? records : lastOfEachPartition(records),
       producer
     ).replication
-    return written.ok ? ok(answers) : written
+    return written.ok ? ok(results) : written
   }
 
   movesBack({ groupId, offsets }: CommitRequest): boolean {
@@ -261,8 +264,8 @@ export class GroupShard implements Shard<GroupRecord> {
     partitions,
     requireStable = false
   }: OffsetFetchRequest): Promise<Result<readonly FetchedOffset[]>> {
-    const refused = this.groups.get(groupId)?.checkFetch({ groupId, memberId, memberEpoch })
-    if (refused !== undefined) return refuseWith(refused)
+    const error = this.groups.get(groupId)?.checkFetch({ groupId, memberId, memberEpoch })
+    if (error !== undefined) return refuseWith(error)
     const requested = partitions ?? this.#offsets.of(groupId).filter(({ committed }) => this.#topicExists(committed))
     const found = requested.map(({ partition, topic }): FetchedOffset => {
       const none = { topic, partition, offset: -1, leaderEpoch: -1, metadata: '' }
@@ -277,7 +280,7 @@ export class GroupShard implements Shard<GroupRecord> {
   async deleteOffsets(
     groupId: string,
     partitions: readonly TopicPartition[]
-  ): Promise<Result<readonly CommitAnswer[]>> {
+  ): Promise<Result<readonly PartitionCommitResult[]>> {
     const group = this.groups.get(groupId)
     if (group === undefined) return refuseWith(unknownGroup(groupId))
     const { state } = group
@@ -291,8 +294,8 @@ export class GroupShard implements Shard<GroupRecord> {
     const image = this.#context.image()
     const subscribed = group.subscribedTopics()
     const isUnused = (topic: string) => subscribed?.has(topic) === false
-    const answers = partitions.map(
-      (one): CommitAnswer => ({
+    const results = partitions.map(
+      (one): PartitionCommitResult => ({
         ...one,
         fault:
           checkPartitionExists(image, one) ??
@@ -302,7 +305,7 @@ export class GroupShard implements Shard<GroupRecord> {
       })
     )
     const written = await this.#context.write(
-      answers
+      results
         .filter(
           (one) =>
             one.fault === undefined &&
@@ -310,7 +313,7 @@ export class GroupShard implements Shard<GroupRecord> {
         )
         .map((one) => offsetTombstone(groupId, one))
     ).replication
-    return written.ok ? ok(answers) : written
+    return written.ok ? ok(results) : written
   }
 
   // ---- administration ---------------------------------------------------------------------------------------

@@ -3,7 +3,7 @@
 import { AUTHENTICATION_ENDED } from '../../src/base/principal.ts'
 import type { Timer, Timers } from '../../src/ports.ts'
 import type { GroupClient, RebalanceCause } from './requests.ts'
-import type { GroupSettings } from './group-settings.ts'
+import type { GroupCoordinatorSettings } from './group-settings.ts'
 
 /** A new member that waits in its first JoinGroup cannot send heartbeats. It is given up after this long, ms. */
 const FIRST_JOIN_MAX_MS = 300_000
@@ -19,10 +19,10 @@ export interface SessionMember {
 
 export interface MemberSessionsDependencies<M extends SessionMember> {
   readonly timers: Timers
-  readonly connectionLossGraceMs: GroupSettings['connectionLossGraceMs']
+  readonly connectionLossGraceMs: GroupCoordinatorSettings['connectionLossGraceMs']
   /** Whether a request of the member waits for its answer: then it is alive. */
   isWaiting?(member: M): boolean
-  onGone(member: M, cause: RebalanceCause): void
+  onExpired(member: M, cause: RebalanceCause): void
 }
 
 /** For each connection, the members that watch it and what its loss means for each. One listener serves all of them. */
@@ -53,23 +53,23 @@ export class MemberSessions<M extends SessionMember> {
   }
 
   /** A request of the member came: its session begins anew. */
-  heard(member: M, client: GroupClient): void {
+  onRequest(member: M, client: GroupClient): void {
     this.#watchConnection(member, client)
     this.renew(member)
   }
 
   renew(member: M): void {
-    this.#endAfter(member, member.sessionTimeoutMs, () => {
+    this.#expireAfter(member, member.sessionTimeoutMs, () => {
       if (this.#deps.isWaiting?.(member) === true) this.renew(member)
-      else this.#deps.onGone(member, 'timed out')
+      else this.#deps.onExpired(member, 'timed out')
     })
   }
 
   /** The member waits in its first JoinGroup. */
-  firstJoin(member: M, client: GroupClient): void {
+  onFirstJoin(member: M, client: GroupClient): void {
     this.#watchConnection(member, client)
-    this.#endAfter(member, FIRST_JOIN_MAX_MS, () => {
-      this.#deps.onGone(member, 'timed out')
+    this.#expireAfter(member, FIRST_JOIN_MAX_MS, () => {
+      this.#deps.onExpired(member, 'timed out')
     })
   }
 
@@ -80,9 +80,9 @@ export class MemberSessions<M extends SessionMember> {
     member.connection = undefined
   }
 
-  #endAfter(member: M, delayMs: number, then: () => void): void {
+  #expireAfter(member: M, delayMs: number, onExpired: () => void): void {
     if (member.session !== undefined) this.#deps.timers.cancel(member.session)
-    member.session = this.#deps.timers.after(delayMs, then)
+    member.session = this.#deps.timers.after(delayMs, onExpired)
   }
 
   /**
@@ -100,7 +100,7 @@ export class MemberSessions<M extends SessionMember> {
     watch(member, signal, () => {
       if (signal.reason === AUTHENTICATION_ENDED) return
       this.#deps.timers.after(graceMs, () => {
-        if (member.connection === signal && !client.hasReturned()) this.#deps.onGone(member, 'disconnected')
+        if (member.connection === signal && !client.hasReconnected()) this.#deps.onExpired(member, 'disconnected')
       })
     })
   }

@@ -15,26 +15,26 @@ import { CONSUMER } from './consumer/classic-member-requests.ts'
 import type { ConsumerGroup } from './consumer/consumer-group.ts'
 import { toTopicIds, toTopicNames } from './consumer/consumer-view.ts'
 import { MemberState, type ClassicGroupRecord, type GroupRecord } from './group-records.ts'
-import type { GroupSettings } from './group-settings.ts'
+import type { GroupCoordinatorSettings } from './group-settings.ts'
 
 // ---- upgrade ----------------------------------------------------------------------------------------------
 
 /** The records that make `group` one of the new protocol, with all members and what they have. */
 export function upgradeRecords(
   group: ClassicGroup,
-  { membersMax, migrationPolicy }: GroupSettings,
+  { membersMax, migrationPolicy }: GroupCoordinatorSettings,
   image: MetadataImage
 ): Result<readonly GroupRecord[]> {
-  const cannot = (reason: string) =>
+  const reject = (reason: string) =>
     refuse('GROUP_ID_NOT_FOUND', `group ${group.id} has the classic protocol, and ${reason}`, 'stop its members first')
   if (migrationPolicy !== 'bidirectional' && migrationPolicy !== 'upgrade') {
-    return cannot(`group.consumer.migration.policy=${migrationPolicy}`)
+    return reject(`group.consumer.migration.policy=${migrationPolicy}`)
   }
-  if (group.protocolType !== CONSUMER) return cannot(`its members are of type ${group.protocolType}`)
-  if (group.members.size >= membersMax) return cannot(`group.max.size=${membersMax} members`)
+  if (group.protocolType !== CONSUMER) return reject(`its members are of type ${group.protocolType}`)
+  if (group.members.size >= membersMax) return reject(`group.max.size=${membersMax} members`)
   const epoch = Math.max(group.generation, 1)
   const members = group.members.all.map((member) => memberRecords(group, member, epoch, image))
-  if (members.includes(undefined)) return cannot('its members use a partition assignor that only they know')
+  if (members.includes(undefined)) return reject('its members use a partition assignor that only they know')
   const of = { group: group.id }
   return ok([
     ...group.tombstones(),
@@ -53,8 +53,8 @@ function memberRecords(
 ): readonly GroupRecord[] | undefined {
   const { clientHost, clientId, id: memberId, instanceId, protocols, sessionTimeoutMs } = member
   const assignment = member.clearedAssignment ?? member.assignment
-  const told = group.protocol === null ? protocols[0]?.metadata : metadataOf(member, group.protocol)
-  const subscription = told === undefined ? undefined : readConsumerSubscription(told)
+  const metadata = group.protocol === null ? protocols[0]?.metadata : metadataOf(member, group.protocol)
+  const subscription = metadata === undefined ? undefined : readConsumerSubscription(metadata)
   const assigned = assignment.length === 0 ? undefined : readConsumerAssignment(assignment)
   if (subscription?.ok !== true || assigned?.ok === false) return undefined
   if ((assigned?.value.userData?.length ?? 0) > 0) return undefined
@@ -93,7 +93,7 @@ function memberRecords(
 
 // ---- downgrade --------------------------------------------------------------------------------------------
 
-export function allowsDowngrade({ migrationPolicy }: GroupSettings): boolean {
+export function allowsDowngrade({ migrationPolicy }: GroupCoordinatorSettings): boolean {
   return migrationPolicy === 'bidirectional' || migrationPolicy === 'downgrade'
 }
 

@@ -1,15 +1,15 @@
 // The last rebalances of a group, for people who ask why it does not stand still.
 
 import type { Clock, Metrics } from '../../src/ports.ts'
-import type { Rebalance, RebalanceCause } from './requests.ts'
+import type { RebalanceSummary, RebalanceCause } from './requests.ts'
 
-const KEPT = 20
+const HISTORY_MAX = 20
 
 export class RebalanceHistory {
   readonly #clock: Clock
   readonly #metrics: Metrics
-  readonly #ended: Rebalance[] = []
-  #current: (Omit<Rebalance, 'durationMs' | 'epoch' | 'members'> & { readonly startMs: number }) | undefined
+  readonly #completed: RebalanceSummary[] = []
+  #current: (Omit<RebalanceSummary, 'durationMs' | 'epoch' | 'members'> & { readonly startMs: number }) | undefined
 
   constructor({ clock, metrics }: { readonly clock: Clock; readonly metrics: Metrics }) {
     this.#clock = clock
@@ -28,14 +28,14 @@ export class RebalanceHistory {
     const durationMs = this.#clock.monotonicMs() - startMs
     this.#metrics.count('weir_group_rebalances_total')
     this.#metrics.observe('weir_group_rebalance_ms', durationMs)
-    this.#ended.push({ ...begun, durationMs: Math.round(durationMs), epoch, members })
-    if (this.#ended.length > KEPT) this.#ended.shift()
+    this.#completed.push({ ...begun, durationMs: Math.round(durationMs), epoch, members })
+    if (this.#completed.length > HISTORY_MAX) this.#completed.shift()
   }
 
   /** Oldest first. */
-  list(epoch: number, members: number): readonly Rebalance[] {
-    if (this.#current === undefined) return [...this.#ended]
+  list(epoch: number, members: number): readonly RebalanceSummary[] {
+    if (this.#current === undefined) return [...this.#completed]
     const { startMs: _startMs, ...begun } = this.#current
-    return [...this.#ended, { ...begun, durationMs: -1, epoch, members }]
+    return [...this.#completed, { ...begun, durationMs: -1, epoch, members }]
   }
 }

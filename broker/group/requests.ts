@@ -15,17 +15,17 @@ export interface GroupClient {
   /** Aborted when the client's connection or stream is closed: with AUTHENTICATION_ENDED if that was the cause. */
   readonly signal: AbortSignal
   /** Whether the client has connected again after `signal` was aborted. */
-  hasReturned(): boolean
+  hasReconnected(): boolean
 }
 
 // ---- classic protocol -------------------------------------------------------------------------------------
 
-export interface Protocol {
+export interface ClassicProtocol {
   readonly name: string
   readonly metadata: Uint8Array
 }
 
-export interface JoinRequest {
+export interface ClassicJoinRequest {
   readonly groupId: string
   readonly sessionTimeoutMs: number
   readonly rebalanceTimeoutMs: number
@@ -34,7 +34,7 @@ export interface JoinRequest {
   readonly groupInstanceId: string | null
   readonly protocolType: string
   /** In the order that the member prefers. */
-  readonly protocols: readonly Protocol[]
+  readonly protocols: readonly ClassicProtocol[]
   readonly reason: string | null
   /** A new dynamic member first gets an id, and joins with it (from version 4 on). */
   readonly requiresKnownMemberId: boolean
@@ -48,7 +48,7 @@ export interface JoinedMember {
   readonly metadata: Uint8Array
 }
 
-export interface JoinAnswer {
+export interface ClassicJoinResponse {
   readonly fault: Fault | undefined
   /** With MEMBER_ID_REQUIRED: the id to join with. */
   readonly memberId: string
@@ -69,7 +69,7 @@ export interface MemberIdentity {
   readonly groupInstanceId: string | null
 }
 
-export interface SyncRequest extends MemberIdentity {
+export interface ClassicSyncRequest extends MemberIdentity {
   /** Null = unchecked. */
   readonly protocolType: string | null
   readonly protocolName: string | null
@@ -77,7 +77,7 @@ export interface SyncRequest extends MemberIdentity {
   readonly assignments: readonly { readonly memberId: string; readonly assignment: Uint8Array }[]
 }
 
-export interface SyncAnswer {
+export interface ClassicSyncResponse {
   readonly protocolType: string | null
   readonly protocolName: string | null
   readonly assignment: Uint8Array
@@ -89,7 +89,7 @@ export interface LeavingMember {
   readonly reason: string | null
 }
 
-export interface LeftMember extends Omit<LeavingMember, 'reason'> {
+export interface MemberLeaveResult extends Omit<LeavingMember, 'reason'> {
   readonly fault: Fault | undefined
 }
 
@@ -113,7 +113,7 @@ export interface ConsumerHeartbeat {
   readonly leaveCause?: RebalanceCause
 }
 
-export interface ConsumerHeartbeatAnswer {
+export interface ConsumerHeartbeatResponse {
   readonly memberId: string
   readonly memberEpoch: number
   readonly heartbeatIntervalMs: number
@@ -149,7 +149,7 @@ export interface CommitRequest {
   readonly offsets: readonly OffsetToCommit[]
 }
 
-export interface CommitAnswer {
+export interface PartitionCommitResult {
   readonly topic: string
   readonly partition: number
   readonly fault: Fault | undefined
@@ -216,7 +216,7 @@ export interface MemberDescription {
 }
 
 /** One rebalance, from its cause until all members had their partitions. */
-export interface Rebalance {
+export interface RebalanceSummary {
   /** Wall clock. */
   readonly startedMs: number
   /** -1 = under way. */
@@ -242,5 +242,5 @@ export interface GroupDescription extends GroupListing {
   readonly assignor: string
   readonly members: readonly MemberDescription[]
   /** Oldest first; since this broker became the coordinator. */
-  readonly rebalances: readonly Rebalance[]
+  readonly rebalances: readonly RebalanceSummary[]
 }

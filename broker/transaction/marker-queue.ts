@@ -7,15 +7,15 @@ const CALLS_MAX = 16
 /** A call takes no markers of further transactions once it has so many. */
 const MARKERS_PER_CALL = 200
 
-interface Call<M, A> {
+interface MarkerBatch<M, A> {
   readonly markers: M[]
-  readonly answers: Deferred<readonly A[]>
+  readonly results: Deferred<readonly A[]>
 }
 
 export class MarkerQueue<M, A> {
   readonly #send: (markers: readonly M[]) => Promise<readonly A[]>
   /** Each transaction that is ending has its markers in one of them at most. */
-  readonly #waiting: Call<M, A>[] = []
+  readonly #waiting: MarkerBatch<M, A>[] = []
   #running = 0
 
   /** `send` resolves with an answer for each marker, in their order. */
@@ -24,24 +24,24 @@ export class MarkerQueue<M, A> {
   }
 
   async write(markers: readonly M[]): Promise<readonly A[]> {
-    let call = this.#waiting.at(-1)
-    if (call === undefined || call.markers.length >= MARKERS_PER_CALL) {
-      call = { markers: [], answers: deferred() }
-      this.#waiting.push(call)
+    let batch = this.#waiting.at(-1)
+    if (batch === undefined || batch.markers.length >= MARKERS_PER_CALL) {
+      batch = { markers: [], results: deferred() }
+      this.#waiting.push(batch)
     }
-    const from = call.markers.length
-    for (const marker of markers) call.markers.push(marker)
+    const from = batch.markers.length
+    for (const marker of markers) batch.markers.push(marker)
     if (this.#running < CALLS_MAX) void this.#run()
-    return (await call.answers.promise).slice(from, from + markers.length)
+    return (await batch.results.promise).slice(from, from + markers.length)
   }
 
   async #run(): Promise<void> {
     this.#running++
-    for (let call = this.#waiting.shift(); call !== undefined; call = this.#waiting.shift()) {
+    for (let batch = this.#waiting.shift(); batch !== undefined; batch = this.#waiting.shift()) {
       try {
-        call.answers.resolve(await this.#send(call.markers))
+        batch.results.resolve(await this.#send(batch.markers))
       } catch (error) {
-        call.answers.reject(error)
+        batch.results.reject(error)
       }
     }
     this.#running--

@@ -12,7 +12,7 @@ import { MarkerQueue } from './marker-queue.ts'
 import type { TransactionPartitions } from './transaction-records.ts'
 import type { TopicPartition } from '../../src/base/topic-partition.ts'
 
-export interface Marker {
+export interface TransactionMarker {
   readonly producerId: number
   readonly producerEpoch: number
   readonly coordinatorEpoch: number
@@ -20,12 +20,12 @@ export interface Marker {
   readonly raisesEpoch: boolean
 }
 
-export interface TransactionMarkers {
+export interface MarkerWriter {
   /** Resolves when all partitions have the marker, or need none. `timers`: those of the coordinator, which may end. */
-  write(marker: Marker, partitions: TransactionPartitions, timers: Timers): Promise<void>
+  write(marker: TransactionMarker, partitions: TransactionPartitions, timers: Timers): Promise<void>
 }
 
-export interface MarkerRoutes {
+export interface MarkerWriterDependencies {
   readonly brokerCalls: BrokerCalls
   readonly calls: AdminCalls
   readonly image: () => MetadataImage
@@ -35,7 +35,7 @@ const CALLER = { principal: NODE, timeoutMs: 5_000 }
 const RETRY_MS = 10
 const RETRY_MAX_MS = 500
 /** Most topics that the controller is asked about in one attempt. */
-const ASKED_TOPICS_MAX = 1_000
+const DESCRIBED_TOPICS_MAX = 1_000
 
 /** The partition needs no marker any more: a newer producer, or a newer coordinator, has ended the transaction. */
 const NOT_NEEDED: ReadonlySet<number> = new Set([
@@ -43,18 +43,21 @@ const NOT_NEEDED: ReadonlySet<number> = new Set([
   ErrorCode.TRANSACTION_COORDINATOR_FENCED
 ])
 
-export function transactionMarkers({ brokerCalls, calls, image }: MarkerRoutes, random: Random): TransactionMarkers {
+export function createMarkerWriter(
+  { brokerCalls, calls, image }: MarkerWriterDependencies,
+  random: Random
+): MarkerWriter {
   /** Resolves with whether each is still needed. It looks for the leaders again, since the markers may have waited. */
-  const send = async (markers: readonly (Marker & TopicPartition)[]) => {
-    const codes = (await brokerCalls.askLeaders(methods.replica.writeMarkers, markers, CALLER)).map((answer) =>
-      'code' in answer ? answer.code : (answer.status?.code ?? 0)
+  const send = async (markers: readonly (TransactionMarker & TopicPartition)[]) => {
+    const codes = (await brokerCalls.askLeaders(methods.replica.writeMarkers, markers, CALLER)).map((response) =>
+      'code' in response ? response.code : (response.status?.code ?? 0)
     )
     const unknown = markers.filter((_marker, index) => codes[index] === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)
-    const deleted = new Set(unknown.length === 0 ? [] : await deletedAmong(unknown, calls))
+    const deleted = new Set(unknown.length === 0 ? [] : await findDeletedPartitions(unknown, calls))
     return codes.map((code, index) => code !== 0 && !NOT_NEEDED.has(code) && !deleted.has(markers[index]!))
   }
   /** By broker id, so that a silent broker holds up no other. */
-  const queues = new Map<number, MarkerQueue<Marker & TopicPartition, boolean>>()
+  const queues = new Map<number, MarkerQueue<TransactionMarker & TopicPartition, boolean>>()
   const queueOf = (leader: number) => {
     if (!queues.has(leader)) queues.set(leader, new MarkerQueue(send))
     return queues.get(leader)!
@@ -65,12 +68,17 @@ export function transactionMarkers({ brokerCalls, calls, image }: MarkerRoutes, 
    */
   const attempts = new Map<string, Promise<unknown>>()
   /** Resolves with the partitions that still need the marker. */
-  const writeOnce = async (marker: Marker, wanted: readonly TopicPartition[]): Promise<readonly TopicPartition[]> => {
+  const writeOnce = async (
+    marker: TransactionMarker,
+    pending: readonly TopicPartition[]
+  ): Promise<readonly TopicPartition[]> => {
     const key = `${marker.producerId} ${marker.coordinatorEpoch}`
     while (attempts.has(key)) await attempts.get(key)
-    const writes = Array.from(byLeader(image(), wanted), async ([leader, places]) => {
-      const isNeeded = await queueOf(leader).write(places.map((place) => ({ ...place, ...marker })))
-      return places.filter((_place, index) => isNeeded[index])
+    const writes = Array.from(groupByLeader(image(), pending), async ([leader, topicPartitions]) => {
+      const isNeeded = await queueOf(leader).write(
+        topicPartitions.map((topicPartition) => ({ ...topicPartition, ...marker }))
+      )
+      return topicPartitions.filter((_place, index) => isNeeded[index])
     })
     attempts.set(
       key,
@@ -80,12 +88,12 @@ export function transactionMarkers({ brokerCalls, calls, image }: MarkerRoutes, 
   }
   return {
     write: async (marker, partitions, timers) => {
-      let left: readonly TopicPartition[] = [...partitions].flatMap(([topic, ids]) =>
+      let remaining: readonly TopicPartition[] = [...partitions].flatMap(([topic, ids]) =>
         Array.from(ids, (partition) => ({ topic, partition }))
       )
-      for (let attempt = 1; left.length > 0; attempt++) {
-        left = await writeOnce(marker, left)
-        if (left.length === 0) return
+      for (let attempt = 1; remaining.length > 0; attempt++) {
+        remaining = await writeOnce(marker, remaining)
+        if (remaining.length === 0) return
         await sleep(
           timers,
           backoffMs({
@@ -101,12 +109,15 @@ export function transactionMarkers({ brokerCalls, calls, image }: MarkerRoutes, 
 }
 
 /** Only the active controller can tell: a broker that does not know a partition may have old metadata. */
-async function deletedAmong(places: readonly TopicPartition[], calls: AdminCalls): Promise<readonly TopicPartition[]> {
-  const names = [...new Set(places.map(({ topic }) => topic))].slice(0, ASKED_TOPICS_MAX)
+async function findDeletedPartitions(
+  topicPartitions: readonly TopicPartition[],
+  calls: AdminCalls
+): Promise<readonly TopicPartition[]> {
+  const names = [...new Set(topicPartitions.map(({ topic }) => topic))].slice(0, DESCRIBED_TOPICS_MAX)
   try {
     const { topics } = await calls.describeTopics({ names }, CALLER)
     const byName = new Map(topics.map(({ topic }, index) => [names[index], topic]))
-    return places.filter(({ partition, topic }) => {
+    return topicPartitions.filter(({ partition, topic }) => {
       const found = byName.get(topic)
       if (!found) return false
       const code = found.status?.code ?? 0
@@ -119,15 +130,15 @@ async function deletedAmong(places: readonly TopicPartition[], calls: AdminCalls
 }
 
 /** Those without a leader are under -1. */
-function byLeader(
+function groupByLeader(
   image: MetadataImage,
-  places: readonly TopicPartition[]
+  topicPartitions: readonly TopicPartition[]
 ): ReadonlyMap<number, readonly TopicPartition[]> {
   const found = new Map<number, TopicPartition[]>()
-  for (const place of places) {
-    const leader = topicByName(image, place.topic)?.partitions[place.partition]?.leader ?? -1
+  for (const topicPartition of topicPartitions) {
+    const leader = topicByName(image, topicPartition.topic)?.partitions[topicPartition.partition]?.leader ?? -1
     if (!found.has(leader)) found.set(leader, [])
-    found.get(leader)!.push(place)
+    found.get(leader)!.push(topicPartition)
   }
   return found
 }

@@ -18,7 +18,7 @@ const RETRY_MS = 10
 const RETRY_MAX_MS = 100
 
 /** The coordinator changes, or still ends the transaction before. */
-const PASSING: ReadonlySet<number> = new Set([
+const TRANSIENT_ERRORS: ReadonlySet<number> = new Set([
   ErrorCode.CONCURRENT_TRANSACTIONS,
   ErrorCode.NOT_COORDINATOR,
   ErrorCode.COORDINATOR_NOT_AVAILABLE,
@@ -27,15 +27,20 @@ const PASSING: ReadonlySet<number> = new Set([
   ErrorCode.REQUEST_TIMED_OUT
 ])
 
-export interface JoinDependencies {
+export interface PartitionVerifierDependencies {
   readonly clock: Clock
   readonly timers: Timers
   readonly brokerCalls: BrokerCalls
   readonly image: () => MetadataImage
 }
 
-export function createPartitionVerifier({ brokerCalls, clock, image, timers }: JoinDependencies): AddOrVerifyPartition {
-  const ask = async (
+export function createPartitionVerifier({
+  brokerCalls,
+  clock,
+  image,
+  timers
+}: PartitionVerifierDependencies): AddOrVerifyPartition {
+  const callCoordinator = async (
     request: Parameters<typeof methods.replica.joinTransaction.encodeRequest>[0],
     id: string,
     timeoutMs: number
@@ -43,38 +48,36 @@ export function createPartitionVerifier({ brokerCalls, clock, image, timers }: J
     const leader = coordinatorPartition(image(), TRANSACTIONS_TOPIC, id)?.leader ?? -1
     if (leader < 0) return fault('COORDINATOR_NOT_AVAILABLE', 'the transaction has no coordinator now', 'retry')
     try {
-      const answer = await brokerCalls.call(leader, methods.replica.joinTransaction, request, {
+      const response = await brokerCalls.call(leader, methods.replica.joinTransaction, request, {
         principal: NODE,
         timeoutMs
       })
-      return faultOf(answer.status)
+      return faultOf(response.status)
     } catch (error) {
       if (error instanceof WeirError) return error.fault()
       throw error
     }
   }
-  return async ({ transactionalId, verifyOnly }, producer, place) => {
+  return async ({ transactionalId, verifyOnly }, producer, topicPartition) => {
     const deadlineMs = clock.monotonicMs() + TIMEOUT_MS
-    const request = { transactionalId, ...producer, ...place, joins: !verifyOnly }
+    const request = { transactionalId, ...producer, ...topicPartition, joins: !verifyOnly }
     for (let waitMs = RETRY_MS; ; waitMs = Math.min(waitMs * 2, RETRY_MAX_MS)) {
-      const refused = await ask(request, transactionalId, deadlineMs - clock.monotonicMs())
-      if (refused === undefined) return undefined
-      if (!PASSING.has(refused.code)) return forProducers(refused)
+      const error = await callCoordinator(request, transactionalId, deadlineMs - clock.monotonicMs())
+      if (error === undefined) return undefined
+      if (!TRANSIENT_ERRORS.has(error.code)) return toProduceFault(error)
       // A code after which every client sends the batch again.
-      if (clock.monotonicMs() + waitMs >= deadlineMs) return { ...refused, code: ErrorCode.NOT_ENOUGH_REPLICAS }
+      if (clock.monotonicMs() + waitMs >= deadlineMs) return { ...error, code: ErrorCode.NOT_ENOUGH_REPLICAS }
       await sleep(timers, waitMs)
     }
   }
 }
 
 /** Clients expect this one after Produce. */
-function forProducers(refused: Fault): Fault {
-  return refused.code === ErrorCode.PRODUCER_FENCED ? { ...refused, code: ErrorCode.INVALID_PRODUCER_EPOCH } : refused
+function toProduceFault(error: Fault): Fault {
+  return error.code === ErrorCode.PRODUCER_FENCED ? { ...error, code: ErrorCode.INVALID_PRODUCER_EPOCH } : error
 }
 
 /** The answer for offsets of a group. Clients give up after NOT_ENOUGH_REPLICAS, which they know of Produce only. */
-export function forOffsetCommits(refused: Fault | undefined): Fault | undefined {
-  return refused?.code === ErrorCode.NOT_ENOUGH_REPLICAS
-    ? { ...refused, code: ErrorCode.COORDINATOR_NOT_AVAILABLE }
-    : refused
+export function toOffsetCommitFault(error: Fault | undefined): Fault | undefined {
+  return error?.code === ErrorCode.NOT_ENOUGH_REPLICAS ? { ...error, code: ErrorCode.COORDINATOR_NOT_AVAILABLE } : error
 }

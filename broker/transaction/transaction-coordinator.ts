@@ -12,14 +12,14 @@ import { asFault, callShard, callShardAsync, type ShardHandle } from '../coordin
 import type { TransactionRecord, TransactionState } from './transaction-records.ts'
 import { unknownId, type TransactionListing, type TransactionShard } from './transaction-shard.ts'
 import type { TopicPartition } from '../../src/base/topic-partition.ts'
-import type { End } from './transitions.ts'
+import type { EndTxnRequest } from './transitions.ts'
 
 /** The longest string that Kafka's records can hold. */
 const ID_BYTES_MAX = 32_767
 
 export type TransactionRuntime = CoordinatorRuntime<TransactionRecord, TransactionShard>
 
-type FoundShard = Result<ShardHandle<TransactionShard>>
+type TransactionShardLookup = Result<ShardHandle<TransactionShard>>
 
 export class TransactionCoordinator {
   readonly #runtime: TransactionRuntime
@@ -32,12 +32,12 @@ export class TransactionCoordinator {
     this.#image = image
   }
 
-  async #shardFor(who: Principal, action: ActionName, id: string): Promise<FoundShard> {
-    const refused = this.#access.authorize(who, action, id)
-    return refused === undefined ? this.#shard(id) : refuseWith(refused)
+  async #authorizeAndFindShard(principal: Principal, action: ActionName, id: string): Promise<TransactionShardLookup> {
+    const error = this.#access.authorize(principal, action, id)
+    return error === undefined ? this.#findShard(id) : refuseWith(error)
   }
 
-  #shard(id: string): Promise<FoundShard> {
+  #findShard(id: string): Promise<TransactionShardLookup> {
     const bytes = Buffer.byteLength(id)
     if (bytes > 0 && bytes <= ID_BYTES_MAX) return this.#runtime.findLoaded(id)
     return Promise.resolve(refuse('INVALID_REQUEST', `a transactional id of ${bytes} bytes: 1 to ${ID_BYTES_MAX}`))
@@ -48,10 +48,10 @@ export class TransactionCoordinator {
   async initialize(
     id: string,
     timeoutMs: number,
-    former: ProducerIdAndEpoch | undefined,
-    who: Principal
+    expected: ProducerIdAndEpoch | undefined,
+    principal: Principal
   ): Promise<Result<ProducerIdAndEpoch>> {
-    const found = await this.#shardFor(who, 'useTransaction', id)
+    const found = await this.#authorizeAndFindShard(principal, 'useTransaction', id)
     const currentState = () =>
       callShard(
         found,
@@ -59,11 +59,11 @@ export class TransactionCoordinator {
         () => undefined
       )
     const before = currentState()
-    const result = await callShardAsync(found, (shard) => shard.initialize(id, timeoutMs, former), refuseWith)
+    const result = await callShardAsync(found, (shard) => shard.initialize(id, timeoutMs, expected), refuseWith)
     // Kafka's tools abort a transaction in this way, by posing as a new instance of its producer.
-    if (former === undefined && before?.status === 'Ongoing' && currentState() !== before) {
+    if (expected === undefined && before?.status === 'Ongoing' && currentState() !== before) {
       const isAborted = result.ok || result.fault.code === ErrorCode.CONCURRENT_TRANSACTIONS
-      this.#auditAbort(who, id, isAborted ? undefined : result.fault, { by: 'InitProducerId' })
+      this.#auditAbort(principal, id, isAborted ? undefined : result.fault, { by: 'InitProducerId' })
     }
     return result
   }
@@ -72,33 +72,35 @@ export class TransactionCoordinator {
   async addPartitions(
     id: string,
     producer: ProducerIdAndEpoch,
-    places: readonly TopicPartition[],
-    who: Principal
+    topicPartitions: readonly TopicPartition[],
+    principal: Principal
   ): Promise<readonly (Fault | undefined)[]> {
-    const found = await this.#shardFor(who, 'addPartitionsToTransaction', id)
-    if (!found.ok) return places.map(() => found.fault)
+    const found = await this.#authorizeAndFindShard(principal, 'addPartitionsToTransaction', id)
+    if (!found.ok) return topicPartitions.map(() => found.fault)
     const image = this.#image()
-    const faults = places.map(
-      (place) => this.#access.authorize(who, 'produce', place.topic) ?? checkPartitionExists(image, place)
+    const faults = topicPartitions.map(
+      (topicPartition) =>
+        this.#access.authorize(principal, 'produce', topicPartition.topic) ??
+        checkPartitionExists(image, topicPartition)
     )
     if (faults.some((one) => one !== undefined)) return faults.map((one) => one ?? NOT_ATTEMPTED)
-    const refused = await callShardAsync(found, (shard) => shard.join(id, producer, places), asFault)
-    return places.map(() => refused)
+    const error = await callShardAsync(found, (shard) => shard.addPartitions(id, producer, topicPartitions), asFault)
+    return topicPartitions.map(() => error)
   }
 
   /** `place`: where the group keeps its offsets. */
   async addOffsets(
     id: string,
     producer: ProducerIdAndEpoch,
-    place: TopicPartition,
-    who: Principal
+    topicPartition: TopicPartition,
+    principal: Principal
   ): Promise<Fault | undefined> {
-    const found = await this.#shardFor(who, 'addOffsetsToTransaction', id)
-    return callShardAsync(found, (shard) => shard.join(id, producer, [place]), asFault)
+    const found = await this.#authorizeAndFindShard(principal, 'addOffsetsToTransaction', id)
+    return callShardAsync(found, (shard) => shard.addPartitions(id, producer, [topicPartition]), asFault)
   }
 
-  async end(id: string, end: End, who: Principal): Promise<Result<ProducerIdAndEpoch>> {
-    const found = await this.#shardFor(who, 'useTransaction', id)
+  async end(id: string, end: EndTxnRequest, principal: Principal): Promise<Result<ProducerIdAndEpoch>> {
+    const found = await this.#authorizeAndFindShard(principal, 'useTransaction', id)
     return callShardAsync(found, (shard) => shard.end(id, end), refuseWith)
   }
 
@@ -106,13 +108,16 @@ export class TransactionCoordinator {
   async addOrVerifyPartition(
     id: string,
     producer: ProducerIdAndEpoch,
-    place: TopicPartition,
+    topicPartition: TopicPartition,
     verifyOnly: boolean
   ): Promise<Fault | undefined> {
-    const found = await this.#shard(id)
+    const found = await this.#findShard(id)
     return callShardAsync(
       found,
-      (shard) => (verifyOnly ? shard.verify(id, producer, place) : shard.join(id, producer, [place])),
+      (shard) =>
+        verifyOnly
+          ? shard.verifyPartition(id, producer, topicPartition)
+          : shard.addPartitions(id, producer, [topicPartition]),
       asFault
     )
   }
@@ -120,27 +125,27 @@ export class TransactionCoordinator {
   // ---- administration ---------------------------------------------------------------------------------------
 
   /** The transactional ids of this broker that `who` may see. Each broker has others. */
-  list(who: Principal): Result<readonly TransactionListing[]> {
+  list(principal: Principal): Result<readonly TransactionListing[]> {
     // The list must be complete: a transaction that is missing from it can be aborted as a hanging one.
     const listed = this.#runtime.listAll((shard) => shard.list())
     if (!listed.ok) return listed
     return ok(
       listed.value.filter(({ transactionalId }) =>
-        this.#access.isAuthorized(who, 'describeTransaction', transactionalId)
+        this.#access.isAuthorized(principal, 'describeTransaction', transactionalId)
       )
     )
   }
 
   /** Leaves out the partitions of topics that `who` may not describe. */
-  async describe(id: string, who: Principal): Promise<Result<TransactionState>> {
-    const found = await this.#shardFor(who, 'describeTransaction', id)
+  async describe(id: string, principal: Principal): Promise<Result<TransactionState>> {
+    const found = await this.#authorizeAndFindShard(principal, 'describeTransaction', id)
     return callShard(
       found,
       (shard) => {
         const state = shard.describe(id)
         if (state === undefined) return refuseWith(unknownId(id))
         const visible = [...state.partitions].filter(([topic]) =>
-          this.#access.isAuthorized(who, 'describeTopic', topic)
+          this.#access.isAuthorized(principal, 'describeTopic', topic)
         )
         return ok({ ...state, partitions: new Map(visible) })
       },
@@ -148,16 +153,21 @@ export class TransactionCoordinator {
     )
   }
 
-  async abort(id: string, who: Principal): Promise<Fault | undefined> {
-    const found = await this.#shardFor(who, 'useTransaction', id)
+  async abort(id: string, principal: Principal): Promise<Fault | undefined> {
+    const found = await this.#authorizeAndFindShard(principal, 'useTransaction', id)
     if (!found.ok) return found.fault
     const failure = await callShardAsync(found, (shard) => shard.abort(id), asFault)
-    this.#auditAbort(who, id, failure)
+    this.#auditAbort(principal, id, failure)
     return failure
   }
 
-  #auditAbort(who: Principal, id: string, failure: Fault | undefined, request = {}): void {
-    this.#access.audit(who, { method: 'AbortTransaction', resource: `TRANSACTIONAL_ID:${id}`, request, fault: failure })
+  #auditAbort(principal: Principal, id: string, failure: Fault | undefined, request = {}): void {
+    this.#access.audit(principal, {
+      method: 'AbortTransaction',
+      resource: `TRANSACTIONAL_ID:${id}`,
+      request,
+      fault: failure
+    })
   }
 }
 

@@ -11,7 +11,7 @@ const KEY_VERSION = 0
 const VALUE_VERSION = 1
 const FLEXIBLE_FROM = 1
 /** Kafka's `transaction.version` in which each end of a transaction raises the epoch. */
-const RAISING_VERSION = 2
+const EPOCH_BUMP_VERSION = 2
 
 const KEY = { transactionalId: string }
 const VALUE = {
@@ -36,7 +36,7 @@ export const transactionCodec: RecordCodec<TransactionRecord> = {
     const keyReader = new ByteReader(keyBytes)
     if (keyReader.int16() !== KEY_VERSION && keyReader.fault === undefined) return ok(undefined)
     const { transactionalId } = readFields(KEY, KEY_VERSION, false, keyReader) as { readonly transactionalId: string }
-    if (keyReader.fault !== undefined) return damaged('key', keyReader)
+    if (keyReader.fault !== undefined) return corruptRecord('key', keyReader)
     if (valueBytes === null) return ok({ transactionalId, value: null })
     const reader = new ByteReader(valueBytes)
     const version = reader.int16()
@@ -46,7 +46,7 @@ export const transactionCodec: RecordCodec<TransactionRecord> = {
         ? undefined
         : (readFields(VALUE, version, version >= FLEXIBLE_FROM, reader) as Received<typeof VALUE>)
     const status = STATUSES[fields?.transactionStatus ?? -1]
-    if (fields === undefined || reader.fault !== undefined) return damaged('value', reader)
+    if (fields === undefined || reader.fault !== undefined) return corruptRecord('value', reader)
     if (status === undefined) return refuse('INVALID_RECORD', `there is no status ${fields.transactionStatus}`)
     return ok({
       transactionalId,
@@ -60,7 +60,7 @@ export const transactionCodec: RecordCodec<TransactionRecord> = {
         partitions: new Map(
           fields.transactionPartitions?.map(({ partitionIds, topic }) => [topic, new Set(partitionIds)])
         ),
-        raisesEpoch: (fields.clientTransactionVersion ?? 0) >= RAISING_VERSION,
+        bumpsEpoch: (fields.clientTransactionVersion ?? 0) >= EPOCH_BUMP_VERSION,
         lastUpdateMs: fields.transactionLastUpdateTimestampMs,
         startMs: fields.transactionStartTimestampMs
       }
@@ -69,11 +69,11 @@ export const transactionCodec: RecordCodec<TransactionRecord> = {
 }
 
 function fieldsOf(state: TransactionState): Readonly<Record<string, unknown>> {
-  const given = (id: number) => (id < 0 ? undefined : id)
+  const omitIfUnset = (id: number) => (id < 0 ? undefined : id)
   return {
     producerId: state.producerId,
-    previousProducerId: given(state.previousProducerId),
-    nextProducerId: given(state.nextProducerId),
+    previousProducerId: omitIfUnset(state.previousProducerId),
+    nextProducerId: omitIfUnset(state.nextProducerId),
     producerEpoch: state.producerEpoch,
     transactionTimeoutMs: state.timeoutMs,
     transactionStatus: STATUSES.indexOf(state.status),
@@ -83,10 +83,10 @@ function fieldsOf(state: TransactionState): Readonly<Record<string, unknown>> {
         : [...state.partitions].map(([topic, ids]) => ({ topic, partitionIds: [...ids] })),
     transactionLastUpdateTimestampMs: state.lastUpdateMs,
     transactionStartTimestampMs: state.startMs,
-    clientTransactionVersion: state.raisesEpoch ? RAISING_VERSION : undefined
+    clientTransactionVersion: state.bumpsEpoch ? EPOCH_BUMP_VERSION : undefined
   }
 }
 
-function damaged(what: string, { fault }: ByteReader): Result<never> {
-  return refuse('INVALID_RECORD', `the ${what} of a transaction's record is damaged: ${fault}`)
+function corruptRecord(part: string, { fault }: ByteReader): Result<never> {
+  return refuse('INVALID_RECORD', `the ${part} of a transaction's record is damaged: ${fault}`)
 }

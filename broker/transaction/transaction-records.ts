@@ -26,7 +26,7 @@ export interface TransactionState {
   readonly status: TransactionStatus
   readonly partitions: TransactionPartitions
   /** The epoch was raised when the transaction ended: its markers are the first with that epoch. */
-  readonly raisesEpoch: boolean
+  readonly bumpsEpoch: boolean
   readonly lastUpdateMs: number
   readonly startMs: number
 }

@@ -9,23 +9,23 @@ import type { TopicPartition } from '../../src/base/topic-partition.ts'
 import type { Timer } from '../../src/ports.ts'
 import type { IdLimit } from '../coordinator/id-limit.ts'
 import type { Shard, ShardContext, ShardWrite } from '../coordinator/shard.ts'
-import type { TransactionMarkers } from './markers.ts'
+import type { MarkerWriter } from './markers.ts'
 import type { TransactionRecord, TransactionState } from './transaction-records.ts'
 import {
-  aborted,
-  completed,
-  ended,
-  ending,
-  fenced,
+  prepareFenceAndAbort,
+  prepareComplete,
+  prepareEndTxn,
+  checkNotCompleting,
+  producerFenced,
   hasUsableEpoch,
-  includes,
-  initialized,
-  isExhausted,
-  joined,
-  newState,
+  hasPartition,
+  prepareIncrementEpoch,
+  isEpochExhausted,
+  prepareAddPartitions,
+  initialState,
   producerOf,
   unknownProducer,
-  type End
+  type EndTxnRequest
 } from './transitions.ts'
 
 export interface TransactionSettings {
@@ -35,9 +35,9 @@ export interface TransactionSettings {
   readonly expirationMs: number
 }
 
-export interface TransactionDependencies {
+export interface TransactionShardDependencies {
   readonly settings: TransactionSettings
-  readonly markers: TransactionMarkers
+  readonly markers: MarkerWriter
   /** Why no transactional id may be registered now. */
   readonly checkLimit: IdLimit
   newProducerId(): Promise<Result<number>>
@@ -45,19 +45,19 @@ export interface TransactionDependencies {
 
 const RETRY_MS = 50
 /** How long a request waits for the markers of the transaction before. Then the client asks again. */
-const OVER_WITHIN_MS = 1_000
+const COMPLETION_WAIT_MS = 1_000
 const EXPIRY_CHECK_MS = 3_600_000
 const TOMBSTONES_MAX = 1_000
 
 /** One transactional id. */
-interface Transaction {
+interface TransactionEntry {
   readonly id: string
   state: TransactionState
   /** The epoch before the present one; it may ask again what made the present one. */
-  formerEpoch: number
+  previousEpoch: number
   timer: Timer | undefined
   /** Woken when the transaction before is over. */
-  waiting: (() => void)[]
+  completionWaiters: (() => void)[]
 }
 
 export interface TransactionListing {
@@ -67,10 +67,10 @@ export interface TransactionListing {
 
 export class TransactionShard implements Shard<TransactionRecord> {
   readonly #context: ShardContext<TransactionRecord>
-  readonly #deps: TransactionDependencies
-  readonly #transactions = new StringMap<Transaction>()
+  readonly #deps: TransactionShardDependencies
+  readonly #transactions = new StringMap<TransactionEntry>()
 
-  constructor(context: ShardContext<TransactionRecord>, deps: TransactionDependencies) {
+  constructor(context: ShardContext<TransactionRecord>, deps: TransactionShardDependencies) {
     this.#context = context
     this.#deps = deps
   }
@@ -81,17 +81,18 @@ export class TransactionShard implements Shard<TransactionRecord> {
     const known = this.#transactions.get(id)
     if (value === null) this.#transactions.delete(id)
     else if (known === undefined) {
-      this.#transactions.set(id, { id, state: value, formerEpoch: -1, timer: undefined, waiting: [] })
+      this.#transactions.set(id, { id, state: value, previousEpoch: -1, timer: undefined, completionWaiters: [] })
     } else known.state = value
   }
 
   start(): void {
-    for (const transaction of this.#transactions.values()) this.#goOn(transaction)
+    for (const transaction of this.#transactions.values()) this.#onStateChanged(transaction)
     this.#scheduleExpiry()
   }
 
   stop(): void {
-    for (const { waiting } of this.#transactions.values()) for (const wake of waiting.splice(0)) wake()
+    for (const { completionWaiters: waiting } of this.#transactions.values())
+      for (const wake of waiting.splice(0)) wake()
     this.#transactions.clear()
   }
 
@@ -100,7 +101,7 @@ export class TransactionShard implements Shard<TransactionRecord> {
   }
 
   /** What the present state of the transaction demands: a time limit, or markers. */
-  #goOn(transaction: Transaction): void {
+  #onStateChanged(transaction: TransactionEntry): void {
     const {
       state: { startMs, status, timeoutMs },
       timer
@@ -111,27 +112,27 @@ export class TransactionShard implements Shard<TransactionRecord> {
     if (status === 'Ongoing') {
       const leftMs = Math.max(startMs + timeoutMs - clock.wallMs(), 0)
       transaction.timer = timers.after(leftMs, () => {
-        this.#timedOut(transaction)
+        this.#onTimeout(transaction)
       })
     } else if (status === 'PrepareCommit' || status === 'PrepareAbort') this.#context.spawn(this.#complete(transaction))
-    if (ending(transaction.state) !== undefined) return
-    for (const wake of transaction.waiting.splice(0)) wake()
+    if (checkNotCompleting(transaction.state) !== undefined) return
+    for (const wake of transaction.completionWaiters.splice(0)) wake()
   }
 
   /** Resolves when the transaction before has all its markers: that takes a few ms, a retry of the client longer. */
-  #whenOver(transaction: Transaction): Promise<void> {
-    if (ending(transaction.state) === undefined) return Promise.resolve()
+  #awaitCompletion(transaction: TransactionEntry): Promise<void> {
+    if (checkNotCompleting(transaction.state) === undefined) return Promise.resolve()
     const { timers } = this.#context
     return new Promise((resolve) => {
-      const timer = timers.after(OVER_WITHIN_MS, resolve)
-      transaction.waiting.push(() => {
+      const timer = timers.after(COMPLETION_WAIT_MS, resolve)
+      transaction.completionWaiters.push(() => {
         timers.cancel(timer)
         resolve()
       })
     })
   }
 
-  #timedOut(transaction: Transaction): void {
+  #onTimeout(transaction: TransactionEntry): void {
     const { id, state } = transaction
     if (state.status !== 'Ongoing') return
     this.#context.logger.info('a transaction took too long, and is aborted', {
@@ -143,21 +144,21 @@ export class TransactionShard implements Shard<TransactionRecord> {
   }
 
   /** Fences the producer. What cannot be written now is tried again, since nothing else would end the transaction. */
-  async #abort(transaction: Transaction): Promise<Result<undefined>> {
+  async #abort(transaction: TransactionEntry): Promise<Result<undefined>> {
     const { isAppended, replication } = this.#save(
       transaction,
-      aborted(transaction.state, this.#context.clock.wallMs())
+      prepareFenceAndAbort(transaction.state, this.#context.clock.wallMs())
     )
     if (!isAppended) {
       transaction.timer = this.#context.timers.after(RETRY_MS, () => {
-        this.#timedOut(transaction)
+        this.#onTimeout(transaction)
       })
     }
     return replication
   }
 
   /** Writes markers until the transaction is over. Ends with the shard. */
-  async #complete(transaction: Transaction): Promise<void> {
+  async #complete(transaction: TransactionEntry): Promise<void> {
     const { state } = transaction
     const { clock, timers } = this.#context
     // Whoever sees a marker must never hear of another decision. A replicated one is final whoever leads by now, so the
@@ -170,25 +171,25 @@ export class TransactionShard implements Shard<TransactionRecord> {
         producerEpoch: state.producerEpoch,
         isCommitted: state.status === 'PrepareCommit',
         coordinatorEpoch: this.#context.leaderEpoch,
-        raisesEpoch: state.raisesEpoch
+        raisesEpoch: state.bumpsEpoch
       },
       state.partitions,
       timers
     )
     for (;;) {
-      const { isAppended, replication } = this.#save(transaction, completed(state, clock.wallMs()))
+      const { isAppended, replication } = this.#save(transaction, prepareComplete(state, clock.wallMs()))
       if (isAppended) return this.#context.spawn(replication)
       await sleep(timers, RETRY_MS)
     }
   }
 
   /** Writes the new state. If the append fails, `transaction.state` is unchanged when this call returns. */
-  #save(transaction: Transaction, state: TransactionState): ShardWrite {
+  #save(transaction: TransactionEntry, state: TransactionState): ShardWrite {
     const { id, state: before } = transaction
     const write = this.#context.write([{ transactionalId: id, value: state }])
     if (write.isAppended) {
-      if (state.producerEpoch !== before.producerEpoch) transaction.formerEpoch = before.producerEpoch
-      this.#goOn(transaction)
+      if (state.producerEpoch !== before.producerEpoch) transaction.previousEpoch = before.producerEpoch
+      this.#onStateChanged(transaction)
     }
     return write
   }
@@ -202,12 +203,15 @@ export class TransactionShard implements Shard<TransactionRecord> {
 
   #expire(): void {
     const beforeMs = this.#context.clock.wallMs() - this.#deps.settings.expirationMs
-    const over = [...this.#transactions.values()].filter(
-      ({ state }) => state.lastUpdateMs < beforeMs && state.status !== 'Ongoing' && ending(state) === undefined
+    const expired = [...this.#transactions.values()].filter(
+      ({ state }) =>
+        state.lastUpdateMs < beforeMs && state.status !== 'Ongoing' && checkNotCompleting(state) === undefined
     )
-    for (let at = 0; at < over.length; at += TOMBSTONES_MAX) {
-      const some = over.slice(at, at + TOMBSTONES_MAX)
-      this.#context.spawn(this.#context.write(some.map(({ id }) => ({ transactionalId: id, value: null }))).replication)
+    for (let at = 0; at < expired.length; at += TOMBSTONES_MAX) {
+      const batch = expired.slice(at, at + TOMBSTONES_MAX)
+      this.#context.spawn(
+        this.#context.write(batch.map(({ id }) => ({ transactionalId: id, value: null }))).replication
+      )
     }
   }
 
@@ -220,7 +224,7 @@ export class TransactionShard implements Shard<TransactionRecord> {
   async initialize(
     id: string,
     timeoutMs: number,
-    former: ProducerIdAndEpoch | undefined
+    expected: ProducerIdAndEpoch | undefined
   ): Promise<Result<ProducerIdAndEpoch>> {
     const { timeoutMaxMs } = this.#deps.settings
     if (timeoutMs <= 0 || timeoutMs > timeoutMaxMs) {
@@ -230,68 +234,75 @@ export class TransactionShard implements Shard<TransactionRecord> {
       )
     }
     const transaction = this.#transactions.get(id)
-    if (transaction === undefined) return this.#begin(id, timeoutMs)
-    if (transaction.state.status === 'Ongoing' && isCurrent(transaction, former)) {
+    if (transaction === undefined) return this.#registerTransactionalId(id, timeoutMs)
+    if (transaction.state.status === 'Ongoing' && isExpectedProducer(transaction, expected)) {
       const written = await this.#abort(transaction)
       if (!written.ok) return written
     }
-    await this.#whenOver(transaction)
+    await this.#awaitCompletion(transaction)
     const { state } = transaction
-    if (!isCurrent(transaction, former)) return refuseWith(fenced(former!, state))
-    const wait = ending(state)
-    if (wait !== undefined) return refuseWith(wait)
+    if (!isExpectedProducer(transaction, expected)) return refuseWith(producerFenced(expected!, state))
+    const concurrent = checkNotCompleting(state)
+    if (concurrent !== undefined) return refuseWith(concurrent)
     if (state.status === 'Ongoing') return refuse('CONCURRENT_TRANSACTIONS', 'another instance was faster', 'retry')
     // The producer already has its next epoch: the abort raised it, or the response to this request was lost.
     if (
-      former?.producerId === state.producerId &&
-      former.producerEpoch !== state.producerEpoch &&
+      expected?.producerId === state.producerId &&
+      expected.producerEpoch !== state.producerEpoch &&
       hasUsableEpoch(state)
     ) {
       const isReady = state.status === 'Empty' && state.timeoutMs === timeoutMs
-      return this.#answer(
+      return this.#producerAfter(
         isReady
           ? this.#context.readBarrier()
           : this.#save(transaction, {
-              ...initialized(state, timeoutMs, this.#context.clock.wallMs(), undefined, true),
+              ...prepareIncrementEpoch(state, timeoutMs, this.#context.clock.wallMs(), undefined, true),
               producerEpoch: state.producerEpoch
             }).replication,
         transaction
       )
     }
-    const newId = isExhausted(state) ? await this.#deps.newProducerId() : ok(undefined)
+    const newId = isEpochExhausted(state) ? await this.#deps.newProducerId() : ok(undefined)
     if (!newId.ok) return newId
     if (transaction.state !== state) return refuse('CONCURRENT_TRANSACTIONS', 'another instance was faster', 'retry')
     const { replication } = this.#save(
       transaction,
-      initialized(state, timeoutMs, this.#context.clock.wallMs(), newId.value, former !== undefined)
+      prepareIncrementEpoch(state, timeoutMs, this.#context.clock.wallMs(), newId.value, expected !== undefined)
     )
     // No instance before this one may go on.
-    if (former === undefined) transaction.formerEpoch = -1
-    return this.#answer(replication, transaction)
+    if (expected === undefined) transaction.previousEpoch = -1
+    return this.#producerAfter(replication, transaction)
   }
 
-  async #begin(id: string, timeoutMs: number): Promise<Result<ProducerIdAndEpoch>> {
+  async #registerTransactionalId(id: string, timeoutMs: number): Promise<Result<ProducerIdAndEpoch>> {
     const newId = await this.#deps.newProducerId()
     if (!newId.ok) return newId
     if (this.#transactions.has(id)) return refuse('CONCURRENT_TRANSACTIONS', 'another instance was faster', 'retry')
     const exceeded = this.#deps.checkLimit()
     if (exceeded !== undefined) return refuseWith(exceeded)
-    const value = newState(newId.value, timeoutMs, this.#context.clock.wallMs())
+    const value = initialState(newId.value, timeoutMs, this.#context.clock.wallMs())
     const written = await this.#context.write([{ transactionalId: id, value }]).replication
     return written.ok ? ok(producerOf(value)) : written
   }
 
-  async #answer(written: Promise<Result<undefined>>, { state }: Transaction): Promise<Result<ProducerIdAndEpoch>> {
+  async #producerAfter(
+    written: Promise<Result<undefined>>,
+    { state }: TransactionEntry
+  ): Promise<Result<ProducerIdAndEpoch>> {
     const result = await written
     return result.ok ? ok(producerOf(state)) : result
   }
 
   /** Resolves when the partitions are in the transaction for good: then they will get a marker. */
-  async join(id: string, producer: ProducerIdAndEpoch, places: readonly TopicPartition[]): Promise<Fault | undefined> {
+  async addPartitions(
+    id: string,
+    producer: ProducerIdAndEpoch,
+    topicPartitions: readonly TopicPartition[]
+  ): Promise<Fault | undefined> {
     const transaction = this.#transactions.get(id)
     if (transaction === undefined) return unknownProducer(id)
-    await this.#whenOver(transaction)
-    const next = joined(id, transaction.state, producer, places, this.#context.clock.wallMs())
+    await this.#awaitCompletion(transaction)
+    const next = prepareAddPartitions(id, transaction.state, producer, topicPartitions, this.#context.clock.wallMs())
     if (!next.ok) return next.fault
     const written = await (next.value === transaction.state
       ? this.#context.readBarrier()
@@ -300,28 +311,35 @@ export class TransactionShard implements Shard<TransactionRecord> {
   }
 
   /** Why this producer may not write to `place` now. */
-  async verify(id: string, producer: ProducerIdAndEpoch, place: TopicPartition): Promise<Fault | undefined> {
+  async verifyPartition(
+    id: string,
+    producer: ProducerIdAndEpoch,
+    topicPartition: TopicPartition
+  ): Promise<Fault | undefined> {
     const state = this.#transactions.get(id)?.state
     if (state?.producerId !== producer.producerId) return unknownProducer(id)
-    if (state.producerEpoch !== producer.producerEpoch) return fenced(producer, state)
-    if (state.status !== 'Ongoing' || !includes(state, place)) {
-      return ending(state) ?? fault('INVALID_TXN_STATE', `${place.topic}-${place.partition} is in no open transaction`)
+    if (state.producerEpoch !== producer.producerEpoch) return producerFenced(producer, state)
+    if (state.status !== 'Ongoing' || !hasPartition(state, topicPartition)) {
+      return (
+        checkNotCompleting(state) ??
+        fault('INVALID_TXN_STATE', `${topicPartition.topic}-${topicPartition.partition} is in no open transaction`)
+      )
     }
     const replicated = await this.#context.readBarrier()
     return replicated.ok ? undefined : replicated.fault
   }
 
   /** Resolves when the end is decided; the markers follow. */
-  async end(id: string, end: End): Promise<Result<ProducerIdAndEpoch>> {
+  async end(id: string, end: EndTxnRequest): Promise<Result<ProducerIdAndEpoch>> {
     const transaction = this.#transactions.get(id)
     if (transaction === undefined) return refuseWith(unknownProducer(id))
-    await this.#whenOver(transaction)
+    await this.#awaitCompletion(transaction)
     const { state } = transaction
-    const nextId = end.raisesEpoch && isExhausted(state) ? await this.#deps.newProducerId() : ok(undefined)
+    const nextId = end.bumpsEpoch && isEpochExhausted(state) ? await this.#deps.newProducerId() : ok(undefined)
     if (!nextId.ok) return nextId
-    const next = ended(id, transaction.state, end, this.#context.clock.wallMs(), nextId.value)
+    const next = prepareEndTxn(id, transaction.state, end, this.#context.clock.wallMs(), nextId.value)
     if (!next.ok) return next
-    return this.#answer(
+    return this.#producerAfter(
       next.value === transaction.state ? this.#context.readBarrier() : this.#save(transaction, next.value).replication,
       transaction
     )
@@ -348,7 +366,7 @@ export class TransactionShard implements Shard<TransactionRecord> {
     const { state } = transaction
     if (state.status !== 'Ongoing') {
       return (
-        ending(state) ??
+        checkNotCompleting(state) ??
         fault(
           'INVALID_TXN_STATE',
           `transactional id ${id} has no open transaction`,
@@ -370,9 +388,12 @@ export function unknownId(id: string): Fault {
 }
 
 /** Whether `former` may go on: it is this producer, or none was named. */
-function isCurrent({ formerEpoch, state }: Transaction, former: ProducerIdAndEpoch | undefined): boolean {
-  if (former === undefined) return true
-  const { producerEpoch, producerId } = former
+function isExpectedProducer(
+  { previousEpoch: formerEpoch, state }: TransactionEntry,
+  expected: ProducerIdAndEpoch | undefined
+): boolean {
+  if (expected === undefined) return true
+  const { producerEpoch, producerId } = expected
   if (producerId !== state.producerId) return producerId === state.previousProducerId
   return producerEpoch === state.producerEpoch || producerEpoch === formerEpoch
 }

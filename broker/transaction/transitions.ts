@@ -12,10 +12,10 @@ import type { TransactionPartitions, TransactionState } from './transaction-reco
 const EPOCH_MAX = 32_766
 const NO_PARTITIONS: TransactionPartitions = new Map()
 
-const concurrent = (what: string): Fault =>
-  fault('CONCURRENT_TRANSACTIONS', `the transaction before is still being ${what}`, 'retry')
+const concurrentTransaction = (outcome: string): Fault =>
+  fault('CONCURRENT_TRANSACTIONS', `the transaction before is still being ${outcome}`, 'retry')
 
-export function fenced({ producerEpoch }: ProducerIdAndEpoch, state: TransactionState): Fault {
+export function producerFenced({ producerEpoch }: ProducerIdAndEpoch, state: TransactionState): Fault {
   return fault(
     'PRODUCER_FENCED',
     `epoch ${producerEpoch} of this producer is over; it is ${state.producerEpoch} now`,
@@ -32,12 +32,12 @@ export function unknownProducer(transactionalId: string): Fault {
 }
 
 /** Why the state may not change now; undefined when the last transaction is over, or one is open. */
-export function ending({ status }: TransactionState): Fault | undefined {
-  if (status === 'PrepareCommit') return concurrent('committed')
-  return status === 'PrepareAbort' ? concurrent('aborted') : undefined
+export function checkNotCompleting({ status }: TransactionState): Fault | undefined {
+  if (status === 'PrepareCommit') return concurrentTransaction('committed')
+  return status === 'PrepareAbort' ? concurrentTransaction('aborted') : undefined
 }
 
-export function newState(producerId: number, timeoutMs: number, nowMs: number): TransactionState {
+export function initialState(producerId: number, timeoutMs: number, nowMs: number): TransactionState {
   return {
     producerId,
     producerEpoch: 0,
@@ -46,13 +46,13 @@ export function newState(producerId: number, timeoutMs: number, nowMs: number): 
     timeoutMs,
     status: 'Empty',
     partitions: NO_PARTITIONS,
-    raisesEpoch: false,
+    bumpsEpoch: false,
     lastUpdateMs: nowMs,
     startMs: -1
   }
 }
 
-export function isExhausted({ producerEpoch }: TransactionState): boolean {
+export function isEpochExhausted({ producerEpoch }: TransactionState): boolean {
   return producerEpoch >= EPOCH_MAX
 }
 
@@ -65,44 +65,46 @@ export function hasUsableEpoch({ producerEpoch }: TransactionState): boolean {
  * The next epoch. `newId` is needed when the epochs are used up. `isSame`: the producer itself goes on; otherwise this
  * is a new instance, and all before it are fenced.
  */
-export function initialized(
+export function prepareIncrementEpoch(
   state: TransactionState,
   timeoutMs: number,
   nowMs: number,
   newId: number | undefined,
-  isSame: boolean
+  isSameInstance: boolean
 ): TransactionState {
   const producer =
     newId === undefined ? { producerEpoch: state.producerEpoch + 1 } : { producerId: newId, producerEpoch: 0 }
-  const former = newId === undefined ? state.previousProducerId : state.producerId
+  const previousId = newId === undefined ? state.previousProducerId : state.producerId
   return {
     ...state,
     ...producer,
-    previousProducerId: isSame ? former : -1,
+    previousProducerId: isSameInstance ? previousId : -1,
     nextProducerId: -1,
     timeoutMs,
     status: 'Empty',
     partitions: NO_PARTITIONS,
-    raisesEpoch: false,
+    bumpsEpoch: false,
     lastUpdateMs: nowMs,
     startMs: -1
   }
 }
 
 /** The same state when all of `places` are in the transaction. */
-export function joined(
+export function prepareAddPartitions(
   id: string,
   state: TransactionState,
   producer: ProducerIdAndEpoch,
-  places: readonly TopicPartition[],
+  topicPartitions: readonly TopicPartition[],
   nowMs: number
 ): Result<TransactionState> {
   if (producer.producerId !== state.producerId) return refuseWith(unknownProducer(id))
-  if (producer.producerEpoch !== state.producerEpoch) return refuseWith(fenced(producer, state))
-  const wait = ending(state)
-  if (wait !== undefined) return refuseWith(wait)
+  if (producer.producerEpoch !== state.producerEpoch) return refuseWith(producerFenced(producer, state))
+  const error = checkNotCompleting(state)
+  if (error !== undefined) return refuseWith(error)
   const isOpen = state.status === 'Ongoing'
-  const missing = isOpen ? places.filter((place) => !includes(state, place)) : places
+  const missing = isOpen
+    ? topicPartitions.filter((topicPartition) => !hasPartition(state, topicPartition))
+    : topicPartitions
   if (missing.length === 0) return ok(state)
   const before = isOpen ? state.partitions : NO_PARTITIONS
   const grown = new Map<string, Set<number>>()
@@ -114,31 +116,31 @@ export function joined(
     ...state,
     status: 'Ongoing',
     partitions,
-    raisesEpoch: false,
+    bumpsEpoch: false,
     lastUpdateMs: nowMs,
     startMs: isOpen ? state.startMs : nowMs
   })
 }
 
-export function includes({ partitions }: TransactionState, { partition, topic }: TopicPartition): boolean {
+export function hasPartition({ partitions }: TransactionState, { partition, topic }: TopicPartition): boolean {
   return partitions.get(topic)?.has(partition) === true
 }
 
 /** The decision about an open transaction, by somebody else than its producer, which is fenced by that. */
-export function aborted(state: TransactionState, nowMs: number): TransactionState {
+export function prepareFenceAndAbort(state: TransactionState, nowMs: number): TransactionState {
   return {
     ...state,
     status: 'PrepareAbort',
     producerEpoch: state.producerEpoch + 1,
-    raisesEpoch: true,
+    bumpsEpoch: true,
     lastUpdateMs: nowMs
   }
 }
 
-export interface End extends ProducerIdAndEpoch {
+export interface EndTxnRequest extends ProducerIdAndEpoch {
   readonly isCommitted: boolean
   /** The new protocol: the producer goes on with the next epoch, or another id. */
-  readonly raisesEpoch: boolean
+  readonly bumpsEpoch: boolean
   /**
    * Reject the commit of a transaction that timed out with PRODUCER_FENCED instead of INVALID_TXN_STATE. Kafka Streams
    * recovers only from the former, while gRPC clients take it to mean that another producer has their id.
@@ -149,39 +151,39 @@ export interface End extends ProducerIdAndEpoch {
 /**
  * The next state, or the same one when this end was carried out before. `nextId` is needed when the epochs are used up.
  */
-export function ended(
+export function prepareEndTxn(
   id: string,
   state: TransactionState,
-  end: End,
+  end: EndTxnRequest,
   nowMs: number,
   nextId: number | undefined
 ): Result<TransactionState> {
-  const { isCommitted, raisesEpoch } = end
-  const isRepeated = raisesEpoch && isFormer(state, end)
-  if (!isRepeated && end.producerId !== state.producerId) return refuseWith(unknownProducer(id))
-  if (!isRepeated && end.producerEpoch !== state.producerEpoch) return refuseWith(fenced(end, state))
+  const { isCommitted, bumpsEpoch } = end
+  const isRetry = bumpsEpoch && isPreviousProducer(state, end)
+  if (!isRetry && end.producerId !== state.producerId) return refuseWith(unknownProducer(id))
+  if (!isRetry && end.producerEpoch !== state.producerEpoch) return refuseWith(producerFenced(end, state))
   // No EndTxn began the current epoch, or the next transaction is open: this is no retry, but a former producer.
-  if (isRepeated && !state.raisesEpoch) return refuseWith(fenced(end, state))
+  if (isRetry && !state.bumpsEpoch) return refuseWith(producerFenced(end, state))
   const isAborted = state.status === 'PrepareAbort' || state.status === 'CompleteAbort'
-  if (isRepeated && isCommitted && isAborted && end.fencesIfAborted === true) return refuseWith(fenced(end, state))
+  if (isRetry && isCommitted && isAborted && end.fencesIfAborted === true) return refuseWith(producerFenced(end, state))
   const [prepared, complete] = isCommitted
     ? (['PrepareCommit', 'CompleteCommit'] as const)
     : (['PrepareAbort', 'CompleteAbort'] as const)
   if (state.status === 'Ongoing') {
-    const next = raisesEpoch ? { producerEpoch: state.producerEpoch + 1, nextProducerId: nextId ?? -1 } : {}
-    return ok({ ...state, ...next, status: prepared, raisesEpoch, lastUpdateMs: nowMs })
+    const next = bumpsEpoch ? { producerEpoch: state.producerEpoch + 1, nextProducerId: nextId ?? -1 } : {}
+    return ok({ ...state, ...next, status: prepared, bumpsEpoch, lastUpdateMs: nowMs })
   }
-  if (state.status === prepared) return refuseWith(ending(state)!)
+  if (state.status === prepared) return refuseWith(checkNotCompleting(state)!)
   // The coordinator aborted a transaction of the last epoch, so the producer needs a new id to continue.
-  const needsNewId = isRepeated && state.status === 'CompleteAbort' && !hasUsableEpoch(state)
-  if (state.status === complete && (isRepeated || !raisesEpoch) && !needsNewId) return ok(state)
+  const needsNewId = isRetry && state.status === 'CompleteAbort' && !hasUsableEpoch(state)
+  if (state.status === complete && (isRetry || !bumpsEpoch) && !needsNewId) return ok(state)
   // Nothing was written in this transaction: there is nothing to end, but the producer begins its sequences again.
-  const isOver = ending(state) === undefined
-  if (raisesEpoch && (!isRepeated || needsNewId) && !isCommitted && isOver) {
+  const isIdle = checkNotCompleting(state) === undefined
+  if (bumpsEpoch && (!isRetry || needsNewId) && !isCommitted && isIdle) {
     return ok({
-      ...initialized(state, state.timeoutMs, nowMs, nextId, true),
+      ...prepareIncrementEpoch(state, state.timeoutMs, nowMs, nextId, true),
       status: 'CompleteAbort',
-      raisesEpoch,
+      bumpsEpoch,
       startMs: nowMs
     })
   }
@@ -192,14 +194,14 @@ export function ended(
 }
 
 /** Whether this is the producer as it was before the last transaction ended. */
-function isFormer(state: TransactionState, { producerEpoch, producerId }: ProducerIdAndEpoch): boolean {
+function isPreviousProducer(state: TransactionState, { producerEpoch, producerId }: ProducerIdAndEpoch): boolean {
   return producerId === state.producerId
     ? producerEpoch === state.producerEpoch - 1
     : producerId === state.previousProducerId && producerEpoch === EPOCH_MAX && state.producerEpoch === 0
 }
 
 /** All partitions have their markers. */
-export function completed(state: TransactionState, nowMs: number): TransactionState {
+export function prepareComplete(state: TransactionState, nowMs: number): TransactionState {
   const { nextProducerId, producerId } = state
   const producer =
     nextProducerId < 0

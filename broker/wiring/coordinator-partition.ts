@@ -5,7 +5,7 @@ import { ErrorCode, fault, ok, refuse, refuseWith, WeirError, type Fault } from 
 import { NODE } from '../../src/base/principal.ts'
 import { methods } from '../../src/rpc/protos.ts'
 import type { BrokerCalls } from '../cluster/broker-calls.ts'
-import type { LedPartition } from '../coordinator/shard.ts'
+import type { CoordinatorLog } from '../coordinator/shard.ts'
 import { DamageError } from '../log/segment/corruption.ts'
 import { Leadership, type LeadershipDependencies } from '../replica/leadership-check.ts'
 import type { Partition } from '../replica/partition.ts'
@@ -16,7 +16,7 @@ const EPOCH_TIMEOUT_MS = 500
 const NOT_LEADER = fault('NOT_LEADER_OR_FOLLOWER', 'this broker no longer leads the partition')
 
 /** `partition` leads now. What this returns is good for this leader epoch only. */
-export function ledPartition(partition: Partition, deps: LeadershipDependencies): LedPartition {
+export function ledPartition(partition: Partition, deps: LeadershipDependencies): CoordinatorLog {
   const { index, leader, leaderEpoch, log } = partition
   const leadership = new Leadership(deps, partition)
   const refusal = (): Fault | undefined => {

@@ -14,7 +14,7 @@ import type { Shard } from '../coordinator/shard.ts'
 import { GroupCoordinator, type GroupAdmission } from '../group/group-coordinator.ts'
 import type { ReplicaManager } from '../replica/replica-manager.ts'
 import type { AddOrVerifyPartition } from '../replica/transaction-admission.ts'
-import { forOffsetCommits, createPartitionVerifier } from '../transaction/partition-verification.ts'
+import { toOffsetCommitFault, createPartitionVerifier } from '../transaction/partition-verification.ts'
 import { TransactionCoordinator } from '../transaction/transaction-coordinator.ts'
 import { epochKnownBy, ledPartition } from './coordinator-partition.ts'
 import { groupRuntime, offsetsTopic } from './create-group-coordinator.ts'
@@ -118,7 +118,7 @@ function createGroupAdmission(
     return {
       mustWait: (producer) => admission.mustWait(producer),
       run: (producer, verify, admit) => admission.run(producer, verify, admit),
-      ask: (transaction, producer) => addOrVerifyPartition(transaction, producer, location!).then(forOffsetCommits)
+      ask: (transaction, producer) => addOrVerifyPartition(transaction, producer, location!).then(toOffsetCommitFault)
     }
   }
 }

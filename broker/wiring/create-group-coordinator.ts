@@ -7,12 +7,12 @@ import type { MetadataImage } from '../../src/metadata/image.ts'
 import { OFFSETS_TOPIC } from '../../src/metadata/topic-name.ts'
 import type { Ports } from '../../src/ports.ts'
 import type { MissingTopic } from '../cluster/topic-creation.ts'
-import { idLimit } from '../coordinator/id-limit.ts'
+import { createIdLimit } from '../coordinator/id-limit.ts'
 import { CoordinatorRuntime } from '../coordinator/runtime.ts'
 import { GroupShard } from '../group/group-shard.ts'
 import { recordCodec } from '../group/group-record-codec.ts'
 import type { GroupRecord } from '../group/group-records.ts'
-import type { GroupSettings } from '../group/group-settings.ts'
+import type { GroupCoordinatorSettings } from '../group/group-settings.ts'
 import { compileTopicPattern } from './topic-pattern.ts'
 
 const MINUTE_MS = 60_000
@@ -25,7 +25,7 @@ export function groupRuntime(
 ): CoordinatorRuntime<GroupRecord, GroupShard> {
   const { clock, timers, random, logger, metrics, onInternalError } = ports
   const settings = groupSettings(config)
-  const limit = idLimit(
+  const limit = createIdLimit(
     {
       noun: 'groups',
       setting: 'max.groups',
@@ -69,7 +69,7 @@ export function offsetsTopic(config: BrokerConfig): MissingTopic {
   }
 }
 
-function groupSettings(config: BrokerConfig): GroupSettings {
+function groupSettings(config: BrokerConfig): GroupCoordinatorSettings {
   const graceMs = config['group.connection.loss.grace.ms']
   return {
     sessionTimeoutMinMs: config['group.min.session.timeout.ms'],

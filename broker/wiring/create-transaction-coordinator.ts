@@ -8,16 +8,16 @@ import { TRANSACTIONS_TOPIC } from '../../src/metadata/topic-name.ts'
 import type { Ports } from '../../src/ports.ts'
 import type { ProducerIdManager } from '../cluster/producer-id-manager.ts'
 import type { MissingTopic } from '../cluster/topic-creation.ts'
-import { idLimit } from '../coordinator/id-limit.ts'
+import { createIdLimit } from '../coordinator/id-limit.ts'
 import { CoordinatorRuntime } from '../coordinator/runtime.ts'
-import { transactionMarkers, type MarkerRoutes } from '../transaction/markers.ts'
+import { createMarkerWriter, type MarkerWriterDependencies } from '../transaction/markers.ts'
 import { transactionCodec } from '../transaction/transaction-record-codec.ts'
 import type { TransactionRuntime } from '../transaction/transaction-coordinator.ts'
 import { TransactionShard } from '../transaction/transaction-shard.ts'
 
 const PRODUCER_ID_TIMEOUT_MS = 2_000
 
-export interface TransactionParts extends MarkerRoutes {
+export interface TransactionParts extends MarkerWriterDependencies {
   readonly producerIds: ProducerIdManager
 }
 
@@ -25,9 +25,9 @@ export function transactionRuntime(config: BrokerConfig, ports: Ports, parts: Tr
   const { image, producerIds } = parts
   const { clock, timers, random, logger, metrics, onInternalError } = ports
   const deps = {
-    markers: transactionMarkers(parts, random),
+    markers: createMarkerWriter(parts, random),
     newProducerId: () => newProducerId(producerIds),
-    checkLimit: idLimit(
+    checkLimit: createIdLimit(
       {
         noun: 'transactional ids',
         setting: 'max.transactional.ids',

@@ -12,9 +12,9 @@ describe('a queue of markers', () => {
       return Promise.resolve(markers.map(String))
     })
     const pairs = Array.from({ length: 166 }, (_, number) => [2 * number, 2 * number + 1])
-    const answers = Promise.all(pairs.map((pair) => queue.write(pair)))
+    const results = Promise.all(pairs.map((pair) => queue.write(pair)))
     expect(sizes).to.deep.equal(Array<number>(16).fill(2))
-    expect(await answers).to.deep.equal(pairs.map((pair) => pair.map(String)))
+    expect(await results).to.deep.equal(pairs.map((pair) => pair.map(String)))
     expect(sizes.slice(16)).to.deep.equal([200, 100])
   })
 

@@ -3,14 +3,18 @@
 import { expect } from 'chai'
 
 import { ShardTimers } from '../../broker/coordinator/shard-timers.ts'
-import { transactionMarkers, type Marker, type MarkerRoutes } from '../../broker/transaction/markers.ts'
+import {
+  createMarkerWriter,
+  type TransactionMarker,
+  type MarkerWriterDependencies
+} from '../../broker/transaction/markers.ts'
 import { deferred } from '../../src/base/async.ts'
 import { seededRandom } from '../../src/base/seeded-random.ts'
 import { FakeTime } from '../support/fake-time.ts'
 
 const PARTITIONS = new Map([['t', new Set([0])]])
 
-function markerOf(producerId: number): Marker {
+function markerOf(producerId: number): TransactionMarker {
   return { producerId, producerEpoch: 0, coordinatorEpoch: 1, isCommitted: true, raisesEpoch: false }
 }
 
@@ -20,20 +24,20 @@ describe('the markers of a reloaded coordinator', () => {
     const partition = { leader: 1 }
     const timedOut = deferred<void>()
     const events: string[] = []
-    const markers = transactionMarkers(
+    const markers = createMarkerWriter(
       {
         image: () => ({
           topicIdByName: new Map([['t', 'id']]),
           topics: new Map([['id', { partitions: [partition] }]])
         }),
         brokerCalls: {
-          askLeaders: async (_method: unknown, sent: readonly Marker[]) => {
+          askLeaders: async (_method: unknown, sent: readonly TransactionMarker[]) => {
             if (partition.leader === 1) await timedOut.promise
             if (sent.some(({ producerId }) => producerId === 99)) events.push('marker')
             return sent.map(() => ({ code: 0 }))
           }
         }
-      } as unknown as MarkerRoutes,
+      } as unknown as MarkerWriterDependencies,
       seededRandom(1)
     )
     const failed = new ShardTimers(time)

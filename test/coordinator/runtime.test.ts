@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import type { LedPartition, RecordCodec, Shard, ShardContext } from '../../broker/coordinator/shard.ts'
+import type { CoordinatorLog, RecordCodec, Shard, ShardContext } from '../../broker/coordinator/shard.ts'
 import { CoordinatorRuntime } from '../../broker/coordinator/runtime.ts'
 import { callShard, callShardAsync } from '../../broker/coordinator/shard-calls.ts'
 import { ErrorCode, errorName, ok, refuse, type Fault, type Result } from '../../src/base/error-code.ts'
@@ -11,7 +11,7 @@ import { MetadataDelta } from '../../src/metadata/delta.ts'
 import { EMPTY_IMAGE } from '../../src/metadata/image.ts'
 import { OFFSETS_TOPIC } from '../../src/metadata/topic-name.ts'
 import { buildBatch } from '../../src/records/builder.ts'
-import { CoordinatorBench } from '../group/coordinator-bench.ts'
+import { CoordinatorFixture } from '../group/coordinator-fixture.ts'
 import { FakeLogger, noMetrics } from '../support/fake-ports.ts'
 import { FakeTime } from '../support/fake-time.ts'
 
@@ -29,7 +29,7 @@ function bug(): never {
   throw new Error('bug')
 }
 
-class Remembering implements Shard<string> {
+class RecordingShard implements Shard<string> {
   readonly context: ShardContext<string>
   readonly replayed: string[] = []
   state = 'new'
@@ -55,12 +55,12 @@ class Remembering implements Shard<string> {
 }
 
 /** A log in memory, with the hands of its replicas and of its disk in those of the test. */
-class TestPartition implements LedPartition {
+class TestPartition implements CoordinatorLog {
   readonly index = 0
   readonly leaderEpoch = 1
   logStartOffset = 0
   readonly batches: Uint8Array[] = []
-  refusal: Result<never> | undefined
+  appendFailure: Result<never> | undefined
   isReadable = true
   mayWait = true
   isStillLeader = true
@@ -85,7 +85,7 @@ class TestPartition implements LedPartition {
     )
   }
   append(batch: Uint8Array): Result<number> {
-    return this.refusal ?? ok(this.batches.push(batch))
+    return this.appendFailure ?? ok(this.batches.push(batch))
   }
   awaitReplicas(_endOffset: number, wake: (code: number) => void) {
     if (!this.mayWait) return undefined
@@ -114,16 +114,16 @@ function batchOf(records: readonly string[]): Uint8Array {
 describe('coordinator runtime', () => {
   let time: FakeTime
   let logger: FakeLogger
-  let shards: Remembering[]
+  let shards: RecordingShard[]
   let internalErrors: string[]
-  let runtime: CoordinatorRuntime<string, Remembering>
+  let runtime: CoordinatorRuntime<string, RecordingShard>
 
   beforeEach(() => {
     time = new FakeTime()
     logger = new FakeLogger()
     shards = []
     internalErrors = []
-    const { image } = new CoordinatorBench()
+    const { image } = new CoordinatorFixture()
     runtime = new CoordinatorRuntime({
       topic: OFFSETS_TOPIC,
       brokerId: 1,
@@ -139,7 +139,7 @@ describe('coordinator runtime', () => {
         internalErrors.push((error as Error).message)
       },
       newShard: (context) => {
-        shards.push(new Remembering(context))
+        shards.push(new RecordingShard(context))
         return shards.at(-1)!
       }
     })
@@ -150,7 +150,7 @@ describe('coordinator runtime', () => {
     expect(internalErrors).to.deep.equal([])
   })
 
-  async function lead(partition: TestPartition): Promise<Remembering> {
+  async function lead(partition: TestPartition): Promise<RecordingShard> {
     runtime.lead(partition)
     await time.settle()
     return shards.at(-1)!
@@ -160,9 +160,9 @@ describe('coordinator runtime', () => {
   const found = (handle = runtime.find('any')) => callShard(handle, ({ state }) => state, nameOf)
 
   /** What `answer` is by now: `ok`, the name of an error, or `waiting`. */
-  async function stateOf(answer: Promise<Result<undefined>>): Promise<string> {
+  async function stateOf(response: Promise<Result<undefined>>): Promise<string> {
     let state = 'waiting'
-    void answer.then((result) => {
+    void response.then((result) => {
       state = result.ok ? 'ok' : errorName(result.fault.code)
     })
     await time.settle()
@@ -264,14 +264,14 @@ describe('coordinator runtime', () => {
     it('that is refused changes nothing', async () => {
       const partition = new TestPartition()
       const shard = await lead(partition)
-      for (const [refused, told] of [
+      for (const [appendError, expected] of [
         ['NOT_ENOUGH_REPLICAS', 'COORDINATOR_NOT_AVAILABLE'],
         ['NOT_LEADER_OR_FOLLOWER', 'NOT_COORDINATOR'],
         ['RECORD_LIST_TOO_LARGE', 'RECORD_LIST_TOO_LARGE']
       ] as const) {
-        partition.refusal = refuse(refused, 'no')
+        partition.appendFailure = refuse(appendError, 'no')
         const { isAppended, replication } = shard.context.write(['a'])
-        expect([isAppended, await stateOf(replication)]).to.deep.equal([false, told])
+        expect([isAppended, await stateOf(replication)]).to.deep.equal([false, expected])
       }
       expect(shard.replayed).to.deep.equal([])
     })
@@ -309,17 +309,17 @@ describe('coordinator runtime', () => {
   })
 
   describe('after an internal error', () => {
-    const failures: Readonly<Record<string, (shard: Remembering) => unknown>> = {
+    const failures: Readonly<Record<string, (shard: RecordingShard) => unknown>> = {
       'a request': () => {
         expect(callShard(runtime.find('any'), (): string => bug(), nameOf)).to.equal('UNKNOWN_SERVER_ERROR')
       },
       'the awaited part of a request': async () => {
-        const answer = callShardAsync<Remembering, string>(
+        const response = callShardAsync<RecordingShard, string>(
           runtime.find('any'),
           () => Promise.resolve().then(bug),
           nameOf
         )
-        expect(await answer).to.equal('UNKNOWN_SERVER_ERROR')
+        expect(await response).to.equal('UNKNOWN_SERVER_ERROR')
       },
       'a listing': () => {
         expect(runtime.listAll(bug).ok).to.equal(false)
@@ -340,8 +340,8 @@ describe('coordinator runtime', () => {
         runtime.endTransaction(0, 1, true)
       }
     }
-    for (const [place, fail] of Object.entries(failures)) {
-      it(`in ${place}, loads the shard again from its log`, async () => {
+    for (const [source, fail] of Object.entries(failures)) {
+      it(`in ${source}, loads the shard again from its log`, async () => {
         const failed = await lead(new TestPartition(['a']))
         failed.replayed.push('half a change')
         await fail(failed)

@@ -7,7 +7,7 @@ import { transactionCodec } from '../../broker/transaction/transaction-record-co
 import type { TransactionRecord } from '../../broker/transaction/transaction-records.ts'
 import { TransactionCoordinator } from '../../broker/transaction/transaction-coordinator.ts'
 import { TransactionShard } from '../../broker/transaction/transaction-shard.ts'
-import { newState } from '../../broker/transaction/transitions.ts'
+import { initialState } from '../../broker/transaction/transitions.ts'
 import { OPEN_ACCESS } from '../../src/access/authorizer.ts'
 import { errorName, ok, refuseWith, valueOf, type Result } from '../../src/base/error-code.ts'
 import { NODE } from '../../src/base/principal.ts'
@@ -81,10 +81,12 @@ describe('a transaction in the last epoch of its producer id', () => {
   async function begin() {
     const { openLog, time } = elected()
     const shard = openLog()
-    shard.replay({ transactionalId: ID, value: { ...newState(LAST.producerId, TIMEOUT_MS, time.wallMs()), ...LAST } })
-    expect(await shard.join(ID, LAST, [PARTITION])).to.equal(undefined)
-    const end = async (isCommitted: boolean) =>
-      valueOf(await shard.end(ID, { ...LAST, isCommitted, raisesEpoch: true }))
+    shard.replay({
+      transactionalId: ID,
+      value: { ...initialState(LAST.producerId, TIMEOUT_MS, time.wallMs()), ...LAST }
+    })
+    expect(await shard.addPartitions(ID, LAST, [PARTITION])).to.equal(undefined)
+    const end = async (isCommitted: boolean) => valueOf(await shard.end(ID, { ...LAST, isCommitted, bumpsEpoch: true }))
     return { shard, time, end }
   }
 

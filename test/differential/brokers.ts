@@ -11,7 +11,7 @@ import { describeTransactions } from '../../src/kafka/messages/transaction-messa
 import { OPERATIONS, PATTERN_TYPES, PERMISSIONS, RESOURCE_TYPES } from '../../src/metadata/acl.ts'
 import { ErrorCode } from '../../src/base/error-code.ts'
 import { KafkaCluster } from '../bench/peers/kafka/kafka-cluster.ts'
-import { KAFKA_SETTINGS, SETTINGS } from '../group/kafka-answers.ts'
+import { KAFKA_SETTINGS, SETTINGS } from '../group/kafka-responses.ts'
 import { findJars } from '../interop/jars.ts'
 import { KafkaClient } from '../support/kafka-client.ts'
 import { until } from '../support/ledger.ts'

@@ -81,8 +81,8 @@ globalThis.Set = class<T> extends Set<T> {
   }
 }
 const { ASSIGNORS } = await import('../../broker/group/consumer/assignor-registry.ts')
-const { settleMembers, TestMember } = await import('./consumer-bench.ts')
-const { CoordinatorBench } = await import('./coordinator-bench.ts')
+const { settleMembers, TestMember } = await import('./consumer-test-member.ts')
+const { CoordinatorFixture } = await import('./coordinator-fixture.ts')
 
 const stepsPerPartition: StepsPerPartition = {}
 
@@ -118,23 +118,23 @@ for (const [name, assign] of ASSIGNORS) {
 }
 
 const TOPICS = 1_000
-const bench = await new CoordinatorBench().start()
-for (let topic = 0; topic < TOPICS; topic++) bench.setTopic(`t${topic}`, PARTITIONS / TOPICS)
+const fixture = await new CoordinatorFixture().start()
+for (let topic = 0; topic < TOPICS; topic++) fixture.setTopic(`t${topic}`, PARTITIONS / TOPICS)
 const members = Array.from(
   { length: 500 },
-  (_, index) => new TestMember(bench, `m${index}`, { subscribedTopicNames: [], subscribedTopicRegex: 't.*' })
+  (_, index) => new TestMember(fixture, `m${index}`, { subscribedTopicNames: [], subscribedTopicRegex: 't.*' })
 )
-await bench.time.result(members[0]!.join())
-for (const member of members.slice(1)) await bench.time.result(member.join())
-await bench.time.advance(1_000)
+await fixture.time.result(members[0]!.join())
+for (const member of members.slice(1)) await fixture.time.result(member.join())
+await fixture.time.advance(1_000)
 await settleMembers(members)
-await bench.time.advance(1_000)
+await fixture.time.advance(1_000)
 await count('coordinator: one of 500 members leaves, and the others reconcile', async () => {
   await members.pop()!.leave()
   await settleMembers(members)
 })
 const { epoch, id } = members[0]!
-await bench.groups.commit({
+await fixture.groups.commit({
   groupId: 'g',
   memberId: id,
   groupInstanceId: null,
@@ -150,10 +150,10 @@ await bench.groups.commit({
 })
 await count('coordinator: checks the offsets of the group for expiry', async () => {
   for (let elapsedMs = 0; elapsedMs < 600_000; elapsedMs += 40_000) {
-    await bench.time.advance(40_000)
+    await fixture.time.advance(40_000)
     for (const member of members) await member.send({})
   }
 })
-bench.close()
+fixture.close()
 
 parentPort!.postMessage(stepsPerPartition)

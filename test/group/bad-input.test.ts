@@ -3,45 +3,45 @@
 import { expect } from 'chai'
 
 import { ErrorCode, valueOf } from '../../src/base/error-code.ts'
-import { ClassicTestMember, gather } from './classic-bench.ts'
-import { CoordinatorBench, TestClient } from './coordinator-bench.ts'
+import { ClassicTestMember, formGroup } from './classic-test-member.ts'
+import { CoordinatorFixture, TestClient } from './coordinator-fixture.ts'
 
 const LONG = 32_767
 
 describe('bad input for a group coordinator', () => {
-  let bench: CoordinatorBench
+  let fixture: CoordinatorFixture
 
   beforeEach(async () => {
-    bench = await new CoordinatorBench().start()
-    bench.setTopic('t', 4)
+    fixture = await new CoordinatorFixture().start()
+    fixture.setTopic('t', 4)
   })
   afterEach(() => {
-    bench.expectNoErrors()
-    bench.close()
-    expect(bench.time.pending).to.equal(0)
+    fixture.expectNoErrors()
+    fixture.close()
+    expect(fixture.time.pending).to.equal(0)
   })
 
   it('keeps few of the ids that new members were given and do not use, and does not wait for them', async () => {
-    const [a, b] = [new ClassicTestMember(bench, 'a'), new ClassicTestMember(bench, 'b')]
-    await gather(bench, [a])
-    const before = bench.time.pending
+    const [a, b] = [new ClassicTestMember(fixture, 'a'), new ClassicTestMember(fixture, 'b')]
+    await formGroup(fixture, [a])
+    const before = fixture.time.pending
     for (let index = 0; index < 10_000; index++) {
-      const stranger = new ClassicTestMember(bench, 'x'.repeat(1_000))
+      const stranger = new ClassicTestMember(fixture, 'x'.repeat(1_000))
       expect((await stranger.send()).fault?.code).to.equal(ErrorCode.MEMBER_ID_REQUIRED)
       expect(stranger.memberId.length).to.be.below(300)
     }
-    expect(bench.time.pending - before).to.equal(1_000)
+    expect(fixture.time.pending - before).to.equal(1_000)
     expect(a.heartbeat()).to.equal(undefined)
     const joining = b.join()
-    await bench.time.settle()
+    await fixture.time.settle()
     const again = a.send()
-    await bench.time.advance(500)
+    await fixture.time.advance(500)
     expect((await again).members.length).to.equal(2)
     expect((await joining).fault).to.equal(undefined)
   })
 
   it('refuses offset metadata that is within the limit of characters, but that no record can hold', async () => {
-    const lenient = await new CoordinatorBench({ metadataBytesMax: LONG }).start()
+    const lenient = await new CoordinatorFixture({ metadataBytesMax: LONG }).start()
     lenient.setTopic('t', 1)
     const committed = await lenient.groups.commit({
       groupId: 'g',
@@ -56,43 +56,43 @@ describe('bad input for a group coordinator', () => {
   })
 
   it('quotes the longest group id in an error message that a Kafka response can hold', () => {
-    const described = bench.groups.describe('€'.repeat(LONG / 3))
+    const described = fixture.groups.describe('€'.repeat(LONG / 3))
     expect(described.ok || Buffer.byteLength(described.fault.message)).to.be.within(1, LONG)
   })
 
   it('limits the metadata of all members together', async () => {
     const protocols = [{ name: 'range', metadata: new Uint8Array(2 ** 20) }]
     const joining = Array.from({ length: 20 }, (_, index) =>
-      new ClassicTestMember(bench, String(index), { protocols, groupInstanceId: String(index) }).join()
+      new ClassicTestMember(fixture, String(index), { protocols, groupInstanceId: String(index) }).join()
     )
-    await bench.time.settle()
-    const refused = (await Promise.all(joining.slice(16))).map(({ fault }) => fault?.code)
-    expect(refused).to.deep.equal(Array(4).fill(ErrorCode.GROUP_MAX_SIZE_REACHED))
-    const small = new ClassicTestMember(bench, 'small')
+    await fixture.time.settle()
+    const rejected = (await Promise.all(joining.slice(16))).map(({ fault }) => fault?.code)
+    expect(rejected).to.deep.equal(Array(4).fill(ErrorCode.GROUP_MAX_SIZE_REACHED))
+    const small = new ClassicTestMember(fixture, 'small')
     expect((await small.send({ groupId: 'other' })).fault?.code).to.equal(ErrorCode.MEMBER_ID_REQUIRED)
   })
 
   it('saves members with the longest names that a request can have', async () => {
     const text = 'é'.repeat(LONG / 2)
-    const member = new ClassicTestMember(bench, 'a', { groupInstanceId: text, protocolType: text })
+    const member = new ClassicTestMember(fixture, 'a', { groupInstanceId: text, protocolType: text })
     member.client = new TestClient(text)
-    await gather(bench, [member])
-    await bench.failOver()
+    await formGroup(fixture, [member])
+    await fixture.failOver()
     expect(member.heartbeat()).to.equal(undefined)
   })
 
   it('gives back an id that was cut within a character', async () => {
-    const member = new ClassicTestMember(bench, `${'x'.repeat(254)}🙂`)
+    const member = new ClassicTestMember(fixture, `${'x'.repeat(254)}🙂`)
     await member.send()
     member.memberId = Buffer.from(member.memberId).toString()
-    expect((await bench.time.result(member.send())).fault).to.equal(undefined)
+    expect((await fixture.time.result(member.send())).fault).to.equal(undefined)
   })
 
   it('refuses group ids that no record can hold', async () => {
     for (const groupId of ['g'.repeat(40_000), 'é'.repeat(LONG / 2 + 1)]) {
-      const member = new ClassicTestMember(bench, 'a')
+      const member = new ClassicTestMember(fixture, 'a')
       expect((await member.send({ groupId })).fault?.code).to.equal(ErrorCode.INVALID_GROUP_ID)
-      const committed = await bench.groups.commit({
+      const committed = await fixture.groups.commit({
         groupId,
         memberId: '',
         groupInstanceId: null,
@@ -105,10 +105,10 @@ describe('bad input for a group coordinator', () => {
   })
 
   it('passes on assignments that are none, and takes them for nothing', async () => {
-    const member = new ClassicTestMember(bench, 'a')
-    await bench.time.result(member.join())
+    const member = new ClassicTestMember(fixture, 'a')
+    await fixture.time.result(member.join())
     const assignment = Buffer.from('0001ffffff7f', 'hex')
-    const synced = await bench.groups.sync(
+    const synced = await fixture.groups.sync(
       {
         groupId: 'g',
         memberId: member.memberId,
@@ -124,15 +124,15 @@ describe('bad input for a group coordinator', () => {
       member.client
     )
     expect(synced).to.have.nested.property('value.assignment', assignment)
-    const described = bench.groups.describe('g')
+    const described = fixture.groups.describe('g')
     expect(described).to.have.nested.property('value.members[0].assignment').that.deep.equals([])
   })
 
   it('forgets groups whose first member was refused', async () => {
     for (let index = 0; index < 100; index++) {
-      const stranger = new ClassicTestMember(bench, 'a')
+      const stranger = new ClassicTestMember(fixture, 'a')
       await stranger.send({ groupId: `g${index}`, protocols: [] })
-      await bench.groups.commit({
+      await fixture.groups.commit({
         groupId: `c${index}`,
         memberId: '',
         groupInstanceId: null,
@@ -141,7 +141,7 @@ describe('bad input for a group coordinator', () => {
         offsets: [{ topic: 'missing', partition: 0, offset: 1, leaderEpoch: -1, metadata: '' }]
       })
     }
-    await bench.time.advance(600_000)
-    expect(bench.groups.list()).to.deep.equal({ ok: true, value: [] })
+    await fixture.time.advance(600_000)
+    expect(fixture.groups.list()).to.deep.equal({ ok: true, value: [] })
   })
 })

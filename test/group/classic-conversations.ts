@@ -1,5 +1,5 @@
 // What clients of the classic group protocol say to a coordinator, one conversation for each rule. The answers of Kafka
-// are in kafka-answers.txt.
+// are in kafka-responses.txt.
 
 import {
   deleteGroups,
@@ -9,28 +9,37 @@ import {
   listGroups,
   offsetDelete
 } from '../../src/kafka/messages/group-messages.ts'
-import { subscription, text, type Conversation, type Member, type Talk } from './talk.ts'
+import { subscription, text, type Conversation, type Member, type Recorder } from './conversation-recorder.ts'
 
 /** Two members in a stable group; the first is its leader. */
-async function pair(talk: Talk, instances: readonly (string | null)[] = [null, null]): Promise<[Member, Member]> {
-  const [a, b] = [await talk.member('a', instances[0]), await talk.member('b', instances[1])]
+async function pair(
+  recorder: Recorder,
+  instances: readonly (string | null)[] = [null, null]
+): Promise<[Member, Member]> {
+  const [a, b] = [await recorder.member('a', instances[0]), await recorder.member('b', instances[1])]
   await a.enter()
   await a.sync([a])
   const joining = b.enter()
-  await talk.until('PreparingRebalance', 2)
+  await recorder.until('PreparingRebalance', 2)
   await Promise.all([joining, a.join()])
   await Promise.all([b.sync(), a.sync([a, b])])
   return [a, b]
 }
 
-const describe = (talk: Talk, { client, name }: Member, groups = [talk.group]) =>
-  talk.ask(client, name, describeGroups, { groups })
+const describe = (recorder: Recorder, { client, name }: Member, groups = [recorder.group]) =>
+  recorder.send(client, name, describeGroups, { groups })
 
-const remove = (talk: Talk, { client, name }: Member, groupsNames = [talk.group]) =>
-  talk.ask(client, name, deleteGroups, { groupsNames })
+const remove = (recorder: Recorder, { client, name }: Member, groupsNames = [recorder.group]) =>
+  recorder.send(client, name, deleteGroups, { groupsNames })
 
-const forget = (talk: Talk, { client, name }: Member, topic: string, partitions = [0], groupId = talk.group) =>
-  talk.ask(client, name, offsetDelete, {
+const forget = (
+  recorder: Recorder,
+  { client, name }: Member,
+  topic: string,
+  partitions = [0],
+  groupId = recorder.group
+) =>
+  recorder.send(client, name, offsetDelete, {
     groupId,
     topics: [{ name: topic, partitions: partitions.map((partitionIndex) => ({ partitionIndex })) }]
   })
@@ -38,11 +47,11 @@ const forget = (talk: Talk, { client, name }: Member, topic: string, partitions 
 export const CLASSIC: readonly Conversation[] = [
   {
     title: 'a member joins, works and leaves',
-    play: async (talk) => {
-      const a = await talk.member('a')
-      await describe(talk, a)
+    play: async (recorder) => {
+      const a = await recorder.member('a')
+      await describe(recorder, a)
       await a.enter()
-      await describe(talk, a)
+      await describe(recorder, a)
       await a.heartbeat()
       await a.commit(3)
       await a.sync([a])
@@ -50,9 +59,9 @@ export const CLASSIC: readonly Conversation[] = [
       await a.heartbeat()
       await a.commit(5, {}, { metadata: 'noted' })
       await a.fetch([0, 1])
-      await describe(talk, a)
+      await describe(recorder, a)
       await a.leave()
-      await describe(talk, a)
+      await describe(recorder, a)
       await a.heartbeat()
       await a.commit(6)
       await a.sync([a])
@@ -63,42 +72,42 @@ export const CLASSIC: readonly Conversation[] = [
   },
   {
     title: 'a second member joins, and the first leaves',
-    play: async (talk) => {
-      const [a, b] = [await talk.member('a'), await talk.member('b')]
+    play: async (recorder) => {
+      const [a, b] = [await recorder.member('a'), await recorder.member('b')]
       await a.enter()
       await a.sync([a])
       const joining = b.enter()
-      await talk.until('PreparingRebalance', 2)
-      await describe(talk, a)
+      await recorder.until('PreparingRebalance', 2)
+      await describe(recorder, a)
       await a.heartbeat()
       await a.sync([a])
       await a.commit(7)
       await Promise.all([joining, a.join()])
-      await describe(talk, a)
+      await describe(recorder, a)
       const syncing = b.sync()
       await a.sync([a, b])
       await syncing
-      await describe(talk, a)
+      await describe(recorder, a)
       await a.leave()
       await b.heartbeat()
       await b.commit(8)
       await b.join()
       await b.sync([b])
-      await describe(talk, b)
+      await describe(recorder, b)
     }
   },
   {
     title: 'members join again although nothing changed',
-    play: async (talk) => {
-      const [a, b] = await pair(talk)
+    play: async (recorder) => {
+      const [a, b] = await pair(recorder)
       await b.join()
       await b.heartbeat()
-      talk.note('the leader does')
+      recorder.note('the leader does')
       const again = a.join()
-      await talk.until('PreparingRebalance', 2)
+      await recorder.until('PreparingRebalance', 2)
       await b.heartbeat()
       await Promise.all([again, b.join()])
-      talk.note('while assignments are awaited')
+      recorder.note('while assignments are awaited')
       await b.join()
       await a.join()
       await Promise.all([b.sync(), a.sync([a, b])])
@@ -106,16 +115,16 @@ export const CLASSIC: readonly Conversation[] = [
   },
   {
     title: 'a member changes its subscription',
-    play: async (talk) => {
-      const [a, b] = await pair(talk)
+    play: async (recorder) => {
+      const [a, b] = await pair(recorder)
       const changed = b.join({ metadata: text('other') })
-      await talk.until('PreparingRebalance', 2)
+      await recorder.until('PreparingRebalance', 2)
       await Promise.all([changed, a.join()])
-      talk.note('while assignments are awaited')
+      recorder.note('while assignments are awaited')
       const syncing = a.sync([a, b])
       await syncing
       const again = b.join({ metadata: text('third') })
-      await talk.until('PreparingRebalance', 2)
+      await recorder.until('PreparingRebalance', 2)
       await Promise.all([again, a.join()])
       const waiting = b.sync()
       const later = a.join({ metadata: text('fourth') })
@@ -126,12 +135,12 @@ export const CLASSIC: readonly Conversation[] = [
   },
   {
     title: 'a member joins while assignments are awaited',
-    play: async (talk) => {
-      const [a, b, c] = [await talk.member('a'), await talk.member('b'), await talk.member('c')]
+    play: async (recorder) => {
+      const [a, b, c] = [await recorder.member('a'), await recorder.member('b'), await recorder.member('c')]
       await a.enter()
       await a.sync([a])
       const joining = b.enter()
-      await talk.until('PreparingRebalance', 2)
+      await recorder.until('PreparingRebalance', 2)
       await Promise.all([joining, a.join()])
       const syncing = b.sync()
       const third = c.enter()
@@ -139,7 +148,7 @@ export const CLASSIC: readonly Conversation[] = [
       await a.sync([a, b])
       await Promise.all([a.join(), b.join(), third])
       await Promise.all([b.sync(), c.sync(), a.sync([a, b])])
-      await describe(talk, a)
+      await describe(recorder, a)
       await b.leave()
       const rest = c.join()
       await a.join()
@@ -148,8 +157,8 @@ export const CLASSIC: readonly Conversation[] = [
   },
   {
     title: 'requests of another generation, and of strangers',
-    play: async (talk) => {
-      const [a, b] = await pair(talk)
+    play: async (recorder) => {
+      const [a, b] = await pair(recorder)
       for (const generationId of [a.generationId - 1, a.generationId + 1, -1]) {
         await a.heartbeat({ generationId })
         await a.sync([a], { generationId })
@@ -168,8 +177,8 @@ export const CLASSIC: readonly Conversation[] = [
   },
   {
     title: 'requests for a group that does not exist',
-    play: async (talk) => {
-      const a = await talk.member('a')
+    play: async (recorder) => {
+      const a = await recorder.member('a')
       await a.join({ memberId: 'nobody' })
       await a.heartbeat({ memberId: 'nobody', generationId: 1 })
       await a.heartbeat({ memberId: '', generationId: -1 })
@@ -179,15 +188,15 @@ export const CLASSIC: readonly Conversation[] = [
       await a.commit(1, { memberId: '', generationIdOrMemberEpoch: 1 })
       await a.fetch([0])
       await a.fetch()
-      await describe(talk, a)
-      await remove(talk, a)
-      await forget(talk, a, 'talk')
+      await describe(recorder, a)
+      await remove(recorder, a)
+      await forget(recorder, a, 'talk')
     }
   },
   {
     title: 'protocols that do not fit',
-    play: async (talk) => {
-      const [a, b] = [await talk.member('a'), await talk.member('b')]
+    play: async (recorder) => {
+      const [a, b] = [await recorder.member('a'), await recorder.member('b')]
       await a.enter({ protocolType: '' })
       await a.enter({ protocols: [] })
       await a.enter({ protocols: ['sticky', 'range'] })
@@ -197,7 +206,7 @@ export const CLASSIC: readonly Conversation[] = [
       await b.join({ protocolType: '' })
       await b.join({ protocols: [] })
       const joining = b.enter({ protocols: ['roundrobin', 'range'] })
-      await talk.until('PreparingRebalance', 2)
+      await recorder.until('PreparingRebalance', 2)
       await a.join({ protocols: ['sticky', 'range'] })
       await joining
       await a.sync([a], { protocolName: 'sticky' })
@@ -210,53 +219,53 @@ export const CLASSIC: readonly Conversation[] = [
   },
   {
     title: 'members vote for a protocol',
-    play: async (talk) => {
-      const [a, b, c] = [await talk.member('a'), await talk.member('b'), await talk.member('c')]
+    play: async (recorder) => {
+      const [a, b, c] = [await recorder.member('a'), await recorder.member('b'), await recorder.member('c')]
       await a.enter({ protocols: ['one', 'two'] })
       await a.sync([a], { protocolName: 'one' })
       const second = b.enter({ protocols: ['two', 'one'] })
-      await talk.until('PreparingRebalance', 2)
+      await recorder.until('PreparingRebalance', 2)
       const third = c.enter({ protocols: ['three', 'two', 'one'] })
-      await talk.until('PreparingRebalance', 3)
+      await recorder.until('PreparingRebalance', 3)
       await Promise.all([second, third, a.join({ protocols: ['one', 'two'] })])
     }
   },
   {
     title: 'time-outs out of range',
-    play: async (talk) => {
-      const a = await talk.member('a')
+    play: async (recorder) => {
+      const a = await recorder.member('a')
       for (const sessionTimeoutMs of [999, 0, -1, 1_800_001]) await a.join({ sessionTimeoutMs })
       await a.enter({ sessionTimeoutMs: 1_000, rebalanceTimeoutMs: -1 })
     }
   },
   {
     title: 'empty group ids',
-    play: async (talk) => {
-      const a = await talk.member('a')
+    play: async (recorder) => {
+      const a = await recorder.member('a')
       const groupId = ''
       await a.join({ groupId })
       await a.heartbeat({ groupId })
       await a.sync([], { groupId })
-      await talk.ask(a.client, 'a', leaveGroup, {
+      await recorder.send(a.client, 'a', leaveGroup, {
         groupId,
         memberId: 'x',
         members: [{ memberId: 'x', groupInstanceId: null }]
       })
       await a.commit(1, { groupId, generationIdOrMemberEpoch: 1, memberId: 'x' })
-      await describe(talk, a, [groupId])
-      await forget(talk, a, 'talk', [0], groupId)
+      await describe(recorder, a, [groupId])
+      await forget(recorder, a, 'talk', [0], groupId)
       await a.commit(4, { groupId })
       await a.fetch([0], undefined, { groupId })
-      await describe(talk, a, [groupId])
-      await forget(talk, a, 'talk', [0], groupId)
-      await remove(talk, a, [groupId])
+      await describe(recorder, a, [groupId])
+      await forget(recorder, a, 'talk', [0], groupId)
+      await remove(recorder, a, [groupId])
       await a.fetch([0], undefined, { groupId })
     }
   },
   {
     title: 'a simple consumer commits offsets',
-    play: async (talk) => {
-      const a = await talk.member('a')
+    play: async (recorder) => {
+      const a = await recorder.member('a')
       await a.commit(10, {}, { metadata: 'é'.repeat(5) })
       await a.commit(0, {}, { partition: 2 })
       await a.commit(-5, {}, { partition: 1 })
@@ -272,20 +281,20 @@ export const CLASSIC: readonly Conversation[] = [
       await a.fetch([0, 1, 2, 3])
       await a.fetch([0], { name: 'missing', topicId: '1'.repeat(32) })
       await a.fetch([0], undefined, { memberId: 'nobody', memberEpoch: 4 })
-      await describe(talk, a)
-      await forget(talk, a, 'talk', [0, 3])
-      await forget(talk, a, 'missing')
+      await describe(recorder, a)
+      await forget(recorder, a, 'talk', [0, 3])
+      await forget(recorder, a, 'missing')
       await a.fetch([0, 2])
-      await remove(talk, a)
+      await remove(recorder, a)
       await a.fetch([0, 2])
-      await describe(talk, a)
+      await describe(recorder, a)
     }
   },
   {
     title: 'several partitions and topics in one commit',
-    play: async (talk) => {
-      const a = await talk.member('a')
-      const [first, second] = talk.topics
+    play: async (recorder) => {
+      const a = await recorder.member('a')
+      const [first, second] = recorder.topics
       const at = (partitionIndex: number, committedOffset: number) => ({
         partitionIndex,
         committedOffset,
@@ -301,7 +310,7 @@ export const CLASSIC: readonly Conversation[] = [
       await a.commit(0, { topics: [] })
       await a.fetch([0, 0])
       await a.fetch(null)
-      talk.note('more than a batch can hold')
+      recorder.note('more than a batch can hold')
       await a.commit(0, {
         topics: [
           {
@@ -314,60 +323,64 @@ export const CLASSIC: readonly Conversation[] = [
   },
   {
     title: 'offsets of a topic that members read are deleted',
-    play: async (talk) => {
-      const a = await talk.member('a')
+    play: async (recorder) => {
+      const a = await recorder.member('a')
       const metadata = subscription('talk')
       await a.enter({ metadata })
-      await forget(talk, a, 'talk')
+      await forget(recorder, a, 'talk')
       await a.sync([a])
       await a.commit(1)
-      await a.commit(2, {}, { topic: talk.topics[1]! })
-      await forget(talk, a, 'talk')
-      await forget(talk, a, 'other')
+      await a.commit(2, {}, { topic: recorder.topics[1]! })
+      await forget(recorder, a, 'talk')
+      await forget(recorder, a, 'other')
       await a.fetch([0])
-      await a.fetch([0], talk.topics[1])
-      await remove(talk, a)
+      await a.fetch([0], recorder.topics[1])
+      await remove(recorder, a)
       await a.leave()
-      await forget(talk, a, 'talk')
-      await remove(talk, a)
-      await remove(talk, a)
+      await forget(recorder, a, 'talk')
+      await remove(recorder, a)
+      await remove(recorder, a)
     }
   },
   {
     title: 'offsets are deleted while members speak another protocol',
-    play: async (talk) => {
-      const a = await talk.member('a')
+    play: async (recorder) => {
+      const a = await recorder.member('a')
       await a.enter({ protocolType: 'connect' })
       await a.sync([a], { protocolType: 'connect' })
       await a.commit(1)
-      await forget(talk, a, 'talk')
-      await describe(talk, a)
+      await forget(recorder, a, 'talk')
+      await describe(recorder, a)
       await a.leave()
-      await forget(talk, a, 'talk')
+      await forget(recorder, a, 'talk')
     }
   },
   {
     title: 'a subscription that is not one',
-    play: async (talk) => {
-      const a = await talk.member('a')
+    play: async (recorder) => {
+      const a = await recorder.member('a')
       await a.enter({ metadata: Buffer.from('00017fffffff0002', 'hex') })
       await a.sync([a])
       await a.commit(1)
-      await forget(talk, a, 'talk')
-      await describe(talk, a)
+      await forget(recorder, a, 'talk')
+      await describe(recorder, a)
     }
   },
   {
     title: 'groups are listed',
-    play: async (talk) => {
-      const a = await talk.member('a')
+    play: async (recorder) => {
+      const a = await recorder.member('a')
       const list = async (statesFilter: readonly string[], typesFilter: readonly string[] = []) => {
-        const found = await talk.observe(listGroups, { statesFilter, typesFilter }, talk.isNewest ? listGroups.last : 0)
-        const ours = found.groups.filter(({ groupId }) => groupId === talk.group)
+        const found = await recorder.observe(
+          listGroups,
+          { statesFilter, typesFilter },
+          recorder.isNewest ? listGroups.last : 0
+        )
+        const ours = found.groups.filter(({ groupId }) => groupId === recorder.group)
         const said = ours.map(
           ({ groupState, groupType, protocolType }) => `${protocolType || 'no type'} ${groupState} ${groupType}`
         )
-        talk.note(`listed with [${statesFilter.join()}] [${typesFilter.join()}]: ${found.errorCode} ${said.join()}`)
+        recorder.note(`listed with [${statesFilter.join()}] [${typesFilter.join()}]: ${found.errorCode} ${said.join()}`)
       }
       await a.commit(1)
       await list([])
@@ -388,13 +401,13 @@ export const CLASSIC: readonly Conversation[] = [
   },
   {
     title: 'a group is full',
-    play: async (talk) => {
-      const [a, b] = await pair(talk)
-      const [c, d, e] = [await talk.member('c'), await talk.member('d'), await talk.member('e')]
+    play: async (recorder) => {
+      const [a, b] = await pair(recorder)
+      const [c, d, e] = [await recorder.member('c'), await recorder.member('d'), await recorder.member('e')]
       const third = c.enter()
-      await talk.until('PreparingRebalance', 3)
+      await recorder.until('PreparingRebalance', 3)
       const fourth = d.enter()
-      await talk.until('PreparingRebalance', 4)
+      await recorder.until('PreparingRebalance', 4)
       await Promise.all([a.join(), b.join(), third, fourth])
       await e.enter()
       await Promise.all([b.sync(), c.sync(), d.sync(), a.sync([a, b, c, d])])
@@ -404,15 +417,15 @@ export const CLASSIC: readonly Conversation[] = [
   },
   {
     title: 'a member falls silent',
-    play: async (talk) => {
-      const [a, b] = [await talk.member('a'), await talk.member('b')]
+    play: async (recorder) => {
+      const [a, b] = [await recorder.member('a'), await recorder.member('b')]
       await a.enter()
       await a.sync([a])
       const joining = b.enter({ sessionTimeoutMs: 2_000 })
-      await talk.until('PreparingRebalance', 2)
+      await recorder.until('PreparingRebalance', 2)
       await Promise.all([joining, a.join()])
       await Promise.all([b.sync(), a.sync([a, b])])
-      await talk.until('PreparingRebalance', 1)
+      await recorder.until('PreparingRebalance', 1)
       await a.heartbeat()
       await b.heartbeat()
       await a.join()
@@ -420,8 +433,8 @@ export const CLASSIC: readonly Conversation[] = [
   },
   {
     title: 'a member does not join again in time',
-    play: async (talk) => {
-      const [a, b] = [await talk.member('a'), await talk.member('b')]
+    play: async (recorder) => {
+      const [a, b] = [await recorder.member('a'), await recorder.member('b')]
       await a.enter({ rebalanceTimeoutMs: 1_500 })
       await a.sync([a])
       await b.enter({ rebalanceTimeoutMs: 1_500 })
@@ -433,25 +446,25 @@ export const CLASSIC: readonly Conversation[] = [
   {
     title: 'an id that was given is not used',
     only: 'newest',
-    play: async (talk) => {
-      const a = await talk.member('a')
+    play: async (recorder) => {
+      const a = await recorder.member('a')
       await a.join()
-      await describe(talk, a)
+      await describe(recorder, a)
       await a.heartbeat()
       await a.sync([a])
       await a.commit(1, { generationIdOrMemberEpoch: 0 })
       await a.leave()
       await a.join()
-      await describe(talk, a)
+      await describe(recorder, a)
     }
   },
   {
     title: 'several members leave at once',
     only: 'newest',
-    play: async (talk) => {
-      const [a, b] = await pair(talk, [null, 'second'])
-      await talk.ask(a.client, 'a', leaveGroup, {
-        groupId: talk.group,
+    play: async (recorder) => {
+      const [a, b] = await pair(recorder, [null, 'second'])
+      await recorder.send(a.client, 'a', leaveGroup, {
+        groupId: recorder.group,
         members: [
           { memberId: a.memberId, groupInstanceId: null },
           { memberId: 'nobody', groupInstanceId: null },
@@ -461,48 +474,48 @@ export const CLASSIC: readonly Conversation[] = [
           { memberId: b.memberId, groupInstanceId: null }
         ]
       })
-      await describe(talk, a)
-      await talk.ask(a.client, 'a', leaveGroup, { groupId: talk.group, members: [] })
+      await describe(recorder, a)
+      await recorder.send(a.client, 'a', leaveGroup, { groupId: recorder.group, members: [] })
     }
   },
   {
     title: 'a static member restarts',
     only: 'newest',
-    play: async (talk) => {
-      const [a, b] = await pair(talk, ['first', 'second'])
+    play: async (recorder) => {
+      const [a, b] = await pair(recorder, ['first', 'second'])
       const old = { memberId: b.memberId, groupInstanceId: 'second' }
       b.memberId = ''
       await b.join()
       await a.heartbeat()
       await b.heartbeat()
       await b.sync()
-      talk.note('as its former self')
+      recorder.note('as its former self')
       await b.heartbeat(old)
       await b.sync([], old)
       await b.commit(1, old)
       await b.leave(old)
       await b.join(old)
-      talk.note('under a wrong name')
+      recorder.note('under a wrong name')
       await b.heartbeat({ groupInstanceId: 'first' })
       await b.heartbeat({ groupInstanceId: 'third' })
       await b.heartbeat({ groupInstanceId: null })
       await b.join({ memberId: 'nobody' })
-      talk.note('the leader restarts')
+      recorder.note('the leader restarts')
       a.memberId = ''
       await a.join()
       await a.sync([])
-      await describe(talk, a)
+      await describe(recorder, a)
       await b.heartbeat()
       await b.leave({ memberId: '' })
       await a.heartbeat()
-      await describe(talk, a)
+      await describe(recorder, a)
     }
   },
   {
     title: 'a static member restarts with another subscription',
     only: 'newest',
-    play: async (talk) => {
-      const [a, b] = await pair(talk, ['first', 'second'])
+    play: async (recorder) => {
+      const [a, b] = await pair(recorder, ['first', 'second'])
       b.memberId = ''
       await b.join({ metadata: text('other') })
       await a.heartbeat()
@@ -511,22 +524,22 @@ export const CLASSIC: readonly Conversation[] = [
       const joining = b.join({ protocols: ['sticky', 'range'] })
       await joining
       await b.sync()
-      await describe(talk, a)
+      await describe(recorder, a)
     }
   },
   {
     title: 'a static member restarts during a rebalance',
     only: 'newest',
-    play: async (talk) => {
-      const [a, b] = await pair(talk, ['first', 'second'])
+    play: async (recorder) => {
+      const [a, b] = await pair(recorder, ['first', 'second'])
       const again = a.join()
-      await talk.until('PreparingRebalance', 2)
+      await recorder.until('PreparingRebalance', 2)
       b.memberId = ''
       await Promise.all([again, b.join()])
-      talk.note('while assignments are awaited')
+      recorder.note('while assignments are awaited')
       b.memberId = ''
       const joining = b.join()
-      await talk.until('PreparingRebalance', 2)
+      await recorder.until('PreparingRebalance', 2)
       await a.sync([a, b])
       await Promise.all([a.join(), joining])
       await Promise.all([b.sync(), a.sync([a, b])])
@@ -534,12 +547,12 @@ export const CLASSIC: readonly Conversation[] = [
   },
   {
     title: 'a member with metadata of 1 MiB',
-    play: async (talk) => {
-      const a = await talk.member('a')
+    play: async (recorder) => {
+      const a = await recorder.member('a')
       await a.enter({ metadata: new Uint8Array(2 ** 20) })
       await a.sync([a])
       await a.heartbeat()
-      await describe(talk, a)
+      await describe(recorder, a)
       await a.join()
       await a.sync([a])
       await a.heartbeat()
@@ -547,27 +560,31 @@ export const CLASSIC: readonly Conversation[] = [
   },
   {
     title: 'a group id as long as can be',
-    play: async (talk) => {
-      const a = await talk.member('a')
-      const groupId = talk.group.padEnd(32_767, '.')
-      talk.name(groupId, 'LONG')
+    play: async (recorder) => {
+      const a = await recorder.member('a')
+      const groupId = recorder.group.padEnd(32_767, '.')
+      recorder.name(groupId, 'LONG')
       await a.enter({ groupId })
       await a.sync([a], { groupId })
       await a.commit(3, { groupId })
       await a.fetch([0], undefined, { groupId })
-      await describe(talk, a, [groupId])
+      await describe(recorder, a, [groupId])
     }
   },
   {
     title: 'coordinators are sought',
-    play: async (talk) => {
-      const a = await talk.member('a')
-      const find = async (keyType: number, key = talk.group) => {
-        const version = talk.isNewest ? findCoordinator.last : 1
-        const found = await talk.observe(findCoordinator, { key, keyType, coordinatorKeys: [key, 'another'] }, version)
-        const all = talk.isNewest ? found.coordinators : [found]
+    play: async (recorder) => {
+      const a = await recorder.member('a')
+      const find = async (keyType: number, key = recorder.group) => {
+        const version = recorder.isNewest ? findCoordinator.last : 1
+        const found = await recorder.observe(
+          findCoordinator,
+          { key, keyType, coordinatorKeys: [key, 'another'] },
+          version
+        )
+        const all = recorder.isNewest ? found.coordinators : [found]
         const said = all.map(({ errorCode, nodeId }) => `${errorCode} ${nodeId}`)
-        talk.note(`coordinators of type ${keyType}: ${said.join()}`)
+        recorder.note(`coordinators of type ${keyType}: ${said.join()}`)
       }
       await find(0)
       await find(0, '')

@@ -1,5 +1,5 @@
 // Groups of the classic protocol on virtual time: what a conversation over the network cannot show
-// (kafka-answers.test.ts has those).
+// (kafka-responses.test.ts has those).
 
 import { getEventListeners } from 'node:events'
 
@@ -7,41 +7,41 @@ import { expect } from 'chai'
 
 import { ErrorCode, type Fault, type Result } from '../../src/base/error-code.ts'
 import { writeConsumerSubscription } from '../../src/kafka/consumer-protocol.ts'
-import type { JoinAnswer } from '../../broker/group/requests.ts'
-import type { GroupSettings } from '../../broker/group/group-settings.ts'
-import { CoordinatorBench, TestClient } from './coordinator-bench.ts'
-import { ClassicTestMember, gather } from './classic-bench.ts'
+import type { ClassicJoinResponse } from '../../broker/group/requests.ts'
+import type { GroupCoordinatorSettings } from '../../broker/group/group-settings.ts'
+import { CoordinatorFixture, TestClient } from './coordinator-fixture.ts'
+import { ClassicTestMember, formGroup } from './classic-test-member.ts'
 
 const DAY_MS = 86_400_000
 const GRACE = { connectionLossGraceMs: { kafka: 200, grpc: 200 } }
 
-function codeOf(answer: Result<unknown> | JoinAnswer | Fault | undefined): number {
-  if (answer === undefined) return 0
-  if ('ok' in answer) return answer.ok ? 0 : answer.fault.code
-  return 'fault' in answer ? (answer.fault?.code ?? 0) : answer.code
+function codeOf(response: Result<unknown> | ClassicJoinResponse | Fault | undefined): number {
+  if (response === undefined) return 0
+  if ('ok' in response) return response.ok ? 0 : response.fault.code
+  return 'fault' in response ? (response.fault?.code ?? 0) : response.code
 }
 
 describe('a group of the classic protocol', () => {
-  let bench: CoordinatorBench
+  let fixture: CoordinatorFixture
   afterEach(() => {
-    bench.close()
-    expect(bench.time.pending).to.equal(0)
+    fixture.close()
+    expect(fixture.time.pending).to.equal(0)
   })
 
-  async function start(settings: Partial<GroupSettings> = {}): Promise<void> {
-    bench = await new CoordinatorBench(settings).start()
-    bench.setTopic('t', 4)
-    bench.setTopic('other', 1)
+  async function start(settings: Partial<GroupCoordinatorSettings> = {}): Promise<void> {
+    fixture = await new CoordinatorFixture(settings).start()
+    fixture.setTopic('t', 4)
+    fixture.setTopic('other', 1)
   }
 
   async function joined(...members: readonly ClassicTestMember[]): Promise<void> {
-    await gather(bench, members)
+    await formGroup(fixture, members)
   }
   const member = (name: string, instance: string | null = null) =>
-    new ClassicTestMember(bench, name, { groupInstanceId: instance })
+    new ClassicTestMember(fixture, name, { groupInstanceId: instance })
 
   function described() {
-    const found = bench.groups.describe('g')
+    const found = fixture.groups.describe('g')
     if (!found.ok) throw new Error(found.fault.message)
     return found.value
   }
@@ -52,7 +52,7 @@ describe('a group of the classic protocol', () => {
     void promise.finally(() => {
       settled = true
     })
-    await bench.time.settle()
+    await fixture.time.settle()
     return settled
   }
 
@@ -61,11 +61,11 @@ describe('a group of the classic protocol', () => {
       await start({ initialRebalanceDelayMs: 3_000 })
       const [a, b] = [member('a'), member('b')]
       const first = a.join()
-      await bench.time.advance(2_000)
+      await fixture.time.advance(2_000)
       const second = b.join()
-      await bench.time.advance(3_000)
+      await fixture.time.advance(3_000)
       expect(await isSettled(first)).to.equal(false)
-      await bench.time.advance(1_000)
+      await fixture.time.advance(1_000)
       expect((await first).members.length + (await second).members.length).to.equal(2)
     })
 
@@ -73,12 +73,12 @@ describe('a group of the classic protocol', () => {
       await start({ initialRebalanceDelayMs: 3_000 })
       const joins = [member('0').join({ rebalanceTimeoutMs: 7_000 })]
       for (let index = 1; index <= 3; index++) {
-        await bench.time.advance(2_000)
+        await fixture.time.advance(2_000)
         joins.push(member(String(index)).join({ rebalanceTimeoutMs: 7_000 }))
       }
-      await bench.time.advance(999)
+      await fixture.time.advance(999)
       expect(await isSettled(Promise.race(joins))).to.equal(false)
-      await bench.time.advance(1)
+      await fixture.time.advance(1)
       expect(new Set((await Promise.all(joins)).map(({ generationId }) => generationId))).to.deep.equal(new Set([1]))
     })
   })
@@ -97,8 +97,8 @@ describe('a group of the classic protocol', () => {
     await start({ offsetsCheckIntervalMs: 1_000 })
     const a = member('a')
     expect(codeOf(await a.send())).to.equal(ErrorCode.MEMBER_ID_REQUIRED)
-    await bench.time.advance(2_000)
-    expect(codeOf(await bench.time.result(a.send()))).to.equal(0)
+    await fixture.time.advance(2_000)
+    expect(codeOf(await fixture.time.result(a.send()))).to.equal(0)
   })
 
   describe('without a sign of a member', () => {
@@ -106,20 +106,20 @@ describe('a group of the classic protocol', () => {
       await start()
       const [a, b] = [member('a'), member('b')]
       await joined(a, b)
-      await bench.time.advance(6_000)
+      await fixture.time.advance(6_000)
       expect(codeOf(a.heartbeat())).to.equal(0)
-      await bench.time.advance(5_000)
+      await fixture.time.advance(5_000)
       expect(codeOf(b.heartbeat())).to.equal(ErrorCode.UNKNOWN_MEMBER_ID)
       expect(codeOf(a.heartbeat())).to.equal(ErrorCode.REBALANCE_IN_PROGRESS)
       expect(described().rebalances.at(-1)).to.include({ cause: 'timed out', memberId: b.memberId, durationMs: -1 })
       expect((await a.send()).members.map(({ memberId }) => memberId)).to.deep.equal([a.memberId])
       const c = member('c')
       const joining = c.join()
-      await bench.time.advance(9_000)
+      await fixture.time.advance(9_000)
       a.heartbeat()
-      await bench.time.advance(9_000)
+      await fixture.time.advance(9_000)
       a.heartbeat()
-      await bench.time.advance(9_000)
+      await fixture.time.advance(9_000)
       expect(await isSettled(joining)).to.equal(false)
       await a.send()
       expect(codeOf(await joining)).to.equal(0)
@@ -130,9 +130,9 @@ describe('a group of the classic protocol', () => {
       const a = member('a')
       await joined(a)
       a.client.disconnect()
-      await bench.time.advance(9_999)
+      await fixture.time.advance(9_999)
       expect(described().members).to.have.length(1)
-      await bench.time.advance(1)
+      await fixture.time.advance(1)
       expect(described().rebalances.at(-1)?.cause).to.equal('timed out')
     })
 
@@ -142,9 +142,9 @@ describe('a group of the classic protocol', () => {
       await joined(a, b, c, d)
       for (const one of [b, c, d]) one.client.disconnect()
       c.client.reconnect()
-      await bench.time.advance(199)
+      await fixture.time.advance(199)
       expect(codeOf(a.heartbeat())).to.equal(0)
-      await bench.time.advance(1)
+      await fixture.time.advance(1)
       expect(codeOf(a.heartbeat())).to.equal(ErrorCode.REBALANCE_IN_PROGRESS)
       expect(described().rebalances.at(-1)?.cause).to.equal('disconnected')
       expect(described().members.map(({ memberId }) => memberId)).to.have.members(
@@ -171,7 +171,7 @@ describe('a group of the classic protocol', () => {
       a.client = new TestClient('a')
       a.heartbeat()
       before.disconnect()
-      await bench.time.advance(1_000)
+      await fixture.time.advance(1_000)
       expect(codeOf(a.heartbeat())).to.equal(0)
     })
 
@@ -183,7 +183,7 @@ describe('a group of the classic protocol', () => {
       for (let elapsed = 0; elapsed < 60_000; elapsed += 5_000) {
         b.heartbeat()
         c.heartbeat()
-        await bench.time.advance(5_000)
+        await fixture.time.advance(5_000)
       }
       expect((await again).members.map(({ memberId }) => memberId)).to.have.members([a.memberId, c.memberId])
       expect(codeOf(b.heartbeat())).to.equal(ErrorCode.UNKNOWN_MEMBER_ID)
@@ -223,12 +223,12 @@ describe('a group of the classic protocol', () => {
       const owns = (text: string) => ({ protocols: [{ name: 'range', metadata: Buffer.from(text) }] })
       const changed = b.send(owns('fewer'))
       expect(codeOf(a.heartbeat())).to.equal(ErrorCode.REBALANCE_IN_PROGRESS)
-      const answers = await Promise.all([a.send(owns('more')), changed])
-      expect(answers[0].members.map(({ metadata }) => Buffer.from(metadata).toString())).to.have.members([
+      const responses = await Promise.all([a.send(owns('more')), changed])
+      expect(responses[0].members.map(({ metadata }) => Buffer.from(metadata).toString())).to.have.members([
         'more',
         'fewer'
       ])
-      expect(answers.map(({ generationId }) => generationId)).to.deep.equal([3, 3])
+      expect(responses.map(({ generationId }) => generationId)).to.deep.equal([3, 3])
     })
   })
 
@@ -236,17 +236,17 @@ describe('a group of the classic protocol', () => {
     it('answers only what is replicated', async () => {
       await start()
       const a = member('a')
-      await bench.time.result(a.join())
-      bench.holdReplicas()
+      await fixture.time.result(a.join())
+      fixture.holdReplicas()
       const syncing = a.sync([a])
       expect(await isSettled(syncing)).to.equal(false)
       expect(described().groupState).to.equal('CompletingRebalance')
-      bench.releaseReplicas()
+      fixture.releaseReplicas()
       expect(codeOf(await syncing)).to.equal(0)
-      bench.holdReplicas()
+      fixture.holdReplicas()
       const [commit, fetch] = [
         a.commit(5),
-        bench.groups.fetchOffsets({
+        fixture.groups.fetchOffsets({
           groupId: 'g',
           memberId: null,
           memberEpoch: -1,
@@ -254,7 +254,7 @@ describe('a group of the classic protocol', () => {
         })
       ]
       expect(await isSettled(Promise.race([commit, fetch]))).to.equal(false)
-      bench.releaseReplicas()
+      fixture.releaseReplicas()
       expect(codeOf(await commit)).to.equal(0)
       expect(await fetch).to.have.nested.property('value[0].offset', 5)
     })
@@ -263,22 +263,22 @@ describe('a group of the classic protocol', () => {
       await start()
       const a = member('a')
       await joined(a)
-      bench.isStillLeader = false
+      fixture.isStillLeader = false
       expect(codeOf(await a.send())).to.equal(ErrorCode.NOT_COORDINATOR)
       expect(
-        await bench.groups.fetchOffsets({ groupId: 'g', memberId: null, memberEpoch: -1, partitions: null })
+        await fixture.groups.fetchOffsets({ groupId: 'g', memberId: null, memberEpoch: -1, partitions: null })
       ).to.have.nested.property('fault.code', ErrorCode.NOT_COORDINATOR)
     })
 
     it('rebalances again when an assignment cannot be written', async () => {
       await start()
       const a = member('a')
-      await bench.time.result(a.join())
-      bench.refusesWrites = true
+      await fixture.time.result(a.join())
+      fixture.rejectsWrites = true
       expect(codeOf(await a.sync([a]))).to.equal(ErrorCode.COORDINATOR_NOT_AVAILABLE)
       expect(codeOf(a.heartbeat())).to.equal(ErrorCode.REBALANCE_IN_PROGRESS)
-      bench.refusesWrites = false
-      expect((await bench.time.result(a.send())).generationId).to.equal(2)
+      fixture.rejectsWrites = false
+      expect((await fixture.time.result(a.send())).generationId).to.equal(2)
       expect(codeOf(await a.sync([a]))).to.equal(0)
     })
 
@@ -288,29 +288,29 @@ describe('a group of the classic protocol', () => {
       await joined(a, b)
       await a.commit(7)
       const [joining, again] = [c.join(), a.send()]
-      await bench.time.settle()
-      bench.holdReplicas()
+      await fixture.time.settle()
+      fixture.holdReplicas()
       const committing = a.commit(8)
-      await bench.failOver()
+      await fixture.failOver()
       expect([codeOf(await joining), codeOf(await again)]).to.deep.equal([
         ErrorCode.NOT_COORDINATOR,
         ErrorCode.NOT_COORDINATOR
       ])
-      bench.releaseReplicas()
+      fixture.releaseReplicas()
       await committing
       expect([codeOf(a.heartbeat()), codeOf(b.heartbeat())]).to.deep.equal([0, 0])
       expect(await a.sync())
         .to.have.nested.property('value.assignment')
         .that.deep.equals(Buffer.from('a'))
       expect(codeOf(await b.commit(9))).to.equal(0)
-      await bench.time.advance(10_000)
+      await fixture.time.advance(10_000)
       expect(described().groupState).to.equal('Empty')
     })
   })
 
   describe('expires offsets', () => {
     const committed = async (): Promise<readonly string[]> => {
-      const found = await bench.groups.fetchOffsets({
+      const found = await fixture.groups.fetchOffsets({
         groupId: 'g',
         memberId: null,
         memberEpoch: -1,
@@ -321,35 +321,35 @@ describe('a group of the classic protocol', () => {
 
     it('a retention time after the last member left, whoever coordinates it then', async () => {
       await start({ offsetsRetentionMs: DAY_MS, sessionTimeoutMaxMs: 10 * DAY_MS })
-      const a = new ClassicTestMember(bench, 'a', { sessionTimeoutMs: 5 * DAY_MS })
+      const a = new ClassicTestMember(fixture, 'a', { sessionTimeoutMs: 5 * DAY_MS })
       await joined(a)
       await a.commit(1)
       await a.commit(1, 'other')
-      await bench.time.advance(2 * DAY_MS)
+      await fixture.time.advance(2 * DAY_MS)
       // Members read only one of the topics.
       expect(await committed()).to.deep.equal(['t-0'])
       a.leave()
-      await bench.time.advance(DAY_MS - 700_000)
-      await bench.failOver()
+      await fixture.time.advance(DAY_MS - 700_000)
+      await fixture.failOver()
       expect(await committed()).to.deep.equal(['t-0'])
-      await bench.time.advance(1_300_000)
+      await fixture.time.advance(1_300_000)
       expect(await committed()).to.deep.equal([])
-      expect(bench.groups.describe('g').ok).to.equal(false)
-      await bench.failOver()
-      expect(bench.groups.describe('g').ok).to.equal(false)
+      expect(fixture.groups.describe('g').ok).to.equal(false)
+      await fixture.failOver()
+      expect(fixture.groups.describe('g').ok).to.equal(false)
     })
 
     it('a retention time after the commit, when there never was a member', async () => {
       await start({ offsetsRetentionMs: DAY_MS })
       const a = member('a')
       await a.commit(1)
-      await bench.time.advance(DAY_MS / 2)
+      await fixture.time.advance(DAY_MS / 2)
       await a.commit(1, 't', 1)
-      await bench.time.advance(DAY_MS / 2 + 600_000)
+      await fixture.time.advance(DAY_MS / 2 + 600_000)
       expect(await committed()).to.deep.equal(['t-1'])
-      await bench.time.advance(DAY_MS / 2)
+      await fixture.time.advance(DAY_MS / 2)
       expect(await committed()).to.deep.equal([])
-      expect(bench.groups.list()).to.deep.equal({ ok: true, value: [] })
+      expect(fixture.groups.list()).to.deep.equal({ ok: true, value: [] })
     })
 
     it('after the time that an old client has chosen', async () => {
@@ -357,9 +357,9 @@ describe('a group of the classic protocol', () => {
       const a = member('a')
       await a.commit(1, 't', 0, 2 * DAY_MS)
       await a.commit(1, 't', 1)
-      await bench.time.advance(DAY_MS + 600_000)
+      await fixture.time.advance(DAY_MS + 600_000)
       expect(await committed()).to.deep.equal(['t-0'])
-      await bench.time.advance(DAY_MS)
+      await fixture.time.advance(DAY_MS)
       expect(await committed()).to.deep.equal([])
     })
 
@@ -368,14 +368,14 @@ describe('a group of the classic protocol', () => {
       const a = member('a')
       await a.commit(5)
       await a.commit(6, 'other')
-      bench.deleteTopic('t')
-      bench.setTopic('t', 4)
+      fixture.deleteTopic('t')
+      fixture.setTopic('t', 4)
       expect(await committed()).to.deep.equal(['other-0'])
-      bench.refusesWrites = true
-      bench.deleteTopic('other')
-      bench.setTopic('other', 1)
-      bench.refusesWrites = false
-      await bench.failOver()
+      fixture.rejectsWrites = true
+      fixture.deleteTopic('other')
+      fixture.setTopic('other', 1)
+      fixture.rejectsWrites = false
+      await fixture.failOver()
       expect(await committed()).to.deep.equal([])
     })
   })

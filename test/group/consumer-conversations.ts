@@ -9,7 +9,7 @@ import {
 } from '../../src/kafka/messages/group-messages.ts'
 import type { Received, Sent } from '../../src/kafka/schema.ts'
 import type { KafkaClient } from '../support/kafka-client.ts'
-import { subscription, type Conversation, type Member, type Talk } from './talk.ts'
+import { subscription, type Conversation, type Member, type Recorder } from './conversation-recorder.ts'
 
 type Heartbeat = Sent<typeof consumerGroupHeartbeat.request>
 type Partitions = NonNullable<Heartbeat['topicPartitions']>
@@ -17,18 +17,18 @@ type Partitions = NonNullable<Heartbeat['topicPartitions']>
 /** A member that does what it is told. */
 class ConsumerMember {
   readonly member: Member
-  readonly #talk: Talk
+  readonly #recorder: Recorder
   epoch = 0
   owned: Partitions = []
 
-  constructor(talk: Talk, member: Member, id: string) {
-    this.#talk = talk
+  constructor(recorder: Recorder, member: Member, id: string) {
+    this.#recorder = recorder
     this.member = member
     member.memberId = id
   }
 
-  static async of(talk: Talk, id: string, instance: string | null = null): Promise<ConsumerMember> {
-    return new ConsumerMember(talk, await talk.member(id, instance), id)
+  static async of(recorder: Recorder, id: string, instance: string | null = null): Promise<ConsumerMember> {
+    return new ConsumerMember(recorder, await recorder.member(id, instance), id)
   }
 
   get client(): KafkaClient {
@@ -47,18 +47,18 @@ class ConsumerMember {
 
   async beat(changed: Partial<Heartbeat> = {}): Promise<Received<typeof consumerGroupHeartbeat.response>> {
     const { groupInstanceId: instanceId, memberId, name } = this.member
-    const answer = await this.#talk.ask(this.client, name, consumerGroupHeartbeat, {
-      groupId: this.#talk.group,
+    const response = await this.#recorder.send(this.client, name, consumerGroupHeartbeat, {
+      groupId: this.#recorder.group,
       memberId,
       memberEpoch: this.epoch,
       instanceId,
       ...changed
     })
-    if (answer.errorCode !== 0) return answer
-    this.epoch = answer.memberEpoch
-    this.member.generationId = answer.memberEpoch
-    if (answer.assignment !== null) this.owned = answer.assignment.topicPartitions
-    return answer
+    if (response.errorCode !== 0) return response
+    this.epoch = response.memberEpoch
+    this.member.generationId = response.memberEpoch
+    if (response.assignment !== null) this.owned = response.assignment.topicPartitions
+    return response
   }
 
   /** Says that it has what it was told to have. */
@@ -67,18 +67,18 @@ class ConsumerMember {
   }
 }
 
-const describe = (talk: Talk, { client, member: { name } }: ConsumerMember) =>
-  talk.ask(client, name, consumerGroupDescribe, { groupIds: [talk.group], includeAuthorizedOperations: false })
+const describe = (recorder: Recorder, { client, member: { name } }: ConsumerMember) =>
+  recorder.send(client, name, consumerGroupDescribe, { groupIds: [recorder.group], includeAuthorizedOperations: false })
 
 export const CONSUMER: readonly Conversation[] = [
   {
     title: 'a consumer joins, works and leaves',
     only: 'newest',
-    play: async (talk) => {
-      const a = await ConsumerMember.of(talk, 'a')
-      await describe(talk, a)
+    play: async (recorder) => {
+      const a = await ConsumerMember.of(recorder, 'a')
+      await describe(recorder, a)
       await a.join()
-      await describe(talk, a)
+      await describe(recorder, a)
       await a.beat()
       await a.confirm()
       await a.member.commit(4)
@@ -90,24 +90,24 @@ export const CONSUMER: readonly Conversation[] = [
       await a.member.fetch([0], undefined, { memberId: 'a', memberEpoch: 99 })
       await a.member.fetch([0], undefined, { memberId: 'nobody', memberEpoch: 1 })
       await a.member.fetch([0])
-      await talk.ask(a.client, 'a', describeGroups, { groups: [talk.group] })
-      await talk.ask(a.client, 'a', deleteGroups, { groupsNames: [talk.group] })
-      await talk.ask(a.client, 'a', offsetDelete, {
-        groupId: talk.group,
-        topics: talk.topics.map(({ name }) => ({ name, partitions: [{ partitionIndex: 0 }] }))
+      await recorder.send(a.client, 'a', describeGroups, { groups: [recorder.group] })
+      await recorder.send(a.client, 'a', deleteGroups, { groupsNames: [recorder.group] })
+      await recorder.send(a.client, 'a', offsetDelete, {
+        groupId: recorder.group,
+        topics: recorder.topics.map(({ name }) => ({ name, partitions: [{ partitionIndex: 0 }] }))
       })
       await a.beat({ memberEpoch: -1 })
-      await describe(talk, a)
+      await describe(recorder, a)
       await a.beat({ memberEpoch: 1 })
       await a.member.fetch([0])
-      await talk.ask(a.client, 'a', deleteGroups, { groupsNames: [talk.group] })
+      await recorder.send(a.client, 'a', deleteGroups, { groupsNames: [recorder.group] })
     }
   },
   {
     title: 'heartbeats that are wrong',
     only: 'newest',
-    play: async (talk) => {
-      const a = await ConsumerMember.of(talk, 'a')
+    play: async (recorder) => {
+      const a = await ConsumerMember.of(recorder, 'a')
       await a.beat({ memberEpoch: 3 })
       await a.join({ groupId: '' })
       await a.join({ memberId: '' })
@@ -115,7 +115,7 @@ export const CONSUMER: readonly Conversation[] = [
       await a.join({ subscribedTopicNames: null })
       await a.join({ subscribedTopicNames: [] })
       await a.join({ topicPartitions: null })
-      await a.join({ topicPartitions: [{ topicId: talk.topics[0]!.topicId, partitions: [0] }] })
+      await a.join({ topicPartitions: [{ topicId: recorder.topics[0]!.topicId, partitions: [0] }] })
       await a.join({ instanceId: '' })
       await a.join({ serverAssignor: 'best' })
       await a.join({ subscribedTopicRegex: '(' })
@@ -132,26 +132,26 @@ export const CONSUMER: readonly Conversation[] = [
   {
     title: 'partitions go from one consumer to another',
     only: 'newest',
-    play: async (talk) => {
-      const [a, b] = [await ConsumerMember.of(talk, 'a'), await ConsumerMember.of(talk, 'b')]
+    play: async (recorder) => {
+      const [a, b] = [await ConsumerMember.of(recorder, 'a'), await ConsumerMember.of(recorder, 'b')]
       await a.join({ serverAssignor: 'range' })
       await a.confirm()
       await b.join({ serverAssignor: 'range' })
       await b.beat()
       await a.beat()
-      await describe(talk, a)
+      await describe(recorder, a)
       await b.beat()
       await a.confirm()
       await b.beat()
       await b.confirm()
-      await describe(talk, a)
+      await describe(recorder, a)
       await a.beat({ memberEpoch: a.epoch - 1, topicPartitions: a.owned })
       await a.beat({ memberEpoch: a.epoch - 1 })
       await a.beat({ subscribedTopicNames: ['other'] })
       await a.confirm()
       await b.beat()
       await b.confirm()
-      await describe(talk, a)
+      await describe(recorder, a)
       await b.beat({ memberEpoch: -1 })
       await a.beat()
     }
@@ -159,30 +159,30 @@ export const CONSUMER: readonly Conversation[] = [
   {
     title: 'a static consumer restarts',
     only: 'newest',
-    play: async (talk) => {
-      const a = await ConsumerMember.of(talk, 'a', 'first')
+    play: async (recorder) => {
+      const a = await ConsumerMember.of(recorder, 'a', 'first')
       await a.join()
       await a.confirm()
-      const next = await ConsumerMember.of(talk, 'next', 'first')
+      const next = await ConsumerMember.of(recorder, 'next', 'first')
       await next.join()
       await a.beat({ memberEpoch: -2 })
-      await describe(talk, a)
+      await describe(recorder, a)
       await next.join()
       await next.confirm()
       await a.beat({ memberEpoch: 1 })
       await next.beat({ instanceId: 'second' })
       await next.beat({ memberEpoch: -1 })
-      await describe(talk, a)
+      await describe(recorder, a)
     }
   },
   {
     title: 'members of the classic protocol find a group of the new one',
     only: 'newest',
-    play: async (talk) => {
-      const a = await ConsumerMember.of(talk, 'a')
+    play: async (recorder) => {
+      const a = await ConsumerMember.of(recorder, 'a')
       await a.join()
       await a.confirm()
-      const b = await talk.member('b', 'static')
+      const b = await recorder.member('b', 'static')
       await b.join({ protocolType: 'connect' })
       await b.join({ metadata: Buffer.from('nonsense') })
     }
@@ -190,31 +190,31 @@ export const CONSUMER: readonly Conversation[] = [
   {
     title: 'members of the classic protocol take over an empty group of the new one',
     only: 'newest',
-    play: async (talk) => {
-      const request = { groupId: talk.group, memberId: 'early', rebalanceTimeoutMs: 30_000 }
-      await talk.observe(consumerGroupHeartbeat, {
+    play: async (recorder) => {
+      const request = { groupId: recorder.group, memberId: 'early', rebalanceTimeoutMs: 30_000 }
+      await recorder.observe(consumerGroupHeartbeat, {
         ...request,
         memberEpoch: 0,
         subscribedTopicNames: ['talk'],
         topicPartitions: []
       })
-      await talk.observe(consumerGroupHeartbeat, { ...request, memberEpoch: -1 })
-      const b = await talk.member('b')
+      await recorder.observe(consumerGroupHeartbeat, { ...request, memberEpoch: -1 })
+      const b = await recorder.member('b')
       await b.enter({ metadata: subscription('talk') })
       await b.sync([b])
       await b.leave()
-      await talk.ask(b.client, 'b', describeGroups, { groups: [talk.group] })
+      await recorder.send(b.client, 'b', describeGroups, { groups: [recorder.group] })
     }
   },
   {
     title: 'a member of the classic protocol in a group of the new one',
     only: 'newest',
-    play: async (talk) => {
+    play: async (recorder) => {
       // Assignors go by ids: this one comes before all that brokers make.
-      const a = await ConsumerMember.of(talk, '!')
+      const a = await ConsumerMember.of(recorder, '!')
       await a.join({ serverAssignor: 'range' })
       await a.confirm()
-      const b = await talk.member('b')
+      const b = await recorder.member('b')
       await b.enter({ metadata: subscription('talk') })
       await b.sync()
       await b.heartbeat()

@@ -4,27 +4,27 @@ import { expect } from 'chai'
 
 import { ErrorCode, type Result } from '../../src/base/error-code.ts'
 import { AUTHENTICATION_ENDED } from '../../src/base/principal.ts'
-import { CoordinatorBench, TestClient } from './coordinator-bench.ts'
-import { settleMembers, TestMember } from './consumer-bench.ts'
+import { CoordinatorFixture, TestClient } from './coordinator-fixture.ts'
+import { settleMembers, TestMember } from './consumer-test-member.ts'
 
 function codeOf(result: Result<unknown>): number {
   return result.ok ? 0 : result.fault.code
 }
 
 describe('a consumer group of the new protocol', () => {
-  let bench: CoordinatorBench
+  let fixture: CoordinatorFixture
   beforeEach(async () => {
-    bench = await new CoordinatorBench().start()
-    bench.setTopic('t', 4)
+    fixture = await new CoordinatorFixture().start()
+    fixture.setTopic('t', 4)
   })
   afterEach(() => {
-    bench.expectNoErrors()
-    bench.close()
-    expect(bench.time.pending).to.equal(0)
+    fixture.expectNoErrors()
+    fixture.close()
+    expect(fixture.time.pending).to.equal(0)
   })
 
   async function joined(...ids: readonly string[]): Promise<readonly TestMember[]> {
-    const members = ids.map((id) => new TestMember(bench, id))
+    const members = ids.map((id) => new TestMember(fixture, id))
     for (const member of members) expect(codeOf(await member.join())).to.equal(0)
     await settleMembers(members)
     return members
@@ -38,13 +38,13 @@ describe('a consumer group of the new protocol', () => {
   }
 
   function stateOf(group = 'g'): string {
-    const found = bench.groups.describe(group)
+    const found = fixture.groups.describe(group)
     return found.ok ? found.value.groupState : 'none'
   }
 
   describe('assignment', () => {
     it('gives the first member everything in its first answer', async () => {
-      const a = new TestMember(bench, 'a')
+      const a = new TestMember(fixture, 'a')
       await a.join()
       expect(a.partitions()).to.deep.equal([0, 1, 2, 3])
       expect(stateOf()).to.equal('Stable')
@@ -52,13 +52,13 @@ describe('a consumer group of the new protocol', () => {
 
     it('hands a partition over only after its owner gave it up', async () => {
       const [a] = await joined('a')
-      const b = new TestMember(bench, 'b')
+      const b = new TestMember(fixture, 'b')
       await b.join()
       expect(b.partitions()).to.deep.equal([])
       const before = a!.owned
       // Told to give two up, it still reads them.
-      const told = await a!.send({ topicPartitions: before })
-      expect(told.ok && told.value.assignment?.[0]?.partitions.length).to.equal(2)
+      const reported = await a!.send({ topicPartitions: before })
+      expect(reported.ok && reported.value.assignment?.[0]?.partitions.length).to.equal(2)
       await b.heartbeat()
       expect(b.partitions()).to.deep.equal([])
       await a!.send({ topicPartitions: before })
@@ -79,61 +79,61 @@ describe('a consumer group of the new protocol', () => {
     })
 
     it('follows topics that are created, grow, and are deleted', async () => {
-      const member = new TestMember(bench, 'a', { subscribedTopicNames: ['t', 'late'] })
+      const member = new TestMember(fixture, 'a', { subscribedTopicNames: ['t', 'late'] })
       await member.join()
-      bench.setTopic('late', 2)
-      bench.setTopic('t', 5)
+      fixture.setTopic('late', 2)
+      fixture.setTopic('t', 5)
       await member.heartbeat()
       expect(member.partitions('late')).to.deep.equal([0, 1])
       expect(member.partitions()).to.deep.equal([0, 1, 2, 3, 4])
-      bench.deleteTopic('late')
+      fixture.deleteTopic('late')
       await settleMembers([member])
       expect(member.owned.length).to.equal(1)
       expect(stateOf()).to.equal('Stable')
     })
 
     it('of hundreds that join at once is made for all of them together', async () => {
-      bench.setTopic('t', 200)
-      const members = Array.from({ length: 160 }, (_, index) => new TestMember(bench, `m${index}`))
+      fixture.setTopic('t', 200)
+      const members = Array.from({ length: 160 }, (_, index) => new TestMember(fixture, `m${index}`))
       for (const member of members) await member.join()
       expect(stateOf()).to.equal('Assigning')
       const epochOf = () => {
-        const found = bench.groups.describe('g')
+        const found = fixture.groups.describe('g')
         return found.ok ? found.value.epoch : 0
       }
       expect(epochOf()).to.be.below(120)
-      await bench.time.advance(100)
+      await fixture.time.advance(100)
       await settleMembers(members)
       const counts = members.map((member) => member.partitions().length)
       expect([Math.min(...counts), Math.max(...counts)]).to.deep.equal([1, 2])
       // One more has to wait for nobody, also with a new coordinator.
-      await bench.time.advance(1_000)
-      const late = new TestMember(bench, 'late')
+      await fixture.time.advance(1_000)
+      const late = new TestMember(fixture, 'late')
       await late.join()
       await settleMembers([...members, late])
       expect(late.partitions().length).to.equal(1)
-      await new TestMember(bench, 'later').join()
+      await new TestMember(fixture, 'later').join()
       expect(stateOf()).to.equal('Assigning')
-      await bench.failOver()
-      await bench.time.advance(1)
+      await fixture.failOver()
+      await fixture.time.advance(1)
       expect(stateOf()).to.equal('Reconciling')
     })
 
     it('does not rebalance for topics that nobody reads', async () => {
       const [a] = await joined('a')
       const { epoch } = a!
-      bench.setTopic('other', 3)
+      fixture.setTopic('other', 3)
       await a!.heartbeat()
       expect(a!.epoch).to.equal(epoch)
     })
 
     it('takes up a change of topics that could not be written at first', async () => {
       const [a] = await joined('a')
-      bench.refusesWrites = true
-      bench.setTopic('t', 6)
+      fixture.rejectsWrites = true
+      fixture.setTopic('t', 6)
       await a!.heartbeat()
       expect(a!.partitions().length).to.equal(4)
-      bench.refusesWrites = false
+      fixture.rejectsWrites = false
       await a!.heartbeat()
       expect(a!.partitions().length).to.equal(6)
     })
@@ -142,9 +142,9 @@ describe('a consumer group of the new protocol', () => {
   describe('membership', () => {
     it('ends with the session', async () => {
       const [a, b] = await joined('a', 'b')
-      await bench.time.advance(30_000)
+      await fixture.time.advance(30_000)
       await a!.heartbeat()
-      await bench.time.advance(15_100)
+      await fixture.time.advance(15_100)
       await a!.heartbeat()
       expect(a!.partitions().length).to.equal(4)
       expect(codeOf(await b!.heartbeat())).to.equal(ErrorCode.UNKNOWN_MEMBER_ID)
@@ -153,14 +153,14 @@ describe('a consumer group of the new protocol', () => {
     it('of a Kafka client outlasts a lost connection', async () => {
       const [a] = await joined('a')
       a!.client.disconnect()
-      await bench.time.advance(44_999)
+      await fixture.time.advance(44_999)
       expect(codeOf(await a!.heartbeat())).to.equal(0)
     })
 
     it('outlasts a stream that the broker closed to have the client authenticate again', async () => {
       const [a] = await joinedOverGrpc('a')
       a!.client.disconnect(AUTHENTICATION_ENDED)
-      await bench.time.advance(44_999)
+      await fixture.time.advance(44_999)
       expect(codeOf(await a!.heartbeat())).to.equal(0)
     })
 
@@ -169,7 +169,7 @@ describe('a consumer group of the new protocol', () => {
       b!.client.disconnect()
       c!.client.disconnect()
       c!.client.reconnect()
-      await bench.time.advance(300)
+      await fixture.time.advance(300)
       await settleMembers([a!, c!])
       expect(a!.partitions().length + c!.partitions().length).to.equal(4)
       expect(codeOf(await b!.heartbeat())).to.equal(ErrorCode.UNKNOWN_MEMBER_ID)
@@ -177,12 +177,12 @@ describe('a consumer group of the new protocol', () => {
 
     it('ends when a member keeps what it has to give up', async () => {
       const [a] = await joined('a')
-      const b = new TestMember(bench, 'b')
+      const b = new TestMember(fixture, 'b')
       await b.join()
       const before = a!.owned
       for (let at = 0; at < 31_000; at += 1_000) {
         await a!.send({ topicPartitions: before })
-        await bench.time.advance(1_000)
+        await fixture.time.advance(1_000)
         await b.heartbeat()
       }
       expect(b.partitions().length).to.equal(4)
@@ -191,29 +191,29 @@ describe('a consumer group of the new protocol', () => {
 
     it('outlives a coordinator that cannot write', async () => {
       const [a, b] = await joined('a', 'b')
-      bench.refusesWrites = true
-      await bench.time.advance(50_000)
+      fixture.rejectsWrites = true
+      await fixture.time.advance(50_000)
       expect(codeOf(await a!.heartbeat())).to.equal(0)
-      bench.refusesWrites = false
-      await bench.time.advance(44_000)
+      fixture.rejectsWrites = false
+      await fixture.time.advance(44_000)
       await a!.heartbeat()
-      await bench.time.advance(2_000)
+      await fixture.time.advance(2_000)
       await a!.heartbeat()
       expect(a!.partitions().length).to.equal(4)
       expect(codeOf(await b!.heartbeat())).to.equal(ErrorCode.UNKNOWN_MEMBER_ID)
     })
 
     it('of a static member survives its restart, with its partitions', async () => {
-      const first = new TestMember(bench, 'a1', { instanceId: 'a' })
+      const first = new TestMember(fixture, 'a1', { instanceId: 'a' })
       await first.join()
-      const other = new TestMember(bench, 'b')
+      const other = new TestMember(fixture, 'b')
       await other.join()
       await settleMembers([first, other])
       const had = first.partitions()
       await first.leave(-2)
       await other.heartbeat()
       expect(other.partitions().length).to.equal(2)
-      const again = new TestMember(bench, 'a2', { instanceId: 'a' })
+      const again = new TestMember(fixture, 'a2', { instanceId: 'a' })
       await again.join()
       expect(again.partitions()).to.deep.equal(had)
       expect(again.epoch).to.equal(other.epoch)
@@ -221,29 +221,29 @@ describe('a consumer group of the new protocol', () => {
     })
 
     it('of a static member that does not return ends with its session', async () => {
-      const first = new TestMember(bench, 'a1', { instanceId: 'a' })
+      const first = new TestMember(fixture, 'a1', { instanceId: 'a' })
       await first.join()
       await first.leave(-2)
       const [other] = await joined('b')
-      await bench.time.advance(40_000)
+      await fixture.time.advance(40_000)
       await other!.heartbeat()
-      await bench.time.advance(6_000)
+      await fixture.time.advance(6_000)
       await other!.heartbeat()
       expect(other!.partitions().length).to.equal(4)
     })
 
     it('gives an instance id to nobody else while its member lives', async () => {
-      await new TestMember(bench, 'a1', { instanceId: 'a' }).join()
-      const thief = new TestMember(bench, 'a2', { instanceId: 'a' })
+      await new TestMember(fixture, 'a1', { instanceId: 'a' }).join()
+      const thief = new TestMember(fixture, 'a2', { instanceId: 'a' })
       expect(codeOf(await thief.join())).to.equal(ErrorCode.UNRELEASED_INSTANCE_ID)
     })
 
     it('lets a static member that crashed start again at once', async () => {
-      const first = new TestMember(bench, 'a1', { instanceId: 'a' })
+      const first = new TestMember(fixture, 'a1', { instanceId: 'a' })
       await first.join()
       first.client.disconnect()
-      await bench.time.advance(1_000)
-      const again = new TestMember(bench, 'a2', { instanceId: 'a' })
+      await fixture.time.advance(1_000)
+      const again = new TestMember(fixture, 'a2', { instanceId: 'a' })
       await again.join()
       expect(again.partitions()).to.deep.equal([0, 1, 2, 3])
       expect(codeOf(await first.heartbeat())).to.equal(ErrorCode.FENCED_INSTANCE_ID)
@@ -254,11 +254,11 @@ describe('a consumer group of the new protocol', () => {
     it('knows all members, epochs and partitions', async () => {
       const members = await joined('a', 'b')
       const describeGroup = () => {
-        const found = bench.groups.describe('g')
+        const found = fixture.groups.describe('g')
         return found.ok && { ...found.value, rebalances: [] }
       }
       const before = describeGroup()
-      await bench.failOver()
+      await fixture.failOver()
       expect(describeGroup()).to.deep.equal(before)
       const owned = members.map((member) => member.owned)
       await settleMembers(members)
@@ -267,18 +267,18 @@ describe('a consumer group of the new protocol', () => {
 
     it('removes members that do not come back', async () => {
       const [a] = await joined('a', 'b')
-      await bench.failOver()
-      await bench.time.advance(40_000)
+      await fixture.failOver()
+      await fixture.time.advance(40_000)
       await a!.heartbeat()
-      await bench.time.advance(6_000)
+      await fixture.time.advance(6_000)
       await a!.heartbeat()
       expect(a!.partitions().length).to.equal(4)
     })
 
     it('assigns topics that grew while there was none', async () => {
       const [a] = await joined('a')
-      const moved = bench.failOver()
-      bench.setTopic('t', 6)
+      const moved = fixture.failOver()
+      fixture.setTopic('t', 6)
       await moved
       await a!.heartbeat()
       expect(a!.partitions().length).to.equal(6)
@@ -289,7 +289,7 @@ describe('a consumer group of the new protocol', () => {
     it('of a lost answer are accepted once more', async () => {
       const [a] = await joined('a')
       const { epoch, owned } = a!
-      bench.setTopic('t', 5)
+      fixture.setTopic('t', 5)
       await a!.heartbeat()
       expect(a!.epoch).to.equal(epoch + 1)
       expect(codeOf(await a!.send({ memberEpoch: epoch, topicPartitions: owned }))).to.equal(0)
@@ -307,7 +307,7 @@ describe('a consumer group of the new protocol', () => {
       const kept = a!.partitions()
       expect(kept).to.have.length(2)
       const commit = (partition: number, memberEpoch: number) =>
-        bench.groups.commit({
+        fixture.groups.commit({
           groupId: 'g',
           memberId: 'a',
           groupInstanceId: null,
@@ -326,7 +326,7 @@ describe('a consumer group of the new protocol', () => {
     it('guard commits and reads of offsets', async () => {
       const [a] = await joined('a')
       const commit = (memberId: string, epoch: number) =>
-        bench.groups.commit({
+        fixture.groups.commit({
           groupId: 'g',
           memberId,
           groupInstanceId: null,
@@ -339,7 +339,7 @@ describe('a consumer group of the new protocol', () => {
       expect(codeOf(await commit('x', a!.epoch))).to.equal(ErrorCode.UNKNOWN_MEMBER_ID)
       expect(codeOf(await commit('', -1))).to.equal(ErrorCode.UNKNOWN_MEMBER_ID)
       const fetch = (memberId: string | null, memberEpoch: number) =>
-        bench.groups.fetchOffsets({ groupId: 'g', memberId, memberEpoch, partitions: null })
+        fixture.groups.fetchOffsets({ groupId: 'g', memberId, memberEpoch, partitions: null })
       expect(codeOf(await fetch('a', a!.epoch + 1))).to.equal(ErrorCode.STALE_MEMBER_EPOCH)
       const read = await fetch(null, -1)
       expect(read.ok && read.value[0]?.offset).to.equal(7)
@@ -359,42 +359,42 @@ describe('a consumer group of the new protocol', () => {
     ] as const
     for (const [code, what, fields] of cases) {
       it(`${what} with ${code}, and makes no group`, async () => {
-        const answered = await new TestMember(bench, 'a').send({
+        const response = await new TestMember(fixture, 'a').send({
           memberEpoch: 0,
           rebalanceTimeoutMs: 1_000,
           subscribedTopicNames: ['t'],
           topicPartitions: [],
           ...fields
         })
-        expect(codeOf(answered)).to.equal(ErrorCode[code])
+        expect(codeOf(response)).to.equal(ErrorCode[code])
         expect(stateOf()).to.equal('none')
       })
     }
 
     it('more members than group.max.size', async () => {
-      bench.close()
-      bench = await new CoordinatorBench({ membersMax: 2 }).start()
-      bench.setTopic('t', 4)
+      fixture.close()
+      fixture = await new CoordinatorFixture({ membersMax: 2 }).start()
+      fixture.setTopic('t', 4)
       const [a] = await joined('a', 'b')
-      expect(codeOf(await new TestMember(bench, 'c').join())).to.equal(ErrorCode.GROUP_MAX_SIZE_REACHED)
+      expect(codeOf(await new TestMember(fixture, 'c').join())).to.equal(ErrorCode.GROUP_MAX_SIZE_REACHED)
       expect(codeOf(await a!.join())).to.equal(0)
     })
   })
 
   it('does not answer before its records are replicated', async () => {
-    bench.holdReplicas()
+    fixture.holdReplicas()
     let isAnswered = false
-    const answer = new TestMember(bench, 'a').join().then(() => {
+    const response = new TestMember(fixture, 'a').join().then(() => {
       isAnswered = true
     })
-    await bench.time.advance(1_000)
+    await fixture.time.advance(1_000)
     expect(isAnswered).to.equal(false)
-    bench.releaseReplicas()
-    await answer
+    fixture.releaseReplicas()
+    await response
   })
 
   it('is made from an empty classic group, with its offsets', async () => {
-    await bench.groups.commit({
+    await fixture.groups.commit({
       groupId: 'g',
       memberId: '',
       groupInstanceId: null,
@@ -403,31 +403,31 @@ describe('a consumer group of the new protocol', () => {
       offsets: [{ topic: 't', partition: 1, offset: 5, leaderEpoch: -1, metadata: '' }]
     })
     await joined('a')
-    await bench.failOver()
-    const read = await bench.groups.fetchOffsets({ groupId: 'g', memberId: null, memberEpoch: -1, partitions: null })
+    await fixture.failOver()
+    const read = await fixture.groups.fetchOffsets({ groupId: 'g', memberId: null, memberEpoch: -1, partitions: null })
     expect(read.ok && read.value.length).to.equal(1)
     expect(stateOf()).to.equal('Stable')
   })
 
   it('is gone for good once deleted', async () => {
     const [a] = await joined('a')
-    expect((await bench.groups.delete('g'))?.code).to.equal(ErrorCode.NON_EMPTY_GROUP)
+    expect((await fixture.groups.delete('g'))?.code).to.equal(ErrorCode.NON_EMPTY_GROUP)
     await a!.leave()
     expect(stateOf()).to.equal('Empty')
-    expect(await bench.groups.delete('g')).to.equal(undefined)
-    await bench.failOver()
+    expect(await fixture.groups.delete('g')).to.equal(undefined)
+    await fixture.failOver()
     expect(stateOf()).to.equal('none')
   })
 
   describe('tells watchers of a member', () => {
     async function watched(member: TestMember): Promise<() => Promise<number>> {
       let calls = 0
-      bench.groups.watchMember('g', member.id, () => {
+      fixture.groups.watchMember('g', member.id, () => {
         calls++
       })
-      await bench.time.settle()
+      await fixture.time.settle()
       return async () => {
-        await bench.time.settle()
+        await fixture.time.settle()
         const now = calls
         calls = 0
         return now
@@ -438,7 +438,7 @@ describe('a consumer group of the new protocol', () => {
       const [a] = await joined('a')
       const news = await watched(a!)
       expect(await news()).to.equal(0)
-      const b = new TestMember(bench, 'b')
+      const b = new TestMember(fixture, 'b')
       await b.join()
       expect(await news()).to.equal(1)
       const newsOfB = await watched(b)
@@ -457,34 +457,34 @@ describe('a consumer group of the new protocol', () => {
       await a!.leave()
       expect(await Promise.all(news.map((one) => one()))).to.deep.equal([1, 1])
       await b!.heartbeat()
-      await bench.failOver()
+      await fixture.failOver()
       expect(await news[1]!()).to.equal(1)
     })
 
     it('of a group that there is not', async () => {
       let calls = 0
-      bench.groups.watchMember('none', 'a', () => {
+      fixture.groups.watchMember('none', 'a', () => {
         calls++
       })
-      bench.groups.watchMember('none', 'a', () => {
+      fixture.groups.watchMember('none', 'a', () => {
         calls++
       })()
-      await bench.time.settle()
+      await fixture.time.settle()
       expect(calls).to.equal(1)
     })
   })
 
   it('gives even a single member the configured heartbeat interval', async () => {
-    expect(await new TestMember(bench, 'a').join()).to.have.nested.property('value.heartbeatIntervalMs', 5_000)
+    expect(await new TestMember(fixture, 'a').join()).to.have.nested.property('value.heartbeatIntervalMs', 5_000)
   })
 
   it('keeps a member that follows the interval when only the session timeout was shortened', async () => {
-    bench.close()
-    bench = await new CoordinatorBench({ consumerSessionTimeoutMs: 4_000 }).start()
-    const a = new TestMember(bench, 'a')
+    fixture.close()
+    fixture = await new CoordinatorFixture({ consumerSessionTimeoutMs: 4_000 }).start()
+    const a = new TestMember(fixture, 'a')
     let response = await a.join()
     for (let round = 0; round < 3 && response.ok; round++) {
-      await bench.time.advance(response.value.heartbeatIntervalMs)
+      await fixture.time.advance(response.value.heartbeatIntervalMs)
       response = await a.heartbeat()
     }
     expect(response).to.have.nested.property('value.heartbeatIntervalMs', 1_333)
@@ -493,9 +493,9 @@ describe('a consumer group of the new protocol', () => {
   it('tells its last rebalances', async () => {
     const [a, b] = await joinedOverGrpc('a', 'b')
     b!.client.disconnect()
-    await bench.time.advance(300)
+    await fixture.time.advance(300)
     await a!.heartbeat()
-    const found = bench.groups.describe('g')
+    const found = fixture.groups.describe('g')
     expect(
       found.ok && found.value.rebalances.map(({ cause, memberId, members }) => [cause, memberId, members])
     ).to.deep.equal([

@@ -29,9 +29,9 @@ describe('the lag of groups in /metrics', () => {
           )
       },
       brokerCalls: {
-        askLeaders: (_method: unknown, places: readonly { readonly offset: number }[]) =>
+        askLeaders: (_method: unknown, requested: readonly { readonly offset: number }[]) =>
           Promise.resolve(
-            places.map(({ offset }) => ({
+            requested.map(({ offset }) => ({
               status: NONE,
               records: 10 - offset,
               timestamp: offset === 10 ? -1 : time.wallMs() - 1_000 * offset

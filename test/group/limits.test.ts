@@ -4,23 +4,23 @@ import { expect } from 'chai'
 
 import { ErrorCode } from '../../src/base/error-code.ts'
 import { compileTopicPattern } from '../../broker/wiring/topic-pattern.ts'
-import { ClassicTestMember, gather } from './classic-bench.ts'
-import { TestMember } from './consumer-bench.ts'
-import { CoordinatorBench } from './coordinator-bench.ts'
+import { ClassicTestMember, formGroup } from './classic-test-member.ts'
+import { TestMember } from './consumer-test-member.ts'
+import { CoordinatorFixture } from './coordinator-fixture.ts'
 
 describe('max.groups', () => {
-  let bench: CoordinatorBench
+  let fixture: CoordinatorFixture
   beforeEach(async () => {
-    bench = await new CoordinatorBench().start()
-    bench.setTopic('t', 1)
+    fixture = await new CoordinatorFixture().start()
+    fixture.setTopic('t', 1)
   })
   afterEach(() => {
-    bench.expectNoErrors()
-    bench.close()
+    fixture.expectNoErrors()
+    fixture.close()
   })
 
   const commit = async (groupId: string) => {
-    const committed = await bench.groups.commit({
+    const committed = await fixture.groups.commit({
       groupId,
       memberId: '',
       groupInstanceId: null,
@@ -32,23 +32,23 @@ describe('max.groups', () => {
   }
 
   it('rejects the first member of a new group in both protocols, until a group is deleted', async () => {
-    bench.groupsMax = 1
+    fixture.groupsMax = 1
     await commit('other')
-    expect((await new ClassicTestMember(bench, 'a').send()).fault?.code).to.equal(ErrorCode.GROUP_MAX_SIZE_REACHED)
-    expect(await new TestMember(bench, 'b').join()).to.have.nested.property(
+    expect((await new ClassicTestMember(fixture, 'a').send()).fault?.code).to.equal(ErrorCode.GROUP_MAX_SIZE_REACHED)
+    expect(await new TestMember(fixture, 'b').join()).to.have.nested.property(
       'fault.code',
       ErrorCode.GROUP_MAX_SIZE_REACHED
     )
-    await bench.groups.delete('other')
-    await gather(bench, [new ClassicTestMember(bench, 'a'), new ClassicTestMember(bench, 'b')])
-    expect(bench.groups.describe('g')).to.have.nested.property('value.members.length', 2)
+    await fixture.groups.delete('other')
+    await formGroup(fixture, [new ClassicTestMember(fixture, 'a'), new ClassicTestMember(fixture, 'b')])
+    expect(fixture.groups.describe('g')).to.have.nested.property('value.members.length', 2)
   })
 
   it('loads and serves stored groups beyond the limit', async () => {
     for (const id of ['a', 'b', 'c']) await commit(id)
-    bench.groupsMax = 1
-    await bench.failOver()
-    expect(bench.groups.list()).to.have.nested.property('value.length', 3)
+    fixture.groupsMax = 1
+    await fixture.failOver()
+    expect(fixture.groups.list()).to.have.nested.property('value.length', 3)
     expect(await commit('c')).to.equal('committed')
     expect(await commit('d')).to.equal('this broker coordinates 3 groups: at most max.groups=1')
   })
@@ -56,9 +56,9 @@ describe('max.groups', () => {
 
 describe('a committed offset', () => {
   it('is written once, with its last value, when a large request repeats its partition', async () => {
-    const bench = await new CoordinatorBench().start()
-    bench.setTopic('t', 1)
-    const committed = await bench.groups.commit({
+    const fixture = await new CoordinatorFixture().start()
+    fixture.setTopic('t', 1)
+    const committed = await fixture.groups.commit({
       groupId: 'g',
       memberId: '',
       groupInstanceId: null,
@@ -73,8 +73,8 @@ describe('a committed offset', () => {
       }))
     })
     expect(committed).to.have.nested.property('value.length', 10_001)
-    expect(Buffer.concat(bench.batches).length).to.be.below(1_000)
-    const fetched = await bench.groups.fetchOffsets({
+    expect(Buffer.concat(fixture.batches).length).to.be.below(1_000)
+    const fetched = await fixture.groups.fetchOffsets({
       groupId: 'g',
       memberId: null,
       memberEpoch: -1,
@@ -82,14 +82,14 @@ describe('a committed offset', () => {
       partitions: null
     })
     expect(fetched).to.have.nested.property('value[0].offset', 10_000)
-    bench.close()
+    fixture.close()
   })
 
   it('is stored with the longest retention time that a request can have', async () => {
-    const bench = await new CoordinatorBench().start()
-    bench.setTopic('t', 1)
-    await bench.time.advance(1_000)
-    const committed = await bench.groups.commit({
+    const fixture = await new CoordinatorFixture().start()
+    fixture.setTopic('t', 1)
+    await fixture.time.advance(1_000)
+    const committed = await fixture.groups.commit({
       groupId: 'g',
       memberId: '',
       groupInstanceId: null,
@@ -98,20 +98,23 @@ describe('a committed offset', () => {
       offsets: [{ topic: 't', partition: 0, offset: 1, leaderEpoch: -1, metadata: '' }]
     })
     expect(committed.ok).to.equal(true)
-    bench.close()
+    fixture.close()
   })
 })
 
 describe('a stored subscription', () => {
   it('is loaded even with more topics than a Kafka request may name', async () => {
-    const bench = await new CoordinatorBench().start()
+    const fixture = await new CoordinatorFixture().start()
     const subscribedTopicNames = Array.from({ length: 200_001 }, (_, index) => index.toString(36))
-    const member = new TestMember(bench, 'a', { subscribedTopicNames })
-    expect((await bench.time.result(member.join())).ok).to.equal(true)
-    await bench.failOver()
-    bench.expectNoErrors()
-    expect(bench.groups.describe('g')).to.have.nested.property('value.members[0].subscribedTopicNames.length', 200_001)
-    bench.close()
+    const member = new TestMember(fixture, 'a', { subscribedTopicNames })
+    expect((await fixture.time.result(member.join())).ok).to.equal(true)
+    await fixture.failOver()
+    fixture.expectNoErrors()
+    expect(fixture.groups.describe('g')).to.have.nested.property(
+      'value.members[0].subscribedTopicNames.length',
+      200_001
+    )
+    fixture.close()
   })
 })
 

@@ -3,11 +3,11 @@
 import { expect } from 'chai'
 
 import { errorName, valueOf } from '../../src/base/error-code.ts'
-import { CoordinatorBench } from './coordinator-bench.ts'
+import { CoordinatorFixture } from './coordinator-fixture.ts'
 
 describe('the list of groups', () => {
   it('is an error rather than incomplete while a newly elected coordinator opens its log', async () => {
-    const former = await new CoordinatorBench().start()
+    const former = await new CoordinatorFixture().start()
     former.setTopic('t', 1)
     await former.groups.commit({
       groupId: 'g',
@@ -19,7 +19,7 @@ describe('the list of groups', () => {
     })
     former.close()
 
-    const elected = new CoordinatorBench()
+    const elected = new CoordinatorFixture()
     elected.setTopic('t', 1)
     elected.batches.push(...former.batches)
     const early = elected.groups.list()

@@ -5,8 +5,8 @@ import { expect } from 'chai'
 import { ErrorCode } from '../../src/base/error-code.ts'
 import { seededRandom } from '../../src/base/seeded-random.ts'
 import { countOf, intersection, samePartitions, type Partitions } from '../../broker/group/consumer/partition-sets.ts'
-import { heartbeatOf } from './consumer-bench.ts'
-import { CoordinatorBench, TestClient } from './coordinator-bench.ts'
+import { heartbeatOf } from './consumer-test-member.ts'
+import { CoordinatorFixture, TestClient } from './coordinator-fixture.ts'
 
 const JOIN = { subscribedTopicNames: ['t'], rebalanceTimeoutMs: 300_000, topicPartitions: [] }
 
@@ -15,7 +15,7 @@ const JOIN = { subscribedTopicNames: ['t'], rebalanceTimeoutMs: 300_000, topicPa
  * has, and after a request timeout it sends the same kind of heartbeat again, not a full one.
  */
 class TerseMember {
-  readonly #bench: CoordinatorBench
+  readonly #fixture: CoordinatorFixture
   readonly #id: string
   readonly #instanceId: string | null
   readonly #client = new TestClient()
@@ -23,15 +23,15 @@ class TerseMember {
   #mustAcknowledge = false
   owned: Partitions = []
 
-  constructor(bench: CoordinatorBench, id: string, isStatic = false) {
-    this.#bench = bench
+  constructor(fixture: CoordinatorFixture, id: string, isStatic = false) {
+    this.#fixture = fixture
     this.#id = id
     this.#instanceId = isStatic ? id : null
   }
 
   /** Returns whether the response had an assignment. */
   async heartbeat({ isLost = false } = {}): Promise<boolean> {
-    const response = await this.#bench.groups.consumerHeartbeat(
+    const response = await this.#fixture.groups.consumerHeartbeat(
       heartbeatOf({
         memberId: this.#id,
         memberEpoch: this.#epoch,
@@ -55,18 +55,18 @@ class TerseMember {
   }
 
   async leave(): Promise<void> {
-    await this.#bench.groups.consumerHeartbeat(heartbeatOf({ memberId: this.#id, memberEpoch: -1 }), this.#client)
+    await this.#fixture.groups.consumerHeartbeat(heartbeatOf({ memberId: this.#id, memberEpoch: -1 }), this.#client)
   }
 }
 
 describe('a consumer group whose heartbeat responses are lost', () => {
-  let bench: CoordinatorBench
+  let fixture: CoordinatorFixture
   beforeEach(async () => {
-    bench = await new CoordinatorBench().start()
-    bench.setTopic('t', 6)
+    fixture = await new CoordinatorFixture().start()
+    fixture.setTopic('t', 6)
   })
   afterEach(() => {
-    bench.close()
+    fixture.close()
   })
 
   /** No time passes, so no timeout helps. */
@@ -78,13 +78,13 @@ describe('a consumer group whose heartbeat responses are lost', () => {
       'partitions that are read'
     ).to.equal(partitions)
     expect(Math.max(...counts) - Math.min(...counts)).to.be.at.most(1)
-    expect(bench.groups.describe('g')).to.have.nested.property('value.groupState', 'Stable')
+    expect(fixture.groups.describe('g')).to.have.nested.property('value.groupState', 'Stable')
     for (const member of members) expect(await member.heartbeat(), 'repeats the assignment').to.equal(false)
   }
 
   /** `a` has all partitions, and `b` has just joined. */
   async function pair(): Promise<readonly [TerseMember, TerseMember]> {
-    const [a, b] = [new TerseMember(bench, 'a'), new TerseMember(bench, 'b')]
+    const [a, b] = [new TerseMember(fixture, 'a'), new TerseMember(fixture, 'b')]
     await expectConvergence([a])
     await b.heartbeat()
     return [a, b]
@@ -101,7 +101,7 @@ describe('a consumer group whose heartbeat responses are lost', () => {
     await a.heartbeat()
     await a.heartbeat()
     await b.heartbeat({ isLost: true })
-    await bench.failOver()
+    await fixture.failOver()
     for (const member of [a, b, a, b]) await member.heartbeat()
     expect(countOf(b.owned)).to.equal(3)
   })
@@ -112,7 +112,7 @@ describe('a consumer group whose heartbeat responses are lost', () => {
     await a.heartbeat()
     await a.heartbeat()
     await b.heartbeat({ isLost: true })
-    await bench.groups.consumerHeartbeat(
+    await fixture.groups.consumerHeartbeat(
       heartbeatOf({ memberId: 'b', memberEpoch: 2, subscribedTopicNames: [] }),
       new TestClient()
     )
@@ -130,13 +130,13 @@ describe('a consumer group whose heartbeat responses are lost', () => {
     for (let elapsedMs = 0; elapsedMs <= JOIN.rebalanceTimeoutMs; elapsedMs += 30_000) {
       await b.heartbeat({ isLost: true })
       await a.heartbeat()
-      await bench.time.advance(30_000)
+      await fixture.time.advance(30_000)
     }
     expect(countOf(a.owned)).to.equal(6)
   })
 
   it('lets a static member repeat its join', async () => {
-    const a = new TerseMember(bench, 'a', true)
+    const a = new TerseMember(fixture, 'a', true)
     await a.heartbeat({ isLost: true })
     await expectConvergence([a])
   })
@@ -144,14 +144,14 @@ describe('a consumer group whose heartbeat responses are lost', () => {
   for (let seed = 1; seed <= 40; seed++) {
     it(`never gives a partition to two members, and converges: seed ${seed}`, async () => {
       const random = seededRandom(seed)
-      const members = [new TerseMember(bench, 'first')]
+      const members = [new TerseMember(fixture, 'first')]
       let partitions = 6
       for (let step = 0; step < 60; step++) {
         const event = random.below(12)
         const index = random.below(members.length)
-        if (event === 0) members.push(new TerseMember(bench, `m${step}`, random.below(2) === 0))
+        if (event === 0) members.push(new TerseMember(fixture, `m${step}`, random.below(2) === 0))
         else if (event === 1 && members.length > 2) await members.splice(index, 1)[0]!.leave()
-        else if (event === 2 && random.below(4) === 0) bench.setTopic('t', ++partitions)
+        else if (event === 2 && random.below(4) === 0) fixture.setTopic('t', ++partitions)
         else await members[index]!.heartbeat({ isLost: random.below(3) === 0 })
         for (const one of members) {
           for (const other of members) if (one !== other) expect(intersection(one.owned, other.owned)).to.deep.equal([])

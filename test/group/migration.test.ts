@@ -8,15 +8,15 @@ import {
   writeConsumerAssignment,
   writeConsumerSubscription
 } from '../../src/kafka/consumer-protocol.ts'
-import type { JoinAnswer, JoinRequest, MemberIdentity } from '../../broker/group/requests.ts'
-import { CoordinatorBench, TestClient } from './coordinator-bench.ts'
-import { settleMembers, TestMember } from './consumer-bench.ts'
+import type { ClassicJoinResponse, ClassicJoinRequest, MemberIdentity } from '../../broker/group/requests.ts'
+import { CoordinatorFixture, TestClient } from './coordinator-fixture.ts'
+import { settleMembers, TestMember } from './consumer-test-member.ts'
 
 const PARTITIONS = 6
 
 /** A client of the classic protocol with the cooperative assignor. As leader it assigns everything to itself. */
 class ClassicMember {
-  readonly #bench: CoordinatorBench
+  readonly #fixture: CoordinatorFixture
   readonly #client: TestClient
   readonly #instanceId: string | null
   id = ''
@@ -25,8 +25,8 @@ class ClassicMember {
   /** Codes of refused requests. */
   readonly refusals: number[] = []
 
-  constructor(bench: CoordinatorBench, name: string, instanceId: string | null = null) {
-    this.#bench = bench
+  constructor(fixture: CoordinatorFixture, name: string, instanceId: string | null = null) {
+    this.#fixture = fixture
     this.#client = new TestClient(name)
     this.#instanceId = instanceId
   }
@@ -35,7 +35,7 @@ class ClassicMember {
     return { groupId: 'g', memberId: this.id, generationId: this.generation, groupInstanceId: this.#instanceId }
   }
 
-  async join(more: Partial<JoinRequest> = {}): Promise<JoinAnswer> {
+  async join(more: Partial<ClassicJoinRequest> = {}): Promise<ClassicJoinResponse> {
     const ownedPartitions = this.owned.length === 0 ? [] : [{ topic: 't', partitions: this.owned }]
     const metadata = writeConsumerSubscription({
       topics: ['t'],
@@ -44,8 +44,8 @@ class ClassicMember {
       generationId: this.generation,
       rackId: null
     })
-    const answer = await this.#bench.time.result(
-      this.#bench.groups.join(
+    const response = await this.#fixture.time.result(
+      this.#fixture.groups.join(
         {
           ...this.identity,
           sessionTimeoutMs: 30_000,
@@ -60,18 +60,18 @@ class ClassicMember {
         this.#client
       )
     )
-    if (answer.fault !== undefined) this.refusals.push(answer.fault.code)
-    this.id = answer.memberId
-    if (answer.fault?.code === ErrorCode.MEMBER_ID_REQUIRED) return this.join(more)
-    this.generation = answer.generationId
-    return answer
+    if (response.fault !== undefined) this.refusals.push(response.fault.code)
+    this.id = response.memberId
+    if (response.fault?.code === ErrorCode.MEMBER_ID_REQUIRED) return this.join(more)
+    this.generation = response.generationId
+    return response
   }
 
   /** Joins, syncs, and joins again as long as it has partitions to give up. */
   async rejoin(): Promise<void> {
     const { leader } = await this.join()
     const everything = [{ topic: 't', partitions: Array.from({ length: PARTITIONS }, (_, index) => index) }]
-    const synced = await this.#bench.groups.sync(
+    const synced = await this.#fixture.groups.sync(
       {
         ...this.identity,
         protocolType: 'consumer',
@@ -100,27 +100,27 @@ class ClassicMember {
   }
 
   heartbeat(): number {
-    return this.#bench.groups.heartbeat(this.identity, this.#client)?.code ?? 0
+    return this.#fixture.groups.heartbeat(this.identity, this.#client)?.code ?? 0
   }
 
   leave(): Result<unknown> {
-    return this.#bench.groups.leave('g', [{ memberId: this.id, groupInstanceId: this.#instanceId, reason: null }])
+    return this.#fixture.groups.leave('g', [{ memberId: this.id, groupInstanceId: this.#instanceId, reason: null }])
   }
 }
 
 describe('a group that changes its protocol', () => {
-  let bench: CoordinatorBench
+  let fixture: CoordinatorFixture
   beforeEach(async () => {
-    bench = await newBench('bidirectional')
+    fixture = await newBench('bidirectional')
   })
   afterEach(() => {
-    bench.expectNoErrors()
-    bench.close()
-    expect(bench.time.pending).to.equal(0)
+    fixture.expectNoErrors()
+    fixture.close()
+    expect(fixture.time.pending).to.equal(0)
   })
 
-  async function newBench(migrationPolicy: 'bidirectional' | 'disabled' | 'upgrade'): Promise<CoordinatorBench> {
-    const made = await new CoordinatorBench({ migrationPolicy }).start()
+  async function newBench(migrationPolicy: 'bidirectional' | 'disabled' | 'upgrade'): Promise<CoordinatorFixture> {
+    const made = await new CoordinatorFixture({ migrationPolicy }).start()
     made.setTopic('t', PARTITIONS)
     return made
   }
@@ -134,15 +134,15 @@ describe('a group that changes its protocol', () => {
   }
 
   function groupType(): string {
-    const found = bench.groups.describe('g')
+    const found = fixture.groups.describe('g')
     return found.ok ? `${found.value.groupType} ${found.value.groupState}` : 'none'
   }
 
   async function upgraded(): Promise<readonly [ClassicMember, TestMember]> {
-    const old = new ClassicMember(bench, 'old')
+    const old = new ClassicMember(fixture, 'old')
     await old.rejoin()
     expect(old.owned.length).to.equal(PARTITIONS)
-    const member = new TestMember(bench, 'new')
+    const member = new TestMember(fixture, 'new')
     expect((await member.join()).ok).to.equal(true)
     // The old one still reads everything.
     expect(member.partitions()).to.deep.equal([])
@@ -168,41 +168,43 @@ describe('a group that changes its protocol', () => {
     await settleAll([old], [])
     expect(old.owned.length).to.equal(PARTITIONS)
     expect(groupType()).to.equal('classic Stable')
-    await bench.failOver()
+    await fixture.failOver()
     expect(groupType()).to.equal('classic Stable')
     expect(old.heartbeat()).to.equal(0)
   })
 
   it('survives a change of coordinator half way', async () => {
-    const old = new ClassicMember(bench, 'old')
+    const old = new ClassicMember(fixture, 'old')
     await old.rejoin()
-    const member = new TestMember(bench, 'new')
+    const member = new TestMember(fixture, 'new')
     await member.join()
-    await bench.failOver()
+    await fixture.failOver()
     await settleAll([old], [member])
     expect([old.owned.length, member.partitions().length]).to.deep.equal([3, 3])
   })
 
   it('takes in old clients as long as new ones are in it', async () => {
-    const member = new TestMember(bench, 'new')
+    const member = new TestMember(fixture, 'new')
     await member.join()
-    const old = new ClassicMember(bench, 'old')
+    const old = new ClassicMember(fixture, 'old')
     await old.rejoin()
     await settleAll([old], [member])
     expect([old.owned.length, member.partitions().length]).to.deep.equal([3, 3])
-    const other = await new ClassicMember(bench, 'x').join({ protocols: [{ name: 'x', metadata: new Uint8Array(2) }] })
+    const other = await new ClassicMember(fixture, 'x').join({
+      protocols: [{ name: 'x', metadata: new Uint8Array(2) }]
+    })
     expect(other.fault?.code).to.equal(ErrorCode.INCONSISTENT_GROUP_PROTOCOL)
   })
 
   it('removes an old client that does not join again', async () => {
-    const old = new ClassicMember(bench, 'old')
+    const old = new ClassicMember(fixture, 'old')
     await old.rejoin()
-    const member = new TestMember(bench, 'new')
+    const member = new TestMember(fixture, 'new')
     await member.join()
     for (let at = 0; at < 61_000; at += 1_000) {
       old.heartbeat()
       await member.heartbeat()
-      await bench.time.advance(1_000)
+      await fixture.time.advance(1_000)
     }
     await member.heartbeat()
     expect(member.partitions().length).to.equal(PARTITIONS)
@@ -210,35 +212,35 @@ describe('a group that changes its protocol', () => {
   })
 
   it('lets a static member change its protocol, and keep its partitions', async () => {
-    const old = new ClassicMember(bench, 'old', 'i')
+    const old = new ClassicMember(fixture, 'old', 'i')
     await old.rejoin()
-    const member = new TestMember(bench, 'new', { instanceId: 'i' })
+    const member = new TestMember(fixture, 'new', { instanceId: 'i' })
     await member.join()
     expect(member.partitions().length).to.equal(PARTITIONS)
     expect(old.heartbeat()).to.equal(ErrorCode.FENCED_INSTANCE_ID)
   })
 
   it('becomes classic at once when nobody is in it', async () => {
-    const member = new TestMember(bench, 'new')
+    const member = new TestMember(fixture, 'new')
     await member.join()
     await member.leave()
-    const old = new ClassicMember(bench, 'old')
+    const old = new ClassicMember(fixture, 'old')
     await old.rejoin()
     expect(groupType()).to.equal('classic Stable')
-    await bench.failOver()
+    await fixture.failOver()
     expect(groupType()).to.equal('classic Stable')
   })
 
   it('does so only as group.consumer.migration.policy allows', async () => {
-    bench.close()
-    bench = await newBench('disabled')
-    const old = new ClassicMember(bench, 'old')
+    fixture.close()
+    fixture = await newBench('disabled')
+    const old = new ClassicMember(fixture, 'old')
     await old.rejoin()
-    const refused = await new TestMember(bench, 'new').join()
-    expect(refused.ok ? 0 : refused.fault.code).to.equal(ErrorCode.GROUP_ID_NOT_FOUND)
+    const rejected = await new TestMember(fixture, 'new').join()
+    expect(rejected.ok ? 0 : rejected.fault.code).to.equal(ErrorCode.GROUP_ID_NOT_FOUND)
     expect(old.heartbeat()).to.equal(0)
-    bench.close()
-    bench = await newBench('upgrade')
+    fixture.close()
+    fixture = await newBench('upgrade')
     const [left, member] = await upgraded()
     await member.leave()
     await settleAll([left], [])

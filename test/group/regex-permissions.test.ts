@@ -6,11 +6,11 @@ import { Authorizer, type Access } from '../../src/access/authorizer.ts'
 import { noop } from '../../src/base/async.ts'
 import { userPrincipal } from '../../src/base/principal.ts'
 import { EMPTY_IMAGE } from '../../src/metadata/image.ts'
-import { settleMembers, TestMember } from './consumer-bench.ts'
-import { CoordinatorBench } from './coordinator-bench.ts'
+import { settleMembers, TestMember } from './consumer-test-member.ts'
+import { CoordinatorFixture } from './coordinator-fixture.ts'
 
 describe('regex subscriptions under ACLs', () => {
-  let bench: CoordinatorBench
+  let fixture: CoordinatorFixture
   let isEnforced: boolean
 
   beforeEach(async () => {
@@ -24,20 +24,23 @@ describe('regex subscriptions under ACLs', () => {
       onChange: noop
     })
     isEnforced = true
-    bench = new CoordinatorBench({}, Object.defineProperty<Access>(authorizer, 'isEnforced', { get: () => isEnforced }))
-    image = () => bench.image
-    await bench.start()
-    for (const topic of ['a', 'b']) bench.setTopic(topic, 2)
+    fixture = new CoordinatorFixture(
+      {},
+      Object.defineProperty<Access>(authorizer, 'isEnforced', { get: () => isEnforced })
+    )
+    image = () => fixture.image
+    await fixture.start()
+    for (const topic of ['a', 'b']) fixture.setTopic(topic, 2)
     for (const user of ['alice', 'bob']) await change('acl', user, 'g')
     await change('acl', 'alice', 'a')
   })
   afterEach(() => {
-    bench.expectNoErrors()
-    bench.close()
+    fixture.expectNoErrors()
+    fixture.close()
   })
 
   async function change(kind: 'acl' | 'removeAcl', user: string, resourceName: string, host = '*'): Promise<void> {
-    bench.apply([
+    fixture.apply([
       {
         kind,
         resourceType: resourceName === 'g' ? 'GROUP' : 'TOPIC',
@@ -49,11 +52,11 @@ describe('regex subscriptions under ACLs', () => {
         permission: 'ALLOW'
       }
     ])
-    await bench.time.settle()
+    await fixture.time.settle()
   }
 
   async function join(user: string, host = '10.0.0.1'): Promise<TestMember> {
-    const member = new TestMember(bench, `${user}-${host}`, { subscribedTopicNames: [], subscribedTopicRegex: '.*' })
+    const member = new TestMember(fixture, `${user}-${host}`, { subscribedTopicNames: [], subscribedTopicRegex: '.*' })
     member.client.principal = userPrincipal(user, host)
     expect((await member.join()).ok).to.equal(true)
     return member
@@ -63,7 +66,7 @@ describe('regex subscriptions under ACLs', () => {
     await settleMembers(members)
     return members.map(({ owned }) =>
       owned
-        .map(({ topicId }) => bench.image.topics.get(topicId)!.name)
+        .map(({ topicId }) => fixture.image.topics.get(topicId)!.name)
         .sort()
         .join()
     )
@@ -89,7 +92,7 @@ describe('regex subscriptions under ACLs', () => {
   it('does not rebalance for a forbidden topic, until it is permitted', async () => {
     const alice = await join('alice')
     const { epoch } = alice
-    bench.setTopic('c', 1)
+    fixture.setTopic('c', 1)
     await change('acl', 'bob', 'c')
     expect([await topicsOf(alice), alice.epoch]).to.deep.equal([['a'], epoch])
     await change('acl', 'alice', 'c')
@@ -101,9 +104,9 @@ describe('regex subscriptions under ACLs', () => {
     const [alice, bob] = [await join('alice'), await join('bob')]
     await settleMembers([alice, bob])
     const { epoch } = alice
-    await bench.failOver()
+    await fixture.failOver()
     expect([await topicsOf(alice, bob), alice.epoch]).to.deep.equal([['a', 'b'], epoch])
-    await bench.failOver()
+    await fixture.failOver()
     await bob.leave()
     expect(await topicsOf(alice)).to.deep.equal(['a'])
   })
@@ -113,7 +116,7 @@ describe('regex subscriptions under ACLs', () => {
     const alice = await join('alice')
     expect(await topicsOf(alice)).to.deep.equal(['a,b'])
     isEnforced = true
-    await bench.failOver()
+    await fixture.failOver()
     expect(await topicsOf(alice)).to.deep.equal(['a'])
   })
 })

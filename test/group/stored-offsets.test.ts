@@ -16,7 +16,7 @@ import type { MetadataRecord } from '../../src/metadata/records.ts'
 import { topic } from '../replica/replica-bench.ts'
 import { failOnInternalError, FakeLogger, noMetrics } from '../support/fake-ports.ts'
 import { FakeTime } from '../support/fake-time.ts'
-import { CoordinatorBench, SETTINGS } from './coordinator-bench.ts'
+import { CoordinatorFixture, SETTINGS } from './coordinator-fixture.ts'
 
 const [OLD_ID, NEW_ID] = ['1'.repeat(32), '2'.repeat(32)]
 const DELETE: MetadataRecord = { kind: 'removeTopic', topicId: OLD_ID }
@@ -110,7 +110,7 @@ class Coordinator {
   }
 
   async commit(offset: number, { inTransaction = false, retentionTimeMs = -1 } = {}): Promise<void> {
-    const answers = valueOf(
+    const responses = valueOf(
       await this.shard.commit(
         {
           groupId: 'g',
@@ -123,7 +123,7 @@ class Coordinator {
         inTransaction ? PRODUCER : undefined
       )
     )
-    expect(answers[0]!.fault).to.equal(undefined)
+    expect(responses[0]!.fault).to.equal(undefined)
   }
 
   /** The stable offset or the error. With `null`, all offsets of the group are requested. */
@@ -236,13 +236,13 @@ describe('stored offsets', () => {
 
 describe('an offset commit that waits for its transaction coordinator', () => {
   it('is told to find the group coordinator again when the group has moved meanwhile', async () => {
-    const bench = await new CoordinatorBench().start()
-    bench.admission = {
+    const fixture = await new CoordinatorFixture().start()
+    fixture.admission = {
       mustWait: () => true,
-      ask: () => bench.failOver().then(() => undefined),
+      ask: () => fixture.failOver().then(() => undefined),
       run: (_producer, ask, admit) => ask().then(admit)
     }
-    const committed = await bench.groups.commit(
+    const committed = await fixture.groups.commit(
       {
         groupId: 'g',
         memberId: 'm',
@@ -255,7 +255,7 @@ describe('an offset commit that waits for its transaction coordinator', () => {
       NODE,
       { ...PRODUCER, transactionalId: 'id', verifyOnly: false }
     )
-    bench.close()
+    fixture.close()
     expect(committed.ok || errorName(committed.fault.code)).to.equal('NOT_COORDINATOR')
   })
 })

@@ -7,17 +7,17 @@ import { OPEN_ACCESS } from '../../src/access/authorizer.ts'
 import { noop } from '../../src/base/async.ts'
 import { ok } from '../../src/base/error-code.ts'
 import { NODE } from '../../src/base/principal.ts'
-import { TestMember } from './consumer-bench.ts'
-import { CoordinatorBench } from './coordinator-bench.ts'
+import { TestMember } from './consumer-test-member.ts'
+import { CoordinatorFixture } from './coordinator-fixture.ts'
 
 describe('a commit right after a Join', () => {
   for (const count of [1, 1_500]) {
     it(`succeeds with a subscription to ${count} topics`, async () => {
-      const bench = await new CoordinatorBench().start()
-      const { groups, time } = bench
-      bench.setTopic('t', 1)
+      const fixture = await new CoordinatorFixture().start()
+      const { groups, time } = fixture
+      fixture.setTopic('t', 1)
       const topics = Array.from({ length: count }, (_, index) => (index === 0 ? 't' : `t${index}`))
-      await time.result(new TestMember(bench, 'm', { subscribedTopicNames: topics }).join())
+      await time.result(new TestMember(fixture, 'm', { subscribedTopicNames: topics }).join())
       const held = { topic: 't', partition: 0 }
       const member = new StreamMember(
         {
@@ -26,13 +26,13 @@ describe('a commit right after a Join', () => {
           timers: time,
           groups,
           access: OPEN_ACCESS,
-          image: () => bench.image,
+          image: () => fixture.image,
           coordinatorOf: () => Promise.resolve(ok(1))
         },
         {
           memberId: 'm',
           stream: { send: () => true, end: noop },
-          hasReturned: () => false,
+          hasReconnected: () => false,
           caller: { principal: NODE, peer: 'h:1', signal: new AbortController().signal },
           join: {
             group: 'g',
@@ -53,7 +53,7 @@ describe('a commit right after a Join', () => {
       expect(committed.ok && committed.value.map(({ fault }) => fault)).to.deep.equal([undefined])
       member.leave()
       await time.result(ended)
-      bench.close()
+      fixture.close()
     })
   }
 })

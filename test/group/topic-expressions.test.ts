@@ -3,26 +3,26 @@
 import { expect } from 'chai'
 
 import { ErrorCode } from '../../src/base/error-code.ts'
-import { CoordinatorBench } from './coordinator-bench.ts'
-import { settleMembers, TestMember } from './consumer-bench.ts'
+import { CoordinatorFixture } from './coordinator-fixture.ts'
+import { settleMembers, TestMember } from './consumer-test-member.ts'
 
 describe('a subscription by regular expression', () => {
-  let bench: CoordinatorBench
+  let fixture: CoordinatorFixture
   beforeEach(async () => {
-    bench = await new CoordinatorBench().start()
-    for (const name of ['a-1', 'a-2', 'b-1']) bench.setTopic(name, 2)
+    fixture = await new CoordinatorFixture().start()
+    for (const name of ['a-1', 'a-2', 'b-1']) fixture.setTopic(name, 2)
   })
   afterEach(() => {
-    bench.expectNoErrors()
-    bench.close()
+    fixture.expectNoErrors()
+    fixture.close()
   })
 
   function subscribed(id: string, subscribedTopicRegex: string): TestMember {
-    return new TestMember(bench, id, { subscribedTopicNames: null, subscribedTopicRegex })
+    return new TestMember(fixture, id, { subscribedTopicNames: null, subscribedTopicRegex })
   }
 
   function topics({ owned }: TestMember): string[] {
-    return owned.map(({ topicId }) => bench.image.topics.get(topicId)!.name).sort()
+    return owned.map(({ topicId }) => fixture.image.topics.get(topicId)!.name).sort()
   }
 
   it('matches whole names, and no internal topic', async () => {
@@ -38,13 +38,13 @@ describe('a subscription by regular expression', () => {
     const a = subscribed('a', 'a-.*')
     await a.join()
     const { epoch } = a
-    bench.setTopic('b-2', 1)
-    await bench.time.settle()
+    fixture.setTopic('b-2', 1)
+    await fixture.time.settle()
     await a.heartbeat()
     expect(a.epoch).to.equal(epoch)
-    bench.setTopic('a-3', 1)
-    bench.deleteTopic('a-1')
-    await bench.time.settle()
+    fixture.setTopic('a-3', 1)
+    fixture.deleteTopic('a-1')
+    await fixture.time.settle()
     await settleMembers([a])
     expect(topics(a)).to.deep.equal(['a-2', 'a-3'])
   })
@@ -52,10 +52,10 @@ describe('a subscription by regular expression', () => {
   it('knows its topics after a change of coordinator, also those that came meanwhile', async () => {
     const a = subscribed('a', 'a-.*')
     await a.join()
-    const moved = bench.failOver()
-    bench.setTopic('a-4', 1)
+    const moved = fixture.failOver()
+    fixture.setTopic('a-4', 1)
     await moved
-    await bench.time.settle()
+    await fixture.time.settle()
     await a.heartbeat()
     expect(topics(a)).to.deep.equal(['a-1', 'a-2', 'a-4'])
   })
@@ -79,26 +79,26 @@ describe('a subscription by regular expression', () => {
     ['nested repeats without end', '((a{999}){999}){999}']
   ] as const) {
     it(`is refused with ${what}, and makes no group`, async () => {
-      const answered = await subscribed('a', expression).join()
-      expect(answered.ok ? 0 : answered.fault.code).to.equal(ErrorCode.INVALID_REGULAR_EXPRESSION)
-      expect(bench.groups.describe('g').ok).to.equal(false)
+      const response = await subscribed('a', expression).join()
+      expect(response.ok ? 0 : response.fault.code).to.equal(ErrorCode.INVALID_REGULAR_EXPRESSION)
+      expect(fixture.groups.describe('g').ok).to.equal(false)
     })
   }
 
   it('is matched in slices, and ends with its coordinator', async () => {
-    for (let index = 0; index < 200; index++) bench.setTopic(`a${'a'.repeat(index)}`, 1)
+    for (let index = 0; index < 200; index++) fixture.setTopic(`a${'a'.repeat(index)}`, 1)
     const slow = subscribed('a', '(a?){200}')
     let code = -1
-    const joined = slow.join().then((answered) => {
-      code = answered.ok ? 0 : answered.fault.code
+    const joined = slow.join().then((response) => {
+      code = response.ok ? 0 : response.fault.code
     })
     expect(code).to.equal(-1)
-    const moved = bench.failOver()
+    const moved = fixture.failOver()
     await joined
     expect(code).to.equal(ErrorCode.NOT_COORDINATOR)
     await moved
     const again = slow.join()
-    await bench.time.settle()
+    await fixture.time.settle()
     expect((await again).ok).to.equal(true)
     expect(slow.owned.length).to.equal(200)
   })

@@ -21,7 +21,7 @@ import {
 import type { Sent } from '../../src/kafka/schema.ts'
 import { buildBatch } from '../../src/records/builder.ts'
 import { until } from '../support/ledger.ts'
-import { subscription, type Conversation, type Member, type Talk } from './talk.ts'
+import { subscription, type Conversation, type Member, type Recorder } from './conversation-recorder.ts'
 
 /** The oldest versions that have all fields used here. */
 const OLDEST = { init: 3, addPartitions: 1, addOffsets: 1, commit: 3, produce: 3, end: 1 }
@@ -53,33 +53,33 @@ function committer({ generationId, groupInstanceId, memberId }: Member): Committ
 /** One instance of a producer. All producers of a conversation have the same transactional id. */
 class Producer {
   ids: ProducerIdAndEpoch = { producerId: -1, producerEpoch: -1 }
-  readonly #talk: Talk
+  readonly #recorder: Recorder
   readonly #name: string
   readonly #versions: typeof OLDEST
   #sequence = 0
 
-  constructor(talk: Talk, name: string) {
-    this.#talk = talk
+  constructor(recorder: Recorder, name: string) {
+    this.#recorder = recorder
     this.#name = name
-    this.#versions = talk.isNewest ? NEWEST : OLDEST
+    this.#versions = recorder.isNewest ? NEWEST : OLDEST
   }
 
-  static async start(talk: Talk, name: string, timeoutMs?: number): Promise<Producer> {
-    await talk.observe(findCoordinator, { keyType: 1, coordinatorKeys: [talk.group] })
-    const producer = new Producer(talk, name)
+  static async start(recorder: Recorder, name: string, timeoutMs?: number): Promise<Producer> {
+    await recorder.observe(findCoordinator, { keyType: 1, coordinatorKeys: [recorder.group] })
+    const producer = new Producer(recorder, name)
     await producer.init(timeoutMs)
     return producer
   }
 
   get #identity() {
-    return { transactionalId: this.#talk.group, ...this.ids }
+    return { transactionalId: this.#recorder.group, ...this.ids }
   }
 
   /** Sends the request until its error is not transient, and records that error. */
   async #record(title: string, send: () => Promise<number>): Promise<void> {
     let error = ''
     await until(async () => (TRANSIENT.has((error = errorName(await send()))) ? `${title}: ${error}` : undefined))
-    this.#talk.note(`${this.#name} ${title}: ${error}`)
+    this.#recorder.note(`${this.#name} ${title}: ${error}`)
   }
 
   #adopt({ errorCode, producerEpoch, producerId }: ProducerIdAndEpoch & { readonly errorCode: number }): number {
@@ -92,7 +92,7 @@ class Producer {
   init(transactionTimeoutMs = 60_000): Promise<void> {
     return this.#record('InitProducerId', async () =>
       this.#adopt(
-        await this.#talk.observe(initProducerId, { ...this.#identity, transactionTimeoutMs }, this.#versions.init)
+        await this.#recorder.observe(initProducerId, { ...this.#identity, transactionTimeoutMs }, this.#versions.init)
       )
     )
   }
@@ -101,10 +101,10 @@ class Producer {
     return this.#record(`AddPartitionsToTxn ${partition}`, async () => {
       const {
         resultsByTopicV3AndBelow: [topic]
-      } = await this.#talk.observe(
+      } = await this.#recorder.observe(
         addPartitionsToTxn,
         {
-          v3AndBelowTransactionalId: this.#talk.group,
+          v3AndBelowTransactionalId: this.#recorder.group,
           v3AndBelowProducerId: this.ids.producerId,
           v3AndBelowProducerEpoch: this.ids.producerEpoch,
           v3AndBelowTopics: [{ name: 'other', partitions: [partition] }]
@@ -120,9 +120,9 @@ class Producer {
       'AddOffsetsToTxn',
       async () =>
         (
-          await this.#talk.observe(
+          await this.#recorder.observe(
             addOffsetsToTxn,
-            { ...this.#identity, groupId: this.#talk.group },
+            { ...this.#identity, groupId: this.#recorder.group },
             this.#versions.addOffsets
           )
         ).errorCode
@@ -138,10 +138,10 @@ class Producer {
     return this.#record('Produce', async () => {
       const {
         responses: [topic]
-      } = await this.#talk.observe(
+      } = await this.#recorder.observe(
         produce,
         {
-          transactionalId: this.#talk.group,
+          transactionalId: this.#recorder.group,
           acks: -1,
           timeoutMs: 5_000,
           topicData: [{ name: 'other', partitionData: [{ index: 0, records }] }]
@@ -156,12 +156,12 @@ class Producer {
     return this.#record(`TxnOffsetCommit ${title}`, async () => {
       const {
         topics: [topic]
-      } = await this.#talk.observe(
+      } = await this.#recorder.observe(
         txnOffsetCommit,
         {
           ...this.#identity,
           ...member,
-          groupId: this.#talk.group,
+          groupId: this.#recorder.group,
           topics: [
             {
               name: 'talk',
@@ -178,35 +178,35 @@ class Producer {
   /** With `retried`, the request has the id and epoch of an earlier one, and its response is ignored. */
   async end(result: 'commit' | 'abort', retried?: ProducerIdAndEpoch): Promise<void> {
     await this.#record(`EndTxn ${result}${retried === undefined ? '' : ', retried'}`, async () => {
-      const response = await this.#talk.observe(
+      const response = await this.#recorder.observe(
         endTxn,
         { ...this.#identity, ...retried, committed: result === 'commit' },
         this.#versions.end
       )
       return retried === undefined ? this.#adopt(response) : response.errorCode
     })
-    await untilState(this.#talk, (state) => !state.startsWith('Prepare'))
+    await untilState(this.#recorder, (state) => !state.startsWith('Prepare'))
   }
 }
 
-function untilState(talk: Talk, isReached: (state: string) => boolean): Promise<void> {
+function untilState(recorder: Recorder, isReached: (state: string) => boolean): Promise<void> {
   return until(async () => {
     const {
       transactionStates: [found]
-    } = await talk.observe(describeTransactions, { transactionalIds: [talk.group] })
+    } = await recorder.observe(describeTransactions, { transactionalIds: [recorder.group] })
     return isReached(found!.transactionState) ? undefined : `the transaction is ${found!.transactionState}`
   })
 }
 
 /** Records the offset of partition 0 of `talk`, once no transaction has one pending. */
-async function noteStableOffset(talk: Talk): Promise<void> {
+async function noteStableOffset(recorder: Recorder): Promise<void> {
   await until(async () => {
     const {
       topics: [topic]
-    } = await talk.observe(
+    } = await recorder.observe(
       offsetFetch,
       {
-        groupId: talk.group,
+        groupId: recorder.group,
         topics: [{ name: 'talk', partitionIndexes: [0] }],
         groups: [],
         requireStable: true
@@ -215,7 +215,7 @@ async function noteStableOffset(talk: Talk): Promise<void> {
     )
     const { committedOffset, errorCode } = topic!.partitions[0]!
     if (errorCode !== 0) return errorName(errorCode)
-    talk.note(`committed offset: ${committedOffset}`)
+    recorder.note(`committed offset: ${committedOffset}`)
     return undefined
   })
 }
@@ -230,9 +230,9 @@ async function tryEverything(producer: Producer, { commits = true } = {}): Promi
   await producer.end('abort', producer.ids)
 }
 
-async function deleteOffset(talk: Talk, topic: string): Promise<void> {
-  await talk.ask(await talk.client(), 'admin', offsetDelete, {
-    groupId: talk.group,
+async function deleteOffset(recorder: Recorder, topic: string): Promise<void> {
+  await recorder.send(await recorder.client(), 'admin', offsetDelete, {
+    groupId: recorder.group,
     topics: [{ name: topic, partitions: [{ partitionIndex: 0 }] }]
   })
 }
@@ -240,11 +240,11 @@ async function deleteOffset(talk: Talk, topic: string): Promise<void> {
 export const TRANSACTIONS: readonly Conversation[] = [
   {
     title: 'a transaction commits offsets of a classic group',
-    play: async (talk) => {
-      const p = await Producer.start(talk, 'p')
+    play: async (recorder) => {
+      const p = await Producer.start(recorder, 'p')
       await p.addOffsets()
       await p.commitOffset('of an unknown group', { ...NO_MEMBER, generationIdOrMemberEpoch: 1, memberId: 'a' })
-      const a = await talk.member('a')
+      const a = await recorder.member('a')
       await a.enter({ metadata: subscription('talk') })
       await p.commitOffset('before the assignment', committer(a))
       await a.sync([a])
@@ -258,16 +258,16 @@ export const TRANSACTIONS: readonly Conversation[] = [
       await p.commitOffset('of an unknown partition', NO_MEMBER, { partition: 9 })
       await p.commitOffset('with long metadata', NO_MEMBER, { metadata: 'x'.repeat(5_000) })
       await p.end('commit')
-      await noteStableOffset(talk)
+      await noteStableOffset(recorder)
     }
   },
   {
     title: 'a transaction commits offsets of a consumer group',
-    play: async (talk) => {
-      const p = await Producer.start(talk, 'p')
+    play: async (recorder) => {
+      const p = await Producer.start(recorder, 'p')
       await p.addOffsets()
-      const { memberEpoch } = await talk.observe(consumerGroupHeartbeat, {
-        groupId: talk.group,
+      const { memberEpoch } = await recorder.observe(consumerGroupHeartbeat, {
+        groupId: recorder.group,
         memberId: 'a',
         memberEpoch: 0,
         rebalanceTimeoutMs: 30_000,
@@ -284,39 +284,39 @@ export const TRANSACTIONS: readonly Conversation[] = [
       await p.commitOffset('as an unknown member', { ...a, memberId: 'nobody' })
       await p.commitOffset('as an unknown instance', { ...NO_MEMBER, groupInstanceId: 'nobody' })
       await p.end('commit')
-      await noteStableOffset(talk)
+      await noteStableOffset(recorder)
     }
   },
   ...(['offset', 'group'] as const).map(
     (deleted): Conversation => ({
       title: `the ${deleted} is deleted while a transaction has an offset pending`,
       only: 'newest',
-      play: async (talk) => {
-        const p = await Producer.start(talk, 'p')
+      play: async (recorder) => {
+        const p = await Producer.start(recorder, 'p')
         await p.commitOffset('without a member', NO_MEMBER)
-        if (deleted === 'offset') await deleteOffset(talk, 'talk')
-        else await talk.ask(await talk.client(), 'admin', deleteGroups, { groupsNames: [talk.group] })
+        if (deleted === 'offset') await deleteOffset(recorder, 'talk')
+        else await recorder.send(await recorder.client(), 'admin', deleteGroups, { groupsNames: [recorder.group] })
         await p.end('commit')
-        await noteStableOffset(talk)
+        await noteStableOffset(recorder)
       }
     })
   ),
   {
     title: 'offsets are deleted in a group whose subscription lacks the fields of its version',
     only: 'newest',
-    play: async (talk) => {
-      const a = await talk.member('a')
+    play: async (recorder) => {
+      const a = await recorder.member('a')
       // Version 1 without its last field, the owned partitions.
       await a.enter({ metadata: subscription('talk').subarray(0, -4) })
       await a.sync([a])
-      await deleteOffset(talk, 'talk')
-      await deleteOffset(talk, 'other')
+      await deleteOffset(recorder, 'talk')
+      await deleteOffset(recorder, 'other')
     }
   },
   {
     title: 'transactions end in every state',
-    play: async (talk) => {
-      const p = await Producer.start(talk, 'p')
+    play: async (recorder) => {
+      const p = await Producer.start(recorder, 'p')
       await p.end('commit')
       await p.end('abort')
       for (const result of ['commit', 'abort'] as const) {
@@ -324,7 +324,7 @@ export const TRANSACTIONS: readonly Conversation[] = [
         await p.produce()
         const { ids } = p
         await p.end(result)
-        if (result === 'commit' || !talk.isNewest) await p.end('commit', ids)
+        if (result === 'commit' || !recorder.isNewest) await p.end('commit', ids)
         await p.end('abort', ids)
         await p.end('commit')
         await p.end('abort')
@@ -334,8 +334,8 @@ export const TRANSACTIONS: readonly Conversation[] = [
   {
     title: 'a producer writes outside of its transaction',
     only: 'oldest',
-    play: async (talk) => {
-      const p = await Producer.start(talk, 'p')
+    play: async (recorder) => {
+      const p = await Producer.start(recorder, 'p')
       await p.produce()
       await p.commitOffset('without a member', NO_MEMBER)
       await p.addPartition(9)
@@ -344,8 +344,8 @@ export const TRANSACTIONS: readonly Conversation[] = [
   },
   {
     title: 'a producer has an unknown id',
-    play: async (talk) => {
-      const p = await Producer.start(talk, 'p')
+    play: async (recorder) => {
+      const p = await Producer.start(recorder, 'p')
       p.ids = { producerId: p.ids.producerId + 1_000_000, producerEpoch: 0 }
       await tryEverything(p)
       await p.init()
@@ -354,15 +354,15 @@ export const TRANSACTIONS: readonly Conversation[] = [
   ...(['idle', 'in a transaction'] as const).map(
     (state): Conversation => ({
       title: `a producer is replaced while it is ${state}`,
-      play: async (talk) => {
-        const p = await Producer.start(talk, 'p')
+      play: async (recorder) => {
+        const p = await Producer.start(recorder, 'p')
         if (state !== 'idle') {
           await p.addPartition()
           await p.produce()
           await p.addOffsets()
           await p.commitOffset('without a member', NO_MEMBER)
         }
-        const q = await Producer.start(talk, 'q')
+        const q = await Producer.start(recorder, 'q')
         await tryEverything(p)
         await p.init()
         await q.addPartition()
@@ -373,11 +373,11 @@ export const TRANSACTIONS: readonly Conversation[] = [
   ),
   {
     title: 'a transaction times out',
-    play: async (talk) => {
-      const p = await Producer.start(talk, 'p', 1_000)
-      await (talk.isNewest ? p.produce() : p.addPartition())
-      await untilState(talk, (state) => state === 'CompleteAbort')
-      await tryEverything(p, { commits: !talk.isNewest })
+    play: async (recorder) => {
+      const p = await Producer.start(recorder, 'p', 1_000)
+      await (recorder.isNewest ? p.produce() : p.addPartition())
+      await untilState(recorder, (state) => state === 'CompleteAbort')
+      await tryEverything(p, { commits: !recorder.isNewest })
       await p.init()
     }
   }

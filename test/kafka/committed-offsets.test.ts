@@ -15,7 +15,7 @@ import { findCoordinator, offsetCommit, offsetFetch } from '../../src/kafka/mess
 import { NO_UUID } from '../../src/kafka/schema.ts'
 import { OFFSETS_TOPIC } from '../../src/metadata/topic-name.ts'
 import { startCluster, type Cluster } from '../../src/testing/cluster.ts'
-import { CoordinatorBench } from '../group/coordinator-bench.ts'
+import { CoordinatorFixture } from '../group/coordinator-fixture.ts'
 import { KafkaClient } from '../support/kafka-client.ts'
 import { until } from '../support/ledger.ts'
 
@@ -120,12 +120,12 @@ describe('committed offsets of Kafka clients', () => {
 
 describe('an OffsetCommit by topic id', () => {
   it('is rejected when the topic was re-created while the request waited for the coordinator', async () => {
-    const bench = await new CoordinatorBench().start()
-    bench.setTopic(TOPIC, 1)
-    const [imageOnArrival, topicId] = [bench.image, bench.topicId(TOPIC)]
-    bench.deleteTopic(TOPIC)
-    bench.setTopic(TOPIC, 1)
-    const { run } = offsetHandlers({ access: OPEN_ACCESS, groups: bench.groups, image: () => imageOnArrival }).find(
+    const fixture = await new CoordinatorFixture().start()
+    fixture.setTopic(TOPIC, 1)
+    const [imageOnArrival, topicId] = [fixture.image, fixture.topicId(TOPIC)]
+    fixture.deleteTopic(TOPIC)
+    fixture.setTopic(TOPIC, 1)
+    const { run } = offsetHandlers({ access: OPEN_ACCESS, groups: fixture.groups, image: () => imageOnArrival }).find(
       ({ api }) => api.key === offsetCommit.key
     )!
     const response = await run(
@@ -141,7 +141,7 @@ describe('an OffsetCommit by topic id', () => {
       } as never,
       { version: IDS_FROM, client: { principal: NODE } } as Call
     )
-    bench.close()
+    fixture.close()
     expect(response).to.have.nested.property('topics[0].partitions[0].errorCode', ErrorCode.UNKNOWN_TOPIC_ID)
   })
 })
@@ -149,13 +149,13 @@ describe('an OffsetCommit by topic id', () => {
 describe('an OffsetFetch by topic id', () => {
   for (const isRecreated of [false, true]) {
     it(`fails for a topic that is ${isRecreated ? 're-created' : 'deleted'} while the request waits`, async () => {
-      const bench = await new CoordinatorBench().start()
-      bench.setTopic(TOPIC, 1)
-      const [images, topicId] = [[bench.image], bench.topicId(TOPIC)]
-      bench.deleteTopic(TOPIC)
-      if (isRecreated) bench.setTopic(TOPIC, 1)
-      const image = () => images.shift() ?? bench.image
-      const { run } = offsetHandlers({ access: OPEN_ACCESS, groups: bench.groups, image }).find(
+      const fixture = await new CoordinatorFixture().start()
+      fixture.setTopic(TOPIC, 1)
+      const [images, topicId] = [[fixture.image], fixture.topicId(TOPIC)]
+      fixture.deleteTopic(TOPIC)
+      if (isRecreated) fixture.setTopic(TOPIC, 1)
+      const image = () => images.shift() ?? fixture.image
+      const { run } = offsetHandlers({ access: OPEN_ACCESS, groups: fixture.groups, image }).find(
         ({ api }) => api.key === offsetFetch.key
       )!
       const response = await run(
@@ -172,7 +172,7 @@ describe('an OffsetFetch by topic id', () => {
         } as never,
         { version: IDS_FROM, client: { principal: NODE } } as Call
       )
-      bench.close()
+      fixture.close()
       expect(response).to.have.nested.property('groups[0].topics').with.length(1)
       expect(response).to.nested.include({
         'groups[0].topics[0].topicId': topicId,
@@ -208,8 +208,8 @@ describe('an OffsetFetch of more than 1,000 partitions', () => {
         return fault('TOPIC_AUTHORIZATION_FAILED', 'denied')
       }
     }
-    const bench = await new CoordinatorBench({}, access).start()
-    const { run } = offsetHandlers({ access, groups: bench.groups, image: () => bench.image }).find(
+    const fixture = await new CoordinatorFixture({}, access).start()
+    const { run } = offsetHandlers({ access, groups: fixture.groups, image: () => fixture.image }).find(
       ({ api }) => api.key === offsetFetch.key
     )!
     const partitionIndexes = Array.from({ length: 400 }, (_, index) => index)
@@ -222,7 +222,7 @@ describe('an OffsetFetch of more than 1,000 partitions', () => {
       { groupId: 'g', topics: names.map((name) => ({ name, partitionIndexes })) } as never,
       { version: 5, client: { principal: NODE }, timers } as Call
     )
-    bench.close()
+    fixture.close()
     expect(response).to.have.nested.property(
       'topics[2].partitions[399].errorCode',
       ErrorCode.TOPIC_AUTHORIZATION_FAILED

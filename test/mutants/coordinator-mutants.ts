@@ -24,7 +24,7 @@ export const COORDINATOR_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'broker/group/group-coordinator.ts',
-        find: "visibleDescription(group, (topic) => this.#access.isAuthorized(who, 'describeTopic', topic))",
+        find: "visibleDescription(group, (topic) => this.#access.isAuthorized(principal, 'describeTopic', topic))",
         replace: 'visibleDescription(group, () => true)'
       }
     ]

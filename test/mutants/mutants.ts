@@ -475,7 +475,7 @@ const SIMULATOR_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'broker/transaction/transitions.ts',
-        find: 'if (isRepeated && !state.raisesEpoch) return refuseWith(fenced(end, state))',
+        find: 'if (isRetry && !state.bumpsEpoch) return refuseWith(producerFenced(end, state))',
         replace: ''
       }
     ]

@@ -10,17 +10,17 @@ import { ErrorCode, fault, ok, refuse, refuseWith, type Fault, type Result } fro
 import { StringMap } from '../../../src/base/string-map.ts'
 import type { Timer } from '../../../src/ports.ts'
 import type { ShardContext } from '../../coordinator/shard.ts'
-import { checkClassicJoin, refusedJoin } from './classic-join.ts'
+import { checkClassicJoin, joinErrorResponse } from './classic-join.ts'
 import {
-  chosenProtocol,
+  selectProtocol,
   metadataOf,
   newMember,
   newMemberId,
   sameProtocols,
-  savedMember,
+  memberFromRecord,
   type ClassicMember
 } from './classic-member.ts'
-import { ClassicMembers } from './member-registry.ts'
+import { ClassicMemberRegistry } from './member-registry.ts'
 import {
   classicGroupRecord,
   describeClassicGroup,
@@ -37,31 +37,31 @@ import type {
   GroupClient,
   GroupDescription,
   GroupState,
-  JoinAnswer,
-  JoinRequest,
+  ClassicJoinResponse,
+  ClassicJoinRequest,
   LeavingMember,
-  LeftMember,
+  MemberLeaveResult,
   MemberIdentity,
   RebalanceCause,
-  SyncAnswer,
-  SyncRequest
+  ClassicSyncResponse,
+  ClassicSyncRequest
 } from '../requests.ts'
-import type { GroupSettings } from '../group-settings.ts'
+import type { GroupCoordinatorSettings } from '../group-settings.ts'
 
 const NO_BYTES = new Uint8Array(0)
 /** How long a rebalance waits for new members that were given an id and did not join with it yet. */
-const LAST_CALL_MS = 500
+const PENDING_MEMBER_GRACE_MS = 500
 const GENERATION_MAX = 2 ** 31 - 1
 
 export interface ClassicGroupDependencies {
   readonly context: ShardContext<GroupRecord>
-  readonly settings: GroupSettings
+  readonly settings: GroupCoordinatorSettings
 }
 
 export class ClassicGroup implements Group, ClassicGroupView {
   readonly id: string
   readonly type = 'classic'
-  readonly members: ClassicMembers
+  readonly members: ClassicMemberRegistry
   readonly #deps: ClassicGroupDependencies
   readonly #sessions: MemberSessions<ClassicMember>
   readonly #history: RebalanceHistory
@@ -80,25 +80,25 @@ export class ClassicGroup implements Group, ClassicGroupView {
   /** Ends the wait for JoinGroup, or for SyncGroup. */
   #deadline: Timer | undefined
   /** Set while an empty group waits for more members: for how long it still may, and whether one came. */
-  #gathering: { leftMs: number; hasNews: boolean } | undefined
+  #initialDelay: { leftMs: number; newMemberAdded: boolean } | undefined
   /** Whether all members have joined, and only new ones are awaited. */
-  #isLastCall = false
+  #isAwaitingPendingMembers = false
   /** Generation whose assignment is being replicated; -1 = none. */
-  #saving = -1
+  #savingGeneration = -1
 
   constructor(deps: ClassicGroupDependencies, id: string) {
     const { context, settings } = deps
     const { clock, timers } = context
     this.id = id
     this.#deps = deps
-    this.members = new ClassicMembers(timers)
+    this.members = new ClassicMemberRegistry(timers)
     this.#history = new RebalanceHistory(context)
     this.#stateSinceMs = clock.wallMs()
     this.#sessions = new MemberSessions({
       timers,
       connectionLossGraceMs: settings.connectionLossGraceMs,
       isWaiting: ({ join, sync }) => (join ?? sync) !== undefined,
-      onGone: (member, cause) => {
+      onExpired: (member, cause) => {
         if (this.members.has(member)) this.#remove(member, cause)
       }
     })
@@ -114,7 +114,7 @@ export class ClassicGroup implements Group, ClassicGroupView {
     group.#leader = saved.leader
     if (saved.currentStateTimestamp >= 0) group.#stateSinceMs = saved.currentStateTimestamp
     for (const from of saved.members) {
-      const member = savedMember(from, saved.protocol)
+      const member = memberFromRecord(from, saved.protocol)
       group.members.add(member)
       group.#sessions.renew(member)
     }
@@ -147,86 +147,93 @@ export class ClassicGroup implements Group, ClassicGroupView {
 
   // ---- join -------------------------------------------------------------------------------------------------
 
-  join(request: JoinRequest, client: GroupClient): Promise<JoinAnswer> {
+  join(request: ClassicJoinRequest, client: GroupClient): Promise<ClassicJoinResponse> {
     const { memberId } = request
-    const refused = checkClassicJoin(this, this.#deps.settings, request)
-    if (refused !== undefined) return Promise.resolve(refusedJoin(refused, memberId))
+    const error = checkClassicJoin(this, this.#deps.settings, request)
+    if (error !== undefined) return Promise.resolve(joinErrorResponse(error, memberId))
     if (memberId === '') return this.#joinNew(request, client)
-    if (this.members.takeGivenId(memberId)) return this.#add(memberId, request, client)
+    if (this.members.removePendingId(memberId)) return this.#add(memberId, request, client)
     const found = this.members.find(request)
-    return found.ok ? this.#rejoin(found.value, request, client) : Promise.resolve(refusedJoin(found.fault, memberId))
+    return found.ok
+      ? this.#rejoin(found.value, request, client)
+      : Promise.resolve(joinErrorResponse(found.fault, memberId))
   }
 
-  #joinNew(request: JoinRequest, client: GroupClient): Promise<JoinAnswer> {
+  #joinNew(request: ClassicJoinRequest, client: GroupClient): Promise<ClassicJoinResponse> {
     const { groupInstanceId } = request
     const memberId = newMemberId(groupInstanceId ?? client.clientId, this.#deps.context.random)
     const known = groupInstanceId === null ? undefined : this.members.ofInstance(groupInstanceId)
-    if (known !== undefined) return this.#replace(known, memberId, request, client)
+    if (known !== undefined) return this.#replaceStaticMember(known, memberId, request, client)
     if (groupInstanceId !== null || !request.requiresKnownMemberId) return this.#add(memberId, request, client)
-    this.members.giveId(memberId, request.sessionTimeoutMs)
-    const first = fault('MEMBER_ID_REQUIRED', 'join again with the id in this answer')
-    return Promise.resolve(refusedJoin(first, memberId))
+    this.members.addPendingId(memberId, request.sessionTimeoutMs)
+    const idRequired = fault('MEMBER_ID_REQUIRED', 'join again with the id in this answer')
+    return Promise.resolve(joinErrorResponse(idRequired, memberId))
   }
 
-  #add(memberId: string, request: JoinRequest, client: GroupClient): Promise<JoinAnswer> {
+  #add(memberId: string, request: ClassicJoinRequest, client: GroupClient): Promise<ClassicJoinResponse> {
     const member = newMember(memberId, request, client)
     if (this.members.size === 0) this.#protocolType = request.protocolType
     this.members.add(member)
     this.#leader ??= memberId
-    if (this.#gathering !== undefined) this.#gathering.hasNews = true
-    this.#sessions.firstJoin(member, client)
-    const answer = joinOf(member)
-    this.#rebalance('joined', memberId)
-    return answer
+    if (this.#initialDelay !== undefined) this.#initialDelay.newMemberAdded = true
+    this.#sessions.onFirstJoin(member, client)
+    const response = awaitJoinResponse(member)
+    this.#prepareRebalance('joined', memberId)
+    return response
   }
 
-  #rejoin(member: ClassicMember, request: JoinRequest, client: GroupClient): Promise<JoinAnswer> {
+  #rejoin(member: ClassicMember, request: ClassicJoinRequest, client: GroupClient): Promise<ClassicJoinResponse> {
     const isUnchanged = sameProtocols(member.protocols, request.protocols)
-    this.#sessions.heard(member, client)
+    this.#sessions.onRequest(member, client)
     if (
       isUnchanged &&
       (this.#state === 'CompletingRebalance' || (this.#state === 'Stable' && member.id !== this.#leader))
     ) {
       // The client did not get the answer of this generation.
-      return Promise.resolve(this.#joined(member))
+      return Promise.resolve(this.#joinResponseFor(member))
     }
     member.protocols = request.protocols
     member.rebalanceTimeoutMs = request.rebalanceTimeoutMs
     member.sessionTimeoutMs = request.sessionTimeoutMs
     member.clientId = client.clientId
     member.clientHost = client.host
-    const answer = joinOf(member)
-    this.#rebalance(isUnchanged ? 'joined' : 'subscription changed', member.id)
-    return answer
+    const response = awaitJoinResponse(member)
+    this.#prepareRebalance(isUnchanged ? 'joined' : 'subscription changed', member.id)
+    return response
   }
 
   /** A static member is back under a new id. With the same topics and protocol it needs no rebalance. */
-  #replace(old: ClassicMember, memberId: string, request: JoinRequest, client: GroupClient): Promise<JoinAnswer> {
+  #replaceStaticMember(
+    old: ClassicMember,
+    memberId: string,
+    request: ClassicJoinRequest,
+    client: GroupClient
+  ): Promise<ClassicJoinResponse> {
     const leaderBefore = this.#leader
-    this.#forget(old, fault('FENCED_INSTANCE_ID', `${old.instanceId} has joined again from ${client.host}`))
+    this.#evict(old, fault('FENCED_INSTANCE_ID', `${old.instanceId} has joined again from ${client.host}`))
     const member = { ...newMember(memberId, request, client), assignment: old.assignment }
     this.members.add(member)
     this.#leader = leaderBefore === old.id ? memberId : leaderBefore
-    this.#sessions.heard(member, client)
+    this.#sessions.onRequest(member, client)
     const isSameSubscription = hasSameTopics(this, old, member)
-    if (this.#state === 'Stable' && isSameSubscription && chosenProtocol(this.members.all) === this.#protocol) {
+    if (this.#state === 'Stable' && isSameSubscription && selectProtocol(this.members.all) === this.#protocol) {
       return this.#saveReplaced(member, request.supportsSkippingAssignment ? this.#leader : leaderBefore)
     }
-    const answer = joinOf(member)
-    this.#rebalance(isSameSubscription ? 'restarted' : 'subscription changed', memberId)
-    return answer
+    const response = awaitJoinResponse(member)
+    this.#prepareRebalance(isSameSubscription ? 'restarted' : 'subscription changed', memberId)
+    return response
   }
 
   /** `leader`: an old client that finds itself leader would assign, so it is told the former id. */
-  async #saveReplaced(member: ClassicMember, leader: string | null): Promise<JoinAnswer> {
+  async #saveReplaced(member: ClassicMember, leader: string | null): Promise<ClassicJoinResponse> {
     const saved = await this.#save()
-    if (!saved.ok) return refusedJoin(saved.fault, member.id)
-    const joined = this.#joined(member)
+    if (!saved.ok) return joinErrorResponse(saved.fault, member.id)
+    const joined = this.#joinResponseFor(member)
     const isLeader = leader === member.id
     return { ...joined, leader: leader ?? '', skipAssignment: isLeader, members: isLeader ? joined.members : [] }
   }
 
-  #joined(member: ClassicMember): JoinAnswer {
+  #joinResponseFor(member: ClassicMember): ClassicJoinResponse {
     const isLeader = member.id === this.#leader
     return {
       fault: undefined,
@@ -250,10 +257,10 @@ export class ClassicGroup implements Group, ClassicGroupView {
 
   /** Asks all members to join again. */
   requestRebalance(cause: RebalanceCause): void {
-    if (this.members.size > 0) this.#rebalance(cause, '')
+    if (this.members.size > 0) this.#prepareRebalance(cause, '')
   }
 
-  #rebalance(cause: RebalanceCause, memberId: string): void {
+  #prepareRebalance(cause: RebalanceCause, memberId: string): void {
     if (this.#state !== 'PreparingRebalance') {
       this.#history.begin(cause, memberId)
       if (this.#state === 'CompletingRebalance') {
@@ -261,41 +268,41 @@ export class ClassicGroup implements Group, ClassicGroupView {
           member.clearedAssignment ??= member.assignment
           member.assignment = NO_BYTES
         }
-        this.#answerSyncs(refuse('REBALANCE_IN_PROGRESS', `group ${this.id} rebalances again`))
+        this.#respondToSyncs(refuse('REBALANCE_IN_PROGRESS', `group ${this.id} rebalances again`))
       }
       const isFirst = this.#state === 'Empty'
-      this.#enter('PreparingRebalance')
-      if (isFirst) return this.#gather()
-      this.#awaitUntil(this.members.rebalanceTimeoutMs, () => {
+      this.#transitionTo('PreparingRebalance')
+      if (isFirst) return this.#delayInitialRebalance()
+      this.#setDeadline(this.members.rebalanceTimeoutMs, () => {
         this.#completeJoin()
       })
     }
-    this.#completeJoinIfAll()
+    this.#maybeCompleteJoin()
   }
 
   /** The first members of a group seldom come alone: waits for others, up to the rebalance time-out. */
-  #gather(): void {
+  #delayInitialRebalance(): void {
     const delayMs = this.#deps.settings.initialRebalanceDelayMs
-    const gathering = { leftMs: Math.max(this.members.rebalanceTimeoutMs - delayMs, 0), hasNews: false }
+    const initialDelay = { leftMs: Math.max(this.members.rebalanceTimeoutMs - delayMs, 0), newMemberAdded: false }
     const next = () => {
-      if (!gathering.hasNews || gathering.leftMs === 0) return this.#completeJoin()
-      gathering.hasNews = false
-      const waitMs = Math.min(delayMs, gathering.leftMs)
-      gathering.leftMs -= waitMs
-      this.#awaitUntil(waitMs, next)
+      if (!initialDelay.newMemberAdded || initialDelay.leftMs === 0) return this.#completeJoin()
+      initialDelay.newMemberAdded = false
+      const waitMs = Math.min(delayMs, initialDelay.leftMs)
+      initialDelay.leftMs -= waitMs
+      this.#setDeadline(waitMs, next)
     }
-    this.#gathering = gathering
-    this.#awaitUntil(delayMs, next)
+    this.#initialDelay = initialDelay
+    this.#setDeadline(delayMs, next)
   }
 
-  #completeJoinIfAll(): void {
-    if (this.#state !== 'PreparingRebalance' || this.#gathering !== undefined) return
+  #maybeCompleteJoin(): void {
+    if (this.#state !== 'PreparingRebalance' || this.#initialDelay !== undefined) return
     if (!this.members.all.every(({ join }) => join !== undefined)) return
-    if (this.members.expected === 0) return this.#completeJoin()
-    if (this.#isLastCall) return
+    if (this.members.pendingCount === 0) return this.#completeJoin()
+    if (this.#isAwaitingPendingMembers) return
     // Another rebalance is saved when a new member is between its two requests. It may also never come.
-    this.#isLastCall = true
-    this.#awaitUntil(LAST_CALL_MS, () => {
+    this.#isAwaitingPendingMembers = true
+    this.#setDeadline(PENDING_MEMBER_GRACE_MS, () => {
       this.#completeJoin()
     })
   }
@@ -304,54 +311,54 @@ export class ClassicGroup implements Group, ClassicGroupView {
   #completeJoin(): void {
     for (const member of this.members.all) {
       if (member.join === undefined && member.instanceId === null) {
-        this.#forget(member, fault('UNKNOWN_MEMBER_ID', 'the member did not join in time'))
+        this.#evict(member, fault('UNKNOWN_MEMBER_ID', 'the member did not join in time'))
       }
     }
     const joined = this.members.all.filter(({ join }) => join !== undefined)
     if (joined.length === 0 && this.members.size > 0) {
-      this.#gathering = undefined
-      return this.#awaitUntil(this.members.rebalanceTimeoutMs, () => {
+      this.#initialDelay = undefined
+      return this.#setDeadline(this.members.rebalanceTimeoutMs, () => {
         this.#completeJoin()
       })
     }
     this.#generation = this.#generation === GENERATION_MAX ? 1 : this.#generation + 1
     if (joined.length === 0) return this.#becomeEmpty()
     if (!joined.some(({ id }) => id === this.#leader)) this.#leader = joined[0]!.id
-    this.#protocol = chosenProtocol(this.members.all)
-    this.#enter('CompletingRebalance')
+    this.#protocol = selectProtocol(this.members.all)
+    this.#transitionTo('CompletingRebalance')
     for (const member of this.members.all) {
       this.#unsynced.set(member.id, true)
-      member.join?.(this.#joined(member))
+      member.join?.(this.#joinResponseFor(member))
       member.join = undefined
       this.#sessions.renew(member)
     }
-    this.#awaitUntil(this.members.rebalanceTimeoutMs, () => {
-      this.#dropUnsynced()
+    this.#setDeadline(this.members.rebalanceTimeoutMs, () => {
+      this.#removeUnsyncedMembers()
     })
   }
 
   #becomeEmpty(): void {
     this.#protocol = null
     this.#leader = null
-    this.#enter('Empty')
+    this.#transitionTo('Empty')
     this.#emptySinceMs = this.#stateSinceMs
     this.#history.end(this.#generation, 0)
     if (this.#isSaved) this.#deps.context.spawn(this.#save())
   }
 
-  #enter(state: GroupState): void {
+  #transitionTo(state: GroupState): void {
     this.#cancelDeadline()
-    this.#gathering = undefined
-    this.#isLastCall = false
+    this.#initialDelay = undefined
+    this.#isAwaitingPendingMembers = false
     this.#unsynced.clear()
     this.#state = state
     this.#stateSinceMs = this.#deps.context.clock.wallMs()
     this.#emptySinceMs = undefined
   }
 
-  #awaitUntil(delayMs: number, then: () => void): void {
+  #setDeadline(delayMs: number, onExpired: () => void): void {
     this.#cancelDeadline()
-    this.#deadline = this.#deps.context.timers.after(delayMs, then)
+    this.#deadline = this.#deps.context.timers.after(delayMs, onExpired)
   }
 
   #cancelDeadline(): void {
@@ -360,38 +367,38 @@ export class ClassicGroup implements Group, ClassicGroupView {
   }
 
   /** A member that joins and never syncs would hold the group up for ever (KAFKA-12890). */
-  #dropUnsynced(): void {
+  #removeUnsyncedMembers(): void {
     const late = this.members.all.filter(({ id }) => this.#unsynced.has(id))
-    for (const member of late) this.#forget(member, fault('UNKNOWN_MEMBER_ID', 'the member did not sync in time'))
-    if (late.length > 0) this.#rebalance('timed out', late[0]!.id)
+    for (const member of late) this.#evict(member, fault('UNKNOWN_MEMBER_ID', 'the member did not sync in time'))
+    if (late.length > 0) this.#prepareRebalance('timed out', late[0]!.id)
   }
 
   // ---- sync -------------------------------------------------------------------------------------------------
 
-  sync(request: SyncRequest, client: GroupClient): Promise<Result<SyncAnswer>> {
+  sync(request: ClassicSyncRequest, client: GroupClient): Promise<Result<ClassicSyncResponse>> {
     const found = this.#findInGeneration(request)
     if (!found.ok) return Promise.resolve(found)
-    const wrong = this.#checkProtocol(request)
-    if (wrong !== undefined) return Promise.resolve(refuseWith(wrong))
+    const error = this.#checkProtocol(request)
+    if (error !== undefined) return Promise.resolve(refuseWith(error))
     const member = found.value
-    this.#sessions.heard(member, client)
+    this.#sessions.onRequest(member, client)
     if (this.#state === 'PreparingRebalance') return Promise.resolve(refuse('REBALANCE_IN_PROGRESS', 'join again'))
     this.#unsynced.delete(member.id)
     if (this.#state === 'Stable') {
       if (this.#unsynced.size === 0) this.#cancelDeadline()
-      return Promise.resolve(ok(this.#assignmentOf(member)))
+      return Promise.resolve(ok(this.#syncResponseFor(member)))
     }
     member.sync?.(refuse('REBALANCE_IN_PROGRESS', 'the member has sent another SyncGroup'))
-    const answer = new Promise<Result<SyncAnswer>>((resolve) => {
+    const response = new Promise<Result<ClassicSyncResponse>>((resolve) => {
       member.sync = resolve
     })
-    if (member.id === this.#leader && this.#saving !== this.#generation) {
+    if (member.id === this.#leader && this.#savingGeneration !== this.#generation) {
       this.#deps.context.spawn(this.#assign(request))
     }
-    return answer
+    return response
   }
 
-  #checkProtocol({ protocolName, protocolType }: SyncRequest): Fault | undefined {
+  #checkProtocol({ protocolName, protocolType }: ClassicSyncRequest): Fault | undefined {
     const isSame =
       (protocolType ?? this.#protocolType) === this.#protocolType && (protocolName ?? this.#protocol) === this.#protocol
     return isSame
@@ -399,16 +406,16 @@ export class ClassicGroup implements Group, ClassicGroupView {
       : fault('INCONSISTENT_GROUP_PROTOCOL', `group ${this.id} uses ${this.#protocolType}/${this.#protocol}`)
   }
 
-  async #assign({ assignments }: SyncRequest): Promise<void> {
+  async #assign({ assignments }: ClassicSyncRequest): Promise<void> {
     const generation = this.#generation
     const byMember = new StringMap(assignments.map(({ memberId, assignment }) => [memberId, assignment]))
-    this.#saving = generation
+    this.#savingGeneration = generation
     const saved = await this.#save((member) => byMember.get(member.id) ?? NO_BYTES)
-    if (this.#saving === generation) this.#saving = -1
+    if (this.#savingGeneration === generation) this.#savingGeneration = -1
     if (this.#state !== 'CompletingRebalance' || this.#generation !== generation) return
     if (!saved.ok) {
-      this.#answerSyncs(saved)
-      return this.#rebalance('restarted', '')
+      this.#respondToSyncs(saved)
+      return this.#prepareRebalance('restarted', '')
     }
     for (const member of this.members.all) {
       member.assignment = byMember.get(member.id) ?? NO_BYTES
@@ -419,19 +426,19 @@ export class ClassicGroup implements Group, ClassicGroupView {
     this.#history.end(generation, this.members.size)
     if (this.#unsynced.size === 0) this.#cancelDeadline()
     for (const member of this.members.all) {
-      member.sync?.(ok(this.#assignmentOf(member)))
+      member.sync?.(ok(this.#syncResponseFor(member)))
       member.sync = undefined
     }
   }
 
-  #answerSyncs(answer: Result<SyncAnswer>): void {
+  #respondToSyncs(response: Result<ClassicSyncResponse>): void {
     for (const member of this.members.all) {
-      member.sync?.(answer)
+      member.sync?.(response)
       member.sync = undefined
     }
   }
 
-  #assignmentOf({ assignment }: ClassicMember): SyncAnswer {
+  #syncResponseFor({ assignment }: ClassicMember): ClassicSyncResponse {
     return { protocolType: this.#protocolType, protocolName: this.#protocol, assignment }
   }
 
@@ -448,51 +455,51 @@ export class ClassicGroup implements Group, ClassicGroupView {
   heartbeat(request: MemberIdentity, client: GroupClient): Fault | undefined {
     const found = this.#findInGeneration(request)
     if (!found.ok) return found.fault
-    this.#sessions.heard(found.value, client)
+    this.#sessions.onRequest(found.value, client)
     return this.#state === 'PreparingRebalance'
       ? fault('REBALANCE_IN_PROGRESS', `group ${this.id} rebalances: join again`)
       : undefined
   }
 
   /** As in Kafka, a rebalance begins or completes only after all of them have left. */
-  leave(leaving: readonly LeavingMember[]): LeftMember[] {
+  leave(leaving: readonly LeavingMember[]): MemberLeaveResult[] {
     let firstId: string | undefined
-    const left = leaving.map(({ groupInstanceId, memberId }): LeftMember => {
-      if (this.members.takeGivenId(memberId)) return { memberId, groupInstanceId, fault: undefined }
+    const left = leaving.map(({ groupInstanceId, memberId }): MemberLeaveResult => {
+      if (this.members.removePendingId(memberId)) return { memberId, groupInstanceId, fault: undefined }
       // An admin removes a static member by its instance id alone.
       const holder = groupInstanceId === null ? undefined : this.members.ofInstance(groupInstanceId)
       const found = this.members.find({ groupInstanceId, memberId: memberId === '' ? (holder?.id ?? '') : memberId })
       if (!found.ok) return { memberId, groupInstanceId, fault: found.fault }
-      this.#forget(found.value, this.#goneFault('left'))
+      this.#evict(found.value, this.#removedFault('left'))
       firstId ??= found.value.id
       return { memberId, groupInstanceId, fault: undefined }
     })
-    if (firstId !== undefined) this.#continueWithout(firstId, 'left')
-    else if (left.some((one) => one.fault === undefined)) this.#completeJoinIfAll()
+    if (firstId !== undefined) this.#onMemberRemoved(firstId, 'left')
+    else if (left.some((one) => one.fault === undefined)) this.#maybeCompleteJoin()
     return left
   }
 
   #remove(member: ClassicMember, cause: RebalanceCause): void {
-    this.#forget(member, this.#goneFault(cause))
-    this.#continueWithout(member.id, cause)
+    this.#evict(member, this.#removedFault(cause))
+    this.#onMemberRemoved(member.id, cause)
   }
 
-  #goneFault(cause: RebalanceCause): Fault {
+  #removedFault(cause: RebalanceCause): Fault {
     return fault('UNKNOWN_MEMBER_ID', `the member is no longer in group ${this.id}: ${cause}`)
   }
 
-  #continueWithout(memberId: string, cause: RebalanceCause): void {
-    if (this.#state === 'Stable' || this.#state === 'CompletingRebalance') this.#rebalance(cause, memberId)
-    else this.#completeJoinIfAll()
+  #onMemberRemoved(memberId: string, cause: RebalanceCause): void {
+    if (this.#state === 'Stable' || this.#state === 'CompletingRebalance') this.#prepareRebalance(cause, memberId)
+    else this.#maybeCompleteJoin()
   }
 
   /** Takes the member off the list. Its waiting requests get `reason`. */
-  #forget(member: ClassicMember, reason: Fault): void {
+  #evict(member: ClassicMember, reason: Fault): void {
     this.#sessions.end(member)
     this.members.delete(member)
     this.#unsynced.delete(member.id)
     if (this.#leader === member.id) this.#leader = this.members.first?.id ?? null
-    member.join?.(refusedJoin(reason, reason.code === ErrorCode.UNKNOWN_MEMBER_ID ? '' : member.id))
+    member.join?.(joinErrorResponse(reason, reason.code === ErrorCode.UNKNOWN_MEMBER_ID ? '' : member.id))
     member.sync?.(refuseWith(reason))
   }
 
@@ -543,15 +550,15 @@ export class ClassicGroup implements Group, ClassicGroupView {
   }
 
   stop(reason: Fault): void {
-    this.members.clearGivenIds()
-    for (const member of this.members.all) this.#forget(member, reason)
-    this.#enter('Dead')
+    this.members.clearPendingIds()
+    for (const member of this.members.all) this.#evict(member, reason)
+    this.#transitionTo('Dead')
   }
 }
 
 /** The answer to the JoinGroup that waits from now on; one that waited before is given up. */
-function joinOf(member: ClassicMember): Promise<JoinAnswer> {
-  member.join?.(refusedJoin(fault('REBALANCE_IN_PROGRESS', 'the member has joined again'), member.id))
+function awaitJoinResponse(member: ClassicMember): Promise<ClassicJoinResponse> {
+  member.join?.(joinErrorResponse(fault('REBALANCE_IN_PROGRESS', 'the member has joined again'), member.id))
   return new Promise((resolve) => {
     member.join = resolve
   })

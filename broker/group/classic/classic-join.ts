@@ -3,8 +3,8 @@
 import { fault, type Fault } from '../../../src/base/error-code.ts'
 import { commonProtocols } from './classic-member.ts'
 import type { ClassicGroupView } from './classic-view.ts'
-import type { JoinAnswer, JoinRequest, Protocol } from '../requests.ts'
-import type { GroupSettings } from '../group-settings.ts'
+import type { ClassicJoinResponse, ClassicJoinRequest, ClassicProtocol } from '../requests.ts'
+import type { GroupCoordinatorSettings } from '../group-settings.ts'
 
 /** Of all members and protocols: more than the largest record of a group can hold. */
 const METADATA_BYTES_MAX = 16 * 1024 * 1024
@@ -14,7 +14,7 @@ const SHORT_NAME_LENGTH = 100
 const PROTOCOLS_MAX = 32
 
 /** To be checked before anything else looks at the protocols. */
-export function checkProtocolCount({ protocols: { length } }: JoinRequest): Fault | undefined {
+export function checkProtocolCount({ protocols: { length } }: ClassicJoinRequest): Fault | undefined {
   return length <= PROTOCOLS_MAX
     ? undefined
     : fault('INCONSISTENT_GROUP_PROTOCOL', `${length} protocols: at most ${PROTOCOLS_MAX}`, 'configure fewer assignors')
@@ -22,8 +22,8 @@ export function checkProtocolCount({ protocols: { length } }: JoinRequest): Faul
 
 export function checkClassicJoin(
   group: ClassicGroupView,
-  { membersMax }: GroupSettings,
-  request: JoinRequest
+  { membersMax }: GroupCoordinatorSettings,
+  request: ClassicJoinRequest
 ): Fault | undefined {
   const { groupInstanceId, memberId, protocols, protocolType } = request
   const { id, members, state } = group
@@ -59,14 +59,14 @@ export function checkClassicJoin(
   )
 }
 
-function sizeOf(protocols: readonly Protocol[]): number {
+function sizeOf(protocols: readonly ClassicProtocol[]): number {
   return protocols.reduce(
     (sum, { metadata, name }) => sum + metadata.length + (name.length > SHORT_NAME_LENGTH ? name.length : 0),
     0
   )
 }
 
-export function refusedJoin(reason: Fault, memberId: string): JoinAnswer {
+export function joinErrorResponse(reason: Fault, memberId: string): ClassicJoinResponse {
   return {
     fault: reason,
     memberId,

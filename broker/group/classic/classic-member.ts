@@ -4,7 +4,13 @@ import type { Result } from '../../../src/base/error-code.ts'
 import type { Random } from '../../../src/ports.ts'
 import type { SessionMember } from '../member-sessions.ts'
 import type { ClassicMemberRecord } from '../group-records.ts'
-import type { GroupClient, JoinAnswer, JoinRequest, Protocol, SyncAnswer } from '../requests.ts'
+import type {
+  GroupClient,
+  ClassicJoinResponse,
+  ClassicJoinRequest,
+  ClassicProtocol,
+  ClassicSyncResponse
+} from '../requests.ts'
 
 const NO_BYTES = new Uint8Array(0)
 /** The part of a client's name that is in its member id. */
@@ -17,14 +23,14 @@ export interface ClassicMember extends SessionMember {
   clientHost: string
   rebalanceTimeoutMs: number
   sessionTimeoutMs: number
-  protocols: readonly Protocol[]
+  protocols: readonly ClassicProtocol[]
   assignment: Uint8Array
   /** The assignment that an interrupted rebalance cleared. A cooperative member still reads its partitions. */
   clearedAssignment?: Uint8Array | undefined
   /** Answers the JoinGroup that waits for the others. */
-  join: ((answer: JoinAnswer) => void) | undefined
+  join: ((response: ClassicJoinResponse) => void) | undefined
   /** Answers the SyncGroup that waits for the assignment. */
-  sync: ((answer: Result<SyncAnswer>) => void) | undefined
+  sync: ((response: Result<ClassicSyncResponse>) => void) | undefined
 }
 
 /** As Kafka makes it: what the client calls itself, and a UUID. */
@@ -35,7 +41,7 @@ export function newMemberId(name: string, random: Random): string {
   return `${Buffer.from(name.slice(0, NAME_MAX)).toString()}-${uuid}`
 }
 
-export function newMember(id: string, request: JoinRequest, client: GroupClient): ClassicMember {
+export function newMember(id: string, request: ClassicJoinRequest, client: GroupClient): ClassicMember {
   return {
     id,
     instanceId: request.groupInstanceId,
@@ -53,7 +59,7 @@ export function newMember(id: string, request: JoinRequest, client: GroupClient)
 }
 
 /** The member as its group's record has it, which knows only the protocol that was chosen. */
-export function savedMember(from: ClassicMemberRecord, protocol: string | null): ClassicMember {
+export function memberFromRecord(from: ClassicMemberRecord, protocol: string | null): ClassicMember {
   return {
     id: from.memberId,
     instanceId: from.groupInstanceId,
@@ -75,7 +81,7 @@ export function metadataOf(member: ClassicMember, protocol: string | null): Uint
   return member.protocols.find(({ name }) => name === protocol)?.metadata ?? NO_BYTES
 }
 
-export function sameProtocols(one: readonly Protocol[], other: readonly Protocol[]): boolean {
+export function sameProtocols(one: readonly ClassicProtocol[], other: readonly ClassicProtocol[]): boolean {
   return (
     one.length === other.length &&
     one.every(({ name, metadata }, index) => name === other[index]!.name && sameBytes(metadata, other[index]!.metadata))
@@ -99,7 +105,7 @@ export function commonProtocols(members: readonly Pick<ClassicMember, 'protocols
 }
 
 /** Each member votes for the first of the common protocols in its own order; most votes win. */
-export function chosenProtocol(members: readonly ClassicMember[]): string | null {
+export function selectProtocol(members: readonly ClassicMember[]): string | null {
   const votes = new Map(commonProtocols(members).map((name) => [name, 0]))
   for (const { protocols } of members) {
     const choice = protocols.find(({ name }) => votes.has(name))

@@ -2,9 +2,9 @@
 
 import { readConsumerAssignment, readSubscribedTopics } from '../../../src/kafka/consumer-protocol.ts'
 import { metadataOf, type ClassicMember } from './classic-member.ts'
-import type { ClassicMembers } from './member-registry.ts'
+import type { ClassicMemberRegistry } from './member-registry.ts'
 import type { ClassicGroupRecord } from '../group-records.ts'
-import type { GroupDescription, GroupState, MemberDescription, Rebalance } from '../requests.ts'
+import type { GroupDescription, GroupState, MemberDescription, RebalanceSummary } from '../requests.ts'
 
 /** Protocol type of groups whose members read topics. The bytes of other types are not ours to read. */
 const CONSUMER = 'consumer'
@@ -18,7 +18,7 @@ export interface ClassicGroupView {
   readonly protocolType: string
   readonly protocol: string | null
   readonly leader: string | null
-  readonly members: ClassicMembers
+  readonly members: ClassicMemberRegistry
 }
 
 export function classicGroupRecord(
@@ -66,7 +66,10 @@ function topicsOf({ protocol }: ClassicGroupView, member: ClassicMember): readon
   return metadata === undefined ? undefined : readSubscribedTopics(metadata)
 }
 
-export function describeClassicGroup(group: ClassicGroupView, rebalances: readonly Rebalance[]): GroupDescription {
+export function describeClassicGroup(
+  group: ClassicGroupView,
+  rebalances: readonly RebalanceSummary[]
+): GroupDescription {
   const { generation, id, members, protocol, protocolType, state } = group
   return {
     groupId: id,

@@ -8,16 +8,16 @@ import type { ClassicMember } from './classic-member.ts'
 import type { MemberIdentity } from '../requests.ts'
 
 /** Of one group. */
-const GIVEN_IDS_MAX = 1_000
+const PENDING_IDS_MAX = 1_000
 
-export type MemberName = Pick<MemberIdentity, 'groupInstanceId' | 'memberId'>
+export type ClassicMemberKey = Pick<MemberIdentity, 'groupInstanceId' | 'memberId'>
 
-export class ClassicMembers {
+export class ClassicMemberRegistry {
   readonly #timers: Timers
   readonly #members = new StringMap<ClassicMember>()
   readonly #byInstance = new StringMap<ClassicMember>()
   /** With the end of their validity. */
-  readonly #givenIds = new StringMap<Timer>()
+  readonly #pendingIds = new StringMap<Timer>()
 
   constructor(timers: Timers) {
     this.#timers = timers
@@ -27,8 +27,8 @@ export class ClassicMembers {
     return this.#members.size
   }
   /** Ids that new members are expected to join with. */
-  get expected(): number {
-    return this.#givenIds.size
+  get pendingCount(): number {
+    return this.#pendingIds.size
   }
   get all(): readonly ClassicMember[] {
     return [...this.#members.values()]
@@ -57,7 +57,7 @@ export class ClassicMembers {
     if (member.instanceId !== null) this.#byInstance.delete(member.instanceId)
   }
 
-  find({ groupInstanceId, memberId }: MemberName): Result<ClassicMember> {
+  find({ groupInstanceId, memberId }: ClassicMemberKey): Result<ClassicMember> {
     const holder = groupInstanceId === null ? undefined : this.#byInstance.get(groupInstanceId)
     if (holder !== undefined && holder.id !== memberId) {
       return refuse('FENCED_INSTANCE_ID', `${groupInstanceId} is ${holder.id} now, not ${memberId.slice(0, 100)}`)
@@ -69,28 +69,28 @@ export class ClassicMembers {
   }
 
   /** A new member is expected to join with `memberId` within `validMs`. */
-  giveId(memberId: string, validMs: number): void {
+  addPendingId(memberId: string, validMs: number): void {
     // Whoever asks for ids and never joins must not fill the memory. Clients that join do so at once.
-    const [oldest] = this.#givenIds.keys()
-    if (oldest !== undefined && this.#givenIds.size >= GIVEN_IDS_MAX) this.takeGivenId(oldest)
-    this.#givenIds.set(
+    const [oldest] = this.#pendingIds.keys()
+    if (oldest !== undefined && this.#pendingIds.size >= PENDING_IDS_MAX) this.removePendingId(oldest)
+    this.#pendingIds.set(
       memberId,
       this.#timers.after(validMs, () => {
-        this.#givenIds.delete(memberId)
+        this.#pendingIds.delete(memberId)
       })
     )
   }
 
   /** True when `memberId` was given to a new member, once. */
-  takeGivenId(memberId: string): boolean {
-    const timer = this.#givenIds.get(memberId)
+  removePendingId(memberId: string): boolean {
+    const timer = this.#pendingIds.get(memberId)
     if (timer === undefined) return false
     this.#timers.cancel(timer)
-    return this.#givenIds.delete(memberId)
+    return this.#pendingIds.delete(memberId)
   }
 
-  clearGivenIds(): void {
-    for (const timer of this.#givenIds.values()) this.#timers.cancel(timer)
-    this.#givenIds.clear()
+  clearPendingIds(): void {
+    for (const timer of this.#pendingIds.values()) this.#timers.cancel(timer)
+    this.#pendingIds.clear()
   }
 }

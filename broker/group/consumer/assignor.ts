@@ -20,22 +20,22 @@ export type Assignor = (
 ) => ReadonlyMap<string, Partitions>
 
 /** The members that subscribe to the same topics. */
-export interface Subscription {
+export interface SharedSubscription {
   readonly topicIds: ReadonlySet<string>
   /** Indexes into the list of all members, ascending. */
   readonly members: number[]
 }
 
-export interface Subscriptions {
+export interface SubscriptionIndex {
   /** By the index of a member. */
-  readonly ofMember: readonly Subscription[]
+  readonly ofMember: readonly SharedSubscription[]
   /** By topic id. */
-  readonly ofTopic: ReadonlyMap<string, readonly Subscription[]>
+  readonly ofTopic: ReadonlyMap<string, readonly SharedSubscription[]>
 }
 
-export function subscriptionsOf(members: readonly AssignorMember[]): Subscriptions {
-  const byArray = new Map<readonly string[], Subscription>()
-  const byContent = new Map<string, Subscription>()
+export function subscriptionsOf(members: readonly AssignorMember[]): SubscriptionIndex {
+  const byArray = new Map<readonly string[], SharedSubscription>()
+  const byContent = new Map<string, SharedSubscription>()
   const ofMember = members.map(({ topicIds }, index) => {
     const subscription = getOrCreate(byArray, topicIds, () =>
       getOrCreate(byContent, topicIds.join(), () => ({ topicIds: new Set(topicIds), members: [] }))
@@ -43,7 +43,7 @@ export function subscriptionsOf(members: readonly AssignorMember[]): Subscriptio
     subscription.members.push(index)
     return subscription
   })
-  const ofTopic = new Map<string, Subscription[]>()
+  const ofTopic = new Map<string, SharedSubscription[]>()
   for (const subscription of byContent.values()) {
     for (const topicId of subscription.topicIds) getOrCreate(ofTopic, topicId, () => []).push(subscription)
   }

@@ -10,31 +10,31 @@ import {
 } from '../../../src/kafka/consumer-protocol.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
 import type { Random } from '../../../src/ports.ts'
-import { refusedJoin } from '../classic/classic-join.ts'
+import { joinErrorResponse } from '../classic/classic-join.ts'
 import { commonProtocols } from '../classic/classic-member.ts'
 import { NO_EXPRESSIONS, type ConsumerGroup, type MemberStep } from './consumer-group.ts'
 import { findMember } from './consumer-heartbeats.ts'
-import { unknownMember, type ConsumerMember } from './consumer-state.ts'
+import { blankMember, type ConsumerMember } from './consumer-state.ts'
 import { toTopicIds, toTopicNames } from './consumer-view.ts'
 import { UNASSIGNED } from './reconciliation.ts'
 import { MemberState, type ConsumerMemberRecord } from '../group-records.ts'
 import type {
   GroupClient,
-  JoinAnswer,
-  JoinRequest,
+  ClassicJoinResponse,
+  ClassicJoinRequest,
   LeavingMember,
-  LeftMember,
+  MemberLeaveResult,
   MemberIdentity,
-  SyncAnswer,
-  SyncRequest
+  ClassicSyncResponse,
+  ClassicSyncRequest
 } from '../requests.ts'
-import type { GroupSettings } from '../group-settings.ts'
+import type { GroupCoordinatorSettings } from '../group-settings.ts'
 
 export const CONSUMER = 'consumer'
 
 export interface ClassicRequestDependencies {
   readonly random: Random
-  readonly settings: GroupSettings
+  readonly settings: GroupCoordinatorSettings
   image(): MetadataImage
 }
 
@@ -43,17 +43,17 @@ export interface ClassicRequestDependencies {
 export async function joinConsumerGroup(
   deps: ClassicRequestDependencies,
   group: ConsumerGroup,
-  request: JoinRequest,
+  request: ClassicJoinRequest,
   client: GroupClient
-): Promise<JoinAnswer> {
+): Promise<ClassicJoinResponse> {
   const { memberId, protocols } = request
   const subscription = readSubscription(group, request)
-  if (!subscription.ok) return refusedJoin(subscription.fault, '')
+  if (!subscription.ok) return joinErrorResponse(subscription.fault, '')
   const found = findJoining(deps, group, request)
-  if (!found.ok) return refusedJoin(found.fault, '')
+  if (!found.ok) return joinErrorResponse(found.fault, '')
   const { member } = found.value
   if (memberId === '' && request.groupInstanceId === null && request.requiresKnownMemberId) {
-    return refusedJoin(fault('MEMBER_ID_REQUIRED', 'join again with the id in this answer'), member.id)
+    return joinErrorResponse(fault('MEMBER_ID_REQUIRED', 'join again with the id in this answer'), member.id)
   }
   const { current, written } = group.advance(
     {
@@ -64,10 +64,10 @@ export async function joinConsumerGroup(
     },
     client
   )
-  awaitNext(group, member.id)
+  restartRebalanceTimeout(group, member.id)
   const replicated = await written
   return !replicated.ok
-    ? refusedJoin(replicated.fault, member.id)
+    ? joinErrorResponse(replicated.fault, member.id)
     : {
         fault: undefined,
         memberId: member.id,
@@ -81,17 +81,17 @@ export async function joinConsumerGroup(
 }
 
 /** The member owes a SyncGroup now, from which its time counts anew. */
-function awaitNext(group: ConsumerGroup, memberId: string): void {
+function restartRebalanceTimeout(group: ConsumerGroup, memberId: string): void {
   const member = group.members.get(memberId)
   if (member === undefined) return
-  group.hasActed(member)
-  group.mustAct(member)
+  group.cancelRebalanceTimeout(member)
+  group.scheduleRebalanceTimeout(member)
 }
 
 function findJoining(
   { random, settings }: ClassicRequestDependencies,
   group: ConsumerGroup,
-  request: JoinRequest
+  request: ClassicJoinRequest
 ): Result<Pick<MemberStep, 'member' | 'replaced'>> {
   const { groupInstanceId: instanceId, memberId } = request
   const holder = instanceId === null ? group.members.get(memberId) : group.ofInstance(instanceId)
@@ -104,13 +104,13 @@ function findJoining(
   }
   const { membersMax } = settings
   return group.members.size < membersMax
-    ? ok({ member: unknownMember(memberId === '' ? random.id() : memberId) })
+    ? ok({ member: blankMember(memberId === '' ? random.id() : memberId) })
     : refuse('GROUP_MAX_SIZE_REACHED', `group ${group.id} has group.max.size=${membersMax} members`)
 }
 
 function readSubscription(
   group: ConsumerGroup,
-  { protocolType, protocols }: JoinRequest
+  { protocolType, protocols }: ClassicJoinRequest
 ): Result<ConsumerSubscription> {
   const [first] = protocols
   const read = protocolType === CONSUMER && first !== undefined ? readConsumerSubscription(first.metadata) : undefined
@@ -122,7 +122,7 @@ function readSubscription(
 }
 
 /** Whether all classic members could go on without the others: they need one assignor that all of them know. */
-function sharesProtocol(group: ConsumerGroup, protocols: JoinRequest['protocols']): boolean {
+function sharesProtocol(group: ConsumerGroup, protocols: ClassicJoinRequest['protocols']): boolean {
   const others = [...group.members.values()].flatMap(({ metadata: { classicMemberMetadata: classic } }) =>
     classic === null ? [] : [{ protocols: classic.supportedProtocols }]
   )
@@ -130,7 +130,7 @@ function sharesProtocol(group: ConsumerGroup, protocols: JoinRequest['protocols'
 }
 
 function metadataOf(
-  { groupInstanceId, protocols, rebalanceTimeoutMs, sessionTimeoutMs }: JoinRequest,
+  { groupInstanceId, protocols, rebalanceTimeoutMs, sessionTimeoutMs }: ClassicJoinRequest,
   { rackId, topics }: ConsumerSubscription,
   client: GroupClient
 ): ConsumerMemberRecord {
@@ -152,9 +152,9 @@ function metadataOf(
 export function syncWithConsumerGroup(
   deps: ClassicRequestDependencies,
   group: ConsumerGroup,
-  request: SyncRequest,
+  request: ClassicSyncRequest,
   client: GroupClient
-): Result<SyncAnswer> {
+): Result<ClassicSyncResponse> {
   const found = findClassic(group, request)
   if (!found.ok) return found
   const member = found.value
@@ -163,10 +163,10 @@ export function syncWithConsumerGroup(
   if ((request.protocolType ?? CONSUMER) !== CONSUMER || (request.protocolName ?? protocol!.name) !== protocol!.name) {
     return refuse('INCONSISTENT_GROUP_PROTOCOL', `the member has joined with ${CONSUMER}/${protocol!.name}`)
   }
-  group.heard(member, client)
+  group.renewSession(member, client)
   const isRevoking = state === MemberState.unrevokedPartitions
-  if (group.epoch > memberEpoch && !isRevoking) return refuseWith(rebalancing(group, member))
-  if (!isRevoking) group.hasActed(member)
+  if (group.epoch > memberEpoch && !isRevoking) return refuseWith(requestRejoin(group, member))
+  if (!isRevoking) group.cancelRebalanceTimeout(member)
   const named = { assignedPartitions: toTopicNames(assignedPartitions, deps.image()), userData: null }
   const assignment = writeConsumerAssignment(named, versionOf(protocol!.metadata))
   return ok({ protocolType: CONSUMER, protocolName: protocol!.name, assignment })
@@ -180,10 +180,10 @@ export function heartbeatToConsumerGroup(
   const found = findClassic(group, request)
   if (!found.ok) return found.fault
   const member = found.value
-  group.heard(member, client)
+  group.renewSession(member, client)
   const { memberEpoch, state } = member.current
   const mustJoin = memberEpoch < group.epoch || state === MemberState.unrevokedPartitions || group.canComplete(member)
-  return mustJoin ? rebalancing(group, member) : undefined
+  return mustJoin ? requestRejoin(group, member) : undefined
 }
 
 function findLeaving(group: ConsumerGroup, { groupInstanceId, memberId }: LeavingMember): Result<ConsumerMember> {
@@ -192,24 +192,24 @@ function findLeaving(group: ConsumerGroup, { groupInstanceId, memberId }: Leavin
   return findMember(group, { instanceId: groupInstanceId, memberId: holder?.id ?? memberId })
 }
 
-export function leaveConsumerGroup(group: ConsumerGroup, leaving: readonly LeavingMember[]): LeftMember[] {
+export function leaveConsumerGroup(group: ConsumerGroup, leaving: readonly LeavingMember[]): MemberLeaveResult[] {
   // As in Kafka, each entry is checked before any member leaves, so a repeated one succeeds too.
   const found = leaving.map((one) => findLeaving(group, one))
   const members = new Set(found.flatMap((one) => (one.ok ? [one.value] : [])))
-  group.expel(
+  group.removeInBackground(
     [...members].map(({ id }) => id),
     'left'
   )
   const notWritten = fault('COORDINATOR_NOT_AVAILABLE', `nothing can be written for group ${group.id} now`, 'retry')
   return leaving.map(({ groupInstanceId, memberId }, index) => {
     const one = found[index]!
-    const refused = !one.ok ? one.fault : group.members.has(one.value.id) ? notWritten : undefined
-    return { memberId, groupInstanceId, fault: refused }
+    const error = !one.ok ? one.fault : group.members.has(one.value.id) ? notWritten : undefined
+    return { memberId, groupInstanceId, fault: error }
   })
 }
 
-function rebalancing(group: ConsumerGroup, member: ConsumerMember): Fault {
-  group.mustAct(member)
+function requestRejoin(group: ConsumerGroup, member: ConsumerMember): Fault {
+  group.scheduleRebalanceTimeout(member)
   return fault('REBALANCE_IN_PROGRESS', `group ${group.id} rebalances: join again`)
 }
 

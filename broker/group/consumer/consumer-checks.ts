@@ -27,9 +27,9 @@ export function checkHeartbeat(request: ConsumerHeartbeat, clientId: string): Fa
     'topic name': subscribedTopicNames ?? [],
     'regular expression': [request.subscribedTopicRegex]
   }
-  for (const [what, texts] of Object.entries(stored)) {
+  for (const [field, texts] of Object.entries(stored)) {
     const bytes = Buffer.byteLength(texts.find(isTooLong) ?? '')
-    if (bytes > 0) return invalid(`the ${what} has ${bytes} bytes, the limit is ${STRING_BYTES_MAX}`)
+    if (bytes > 0) return invalid(`the ${field} has ${bytes} bytes, the limit is ${STRING_BYTES_MAX}`)
   }
   if (instanceId?.trim() === '') return invalid('an empty instanceId: leave it out')
   if (rackId?.trim() === '') return invalid('an empty rackId: leave it out')

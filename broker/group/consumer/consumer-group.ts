@@ -10,7 +10,7 @@ import type { Timer } from '../../../src/ports.ts'
 import { checkPartitionExists } from '../../coordinator/partition-check.ts'
 import type { ShardContext, ShardWrite } from '../../coordinator/shard.ts'
 import { deliveryAfter, mustSendAssignment } from './assignment-delivery.ts'
-import { ConsumerMembers } from './consumer-members.ts'
+import { MemberLiveness } from './member-liveness.ts'
 import {
   ConsumerDraft,
   ConsumerState,
@@ -18,7 +18,7 @@ import {
   type ConsumerMember,
   type ConsumerRecord
 } from './consumer-state.ts'
-import { describeConsumerGroup, wantsSame } from './consumer-view.ts'
+import { describeConsumerGroup, hasSameSubscription } from './consumer-view.ts'
 import type { Group } from '../group.ts'
 import { PartitionOwners } from './partition-owners.ts'
 import { includedIn, samePartitions, union, type Partitions } from './partition-sets.ts'
@@ -34,7 +34,7 @@ import type {
   OffsetFetchRequest,
   RebalanceCause
 } from '../requests.ts'
-import type { GroupSettings } from '../group-settings.ts'
+import type { GroupCoordinatorSettings } from '../group-settings.ts'
 import { assignPartitions, subscribedTopics, subscriptionHash } from './target-assignment.ts'
 
 /**
@@ -51,7 +51,7 @@ const RECORD_OVERHEAD_BYTES = 20
 
 export interface ConsumerGroupDependencies {
   readonly context: ShardContext<GroupRecord>
-  readonly settings: GroupSettings
+  readonly settings: GroupCoordinatorSettings
   readonly permissions: RegexPermissions
   /** Only members of the classic protocol are left. */
   onOnlyClassic(group: ConsumerGroup): void
@@ -74,7 +74,7 @@ export interface MemberStep {
   readonly expressions: MatchingTopics
 }
 
-export interface StepResult {
+export interface MemberStepResult {
   /** Valid once `written` has resolved. */
   readonly current: CurrentAssignment
   /** Whether the member may not know `current.assignedPartitions`. */
@@ -89,28 +89,28 @@ export class ConsumerGroup implements Group {
   readonly #deps: ConsumerGroupDependencies
   readonly #state = new ConsumerState()
   readonly #owners = new PartitionOwners()
-  readonly #live: ConsumerMembers
+  readonly #liveness: MemberLiveness
   readonly #history: RebalanceHistory
   #emptySinceMs: number | undefined
   /** Set while a change of topics could not be written. */
-  #outdated: MatchingTopics | undefined
+  #unwrittenMatches: MatchingTopics | undefined
   /** When partitions were last assigned, monotonic. */
   #assignedMs = -Infinity
   /** Assigns them the next time. */
-  #assignment: Timer | undefined
+  #assignmentTimer: Timer | undefined
 
   constructor(deps: ConsumerGroupDependencies, id: string) {
     const { context, settings } = deps
     this.id = id
     this.#deps = deps
     this.#history = new RebalanceHistory(context)
-    this.#live = new ConsumerMembers({
+    this.#liveness = new MemberLiveness({
       timers: context.timers,
       settings,
-      onGone: (memberId, cause) => {
-        this.expel([memberId], cause)
+      onExpired: (memberId, cause) => {
+        this.removeInBackground([memberId], cause)
       },
-      hasNews: (memberId) => this.hasNews(memberId)
+      needsReconciliation: (memberId) => this.needsReconciliation(memberId)
     })
   }
 
@@ -125,7 +125,7 @@ export class ConsumerGroup implements Group {
 
   /** All records are replayed: members have a whole session to be heard of. */
   start(): void {
-    for (const member of this.#state.members.values()) this.#live.restore(member)
+    for (const member of this.#state.members.values()) this.#liveness.restore(member)
     // Nobody knows when the last one left. Its offsets are kept rather too long than too short.
     if (this.#state.members.size === 0) this.#emptySinceMs = this.#deps.context.clock.wallMs()
     else if (this.#state.epoch > this.#state.assignmentEpoch) this.#assignLater(0)
@@ -163,12 +163,12 @@ export class ConsumerGroup implements Group {
   // ---- members ----------------------------------------------------------------------------------------------
 
   /** Applies the member's request and runs one reconciliation step. The records in `before` are written first. */
-  advance(step: MemberStep, client: GroupClient, before: readonly GroupRecord[] = []): StepResult {
+  advance(step: MemberStep, client: GroupClient, before: readonly GroupRecord[] = []): MemberStepResult {
     const { member, owned, replaced } = step
     const draft = this.#draftAfter(step)
     const state = draft ?? this.#state
-    const next = this.#next(state, { ...member, target: state.members.get(member.id)!.target }, owned)
-    const delivery = this.#live.deliveryOf(member.id)
+    const next = this.#reconcile(state, { ...member, target: state.members.get(member.id)!.target }, owned)
+    const delivery = this.#liveness.deliveryOf(member.id)
     // A member that never learned of a partition would not acknowledge its revocation, so that has to wait.
     const isPostponed = delivery === 'sent' && owned === null && next.state === MemberState.unrevokedPartitions
     const current = isPostponed ? member.current : next
@@ -177,13 +177,16 @@ export class ConsumerGroup implements Group {
     const bumpsEpoch = state.epoch > this.#state.epoch
     const { isAppended, replication } = this.#write(records)
     if (isAppended && bumpsEpoch) this.#beginRebalance(causeOf(step), member.id)
-    if (isAppended && replaced !== undefined && replaced.id !== member.id) this.#live.end(replaced.id)
+    if (isAppended && replaced !== undefined && replaced.id !== member.id) this.#liveness.remove(replaced.id)
     const after = this.#state.members.get(member.id)
     if (after !== undefined) {
-      this.#live.heard(after, client)
-      this.#live.setDelivery(after, deliveryAfter(delivery, { before: member.current, after: after.current, owned }))
-      if (current !== member.current) this.#live.hasActed(after.id)
-      if (next.state === MemberState.unrevokedPartitions) this.#live.mustAct(after)
+      this.#liveness.renewSession(after, client)
+      this.#liveness.setDelivery(
+        after,
+        deliveryAfter(delivery, { before: member.current, after: after.current, owned })
+      )
+      if (current !== member.current) this.#liveness.cancelRebalanceTimeout(after.id)
+      if (next.state === MemberState.unrevokedPartitions) this.#liveness.scheduleRebalanceTimeout(after)
     }
     const mustSend = mustSendAssignment(delivery, { before: member.current, after: current, owned })
     return { current, mustSend, written: replication }
@@ -195,18 +198,23 @@ export class ConsumerGroup implements Group {
     const group = this.id
     const isNew = replaced === undefined && !this.#state.members.has(memberId)
     const isSame = metadata === member.metadata && replaced === undefined && !isNew
-    if (isSame && this.#outdated === undefined) return undefined
+    if (isSame && this.#unwrittenMatches === undefined) return undefined
     const draft = new ConsumerDraft(this.#state)
     if (replaced !== undefined) {
       for (const record of memberTombstones(group, replaced.id)) draft.add(record)
       draft.add({ kind: 'targetAssignment', group, memberId, value: { topicPartitions: member.target } })
     }
     if (!isSame) draft.add({ kind: 'member', group, memberId, value: metadata })
-    if (isNew || this.#outdated !== undefined || !wantsSame(metadata, member.metadata)) this.#assign(draft, expressions)
+    if (isNew || this.#unwrittenMatches !== undefined || !hasSameSubscription(metadata, member.metadata))
+      this.#assign(draft, expressions)
     return draft
   }
 
-  #next(state: ConsumerState, { current, id, target }: ConsumerMember, owned: Partitions | null): CurrentAssignment {
+  #reconcile(
+    state: ConsumerState,
+    { current, id, target }: ConsumerMember,
+    owned: Partitions | null
+  ): CurrentAssignment {
     return reconcile({
       current,
       target,
@@ -217,7 +225,7 @@ export class ConsumerGroup implements Group {
   }
 
   /** A static member goes, and keeps its partitions until it is back or its session ends. */
-  leaveForNow({ current, id }: ConsumerMember, memberEpoch: number): Promise<Result<undefined>> {
+  leaveTemporarily({ current, id }: ConsumerMember, memberEpoch: number): Promise<Result<undefined>> {
     return this.#write([
       this.#currentRecord(id, {
         ...current,
@@ -236,7 +244,7 @@ export class ConsumerGroup implements Group {
   }
 
   /** As `remove`, for callers that do not wait for the writes. */
-  expel(memberIds: readonly string[], cause: RebalanceCause): void {
+  removeInBackground(memberIds: readonly string[], cause: RebalanceCause): void {
     let hasRemoved = false
     const idLengthMax = memberIds.reduce((max, { length }) => Math.max(max, length), 0)
     const perWrite = Math.ceil(REMOVAL_CHARACTERS_MAX / (this.id.length + idLengthMax + RECORD_OVERHEAD_BYTES))
@@ -254,7 +262,7 @@ export class ConsumerGroup implements Group {
     this.#assign(draft, NO_EXPRESSIONS)
     const write = this.#write(draft.records)
     if (!write.isAppended) return write
-    for (const memberId of memberIds) this.#live.end(memberId)
+    for (const memberId of memberIds) this.#liveness.remove(memberId)
     if (this.#state.members.size === 0) this.#emptySinceMs = this.#deps.context.clock.wallMs()
     this.#beginRebalance(cause, memberIds[0]!)
     return write
@@ -267,41 +275,41 @@ export class ConsumerGroup implements Group {
   }
 
   /** Whether the next request of the member would lead it a step on. */
-  hasNews(memberId: string): boolean {
+  needsReconciliation(memberId: string): boolean {
     const member = this.#state.members.get(memberId)
-    return member === undefined || this.#next(this.#state, member, null) !== member.current
+    return member === undefined || this.#reconcile(this.#state, member, null) !== member.current
   }
 
   /** Calls `onChange` whenever that becomes so. */
   watch(memberId: string, onChange: () => void): () => void {
-    return this.#live.watch(memberId, onChange)
+    return this.#liveness.watch(memberId, onChange)
   }
 
   /** Whether the member waits for partitions, and all of them are free now. */
   canComplete(member: ConsumerMember): boolean {
-    const next = this.#next(this.#state, member, null)
+    const next = this.#reconcile(this.#state, member, null)
     return next !== member.current && next.state === MemberState.stable
   }
 
   isDisconnected({ id }: ConsumerMember): boolean {
-    return this.#live.isDisconnected(id)
+    return this.#liveness.isDisconnected(id)
   }
   /** The member is alive. */
-  heard(member: ConsumerMember, client: GroupClient): void {
-    this.#live.heard(member, client)
+  renewSession(member: ConsumerMember, client: GroupClient): void {
+    this.#liveness.renewSession(member, client)
   }
   /** The member has to do its part within its rebalance time-out, or is removed. */
-  mustAct(member: ConsumerMember): void {
-    this.#live.mustAct(member)
+  scheduleRebalanceTimeout(member: ConsumerMember): void {
+    this.#liveness.scheduleRebalanceTimeout(member)
   }
-  hasActed({ id }: ConsumerMember): void {
-    this.#live.hasActed(id)
+  cancelRebalanceTimeout({ id }: ConsumerMember): void {
+    this.#liveness.cancelRebalanceTimeout(id)
   }
 
   // ---- assignment -------------------------------------------------------------------------------------------
 
   /** A topic was created, deleted or has grown, or the ACLs have changed. It may not concern this group. */
-  topicsChanged(expressions: MatchingTopics): void {
+  onTopicsChanged(expressions: MatchingTopics): void {
     if (this.#state.members.size === 0) return
     const draft = new ConsumerDraft(this.#state)
     this.#matchTopics(draft, expressions)
@@ -311,14 +319,14 @@ export class ConsumerGroup implements Group {
       return
     }
     this.#assign(draft, expressions)
-    this.#outdated = expressions
+    this.#unwrittenMatches = expressions
     this.#deps.context.spawn(this.#write(draft.records).replication)
     if (this.#state.epoch === draft.epoch) this.#beginRebalance('topics changed', '')
   }
 
   /** Raises the epoch, and gives each member a new target: at once, or soon when there are many members. */
   #assign(draft: ConsumerDraft, expressions: MatchingTopics): void {
-    this.#matchTopics(draft, new Map([...(this.#outdated ?? []), ...expressions]))
+    this.#matchTopics(draft, new Map([...(this.#unwrittenMatches ?? []), ...expressions]))
     const waitMs = this.#assignedMs + draft.members.size * WAIT_PER_MEMBER_MS - this.#deps.context.clock.monotonicMs()
     if (waitMs < WAIT_MIN_MS) return this.#assignNow(draft)
     this.#assignLater(waitMs)
@@ -329,8 +337,8 @@ export class ConsumerGroup implements Group {
   }
 
   #assignLater(waitMs: number): void {
-    this.#assignment ??= this.#deps.context.timers.after(waitMs, () => {
-      this.#assignment = undefined
+    this.#assignmentTimer ??= this.#deps.context.timers.after(waitMs, () => {
+      this.#assignmentTimer = undefined
       if (this.#state.epoch === this.#state.assignmentEpoch) return
       const draft = new ConsumerDraft(this.#state)
       this.#assignNow(draft)
@@ -384,12 +392,12 @@ export class ConsumerGroup implements Group {
     const { assignmentEpoch } = this.#state
     const write = context.write(records)
     if (this.#state.assignmentEpoch > assignmentEpoch) {
-      this.#outdated = undefined
+      this.#unwrittenMatches = undefined
       this.#assignedMs = context.clock.monotonicMs()
     }
     if (this.#state.members.size > 0) this.#emptySinceMs = undefined
     this.#endRebalance()
-    this.#live.notify()
+    this.#liveness.notify()
     return write
   }
 
@@ -472,8 +480,8 @@ export class ConsumerGroup implements Group {
   }
 
   stop(): void {
-    if (this.#assignment !== undefined) this.#deps.context.timers.cancel(this.#assignment)
-    this.#live.stop()
+    if (this.#assignmentTimer !== undefined) this.#deps.context.timers.cancel(this.#assignmentTimer)
+    this.#liveness.stop()
   }
 }
 

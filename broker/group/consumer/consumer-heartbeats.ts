@@ -5,18 +5,18 @@ import type { Principal } from '../../../src/base/principal.ts'
 import type { Random } from '../../../src/ports.ts'
 import { JOIN_EPOCH, STATIC_LEAVE_EPOCH, checkEpoch } from './consumer-checks.ts'
 import type { ConsumerGroup, MatchingTopics, MemberStep } from './consumer-group.ts'
-import { unknownMember, type ConsumerMember } from './consumer-state.ts'
+import { blankMember, type ConsumerMember } from './consumer-state.ts'
 import { metadataAfter } from './consumer-view.ts'
 import { UNASSIGNED } from './reconciliation.ts'
 import type { GroupRecord } from '../group-records.ts'
-import type { ConsumerHeartbeat, ConsumerHeartbeatAnswer, GroupClient } from '../requests.ts'
-import type { GroupSettings } from '../group-settings.ts'
+import type { ConsumerHeartbeat, ConsumerHeartbeatResponse, GroupClient } from '../requests.ts'
+import type { GroupCoordinatorSettings } from '../group-settings.ts'
 
 const HEARTBEATS_PER_SESSION_MIN = 3
 
 export interface HeartbeatDependencies {
   readonly random: Random
-  readonly settings: GroupSettings
+  readonly settings: GroupCoordinatorSettings
   /** The topics of the expression to which the member subscribes. */
   readonly expressions: MatchingTopics
   /** Whose ACLs limit that subscription; undefined when ACLs are not enforced. */
@@ -30,9 +30,10 @@ export async function heartbeat(
   request: ConsumerHeartbeat,
   client: GroupClient,
   before: readonly GroupRecord[] = []
-): Promise<Result<ConsumerHeartbeatAnswer>> {
+): Promise<Result<ConsumerHeartbeatResponse>> {
   if (request.memberEpoch < JOIN_EPOCH) return leave(group, request)
-  const found = request.memberEpoch === JOIN_EPOCH ? joining(deps, group, request) : staying(group, request)
+  const found =
+    request.memberEpoch === JOIN_EPOCH ? findJoiningMember(deps, group, request) : findExistingMember(group, request)
   if (!found.ok) return found
   const { member } = found.value
   const { current, mustSend, written } = group.advance(
@@ -60,20 +61,27 @@ export async function heartbeat(
  * The configured interval, unless sessions would expire between heartbeats. librdkafka also uses it as the timeout of
  * its heartbeats, so it is never shortened just to speed up rebalances.
  */
-function heartbeatIntervalMs({ consumerHeartbeatIntervalMs, consumerSessionTimeoutMs }: GroupSettings): number {
+function heartbeatIntervalMs({
+  consumerHeartbeatIntervalMs,
+  consumerSessionTimeoutMs
+}: GroupCoordinatorSettings): number {
   return Math.min(consumerHeartbeatIntervalMs, Math.floor(consumerSessionTimeoutMs / HEARTBEATS_PER_SESSION_MIN))
 }
 
-type Found = Result<Pick<MemberStep, 'member' | 'replaced'>>
+type MemberLookup = Result<Pick<MemberStep, 'member' | 'replaced'>>
 
 /** A new member, one that joins anew, or one that takes the place of a static member that has left. */
-function joining({ random, settings }: HeartbeatDependencies, group: ConsumerGroup, request: ConsumerHeartbeat): Found {
+function findJoiningMember(
+  { random, settings }: HeartbeatDependencies,
+  group: ConsumerGroup,
+  request: ConsumerHeartbeat
+): MemberLookup {
   const { instanceId } = request
   const memberId = request.memberId === '' ? random.id() : request.memberId
   const holder = instanceId === null ? group.members.get(memberId) : group.ofInstance(instanceId)
   if (holder === undefined) {
     const { membersMax } = settings
-    if (group.members.size < membersMax) return ok({ member: unknownMember(memberId) })
+    if (group.members.size < membersMax) return ok({ member: blankMember(memberId) })
     return refuse('GROUP_MAX_SIZE_REACHED', `group ${group.id} has group.max.size=${membersMax} members`)
   }
   const hasLeft = holder.current.memberEpoch === STATIC_LEAVE_EPOCH
@@ -91,11 +99,11 @@ function joining({ random, settings }: HeartbeatDependencies, group: ConsumerGro
   return ok({ member: { ...holder, id: memberId, current: UNASSIGNED }, replaced: holder })
 }
 
-function staying(group: ConsumerGroup, request: ConsumerHeartbeat): Found {
+function findExistingMember(group: ConsumerGroup, request: ConsumerHeartbeat): MemberLookup {
   const found = findMember(group, request)
   if (!found.ok) return found
-  const wrong = checkEpoch(found.value, request)
-  return wrong === undefined ? ok({ member: found.value }) : refuseWith(wrong)
+  const error = checkEpoch(found.value, request)
+  return error === undefined ? ok({ member: found.value }) : refuseWith(error)
 }
 
 /** A client sends all fields when it joins, and after an error. */
@@ -107,12 +115,12 @@ function isFullRequest(request: ConsumerHeartbeat): boolean {
   )
 }
 
-async function leave(group: ConsumerGroup, request: ConsumerHeartbeat): Promise<Result<ConsumerHeartbeatAnswer>> {
+async function leave(group: ConsumerGroup, request: ConsumerHeartbeat): Promise<Result<ConsumerHeartbeatResponse>> {
   const { memberEpoch, memberId } = request
   const found = findMember(group, request)
   if (!found.ok) return found
   const written = await (memberEpoch === STATIC_LEAVE_EPOCH
-    ? group.leaveForNow(found.value, memberEpoch)
+    ? group.leaveTemporarily(found.value, memberEpoch)
     : group.remove(memberId, request.leaveCause ?? 'left'))
   return written.ok ? ok({ memberId, memberEpoch, heartbeatIntervalMs: 0, assignment: null }) : written
 }
@@ -124,15 +132,15 @@ export function findMember(
 ): Result<ConsumerMember> {
   const known = group.members.get(memberId)
   const holder = instanceId === null || known?.metadata.instanceId === instanceId ? known : group.ofInstance(instanceId)
-  const wrong =
+  const error =
     holder === undefined
-      ? unknown(group, memberId)
+      ? unknownMemberFault(group, memberId)
       : holder.id === memberId
         ? undefined
         : fault('FENCED_INSTANCE_ID', `${instanceId} is ${holder.id} now, not ${memberId.slice(0, 100)}`)
-  return wrong === undefined ? ok(holder!) : refuseWith(wrong)
+  return error === undefined ? ok(holder!) : refuseWith(error)
 }
 
-function unknown(group: ConsumerGroup, memberId: string): Fault {
+function unknownMemberFault(group: ConsumerGroup, memberId: string): Fault {
   return fault('UNKNOWN_MEMBER_ID', `no member ${memberId.slice(0, 100)} in group ${group.id}`, 'join again')
 }

@@ -39,7 +39,7 @@ const UNKNOWN_METADATA: ConsumerMemberRecord = {
   classicMemberMetadata: null
 }
 
-export function unknownMember(id: string): ConsumerMember {
+export function blankMember(id: string): ConsumerMember {
   return { id, metadata: UNKNOWN_METADATA, current: UNASSIGNED, target: [], held: [] }
 }
 
@@ -95,7 +95,7 @@ export class ConsumerState {
       return
     }
     if (known === undefined && record.value === null) return
-    const member = known ?? unknownMember(memberId)
+    const member = known ?? blankMember(memberId)
     this.members.set(memberId, { ...member, ...changeOf(record, member) })
   }
 

@@ -12,7 +12,7 @@ import type {
   GroupDescription,
   GroupState,
   MemberDescription,
-  Rebalance
+  RebalanceSummary
 } from '../requests.ts'
 import { chosenAssignor } from './target-assignment.ts'
 
@@ -40,7 +40,7 @@ export function metadataAfter(
     classicMemberMetadata: null
   }
   const isSame =
-    wantsSame(before, after) &&
+    hasSameSubscription(before, after) &&
     after.instanceId === before.instanceId &&
     after.rackId === before.rackId &&
     after.clientId === before.clientId &&
@@ -56,7 +56,7 @@ function sortedDistinct(names: readonly string[]): string[] {
 }
 
 /** Whether both lead to the same assignment. */
-export function wantsSame(one: ConsumerMemberRecord, other: ConsumerMemberRecord): boolean {
+export function hasSameSubscription(one: ConsumerMemberRecord, other: ConsumerMemberRecord): boolean {
   const names = other.subscribedTopicNames
   return (
     one.subscribedTopicRegex === other.subscribedTopicRegex &&
@@ -71,7 +71,7 @@ export function describeConsumerGroup(
   { id, state }: { readonly id: string; readonly state: GroupState },
   of: ConsumerState,
   image: MetadataImage,
-  rebalances: readonly Rebalance[]
+  rebalances: readonly RebalanceSummary[]
 ): GroupDescription {
   return {
     groupId: id,

@@ -13,7 +13,7 @@ import {
 } from './partition-sets.ts'
 import { MemberState, type CurrentAssignment } from '../group-records.ts'
 
-export interface Reconciliation {
+export interface ReconciliationInput {
   readonly current: CurrentAssignment
   readonly target: Partitions
   /** The epoch of `target`. */
@@ -38,25 +38,25 @@ export function isReconciled({ memberEpoch, state }: CurrentAssignment, assignme
 }
 
 /** The next step, or `current` itself when the member has to wait or has arrived. */
-export function reconcile({ current, target, assignmentEpoch, owned, isFree }: Reconciliation): CurrentAssignment {
+export function reconcile({ current, target, assignmentEpoch, owned, isFree }: ReconciliationInput): CurrentAssignment {
   if (isReconciled(current, assignmentEpoch)) return current
-  const hasGivenUp = (revoked: Partitions) =>
+  const hasReleased = (revoked: Partitions) =>
     revoked.length === 0 || (owned !== null && intersection(owned, revoked).length === 0)
-  if (current.state === MemberState.unrevokedPartitions && !hasGivenUp(current.partitionsPendingRevocation)) {
+  if (current.state === MemberState.unrevokedPartitions && !hasReleased(current.partitionsPendingRevocation)) {
     return current
   }
   const kept = intersection(current.assignedPartitions, target)
   const revoked = difference(current.assignedPartitions, kept)
-  if (!hasGivenUp(revoked)) {
-    return changed(current, current.memberEpoch, MemberState.unrevokedPartitions, kept, revoked)
+  if (!hasReleased(revoked)) {
+    return nextAssignment(current, current.memberEpoch, MemberState.unrevokedPartitions, kept, revoked)
   }
   const missing = difference(target, kept)
   const free = filterPartitions(missing, isFree)
   const state = countOf(free) === countOf(missing) ? MemberState.stable : MemberState.unreleasedPartitions
-  return changed(current, assignmentEpoch, state, union(kept, free), [])
+  return nextAssignment(current, assignmentEpoch, state, union(kept, free), [])
 }
 
-function changed(
+function nextAssignment(
   current: CurrentAssignment,
   memberEpoch: number,
   state: number,

@@ -31,21 +31,21 @@ export class RegexPermissions {
    * next heartbeat, before it is sent another assignment.
    */
   topicsOf({ expressions }: ConsumerState, member: ConsumerMemberRecord): readonly string[] {
-    const { regexSubscriber: who, subscribedTopicRegex: regex } = member
+    const { regexSubscriber: principal, subscribedTopicRegex: regex } = member
     const matching = (regex === null ? undefined : expressions.get(regex)?.topics) ?? NO_TOPICS
-    if (who === undefined || matching.length === 0) return matching
+    if (principal === undefined || matching.length === 0) return matching
     const { acls } = this.#image()
     if (acls !== this.#acls) this.#permitted = new WeakMap()
     this.#acls = acls
     let bySubscriber = this.#permitted.get(matching)
     if (bySubscriber === undefined) this.#permitted.set(matching, (bySubscriber = new Map<string, readonly string[]>()))
     return getOrCreate(bySubscriber, subscriberKey(member), () =>
-      matching.filter((topic) => this.#access.isAuthorized(who, 'describeTopic', topic))
+      matching.filter((topic) => this.#access.isAuthorized(principal, 'describeTopic', topic))
     )
   }
 }
 
 /** Equal for members to whose regex subscriptions the same ACLs apply. */
-export function subscriberKey({ regexSubscriber: who }: ConsumerMemberRecord): string {
-  return who === undefined ? '' : JSON.stringify([who.type, who.name, who.host])
+export function subscriberKey({ regexSubscriber: principal }: ConsumerMemberRecord): string {
+  return principal === undefined ? '' : JSON.stringify([principal.type, principal.name, principal.host])
 }

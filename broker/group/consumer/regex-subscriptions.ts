@@ -16,9 +16,9 @@ export interface TopicPattern {
 /** Taken in one turn. */
 const SLICE_STEPS = 20_000
 /** Compiled patterns that are kept. */
-const KEPT_MAX = 1_000
+const CACHED_PATTERNS_MAX = 1_000
 
-interface Expression {
+interface CachedExpression {
   readonly pattern: TopicPattern
   /** The topics of the cluster when they were last matched. */
   known: MetadataImage['topicIdByName']
@@ -29,7 +29,7 @@ export class TopicExpressions {
   readonly #timers: Timers
   readonly #image: () => MetadataImage
   readonly #compile: (text: string) => Result<TopicPattern>
-  readonly #expressions = new Map<string, Expression>()
+  readonly #expressions = new Map<string, CachedExpression>()
   /** Goes on with what is being matched. */
   readonly #paused = new Set<() => void>()
   #isClosed = false
@@ -58,19 +58,19 @@ export class TopicExpressions {
     for (const resume of this.#paused) resume()
   }
 
-  #find(text: string): Result<Expression> {
+  #find(text: string): Result<CachedExpression> {
     const known = this.#expressions.get(text)
     if (known !== undefined) return ok(known)
     const compiled = this.#compile(text)
     if (!compiled.ok) return compiled
     const expression = { pattern: compiled.value, known: new Map<string, string>(), matching: new Set<string>() }
-    if (this.#expressions.size >= KEPT_MAX) this.#expressions.delete(this.#expressions.keys().next().value!)
+    if (this.#expressions.size >= CACHED_PATTERNS_MAX) this.#expressions.delete(this.#expressions.keys().next().value!)
     this.#expressions.set(text, expression)
     return ok(expression)
   }
 
   /** Looks only at topics that are new since the last time. */
-  async #match(expression: Expression): Promise<void> {
+  async #match(expression: CachedExpression): Promise<void> {
     const { known, matching, pattern } = expression
     const names = this.#image().topicIdByName
     const found = new Set<string>()
@@ -80,14 +80,14 @@ export class TopicExpressions {
       if (!known.has(name)) steps += pattern.steps
       if (steps < SLICE_STEPS) continue
       steps = 0
-      await this.#turn()
+      await this.#yieldToEventLoop()
       if (this.#isClosed) return
     }
     expression.known = names
     expression.matching = found
   }
 
-  async #turn(): Promise<void> {
+  async #yieldToEventLoop(): Promise<void> {
     await new Promise<void>((resolve) => {
       const resume = () => {
         this.#paused.delete(resume)

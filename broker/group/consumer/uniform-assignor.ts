@@ -5,7 +5,7 @@
 import { Heap } from '../../../src/base/heap.ts'
 import { getOrCreate } from '../../../src/base/maps.ts'
 import { StringMap } from '../../../src/base/string-map.ts'
-import { subscriptionsOf, type Assignor, type AssignorMember, type Subscription } from './assignor.ts'
+import { subscriptionsOf, type Assignor, type AssignorMember, type SharedSubscription } from './assignor.ts'
 
 /** The partitions of one member. */
 interface Share {
@@ -17,7 +17,7 @@ interface Share {
 }
 
 /** A share in a heap, with its size at the time when it was pushed. */
-interface Load {
+interface ShareLoad {
   readonly share: Share
   readonly size: number
 }
@@ -25,7 +25,7 @@ interface Load {
 /** Skipping a subscription in a heap costs about as much as collecting this many for a new heap. */
 const SKIP_COST = 8
 
-type SubscriptionsByTopic = ReadonlyMap<string, readonly Subscription[]>
+type SubscriptionsByTopic = ReadonlyMap<string, readonly SharedSubscription[]>
 
 export const assignUniformly: Assignor = (members, partitionsOf) => {
   const { ofMember, ofTopic } = subscriptionsOf(members)
@@ -53,7 +53,7 @@ export const assignUniformly: Assignor = (members, partitionsOf) => {
 
 function keepPrevious(
   { previous }: AssignorMember,
-  { topicIds }: Subscription,
+  { topicIds }: SharedSubscription,
   share: Share,
   unassigned: ReadonlyMap<string, Set<number>>
 ): void {
@@ -94,7 +94,7 @@ function assignRemaining(
  */
 function balance(
   shares: readonly Share[],
-  subscriptions: readonly Subscription[],
+  subscriptions: readonly SharedSubscription[],
   ofTopic: SubscriptionsByTopic
 ): boolean {
   const smallest = shares.reduce((min, { size }) => Math.min(min, size), Infinity)
@@ -119,18 +119,18 @@ function balance(
 /** Finds the least loaded member of each subscription. It does not notice that a share has shrunk. */
 class Receivers {
   readonly #shares: readonly Share[]
-  readonly #heaps = new Map<Subscription, Heap<Load>>()
+  readonly #heaps = new Map<SharedSubscription, Heap<ShareLoad>>()
 
   constructor(shares: readonly Share[]) {
     this.#shares = shares
   }
 
-  leastLoaded(subscription: Subscription): Load {
+  leastLoaded(subscription: SharedSubscription): ShareLoad {
     return this.#heapOf(subscription).top!
   }
 
   /** Adds the partition to the least loaded member of `subscription`, and returns that member's share. */
-  give(subscription: Subscription, topicId: string, partition: number): Share {
+  give(subscription: SharedSubscription, topicId: string, partition: number): Share {
     const heap = this.#heapOf(subscription)
     const { share } = heap.pop()!
     add(share, topicId, partition)
@@ -138,7 +138,7 @@ class Receivers {
     return share
   }
 
-  #heapOf(subscription: Subscription): Heap<Load> {
+  #heapOf(subscription: SharedSubscription): Heap<ShareLoad> {
     return getOrCreate(
       this.#heaps,
       subscription,
@@ -151,17 +151,17 @@ class Receivers {
   }
 }
 
-interface Candidate {
-  readonly subscription: Subscription
-  readonly load: Load
+interface ReceiverCandidate {
+  readonly subscription: SharedSubscription
+  readonly load: ShareLoad
 }
 
 /** Some of the subscriptions, ordered by their least loaded members. */
 class Candidates {
   readonly #receivers: Receivers
-  readonly #heap: Heap<Candidate>
+  readonly #heap: Heap<ReceiverCandidate>
 
-  constructor(subscriptions: readonly Subscription[], receivers: Receivers) {
+  constructor(subscriptions: readonly SharedSubscription[], receivers: Receivers) {
     this.#receivers = receivers
     this.#heap = new Heap(
       subscriptions.map((one) => this.#candidateOf(one)),
@@ -170,7 +170,7 @@ class Candidates {
   }
 
   /** Loads only grow, so an outdated entry needs an update only once it is on top. */
-  best(): Candidate | undefined {
+  best(): ReceiverCandidate | undefined {
     for (let { top } = this.#heap; top !== undefined; { top } = this.#heap) {
       if (top.load === this.#receivers.leastLoaded(top.subscription)) return top
       this.#heap.pop()
@@ -179,14 +179,14 @@ class Candidates {
     return undefined
   }
 
-  add(subscription: Subscription): void {
+  add(subscription: SharedSubscription): void {
     this.#heap.push(this.#candidateOf(subscription))
   }
   removeBest(): void {
     this.#heap.pop()
   }
 
-  #candidateOf(subscription: Subscription): Candidate {
+  #candidateOf(subscription: SharedSubscription): ReceiverCandidate {
     return { subscription, load: this.#receivers.leastLoaded(subscription) }
   }
 }
@@ -214,7 +214,7 @@ class Donor {
   /** The subscriptions that may still include one of the share's topics. */
   #takers: Candidates | undefined
   #skipsLeft = 0
-  readonly #topicsByTaker = new Map<Subscription, Heap<HeldTopic>>()
+  readonly #topicsByTaker = new Map<SharedSubscription, Heap<HeldTopic>>()
 
   constructor(share: Share, ofTopic: SubscriptionsByTopic, receivers: Receivers, everyone: Candidates) {
     this.#share = share
@@ -229,7 +229,7 @@ class Donor {
 
   /** Moves one partition if that improves the balance, and returns the share that got it. */
   moveOne(): Share | undefined {
-    const skipped: Subscription[] = []
+    const skipped: SharedSubscription[] = []
     const taker = this.#findTaker(skipped)
     for (const subscription of skipped) this.#everyone.add(subscription)
     if (taker === undefined) return undefined
@@ -239,7 +239,7 @@ class Donor {
   }
 
   /** Adds the subscriptions that it removes from the shared heap to `skipped`. */
-  #findTaker(skipped: Subscription[]): Subscription | undefined {
+  #findTaker(skipped: SharedSubscription[]): SharedSubscription | undefined {
     for (;;) {
       const candidates = this.#skipsLeft > 0 ? this.#everyone : (this.#takers ??= this.#collectTakers())
       const best = candidates.best()
@@ -252,7 +252,7 @@ class Donor {
   }
 
   #collectTakers(): Candidates {
-    const takers = new Set<Subscription>()
+    const takers = new Set<SharedSubscription>()
     for (const topicId of this.#share.topics.keys()) {
       for (const subscription of this.#ofTopic.get(topicId)!) takers.add(subscription)
     }
@@ -260,7 +260,7 @@ class Donor {
   }
 
   /** Giving from the topic of which it has most leaves every member with some partitions of each topic. */
-  #largestTopicFor(taker: Subscription): HeldTopic | undefined {
+  #largestTopicFor(taker: SharedSubscription): HeldTopic | undefined {
     const topics = getOrCreate(
       this.#topicsByTaker,
       taker,
@@ -274,7 +274,7 @@ class Donor {
   }
 
   /** Iterates over the smaller of the two sets of topics. */
-  #commonTopics({ topicIds }: Subscription): HeldTopic[] {
+  #commonTopics({ topicIds }: SharedSubscription): HeldTopic[] {
     const held = this.#share.topics
     const common: HeldTopic[] = []
     for (const topicId of topicIds.size < held.size ? topicIds : held.keys()) {
@@ -290,10 +290,10 @@ function add(share: Share, topicId: string, partition: number): void {
   share.size++
 }
 
-function loadOf(share: Share): Load {
+function loadOf(share: Share): ShareLoad {
   return { share, size: share.size }
 }
-function compareLoads(a: Load, b: Load): number {
+function compareLoads(a: ShareLoad, b: ShareLoad): number {
   return a.size - b.size || a.share.index - b.share.index
 }
 function ascending(a: number, b: number): number {

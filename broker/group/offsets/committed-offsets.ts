@@ -13,7 +13,7 @@ export interface StoredOffset {
 
 type ByPartition = Map<number, CommittedOffset>
 
-export class Offsets {
+export class CommittedOffsets {
   /** By group, topic and partition. */
   readonly #groups = new StringMap<Map<string, ByPartition>>()
 

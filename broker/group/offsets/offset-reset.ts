@@ -70,7 +70,7 @@ export async function resetOffsets(
   // A group may begin with a reset: then its first members start there.
   const members = found.ok ? found.value.members : []
   if (execute && members.length > 0) {
-    const error = nonEmpty(groupId, members)
+    const error = nonEmptyGroupError(groupId, members)
     deps.access.audit(principal, {
       method: 'ResetOffsets',
       resource: `GROUP:${groupId}`,
@@ -82,19 +82,19 @@ export async function resetOffsets(
   const committed = valueOf(await deps.groups.fetchOffsets({ groupId, ...NOT_A_MEMBER, partitions: null }, principal))
   const image = deps.image()
   const { access } = deps
-  const places = selected(request, committed, (topic) =>
+  const selection = selectPartitions(request, committed, (topic) =>
     access.isAuthorized(principal, 'describeTopic', topic) ? (topicByName(image, topic)?.partitions.length ?? 0) : 0
   )
-  const planned = await runAuthorized(places, {
+  const planned = await runAuthorized(selection, {
     authorize: ({ topic }) => access.authorize(principal, 'describeTopic', topic),
-    denied: (place, why): PartitionReset => ({ ...place, fault: why, newOffset: -1 }),
-    run: (allowed) => plan(allowed, request, listOffsets)
+    denied: (selectedPartition, reason): PartitionReset => ({ ...selectedPartition, fault: reason, newOffset: -1 }),
+    run: (allowed) => planReset(allowed, request, listOffsets)
   })
-  const partitions = execute ? await carryOut(deps, { groupId, image }, planned, principal) : planned
+  const partitions = execute ? await applyReset(deps, { groupId, image }, planned, principal) : planned
   return { partitions, members }
 }
 
-function nonEmpty(groupId: string, members: readonly MemberDescription[]): WeirError {
+function nonEmptyGroupError(groupId: string, members: readonly MemberDescription[]): WeirError {
   const names = members
     .slice(0, NAMED_MAX)
     .map(({ clientHost, clientId, memberId }) => `${clientId === '' ? memberId : clientId} at ${clientHost}`)
@@ -107,7 +107,7 @@ function nonEmpty(groupId: string, members: readonly MemberDescription[]): WeirE
   )
 }
 
-function selected(
+function selectPartitions(
   { partitions }: OffsetResetRequest,
   committed: readonly FetchedOffset[],
   partitionCount: (topic: string) => number
@@ -123,30 +123,38 @@ function selected(
   })
 }
 
-async function plan(
-  places: readonly SelectedPartition[],
+async function planReset(
+  selection: readonly SelectedPartition[],
   request: OffsetResetRequest,
   listOffsets: ListOffsets
 ): Promise<readonly PartitionReset[]> {
   const { timestamp } = request
   const [starts, ends, found] = await Promise.all([
-    listOffsets(places, START),
-    listOffsets(places, END),
-    typeof timestamp === 'number' && timestamp >= 0 ? listOffsets(places, timestamp) : undefined
+    listOffsets(selection, START),
+    listOffsets(selection, END),
+    typeof timestamp === 'number' && timestamp >= 0 ? listOffsets(selection, timestamp) : undefined
   ])
-  return places.map((place, index) => {
+  return selection.map((selectedPartition, index) => {
     const start = starts[index]!
     const end = ends[index]!
     const at = found === undefined ? -1 : found[index]!
-    const refused = [start, end, at].find((one) => typeof one === 'object')
-    if (refused !== undefined) return { ...place, fault: refused, newOffset: -1 }
-    const wanted = target(request, place, { start: start as number, end: end as number, found: at as number })
-    if (typeof wanted === 'object') return { ...place, fault: wanted, newOffset: -1 }
-    return { ...place, fault: undefined, newOffset: Math.min(Math.max(wanted, start as number), end as number) }
+    const error = [start, end, at].find((one) => typeof one === 'object')
+    if (error !== undefined) return { ...selectedPartition, fault: error, newOffset: -1 }
+    const requested = targetOffset(request, selectedPartition, {
+      start: start as number,
+      end: end as number,
+      found: at as number
+    })
+    if (typeof requested === 'object') return { ...selectedPartition, fault: requested, newOffset: -1 }
+    return {
+      ...selectedPartition,
+      fault: undefined,
+      newOffset: Math.min(Math.max(requested, start as number), end as number)
+    }
   })
 }
 
-function target(
+function targetOffset(
   { offset, shift, timestamp }: OffsetResetRequest,
   { oldOffset, partition, topic }: SelectedPartition,
   { end, found, start }: { readonly start: number; readonly end: number; readonly found: number }
@@ -164,7 +172,7 @@ function target(
 }
 
 /** `image` is the one that the plan was based on: a topic that was re-created since then gets no offsets. */
-async function carryOut(
+async function applyReset(
   deps: OffsetResetDependencies,
   { groupId, image }: { readonly groupId: string; readonly image: MetadataImage },
   planned: readonly PartitionReset[],
@@ -194,7 +202,7 @@ async function carryOut(
   )
   let next = 0
   return planned.map((one) => {
-    const refused = one.fault === undefined ? committed[next++]!.fault : undefined
-    return refused === undefined ? one : { ...one, fault: refused }
+    const error = one.fault === undefined ? committed[next++]!.fault : undefined
+    return error === undefined ? one : { ...one, fault: error }
   })
 }

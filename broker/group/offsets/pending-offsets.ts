@@ -6,48 +6,50 @@ import type { GroupRecord } from '../group-records.ts'
 
 export type OffsetRecord = Extract<GroupRecord, { readonly kind: 'offset' }>
 
-interface Pending {
+interface PendingOffset {
   readonly record: OffsetRecord
   readonly offset: number
 }
 
 export class PendingOffsets {
   /** By group and partition, then by producer id. */
-  readonly #places = new StringMap<Map<number, Pending>>()
+  readonly #byPartition = new StringMap<Map<number, PendingOffset>>()
   readonly #producers = new Map<number, StringMap<true>>()
 
   /** The offsets that `group` has committed for the partition in open transactions. */
   get(group: string, topic: string, partition: number): readonly OffsetRecord[] {
-    if (this.#places.size === 0) return []
-    return Array.from(this.#places.get(keyOf({ group, topic, partition }))?.values() ?? [], ({ record }) => record)
+    if (this.#byPartition.size === 0) return []
+    return Array.from(this.#byPartition.get(keyOf({ group, topic, partition }))?.values() ?? [], ({ record }) => record)
   }
 
   /** The offsets of all open transactions. */
   get all(): readonly OffsetRecord[] {
-    return [...this.#places.values()].flatMap((place) => Array.from(place.values(), ({ record }) => record))
+    return [...this.#byPartition.values()].flatMap((byProducer) =>
+      Array.from(byProducer.values(), ({ record }) => record)
+    )
   }
 
   add(producerId: number, record: OffsetRecord, offset: number): void {
     const key = keyOf(record)
-    const place = this.#places.get(key) ?? new Map<number, Pending>()
-    this.#places.set(key, place.set(producerId, { record, offset }))
+    const byProducer = this.#byPartition.get(key) ?? new Map<number, PendingOffset>()
+    this.#byPartition.set(key, byProducer.set(producerId, { record, offset }))
     const keys = this.#producers.get(producerId) ?? new StringMap<true>()
     this.#producers.set(producerId, keys.set(key, true))
   }
 
   /** `record` counts: what was committed before it for the same partition does not any more. */
   replace(record: OffsetRecord, offset: number): void {
-    if (this.#places.size === 0) return
+    if (this.#byPartition.size === 0) return
     const key = keyOf(record)
-    for (const [producerId, pending] of this.#places.get(key) ?? []) {
+    for (const [producerId, pending] of this.#byPartition.get(key) ?? []) {
       if (pending.offset < offset) this.#remove(producerId, key)
     }
   }
 
   /** Returns what the transaction has committed, in the order of the log, and forgets it. */
-  end(producerId: number): readonly Pending[] {
+  end(producerId: number): readonly PendingOffset[] {
     const ended = [...(this.#producers.get(producerId)?.keys() ?? [])].map((key) => {
-      const pending = this.#places.get(key)!.get(producerId)!
+      const pending = this.#byPartition.get(key)!.get(producerId)!
       this.#remove(producerId, key)
       return pending
     })
@@ -55,10 +57,10 @@ export class PendingOffsets {
   }
 
   #remove(producerId: number, key: string): void {
-    const place = this.#places.get(key)
+    const byProducer = this.#byPartition.get(key)
     const keys = this.#producers.get(producerId)
-    place?.delete(producerId)
-    if (place?.size === 0) this.#places.delete(key)
+    byProducer?.delete(producerId)
+    if (byProducer?.size === 0) this.#byPartition.delete(key)
     keys?.delete(key)
     if (keys?.size === 0) this.#producers.delete(producerId)
   }

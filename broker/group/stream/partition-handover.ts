@@ -12,7 +12,7 @@ export interface HandoverStep {
   readonly assigned: readonly MemberPartition[]
 }
 
-interface Owned extends MemberPartition {
+interface OwnedPartition extends MemberPartition {
   readonly topicId: string
   /** Number of the step that revoked it. */
   revokedIn: number | undefined
@@ -20,13 +20,13 @@ interface Owned extends MemberPartition {
 
 export class PartitionHandover {
   /** Until the client has confirmed that it gave them up. By topic id and partition, as `#target`. */
-  readonly #owned = new Map<string, Owned>()
-  #target: ReadonlyMap<string, Owned> = new Map()
+  readonly #owned = new Map<string, OwnedPartition>()
+  #target: ReadonlyMap<string, OwnedPartition> = new Map()
   /**
    * What the client reads although it was no member for a while: somebody else may have read it since. It is assigned
    * anew once the client has given it up, from where the group is then.
    */
-  readonly #lost = new Map<string, Owned>()
+  readonly #lost = new Map<string, OwnedPartition>()
   #number = 0
 
   /** The client still reads these partitions, from before it lost its stream. */
@@ -75,7 +75,11 @@ export class PartitionHandover {
     const number = ++this.#number
     for (const one of revoked) one.revokedIn = number
     for (const [key, one] of assigned) this.#owned.set(key, { ...one })
-    return { number, revoked: revoked.map(nameOf), assigned: assigned.map(([, one]) => nameOf(one)) }
+    return {
+      number,
+      revoked: revoked.map(toMemberPartition),
+      assigned: assigned.map(([, one]) => toMemberPartition(one))
+    }
   }
 
   /** The client has given up what step `number`, and those before it, revoked. */
@@ -117,6 +121,6 @@ function keyOf(topicId: string, partition: number): string {
   return `${topicId}-${partition}`
 }
 
-function nameOf({ partition, topic, topicId }: Owned): MemberPartition {
+function toMemberPartition({ partition, topic, topicId }: OwnedPartition): MemberPartition {
   return { topic, topicId, partition }
 }

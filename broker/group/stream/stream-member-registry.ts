@@ -4,7 +4,7 @@ import { refuse, refuseWith, type Result } from '../../../src/base/error-code.ts
 import type { Principal } from '../../../src/base/principal.ts'
 import type { ErrorBoundary } from '../../../src/error-boundary.ts'
 import type { Random } from '../../../src/ports.ts'
-import type { CommitAnswer } from '../requests.ts'
+import type { PartitionCommitResult } from '../requests.ts'
 import {
   StreamMember,
   type MemberCommit,
@@ -26,13 +26,13 @@ export class StreamMemberRegistry {
   }
 
   /** Creates the member for a new stream and runs it inside `boundary`. An earlier member with the same id is fenced. */
-  join(options: Omit<StreamMemberOptions, 'hasReturned' | 'memberId'>, boundary: ErrorBoundary): StreamMember {
+  join(options: Omit<StreamMemberOptions, 'hasReconnected' | 'memberId'>, boundary: ErrorBoundary): StreamMember {
     const { caller, join } = options
     const memberId = join.memberId === '' ? this.#deps.random.id() : join.memberId
     const key = keyOf(join.group, memberId)
     const member: StreamMember = new StreamMember(
       { ...this.#deps, timers: boundary },
-      { ...options, memberId, hasReturned: () => this.#members.has(key) && this.#members.get(key) !== member }
+      { ...options, memberId, hasReconnected: () => this.#members.has(key) && this.#members.get(key) !== member }
     )
     // An unauthorized join is rejected by `run`, and must not displace the member whose id it specifies.
     if (this.#deps.access.isAuthorized(caller.principal, 'joinGroup', join.group)) {
@@ -50,13 +50,13 @@ export class StreamMemberRegistry {
   async commit(
     groupId: string,
     memberId: string,
-    wanted: MemberCommit,
-    who: Principal
-  ): Promise<Result<readonly CommitAnswer[]>> {
-    const refused = this.#deps.access.authorize(who, 'commitOffsets', groupId)
-    if (refused !== undefined) return refuseWith(refused)
+    request: MemberCommit,
+    principal: Principal
+  ): Promise<Result<readonly PartitionCommitResult[]>> {
+    const error = this.#deps.access.authorize(principal, 'commitOffsets', groupId)
+    if (error !== undefined) return refuseWith(error)
     return (
-      this.#members.get(keyOf(groupId, memberId))?.commit(wanted, who) ??
+      this.#members.get(keyOf(groupId, memberId))?.commit(request, principal) ??
       refuse('UNKNOWN_MEMBER_ID', `no client is connected as member ${memberId} of group ${groupId}`, 'join again')
     )
   }

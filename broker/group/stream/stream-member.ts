@@ -20,9 +20,9 @@ import type { Caller, Clock, Timers } from '../../../src/ports.ts'
 import { JOIN_EPOCH, LEAVE_EPOCH, STATIC_LEAVE_EPOCH } from '../consumer/consumer-checks.ts'
 import type { CommitTransaction, GroupCoordinator } from '../group-coordinator.ts'
 import type {
-  CommitAnswer,
+  PartitionCommitResult,
   ConsumerHeartbeat,
-  ConsumerHeartbeatAnswer,
+  ConsumerHeartbeatResponse,
   GroupClient,
   OffsetToCommit
 } from '../requests.ts'
@@ -69,7 +69,7 @@ export interface StreamMemberOptions {
   readonly stream: MemberStream
   readonly caller: Pick<Caller, 'peer' | 'principal' | 'signal'>
   /** True when the same member has joined by another stream. */
-  hasReturned(): boolean
+  hasReconnected(): boolean
 }
 
 export interface MemberCommit {
@@ -98,7 +98,7 @@ export class StreamMember {
   #commitSequence: number
   #topics: readonly string[]
   #writeBlocked = false
-  #state: 'joined' | 'leaving' | 'over' = 'joined'
+  #state: 'joined' | 'leaving' | 'closed' = 'joined'
   /** Resolved when there is something to do before the next regular heartbeat. */
   #wakeUp = deferred<void>()
 
@@ -114,7 +114,7 @@ export class StreamMember {
       host: hostOf(caller.peer),
       signal: caller.signal,
       protocol: 'grpc',
-      hasReturned: () => this.#isDetached || options.hasReturned()
+      hasReconnected: () => this.#isDetached || options.hasReconnected()
     }
   }
 
@@ -152,13 +152,13 @@ export class StreamMember {
       return this.onDrain()
     }
     if (this.#state === 'joined' && this.#options.join.instanceId !== '') return this.leave()
-    this.#state = 'over'
+    this.#state = 'closed'
     this.#wakeUp.resolve()
   }
 
   /** The same member has joined by another stream. */
   fence(): void {
-    this.#end(fault('FENCED_MEMBER_EPOCH', `member ${this.#options.memberId} has joined again by another stream`))
+    this.#close(fault('FENCED_MEMBER_EPOCH', `member ${this.#options.memberId} has joined again by another stream`))
   }
 
   // ---- membership -------------------------------------------------------------------------------------------
@@ -168,7 +168,7 @@ export class StreamMember {
     const { sessionTimeoutMs } = this.#options.join
     if (sessionTimeoutMs !== undefined) {
       const invalid = checkSessionTimeout(sessionTimeoutMs)
-      if (invalid !== undefined) return this.#end(invalid)
+      if (invalid !== undefined) return this.#close(invalid)
       this.#session = new StreamSession(this.#deps, sessionTimeoutMs, (expired) => {
         this.#expired = expired
         this.leave()
@@ -177,7 +177,7 @@ export class StreamMember {
     const failure = await this.#serve().finally(() => {
       this.#session?.stop()
     })
-    this.#end(failure ?? this.#expired)
+    this.#close(failure ?? this.#expired)
   }
 
   async #serve(): Promise<Fault | undefined> {
@@ -195,10 +195,10 @@ export class StreamMember {
     const unwatchAccess = this.#deps.access.watch(wakeUp)
     try {
       while (failure === undefined && this.#state === 'joined') {
-        failure = await this.#tell()
-        if (failure === undefined) await this.#untilNextHeartbeat()
+        failure = await this.#sendAssignment()
+        if (failure === undefined) await this.#awaitNextHeartbeat()
         if (failure === undefined && this.#state === 'joined') {
-          failure = await this.#beat(() => this.#regularHeartbeat())
+          failure = await this.#sendHeartbeat(() => this.#regularHeartbeat())
         }
       }
     } finally {
@@ -208,7 +208,7 @@ export class StreamMember {
     if (failure === undefined && this.#state === 'leaving') {
       const leaveCause = this.#expired === undefined ? 'left' : 'timed out'
       const memberEpoch = instanceId === '' || leaveCause === 'timed out' ? LEAVE_EPOCH : STATIC_LEAVE_EPOCH
-      await this.#beat(() => ({ ...this.#regularHeartbeat(), memberEpoch, leaveCause }))
+      await this.#sendHeartbeat(() => ({ ...this.#regularHeartbeat(), memberEpoch, leaveCause }))
     }
     return failure
   }
@@ -216,8 +216,8 @@ export class StreamMember {
   /** Only what the member reads: a late commit must not take back what the next reader has committed. */
   async commit(
     { offsets, sequence, transaction }: MemberCommit,
-    who: Principal
-  ): Promise<Result<readonly CommitAnswer[]>> {
+    principal: Principal
+  ): Promise<Result<readonly PartitionCommitResult[]>> {
     // It may change the member's epoch, which the commit has to name.
     while (this.#heartbeat !== undefined) await this.#heartbeat
     if (sequence !== undefined && sequence < this.#commitSequence) {
@@ -228,7 +228,7 @@ export class StreamMember {
       )
     }
     // Another user must not be able to block the commits of this member.
-    if (who.name === this.#client.principal.name) this.#commitSequence = sequence ?? this.#commitSequence
+    if (principal.name === this.#client.principal.name) this.#commitSequence = sequence ?? this.#commitSequence
     if (this.#handover.hasLost) return ok(offsets.map(({ partition, topic }) => ({ topic, partition, fault: LOST })))
     const {
       join: { group: groupId, instanceId },
@@ -246,18 +246,18 @@ export class StreamMember {
           .map((one, index) => ({ ...one, topicId: topicIds[index] }))
           .filter(({ topicId }) => topicId !== undefined)
       },
-      who,
+      principal,
       transaction
     )
     if (!committed.ok) return committed
     let next = 0
     return ok(
       offsets.map(({ partition, topic, topicId = '' }, index) => {
-        const answer = topicIds[index] === undefined ? undefined : committed.value[next++]!
+        const response = topicIds[index] === undefined ? undefined : committed.value[next++]!
         // A client that sends no topic id would retry UNKNOWN_TOPIC_ID in vain.
-        const isDeleted = topicId === '' && answer?.fault?.code === ErrorCode.UNKNOWN_TOPIC_ID
-        return answer !== undefined && !isDeleted
-          ? answer
+        const isDeleted = topicId === '' && response?.fault?.code === ErrorCode.UNKNOWN_TOPIC_ID
+        return response !== undefined && !isDeleted
+          ? response
           : {
               topic,
               partition,
@@ -300,19 +300,19 @@ export class StreamMember {
         await nextTurn(this.#deps.timers)
       }
     } else {
-      const failure = await this.#enter(held)
+      const failure = await this.#joinGroup(held)
       if (failure !== LOST) return failure
       await this.#revokeLost()
     }
-    return this.#state === 'joined' ? this.#enter([]) : undefined
+    return this.#state === 'joined' ? this.#joinGroup([]) : undefined
   }
 
   /** Resolves when the client has confirmed, or the membership has ended. */
   async #revokeLost(): Promise<void> {
-    await this.#tell()
+    await this.#sendAssignment()
     const { timers } = this.#deps
     const timer = timers.after(Math.max(this.#rebalanceTimeoutMs, 0), () => {
-      this.#end(LOST)
+      this.#close(LOST)
     })
     while (this.#handover.hasLost && this.#state === 'joined') {
       await this.#wakeUp.promise
@@ -326,7 +326,7 @@ export class StreamMember {
     return rebalanceTimeoutMs === 0 ? REBALANCE_TIMEOUT_MS : rebalanceTimeoutMs
   }
 
-  #enter(held: readonly MemberPartition[]): Promise<Fault | undefined> {
+  #joinGroup(held: readonly MemberPartition[]): Promise<Fault | undefined> {
     const { join, memberId } = this.#options
     let hasResumed = false
     return this.#exchange(() => {
@@ -372,32 +372,32 @@ export class StreamMember {
     }
   }
 
-  #beat(request: () => ConsumerHeartbeat): Promise<Fault | undefined> {
+  #sendHeartbeat(request: () => ConsumerHeartbeat): Promise<Fault | undefined> {
     return this.#exchange(() => this.#deps.groups.consumerHeartbeat(request(), this.#client))
   }
 
-  async #exchange(ask: () => Promise<Result<ConsumerHeartbeatAnswer>>): Promise<Fault | undefined> {
-    const sent = this.#atCoordinator(ask)
+  async #exchange(send: () => Promise<Result<ConsumerHeartbeatResponse>>): Promise<Fault | undefined> {
+    const sent = this.#atCoordinator(send)
     this.#heartbeat = sent
-    const answer = await sent
+    const response = await sent
     this.#heartbeat = undefined
-    if (!answer.ok) return answer.fault
-    this.#take(answer.value)
+    if (!response.ok) return response.fault
+    this.#applyResponse(response.value)
     return undefined
   }
 
-  #take({ assignment, heartbeatIntervalMs, memberEpoch }: ConsumerHeartbeatAnswer): void {
+  #applyResponse({ assignment, heartbeatIntervalMs, memberEpoch }: ConsumerHeartbeatResponse): void {
     this.#memberEpoch = memberEpoch
     this.#heartbeatIntervalMs = heartbeatIntervalMs
     if (assignment === null) return
     this.#handover.assign(
-      assignment.filter(({ topicId }) => this.#mayKnow(topicId)),
+      assignment.filter(({ topicId }) => this.#isTopicVisible(topicId)),
       this.#deps.image()
     )
   }
 
   /** A large group is reassigned with a delay. Until then a member may have the assignment of another user. */
-  #mayKnow(topicId: string): boolean {
+  #isTopicVisible(topicId: string): boolean {
     const topic = this.#deps.image().topics.get(topicId)?.name
     return (
       topic === undefined ||
@@ -406,10 +406,10 @@ export class StreamMember {
     )
   }
 
-  async #tell(): Promise<Fault | undefined> {
+  async #sendAssignment(): Promise<Fault | undefined> {
     const step = this.#handover.next()
     if (step === undefined) return undefined
-    const offsets = await this.#offsetsOf(step.assigned)
+    const offsets = await this.#fetchStableOffsets(step.assigned)
     if (!offsets.ok) return offsets.fault
     const assigned = offsets.value.map((one, index) => ({ ...one, topicId: step.assigned[index]!.topicId }))
     this.#send({ fault: undefined, number: step.number, revoked: step.revoked, assigned })
@@ -417,14 +417,14 @@ export class StreamMember {
   }
 
   /** Waits for open transactions that commit some of them, and keeps the place of the member meanwhile. */
-  async #offsetsOf(partitions: readonly MemberPartition[]): Promise<Result<readonly AssignedOffset[]>> {
+  async #fetchStableOffsets(partitions: readonly MemberPartition[]): Promise<Result<readonly AssignedOffset[]>> {
     if (partitions.length === 0) return ok([])
     const { clock, groups, timers } = this.#deps
     const {
       join: { group: groupId },
       memberId
     } = this.#options
-    for (let heardMs = clock.monotonicMs(); ; ) {
+    for (let heartbeatMs = clock.monotonicMs(); ; ) {
       const found = await this.#atCoordinator(() =>
         groups.fetchOffsets(
           { groupId, memberId, memberEpoch: this.#memberEpoch, requireStable: true, partitions },
@@ -434,28 +434,29 @@ export class StreamMember {
       const isStable = !found.ok || found.value.every((one) => one.fault?.code !== ErrorCode.UNSTABLE_OFFSET_COMMIT)
       if (isStable || this.#state !== 'joined') return found
       await sleep(timers, UNSTABLE_RETRY_MS)
-      if (clock.monotonicMs() - heardMs < this.#heartbeatIntervalMs) continue
-      const failure = await this.#beat(() => this.#regularHeartbeat())
+      if (clock.monotonicMs() - heartbeatMs < this.#heartbeatIntervalMs) continue
+      const failure = await this.#sendHeartbeat(() => this.#regularHeartbeat())
       if (failure !== undefined) return refuseWith(failure)
-      heardMs = clock.monotonicMs()
+      heartbeatMs = clock.monotonicMs()
     }
   }
 
   /** Tries again while this broker is about to coordinate the group. */
-  async #atCoordinator<T>(ask: () => Promise<Result<T>>): Promise<Result<T>> {
+  async #atCoordinator<T>(send: () => Promise<Result<T>>): Promise<Result<T>> {
     const { brokerId, clock, timers } = this.#deps
     const deadlineMs = clock.monotonicMs() + COORDINATOR_TIMEOUT_MS
     for (;;) {
       const coordinator = await this.#deps.coordinatorOf(this.#options.join.group)
-      if (coordinator.ok && coordinator.value !== brokerId) return refuseWith(this.#elsewhere(coordinator.value))
-      const answer = coordinator.ok ? await ask() : coordinator
-      if (answer.ok || !isRetriable(answer.fault.code) || clock.monotonicMs() > deadlineMs) return answer
+      if (coordinator.ok && coordinator.value !== brokerId)
+        return refuseWith(this.#notCoordinatorFault(coordinator.value))
+      const response = coordinator.ok ? await send() : coordinator
+      if (response.ok || !isRetriable(response.fault.code) || clock.monotonicMs() > deadlineMs) return response
       await sleep(timers, RETRY_MS)
-      if (this.#state === 'over') return answer
+      if (this.#state === 'closed') return response
     }
   }
 
-  #elsewhere(id: number): Fault {
+  #notCoordinatorFault(id: number): Fault {
     const address = this.#deps.image().brokers.get(id)?.address ?? ''
     return {
       ...fault('NOT_COORDINATOR', `broker ${id} coordinates the group`, `join at ${address}`),
@@ -464,7 +465,7 @@ export class StreamMember {
   }
 
   /** A client that does not read its responses gets no more heartbeats, and so loses its place in time. */
-  async #untilNextHeartbeat(): Promise<void> {
+  async #awaitNextHeartbeat(): Promise<void> {
     const { timers } = this.#deps
     do {
       const timer = timers.after(this.#heartbeatIntervalMs, () => {
@@ -477,15 +478,15 @@ export class StreamMember {
   }
 
   #send(update: Omit<MemberUpdate, 'heartbeat' | 'memberId'>): void {
-    if (this.#state === 'over' || this.#isDetached) return
+    if (this.#state === 'closed' || this.#isDetached) return
     const { memberId, stream } = this.#options
     if (!stream.send({ ...update, memberId, heartbeat: this.#session?.lastHeartbeat })) this.#writeBlocked = true
   }
 
-  #end(failure: Fault | undefined): void {
-    if (this.#state === 'over') return
+  #close(failure: Fault | undefined): void {
+    if (this.#state === 'closed') return
     if (failure !== undefined) this.#send({ fault: failure, number: 0, revoked: [], assigned: [] })
-    this.#state = 'over'
+    this.#state = 'closed'
     this.#options.stream.end()
     this.#wakeUp.resolve()
   }

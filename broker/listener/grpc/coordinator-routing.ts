@@ -13,7 +13,7 @@ import { coordinatorPartition } from '../../coordinator/coordinator-location.ts'
 const RETRY_FIRST_MS = 5
 const RETRY_MAX_MS = 100
 /** Errors after which the coordinator is looked for again. */
-const NOT_FOUND: ReadonlySet<number> = new Set([
+const COORDINATOR_ERRORS: ReadonlySet<number> = new Set([
   ErrorCode.NOT_COORDINATOR,
   ErrorCode.COORDINATOR_NOT_AVAILABLE,
   ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
@@ -90,7 +90,7 @@ export class CoordinatorRouting {
       try {
         return await attempt({ principal, timeoutMs: deadlineMs - clock.monotonicMs() })
       } catch (error) {
-        if (!(error instanceof WeirError) || !NOT_FOUND.has(error.code)) throw error
+        if (!(error instanceof WeirError) || !COORDINATOR_ERRORS.has(error.code)) throw error
         const waitMs = backoffMs({
           attempt: failures,
           firstMs: RETRY_FIRST_MS,

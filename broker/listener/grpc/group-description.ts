@@ -77,7 +77,7 @@ export function wireMember(member: MemberDescription): GroupMember {
 
 // ---- lag --------------------------------------------------------------------------------------------------
 
-interface Read {
+interface PartitionProgress {
   readonly topic: string
   readonly partition: number
   readonly offset: number
@@ -91,7 +91,7 @@ export async function lagsOf(
   members: readonly MemberDescription[],
   callFor: CallFor
 ): Promise<readonly GroupLag[]> {
-  const read = new Map<string, Read>(
+  const progress = new Map<string, PartitionProgress>(
     committed.map(({ offset, partition, topic }) => [
       `${topic}-${partition}`,
       { topic, partition, offset, memberId: '' }
@@ -101,23 +101,23 @@ export async function lagsOf(
     for (const { topic, partitions } of assignment) {
       for (const partition of partitions) {
         const name = `${topic}-${partition}`
-        read.set(name, { topic, partition, offset: read.get(name)?.offset ?? -1, memberId })
+        progress.set(name, { topic, partition, offset: progress.get(name)?.offset ?? -1, memberId })
       }
     }
   }
-  const partitions = [...read.values()].sort((a, b) =>
+  const partitions = [...progress.values()].sort((a, b) =>
     a.topic === b.topic ? a.partition - b.partition : a.topic < b.topic ? -1 : 1
   )
   const lags = await deps.brokerCalls.askLeaders(methods.data.describeLag, partitions, callFor)
   return partitions.map((one, index) => wireLag(one, lags[index]!, deps.clock.wallMs()))
 }
 
-function wireLag(read: Read, lag: PartitionLag | Fault, nowMs: number): GroupLag {
+function wireLag(progress: PartitionProgress, lag: PartitionLag | Fault, nowMs: number): GroupLag {
   if (!('status' in lag)) {
-    return { ...read, status: statusOf(lag), logStartOffset: -1, highWatermark: -1, records: -1, behindMs: -1 }
+    return { ...progress, status: statusOf(lag), logStartOffset: -1, highWatermark: -1, records: -1, behindMs: -1 }
   }
   const { highWatermark, logStartOffset, records, status, timestamp } = lag
   // Clocks of producers may be ahead.
   const behindMs = records === 0 ? 0 : timestamp < 0 ? -1 : Math.max(nowMs - timestamp, 0)
-  return { ...read, status, logStartOffset, highWatermark, records, behindMs }
+  return { ...progress, status, logStartOffset, highWatermark, records, behindMs }
 }

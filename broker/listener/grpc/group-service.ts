@@ -52,7 +52,7 @@ export function groupService(deps: GroupServiceDependencies): readonly Handler[]
     }),
     unary(methods.groups.listGroups, (_request, caller) => listGroups(deps, routing, caller)),
     unary(methods.groups.describeGroups, async ({ groups }, caller) => ({
-      groups: await forEach(
+      groups: await mapGroups(
         groups,
         caller,
         (group) => {
@@ -63,11 +63,11 @@ export function groupService(deps: GroupServiceDependencies): readonly Handler[]
               { method: methods.groups.describeGroups, request: { groups: [group] }, local },
               caller
             )
-            .then((answer) => answer.groups[0]!)
+            .then((response) => response.groups[0]!)
         },
-        (refused, group): GroupDescription => ({
+        (failure, group): GroupDescription => ({
           ...NO_DESCRIPTION,
-          status: statusOf(refused),
+          status: statusOf(failure),
           listing: {
             group,
             state: '',
@@ -84,48 +84,48 @@ export function groupService(deps: GroupServiceDependencies): readonly Handler[]
       return routing.atCoordinator(request.group, { method: methods.groups.resetOffsets, request, local }, caller)
     }),
     unary(methods.groups.deleteGroups, async ({ groups }, caller) => ({
-      groups: await forEach(
+      groups: await mapGroups(
         groups,
         caller,
         (group) => {
           const local = async () => {
-            const refused = await deps.groups.delete(group, caller.principal)
-            if (refused !== undefined) throw new WeirError(refused)
+            const failure = await deps.groups.delete(group, caller.principal)
+            if (failure !== undefined) throw new WeirError(failure)
             return { groups: [{ group, status: statusOf(undefined) }] }
           }
           return routing
             .atCoordinator(group, { method: methods.groups.deleteGroups, request: { groups: [group] }, local }, caller)
-            .then((answer) => answer.groups[0]!)
+            .then((response) => response.groups[0]!)
         },
-        (refused, group) => ({ group, status: statusOf(refused) })
+        (failure, group) => ({ group, status: statusOf(failure) })
       )
     }))
   ]
 }
 
-function checkCount(what: string, items: readonly unknown[], max: number): void {
-  if (items.length > max) throw weirError('INVALID_REQUEST', `${items.length} ${what}: expected at most ${max}`)
+function checkCount(noun: string, items: readonly unknown[], max: number): void {
+  if (items.length > max) throw weirError('INVALID_REQUEST', `${items.length} ${noun}: expected at most ${max}`)
 }
 
 /**
  * One answer for each group; a refusal of one does not concern the others. A call that another broker has passed on is
  * about one group, and fails as a whole: that broker may try again.
  */
-function forEach<T>(
+function mapGroups<T>(
   groups: readonly string[],
   { forwarded }: Caller,
-  ask: (group: string) => Promise<T>,
-  refusal: (refused: Fault, group: string) => T
+  handle: (group: string) => Promise<T>,
+  onError: (failure: Fault, group: string) => T
 ): Promise<readonly T[]> {
   checkCount('groups', groups, GROUPS_MAX)
   checkRepeatedIds(groups)
   return Promise.all(
     groups.map(async (group) => {
       try {
-        return await ask(group)
+        return await handle(group)
       } catch (error) {
         if (!(error instanceof WeirError) || forwarded !== undefined) throw error
-        return refusal(error.fault(), group)
+        return onError(error.fault(), group)
       }
     })
   )
@@ -135,7 +135,7 @@ async function commit(
   { groups }: GroupServiceDependencies,
   members: StreamMemberRegistry,
   request: CommitOffsetsRequest,
-  who: Principal
+  principal: Principal
 ): Promise<CommitOffsetsResponse> {
   const offsets = request.partitions.map((one) => ({ ...one, leaderEpoch: -1 }))
   const transaction = request.transaction ? { ...request.transaction, verifyOnly: false } : undefined
@@ -150,16 +150,21 @@ async function commit(
             retentionTimeMs: -1,
             offsets
           },
-          who,
+          principal,
           transaction
         )
-      : await members.commit(request.group, request.memberId, { offsets, transaction, sequence: request.sequence }, who)
+      : await members.commit(
+          request.group,
+          request.memberId,
+          { offsets, transaction, sequence: request.sequence },
+          principal
+        )
   )
   return {
-    partitions: committed.map(({ fault: refused, partition, topic }) => ({
+    partitions: committed.map(({ fault: failure, partition, topic }) => ({
       topic,
       partition,
-      status: statusOf(refused)
+      status: statusOf(failure)
     }))
   }
 }
@@ -167,7 +172,7 @@ async function commit(
 async function fetchOffsets(
   { groups }: GroupServiceDependencies,
   { group, partitions }: FetchOffsetsRequest,
-  who: Principal
+  principal: Principal
 ): Promise<FetchOffsetsResponse> {
   const found = valueOf(
     await groups.fetchOffsets(
@@ -177,11 +182,11 @@ async function fetchOffsets(
         requireStable: true,
         partitions: partitions.length === 0 ? null : partitions
       },
-      who
+      principal
     )
   )
-  const refused = found.find((one) => one.fault !== undefined)?.fault
-  if (refused !== undefined) throw new WeirError(refused)
+  const failure = found.find((one) => one.fault !== undefined)?.fault
+  if (failure !== undefined) throw new WeirError(failure)
   return {
     partitions: found.map(({ metadata, offset, partition, topic }) => ({ topic, partition, offset, metadata }))
   }

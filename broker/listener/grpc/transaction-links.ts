@@ -21,8 +21,8 @@ export function transactionLinks(deps: TransactionLinkDependencies): readonly Ha
     unary(methods.replica.writeMarkers, async ({ partitions }, { timeoutMs }) => {
       // No marker waits for the replication of another: a late one could end the producer's next transaction.
       const writes: Promise<Fault | undefined>[] = []
-      await forEachYielding(deps.timers, partitions, 1, (wanted) => {
-        const write = writeMarker(deps, wanted, Math.max(timeoutMs - MARGIN_MS, MARGIN_MS))
+      await forEachYielding(deps.timers, partitions, 1, (marker) => {
+        const write = writeMarker(deps, marker, Math.max(timeoutMs - MARGIN_MS, MARGIN_MS))
         // A rejection is rethrown below.
         write.catch(noop)
         writes.push(write)

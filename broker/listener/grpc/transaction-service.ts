@@ -41,7 +41,9 @@ export function transactionService(deps: TransactionServiceDependencies): readon
       }
       const timeoutMs = request.timeoutMs === 0 ? TIMEOUT_MS : request.timeoutMs
       const local = async () =>
-        valueOf(await transactions.initialize(transactionalId, timeoutMs, formerOf(request), caller.principal))
+        valueOf(
+          await transactions.initialize(transactionalId, timeoutMs, expectedProducerOf(request), caller.principal)
+        )
       return routing.atCoordinator(
         transactionalId,
         { method: methods.transactions.initProducerId, request, local },
@@ -55,7 +57,7 @@ export function transactionService(deps: TransactionServiceDependencies): readon
         valueOf(
           await transactions.end(
             transactionalId,
-            { ...producer, isCommitted: commit, raisesEpoch: true },
+            { ...producer, isCommitted: commit, bumpsEpoch: true },
             caller.principal
           )
         )
@@ -79,8 +81,8 @@ export function transactionService(deps: TransactionServiceDependencies): readon
     }),
     unary(methods.transactions.abortTransaction, ({ transactionalId }, caller) => {
       const local = async () => {
-        const refused = await transactions.abort(transactionalId, caller.principal)
-        if (refused !== undefined) throw new WeirError(refused)
+        const failure = await transactions.abort(transactionalId, caller.principal)
+        if (failure !== undefined) throw new WeirError(failure)
         return {}
       }
       return routing.atCoordinator(
@@ -125,7 +127,7 @@ async function isKnownToCoordinator(
   return partitions.some((one) => one.topic === topic && one.partition === partition)
 }
 
-function formerOf({ producerEpoch, producerId }: InitProducerIdRequest) {
+function expectedProducerOf({ producerEpoch, producerId }: InitProducerIdRequest) {
   if (producerId === undefined && producerEpoch === undefined) return undefined
   if (producerId !== undefined && producerEpoch !== undefined) return { producerId, producerEpoch }
   throw weirError('INVALID_REQUEST', 'producer_id and producer_epoch go together', 'set both, or neither')
@@ -180,7 +182,7 @@ async function describe(
     return found.transactions[0]!
   } catch (error) {
     if (!(error instanceof WeirError) || caller.forwarded !== undefined) throw error
-    return refusedDescription(error.fault())
+    return errorDescription(error.fault())
   }
 }
 
@@ -199,6 +201,6 @@ function descriptionOf(id: string, state: TransactionState): TransactionDescript
   }
 }
 
-function refusedDescription(refused: Fault): TransactionDescription {
-  return { status: statusOf(refused), listing: null, producerEpoch: -1, timeoutMs: 0, partitions: [] }
+function errorDescription(failure: Fault): TransactionDescription {
+  return { status: statusOf(failure), listing: null, producerEpoch: -1, timeoutMs: 0, partitions: [] }
 }

@@ -7,7 +7,7 @@ import { ErrorCode, type Result } from '../../../src/base/error-code.ts'
 import type { Principal } from '../../../src/base/principal.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
 import { checkPartitionExists } from '../../coordinator/partition-check.ts'
-import type { CommitAnswer, OffsetToCommit } from '../../group/requests.ts'
+import type { PartitionCommitResult, OffsetToCommit } from '../../group/requests.ts'
 
 export interface CommitErrorDependencies {
   readonly access: Access
@@ -30,7 +30,7 @@ export function commitErrors(
   deps: CommitErrorDependencies,
   who: Principal,
   offsets: readonly OffsetToCommit[],
-  committed: Result<readonly CommitAnswer[]>
+  committed: Result<readonly PartitionCommitResult[]>
 ): readonly number[] {
   return committed.ok
     ? committed.value.map(({ fault }) => fault?.code ?? 0)

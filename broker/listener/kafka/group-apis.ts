@@ -21,7 +21,7 @@ import { OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from '../../../src/metadata/topic-n
 import type { InternalTopics } from '../../cluster/internal-topic-creator.ts'
 import { coordinatorPartition } from '../../coordinator/coordinator-location.ts'
 import type { GroupCoordinator } from '../../group/group-coordinator.ts'
-import type { GroupClient, GroupDescription, LeftMember } from '../../group/requests.ts'
+import type { GroupClient, GroupDescription, MemberLeaveResult } from '../../group/requests.ts'
 import { errorFields } from './admin-requests.ts'
 import { handler, type Call, type Handler } from './dispatch.ts'
 import { brokerEndpoints, type Endpoint } from './endpoints.ts'
@@ -52,7 +52,7 @@ const MANY_COORDINATORS_FROM = 4
 /** The client as its group keeps it. */
 export function groupClient({ client }: Call): GroupClient {
   const { clientId, peer, principal, signal } = client
-  return { protocol: 'kafka', principal, clientId, host: peer, signal, hasReturned: () => client.hasReturned() }
+  return { protocol: 'kafka', principal, clientId, host: peer, signal, hasReconnected: () => client.hasReturned() }
 }
 
 export function groupHandlers(deps: GroupDependencies): readonly Handler[] {
@@ -131,7 +131,7 @@ function memberHandlers({ access, groups }: GroupDependencies): readonly Handler
     handler(leaveGroup, async ({ groupId, memberId, members }, { client, timers, version }) => {
       const isOld = version < MANY_MEMBERS_FROM
       const leaving = isOld ? [{ memberId, groupInstanceId: null, reason: null }] : members
-      const left: LeftMember[] = []
+      const left: MemberLeaveResult[] = []
       for (let at = 0; at === 0 || at < leaving.length; at += LEAVING_PER_TURN) {
         if (at > 0) await nextTurn(timers)
         const part = groups.leave(groupId, leaving.slice(at, at + LEAVING_PER_TURN), client.principal)

@@ -3,14 +3,14 @@
 
 import type { Result } from '../../../src/base/error-code.ts'
 import type { GroupCoordinator } from '../../group/group-coordinator.ts'
-import type { CommitAnswer, CommitRequest } from '../../group/requests.ts'
+import type { PartitionCommitResult, CommitRequest } from '../../group/requests.ts'
 import type { Client } from './dispatch.ts'
 
 /** Partitions that are remembered for one connection, and the longest key that is. */
 const PARTITIONS_MAX = 10_000
 const KEY_CHARS_MAX = 1_000
 
-type Committed = Result<readonly CommitAnswer[]>
+type Committed = Result<readonly PartitionCommitResult[]>
 
 export class OffsetResets {
   readonly #groups: GroupCoordinator

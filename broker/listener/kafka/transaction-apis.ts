@@ -81,7 +81,7 @@ export function transactionHandlers(deps: TransactionApiDependencies): readonly 
         {
           ...producer,
           isCommitted: committed,
-          raisesEpoch: version >= RAISING_FROM,
+          bumpsEpoch: version >= RAISING_FROM,
           fencesIfAborted: true
         },
         client.principal

@@ -63,7 +63,7 @@ describe('transactions of the old protocol', () => {
         decisions.replicated({
           producerId: 7,
           producerEpoch: 0,
-          raisesEpoch: false,
+          bumpsEpoch: false,
           startMs: Number(startMs),
           status: STATUSES[status as keyof typeof STATUSES],
           partitions: new Map()

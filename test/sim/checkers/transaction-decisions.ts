@@ -21,14 +21,14 @@ export class TransactionDecisions {
   /** A record below the high watermark of a coordinator's log. */
   replicated(
     state: Pick<TransactionState, 'producerId' | 'producerEpoch' | 'status' | 'partitions'> &
-      Partial<Pick<TransactionState, 'raisesEpoch' | 'startMs'>>
+      Partial<Pick<TransactionState, 'bumpsEpoch' | 'startMs'>>
   ): void {
     const name = nameOf(state.producerId, state.producerEpoch)
     if (state.status === 'Ongoing') {
       for (const [topic, ids] of state.partitions) for (const id of ids) this.#registered.add(`${name} ${topic}-${id}`)
     } else if (state.status === 'PrepareCommit' || state.status === 'PrepareAbort') {
       const decision = state.status === 'PrepareCommit' ? 'COMMIT' : 'ABORT'
-      const sharesEpoch = state.raisesEpoch === false
+      const sharesEpoch = state.bumpsEpoch === false
       const key = sharesEpoch ? `${name} since ${state.startMs}` : name
       if ((this.#decided.get(key) ?? decision) !== decision) this.#fail(`T4: ${key} is committed and aborted`)
       this.#decided.set(key, decision)

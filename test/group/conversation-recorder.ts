@@ -21,7 +21,7 @@ import { until } from '../support/ledger.ts'
 export type Versions = 'oldest' | 'newest'
 
 /** Longer than anything here waits on purpose. */
-const ANSWER_MS = 10_000
+const RESPONSE_TIMEOUT_MS = 10_000
 
 /** Fields in which brokers may differ. */
 const NOT_SHOWN: ReadonlySet<string> = new Set(['throttleTimeMs', 'errorMessage', 'heartbeatIntervalMs'])
@@ -36,7 +36,7 @@ export interface Conversation {
   readonly title: string
   /** Default: both. */
   readonly only?: Versions
-  readonly play: (talk: Talk) => Promise<void>
+  readonly play: (recorder: Recorder) => Promise<void>
 }
 
 export interface TopicNames {
@@ -44,31 +44,31 @@ export interface TopicNames {
   readonly topicId: string
 }
 
-export interface TalkOptions {
+export interface RecorderOptions {
   readonly address: string
   readonly group: string
   readonly versions: Versions
   readonly topics: readonly TopicNames[]
 }
 
-type Answered = Promise<{ readonly errorCode: number }>
+type ErrorCodeResponse = Promise<{ readonly errorCode: number }>
 
 /** Text as the bytes that members pass to each other. */
 export const text = (value: string): Uint8Array => Buffer.from(value)
 
-export class Talk implements Disposable {
+export class Recorder implements Disposable {
   readonly group: string
   readonly versions: Versions
   readonly topics: readonly TopicNames[]
   readonly #address: string
   readonly #clients: KafkaClient[] = []
-  readonly #lines: { readonly title: string; answer: unknown }[] = []
+  readonly #lines: { readonly title: string; response: unknown }[] = []
   /** By the generated id. */
   readonly #names = new Map<string, string>()
   readonly #epochs: number[] = []
   #observer: KafkaClient | undefined
 
-  constructor({ address, group, topics, versions }: TalkOptions) {
+  constructor({ address, group, topics, versions }: RecorderOptions) {
     this.#address = address
     this.group = group
     this.versions = versions
@@ -92,22 +92,22 @@ export class Talk implements Disposable {
   }
 
   /** An answer comes under the line of its request, whenever it comes. */
-  async ask<Req extends Shape, Res extends Shape>(
+  async send<Req extends Shape, Res extends Shape>(
     client: KafkaClient,
     title: string,
     api: Api<Req, Res>,
     request: Sent<Req>
   ): Promise<Received<Res>> {
-    const line = { title: `${title} ${api.name}`, answer: 'no answer' as unknown }
+    const line = { title: `${title} ${api.name}`, response: 'no response' as unknown }
     this.#lines.push(line)
     const version = this.isNewest ? api.last : (OLDEST[api.name] ?? api.first)
     const late = setTimeout(() => {
       client.close()
-    }, ANSWER_MS)
+    }, RESPONSE_TIMEOUT_MS)
     try {
-      const answer = await client.send(api, version, request)
-      line.answer = answer
-      return answer
+      const response = await client.send(api, version, request)
+      line.response = response
+      return response
     } finally {
       clearTimeout(late)
     }
@@ -136,7 +136,7 @@ export class Talk implements Disposable {
   }
 
   note(remark: string): void {
-    this.#lines.push({ title: remark, answer: undefined })
+    this.#lines.push({ title: remark, response: undefined })
   }
 
   name(id: string, name: string): void {
@@ -145,7 +145,9 @@ export class Talk implements Disposable {
 
   /** All that was said, a line each. */
   get lines(): readonly string[] {
-    return this.#lines.map(({ answer, title }) => (answer === undefined ? title : `${title}: ${this.#show(answer)}`))
+    return this.#lines.map(({ response, title }) =>
+      response === undefined ? title : `${title}: ${this.#show(response)}`
+    )
   }
 
   #show(value: unknown): string {
@@ -204,11 +206,11 @@ export class Member {
   memberId = ''
   generationId = -1
   groupInstanceId: string | null
-  readonly #talk: Talk
+  readonly #recorder: Recorder
   #ids = 0
 
-  constructor(talk: Talk, client: KafkaClient, name: string, instance: string | null) {
-    this.#talk = talk
+  constructor(recorder: Recorder, client: KafkaClient, name: string, instance: string | null) {
+    this.#recorder = recorder
     this.client = client
     this.name = name
     this.groupInstanceId = instance
@@ -216,7 +218,7 @@ export class Member {
 
   async join(options: JoinOptions = {}): Promise<Received<typeof joinGroup.response>> {
     const { metadata = text(`of ${this.name}`), protocols = ['range'] } = options
-    const joined = await this.#talk.ask(this.client, this.name, joinGroup, {
+    const joined = await this.#recorder.send(this.client, this.name, joinGroup, {
       sessionTimeoutMs: 30_000,
       rebalanceTimeoutMs: 30_000,
       protocolType: 'consumer',
@@ -227,7 +229,7 @@ export class Member {
     })
     if (joined.memberId !== '' && joined.memberId !== this.memberId && options.memberId === undefined) {
       this.memberId = joined.memberId
-      this.#talk.name(joined.memberId, `${this.name}${++this.#ids}`)
+      this.#recorder.name(joined.memberId, `${this.name}${++this.#ids}`)
     }
     if (joined.errorCode === 0) this.generationId = joined.generationId
     return joined
@@ -240,8 +242,8 @@ export class Member {
   }
 
   /** As the leader: with an assignment for each of `members`. */
-  sync(members: readonly Member[] = [], changed: Partial<Sent<typeof syncGroup.request>> = {}): Answered {
-    return this.#talk.ask(this.client, this.name, syncGroup, {
+  sync(members: readonly Member[] = [], changed: Partial<Sent<typeof syncGroup.request>> = {}): ErrorCodeResponse {
+    return this.#recorder.send(this.client, this.name, syncGroup, {
       ...this.#identity,
       protocolType: 'consumer',
       protocolName: 'range',
@@ -250,22 +252,22 @@ export class Member {
     })
   }
 
-  heartbeat(changed: Partial<Sent<typeof heartbeat.request>> = {}): Answered {
-    return this.#talk.ask(this.client, this.name, heartbeat, { ...this.#identity, ...changed })
+  heartbeat(changed: Partial<Sent<typeof heartbeat.request>> = {}): ErrorCodeResponse {
+    return this.#recorder.send(this.client, this.name, heartbeat, { ...this.#identity, ...changed })
   }
 
-  leave(changed: { readonly memberId?: string; readonly groupInstanceId?: string | null } = {}): Answered {
+  leave(changed: { readonly memberId?: string; readonly groupInstanceId?: string | null } = {}): ErrorCodeResponse {
     const member = { ...this.#identity, ...changed }
-    return this.#talk.ask(this.client, this.name, leaveGroup, { ...member, members: [member] })
+    return this.#recorder.send(this.client, this.name, leaveGroup, { ...member, members: [member] })
   }
 
   commit(
     offset: number,
     changed: Partial<Sent<typeof offsetCommit.request>> = {},
-    of: Partial<CommitPlace> = {}
+    of: Partial<CommitTarget> = {}
   ): Promise<unknown> {
-    const { metadata = '', partition = 0, topic = this.#talk.topics[0]! } = of
-    return this.#talk.ask(this.client, this.name, offsetCommit, {
+    const { metadata = '', partition = 0, topic = this.#recorder.topics[0]! } = of
+    return this.#recorder.send(this.client, this.name, offsetCommit, {
       ...this.#identity,
       generationIdOrMemberEpoch: this.generationId,
       retentionTimeMs: -1,
@@ -279,15 +281,15 @@ export class Member {
   /** Without `partitions`: all that are committed. */
   fetch(
     partitions: readonly number[] | null = null,
-    topic = this.#talk.topics[0]!,
+    topic = this.#recorder.topics[0]!,
     changed: { readonly groupId?: string; readonly memberId?: string; readonly memberEpoch?: number } = {}
   ): Promise<unknown> {
     const topics = partitions === null ? null : [{ ...topic, partitionIndexes: partitions }]
-    const group = { groupId: this.#talk.group, topics, ...changed }
+    const group = { groupId: this.#recorder.group, topics, ...changed }
     // The oldest version cannot ask for all.
-    return this.#talk.ask(this.client, this.name, offsetFetch, {
+    return this.#recorder.send(this.client, this.name, offsetFetch, {
       ...group,
-      topics: topics ?? (this.#talk.isNewest ? null : [{ ...topic, partitionIndexes: [0, 1, 2] }]),
+      topics: topics ?? (this.#recorder.isNewest ? null : [{ ...topic, partitionIndexes: [0, 1, 2] }]),
       groups: [group],
       requireStable: false
     })
@@ -295,11 +297,11 @@ export class Member {
 
   get #identity() {
     const { generationId, groupInstanceId, memberId } = this
-    return { groupId: this.#talk.group, generationId, groupInstanceId, memberId }
+    return { groupId: this.#recorder.group, generationId, groupInstanceId, memberId }
   }
 }
 
-export interface CommitPlace {
+export interface CommitTarget {
   readonly metadata: string
   readonly partition: number
   readonly topic: TopicNames

@@ -12,15 +12,15 @@ import { MetadataDelta } from '../../src/metadata/delta.ts'
 import { EMPTY_IMAGE, type MetadataImage } from '../../src/metadata/image.ts'
 import type { MetadataRecord } from '../../src/metadata/records.ts'
 import { OFFSETS_TOPIC } from '../../src/metadata/topic-name.ts'
-import type { LedPartition } from '../../broker/coordinator/shard.ts'
-import { idLimit } from '../../broker/coordinator/id-limit.ts'
+import type { CoordinatorLog } from '../../broker/coordinator/shard.ts'
+import { createIdLimit } from '../../broker/coordinator/id-limit.ts'
 import { CoordinatorRuntime } from '../../broker/coordinator/runtime.ts'
 import { GroupCoordinator, type CommitTransaction, type GroupAdmission } from '../../broker/group/group-coordinator.ts'
 import { GroupShard } from '../../broker/group/group-shard.ts'
 import { recordCodec } from '../../broker/group/group-record-codec.ts'
 import type { GroupRecord } from '../../broker/group/group-records.ts'
 import type { CommitRequest, GroupClient, LeavingMember, OffsetFetchRequest } from '../../broker/group/requests.ts'
-import type { GroupSettings } from '../../broker/group/group-settings.ts'
+import type { GroupCoordinatorSettings } from '../../broker/group/group-settings.ts'
 import { compileTopicPattern } from '../../broker/wiring/topic-pattern.ts'
 import { failOnInternalError, FakeLogger, noMetrics } from '../support/fake-ports.ts'
 import { FakeTime } from '../support/fake-time.ts'
@@ -29,7 +29,7 @@ const BROKER = 1
 /** Taken in one read. */
 const READ_BATCHES = 1_000
 
-export const SETTINGS: GroupSettings = {
+export const SETTINGS: GroupCoordinatorSettings = {
   sessionTimeoutMinMs: 1_000,
   sessionTimeoutMaxMs: 600_000,
   initialRebalanceDelayMs: 0,
@@ -50,7 +50,7 @@ export class TestClient implements GroupClient {
   readonly protocol: GroupClient['protocol']
   readonly host = '127.0.0.1'
   readonly #connection = new AbortController()
-  #isBack = false
+  #hasReconnected = false
 
   constructor(clientId = 'client', protocol: GroupClient['protocol'] = 'kafka') {
     this.clientId = clientId
@@ -60,40 +60,40 @@ export class TestClient implements GroupClient {
   get signal(): AbortSignal {
     return this.#connection.signal
   }
-  hasReturned(): boolean {
-    return this.#isBack
+  hasReconnected(): boolean {
+    return this.#hasReconnected
   }
   disconnect(reason?: Error): void {
     this.#connection.abort(reason)
   }
   reconnect(): void {
-    this.#isBack = true
+    this.#hasReconnected = true
   }
 }
 
 /** Tests that are not about permissions need not say who asks. */
-class AskedByNode extends GroupCoordinator {
-  override leave(groupId: string, members: readonly LeavingMember[], who = NODE) {
-    return super.leave(groupId, members, who)
+class NodeGroupCoordinator extends GroupCoordinator {
+  override leave(groupId: string, members: readonly LeavingMember[], principal = NODE) {
+    return super.leave(groupId, members, principal)
   }
-  override commit(request: CommitRequest, who = NODE, transaction?: CommitTransaction) {
-    return super.commit(request, who, transaction)
+  override commit(request: CommitRequest, principal = NODE, transaction?: CommitTransaction) {
+    return super.commit(request, principal, transaction)
   }
-  override fetchOffsets(request: OffsetFetchRequest, who = NODE) {
-    return super.fetchOffsets(request, who)
+  override fetchOffsets(request: OffsetFetchRequest, principal = NODE) {
+    return super.fetchOffsets(request, principal)
   }
-  override list(who = NODE) {
-    return super.list(who)
+  override list(principal = NODE) {
+    return super.list(principal)
   }
-  override describe(groupId: string, who = NODE) {
-    return super.describe(groupId, who)
+  override describe(groupId: string, principal = NODE) {
+    return super.describe(groupId, principal)
   }
-  override delete(groupId: string, who = NODE) {
-    return super.delete(groupId, who)
+  override delete(groupId: string, principal = NODE) {
+    return super.delete(groupId, principal)
   }
 }
 
-export class CoordinatorBench {
+export class CoordinatorFixture {
   readonly time = new FakeTime()
   readonly logger = new FakeLogger()
   /** The log of the only partition. */
@@ -101,7 +101,7 @@ export class CoordinatorBench {
   /** False when another broker has been elected, and this one was not told. */
   isStillLeader = true
   /** Set to refuse what is written. */
-  refusesWrites = false
+  rejectsWrites = false
   groupsMax = Infinity
   /** Needed for commits in a transaction. */
   admission: GroupAdmission | undefined
@@ -110,16 +110,16 @@ export class CoordinatorBench {
   #waiting: (() => void)[] = []
   #image: MetadataImage = EMPTY_IMAGE
   #lost: (() => void) | undefined
-  readonly #settings: GroupSettings
+  readonly #settings: GroupCoordinatorSettings
   readonly #access: Access
   #runtime: CoordinatorRuntime<GroupRecord, GroupShard>
-  groups: AskedByNode
+  groups: NodeGroupCoordinator
 
-  constructor(settings: Partial<GroupSettings> = {}, access = OPEN_ACCESS) {
+  constructor(settings: Partial<GroupCoordinatorSettings> = {}, access = OPEN_ACCESS) {
     this.#access = access
     this.#settings = { ...SETTINGS, ...settings }
     this.#runtime = this.#newRuntime()
-    this.groups = new AskedByNode(this.#runtime, this.#access, () => this.admission, this.time)
+    this.groups = new NodeGroupCoordinator(this.#runtime, this.#access, () => this.admission, this.time)
     this.setTopic(OFFSETS_TOPIC, 1)
   }
 
@@ -139,7 +139,7 @@ export class CoordinatorBench {
     await this.time.settle()
     this.#runtime.close()
     this.#runtime = this.#newRuntime()
-    this.groups = new AskedByNode(this.#runtime, this.#access, () => this.admission, this.time)
+    this.groups = new NodeGroupCoordinator(this.#runtime, this.#access, () => this.admission, this.time)
     await this.start()
   }
 
@@ -149,7 +149,7 @@ export class CoordinatorBench {
 
   #newRuntime(): CoordinatorRuntime<GroupRecord, GroupShard> {
     const limit = () =>
-      idLimit(
+      createIdLimit(
         {
           noun: 'groups',
           setting: 'max.groups',
@@ -175,7 +175,7 @@ export class CoordinatorBench {
     })
   }
 
-  #partition(): LedPartition {
+  #partition(): CoordinatorLog {
     const { batches } = this
     return {
       index: 0,
@@ -191,7 +191,7 @@ export class CoordinatorBench {
           nextOffset: Math.min(offset + READ_BATCHES, batches.length)
         }),
       append: (batch): Result<number> => {
-        if (this.refusesWrites) return refuse('NOT_ENOUGH_REPLICAS', 'too few in-sync replicas')
+        if (this.rejectsWrites) return refuse('NOT_ENOUGH_REPLICAS', 'too few in-sync replicas')
         return ok(batches.push(batch))
       },
       awaitReplicas: (_endOffset, wake) => {

@@ -1,10 +1,10 @@
-// A real Kafka gives the answers that test/group/kafka-answers.txt says it gives.
+// A real Kafka gives the answers that test/group/kafka-responses.txt says it gives.
 
 import { expect } from 'chai'
 import { join } from 'node:path'
 
 import { KafkaCluster } from '../bench/peers/kafka/kafka-cluster.ts'
-import { ALL, answersOf, KAFKA_SETTINGS, prepare, readAnswers, writeAnswers } from '../group/kafka-answers.ts'
+import { ALL, responsesOf, KAFKA_SETTINGS, prepare, readResponses, writeResponses } from '../group/kafka-responses.ts'
 import { scratch } from '../support/scratch.ts'
 import { isSelected } from './clients.ts'
 import { skip } from './external-program.ts'
@@ -15,7 +15,7 @@ const PORT = 22_100
 describe("interop: Kafka's group coordinator", function () {
   if (!isSelected('answers')) return
   this.timeout(600_000)
-  const newDir = scratch('kafka-answers')
+  const newDir = scratch('kafka-responses')
 
   it('answers as written down', async function () {
     const found = await findJars('test/bench/peers/kafka/pom.xml')
@@ -26,9 +26,9 @@ describe("interop: Kafka's group coordinator", function () {
       await kafka.start()
       const topics = await prepare(kafka.bootstrap)
       const answers = new Map<string, readonly string[]>()
-      for (const played of ALL) answers.set(played.title, await answersOf(kafka.bootstrap, topics, played))
-      if (process.env['UPDATE'] === '1') writeAnswers(answers)
-      else expect([...answers]).to.deep.equal([...readAnswers()])
+      for (const played of ALL) answers.set(played.title, await responsesOf(kafka.bootstrap, topics, played))
+      if (process.env['UPDATE'] === '1') writeResponses(answers)
+      else expect([...answers]).to.deep.equal([...readResponses()])
     } finally {
       await kafka.close()
     }

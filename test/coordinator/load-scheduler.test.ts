@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import { Turns } from '../../broker/coordinator/load-scheduler.ts'
+import { LoadScheduler } from '../../broker/coordinator/load-scheduler.ts'
 import type { Timers } from '../../src/ports.ts'
 
 describe('turns', () => {
@@ -19,10 +19,10 @@ describe('turns', () => {
         waiting.push(run)
       }
     }
-    const turns = new Turns(timers)
+    const turns = new LoadScheduler(timers)
     const order: string[] = []
     const load = async (name: string) => {
-      const nextTurn = turns.begin()
+      const nextTurn = turns.register()
       for (let slice = 1; slice <= 2; slice++) {
         await nextTurn()
         order.push(`${name}${slice}`)

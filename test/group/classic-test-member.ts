@@ -1,22 +1,27 @@
 // Members of the classic protocol on virtual time, each with its own client.
 
 import { ErrorCode, type Fault, type Result } from '../../src/base/error-code.ts'
-import type { CommitAnswer, JoinAnswer, JoinRequest, SyncAnswer } from '../../broker/group/requests.ts'
+import type {
+  PartitionCommitResult,
+  ClassicJoinResponse,
+  ClassicJoinRequest,
+  ClassicSyncResponse
+} from '../../broker/group/requests.ts'
 import { writeConsumerSubscription } from '../../src/kafka/consumer-protocol.ts'
-import { TestClient, type CoordinatorBench } from './coordinator-bench.ts'
+import { TestClient, type CoordinatorFixture } from './coordinator-fixture.ts'
 
 export class ClassicTestMember {
-  readonly #bench: CoordinatorBench
+  readonly #fixture: CoordinatorFixture
   readonly name: string
   readonly groupInstanceId: string | null
-  readonly #request: Partial<JoinRequest>
+  readonly #request: Partial<ClassicJoinRequest>
   client: TestClient
   memberId = ''
   generationId = -1
   isLeader = false
 
-  constructor(bench: CoordinatorBench, name: string, request: Partial<JoinRequest> = {}) {
-    this.#bench = bench
+  constructor(fixture: CoordinatorFixture, name: string, request: Partial<ClassicJoinRequest> = {}) {
+    this.#fixture = fixture
     this.name = name
     this.client = new TestClient(name)
     this.groupInstanceId = request.groupInstanceId ?? null
@@ -24,8 +29,8 @@ export class ClassicTestMember {
   }
 
   /** One JoinGroup, as it is. */
-  async send(request: Partial<JoinRequest> = {}): Promise<JoinAnswer> {
-    const joined = await this.#bench.groups.join(
+  async send(request: Partial<ClassicJoinRequest> = {}): Promise<ClassicJoinResponse> {
+    const joined = await this.#fixture.groups.join(
       {
         groupId: 'g',
         sessionTimeoutMs: 10_000,
@@ -51,13 +56,13 @@ export class ClassicTestMember {
   }
 
   /** As a client does: again with the id that it was given. */
-  async join(request: Partial<JoinRequest> = {}): Promise<JoinAnswer> {
+  async join(request: Partial<ClassicJoinRequest> = {}): Promise<ClassicJoinResponse> {
     const joined = await this.send(request)
     return joined.fault?.code === ErrorCode.MEMBER_ID_REQUIRED ? this.send(request) : joined
   }
 
-  sync(members: readonly ClassicTestMember[] = []): Promise<Result<SyncAnswer>> {
-    return this.#bench.groups.sync(
+  sync(members: readonly ClassicTestMember[] = []): Promise<Result<ClassicSyncResponse>> {
+    return this.#fixture.groups.sync(
       {
         ...this.#identity,
         protocolType: null,
@@ -69,11 +74,16 @@ export class ClassicTestMember {
   }
 
   heartbeat(): Fault | undefined {
-    return this.#bench.groups.heartbeat(this.#identity, this.client)
+    return this.#fixture.groups.heartbeat(this.#identity, this.client)
   }
 
-  commit(offset: number, topic = 't', partition = 0, retentionTimeMs = -1): Promise<Result<readonly CommitAnswer[]>> {
-    return this.#bench.groups.commit({
+  commit(
+    offset: number,
+    topic = 't',
+    partition = 0,
+    retentionTimeMs = -1
+  ): Promise<Result<readonly PartitionCommitResult[]>> {
+    return this.#fixture.groups.commit({
       ...this.#identity,
       generationIdOrMemberEpoch: this.generationId,
       retentionTimeMs,
@@ -82,7 +92,7 @@ export class ClassicTestMember {
   }
 
   leave(): void {
-    this.#bench.groups.leave('g', [{ memberId: this.memberId, groupInstanceId: null, reason: null }])
+    this.#fixture.groups.leave('g', [{ memberId: this.memberId, groupInstanceId: null, reason: null }])
   }
 
   get #identity() {
@@ -92,7 +102,7 @@ export class ClassicTestMember {
 }
 
 /** Lets `members` join one after the other. The leader assigns to each its own name. */
-export async function gather({ time }: CoordinatorBench, members: readonly ClassicTestMember[]): Promise<void> {
+export async function formGroup({ time }: CoordinatorFixture, members: readonly ClassicTestMember[]): Promise<void> {
   for (const [index, member] of members.entries()) {
     const joining = member.join()
     await time.settle()

@@ -3,8 +3,8 @@
 
 import type { Result } from '../../src/base/error-code.ts'
 import type { TopicPartitions } from '../../broker/group/group-records.ts'
-import type { ConsumerHeartbeat, ConsumerHeartbeatAnswer } from '../../broker/group/requests.ts'
-import { TestClient, type CoordinatorBench } from './coordinator-bench.ts'
+import type { ConsumerHeartbeat, ConsumerHeartbeatResponse } from '../../broker/group/requests.ts'
+import { TestClient, type CoordinatorFixture } from './coordinator-fixture.ts'
 
 export function heartbeatOf(fields: Partial<ConsumerHeartbeat>): ConsumerHeartbeat {
   return {
@@ -23,7 +23,7 @@ export function heartbeatOf(fields: Partial<ConsumerHeartbeat>): ConsumerHeartbe
 }
 
 export class TestMember {
-  readonly #bench: CoordinatorBench
+  readonly #fixture: CoordinatorFixture
   readonly id: string
   client: TestClient
   readonly #subscription: Partial<ConsumerHeartbeat>
@@ -31,43 +31,43 @@ export class TestMember {
   /** By topic id. */
   owned: readonly TopicPartitions[] = []
 
-  constructor(bench: CoordinatorBench, id: string, subscription: Partial<ConsumerHeartbeat> = {}) {
-    this.#bench = bench
+  constructor(fixture: CoordinatorFixture, id: string, subscription: Partial<ConsumerHeartbeat> = {}) {
+    this.#fixture = fixture
     this.id = id
     this.client = new TestClient(id)
     this.#subscription = { subscribedTopicNames: ['t'], rebalanceTimeoutMs: 30_000, ...subscription }
   }
 
   /** Sends `fields` as they are. Applies the answer. */
-  async send(fields: Partial<ConsumerHeartbeat>): Promise<Result<ConsumerHeartbeatAnswer>> {
+  async send(fields: Partial<ConsumerHeartbeat>): Promise<Result<ConsumerHeartbeatResponse>> {
     const { instanceId = null } = this.#subscription
-    const answered = await this.#bench.groups.consumerHeartbeat(
+    const response = await this.#fixture.groups.consumerHeartbeat(
       heartbeatOf({ memberId: this.id, memberEpoch: this.epoch, instanceId, ...fields }),
       this.client
     )
-    if (answered.ok) {
-      this.epoch = answered.value.memberEpoch
-      this.owned = answered.value.assignment ?? this.owned
+    if (response.ok) {
+      this.epoch = response.value.memberEpoch
+      this.owned = response.value.assignment ?? this.owned
     }
-    return answered
+    return response
   }
 
-  join(): Promise<Result<ConsumerHeartbeatAnswer>> {
+  join(): Promise<Result<ConsumerHeartbeatResponse>> {
     return this.send({ ...this.#subscription, memberEpoch: 0, topicPartitions: [] })
   }
 
   /** Tells what it has. */
-  heartbeat(): Promise<Result<ConsumerHeartbeatAnswer>> {
+  heartbeat(): Promise<Result<ConsumerHeartbeatResponse>> {
     return this.send({ topicPartitions: this.owned })
   }
 
-  leave(memberEpoch = -1): Promise<Result<ConsumerHeartbeatAnswer>> {
+  leave(memberEpoch = -1): Promise<Result<ConsumerHeartbeatResponse>> {
     return this.send({ memberEpoch })
   }
 
   /** Partition numbers of a topic, or of the only one. */
   partitions(topic = 't'): readonly number[] {
-    const topicId = this.#bench.topicId(topic)
+    const topicId = this.#fixture.topicId(topic)
     return this.owned.find((one) => one.topicId === topicId)?.partitions ?? []
   }
 }

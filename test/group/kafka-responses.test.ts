@@ -1,13 +1,13 @@
-// Weir gives the answers that Kafka gave to the same conversations. `make kafka-answers` asks Kafka again.
+// Weir gives the answers that Kafka gave to the same conversations. `make kafka-responses` asks Kafka again.
 
 import { expect } from 'chai'
 
 import { startCluster, type Cluster } from '../../src/testing/cluster.ts'
-import { ALL, answersOf, prepare, readAnswers, SETTINGS } from './kafka-answers.ts'
-import type { TopicNames } from './talk.ts'
+import { ALL, responsesOf, prepare, readResponses, SETTINGS } from './kafka-responses.ts'
+import type { TopicNames } from './conversation-recorder.ts'
 
 describe('conversations with a group coordinator', () => {
-  const answers = readAnswers()
+  const responses = readResponses()
   let cluster: Cluster
   let topics: readonly TopicNames[]
 
@@ -18,12 +18,12 @@ describe('conversations with a group coordinator', () => {
   after(() => cluster.close())
 
   it('are those that Kafka was asked', () => {
-    expect([...answers.keys()]).to.deep.equal(ALL.map(({ title }) => title))
+    expect([...responses.keys()]).to.deep.equal(ALL.map(({ title }) => title))
   })
 
   for (const played of ALL) {
     it(played.title, async () => {
-      expect(await answersOf(cluster.kafkaBootstrap[0]!, topics, played)).to.deep.equal(answers.get(played.title))
+      expect(await responsesOf(cluster.kafkaBootstrap[0]!, topics, played)).to.deep.equal(responses.get(played.title))
     })
   }
 })

@@ -8,7 +8,7 @@ import type { ConsumerMember } from './consumer-state.ts'
 import { MemberSessions, type SessionMember } from '../member-sessions.ts'
 import { MemberState } from '../group-records.ts'
 import type { GroupClient, RebalanceCause } from '../requests.ts'
-import type { GroupSettings } from '../group-settings.ts'
+import type { GroupCoordinatorSettings } from '../group-settings.ts'
 
 interface LiveMember extends SessionMember {
   readonly id: string
@@ -18,49 +18,49 @@ interface LiveMember extends SessionMember {
   delivery: AssignmentDelivery
 }
 
-export interface ConsumerMembersDependencies {
+export interface MemberLivenessDependencies {
   readonly timers: Timers
-  readonly settings: GroupSettings
-  hasNews(memberId: string): boolean
+  readonly settings: GroupCoordinatorSettings
+  needsReconciliation(memberId: string): boolean
   /** May leave the member in the group, when its end cannot be written now: this asks again. */
-  onGone(memberId: string, cause: RebalanceCause): void
+  onExpired(memberId: string, cause: RebalanceCause): void
 }
 
-export class ConsumerMembers {
-  readonly #deps: ConsumerMembersDependencies
+export class MemberLiveness {
+  readonly #deps: MemberLivenessDependencies
   readonly #live = new StringMap<LiveMember>()
   readonly #sessions: MemberSessions<LiveMember>
   /** By member id. */
   readonly #watchers = new StringMap<Set<() => void>>()
   #willNotify = false
 
-  constructor(deps: ConsumerMembersDependencies) {
+  constructor(deps: MemberLivenessDependencies) {
     const { settings, timers } = deps
     this.#deps = deps
     this.#sessions = new MemberSessions({
       timers,
       connectionLossGraceMs: settings.connectionLossGraceMs,
-      onGone: (member, cause) => {
-        if (this.#live.get(member.id) === member) this.#giveUp(member, cause)
+      onExpired: (member, cause) => {
+        if (this.#live.get(member.id) === member) this.#expire(member, cause)
       }
     })
   }
 
-  #giveUp(member: LiveMember, cause: RebalanceCause): void {
-    this.#deps.onGone(member.id, cause)
+  #expire(member: LiveMember, cause: RebalanceCause): void {
+    this.#deps.onExpired(member.id, cause)
     if (this.#live.get(member.id) === member) this.#sessions.renew(member)
   }
 
   // ---- life -------------------------------------------------------------------------------------------------
 
-  heard(member: ConsumerMember, client: GroupClient): void {
-    this.#sessions.heard(this.#liveMember(member), client)
+  renewSession(member: ConsumerMember, client: GroupClient): void {
+    this.#sessions.onRequest(this.#liveMember(member), client)
   }
 
   /** Its coordinator was another broker until now, or another group had it. */
   restore(member: ConsumerMember): void {
     this.#sessions.renew(this.#liveMember(member))
-    if (member.current.state === MemberState.unrevokedPartitions) this.mustAct(member)
+    if (member.current.state === MemberState.unrevokedPartitions) this.scheduleRebalanceTimeout(member)
   }
 
   #liveMember({ id, metadata }: ConsumerMember): LiveMember {
@@ -87,16 +87,16 @@ export class ConsumerMembers {
    * The member has to give up partitions, or to join or sync again, within its rebalance time-out from the first call
    * on. Otherwise it would hold up the group for ever.
    */
-  mustAct({ id, metadata: { rebalanceTimeoutMs } }: ConsumerMember): void {
+  scheduleRebalanceTimeout({ id, metadata: { rebalanceTimeoutMs } }: ConsumerMember): void {
     const live = this.#live.get(id)
     if (live === undefined) return
     live.deadline ??= this.#deps.timers.after(Math.max(rebalanceTimeoutMs, 0), () => {
       live.deadline = undefined
-      this.#giveUp(live, 'timed out')
+      this.#expire(live, 'timed out')
     })
   }
 
-  hasActed(memberId: string): void {
+  cancelRebalanceTimeout(memberId: string): void {
     const live = this.#live.get(memberId)
     if (live?.deadline === undefined) return
     this.#deps.timers.cancel(live.deadline)
@@ -116,10 +116,10 @@ export class ConsumerMembers {
     return this.#live.get(memberId)?.connection?.aborted === true
   }
 
-  end(memberId: string): void {
+  remove(memberId: string): void {
     const live = this.#live.get(memberId)
     if (live === undefined) return
-    this.hasActed(memberId)
+    this.cancelRebalanceTimeout(memberId)
     this.#live.delete(memberId)
     this.#sessions.end(live)
   }
@@ -130,7 +130,7 @@ export class ConsumerMembers {
     let watchers = this.#watchers.get(memberId)
     if (watchers === undefined) this.#watchers.set(memberId, (watchers = new Set()))
     watchers.add(onChange)
-    if (this.#deps.hasNews(memberId)) this.notify()
+    if (this.#deps.needsReconciliation(memberId)) this.notify()
     return () => {
       if (watchers.delete(onChange) && watchers.size === 0 && this.#watchers.get(memberId) === watchers) {
         this.#watchers.delete(memberId)
@@ -145,14 +145,14 @@ export class ConsumerMembers {
     this.#deps.timers.soon(() => {
       this.#willNotify = false
       for (const [memberId, watchers] of [...this.#watchers]) {
-        if (this.#deps.hasNews(memberId)) for (const onChange of [...watchers]) onChange()
+        if (this.#deps.needsReconciliation(memberId)) for (const onChange of [...watchers]) onChange()
       }
     })
   }
 
   /** The group is gone from this broker, which is news for everybody. */
   stop(): void {
-    for (const id of [...this.#live.keys()]) this.end(id)
+    for (const id of [...this.#live.keys()]) this.remove(id)
     const watchers = [...this.#watchers.values()].flatMap((ofMember) => [...ofMember])
     this.#watchers.clear()
     queueMicrotask(() => {

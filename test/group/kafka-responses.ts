@@ -11,10 +11,10 @@ import { until } from '../support/ledger.ts'
 import { repoPath } from '../support/paths.ts'
 import { CLASSIC } from './classic-conversations.ts'
 import { CONSUMER } from './consumer-conversations.ts'
-import { Talk, type Conversation, type TopicNames, type Versions } from './talk.ts'
+import { Recorder, type Conversation, type TopicNames, type Versions } from './conversation-recorder.ts'
 import { TRANSACTIONS } from './transaction-conversations.ts'
 
-const FILE = repoPath('test/group/kafka-answers.txt')
+const FILE = repoPath('test/group/kafka-responses.txt')
 const PARTITIONS = 3
 
 /** What a broker that plays must have set. */
@@ -35,13 +35,13 @@ export const KAFKA_SETTINGS = {
   'transaction.abort.timed.out.transaction.cleanup.interval.ms': '200'
 }
 
-export interface Played {
+export interface ConversationRun {
   readonly title: string
   readonly conversation: Conversation
   readonly versions: Versions
 }
 
-export const ALL: readonly Played[] = [...CLASSIC, ...CONSUMER, ...TRANSACTIONS].flatMap((conversation) =>
+export const ALL: readonly ConversationRun[] = [...CLASSIC, ...CONSUMER, ...TRANSACTIONS].flatMap((conversation) =>
   (['oldest', 'newest'] as const)
     .filter((versions) => (conversation.only ?? versions) === versions)
     .map((versions) => ({ title: `${conversation.title}, ${versions} versions`, conversation, versions }))
@@ -77,22 +77,22 @@ export async function prepare(address: string): Promise<readonly TopicNames[]> {
   }
 }
 
-export async function answersOf(
+export async function responsesOf(
   address: string,
   topics: readonly TopicNames[],
-  { conversation, versions }: Played
+  { conversation, versions }: ConversationRun
 ): Promise<readonly string[]> {
-  using talk = new Talk({ address, topics, versions, group: `group-${randomBytes(6).toString('hex')}` })
+  using recorder = new Recorder({ address, topics, versions, group: `group-${randomBytes(6).toString('hex')}` })
   try {
-    await conversation.play(talk)
+    await conversation.play(recorder)
   } catch (error) {
-    throw new Error(`after\n${talk.lines.join('\n')}`, { cause: error })
+    throw new Error(`after\n${recorder.lines.join('\n')}`, { cause: error })
   }
-  return talk.lines
+  return recorder.lines
 }
 
 /** Kafka's answers by title. */
-export function readAnswers(): ReadonlyMap<string, readonly string[]> {
+export function readResponses(): ReadonlyMap<string, readonly string[]> {
   return new Map(
     readFileSync(FILE, 'utf8')
       .trim()
@@ -104,6 +104,6 @@ export function readAnswers(): ReadonlyMap<string, readonly string[]> {
   )
 }
 
-export function writeAnswers(answers: ReadonlyMap<string, readonly string[]>): void {
-  writeFileSync(FILE, [...answers].map(([title, lines]) => `${[title, ...lines].join('\n')}\n`).join('\n'))
+export function writeResponses(responses: ReadonlyMap<string, readonly string[]>): void {
+  writeFileSync(FILE, [...responses].map(([title, lines]) => `${[title, ...lines].join('\n')}\n`).join('\n'))
 }
