@@ -1,4 +1,4 @@
-// What every benchmark gets: the cluster, the ports, and the options of its load.
+// The types shared by all benchmarks: their dependencies and their load parameters.
 
 import type { CodecName, Weir } from '../client/types.ts'
 import type { Clock, Network, Random, Timers } from '../ports.ts'
@@ -8,32 +8,32 @@ export interface BenchContext {
   readonly clock: Clock
   readonly timers: Timers
   readonly random: Random
-  /** For the raw senders, which go past the SDK. */
+  /** The network used by the `--raw` benchmarks, which bypass the SDK. */
   readonly network: Network
-  /** CPU seconds that this process has used. */
+  /** Returns the CPU time that this process has used, in seconds. */
   readonly ownCpuSeconds: () => number
-  /** The text of /metrics of the node that serves HTTP at `address`; rejects when it does not answer. */
+  /** Fetches /metrics from the node whose HTTP endpoint is `address`. Rejects if the node does not respond. */
   readonly scrape: (address: string) => Promise<string>
-  /** Nodes whose CPU time is measured. Default: all brokers. */
+  /** The nodes whose CPU time is measured. Default: all brokers. */
   readonly nodes?: readonly { readonly name: string; readonly http: string }[]
-  /** Ends a run early; its report covers the time until then. */
+  /** Stops the run early. The report then covers only the time until the abort. */
   readonly signal: AbortSignal
-  /** Called with the number of records (or partitions) so far. */
+  /** Called with the number of records (or partitions) processed so far. */
   readonly onProgress: (done: number) => void
 }
 
-/** Options of every load. */
+/** The load parameters of a benchmark. */
 export interface Load {
-  /** An existing topic; undefined: create a temporary one. */
+  /** The name of an existing topic, or undefined to create a temporary topic. */
   readonly topic: string | undefined
   readonly partitions: number
   readonly replicationFactor: number
   readonly flushMode: 'sync' | 'replicated'
-  /** Records to send; Infinity when `durationMs` alone ends the run. */
+  /** The number of records to send, or Infinity if only `durationMs` limits the run. */
   readonly records: number
-  /** Infinity when `records` alone ends the run. */
+  /** The maximum duration of the run, or Infinity if only `records` limits the run. */
   readonly durationMs: number
-  /** Size of each value, 16 bytes to 1 MiB. */
+  /** The size of each record value, from 16 bytes to 1 MiB. */
   readonly recordBytes: number
   readonly batchBytes: number
   readonly acks: 'all' | 1 | 0

@@ -1,4 +1,4 @@
-// `weir bench fetch`: reads a whole topic, through the SDK's consumer or over raw fetch streams.
+// Implements `weir bench fetch`, which reads a whole topic with the SDK consumer or over raw fetch streams.
 
 import { deferred } from '../base/async.ts'
 import { WeirError, weirError } from '../base/error-code.ts'
@@ -25,10 +25,10 @@ export interface FetchReport extends Rates {
   readonly nodes: readonly NodeFigures[]
 }
 
-/** One way of reading. It stops after `load.records`, at the current end of the topic, or after `load.durationMs`. */
+/** A fetch implementation. It stops after `load.records`, after `load.durationMs`, or at the end of the topic. */
 export type FetchPath = (context: BenchContext, load: Load, topic: BenchTopic) => Promise<FetchReport>
 
-/** Fills the topic first when it belongs to the benchmark. */
+/** Runs the fetch benchmark. A temporary topic is filled with records first. */
 export function benchFetch(context: BenchContext, load: Load, path: FetchPath): Promise<FetchReport> {
   return withTopic(context, load, async (topic) => {
     if (topic.own) await rawFill({ ...context, onProgress: () => undefined }, load, topic)
@@ -36,7 +36,7 @@ export function benchFetch(context: BenchContext, load: Load, path: FetchPath): 
   })
 }
 
-/** Reads with the SDK, as an application does. */
+/** Reads with the SDK consumer, as an application would. */
 export const fetchBySdk: FetchPath = async (context, load, topic) => {
   const total = await recordsIn(context, load, topic)
   const endCost = await costOf(context)
@@ -58,7 +58,7 @@ export const fetchBySdk: FetchPath = async (context, load, topic) => {
   return { path: 'sdk', topic: topic.name, ...rates, ...(await costIn(endCost, rates.bytes)) }
 }
 
-/** Measures the upper limit: reads batch headers only. Its byte counts are sizes of batches, not of values. */
+/** Measures the broker's limit by decoding only batch headers. Byte counts are batch sizes, not value sizes. */
 export const fetchRaw: FetchPath = async (context, load, topic) => {
   const { admin } = context.weir
   const [starts, ends, led, total] = await Promise.all([
@@ -141,7 +141,7 @@ class RawReader {
         this.#owed += this.#take(response)
         if (this.#open.size === 0 || !shouldContinue(reading.context, reading.load, reading.meter)) {
           this.#done.resolve()
-          stream.destroy('all is read')
+          stream.destroy('benchmark finished')
         } else if (this.#owed >= CREDIT_BYTES / 4) {
           stream.send({ creditBytes: this.#owed })
           this.#owed = 0
@@ -151,7 +151,7 @@ class RawReader {
         this.#done.reject(
           weirError(
             'NETWORK_EXCEPTION',
-            `the stream from ${peer.address} ended: ` + (error?.message ?? 'the broker ended it')
+            `fetch stream from ${peer.address} closed: ` + (error?.message ?? 'closed by the broker')
           )
         )
       }
@@ -177,7 +177,7 @@ class RawReader {
     return this.#done.promise
   }
 
-  /** Returns the bytes received. */
+  /** Counts the records in a response and returns its size in batch bytes. */
   #take({ partitions }: FetchStreamResponse): number {
     const { meter, endOf, context } = this.#reading
     let taken = 0

@@ -20,7 +20,7 @@ export class Latencies {
     return this.#count
   }
 
-  /** Milliseconds. */
+  /** Adds one latency sample, in milliseconds. */
   add(ms: number): void {
     if (this.#count === this.#values.length) {
       const larger = new Float64Array(this.#count * 2)
@@ -30,7 +30,7 @@ export class Latencies {
     this.#values[this.#count++] = ms
   }
 
-  /** In ms with two decimals; all 0 without values. */
+  /** Returns the percentiles in milliseconds, rounded to two decimals. All are 0 if there are no samples. */
   percentiles(): Percentiles {
     const sorted = this.#values.slice(0, this.#count).sort()
     const at = (quantile: number) => rounded(percentile(sorted, quantile))

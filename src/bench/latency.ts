@@ -1,5 +1,5 @@
-// `weir bench latency`: sends records at a fixed rate. Each one is timed from the moment it was due, even when earlier
-// ones delayed it (no coordinated omission).
+// Implements `weir bench latency`, which sends records at a fixed rate. To avoid coordinated omission, latency is
+// measured from the scheduled send time of each record, even if the record was sent late.
 
 import { sleep } from '../base/async.ts'
 import { weirError, type WeirError } from '../base/error-code.ts'
@@ -13,9 +13,9 @@ import type { BenchContext, Load } from './context.ts'
 const POLL_MS = 100
 const START_TIMEOUT_MS = 10_000
 const START_POLL_MS = 5
-/** How long the consumer may take to receive the rest after the last acknowledgement. */
+/** How long to wait after the last acknowledgment for the consumer to receive the remaining records. */
 const DRAIN_MS = 2_000
-/** The start is not measured: connections are opened and code is not compiled yet. */
+/** The warm-up period is not measured, because it includes connection setup and JIT compilation. */
 const WARM_UP_MS = 1_000
 
 export interface LatencyReport {
@@ -23,14 +23,17 @@ export interface LatencyReport {
   readonly rate: number
   readonly records: number
   readonly ms: number
-  /** From the time a record was due to its acknowledgement. */
+  /** The latency from the scheduled send time of a record to its acknowledgment. */
   readonly produceMs: Percentiles
-  /** From the same time until a consumer in this process has it. */
+  /** The latency from the scheduled send time of a record until a consumer in this process receives it. */
   readonly consumeMs: Percentiles
   readonly nodes: readonly NodeFigures[]
 }
 
-/** `rate`: records per second, for `load.durationMs` or `load.records`. Rejects with the first WeirError of a send. */
+/**
+ * Sends `rate` records per second until `load.durationMs` or `load.records` is reached. Rejects with the first send
+ * error.
+ */
 export function benchLatency(context: BenchContext, load: Load, rate: number): Promise<LatencyReport> {
   return withTopic(context, load, async (topic) => {
     const consumer = context.weir.consumer({ topics: [topic.name], from: 'end' })
@@ -51,7 +54,7 @@ export function benchLatency(context: BenchContext, load: Load, rate: number): P
   })
 }
 
-/** Resolves when the consumer has its start offsets, so that it misses nothing sent later. */
+/** Resolves when the consumer has fetched its start offsets, so that it receives every record sent afterwards. */
 async function positioned(context: BenchContext, consumer: Consumer, topic: BenchTopic): Promise<void> {
   const deadlineMs = context.clock.monotonicMs() + START_TIMEOUT_MS
   while (consumer.position(topic.name, topic.partitions - 1) === undefined) {
@@ -69,7 +72,7 @@ class FixedRate {
   readonly #topic: BenchTopic
   readonly #rate: number
   readonly #values: readonly Uint8Array[]
-  /** Marks the records of this run. */
+  /** Identifies the records of this run. It is sent in the `bench` header. */
   readonly #runId: string
   readonly #produce = new Latencies()
   readonly #consume = new Latencies()
@@ -108,7 +111,7 @@ class FixedRate {
     }
   }
 
-  /** When a record is due, ms after the start. */
+  /** Returns the scheduled send time of a record, relative to the start of the run. */
   #delayMs(number: number): number {
     return (number * 1000) / this.#rate
   }

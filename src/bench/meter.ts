@@ -1,4 +1,4 @@
-// Counts records and bytes, and computes rates over the whole run and without its first quarter, the warm-up.
+// Counts records and bytes, and computes throughput both with and without the warm-up (the first quarter of the run).
 
 import type { Clock } from '../ports.ts'
 import { rounded } from './latencies.ts'
@@ -8,12 +8,12 @@ const WARM_UP = 0.25
 
 export interface Rates {
   readonly records: number
-  /** Size of the values. */
+  /** The total size of the record values. */
   readonly bytes: number
   readonly ms: number
-  /** Over the whole run. */
+  /** The throughput over the whole run, including the warm-up. */
   readonly wholeRecordsPerSecond: number
-  /** Without the first quarter, in which code is not compiled and buffers are not full. */
+  /** The throughput after the warm-up, during which code is JIT-compiled and buffers fill. */
   readonly recordsPerSecond: number
   readonly mbPerSecond: number
 }
@@ -46,7 +46,7 @@ export class Meter {
     this.#bytes += bytes
   }
 
-  /** Call it regularly, at least 20 times in a run. */
+  /** Samples the clock and detects the end of the warm-up. Call this regularly, at least 20 times per run. */
   tick(): void {
     this.#lastMs = this.#clock.monotonicMs()
     if (this.#warm !== undefined) return
@@ -55,7 +55,7 @@ export class Meter {
     this.#warm = { records: this.#records, bytes: this.#bytes, atMs: this.#lastMs }
   }
 
-  /** The rates up to the last `tick`. */
+  /** Returns the throughput up to the last `tick`. */
   rates(): Rates {
     const ms = this.#lastMs - this.#begunMs
     const from =

@@ -4,24 +4,24 @@ import { rounded } from './latencies.ts'
 import type { BenchContext } from './context.ts'
 
 const GB = 1e9
-/** The metric is the time between two samples; without any delay that is the sampling interval. */
+/** The event loop lag metric measures the time between samples, so the sampling interval must be subtracted. */
 const LOOP_SAMPLING_MS = 20
 
 export interface NodeFigures {
   readonly node: string
   readonly cpuSeconds: number
   readonly rssBytes: number
-  /** Since the previous read. */
+  /** The 99th percentile of the event loop delay since the previous scrape. */
   readonly loopDelayP99Ms: number
 }
 
-/** CPU seconds per GB (10^9 bytes) of values; `nodes` is undefined when no node reports its CPU time. */
+/** CPU seconds per GB (10^9 bytes) of record values. `nodes` is undefined if no node reported its CPU time. */
 export interface Cost {
   readonly client: number
   readonly nodes: Readonly<Record<string, number>> | undefined
 }
 
-/** Leaves out nodes that do not answer. */
+/** Scrapes the resource usage of the nodes. Nodes that do not respond are omitted. */
 export async function nodeFigures(context: BenchContext): Promise<readonly NodeFigures[]> {
   const nodes =
     context.nodes ??
@@ -46,13 +46,13 @@ export function figuresOf(node: string, metrics: string): NodeFigures {
   }
 }
 
-/** The first sample of `name`, NaN when there is none. */
+/** Returns the value of the first sample of the metric `name`, or NaN if there is none. */
 function sample(metrics: string, name: string): number {
   const line = metrics.split('\n').find((one) => one.startsWith(`${name} `) || one.startsWith(`${name}{`))
   return line === undefined ? NaN : Number(line.slice(line.lastIndexOf(' ') + 1))
 }
 
-/** Starts measuring CPU time. Call the function returned to stop and get the cost. */
+/** Starts measuring CPU time. The returned function stops the measurement and computes the cost per GB. */
 export async function costOf(context: BenchContext): Promise<
   (bytes: number) => Promise<{
     readonly cost: Cost

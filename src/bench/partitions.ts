@@ -1,4 +1,5 @@
-// `weir bench partitions`: how long it takes to create a topic with many partitions, elect all leaders, and delete it.
+// Implements `weir bench partitions`, which measures the time to create a topic with many partitions, to elect all
+// leaders, and to delete the topic.
 
 import { rounded } from './latencies.ts'
 import type { BenchContext } from './context.ts'
@@ -9,15 +10,15 @@ const NAME_DIGITS = 8
 export interface PartitionsReport {
   readonly partitions: number
   readonly replicationFactor: number
-  /** Until the controller has committed the topic. */
+  /** The time until the controller has committed the new topic. */
   readonly createMs: number
-  /** From the same start until a broker knows a leader for each partition. */
+  /** The time from the create request until a broker knows the leader of every partition. */
   readonly ledMs: number
-  /** Until the deletion is committed. */
+  /** The time from the delete request until the deletion is committed. */
   readonly deleteMs: number
 }
 
-/** Rejects with WeirError, after deleting the topic if it was created. */
+/** Runs the benchmark. On failure, deletes the topic if it was created and rejects with WeirError. */
 export async function benchPartitions(
   context: BenchContext,
   partitions: number,

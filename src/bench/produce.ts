@@ -1,4 +1,4 @@
-// `weir bench produce`: sends records with the SDK's producer as fast as they are acknowledged.
+// Implements `weir bench produce`, which sends records with the SDK producer as fast as they are acknowledged.
 
 import { deferred, type Deferred } from '../base/async.ts'
 import type { WeirError } from '../base/error-code.ts'
@@ -10,12 +10,12 @@ import { withTopic, type BenchTopic } from './topic.ts'
 import { randomValues } from './random-values.ts'
 import type { BenchContext, Load } from './context.ts'
 
-/** What the producer counts for a record besides its value. */
+/** The buffer space that the producer accounts for each record in addition to its value. */
 const OVERHEAD_BYTES = 200
 const BUFFER_BYTES = 32 * 1024 * 1024
-/** Records sent in one turn of the event loop. */
+/** The number of records sent per event loop iteration. */
 const BURST = 256
-/** The latency of one in this many records is measured. */
+/** Latency is sampled for one in this many records. */
 const SAMPLE_EVERY = 32
 
 export interface ProduceReport extends Rates {
@@ -26,7 +26,7 @@ export interface ProduceReport extends Rates {
   readonly nodes: readonly NodeFigures[]
 }
 
-/** Rejects with the WeirError of the first record that was refused. */
+/** Runs the produce benchmark. Rejects with the WeirError of the first record that fails. */
 export function benchProduce(context: BenchContext, load: Load): Promise<ProduceReport> {
   return withTopic(context, load, async (topic) => {
     const producer = context.weir.producer({

@@ -1,14 +1,15 @@
-// Values to send: random capital letters, as in Kafka's own tools, so that they can be compressed a little.
+// Generates record values for benchmarks. As in Kafka's performance tools, the values are random uppercase letters,
+// which are slightly compressible.
 
 import type { Random } from '../ports.ts'
 
 const KINDS = 64
-/** Limit for all values together, so there are fewer large ones. */
+/** The limit on the total size of all values. Fewer distinct values are generated if they are large. */
 const TOTAL_BYTES = 1024 * 1024
 const LETTERS = 26
 const FIRST_LETTER = 65
 
-/** Different values of `bytes` each, to be sent in turn. */
+/** Returns up to 64 random values of `bytes` bytes each, for the caller to cycle through. */
 export function randomValues(random: Random, bytes: number): readonly Uint8Array[] {
   const kinds = Math.min(KINDS, Math.max(1, Math.floor(TOTAL_BYTES / bytes)))
   return Array.from({ length: kinds }, () => {

@@ -1,5 +1,5 @@
-// `weir bench produce --raw`: the upper limit. Sends prepared batches to the leaders without the SDK, a fixed number in
-// flight.
+// Implements `weir bench produce --raw`, which measures the broker's limit. It bypasses the SDK and sends prebuilt
+// batches to the leaders, with a fixed number of requests in flight.
 
 import { deferred, type Deferred } from '../base/async.ts'
 import { WeirError, weirError } from '../base/error-code.ts'
@@ -17,7 +17,7 @@ import { leaderAddresses, withTopic, type BenchTopic } from './topic.ts'
 import { randomValues } from './random-values.ts'
 import type { BenchContext, Load } from './context.ts'
 
-/** Unanswered requests per stream, as in the SDK. Each has a batch for every partition that the broker leads. */
+/** Requests in flight per stream, as in the SDK. Each request has one batch per partition that the broker leads. */
 const IN_FLIGHT = 5
 const RECORD_OVERHEAD_BYTES = 12
 const BATCH_OVERHEAD_BYTES = 61
@@ -28,7 +28,7 @@ export function benchRawProduce(context: BenchContext, load: Load): Promise<Prod
   return withTopic(context, load, (topic) => rawFill(context, load, topic))
 }
 
-/** Rejects with the WeirError of the first batch that was refused. */
+/** Fills `topic` with prebuilt batches. Rejects with the WeirError of the first batch that is rejected. */
 export async function rawFill(context: BenchContext, load: Load, topic: BenchTopic): Promise<ProduceReport> {
   const led = await leaderAddresses(context, topic.name)
   const endCost = await costOf(context)
@@ -89,7 +89,7 @@ class Run {
     this.meter = new Meter(context.clock, load)
   }
 
-  /** True when another request of `batches` batches may be sent; it then counts as sent. */
+  /** Reserves records for a request of `batches` batches. Returns false if the run is complete. */
   take(batches: number): boolean {
     if (this.context.signal.aborted || this.#asked >= this.load.records || this.meter.elapsedMs >= this.load.durationMs)
       return false
@@ -106,7 +106,7 @@ class Run {
   }
 }
 
-/** Sends to one broker over one stream. */
+/** Sends produce requests to one broker over a single stream. */
 class Sender {
   readonly #run: Run
   readonly #done: Deferred<void> = deferred<void>()
@@ -132,7 +132,10 @@ class Sender {
       },
       close: (error) => {
         if (error === undefined || this.#ended) this.#done.resolve()
-        else this.#done.reject(weirError('NETWORK_EXCEPTION', `the stream to ${peer.address} ended: ${error.message}`))
+        else
+          this.#done.reject(
+            weirError('NETWORK_EXCEPTION', `produce stream to ${peer.address} closed: ${error.message}`)
+          )
       }
     })
     for (let count = 0; count < IN_FLIGHT; count++) this.#next()
@@ -155,7 +158,7 @@ class Sender {
       const fault = faultOf(status)
       if (fault === undefined) continue
       this.#done.reject(new WeirError(fault))
-      this.#stream.destroy('a batch was refused')
+      this.#stream.destroy('a batch was rejected')
       return
     }
     this.#run.acknowledged(this.#request.partitions.length, sentMs ?? 0)

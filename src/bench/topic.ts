@@ -1,4 +1,4 @@
-// The topic under load: an existing one, or a temporary one that is deleted afterwards.
+// Provides the topic for a benchmark: either an existing topic, or a temporary topic that is deleted afterwards.
 
 import { weirError } from '../base/error-code.ts'
 import type { BenchContext, Load } from './context.ts'
@@ -12,7 +12,7 @@ export interface BenchTopic {
   readonly own: boolean
 }
 
-/** Calls `run` with a topic whose partitions all have a leader. */
+/** Calls `run` with the benchmark topic. For a temporary topic, first waits until every partition has a leader. */
 export async function withTopic<T>(
   context: BenchContext,
   load: Load,
@@ -32,7 +32,7 @@ export async function withTopic<T>(
     configs: {
       'min.insync.replicas': String(Math.min(2, replicationFactor)),
       'flush.mode': flushMode,
-      // Nobody needs the files after the benchmark.
+      // Free the disk space as soon as the topic is deleted.
       'file.delete.delay.ms': '0'
     }
   })
@@ -44,7 +44,7 @@ export async function withTopic<T>(
   }
 }
 
-/** Address of a broker -> the partitions it leads. Throws LEADER_NOT_AVAILABLE. */
+/** Maps each broker address to the partitions that it leads. Throws LEADER_NOT_AVAILABLE if a leader is missing. */
 export async function leaderAddresses(context: BenchContext, topic: string): Promise<ReadonlyMap<string, number[]>> {
   const [{ partitions }, { brokers }] = await Promise.all([
     context.weir.admin.describeTopic(topic),
@@ -53,7 +53,7 @@ export async function leaderAddresses(context: BenchContext, topic: string): Pro
   const led = new Map<string, number[]>()
   for (const { partition, leader } of partitions) {
     const address = brokers.find(({ id }) => id === leader)?.address
-    if (address === undefined) throw weirError('LEADER_NOT_AVAILABLE', `${topic}-${partition} has no leader now`)
+    if (address === undefined) throw weirError('LEADER_NOT_AVAILABLE', `${topic}-${partition} has no leader`)
     led.set(address, [...(led.get(address) ?? []), partition])
   }
   return led

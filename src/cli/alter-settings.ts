@@ -1,4 +1,4 @@
-// Changes the settings of a topic or of brokers, for the commands that do so.
+// Changes the configuration of a topic or of brokers. Shared by `weir topic alter` and `weir config alter`.
 
 import type { ConfigResource } from '../client/types.ts'
 import type { CommandRun } from './command-run.ts'
@@ -16,9 +16,10 @@ export async function alterSettings(
   changes: SettingChanges
 ): Promise<void> {
   const { set = {}, unset = [], dryRun = false } = changes
-  if (Object.keys(set).length + unset.length === 0) throw new UsageError('nothing to change', 'give --set or --unset')
+  if (Object.keys(set).length + unset.length === 0)
+    throw new UsageError('nothing to change', 'specify --set or --unset')
   const both = unset.find((key) => Object.hasOwn(set, key))
-  if (both !== undefined) throw new UsageError(`${both} is both set and unset`)
+  if (both !== undefined) throw new UsageError(`cannot both set and unset ${both}`)
   const { admin } = await run.connect()
   await admin.alterConfigs({ scope, name }, { set, unset, validateOnly: dryRun })
   await run.print({ name, set, unset, dryRun }, () =>

@@ -1,5 +1,5 @@
-// Every command of the command line. Each is a file in commands/, and only the one that is asked for is loaded: that
-// halves the time of most calls.
+// The registry of all CLI commands. Each command is a file in commands/. Loading only the requested command halves the
+// run time of most invocations.
 
 import type { AddCommand } from './run-command-line.ts'
 
@@ -28,14 +28,14 @@ const LOADERS: Readonly<Record<string, () => Promise<AddCommand>>> = {
   completion: async () => (await import('./commands/completion.ts')).addCompletion
 }
 
-/** The commands that `args` may need: the one that they name, none to print the version, else all. */
+/** Loads the command that `args` names. Loads no command for `--version`, and all commands in any other case. */
 export async function commandsFor(args: readonly string[]): Promise<readonly AddCommand[]> {
   if (args[0] === '--version' || args[0] === '-V') return []
   let at = 0
-  // The options before a command have a value each, behind `=` or as the next argument.
+  // Every global option takes a value, either after `=` or as the next argument.
   while (args[at]?.startsWith('-') === true) at += args[at]!.includes('=') ? 1 : 2
   const name = args[at] ?? ''
-  // `completion` describes all the others.
+  // `weir completion` lists every command, so it needs all of them loaded.
   return Object.hasOwn(LOADERS, name) && name !== 'completion' ? [await LOADERS[name]!()] : allCommands()
 }
 

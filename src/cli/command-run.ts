@@ -1,4 +1,5 @@
-// What all commands share: output as text or JSON, the connection, the deadline, confirmations, and exit codes.
+// Infrastructure shared by all commands: text or JSON output, the cluster connection, the timeout, confirmation prompts
+// and exit codes.
 
 import { InvalidArgumentError, type Command } from 'commander'
 
@@ -11,43 +12,43 @@ import { UsageError } from './parse.ts'
 
 export const EXIT = {
   done: 0,
-  /** The cluster refused. */
+  /** The cluster rejected the request, or the operation failed. */
   refused: 1,
   usage: 2,
-  /** No answer before the deadline, or no connection. */
+  /** The request timed out, or the cluster is unreachable. */
   late: 3,
   /** A drill, a verification or a health check found a problem. */
   red: 4
 } as const
 export type ExitCode = (typeof EXIT)[keyof typeof EXIT]
 
-/** What a command needs of its process. Tests pass their own. */
+/** The process facilities that commands use. Tests provide a fake implementation. */
 export interface ProcessIo {
-  /** Writes to stdout; resolves once it is written. Bytes are for the payloads of records only. */
+  /** Writes to stdout and resolves when the write completes. Only record payloads may be passed as bytes. */
   readonly out: (text: string | Uint8Array) => Promise<void>
   readonly isOutTerminal: boolean
-  /** Writes to stderr at once. */
+  /** Writes to stderr without waiting for the write to complete. */
   readonly note: (text: string) => void
-  /** Whether a person can be asked: stdin and stderr are terminals. */
+  /** True if stdin and stderr are both terminals, so the user can be prompted. */
   readonly canAsk: boolean
-  /** Whether stderr is a terminal, so that a progress bar makes sense. */
+  /** True if stderr is a terminal, so a progress bar can be shown. */
   readonly bars: boolean
-  /** The answer to a question, without its newline. */
+  /** Prompts the user and resolves with the reply, without the trailing newline. */
   readonly ask: (question: string) => Promise<string>
   readonly input: AsyncIterable<Uint8Array>
-  /** Where `input` begins when it is a file, which can be read twice. */
+  /** Returns the descriptor and read position of stdin if it is a regular file, which can be read twice. */
   readonly inputFile: () => { readonly fd: number; readonly start: number } | undefined
-  /** Loads the modules that `connect` needs, which takes seconds on a busy machine. */
+  /** Loads the SDK modules that `connect` needs. Loading can take seconds on a busy machine. */
   readonly loadSdk: () => Promise<unknown>
   readonly connect: (options: ConnectOptions) => Promise<Weir>
-  /** The cluster that `weir context use` has chosen; undefined = none. */
+  /** Returns the context selected with `weir context use`, or undefined if none is selected. */
   readonly context: () => ClientFile | undefined
-  /** Why nobody can be reached at any of these addresses; undefined when somebody can, or may yet. */
+  /** Resolves with an error message if all addresses are definitely unreachable, and with undefined otherwise. */
   readonly whyUnreachable: (addresses: readonly string[]) => Promise<string | undefined>
   /**
-   * Calls `stop` once at SIGINT, SIGTERM or SIGHUP; a second signal ends the process. With `withParent` also when the
-   * parent process ends, if it announced that it keeps the other end of stdin open. Returns a function that undoes
-   * this.
+   * Calls `stop` on the first SIGINT, SIGTERM or SIGHUP. A second signal terminates the process. With `withParent`,
+   * `stop` is also called when the parent process exits, provided that the parent announced that it keeps our stdin
+   * pipe open. Returns a function that removes the signal handlers.
    */
   readonly onInterrupt: (stop: (signal: string) => void, withParent?: 'withParent') => () => void
   readonly nowMs: () => number
@@ -58,26 +59,26 @@ export type Format = 'text' | 'json'
 
 interface Globals {
   readonly bootstrap: readonly string[]
-  /** Path of a client file. */
+  /** The path of a client configuration file. */
   readonly client?: string
   readonly timeout: number
   readonly format: Format
 }
 
-/** What the user has given, and not the program by default. */
+/** Records which global options the user set explicitly, as opposed to leaving them at their defaults. */
 interface Given {
   readonly timeout: boolean
   readonly bootstrap: boolean
 }
 
 interface ConnectionOptions extends Pick<ConnectOptions, 'lazy'> {
-  /** Keeps trying when nothing listens yet, as with --timeout. */
+  /** If true, keeps retrying while connections are refused, as an explicit --timeout does. */
   readonly mayBeStarting?: boolean
 }
 
 /**
- * All output of all commands passes through here, so none of it can control a terminal. Only the payloads of records
- * stay as they are, when they go to a pipe or a file.
+ * Wraps `io` so that control characters in all command output are escaped, which prevents terminal escape injection.
+ * The only exception is record payloads written to a pipe or a file, which are left unchanged.
  */
 function withEscaping(io: ProcessIo): ProcessIo {
   return {
@@ -99,7 +100,7 @@ function withEscaping(io: ProcessIo): ProcessIo {
 
 export class CommandLine {
   readonly io: ProcessIo
-  /** Exit code of the command that ran. Undefined before, and for a node, which keeps running. */
+  /** The exit code of the command. Undefined until the command finishes, and for commands that start a node. */
   exitCode: ExitCode | undefined
 
   constructor(io: ProcessIo) {
@@ -107,8 +108,8 @@ export class CommandLine {
   }
 
   /**
-   * Makes the action of a command from `execute`, which gets the run, then the arguments and options of the command. It
-   * resolves with the exit code (default: done); an error becomes an exit code, too.
+   * Wraps `execute` as a commander action. `execute` receives a `CommandRun`, followed by the arguments and options of
+   * the command, and may resolve with an exit code (default: 0). Expected errors are reported and mapped to exit codes.
    */
   action(
     execute: (run: CommandRun, ...args: never[]) => Promise<ExitCode | void>
@@ -131,7 +132,7 @@ export class CommandLine {
   }
 }
 
-/** One run of one command. */
+/** The state of a single command invocation: its global options, output format and cluster connection. */
 export class CommandRun {
   readonly io: ProcessIo
   readonly format: Format
@@ -149,15 +150,15 @@ export class CommandRun {
   }
 
   /**
-   * Where the cluster is, and how to prove who asks: as the options say, else the context in use. Throws WeirError
-   * INVALID_CONFIG when a file cannot be used.
+   * The cluster addresses and credentials, taken from --bootstrap and --client if either is set, and otherwise from the
+   * current context. Throws WeirError INVALID_CONFIG if a client or context file cannot be used.
    */
   get access(): ClientFile {
     const isGiven = this.#given.bootstrap || this.#globals.client !== undefined
     return (isGiven ? undefined : this.io.context()) ?? this.given
   }
 
-  /** The same from the options alone. */
+  /** The cluster addresses and credentials from the global options only, ignoring the current context. */
   get given(): ClientFile {
     const { bootstrap, client } = this.#globals
     if (client === undefined) return { bootstrap }
@@ -170,8 +171,8 @@ export class CommandRun {
   }
 
   /**
-   * Connects once per run; `close` ends the connection. Rejects with WeirError when no node answers in time, and at
-   * once when nothing listens there, unless --timeout was given.
+   * Connects to the cluster, reusing the connection until `close` is called. Rejects with WeirError if no node responds
+   * within the timeout. Unless --timeout is set, rejects immediately if all connections are refused.
    */
   connect(options: ConnectionOptions = {}): Promise<Weir> {
     this.#weir ??= this.#connect(options)
@@ -180,31 +181,31 @@ export class CommandRun {
 
   async #connect({ mayBeStarting = false, ...options }: ConnectionOptions): Promise<Weir> {
     const { access } = this
-    // With --timeout it may not run yet.
+    // An explicit --timeout means that the user is willing to wait for a cluster that is still starting.
     const why = this.#given.timeout || mayBeStarting ? undefined : await this.io.whyUnreachable(access.bootstrap)
     if (why !== undefined) {
       throw weirError(
         'NETWORK_EXCEPTION',
         why,
-        '`weir up` starts a cluster on this machine, --bootstrap names ' +
-          'another; --timeout 30s waits for one that still starts'
+        'start a local cluster with `weir up`, or connect to another cluster with --bootstrap; ' +
+          'use --timeout 30s to wait for a cluster that is starting'
       )
     }
-    // The timeout is for the cluster, so it starts after our own code is loaded.
+    // Load the SDK before starting the timer, so that loading time does not count toward the timeout.
     await this.io.loadSdk()
     return this.within(
       this.io.connect({ ...access, timeoutMs: this.timeoutMs, ...options }),
-      () => `none of ${access.bootstrap.join(', ')} answered`
+      () => `no response from ${access.bootstrap.join(', ')}`
     )
   }
 
   async close(): Promise<void> {
-    // A failed connection was reported by the caller of `connect`.
+    // The caller of `connect` has already reported a connection failure.
     const weir = await this.#weir?.catch(() => undefined)
     await weir?.close()
   }
 
-  /** Settles as `promise` does, or rejects with REQUEST_TIMED_OUT after `--timeout`. `promise` is not cancelled. */
+  /** Settles like `promise`, or rejects with REQUEST_TIMED_OUT after `--timeout`. `promise` is not canceled. */
   within<T>(promise: Promise<T>, what: () => string): Promise<T> {
     return new Promise((resolve, reject) => {
       const timer = setTimeout(() => {
@@ -212,7 +213,7 @@ export class CommandRun {
           weirError(
             'REQUEST_TIMED_OUT',
             `${what()} within ${this.timeoutMs} ms`,
-            'check --bootstrap, or allow more time with --timeout; a cluster with TLS needs --client'
+            'check --bootstrap or increase --timeout; a cluster that uses TLS requires --client'
           )
         )
       }, this.timeoutMs)
@@ -222,26 +223,26 @@ export class CommandRun {
     })
   }
 
-  /** Prints the result: `document` with `--format json`, else `text`. */
+  /** Prints the result of the command: `document` with `--format json`, and `text` otherwise. */
   print(document: unknown, text: () => string): Promise<void> {
     return this.io.out(this.json ? `${JSON.stringify(document)}\n` : text())
   }
 
-  /** Reports progress or a warning as one line on stderr, in both formats. */
+  /** Writes one line of progress or a warning to stderr, regardless of the output format. */
   note(text: string): void {
     this.io.note(`${printable(text)}\n`)
   }
 
   /**
-   * Asks before something that cannot be undone. Resolves with true to go on. Throws UsageError when there is no
-   * terminal to ask at.
+   * Asks the user to confirm an irreversible operation, and resolves with true if it is confirmed or `yes` is set.
+   * Throws UsageError if confirmation is needed and there is no terminal.
    */
   async confirm(what: string, yes: boolean | undefined): Promise<boolean> {
     if (yes === true) return true
-    if (!this.io.canAsk) throw new UsageError(what, 'repeat with --yes when that is what you want')
-    const answer = await this.io.ask(`${what}\nGo on? [y/N] `)
+    if (!this.io.canAsk) throw new UsageError(what, 'run the command again with --yes to confirm')
+    const answer = await this.io.ask(`${what}\nContinue? [y/N] `)
     if (/^y(es)?$/i.test(answer.trim())) return true
-    this.note('nothing was done')
+    this.note('canceled, nothing was changed')
     return false
   }
 
@@ -249,7 +250,7 @@ export class CommandRun {
   async fail(error: unknown, extra: Readonly<Record<string, unknown>> = {}): Promise<ExitCode> {
     const failure = failureOf(error)
     const text = failure.hint === undefined ? failure.message : `${failure.message}\n${failure.hint}`
-    // Indented, a line from a name in the message cannot pass for another message.
+    // Indent continuation lines, so that a name containing a newline cannot forge a separate error message.
     this.io.note(`error: ${text.replaceAll('\n', '\n  ')}\n`)
     if (this.json) await this.#printFailure({ error: errorDocument(failure), ...extra })
     return failure.exitCode
@@ -259,7 +260,7 @@ export class CommandRun {
     try {
       await this.io.out(`${JSON.stringify(document)}\n`)
     } catch (error) {
-      // The failure may be that stdout takes nothing more, and stderr has said so.
+      // The original error may be that stdout is not writable. That error has already been reported on stderr.
       if (!(error instanceof WeirError)) throw error
     }
   }
@@ -278,7 +279,7 @@ export function errorDocument({ code, message, hint }: Omit<Failure, 'exitCode'>
 
 const LATE: ReadonlySet<string> = new Set<ErrorName>(['REQUEST_TIMED_OUT', 'NETWORK_EXCEPTION'])
 
-/** Rethrows an unexpected error: it is a bug, and its stack should be seen. */
+/** Maps an expected error to its message and exit code. Rethrows any other error so that its stack is printed. */
 export function failureOf(error: unknown): Failure {
   if (error instanceof WeirError) {
     const exitCode = LATE.has(error.name) ? EXIT.late : EXIT.refused

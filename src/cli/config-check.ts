@@ -1,4 +1,4 @@
-// `weir config check`: what a node understands of its configuration file.
+// Implements `weir config check`, which validates a node configuration file and prints the parsed values.
 
 import { ConfigError, loadConfig } from '../config/config.ts'
 import { readConfigFile } from '../config/config-file.ts'
@@ -10,7 +10,7 @@ import { table } from './output/table.ts'
 const TABLES = { broker: BROKER_KEYS, controller: CONTROLLER_KEYS } as const satisfies Record<string, KeyTable>
 export type NodeKind = keyof typeof TABLES
 
-/** Throws UsageError with all faults of the file. */
+/** Prints the settings in `file`. Throws a UsageError that lists every problem if the file is invalid. */
 export async function checkConfigFile(run: CommandRun, file: string, kind?: NodeKind): Promise<void> {
   try {
     const node = kind ?? likelyKind(file)
@@ -22,14 +22,14 @@ export async function checkConfigFile(run: CommandRun, file: string, kind?: Node
     await run.print(
       { file, node, settings },
       () =>
-        `as a ${node} reads it; what is not here has its default\n\n${table(
+        `valid ${node} configuration; settings that are not listed use their defaults\n\n${table(
           ['line', 'setting', 'value'],
           settings.map(({ key, value, unit, line }) => [line, key, valueText(value, unit)])
         )}`
     )
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error
-    throw new UsageError(error.message, '`weir config list` shows every setting')
+    throw new UsageError(error.message, 'list all settings with `weir config list`')
   }
 }
 
@@ -38,7 +38,10 @@ function valueText(value: string, unit: string | null): string {
   return unit === null || unit === 'id' ? value : `${value} ${unit}`
 }
 
-/** A file that fits both is a controller's when it listens on the port that `controllers` gives to its id. */
+/**
+ * Guesses the node type from the settings in `file`. A file that is valid for both types is a controller file if its
+ * `listen` port equals the port that `controllers` lists for its `node.id`.
+ */
 function likelyKind(file: string): NodeKind {
   const entries = new Map(readConfigFile(file).map(({ name, text }) => [name, text]))
   const only = (own: KeyTable, other: KeyTable) =>

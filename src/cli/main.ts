@@ -1,9 +1,9 @@
 #!/bin/sh
 //usr/bin/env true; exec node --initial-old-space-size=48 --max-semi-space-size=8 "$0" "$@"
-// The command line, bin `weir`.
+// The entry point of the `weir` executable.
 //
-// The second line is a command for the shell and a comment for Node. `env -S` could pass the flags as well, but busybox
-// does not have it. src/node/flags.ts says what they are for.
+// Line 2 is a command to the shell and a comment to Node. `env -S` could also pass the flags, but BusyBox does not
+// support it. The flags are explained in src/node/flags.ts.
 
 import * as modules from 'node:module'
 import { exit as exitProcess } from 'node:process'
@@ -15,12 +15,12 @@ import { CommandLine } from './command-run.ts'
 import { processIo } from './process-io.ts'
 import { runCli } from './run-command-line.ts'
 
-// Node.js 22.8 and later keep the compiled code of what is loaded from here on, in the directory for temporary files.
+// On Node.js 22.8 and later, cache the compiled code of subsequently loaded modules in the temporary directory.
 const { enableCompileCache } = modules as { readonly enableCompileCache?: () => unknown }
 enableCompileCache?.()
 const args = readArguments()
 const code = await runCli(await commandsFor(args), args, new CommandLine(processIo()))
-// A node keeps running. Every other command ends the process here, even when it left something open.
+// `weir broker` and `weir controller` keep running. All other commands exit here, even if they left handles open.
 if (code !== undefined) {
   await whenErrorsTaken()
   exitProcess(code)

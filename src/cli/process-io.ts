@@ -1,4 +1,4 @@
-// The real process: its streams, terminal and signals, and the SDK, which only commands that connect load.
+// Implements `ProcessIo` for the real process. The SDK is loaded lazily, only by commands that connect to a cluster.
 
 import { existsSync, fstatSync, readFileSync } from 'node:fs'
 import { createInterface } from 'node:readline/promises'
@@ -51,16 +51,16 @@ function loadSdk() {
   return import('../client/index.ts')
 }
 
-/** Rejects with WeirError when stdout takes nothing more, as on a full disk. */
+/** Writes to stdout. Rejects with WeirError if the write fails, for example because the disk is full. */
 async function out(text: string | Uint8Array): Promise<void> {
   try {
     await writeOut(text)
   } catch (error) {
-    throw weirError('KAFKA_STORAGE_ERROR', `the output cannot be written: ${(error as Error).message}`)
+    throw weirError('KAFKA_STORAGE_ERROR', `failed to write to stdout: ${(error as Error).message}`)
   }
 }
 
-/** Only Linux says where a file that was opened by others is read next. */
+/** Returns stdin's read position if stdin is a regular file. Only Linux exposes the position of an inherited file. */
 function inputFile(): ReturnType<ProcessIo['inputFile']> {
   const position = '/proc/self/fdinfo/0'
   if (!existsSync(position) || !fstatSync(0).isFile()) return undefined

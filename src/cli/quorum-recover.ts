@@ -1,4 +1,5 @@
-// `weir quorum recover`: shows what a stopped controller holds, asks, and makes it the seed of a new quorum.
+// Implements `weir quorum recover`, which shows the metadata of a stopped controller and, after confirmation, makes
+// that controller the seed of a new quorum.
 
 import { recoverQuorum, votersHash, type RecoveryPlan } from '../../controller/quorum-recovery.ts'
 import { ConfigError, loadConfig } from '../config/config.ts'
@@ -14,10 +15,10 @@ import { facts } from './output/table.ts'
 
 const TOPICS_SHOWN = 20
 const MAY_BE_LOST = [
-  'new topics, new partitions and moves of replicas: brokers keep their records in directories that end with -stray',
-  'settings: an earlier retention or cleanup policy holds again, and deletes records',
-  'users, passwords, permissions and quotas: what was revoked is allowed again',
-  'deletions of topics: these come back empty'
+  'new topics, new partitions and reassignments: brokers keep the affected records in directories ending in -stray',
+  'configuration changes: an earlier retention or cleanup policy applies again and may delete records',
+  'changes to users, passwords, ACLs and quotas: revoked access is restored',
+  'topic deletions: the deleted topics reappear empty'
 ]
 
 export interface RecoverOptions {
@@ -48,7 +49,7 @@ export async function recover(run: CommandRun, options: RecoverOptions): Promise
       return (
         options.dryRun !== true &&
         run.confirm(
-          `this makes controller ${nodeId} the seed of a new quorum, and gives up the data of all others`,
+          `this makes controller ${nodeId} the seed of a new quorum and discards the data of all other controllers`,
           options.yes
         )
       )
@@ -68,10 +69,10 @@ export async function recover(run: CommandRun, options: RecoverOptions): Promise
       !result.recovered
         ? ''
         : `
-controller ${nodeId} is the seed of a new quorum, which begins at index ${result.recoveryEpoch}
+controller ${nodeId} is the seed of a new quorum, which starts at index ${result.recoveryEpoch}
   1. stop the brokers and all other controllers
-  2. start this controller, and all others with an empty data.dir
-  3. repeat the changes of settings and permissions that were lost
+  2. start this controller, then start the other controllers with an empty data.dir
+  3. reapply any lost configuration and ACL changes
   4. start all brokers
 `
   )
@@ -79,7 +80,7 @@ controller ${nodeId} is the seed of a new quorum, which begins at index ${result
 
 function planText(config: ControllerConfig, { image, lastIndex, lastTerm }: RecoveryPlan): string {
   const names = [...image.topicIdByName.keys()].sort()
-  const more = names.length > TOPICS_SHOWN ? ` and ${names.length - TOPICS_SHOWN} more (--format json names all)` : ''
+  const more = names.length > TOPICS_SHOWN ? ` and ${names.length - TOPICS_SHOWN} more (--format json lists all)` : ''
   return (
     facts([
       ['cluster', image.clusterId],
@@ -90,8 +91,8 @@ function planText(config: ControllerConfig, { image, lastIndex, lastTerm }: Reco
       ['brokers', [...image.brokers.keys()].join(', ') || 'none'],
       ['topics', names.slice(0, TOPICS_SHOWN).join(', ') + more || 'none']
     ]) +
-    `\nChanges after index ${lastIndex} are lost. There were some if /status of a broker has a higher ` +
-    `metadataOffset. They may be:\n${MAY_BE_LOST.map((text) => `  - ${text}\n`).join('')}`
+    `\nChanges after index ${lastIndex} will be lost. Such changes exist if any broker reports a higher ` +
+    `metadataOffset at /status. They can include:\n${MAY_BE_LOST.map((text) => `  - ${text}\n`).join('')}`
   )
 }
 
@@ -100,6 +101,6 @@ function readConfig(file: string | undefined): ControllerConfig {
     return loadConfig(CONTROLLER_KEYS, 'controller', { file, env: readEnv() })
   } catch (error) {
     if (!(error instanceof ConfigError)) throw error
-    throw new UsageError(error.message, 'give the file with which this controller runs')
+    throw new UsageError(error.message, 'specify the configuration file of this controller with --config')
   }
 }

@@ -1,4 +1,4 @@
-// Runs `weir bench` and prints what it measured.
+// Runs the `weir bench` commands and prints their results.
 
 import { benchFetch, fetchBySdk, fetchRaw, type FetchReport } from '../bench/fetch.ts'
 import { benchLatency } from '../bench/latency.ts'
@@ -15,7 +15,7 @@ import { scrape } from './scrape.ts'
 import type { CommandRun } from './command-run.ts'
 import { facts } from './output/table.ts'
 
-/** Shortest deadline: a loaded cluster answers slowly, and so does one with thousands of partitions. */
+/** The minimum request timeout. A cluster under load or with thousands of partitions responds slowly. */
 const TIMEOUT_MS_MIN = 60_000
 
 export async function benchProduceCommand(run: CommandRun, load: Load, raw: boolean): Promise<void> {
@@ -39,8 +39,8 @@ export async function benchLatencyCommand(run: CommandRun, load: Load, rate: num
     await run.print({ bench: 'latency', ...loadDocument(load), ...report }, () =>
       facts([
         ['records', `${report.records} in ${report.ms} ms`],
-        ['due to acknowledged', percentilesText(report.produceMs)],
-        ['due to consumed', percentilesText(report.consumeMs)],
+        ['acknowledgment latency', percentilesText(report.produceMs)],
+        ['end-to-end latency', percentilesText(report.consumeMs)],
         ...report.nodes.map(({ node, loopDelayP99Ms }) => [`${node} event loop`, `p99 ${loopDelayP99Ms} ms`] as const)
       ])
     )
@@ -57,9 +57,9 @@ export async function benchPartitionsCommand(
     await run.print({ bench: 'partitions', ...report }, () =>
       facts([
         ['partitions', report.partitions],
-        ['replicas of each', report.replicationFactor],
+        ['replication factor', report.replicationFactor],
         ['committed after', `${report.createMs} ms`],
-        ['all led after', `${report.ledMs} ms`],
+        ['leaders ready after', `${report.ledMs} ms`],
         ['deleted in', `${report.deleteMs} ms`]
       ])
     )
@@ -76,7 +76,7 @@ async function onCluster(
   await io.loadSdk()
   const weir = await run.within(
     io.connect({ ...run.access, timeoutMs }),
-    () => `none of ${run.access.bootstrap.join(', ')} answered`
+    () => `no response from ${run.access.bootstrap.join(', ')}`
   )
   const stop = new AbortController()
   const forget = io.onInterrupt(() => {
@@ -118,7 +118,7 @@ export function ownCpuSeconds(): number {
 
 // ---- output -----------------------------------------------------------------------------------------------
 
-/** Leaves out an infinite duration, which JSON cannot represent. */
+/** Returns the load parameters for JSON output. An infinite duration is omitted, because JSON cannot represent it. */
 function loadDocument({ records: _records, durationMs, topic: _topic, ...load }: Load): object {
   return Number.isFinite(durationMs) ? { ...load, durationMs } : load
 }
@@ -127,7 +127,10 @@ function rateText(report: FetchReport | ProduceReport): string {
   return facts([
     ['topic', report.topic],
     ['records', `${report.records} in ${report.ms} ms`],
-    ['rate', `${report.recordsPerSecond} records/s, ${report.mbPerSecond} MB/s (behind the first quarter)`],
+    [
+      'rate',
+      `${report.recordsPerSecond} records/s, ${report.mbPerSecond} MB/s (excluding the first quarter of the run)`
+    ],
     ['whole run', `${report.wholeRecordsPerSecond} records/s`],
     ...('latencyMs' in report ? [['latency under this load', percentilesText(report.latencyMs)] as const] : []),
     ...costText(report.cpuSecondsPerGb)

@@ -1,4 +1,4 @@
-// Runs a command line: the root command with the global options, and the reporting of usage errors.
+// Defines the root command and its global options, runs a command line, and reports usage errors.
 
 import { readFileSync } from 'node:fs'
 
@@ -13,8 +13,8 @@ export type AddCommand = (program: Command, cli: CommandLine) => void
 const BOOTSTRAP = '127.0.0.1:7201,127.0.0.1:7202,127.0.0.1:7203'
 
 /**
- * Runs `args` (without node and script). Resolves with the exit code, or with undefined when a node is left running.
- * Rejects on a bug only.
+ * Runs the command line `args`, which excludes the node and script paths. Resolves with the exit code, or with
+ * undefined if the command started a node that keeps running. Rejects only on an unexpected error.
  */
 export async function runCli(
   commands: readonly AddCommand[],
@@ -33,13 +33,13 @@ export async function runCli(
   } catch (error) {
     await written
     if (!(error instanceof CommanderError)) throw error
-    // Help and version that were asked for are no errors.
+    // Commander also throws after printing --help or --version, with exit code 0.
     if (error.exitCode === 0) return EXIT.done
     if (wantsJson(args)) {
-      const message = error.code === 'commander.help' ? 'a verb is missing' : error.message.replace(/^error: /, '')
+      const message = error.code === 'commander.help' ? 'missing command' : error.message.replace(/^error: /, '')
       await cli.io.out(
         `${JSON.stringify({
-          error: errorDocument({ code: 'USAGE', message, hint: '`weir --help` shows every verb' })
+          error: errorDocument({ code: 'USAGE', message, hint: 'list commands with `weir --help`' })
         })}\n`
       )
     }
@@ -53,7 +53,7 @@ interface Output {
   writeErr(text: string): void
 }
 
-/** The root command with every other one below it. */
+/** Builds the root command and adds `commands` to it. */
 export function commandTree(commands: readonly AddCommand[], cli: CommandLine, output: Output): Command {
   const program = rootCommand(output)
   for (const add of commands) add(program, cli)
@@ -62,7 +62,7 @@ export function commandTree(commands: readonly AddCommand[], cli: CommandLine, o
 
 function rootCommand(output: Output): Command {
   return new Command('weir')
-    .description('A distributed log: topics, records, nodes.')
+    .description('Run and manage Weir, a Kafka-compatible distributed log.')
     .version(packageVersion(), '-V, --version', 'print the version')
     .exitOverride()
     .configureOutput(output)
@@ -70,26 +70,26 @@ function rootCommand(output: Output): Command {
     .showHelpAfterError(false)
     .showSuggestionAfterError(true)
     .addOption(
-      new Option('--bootstrap <host:port,…>', 'any brokers or controllers')
+      new Option('--bootstrap <host:port,…>', 'addresses of one or more brokers or controllers')
         .env('WEIR_BOOTSTRAP')
         .argParser(option(parseAddresses))
         .default(parseAddresses(BOOTSTRAP), BOOTSTRAP)
     )
     .addOption(
-      new Option('--client <file>', 'addresses and certificate of this client, as `weir secure init` writes them').env(
+      new Option('--client <file>', 'client file with addresses and credentials, as created by `weir secure`').env(
         'WEIR_CLIENT'
       )
     )
     .addOption(
       new Option(
         '--timeout <duration>',
-        'how long to wait for an answer, like 500ms, 5s or 2m; when given, also for a cluster that still starts'
+        'request timeout, such as 500ms, 5s or 2m; if set, also wait this long for a cluster that is starting'
       )
         .argParser(option(parseDuration))
         .default(5_000, '5s')
     )
     .addOption(
-      new Option('--format <form>', 'text for people, json for programs').argParser(option(parseFormat)).default('text')
+      new Option('--format <form>', 'output format: text or json').argParser(option(parseFormat)).default('text')
     )
 }
 
@@ -97,7 +97,7 @@ function wantsJson(args: readonly string[]): boolean {
   return args.some((arg, index) => arg === '--format=json' || (arg === '--format' && args[index + 1] === 'json'))
 }
 
-/** Version in the package.json above the compiled files. */
+/** Returns the version from the package.json of this package. */
 function packageVersion(): string {
   const text = readFileSync(new URL('../../../package.json', import.meta.url), 'utf8')
   return (JSON.parse(text) as { readonly version: string }).version

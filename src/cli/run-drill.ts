@@ -1,4 +1,4 @@
-// Runs `weir drill`: a fault script with a workload and a verdict, on a cluster of processes that it starts itself.
+// Runs `weir drill`: starts a temporary cluster, runs a fault injection script under load, and prints the verdict.
 
 import { tmpdir } from 'node:os'
 
@@ -20,7 +20,7 @@ import { EXIT, type ExitCode, type CommandRun } from './command-run.ts'
 import { facts, table } from './output/table.ts'
 
 const MIB = 1024 * 1024
-/** What can be filled without root: memory that few others use, else the volume of temporary files. */
+/** Volumes that the disk-full drill can fill without root privileges. /dev/shm is preferred as it is rarely used. */
 const PLACES = [
   { dir: '/dev/shm', marginBytes: 64 * MIB },
   { dir: tmpdir(), marginBytes: 256 * MIB }
@@ -37,7 +37,7 @@ export async function drill(run: CommandRun, name: string, options: DrillCommand
     const drills = DRILLS.map(({ name: drillName, about, limitMs }) => ({ name: drillName, about, limitMs }))
     await run.print({ drills }, () =>
       table(
-        ['drill', 'what happens', 'p99 limit, ms'],
+        ['drill', 'description', 'p99 limit (ms)'],
         drills.map(({ name: drillName, about, limitMs }) => [drillName, about, String(limitMs)])
       )
     )
@@ -45,7 +45,7 @@ export async function drill(run: CommandRun, name: string, options: DrillCommand
   }
   const report = await onOwnCluster(run, scriptOf(name), options)
   await run.print(report, () => reportText(report))
-  if (report.verdict === 'red') run.note(`red: ${report.reason}`)
+  if (report.verdict === 'red') run.note(`drill failed: ${report.reason}`)
   return report.verdict === 'green' ? EXIT.done : EXIT.red
 }
 
@@ -57,8 +57,8 @@ function scriptOf(name: string): DrillScript {
     name
   )
   throw new UsageError(
-    `there is no drill ${name}`,
-    near === undefined ? '`weir drill list` shows them' : `did you mean ${near}?`
+    `unknown drill ${name}`,
+    near === undefined ? 'list drills with `weir drill list`' : `did you mean ${near}?`
   )
 }
 
@@ -86,7 +86,7 @@ async function onOwnCluster(run: CommandRun, script: DrillScript, options: Drill
   proxies?.forwardTo(cluster.brokers)
   const interrupted = new Promise<never>((_resolve, reject) => {
     stop.signal.addEventListener('abort', () => {
-      reject(weirError('REQUEST_TIMED_OUT', 'the drill was interrupted', 'start it again'))
+      reject(weirError('REQUEST_TIMED_OUT', 'the drill was interrupted', 'run the drill again'))
     })
   })
   // `Promise.race` below reports the rejection.
@@ -103,7 +103,7 @@ async function onOwnCluster(run: CommandRun, script: DrillScript, options: Drill
     progress.update(trial, `${script.flipsBits ? 'repaired after' : 'unavailable'} ${Math.round(unavailableMs)} ms`)
   }
   try {
-    run.note(`ready in ${Math.round(cluster.readyMs)} ms; ${options.trials} trials of: ${script.about}`)
+    run.note(`ready in ${Math.round(cluster.readyMs)} ms; running ${options.trials} trials: ${script.about}`)
     const trials = runTrials(run, {
       script,
       ...options,
@@ -152,10 +152,10 @@ function reportText(report: DrillReport): string {
     ...(report.group === undefined
       ? []
       : [
-          ['read by no member', String(report.group.unread)] as const,
-          ['read again', String(report.group.readAgain)] as const,
+          ['never consumed', String(report.group.unread)] as const,
+          ['redelivered', String(report.group.readAgain)] as const,
           ['crashed members', String(report.group.crashed)] as const,
-          ['committed offsets that went back', String(report.group.wentBack)] as const
+          ['committed offset regressions', String(report.group.wentBack)] as const
         ]),
     ...(report.copy === undefined
       ? []
@@ -169,8 +169,8 @@ function reportText(report: DrillReport): string {
       : [
           ['bits flipped', String(report.rot.flipped)] as const,
           ['found and repaired', String(report.rot.repaired)] as const,
-          ['served', String(report.rot.served)] as const,
-          ['with all copies damaged', report.rot.withoutGoodCopy] as const
+          ['corrupt records served', String(report.rot.served)] as const,
+          ['with all replicas corrupt', report.rot.withoutGoodCopy] as const
         ]),
     ...(report.isolation === undefined ? [] : [['unstable partitions', String(report.isolation.unstable)] as const]),
     [report.rot === undefined ? 'unavailable' : 'start to repair', three(unavailableMs)],

@@ -1,10 +1,10 @@
-// The text of a node's /metrics.
+// Fetches the Prometheus metrics of a node from its /metrics endpoint.
 
 import { get } from 'node:http'
 
 const TIMEOUT_MS = 2_000
 
-/** `address`: host:port of the node's HTTP endpoint. Rejects with what node:http reports, and after 2 s. */
+/** Fetches /metrics from the HTTP endpoint at `host:port`. Rejects on a network error or after 2 s of inactivity. */
 export function scrape(address: string): Promise<string> {
   return new Promise((resolve, reject) => {
     const request = get(`http://${address}/metrics`, { timeout: TIMEOUT_MS }, (response) => {
@@ -18,7 +18,7 @@ export function scrape(address: string): Promise<string> {
       })
     })
     request.once('timeout', () => {
-      request.destroy(new Error(`${address} said nothing for ${TIMEOUT_MS} ms`))
+      request.destroy(new Error(`no response from ${address} within ${TIMEOUT_MS} ms`))
     })
     request.once('error', reject)
   })

@@ -1,6 +1,6 @@
-// The drill `bit-rot`: flips one bit in a sealed segment of a stopped replica, starts its broker and lets it lead. In
-// every other trial a consumer reads the segment, in the others the scrub has to find the bit. Measures the time from
-// the start until the file is as it was.
+// The `bit-rot` drill. Each trial stops a broker, flips one bit in a sealed segment, restarts the broker and makes it
+// the partition leader. In every other trial a consumer reads the segment. In the remaining trials the background scrub
+// must find the corruption. The drill measures the time from the restart until the file is repaired.
 
 import { sleep } from '../base/async.ts'
 import { ErrorCode, WeirError } from '../base/error-code.ts'
@@ -8,15 +8,15 @@ import type { Weir } from '../client/types.ts'
 import type { Clock, Disk, Random, Timers } from '../ports.ts'
 import { STEADY_MS, until } from './steady.ts'
 
-/** The first segments of each partition are so small, so that the drill need not wait for sealed ones. */
+/** Small initial segments let the drill start without a long wait for a segment to be sealed. */
 const SMALL_SEGMENTS = { 'segment.bytes': '16384' }
 const LOG_FILE = /^\d{20}\.log$/
 
 export interface RottingBroker {
   readonly id: number
-  /** Its data.dir. */
+  /** The broker's `data.dir`. */
   readonly dir: string
-  /** Ends it with `signal`, awaits `meanwhile`, and resolves when it is in sync again. */
+  /** Stops the broker with `signal`, awaits `meanwhile`, restarts the broker, and resolves when it is back in sync. */
   restart(signal: 'SIGTERM' | 'SIGKILL', meanwhile: () => Promise<void>): Promise<void>
 }
 
@@ -32,21 +32,21 @@ export interface RotDrillDependencies {
 export interface RotVerdict {
   readonly flipped: number
   readonly repaired: number
-  /** Trials in which a consumer got other records than before, or an error. */
+  /** The number of trials in which a consumer received different records than before the corruption, or an error. */
   readonly served: number
-  /** The error that named the damage when all copies had it; empty when the consumer got no such error. */
+  /** The CORRUPT_MESSAGE error that the consumer received when all replicas were corrupt, or '' if there was none. */
   readonly withoutGoodCopy: string
 }
 
-/** One bit in the first segment of a partition. */
+/** The location of one bit in the first segment of a partition. */
 interface Bit {
   readonly partition: number
   readonly preferredLeader: RottingBroker
-  /** Below data.dir. */
+  /** The path of the segment file, relative to `data.dir`. */
   readonly file: string
   readonly position: number
   readonly mask: number
-  /** Of the segment. */
+  /** The offset after the last record of the segment. */
   readonly endOffset: number
 }
 
@@ -69,14 +69,18 @@ export class RotDrill {
     await admin.alterConfigs({ scope: 'topic', name: topic }, { set: SMALL_SEGMENTS })
     for (const { partition } of await admin.listPartitions([topic])) {
       for (const broker of brokers) {
-        await until(this.#deps, 'a segment is sealed', async () => (await this.#segments(broker, partition)).length > 1)
+        await until(
+          this.#deps,
+          'a segment to be sealed',
+          async () => (await this.#segments(broker, partition)).length > 1
+        )
       }
     }
     await admin.alterConfigs({ scope: 'topic', name: topic }, { unset: Object.keys(SMALL_SEGMENTS) })
     await sleep(timers, STEADY_MS)
   }
 
-  /** Resolves with the time from the start of the broker to the repair, ms. Rejects with WeirError without one. */
+  /** Resolves with the milliseconds from the broker's restart to the repair. Rejects with WeirError on timeout. */
   async runTrial(random: Random): Promise<number> {
     const { clock } = this.#deps
     const bit = await this.#draw(random)
@@ -91,17 +95,20 @@ export class RotDrill {
     })
     await this.#elect(bit)
     if (trial % 2 === 0 && (await this.#read(bit)) !== records) this.#counts.served++
-    await until(this.#deps, `${bit.file} is repaired`, async () => (await this.#xor(broker, bit, 0)) === sound)
+    await until(this.#deps, `${bit.file} to be repaired`, async () => (await this.#xor(broker, bit, 0)) === sound)
     this.#counts.repaired++
     return clock.monotonicMs() - startMs
   }
 
-  /** Flips one more bit in all copies, and then back in one of them, which must heal the others. */
+  /**
+   * Runs the final check and returns the verdict. Corrupts all replicas, expects a consumer error, then restores one
+   * replica and waits until the records are readable again.
+   */
   async judge(random: Random): Promise<RotVerdict> {
     const { brokers, topic } = this.#deps
     const bit = await this.#draw(random)
     const records = await this.#read(bit)
-    // After its restart the leader has none of these records in memory.
+    // Restart the leader so that it cannot serve these records from its cache.
     await bit.preferredLeader.restart('SIGTERM', async () => {
       await Promise.all(brokers.map((broker) => this.#xor(broker, bit, bit.mask)))
     })
@@ -114,7 +121,7 @@ export class RotDrill {
     await bit.preferredLeader.restart('SIGTERM', async () => {
       await this.#xor(bit.preferredLeader, bit, bit.mask)
     })
-    await until(this.#deps, 'the records can be read again', async () => (await this.#read(bit)) === records)
+    await until(this.#deps, 'the records to be readable again', async () => (await this.#read(bit)) === records)
     return { ...this.#counts, withoutGoodCopy: isNamed ? `${got.name}: ${got.message}` : '' }
   }
 
@@ -136,7 +143,7 @@ export class RotDrill {
     return { partition, preferredLeader, file, position, mask: 1 << random.below(8), endOffset: parseInt(second!, 10) }
   }
 
-  /** Flips the bits of `mask` in the byte, and resolves with what it was. */
+  /** XORs the byte that contains the bit with `mask`, and resolves with its previous value. A mask of 0 only reads. */
   async #xor({ dir }: RottingBroker, { file, position }: Bit, mask: number): Promise<number> {
     const opened = await this.#deps.disk.open(`${dir}/${file}`, { create: false })
     try {
@@ -153,13 +160,13 @@ export class RotDrill {
     await this.#deps.weir.admin.electLeaders([{ topic: this.#deps.topic, partition }])
   }
 
-  /** The records of the segment as one text, or the error that the consumer got. */
+  /** Consumes the segment and resolves with its records serialized as text, or with the consumer's error. */
   async #read({ endOffset, partition }: Bit): Promise<string | WeirError> {
     const { topic, weir } = this.#deps
     const consumer = weir.consumer({ partitions: [{ topic, partition }], from: 'start', until: endOffset })
     let text = ''
     try {
-      await until(this.#deps, 'the segment is read', async () => {
+      await until(this.#deps, 'the segment to be consumed', async () => {
         for (const { key, offset, timestamp, value } of await consumer.poll(STEADY_MS)) {
           text += `${offset} ${timestamp} ${key?.join()} ${value?.join()}\n`
         }

@@ -1,4 +1,5 @@
-// Members of a group that copy the topic of a drill to another one, each record with its offset in one transaction.
+// The consume-transform-produce workers of the `transactions` drill. They copy the drill topic to another topic and
+// commit the consumed offsets in the same transaction.
 
 import { sleep } from '../base/async.ts'
 import { weirError, WeirError } from '../base/error-code.ts'
@@ -8,7 +9,7 @@ import { until } from './steady.ts'
 
 const COPIERS = 3
 const POLL_MS = 100
-/** From the end of the workload until all is copied, ms. */
+/** The time allowed for the copy to complete after the workload stops. */
 const DONE_WITHIN_MS = 60_000
 
 export interface CopierDependencies {
@@ -19,18 +20,21 @@ export interface CopierDependencies {
   readonly to: string
 }
 
-/** A commit is answered before its markers are written, and only they show its records to readers. */
+/**
+ * Waits until all committed and aborted transactions have their markers. A commit is acknowledged before its markers
+ * are written, and read_committed consumers see the records only after that.
+ */
 export function untilMarked(ports: Pick<CopierDependencies, 'clock' | 'timers'>, weir: Weir): Promise<void> {
   return until(
     ports,
-    'all transactions that were decided have their markers',
+    'the markers of all completing transactions',
     async () => !(await weir.admin.listTransactions()).some(({ state }) => state.startsWith('Prepare'))
   )
 }
 
 export class Copiers {
   readonly #deps: CopierDependencies
-  /** By partition, the offset after the last record that was copied. */
+  /** For each partition, the offset after the last copied record. */
   readonly #copied = new Map<number, number>()
   readonly #running: readonly Promise<void>[]
   #isOver = false
@@ -54,7 +58,7 @@ export class Copiers {
         })
         for (const { offset, partition } of records) this.#copied.set(partition, offset + 1)
       } catch (error) {
-        // The records come again, to this member or another one.
+        // After a failed transaction, the records are redelivered to this member or another one.
         if (!(error instanceof WeirError)) throw error
       }
     }
@@ -62,14 +66,18 @@ export class Copiers {
     await producer.close()
   }
 
-  /** Call it when nothing more is written. Resolves when all is copied, and can be read. */
+  /** Resolves when all records are copied and visible to consumers. Call this after the workload has stopped. */
   async finish(): Promise<void> {
     const { clock, from, timers, weir } = this.#deps
     const ends = await weir.admin.offsets(from, 'end')
     const deadlineMs = clock.monotonicMs() + DONE_WITHIN_MS
     while (!ends.every(({ offset, partition }) => (this.#copied.get(partition) ?? 0) >= offset)) {
       if (clock.monotonicMs() > deadlineMs) {
-        throw weirError('REQUEST_TIMED_OUT', `${from} was not copied within ${DONE_WITHIN_MS} ms`, 'see the log files')
+        throw weirError(
+          'REQUEST_TIMED_OUT',
+          `${from} was not copied within ${DONE_WITHIN_MS} ms`,
+          'check the node logs'
+        )
       }
       await sleep(timers, POLL_MS)
     }

@@ -1,5 +1,6 @@
-// The drill `disk-full`: fills the volume of all brokers up to their limit with a file, and removes it again. While the
-// volume is full, records are refused and everything else must work. Measures how soon writes resume afterwards.
+// The `disk-full` drill. It writes a large file until the brokers' volume reaches the free space limit, then deletes
+// the file. While the volume is full, produce requests must be rejected and all other operations must succeed. The
+// drill measures how quickly writes resume.
 
 import { sleep } from '../base/async.ts'
 import { weirError } from '../base/error-code.ts'
@@ -10,29 +11,29 @@ import { until } from './steady.ts'
 
 const CHUNK = new Uint8Array(4 * 1024 * 1024)
 const FILLER = 'filler'
-/** After this time without an acknowledgement all brokers refuse records, and a controller would have moved leaders. */
+/** After this long without an acknowledgment, all brokers are rejecting writes and any leader change has happened. */
 const SILENT_MS = 3_000
 const TOPIC = 'trimmed'
 const RECORDS = 100
 
-/** A volume that the drill can fill, at least up to the limit of the brokers. */
+/** A volume that the drill can fill at least to the brokers' free space limit. */
 export interface Volume {
   readonly disk: Disk
-  /** A directory on it. */
+  /** A directory on the volume. */
   readonly dir: string
   /** Tolerance for other programs that use the volume: free space may change by this much during the drill. */
   readonly marginBytes: number
-  /** Value of `log.min.free.bytes` with which only the drill's file can make the brokers refuse records. */
+  /** A value for `log.min.free.bytes` that the volume falls below only when the drill writes its file. */
   readonly limitBytes: number
 }
 
-/** The first of `places` that has space for the filler and can be written to. Rejects with WeirError without one. */
+/** Returns the first candidate volume that is writable and has enough space. Rejects with WeirError if none does. */
 export async function volumeFor(disk: Disk, places: readonly Pick<Volume, 'dir' | 'marginBytes'>[]): Promise<Volume> {
   const seen: string[] = []
   for (const { dir, marginBytes } of places) {
     try {
       const { usableBytes } = await disk.space(dir)
-      seen.push(`${dir} has ${usableBytes} bytes free, ${4 * marginBytes} are wanted`)
+      seen.push(`${dir} has ${usableBytes} bytes free, but ${4 * marginBytes} are required`)
       if (usableBytes < 4 * marginBytes) continue
       const probe = `${dir}/${FILLER}-${usableBytes}`
       await disk.createNow(probe).close()
@@ -45,8 +46,8 @@ export async function volumeFor(disk: Disk, places: readonly Pick<Volume, 'dir' 
   }
   throw weirError(
     'KAFKA_STORAGE_ERROR',
-    `there is no volume to fill: ${seen.join('; ')}`,
-    'free space there, or set TMPDIR to a directory elsewhere'
+    `no suitable volume for the drill: ${seen.join('; ')}`,
+    'free up disk space, or set TMPDIR to a directory on another volume'
   )
 }
 
@@ -56,14 +57,14 @@ export interface DiskFullDependencies {
   readonly timers: Timers
   readonly volume: Volume
   readonly ledger: Ledger
-  /** Topic of the workload; `partitions` has all of its partitions. */
+  /** The topic of the workload. `partitions` lists all of its partitions. */
   readonly topic: string
   readonly partitions: readonly number[]
 }
 
 /**
- * Resolves with the time from the removal of the file until every partition accepts records, ms. Rejects with WeirError
- * when an operation fails that needs no space, or when a leader changed.
+ * Runs one trial, and resolves with the milliseconds from deleting the file until every partition accepts records.
+ * Rejects with WeirError if an operation that needs no disk space fails, or if a leader changes.
  */
 export async function fillAndFree(deps: DiskFullDependencies): Promise<number> {
   const {
@@ -89,19 +90,19 @@ export async function fillAndFree(deps: DiskFullDependencies): Promise<number> {
   try {
     await fill(deps, path)
     const newest = () => Math.max(...partitions.map((partition) => ledger.silences.lastMs(partition)))
-    await until(deps, 'records are refused', () => clock.monotonicMs() - newest() > SILENT_MS)
+    await until(deps, 'produce requests to be rejected', () => clock.monotonicMs() - newest() > SILENT_MS)
     await serveWithoutSpace(weir)
   } finally {
     await disk.remove(path)
   }
   const freedMs = clock.monotonicMs()
-  await until(deps, 'every partition takes records again', () =>
+  await until(deps, 'all partitions to accept records again', () =>
     partitions.every((partition) => ledger.silences.lastMs(partition) >= freedMs)
   )
   const resumedMs = clock.monotonicMs() - freedMs
   const after = await leaders()
   if (after !== before) {
-    throw weirError('KAFKA_STORAGE_ERROR', `leaders moved although no broker had space: ${before}, then ${after}`)
+    throw weirError('KAFKA_STORAGE_ERROR', `leaders changed while all disks were full: from ${before} to ${after}`)
   }
   return resumedMs
 }
@@ -113,21 +114,21 @@ async function fill({ timers, volume: { disk, marginBytes } }: DiskFullDependenc
       file.writeNow([CHUNK], at)
       await sleep(timers, 0)
     }
-    // A file system may find blocks only now.
+    // Some file systems delay block allocation until the file is synced.
     await file.sync()
   } finally {
     await file.close()
   }
 }
 
-/** Reads, trims, deletes and creates. */
+/** Checks that consuming, trimming and deleting a topic work while the disk is full. */
 async function serveWithoutSpace(weir: Weir): Promise<void> {
   let records = 0
   for await (const { value } of weir.consumer({ topics: [TOPIC], from: 'start', until: 'end' })) {
     if (value !== null) records++
   }
   if (records !== RECORDS) {
-    throw weirError('KAFKA_STORAGE_ERROR', `${records} of ${RECORDS} records could be read from a full volume`)
+    throw weirError('KAFKA_STORAGE_ERROR', `only ${records} of ${RECORDS} records were readable on a full volume`)
   }
   await weir.admin.trimPartition({ topic: TOPIC, partition: 0 }, 'end')
   await weir.admin.deleteTopic(TOPIC)

@@ -1,5 +1,5 @@
-// Runs one drill on a cluster of real processes: a workload at a fixed rate, one fault per trial, and at the end a
-// comparison of what was acknowledged with what can be read.
+// Runs a drill on a cluster of real processes. It produces records at a fixed rate, injects one fault per trial, and
+// finally compares the acknowledged records with the contents of the topic.
 
 import { seededRandom } from '../base/seeded-random.ts'
 import { sleep } from '../base/async.ts'
@@ -25,16 +25,16 @@ const PARTITIONS = 6
 const PAYLOAD_BYTES = 100
 const POLL_MS = 10
 
-/** One process of the cluster. */
+/** A broker or controller process that a drill can control. */
 export interface DrillNode {
   readonly id: number
-  /** Its data.dir. */
+  /** The node's `data.dir`. */
   readonly dir: string
   kill(signal: 'SIGKILL' | 'SIGTERM' | 'SIGSTOP' | 'SIGCONT'): void
-  /** Settles when its process has ended. */
+  /** Settles when the process has exited. */
   readonly exited: Promise<unknown>
   start(): Promise<void>
-  /** Resolves when it serves again. */
+  /** Resolves when the node is ready to serve requests. */
   ready(): Promise<void>
 }
 
@@ -47,26 +47,26 @@ export interface DrillOptions {
   readonly script: DrillScript
   readonly trials: number
   readonly seed: number
-  /** Records per second. */
+  /** The produce rate, in records per second. */
   readonly rate: number
   readonly cluster: DrillCluster
   readonly weir: Weir
   readonly clock: Clock
   readonly timers: Timers
   readonly disk: Disk
-  /** Of all brokers; for drills that fill it. */
+  /** The volume shared by all brokers. Required by the `disk-full` drill. */
   readonly volume?: Volume
-  /** For drills that cut it. */
+  /** The network between the brokers. Required by the `isolate-leader` drill. */
   readonly network?: BrokerNetwork
-  /** For drills with a consumer group: starts a process that reads `topic` as a member. */
+  /** Starts a process that consumes `topic` as a member of `group`. Required by the consumer group drills. */
   readonly startMember?: (topic: string, group: string, ...report: Parameters<StartMember>) => DrillMember
-  /** Each trial as it ends. */
+  /** Called after each trial. */
   onTrial(trial: number, unavailableMs: number): void
 }
 
 interface Found extends LedgerVerdict {
   readonly group?: GroupVerdict
-  /** What is wrong with the copy that was made in transactions. */
+  /** The violations found in the transactional copy of the topic. */
   readonly copy?: Damage
   readonly rot?: RotVerdict
   readonly isolation?: IsolationVerdict
@@ -77,17 +77,17 @@ export interface DrillReport extends Found {
   readonly seed: number
   readonly trials: number
   readonly unavailableMs: Spread
-  /** From the fault to the next metadata change that was committed; only for drills with a fault of a controller. */
+  /** The time from the fault to the next committed metadata change. Only set if the drill kills a controller. */
   readonly metadataCommitMs: Spread | undefined
   readonly limitMs: number
   readonly verdict: 'green' | 'red'
-  /** From the start of all nodes to the last one ready; only for drills that start them first. */
+  /** The time from restarting the killed nodes until all are ready. Only set for `restartFirst` drills. */
   readonly restartMs: Spread | undefined
-  /** Why it is red. */
+  /** The reason why the drill failed, or undefined if it passed. */
   readonly reason: string | undefined
 }
 
-/** Rejects with WeirError when the cluster does not come back. */
+/** Runs a drill and resolves with its report. Rejects with WeirError if the cluster does not recover from a fault. */
 export async function runDrill(options: DrillOptions): Promise<DrillReport> {
   const { weir, clock, timers, rate } = options
   await weir.admin.createTopic({
@@ -170,7 +170,7 @@ function rotDrill(options: DrillOptions): RotDrill {
   })
 }
 
-/** A drill with trials of its own. Each resolves with its measurement, ms. */
+/** A drill that implements its own trials. `runTrial` resolves with the measured time in milliseconds. */
 interface OwnTrials {
   runTrial(random: Random): Promise<number>
 }
@@ -191,7 +191,7 @@ async function runTrials(options: DrillOptions, ledger: Ledger, own: OwnTrials |
   return measured
 }
 
-/** Measurements of each trial, ms. */
+/** The measurements of all trials, in milliseconds. */
 interface Measured {
   readonly gaps: number[]
   readonly commits: number[]
@@ -206,16 +206,18 @@ function judge(
 ): DrillReport {
   const unavailableMs = spread(measured.gaps)
   const reasons = [
-    ...(isGreen(found) ? [] : ['records are missing, twice there, out of order or altered']),
+    ...(isGreen(found) ? [] : ['records were lost, duplicated, reordered or corrupted']),
     ...(found.copy === undefined || isUndamaged(found.copy)
       ? []
-      : ['the copy lacks records, or has some twice, out of order or altered']),
-    ...((found.group?.unread ?? 0) === 0 ? [] : ['no member has read some of the records']),
-    ...((found.group?.crashed ?? 0) === 0 ? [] : ['members of the group ended by themselves']),
-    ...((found.group?.wentBack ?? 0) === 0 ? [] : ['committed offsets went back']),
-    ...((found.rot?.served ?? 0) === 0 ? [] : ['damage has reached a consumer']),
-    ...(found.rot?.withoutGoodCopy === '' ? ['damage in all copies was not named to the consumer'] : []),
-    ...((found.isolation?.unstable ?? 0) === 0 ? [] : ['leaders or ISRs did not settle without the isolated broker']),
+      : ['the transactional copy has lost, duplicated, reordered or corrupted records']),
+    ...((found.group?.unread ?? 0) === 0 ? [] : ['some records were never consumed']),
+    ...((found.group?.crashed ?? 0) === 0 ? [] : ['group members exited unexpectedly']),
+    ...((found.group?.wentBack ?? 0) === 0 ? [] : ['committed offsets moved backwards']),
+    ...((found.rot?.served ?? 0) === 0 ? [] : ['corruption was visible to a consumer']),
+    ...(found.rot?.withoutGoodCopy === '' ? ['corruption of all replicas was not reported to the consumer'] : []),
+    ...((found.isolation?.unstable ?? 0) === 0
+      ? []
+      : ['leaders or ISRs did not stabilize without the isolated broker']),
     ...(found.failed === 0 ? [] : [`${found.failed} sends failed (${failure})`]),
     ...(unavailableMs.p99 <= script.limitMs ? [] : [`unavailable for longer than ${script.limitMs} ms`])
   ]
@@ -293,17 +295,17 @@ function groupOf(options: DrillOptions): GroupDrill | undefined {
     topic: TOPIC,
     partitions: Array.from({ length: PARTITIONS }, (_, index) => index),
     startMember: (report) => startMember(TOPIC, DRILL_GROUP, report),
-    killBroker: async (id, isOver) => {
+    killBroker: async (id, whileDown) => {
       const fault: FaultAction = { kind: 'broker', id, signal: 'SIGKILL' }
       const node = nodeOf(options, 'broker', id)
       node.kill('SIGKILL')
-      await isOver()
+      await whileDown()
       await recover(node, fault)
     }
   })
 }
 
-/** Starts all killed nodes again; resolves with the time until the last one was ready, ms. */
+/** Restarts all killed nodes, and resolves with the milliseconds until all of them are ready. */
 async function startAll(options: DrillOptions, faults: readonly FaultAction[]): Promise<number> {
   const fromMs = options.clock.monotonicMs()
   const nodes = faults.map(({ kind, id }) => nodeOf(options, kind, id))
@@ -330,7 +332,7 @@ async function drawRoles(
   }
 }
 
-/** The partitions with a replica on a broker with a fault; all partitions when only controllers have one. */
+/** Returns the partitions with a replica on a targeted broker, or all partitions if only controllers are targeted. */
 function affectedPartitions(
   partitions: readonly PartitionListing[],
   faults: readonly FaultAction[]
@@ -344,7 +346,7 @@ function affectedPartitions(
 function nodeOf({ cluster }: DrillOptions, kind: FaultAction['kind'], id: number): DrillNode {
   const nodes = kind === 'broker' ? cluster.brokers : cluster.controllers
   const node = nodes.find((one) => one.id === id)
-  if (node === undefined) throw weirError('BROKER_ID_NOT_REGISTERED', `there is no ${kind} ${id}`)
+  if (node === undefined) throw weirError('BROKER_ID_NOT_REGISTERED', `${kind} ${id} does not exist`)
   return node
 }
 
@@ -359,7 +361,7 @@ async function restart(node: DrillNode): Promise<void> {
   await node.start()
 }
 
-/** Time from the fault to the next committed metadata change, ms. */
+/** Resolves with the milliseconds from the fault until a metadata change can be committed. */
 async function nextCommit({ weir, clock, timers }: DrillOptions, faultMs: number): Promise<number> {
   for (;;) {
     try {
@@ -387,8 +389,8 @@ async function waitUntilInSync({ weir, clock, timers }: DrillOptions): Promise<v
     if (clock.monotonicMs() > deadlineMs) {
       throw weirError(
         'REQUEST_TIMED_OUT',
-        `replicas are not all in sync after ${RECOVERY_MAX_MS} ms`,
-        '`weir partition list --unhealthy` shows which; see the log files of the nodes'
+        `partitions are still under-replicated after ${RECOVERY_MAX_MS} ms`,
+        'check `weir partition list --unhealthy` and the node logs'
       )
     }
     await sleep(timers, POLL_MS)

@@ -1,35 +1,35 @@
-// The members of a consumer group in a drill: processes that read the drill's topic and commit all the time. Keeps what
-// they report, and finds records that no member has read, and committed offsets that went back.
+// Manages the consumer group members of a drill, which are processes that continuously consume and commit. Their
+// reports are used to detect records that were never consumed and committed offsets that moved backwards.
 
 import type { Random } from '../ports.ts'
 import { Silences } from './silences.ts'
 
 export type MemberReport =
-  /** Begins at `offset` in a partition that it got. */
+  /** The member was assigned a partition and starts reading at `offset`. */
   | { readonly kind: 'began'; readonly partition: number; readonly offset: number }
   | { readonly kind: 'committed'; readonly partition: number; readonly offset: number }
-  /** Has read the records from `offset` to `end`, exclusive. */
+  /** The member consumed the records from `offset` to `end`, exclusive. */
   | { readonly kind: 'read'; readonly partition: number; readonly offset: number; readonly end: number }
-  /** Its process ended, and nobody had asked for that. */
+  /** The member's process exited unexpectedly. */
   | { readonly kind: 'crashed' }
 
 export interface DrillMember {
-  /** SIGKILL. */
+  /** Kills the member with SIGKILL. */
   kill(): void
-  /** Resolves when it has left the group and ended. */
+  /** Stops the member, and resolves when it has left the group and exited. */
   stop(): Promise<void>
 }
 
 export type StartMember = (report: (what: MemberReport) => void) => DrillMember
 
 export interface GroupVerdict {
-  /** Records that no member has read. */
+  /** The number of records that no member consumed. */
   readonly unread: number
-  /** Records that were read again after a member or a coordinator was killed. */
+  /** The number of redeliveries, which are expected after a member or the coordinator is killed. */
   readonly readAgain: number
-  /** How often a member was sent to an offset before one whose commit was acknowledged. */
+  /** The number of times a member started reading before an offset whose commit had been acknowledged. */
   readonly wentBack: number
-  /** Members whose process ended by itself. */
+  /** The number of members that exited unexpectedly. */
   readonly crashed: number
 }
 
@@ -39,7 +39,7 @@ export class GroupReaders {
   readonly #start: StartMember
   readonly #nowMs: () => number
   readonly #members: DrillMember[] = []
-  /** By partition, how often each offset was read. */
+  /** For each partition, the number of times each offset was consumed. */
   readonly #times = new Map<number, number[]>()
   readonly #committed = new Map<number, number>()
   #wentBack = 0
@@ -90,7 +90,7 @@ export class GroupReaders {
     }
   }
 
-  /** `ends`: by partition, the offset after its last record. */
+  /** Evaluates the reports. `ends` maps each partition to the offset after its last record. */
   judge(ends: ReadonlyMap<number, number>): GroupVerdict {
     let unread = 0
     let readAgain = 0

@@ -1,4 +1,4 @@
-// The drills of consumer groups: one member, or the coordinator of the group, is killed while all read and commit.
+// The consumer group drills, which kill a member or the group coordinator while the group consumes and commits.
 
 import { sleep } from '../base/async.ts'
 import { weirError } from '../base/error-code.ts'
@@ -21,8 +21,8 @@ export interface GroupDrillDependencies {
   /** All partitions of the topic. */
   readonly partitions: readonly number[]
   readonly startMember: StartMember
-  /** Kills the broker, and starts it again once `isOver` resolves. */
-  killBroker(id: number, isOver: () => Promise<void>): Promise<void>
+  /** Kills the broker, waits for `whileDown` to resolve, and restarts the broker. */
+  killBroker(id: number, whileDown: () => Promise<void>): Promise<void>
 }
 
 export class GroupDrill {
@@ -34,15 +34,15 @@ export class GroupDrill {
     this.#readers = new GroupReaders(deps.startMember, () => deps.clock.monotonicMs())
   }
 
-  /** Resolves when every partition is read and committed by a member. */
+  /** Starts the members, and resolves when an offset has been committed for every partition. */
   async start(): Promise<void> {
     for (let left = MEMBERS; left > 0; left--) this.#readers.add()
-    await this.#waitFor('reads its topic', () =>
+    await this.#waitFor('commit offsets for all partitions', () =>
       this.#deps.partitions.every((partition) => this.#readers.commits.lastMs(partition) > 0)
     )
   }
 
-  /** Resolves with the longest time in which a partition stood still, ms. */
+  /** Runs one trial, and resolves with the longest time in milliseconds that any partition made no progress. */
   async runTrial(strikes: NonNullable<DrillScript['strikesGroup']>, random: Random): Promise<number> {
     const { clock, partitions, weir } = this.#deps
     const silences = strikes === 'member' ? this.#readers.reads : this.#readers.commits
@@ -57,7 +57,7 @@ export class GroupDrill {
       const silentMs = await steady(faultMs)
       this.#readers.add()
       await this.#waitFor(
-        'has a new member',
+        'replace the killed member',
         async () => (await weir.admin.describeGroup(DRILL_GROUP)).members.length === MEMBERS
       )
       return silentMs
@@ -72,17 +72,17 @@ export class GroupDrill {
     return silentMs
   }
 
-  /** Kills the members that are left. */
+  /** Kills the remaining members. */
   end(): void {
     this.#readers.killAll()
   }
 
-  /** Call it when nothing more is produced. */
+  /** Stops the members and returns the verdict. Call this after the workload has stopped. */
   async judge(): Promise<GroupVerdict> {
     const { topic, weir } = this.#deps
     const found = await weir.admin.offsets(topic, 'end')
     const ends = new Map(found.map(({ offset, partition }) => [partition, offset]))
-    // What is missing then is missing for good, and stands in the verdict.
+    // Records that are still unread after this wait are reported in the verdict.
     await this.#soon(() => this.#readers.judge(ends).unread === 0)
     await this.#readers.stop()
     return this.#readers.judge(ends)
@@ -92,12 +92,12 @@ export class GroupDrill {
     if (await this.#soon(holds)) return
     throw weirError(
       'REQUEST_TIMED_OUT',
-      `the group does not do this within ${WAIT_MS_MAX} ms: ${what}`,
-      'see the log files of the nodes'
+      `the consumer group did not ${what} within ${WAIT_MS_MAX} ms`,
+      'check the node logs'
     )
   }
 
-  /** False when it does not hold within WAIT_MS_MAX. */
+  /** Polls the condition, and resolves with false if it does not become true within WAIT_MS_MAX. */
   async #soon(holds: () => boolean | Promise<boolean>): Promise<boolean> {
     const { clock, timers } = this.#deps
     const deadlineMs = clock.monotonicMs() + WAIT_MS_MAX

@@ -1,5 +1,5 @@
-// The trials of the drill that cuts a partition leader off from the other brokers, while controllers and clients still
-// reach it.
+// The `isolate-leader` drill, which disconnects a partition leader from the other brokers while controllers and clients
+// can still reach it.
 
 import { sleep } from '../base/async.ts'
 import type { PartitionListing, Weir } from '../client/types.ts'
@@ -7,11 +7,11 @@ import type { Clock, Random, Timers } from '../ports.ts'
 import type { Silences } from './silences.ts'
 import { untilSteady } from './steady.ts'
 
-/** Which packets of the isolated broker are dropped. The trials take turns. */
+/** The directions in which the isolated broker's traffic is dropped. Successive trials cycle through them. */
 const DIRECTIONS = ['both', 'inbound', 'outbound'] as const
 export type CutDirection = (typeof DIRECTIONS)[number]
 
-/** How long the cut lasts after writes have resumed, ms: longer than the interval at which leaders check their ISRs. */
+/** How long the isolation continues after writes resume. It exceeds the interval at which leaders check the ISR. */
 const HOLD_MS = 3_000
 
 /** The network between the brokers. */
@@ -21,7 +21,10 @@ export interface BrokerNetwork {
 }
 
 export interface IsolationVerdict {
-  /** Partitions, summed over the trials, whose leader or ISR changed again during the cut, or kept the broker. */
+  /**
+   * The number of partitions, summed over all trials, whose leader or ISR changed again after recovery, or whose ISR
+   * still contained the isolated broker.
+   */
   readonly unstable: number
 }
 
@@ -31,7 +34,7 @@ export interface IsolationDrillDependencies {
   readonly timers: Timers
   readonly topic: string
   readonly network: BrokerNetwork
-  /** Of the acknowledgements of the workload. */
+  /** Tracks the gaps between acknowledgments of the workload. */
   readonly silences: Silences
 }
 
@@ -48,7 +51,7 @@ export class IsolationDrill {
     return { unstable: this.#unstable }
   }
 
-  /** Resolves with the longest time without an acknowledgement in any partition, ms. */
+  /** Runs one trial, and resolves with the longest gap between acknowledgments in any partition, in milliseconds. */
   async runTrial(random: Random): Promise<number> {
     const { clock, network, silences, timers } = this.#deps
     const before = await this.#partitions()

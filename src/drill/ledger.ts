@@ -1,17 +1,17 @@
-// Records every acknowledgement of a workload of numbered records. Afterwards it compares them with what can be read,
-// and counts lost, duplicated, reordered and altered records.
+// Generates numbered records for a workload and tracks their acknowledgments. Afterwards, it compares them with the
+// contents of the topic and counts lost, duplicated, reordered and corrupt records.
 
 import { assert } from '../base/assert.ts'
 import type { ConsumedRecord, Delivery } from '../client/types.ts'
 import { ReadBack, type Damage, type Place, type SentRecord } from './read-back.ts'
 import { Silences } from './silences.ts'
 
-/** Number of different keys. Records with the same key must keep their order. */
+/** The number of distinct keys. Records with the same key must stay in order. */
 export const KEYS = 120
 
 export interface LedgerVerdict extends Damage {
   readonly acked: number
-  /** Sends that were rejected; their records may be in the log or not. */
+  /** The number of failed sends. Their records may or may not be in the log. */
   readonly failed: number
 }
 
@@ -21,11 +21,11 @@ interface Sent extends SentRecord {
 
 export class Ledger {
   readonly #payload: number
-  /** By record number. */
+  /** All sent records, indexed by record number. */
   readonly #sent: Sent[] = []
   #acked = 0
   #failed = 0
-  /** Of acknowledgements. */
+  /** Tracks the gaps between acknowledgments in each partition. */
   readonly silences = new Silences()
 
   /** `payload` is the size of each value, at least 64 bytes. */
@@ -44,7 +44,7 @@ export class Ledger {
     return this.#failed
   }
 
-  /** The next record to send. */
+  /** Returns the next record to send, and registers it as sent. */
   next(): { readonly number: number; readonly key: string; readonly value: string } {
     const number = this.#sent.length
     const key = keyOf(number)
@@ -69,7 +69,7 @@ export class Ledger {
     return { acked: this.#acked, failed: this.#failed, ...(await this.#compare(records, this.#sent)) }
   }
 
-  /** Compares a copy of the topic, in which records have other offsets. */
+  /** Compares a copy of the topic with what was sent. Offsets are ignored, because they differ in the copy. */
   judgeCopy(records: AsyncIterable<ConsumedRecord>): Promise<Damage> {
     return this.#compare(
       records,
@@ -85,7 +85,7 @@ export class Ledger {
     return found.end(sent)
   }
 
-  /** The record as it was sent; undefined when it differs from every record sent. */
+  /** Returns the sent record that `record` matches exactly, or undefined if there is none. */
   #identify(record: ConsumedRecord, sent: readonly Sent[]): Sent | undefined {
     const key = record.key === null ? '' : Buffer.from(record.key).toString()
     const value = record.value === null ? '' : Buffer.from(record.value).toString()
@@ -106,7 +106,7 @@ function keyOf(number: number): string {
   return `key-${number % KEYS}`
 }
 
-/** `number checksum filler`, always the same for the same number. */
+/** Returns the deterministic value of a record, in the form `number checksum padding`. */
 function valueOf(number: number, bytes: number): string {
   const head = `${number} ${Math.imul(number ^ 0x5bd1e995, 0x9e3779b1) >>> 0} `
   return head.padEnd(bytes, String.fromCharCode(97 + (number % 26)))

@@ -1,47 +1,45 @@
-// Compares the final content of a log with what its clients sent and what was acknowledged, and names every violation.
-// Drills, the ledgers of tests and the simulator all use it.
+// Compares the final contents of a log with the records that were sent and acknowledged, and reports every violation.
+// Used by drills, tests and the simulator.
 
-/** Position of a record. `log` names a partition. */
+/** The position of a record. `log` identifies the partition. */
 export interface Place {
   readonly log: string
   readonly offset: number
 }
 
 export interface SentRecord {
-  /**
-   * Names a sequence of records that were sent in order to one partition, so that numbers and offsets rise together.
-   */
+  /** Identifies a sequence of records sent in order to one partition, whose numbers and offsets increase together. */
   readonly line: string
   readonly number: number
-  /** Position in the acknowledgement, with offset −1 when it had none. Undefined without an acknowledgement. */
+  /** The acknowledged position, or undefined if not acknowledged. The offset is -1 if the broker reported none. */
   readonly place: Place | undefined
 }
 
 export type BrokenPromise =
-  /** Acknowledged and missing, although the log continues after its offset. */
+  /** The record was acknowledged but is missing, although the log extends past its offset. */
   | 'lost-write'
-  /** Acknowledged, but the log ends before its offset. */
+  /** The record was acknowledged, but the log ends before its offset. */
   | 'unseen'
-  /** More than once in the log. */
+  /** The record appears more than once in the log. */
   | 'duplicate'
-  /** After a later record of its line. */
+  /** The record appears after a record that was sent later in the same sequence. */
   | 'reordered'
-  /** Not at the acknowledged offset. */
+  /** The record is in the log, but not at its acknowledged offset. */
   | 'inconsistent-offsets'
-  /** Acknowledged at a lower offset than an earlier one of its line. */
+  /** The record was acknowledged at a lower offset than an earlier record of the same sequence. */
   | 'nonmonotonic-send'
   /** No client sent this record. */
   | 'phantom'
 
-/** Number of records with each kind of damage. */
+/** The number of records with each kind of violation. */
 export interface Damage {
-  /** Acknowledged and missing. */
+  /** Records that were acknowledged but are missing. */
   readonly ackedLost: number
-  /** More than once in the log. */
+  /** Extra copies of records that appear more than once. */
   readonly duplicated: number
-  /** After a later record of the same line. */
+  /** Records that are out of order within their sequence. */
   readonly reordered: number
-  /** Altered, never sent, or not at the acknowledged offset. */
+  /** Records that were altered, never sent, or not stored at their acknowledged offset. */
   readonly corrupt: number
 }
 
@@ -49,7 +47,7 @@ export class ReadBack<Sent extends SentRecord> {
   readonly #blame: (promise: BrokenPromise, what: string) => void
   readonly #counts = new Map<BrokenPromise, number>()
   readonly #found = new Map<Sent, Place>()
-  /** Line → highest number so far. */
+  /** The highest record number seen so far in each sequence. */
   readonly #newest = new Map<string, number>()
   readonly #ends = new Map<string, number>()
 
@@ -61,11 +59,11 @@ export class ReadBack<Sent extends SentRecord> {
     }
   }
 
-  /** Takes the next record of a log. `sent` is the matching record that was sent; undefined when there is none. */
+  /** Checks the next record of a log. `sent` is the matching sent record, or undefined if there is none. */
   take(place: Place, sent: Sent | undefined): void {
     this.#ends.set(place.log, place.offset + 1)
     if (sent === undefined) {
-      this.#blame('phantom', `nobody sent what is at ${show(place)}`)
+      this.#blame('phantom', `the record at ${show(place)} was never sent`)
       return
     }
     const found = this.#found.get(sent)
@@ -76,24 +74,25 @@ export class ReadBack<Sent extends SentRecord> {
     }
     this.#found.set(sent, place)
     const newest = this.#newest.get(sent.line) ?? -1
-    if (sent.number < newest) this.#blame('reordered', `${nameOf(sent)} at ${show(place)} is behind number ${newest}`)
+    if (sent.number < newest)
+      this.#blame('reordered', `${nameOf(sent)} at ${show(place)} comes after record number ${newest}`)
     else this.#newest.set(sent.line, sent.number)
   }
 
-  /** Call it after the last record. `sent` has the records to check, in the order of sending. */
+  /** Completes the check after the last record was read. `sent` contains the records to verify, in send order. */
   end(sent: Iterable<Sent>): Damage {
     const told = new Map<string, number>()
     for (const record of sent) {
       const { place, line } = record
       if (place === undefined) continue
       this.#checkPlace(record, place)
-      // A lost record is reported already, and its offset may belong to another one.
+      // A lost record has already been reported, and its offset may have been reused.
       if (!this.#found.has(record)) continue
       const before = told.get(line) ?? -1
       if (place.offset >= 0 && place.offset <= before) {
         this.#blame(
           'nonmonotonic-send',
-          `${nameOf(record)} was acknowledged at ${show(place)}, an earlier one at ${before}`
+          `${nameOf(record)} was acknowledged at ${show(place)}, but an earlier record at ${before}`
         )
       }
       told.set(line, Math.max(before, place.offset))
@@ -113,13 +112,13 @@ export class ReadBack<Sent extends SentRecord> {
     const told = `${nameOf(record)} was acknowledged at ${show(place)}`
     if (found !== undefined) {
       if (place.offset >= 0 && !isSame(found, place)) {
-        this.#blame('inconsistent-offsets', `${told}, and is at ${show(found)}`)
+        this.#blame('inconsistent-offsets', `${told}, but is at ${show(found)}`)
       }
       return
     }
     const end = this.#ends.get(place.log) ?? 0
-    if (place.offset >= end) this.#blame('unseen', `${told}, and the log ends at ${end}`)
-    else this.#blame('lost-write', `${told}, and is nowhere`)
+    if (place.offset >= end) this.#blame('unseen', `${told}, but the log ends at ${end}`)
+    else this.#blame('lost-write', `${told}, but is missing from the log`)
   }
 }
 

@@ -1,12 +1,12 @@
-// The list of drills: the faults of each, and how long the cluster may be unavailable.
+// Defines the drills: the faults that each one injects, and how long the cluster may be unavailable.
 
-/** The nodes that a drill can choose from: leader and follower of one partition, and the active controller. */
+/** The nodes that a drill can target: the leader and a follower of one partition, and the active controller. */
 export interface ClusterRoles {
-  /** Broker id that leads the partition drawn for this trial. */
+  /** The id of the broker that leads the partition chosen for this trial. */
   readonly leader: number
-  /** Broker id of a follower of that partition. */
+  /** The id of a broker that follows the chosen partition. */
   readonly follower: number
-  /** Id of the active controller. */
+  /** The id of the active controller. */
   readonly controller: number
   readonly brokers: readonly number[]
   readonly controllers: readonly number[]
@@ -15,29 +15,29 @@ export interface ClusterRoles {
 export interface FaultAction {
   readonly kind: 'broker' | 'controller'
   readonly id: number
-  /** SIGKILL, or SIGSTOP followed by SIGCONT once the cluster serves again. */
+  /** The signal to send. SIGSTOP is followed by SIGCONT once the cluster has recovered. */
   readonly signal: 'SIGKILL' | 'SIGSTOP'
 }
 
 export interface DrillScript {
   readonly name: string
   readonly about: string
-  /** Limit of the unavailability, p99 over the trials, ms. */
+  /** The maximum allowed 99th percentile of the unavailable time across all trials. */
   readonly limitMs: number
-  /** Starts the killed nodes again at once. By default they stay down until the cluster has recovered without them. */
+  /** Restarts killed nodes immediately. By default, they stay down until the cluster has recovered without them. */
   readonly restartFirst?: true
-  /** Fills the volume of the brokers instead of killing a process. Measures the time from when it has space again. */
+  /** Fills the brokers' volume instead of killing a process. Measures the recovery time after space is freed. */
   readonly fillsDisk?: true
   /**
-   * A consumer group reads the topic, and a member of it or its coordinator is killed. Measures how long a partition is
-   * not read, or not committed.
+   * Kills a member or the coordinator of a consumer group that reads the topic. Measures how long a partition goes
+   * without a read (member) or a commit (coordinator).
    */
   readonly strikesGroup?: 'member' | 'coordinator'
-  /** A group copies the records to another topic, in transactions: each must be there once. */
+  /** Copies the records to another topic in transactions, and checks that each record is copied exactly once. */
   readonly copies?: true
-  /** Flips bits in the files of brokers. Measures the time until they are repaired. */
+  /** Flips bits in the brokers' segment files, and measures the time until they are repaired. */
   readonly flipsBits?: true
-  /** Cuts a partition leader off from the other brokers, without touching a process. */
+  /** Disconnects a partition leader from the other brokers without killing any process. */
   readonly isolatesLeader?: true
   faults(roles: ClusterRoles): readonly FaultAction[]
 }
@@ -45,25 +45,25 @@ export interface DrillScript {
 export const DRILLS: readonly DrillScript[] = [
   {
     name: 'kill-leader',
-    about: 'kill -9 of the broker that leads a partition',
+    about: 'kill -9 a partition leader',
     limitMs: 800,
     faults: ({ leader }) => [{ kind: 'broker', id: leader, signal: 'SIGKILL' }]
   },
   {
     name: 'kill-follower',
-    about: 'kill -9 of a broker that follows a partition',
+    about: 'kill -9 a partition follower',
     limitMs: 800,
     faults: ({ follower }) => [{ kind: 'broker', id: follower, signal: 'SIGKILL' }]
   },
   {
     name: 'kill-controller',
-    about: 'kill -9 of the active controller: produce goes on, metadata follows',
+    about: 'kill -9 the active controller; producing must continue',
     limitMs: 800,
     faults: ({ controller }) => [{ kind: 'controller', id: controller, signal: 'SIGKILL' }]
   },
   {
     name: 'kill-leader-and-controller',
-    about: 'kill -9 of a partition leader and of the active controller at once',
+    about: 'kill -9 a partition leader and the active controller at the same time',
     limitMs: 1_000,
     faults: ({ leader, controller }) => [
       { kind: 'controller', id: controller, signal: 'SIGKILL' },
@@ -72,7 +72,7 @@ export const DRILLS: readonly DrillScript[] = [
   },
   {
     name: 'pause-leader',
-    about: 'SIGSTOP of a partition leader: its sockets stay open and say nothing',
+    about: 'suspend a partition leader with SIGSTOP, leaving its connections open',
     limitMs: 1_800,
     faults: ({ leader }) => [{ kind: 'broker', id: leader, signal: 'SIGSTOP' }]
   },
@@ -81,11 +81,11 @@ export const DRILLS: readonly DrillScript[] = [
     limitMs: 3_000,
     isolatesLeader: true,
     faults: () => [],
-    about: 'packets between a partition leader and the other brokers are dropped: both ways, then each way alone'
+    about: 'drop packets between a partition leader and the other brokers, in both directions and then in each one'
   },
   {
     name: 'kill-all',
-    about: 'kill -9 of every controller and broker at once, and a start of all of them',
+    about: 'kill -9 all controllers and brokers at the same time, then restart them',
     limitMs: 10_000,
     restartFirst: true,
     faults: ({ brokers, controllers }) => [
@@ -95,14 +95,14 @@ export const DRILLS: readonly DrillScript[] = [
   },
   {
     name: 'disk-full',
-    about: 'a full volume: records are refused, all else goes on; time until writes resume',
+    about: 'fill the disk until writes are rejected; measures the time until writes resume',
     limitMs: 5_000,
     fillsDisk: true,
     faults: () => []
   },
   {
     name: 'kill-coordinator',
-    about: 'kill -9 of the broker that coordinates a consumer group; time without a commit',
+    about: 'kill -9 the coordinator of a consumer group; measures the time without a commit',
     limitMs: 1_000,
     strikesGroup: 'coordinator',
     faults: () => []
@@ -111,7 +111,7 @@ export const DRILLS: readonly DrillScript[] = [
     name: 'transactions',
     copies: true,
     limitMs: 1_000,
-    about: 'as kill-leader-and-controller, while a group copies all records in transactions; each must be there once',
+    about: 'run kill-leader-and-controller while copying records in transactions; checks exactly-once delivery',
     faults: ({ leader, controller }) => [
       { kind: 'controller', id: controller, signal: 'SIGKILL' },
       { kind: 'broker', id: leader, signal: 'SIGKILL' }
@@ -119,14 +119,14 @@ export const DRILLS: readonly DrillScript[] = [
   },
   {
     name: 'group-churn',
-    about: 'kill -9 of one member of a consumer group, then a new one; time without a read',
+    about: 'kill -9 a consumer group member, then add a new one; measures the time without a read',
     limitMs: 800,
     strikesGroup: 'member',
     faults: () => []
   },
   {
     name: 'bit-rot',
-    about: 'a flipped bit in a replica that then leads; time from its start to the repair',
+    about: 'flip a bit in a replica that then becomes leader; measures the time from restart to repair',
     limitMs: 30_000,
     flipsBits: true,
     faults: () => []

@@ -1,8 +1,8 @@
-// The longest time in which something that goes on in every partition stood still.
+// Tracks the longest gap between events, such as acknowledgments or commits, in each partition.
 
 export class Silences {
   readonly #lastMs = new Map<number, number>()
-  /** Partition to its last sign and its longest silence since `watch`. */
+  /** For each watched partition, the time of its last event and its longest gap since `watch` was called. */
   #watched = new Map<number, { lastMs: number; longestMs: number }>()
 
   heard(partition: number, nowMs: number): void {
@@ -13,19 +13,19 @@ export class Silences {
     watched.lastMs = nowMs
   }
 
-  /** Begins to measure each of `partitions`. */
+  /** Starts measuring gaps in `partitions`, discarding earlier measurements. */
   watch(partitions: readonly number[], nowMs: number): void {
     this.#watched = new Map(
       partitions.map((partition) => [partition, { lastMs: this.#lastMs.get(partition) ?? nowMs, longestMs: 0 }])
     )
   }
 
-  /** -Infinity before the first sign. */
+  /** Returns the time of the partition's last event, or -Infinity if there has been none. */
   lastMs(partition: number): number {
     return this.#lastMs.get(partition) ?? -Infinity
   }
 
-  /** The longest silence of any watched partition, ms, including one that has not ended yet. */
+  /** Returns the longest gap in any watched partition, including a gap that is still in progress. */
   longestMs(nowMs: number): number {
     let longest = 0
     for (const { lastMs, longestMs } of this.#watched.values()) longest = Math.max(longest, longestMs, nowMs - lastMs)

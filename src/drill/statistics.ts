@@ -1,4 +1,4 @@
-// Percentiles of the few values that the trials of a drill measured.
+// Computes percentiles of the measurements of a drill's trials.
 
 import { percentile } from '../base/percentile.ts'
 
@@ -8,7 +8,7 @@ export interface Spread {
   readonly max: number
 }
 
-/** In whole milliseconds; all 0 without values. */
+/** Returns p50, p99 and the maximum in whole milliseconds. All are 0 if `values` is empty. */
 export function spread(values: readonly number[]): Spread {
   const sorted = [...values].sort((a, b) => a - b)
   const at = (quantile: number) => Math.round(percentile(sorted, quantile))

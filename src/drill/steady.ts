@@ -1,15 +1,18 @@
-// Waits in a drill: until the partitions go on after a fault, or until something else is so.
+// Polling helpers for drills, which wait for partitions to recover from a fault or for an arbitrary condition.
 
 import { sleep } from '../base/async.ts'
 import { weirError } from '../base/error-code.ts'
 import type { Clock, Timers } from '../ports.ts'
 
 export const STEADY_MS = 600
-/** How long a cluster may take to recover in a trial; then the drill fails. */
+/** The drill fails if the cluster takes longer than this to recover in a trial. */
 export const RECOVERY_MAX_MS = 30_000
 const POLL_MS = 10
 
-/** Resolves once every partition has gone on without a pause for STEADY_MS. `lastMs` says when it last did. */
+/**
+ * Resolves once every partition has made continuous progress for STEADY_MS. `lastMs` returns the time at which a
+ * partition last made progress.
+ */
 export async function untilSteady(
   { clock, timers }: { readonly clock: Clock; readonly timers: Timers },
   partitions: readonly number[],
@@ -27,14 +30,14 @@ export async function untilSteady(
     if (nowMs - faultMs > RECOVERY_MAX_MS) {
       throw weirError(
         'REQUEST_TIMED_OUT',
-        `the cluster did not serve again within ${RECOVERY_MAX_MS} ms`,
-        'see the log files of its nodes'
+        `the cluster did not recover within ${RECOVERY_MAX_MS} ms`,
+        'check the node logs'
       )
     }
   }
 }
 
-/** Rejects with WeirError when it is not so after RECOVERY_MAX_MS. */
+/** Polls until the condition is true. Rejects with WeirError after RECOVERY_MAX_MS. */
 export async function until(
   { clock, timers }: { readonly clock: Clock; readonly timers: Timers },
   what: string,
@@ -45,8 +48,8 @@ export async function until(
     if (clock.monotonicMs() > deadlineMs) {
       throw weirError(
         'REQUEST_TIMED_OUT',
-        `after ${RECOVERY_MAX_MS} ms it is not so that ${what}`,
-        'see the log files of the nodes'
+        `timed out after ${RECOVERY_MAX_MS} ms waiting for ${what}`,
+        'check the node logs'
       )
     }
     await sleep(timers, POLL_MS)

@@ -1,5 +1,5 @@
-// Sends the records of a ledger at a fixed rate. It does not slow down when the cluster stalls (no coordinated
-// omission).
+// Sends the records of a ledger at a fixed rate. To avoid coordinated omission, it does not slow down when the cluster
+// stalls.
 
 import type { Producer } from '../client/types.ts'
 import { WeirError } from '../base/error-code.ts'
@@ -7,14 +7,14 @@ import type { Clock, Timer, Timers } from '../ports.ts'
 import type { Ledger } from './ledger.ts'
 
 const TICK_MS = 4
-/** Sending pauses above this many unanswered records, to limit memory. */
+/** The maximum number of unacknowledged records. Sending pauses at this limit to bound memory use. */
 const OPEN_MAX = 200_000
 
 export interface WorkloadOptions {
   readonly topic: string
   readonly producer: Producer
   readonly ledger: Ledger
-  /** Records per second. */
+  /** The send rate, in records per second. */
   readonly rate: number
   readonly clock: Clock
   readonly timers: Timers
@@ -33,7 +33,7 @@ export class Workload {
     this.#tick(0)
   }
 
-  /** The error of the last rejected send. */
+  /** The error message of the most recent failed send. */
   get failure(): string | undefined {
     return this.#failure
   }
@@ -68,7 +68,7 @@ export class Workload {
     this.#open.add(sent)
   }
 
-  /** Stops sending; resolves when every record has an answer. */
+  /** Stops sending, and resolves when every record has been acknowledged or has failed. */
   async stop(): Promise<void> {
     if (this.#timer !== undefined) this.#options.timers.cancel(this.#timer)
     await Promise.all(this.#open)

@@ -1,4 +1,4 @@
-// `weir acl`, `weir quota` and `weir context`: how people name things, and what is sent.
+// Tests how `weir acl`, `weir quota` and `weir context` parse their arguments, and which requests they send.
 
 import { mkdirSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -80,26 +80,26 @@ describe('weir acl', () => {
     ])
   })
 
-  it('refuses a resource that it cannot read', async () => {
+  it('rejects an invalid resource', async () => {
     for (const wrong of ['orders', 'topics:x', 'topic:', ':x', '']) {
       expect((await acl('add', 'alice', 'read', wrong)).code, wrong).to.equal(2)
     }
   })
 
-  it('removes what `add` has added, lists, and explains', async () => {
+  it('removes, lists and explains ACLs', async () => {
     expect((await acl('remove', 'alice', 'read', 'topic:orders')).out).to.equal('1 removed\n')
     expect(asked).to.deep.equal([READ])
     const { out } = await acl('list', '--resource', 'topic:orders', '--user', 'alice')
     expect(out.split('\n').slice(1)).to.deep.equal([
-      'alice  read      topic:orders  everywhere',
-      'alice  not read  topic:a*      everywhere',
+      'alice  read       topic:orders  any',
+      'alice  deny read  topic:a*      any',
       ''
     ])
     expect(asked[1]).to.include({ principal: 'User:alice', resourceName: 'orders', patternType: 'MATCH' })
     expect((await acl('explain', 'alice', 'read', 'topic:orders')).out).to.equal(
       'allowed: User:alice read on topic:orders\n'
     )
-    expect((await acl('explain', 'alice', 'write', 'topic:orders')).out).to.equal('refused: no ACL allows it\n')
+    expect((await acl('explain', 'alice', 'write', 'topic:orders')).out).to.equal('denied: no ACL allows it\n')
   })
 })
 
@@ -116,7 +116,7 @@ describe('weir quota', () => {
       })
     })
 
-  it('sets limits for those it names', async () => {
+  it('sets limits for the given entity, and rejects incomplete or invalid options', async () => {
     await quota('set', '--user', 'alice', '--client-id', '*', '--produce', '1000', '--consume', 'none')
     expect(sent).to.deep.equal([
       [
@@ -144,7 +144,7 @@ describe('weir context', () => {
   })
   const weir = (...args: readonly string[]) => run([addContext], args)
 
-  it('keeps clusters by name in a file that only its owner can read', async () => {
+  it('stores named contexts in a file that only its owner can read', async () => {
     expect(currentContext()).to.equal(undefined)
     const password = join(newDir(), 'password')
     writeFileSync(password, 'hush\n')
@@ -187,7 +187,7 @@ describe('weir context', () => {
     }
   })
 
-  it('says which file it cannot read', async () => {
+  it('names the contexts file when it is invalid', async () => {
     const dir = join(process.env['XDG_CONFIG_HOME']!, 'weir')
     mkdirSync(dir)
     writeFileSync(join(dir, 'contexts.json'), '{')

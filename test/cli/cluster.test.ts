@@ -1,4 +1,4 @@
-// `weir cluster health`: output, exit codes and waiting. test/client/health.test.ts has the rules.
+// Tests the output, exit codes and --wait option of `weir cluster health`. The health rules are tested in test/client.
 
 import { expect } from 'chai'
 
@@ -9,7 +9,7 @@ import type { ClusterObservation } from '../../src/client/types.ts'
 import { observation } from '../client/observations.ts'
 import { FakeWeir, run } from './fake-process.ts'
 
-/** Runs the command on virtual time. It gets one observation after another, and the last one repeatedly. */
+/** Runs the command on virtual time. Each poll returns the next observation, and the last one repeats. */
 async function health(observed: readonly (ClusterObservation | Error)[], ...args: readonly string[]) {
   let calls = 0
   let nowMs = 0
@@ -38,7 +38,7 @@ describe('weir cluster health', () => {
     const ran = await health([warned], '--check')
     expect(ran.code).to.equal(0)
     expect(ran.out)
-      .to.match(/health +good/)
+      .to.match(/health +healthy/)
       .and.contain('warning: the volume of controller 2 is nearly full')
       .and.contain('warning: __consumer_offsets has 1 of 3 replicas')
     expect((await health([warned], '--format', 'json')).json()).to.deep.include({
@@ -52,14 +52,14 @@ describe('weir cluster health', () => {
   it('names the brokers with failed replicas, and exits 4 only with --check', async () => {
     const ran = await health([failed])
     expect(ran.out)
-      .to.match(/health +not good/)
+      .to.match(/health +unhealthy/)
       .and.contain('2 cannot use the files of 2 replicas')
     const checked = await health([failed], '--check', '--format', 'json')
     expect(checked.json()).to.deep.include({ healthy: false, failed: [{ id: 2, replicas: 2 }] })
     expect([ran.code, checked.code]).to.deep.equal([0, 4])
   })
 
-  it('--wait outlasts silence and problems, and prints one report', async () => {
+  it('--wait retries after timeouts and problems, and prints one report', async () => {
     const ran = await health([silence, { probes: [] }, failed, observation()], '--wait', '1m', '--format', 'json')
     expect([ran.code, ran.nowMs]).to.deep.equal([0, 1_500])
     expect(ran.json()).to.include({ healthy: true })

@@ -1,4 +1,4 @@
-// Which commands are loaded for which arguments.
+// Tests which command modules are loaded for a given command line.
 
 import { expect } from 'chai'
 import { Command } from 'commander'
@@ -15,10 +15,10 @@ function namesOf(commands: readonly AddCommand[]): readonly string[] {
   return program.commands.map((command) => command.name())
 }
 
-describe('the list of commands', () => {
+describe('command loading', () => {
   const loaded = async (...args: readonly string[]) => namesOf(await commandsFor(args))
 
-  it('loads the one that is named, and none for the version', async () => {
+  it('loads only the named command, and none for --version', async () => {
     const all = namesOf(await allCommands())
     expect(all).to.include.members(['up', 'broker', 'topic', 'produce', 'bench'])
     for (const name of all) expect(await loaded(name, '--help')).to.deep.equal(name === 'completion' ? all : [name])
@@ -26,7 +26,7 @@ describe('the list of commands', () => {
     expect(await loaded('--version')).to.deep.equal([])
   })
 
-  it('loads all to explain them, and to find what was meant', async () => {
+  it('loads all commands for help output and for unknown commands', async () => {
     const all = namesOf(await allCommands())
     for (const args of [[], ['--help'], ['help', 'topic'], ['produec', 'topic'], ['__proto__'], ['--format']]) {
       expect(await loaded(...args), args.join(' ')).to.deep.equal(all)

@@ -1,4 +1,4 @@
-// `weir completion`: what each shell then offers.
+// Tests the shell scripts that `weir completion` generates.
 
 import { expect } from 'chai'
 import { spawnSync } from 'node:child_process'
@@ -9,7 +9,7 @@ import { run } from './fake-process.ts'
 const script = async (shell: string) => (await run(await allCommands(), ['completion', shell])).out
 
 describe('weir completion', () => {
-  it('makes bash complete commands, subcommands and options, also behind other options', async () => {
+  it('completes commands, subcommands and options in bash, including after other options', async () => {
     const source = await script('bash')
     const offered = (...words: readonly string[]) => {
       const { stderr, stdout } = spawnSync('bash', [
@@ -28,14 +28,14 @@ describe('weir completion', () => {
     expect(offered('weir', 'nonsense', 'cre')).to.equal('')
   })
 
-  it('offers zsh and fish the same, with what each means', async () => {
-    expect(await script('zsh')).to.contain(`('weir topic') next=('create:create a topic, or several' `)
+  it('includes descriptions in the zsh and fish completions', async () => {
+    expect(await script('zsh')).to.contain(`('weir topic') next=('create:create one or more topics' `)
     expect(await script('fish')).to.contain(
-      `-n '__weir_at '"'"'weir topic'"'"'' -a 'create' -d 'create a topic, or several'`
+      `-n '__weir_at '"'"'weir topic'"'"'' -a 'create' -d 'create one or more topics'`
     )
   })
 
-  it('knows no other shell', async () => {
+  it('rejects an unsupported shell', async () => {
     const { code, err } = await run(await allCommands(), ['completion', 'tcsh'])
     expect(code).to.equal(2)
     expect(err).to.contain('one of bash, zsh, fish')

@@ -1,4 +1,4 @@
-// `weir config check`, on files of both kinds of nodes.
+// Tests `weir config check` on broker and controller configuration files.
 
 import { expect } from 'chai'
 import { writeFileSync } from 'node:fs'
@@ -26,7 +26,7 @@ describe('weir config check', () => {
     return run([addConfig], ['config', 'check', file, ...args])
   }
 
-  it('shows each value as the node understands it', async () => {
+  it('prints each value as the node parses it', async () => {
     const { json } = await check(CONTROLLER, '--format', 'json')
     expect(json())
       .to.include({ node: 'controller' })
@@ -40,16 +40,16 @@ describe('weir config check', () => {
       .and.match(/^ +9 +raft.snapshot.bytes +4096 bytes$/m)
   })
 
-  it('tells the files of brokers and controllers apart, and believes --node', async () => {
+  it('detects whether a file is for a broker or a controller unless --node is given', async () => {
     const nodeOf = async (text: string, ...args: readonly string[]) =>
-      /^as a (\w+)/.exec((await check(text, ...args)).out)?.[1]
+      /^valid (\w+)/.exec((await check(text, ...args)).out)?.[1]
     expect(await nodeOf(CONTROLLER)).to.equal('controller')
     expect(await nodeOf(CONTROLLER, '--node', 'broker')).to.equal('broker')
     expect(await nodeOf(CONTROLLER.replace('0.0.0.0:7101', '0.0.0.0:7201'))).to.equal('broker')
     expect(await nodeOf(`${CONTROLLER}rack: a\n`)).to.equal('broker')
   })
 
-  it('names all faults, with exit code 2', async () => {
+  it('reports every invalid setting and exits with code 2', async () => {
     const ran = await check(`${CONTROLLER.replace('/var', '~/var')}log.level: loud\n`)
     expect(ran.code).to.equal(2)
     expect(ran.err).to.contain('node.yaml:4: data.dir="~/var/lib/weir"').and.contain('node.yaml:8: log.level="loud"')

@@ -1,4 +1,4 @@
-// Text from users never reaches a terminal as control sequences, whichever command prints it.
+// Tests that user-supplied text never reaches a terminal as control sequences, whichever command prints it.
 
 import { execFile } from 'node:child_process'
 import { readFileSync } from 'node:fs'
@@ -20,7 +20,7 @@ import { FakeWeir, run } from './fake-process.ts'
 const HOSTILE = 'a\u001B[2J\u0007\r\u007F\u009B\u202Eb'
 const ESCAPED = String.raw`a\u001b[2J\u0007\r\u007f\u009b\u202eb`
 
-/** Runs a new command that takes no precautions. */
+/** Runs an ad hoc command that does no escaping of its own. */
 function runNew(execute: (one: CommandRun) => Promise<void>, ...args: readonly string[]) {
   const add: AddCommand = (program, cli) => {
     program.command('new').action(cli.action(execute))
@@ -29,16 +29,16 @@ function runNew(execute: (one: CommandRun) => Promise<void>, ...args: readonly s
 }
 
 describe('control characters in the output of the command line', () => {
-  it('are escaped in the client id that `weir group reset` prints, line breaks too', async () => {
+  it('are escaped, including line breaks, in the client id that `weir group reset` prints', async () => {
     const members = [
       { memberId: 'm', instanceId: '', clientId: `${HOSTILE}\nerror: x`, host: 'h', topics: [], partitions: [] }
     ]
     const weir = new FakeWeir({ resetGroup: () => Promise.resolve({ partitions: [], members }) })
     const { err } = await run([addGroup], ['group', 'reset', 'g', '--to', 'start'], { weir })
-    expect(err).to.contain(String.raw`stop ${ESCAPED}\nerror: x at h`)
+    expect(err).to.contain(String.raw`stop these members first: ${ESCAPED}\nerror: x at h`)
   })
 
-  it('are escaped in results, tables, notes, progress and questions of any command', async () => {
+  it('are escaped in the results, tables, notes, progress and prompts of any command', async () => {
     const { err, out } = await runNew(async (one) => {
       await one.print({}, () => `${HOSTILE}\n${table(['name'], [[HOSTILE]])}`)
       one.note(HOSTILE)
@@ -46,10 +46,10 @@ describe('control characters in the output of the command line', () => {
       await one.confirm(HOSTILE, false)
     })
     expect(out).to.equal(`${ESCAPED}\nNAME\n${ESCAPED}\n`)
-    expect(err).to.equal(`${ESCAPED}\n${ESCAPED}\n${ESCAPED}\nGo on? [y/N] `)
+    expect(err).to.equal(`${ESCAPED}\n${ESCAPED}\n${ESCAPED}\nContinue? [y/N] `)
   })
 
-  it('are escaped in errors and hints, whose further lines are indented', async () => {
+  it('are escaped in errors and hints, whose continuation lines are indented', async () => {
     const { err } = await runNew(() => Promise.reject(weirError('INVALID_REQUEST', `${HOSTILE}\nx`, `${HOSTILE}\ny`)))
     expect(err).to.equal(`error: ${ESCAPED}\n  x\n  ${ESCAPED}\n  y\n`)
   })
@@ -63,7 +63,7 @@ describe('control characters in the output of the command line', () => {
     expect([out, json()]).to.deep.equal([`["${ESCAPED}"]\n`, [HOSTILE]])
   })
 
-  it('stay in records that are piped, and are escaped in records on a terminal', async () => {
+  it('are preserved in piped records and escaped in records printed to a terminal', async () => {
     const consume = async (isOutTerminal: boolean) => {
       const weir = new FakeWeir()
       weir.stored.push({
@@ -81,13 +81,13 @@ describe('control characters in the output of the command line', () => {
     expect([await consume(false), await consume(true)]).to.deep.equal([`é\t${HOSTILE}\n`, `é\t${ESCAPED}\n`])
   })
 
-  it('cannot bypass the escaping: no command writes to the streams of the process', () => {
+  it('cannot bypass escaping, because no command writes directly to stdout or stderr', () => {
     const writers = sourceFiles().filter(
       (file) =>
         file.startsWith('src/cli/') &&
         /process\.std(out|err)|console\.|\bwrite(Out|Error)\b.* from '/.test(readFileSync(repoPath(file), 'utf8'))
     )
-    // The progress bar moves the cursor itself; a drill's member writes to a pipe of its parent.
+    // The progress bar needs cursor control sequences, and a drill member writes only to its parent's pipe.
     expect(writers).to.have.members([
       'src/cli/process-io.ts',
       'src/cli/output/progress-bar.ts',
@@ -97,7 +97,7 @@ describe('control characters in the output of the command line', () => {
 })
 
 describe('control characters in the output of a node', () => {
-  it('are escaped in log lines, which stay JSON with the same values', async () => {
+  it('are escaped in log lines, which remain valid JSON with the same values', async () => {
     const url = (path: string) => JSON.stringify(new URL(`../../src/${path}.js`, import.meta.url).href)
     const { stderr } = await promisify(execFile)(process.execPath, [
       '--input-type=module',

@@ -1,4 +1,4 @@
-// Runs command lines in this process, with made-up streams, terminal and cluster.
+// Runs CLI commands in the test process, with fake streams, a fake terminal and a fake cluster.
 
 import { runCli, type AddCommand } from '../../src/cli/run-command-line.ts'
 import { CommandLine, type ProcessIo } from '../../src/cli/command-run.ts'
@@ -23,19 +23,19 @@ export interface Ran {
   readonly code: number | undefined
   readonly out: string
   readonly err: string
-  /** Of stdout, which must be one document. */
+  /** Parses stdout, which must be a single JSON document. */
   readonly json: () => unknown
 }
 
 export interface World {
   readonly weir?: FakeWeir
   readonly input?: string | Uint8Array
-  /** A person at a terminal, who answers this. */
+  /** The reply to confirmation prompts. If undefined, there is no terminal. */
   readonly answer?: string
   readonly io?: Partial<ProcessIo>
 }
 
-/** Runs `weir …args` with these commands. */
+/** Runs `weir …args` with only the given commands registered. */
 export async function run(commands: readonly AddCommand[], args: readonly string[], world: World = {}): Promise<Ran> {
   let out = ''
   let err = ''
@@ -59,14 +59,15 @@ export async function run(commands: readonly AddCommand[], args: readonly string
     inputFile: () => undefined,
     loadSdk: () => Promise.resolve(),
     connect: (given) => {
-      if (world.weir === undefined) return Promise.reject(weirError('NETWORK_EXCEPTION', 'nobody is there'))
+      if (world.weir === undefined)
+        return Promise.reject(weirError('NETWORK_EXCEPTION', 'no fake cluster was provided'))
       world.weir.connectedWith = given
       return Promise.resolve(world.weir as unknown as Weir)
     },
     context: () => undefined,
     whyUnreachable: () => Promise.resolve(undefined),
     onInterrupt: () => () => {
-      /* nobody interrupts */
+      /* The fake process receives no signals. */
     },
     nowMs: () => performance.now(),
     sleep: () => Promise.resolve(),
@@ -80,7 +81,10 @@ export async function* chunksOf(chunks: readonly Uint8Array[]): AsyncGenerator<U
   for (const chunk of chunks) yield await Promise.resolve(chunk)
 }
 
-/** A connection whose administration is what the test gives; records go into `sent` and come out of `stored`. */
+/**
+ * A fake SDK client with the admin methods that the test provides. Produced records are appended to `sent`, and
+ * consumers read from `stored`.
+ */
 export class FakeWeir {
   connectedWith: ConnectOptions | undefined
   readonly sent: OutgoingRecord[] = []
@@ -90,7 +94,7 @@ export class FakeWeir {
   consumerOptions: ConsumerOptions | undefined
   readonly sought: { readonly topic: string; readonly partition: number; readonly position: Position }[] = []
   closed = 0
-  /** Fails the record with this number (from 0). */
+  /** The 0-based index of a produced record that fails, or -1 for none. */
   failAt = -1
   readonly #offsets = new Map<number, number>()
 

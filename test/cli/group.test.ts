@@ -1,4 +1,4 @@
-// `weir group`: words where a number would mislead, and a reset that shows before it does.
+// Tests the `weir group` commands: lag reporting, offset reset and deletion.
 
 import { expect } from 'chai'
 
@@ -40,7 +40,7 @@ function described(partitions: readonly Partial<GroupLag>[]): GroupDescription {
 }
 
 describe('weir group', () => {
-  it('describe says in words what no number says, and never a negative one', async () => {
+  it('describe explains the lag state of each partition and never prints negative numbers', async () => {
     const group = described([
       {},
       { offset: 60, records: 0, behindMs: 0 },
@@ -76,7 +76,7 @@ describe('weir group', () => {
     expect(json.json()).to.have.nested.property('partitions[5].error.code', 'LEADER_NOT_AVAILABLE')
   })
 
-  it('reset shows old and new positions, and changes them only when told to', async () => {
+  it('reset shows the old and new offsets, and applies them only with --execute', async () => {
     const asked: unknown[] = []
     const weir = new FakeWeir({
       resetGroup: (...args) => {
@@ -102,7 +102,7 @@ describe('weir group', () => {
     }
   })
 
-  it('delete asks first', async () => {
+  it('delete requires confirmation', async () => {
     const deleted: string[] = []
     const weir = new FakeWeir({
       describeGroup: () => Promise.resolve(described([{}, { offset: -1 }])),
@@ -119,7 +119,7 @@ describe('weir group', () => {
     expect(deleted).to.deep.equal(['report'])
   })
 
-  it('writes durations in the unit that says enough', () => {
+  it('formats a duration in the largest unit with a value of at least 2', () => {
     expect([0, 1_999, 2_000, 119_999, 120_000, 7_200_000, 172_800_000].map(durationText)).to.deep.equal([
       '0 ms',
       '1999 ms',

@@ -1,4 +1,4 @@
-// Whether anybody listens at an address, and who has a port.
+// Tests the detection of unreachable addresses and of the process that owns a port.
 
 import { expect } from 'chai'
 import { once } from 'node:events'
@@ -9,7 +9,7 @@ import { fixedPorts } from '../../src/cli/local/local-ports.ts'
 import { listenerOn, whyUnreachable } from '../../src/cli/local/listening.ts'
 import { failureOf } from '../support/failures.ts'
 
-/** No node listens there: port 1 is not for us. */
+/** An address that refuses connections, because port 1 is privileged and unused. */
 const NOBODY = '127.0.0.1:1'
 
 describe('addresses and ports', () => {
@@ -27,23 +27,25 @@ describe('addresses and ports', () => {
     server.close()
   })
 
-  it('nobody can be reached where nothing listens and where there is no such host', async () => {
-    expect(await whyUnreachable([NOBODY])).to.equal(`nothing listens at ${NOBODY}`)
+  it('reports refused connections and unknown hosts', async () => {
+    expect(await whyUnreachable([NOBODY])).to.equal(`connection refused by ${NOBODY}`)
     expect(await whyUnreachable([NOBODY, 'weir.invalid:7201'])).to.equal(
-      `nothing listens at ${NOBODY}, and there is no host of the name in weir.invalid:7201`
+      `connection refused by ${NOBODY}, and host not found for weir.invalid:7201`
     )
   })
 
-  it('one that listens is enough', async () => {
+  it('reports no error if any address accepts connections', async () => {
     expect(await whyUnreachable([NOBODY, `127.0.0.1:${port}`])).to.equal(undefined)
   })
 
-  it('names the process that has a port, where the system tells', async function () {
+  it('names the process that owns a port on Linux', async function () {
     if (!existsSync('/proc/net/tcp')) return this.skip()
     expect(listenerOn(port)).to.match(new RegExp(`^process ${process.pid} \\(.*node`))
     expect(listenerOn(1)).to.equal(undefined)
-    // Its first controller would listen where the server does.
+    // With this base port, the first controller's port collides with the test server.
     const refused = await failureOf(fixedPorts(port - 1, { controllers: 1, brokers: 1 }))
-    expect(String(refused)).to.contain(`port ${port} (controller 1, gRPC) in use, the first by process ${process.pid}`)
+    expect(String(refused)).to.contain(
+      `port ${port} (controller 1, gRPC) already in use; port ${port} belongs to process ${process.pid}`
+    )
   })
 })

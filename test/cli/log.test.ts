@@ -1,4 +1,4 @@
-// `weir log`: what a broker really wrote is green; every kind of damage turns it red, and is named.
+// Tests `weir log verify` and `weir log dump` on files written by the real log, both intact and corrupted.
 
 import { expect } from 'chai'
 import { cpSync, readdirSync, readFileSync, truncateSync, writeFileSync, rmSync } from 'node:fs'
@@ -88,7 +88,7 @@ function record(index: number): NewRecord {
   }
 }
 
-/** A data directory as a broker leaves it after a clean stop: one partition, several segments, all indexes. */
+/** Writes a data directory as after a clean shutdown, with one partition, several segments and all indexes. */
 async function writeBroker(dir: string): Promise<string> {
   const { logs, log } = await openLog(dir)
   for (let offset = 0; offset < RECORDS; offset += 2) {
@@ -111,7 +111,7 @@ describe('weir log', () => {
     await writeBroker(whole)
   })
 
-  /** A copy to damage. */
+  /** Returns a copy of the data directory that a test may corrupt. */
   function copy(): { readonly broker: string; readonly partition: string; readonly logs: () => string[] } {
     const broker = dir()
     cpSync(whole, broker, { recursive: true })
@@ -154,7 +154,7 @@ describe('weir log', () => {
       .map((line) => JSON.parse(line) as Entry)
   }
 
-  it('verify finds what a broker wrote whole, from any directory above it', async () => {
+  it('verify accepts an intact log, given the partition or the broker directory', async () => {
     for (const path of [whole, join(whole, 'a-b-2')]) {
       const { code, verdict } = await verify(path)
       expect(verdict.partitions.flatMap(({ problems, warnings }) => [...problems, ...warnings])).to.deep.equal([])
@@ -168,7 +168,7 @@ describe('weir log', () => {
     expect(ran.out).to.contain('verdict: green')
   })
 
-  it('verify finds a replica whole that was begun within a batch', async () => {
+  it('verify accepts a replica whose log starts in the middle of a batch', async () => {
     const broker = dir()
     const { logs, log } = await openLog(broker)
     await log.truncateFullyAndStartAt(7)
@@ -179,7 +179,7 @@ describe('weir log', () => {
     expect(verdict.partitions[0]!.endOffset).to.equal(9)
   })
 
-  it('verify and dump recognise the preallocation of a running broker', async () => {
+  it('verify and dump ignore the preallocated space of a running broker', async () => {
     const broker = dir()
     const { logs, log } = await openLog(broker)
     expect(log.append(buildBatch([record(0)], {}), 0).ok).to.equal(true)
@@ -192,38 +192,38 @@ describe('weir log', () => {
     await logs.close(9)
   })
 
-  it('verify sees a flipped bit, once', async () => {
+  it('verify reports a flipped bit exactly once', async () => {
     const { broker, logs } = copy()
     flip(logs()[0]!, 70)
     await isRed(broker, 'CRC-32C')
     expect((await verify(broker)).verdict.partitions[0]!.problems).to.have.length(1)
   })
 
-  it('verify sees offsets and leader epochs that the checksum does not cover', async () => {
+  it('verify detects corrupt offsets and leader epochs, which the checksum does not cover', async () => {
     const gap = copy()
     flip(gap.logs()[0]!, 7)
-    await isRed(gap.partition, 'base offset 1 where 0 must follow')
+    await isRed(gap.partition, 'base offset is 1, expected 0')
     const epoch = copy()
     flip(epoch.logs().at(-1)!, 15)
     await isRed(epoch.partition, 'leader epoch 2 behind leader epoch 3')
   })
 
-  it('verify sees a missing segment and a missing index', async () => {
+  it('verify detects a missing segment and a missing index', async () => {
     const segment = copy()
     rmSync(segment.logs()[1]!)
-    await isRed(segment.broker, 'the segment before it ends at')
+    await isRed(segment.broker, 'the previous segment ends at')
     const first = copy()
     rmSync(first.logs()[0]!)
-    await isRed(first.broker, 'the log starts at 0')
+    await isRed(first.broker, 'after the log start offset 0')
     const last = copy()
     rmSync(last.logs().at(-1)!)
-    await isRed(last.broker, `everything before ${RECORDS} was durable`)
+    await isRed(last.broker, `before the recovery point ${RECORDS}`)
     const index = copy()
     rmSync(index.logs()[0]!.replace('.log', '.index'))
     await isRed(index.broker, '.index is missing')
   })
 
-  it('verify misses no index in a log without records', async () => {
+  it('verify does not require indexes for an empty log', async () => {
     const broker = dir()
     await (await openLog(broker)).logs.close(9)
     expect(readdirSync(join(broker, 'a-b-2')).filter((name) => name.endsWith('index'))).to.deep.equal([])
@@ -231,12 +231,12 @@ describe('weir log', () => {
     expect([verdict.verdict, verdict.partitions.map(({ problems }) => problems)]).to.deep.equal(['green', [[]]])
   })
 
-  it('verify sees an index that says something else than the batches', async () => {
+  it('verify detects an index that does not match the batches', async () => {
     for (const [suffix, at, part] of [
       ['.index', 3, 'offset'],
-      ['.index', 7, 'where no batch begins'],
-      ['.timeindex', 7, 'the batches say'],
-      ['.timeindex', 11, 'where no batch ends']
+      ['.index', 7, 'not the start of a batch'],
+      ['.timeindex', 7, 'has timestamp'],
+      ['.timeindex', 11, 'not the end of a batch']
     ] as const) {
       const { broker, logs } = copy()
       flip(logs()[0]!.replace('.log', suffix), at)
@@ -244,7 +244,7 @@ describe('weir log', () => {
     }
   })
 
-  /** Makes the second segment what compaction leaves: its first batch is gone, an empty one is in place of the last. */
+  /** Simulates compaction of the second segment by removing its first batch and emptying its last batch. */
   function compact(partition: string, logs: readonly string[]): { readonly from: number; readonly to: number } {
     const [from, to] = logs.slice(1, 3).map((path) => Number(/(\d{20})\.log$/.exec(path)![1])) as [number, number]
     const bytes = readFileSync(logs[1]!)
@@ -259,14 +259,14 @@ describe('weir log', () => {
     return { from, to }
   }
 
-  it('verify finds a compacted log whole, and a gap in any other one', async () => {
+  it('verify accepts offset gaps only in a compacted log', async () => {
     const { broker, partition, logs } = copy()
     const { from, to } = compact(partition, logs())
-    await isRed(broker, `base offset ${from + 2} where ${from} must follow`)
+    await isRed(broker, `base offset is ${from + 2}, expected ${from}`)
     writeFileSync(join(broker, 'cleaner-offset-checkpoint'), `0\n1\na-b 2 ${to}\n`)
     const { code, verdict } = await verify(broker)
     expect(code, JSON.stringify(verdict)).to.equal(0)
-    expect(verdict.partitions[0]!.warnings.join()).to.contain('at the next start')
+    expect(verdict.partitions[0]!.warnings.join()).to.contain('on the next start')
     rmSync(join(broker, '.kafka_cleanshutdown'))
     const opened = await openLog(broker)
     expect(opened.log.logEndOffset).to.equal(RECORDS)
@@ -274,13 +274,13 @@ describe('weir log', () => {
     const after = await verify(broker)
     expect(after.code, JSON.stringify(after.verdict)).to.equal(0)
     expect(after.verdict.partitions[0]).to.deep.include({ records: RECORDS - 4, endOffset: RECORDS, warnings: [] })
-    // Without the empty batch it looks like a file that was cut between two batches, and is taken for that.
+    // Without its final empty batch, the segment is indistinguishable from one truncated at a batch boundary.
     const log = logs()[1]!
     truncateSync(log, readFileSync(log).length - 61)
-    await isRed(broker, `begins at offset ${to}, the segment before it ends at ${to - 2}`)
+    await isRed(broker, `starts at offset ${to}, but the previous segment ends at ${to - 2}`)
   })
 
-  it('verify excuses a torn tail after a crash, and nothing after a clean stop', async () => {
+  it('verify tolerates a torn tail after a crash, but not after a clean shutdown', async () => {
     const { broker, logs } = copy()
     const last = logs().at(-1)!
     truncateSync(last, readFileSync(last).length - 5)
@@ -288,25 +288,25 @@ describe('weir log', () => {
     rmSync(join(broker, '.kafka_cleanshutdown'))
     const { code, verdict } = await verify(broker)
     expect(code, JSON.stringify(verdict)).to.equal(0)
-    expect(verdict.partitions[0]!.warnings.join()).to.contain('cut off at the next start')
+    expect(verdict.partitions[0]!.warnings.join()).to.contain('truncated on the next start')
     const first = logs()[0]!
     truncateSync(first, readFileSync(first).length - 5)
     await isRed(broker, 'the file has')
   })
 
-  it('verify sees garbled checkpoints', async () => {
+  it('verify detects a corrupt checkpoint', async () => {
     const { broker, partition } = copy()
     writeFileSync(join(partition, 'leader-epoch-checkpoint'), '0\n2\n0 0\n')
     await isRed(broker, 'leader-epoch-checkpoint')
   })
 
-  it('verify refuses what holds no log', async () => {
+  it('verify rejects a path that contains no log', async () => {
     for (const path of [dir(), join(whole, 'nowhere'), join(whole, 'meta.properties')]) {
       expect((await run([addLog], ['log', 'verify', path])).code, path).to.equal(2)
     }
   })
 
-  it('dump shows batches, and records when asked', async () => {
+  it('dump prints batches, and records with --records', async () => {
     const { logs } = copy()
     const batches = (await Promise.all(logs().map((log) => dump(log)))).flat()
     expect(batches).to.have.length(RECORDS / 2)
@@ -328,7 +328,7 @@ describe('weir log', () => {
     )
   })
 
-  it('dump goes on behind a damaged batch, and says where it cannot', async () => {
+  it('dump continues after a corrupt batch, and reports where it has to stop', async () => {
     const { logs } = copy()
     const log = logs()[0]!
     const before = await dump(log)
@@ -371,7 +371,7 @@ describe('weir log', () => {
     })
   })
 
-  it('dump refuses files it does not know, and files that are not there', async () => {
+  it('dump rejects unrecognized and missing files', async () => {
     expect((await run([addLog], ['log', 'dump', 'README.md'])).code).to.equal(2)
     expect((await run([addLog], ['log', 'dump', `${'0'.repeat(20)}.log`])).code).to.equal(2)
   })

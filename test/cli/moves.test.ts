@@ -1,4 +1,4 @@
-// `weir partition move` and `weir node decommission`: what is asked of the cluster until it is done.
+// Tests how `weir partition move`, `weir node decommission` and `weir node drain` poll the cluster until completion.
 
 import { expect } from 'chai'
 
@@ -16,10 +16,10 @@ const MOVE: PartitionMove = {
   isr: [1, 2]
 }
 
-/** `a` 1 moves for as many looks as `looks` has; then it is on 4 and 2. */
-function cluster(looks: readonly PartitionMove[]) {
+/** Returns a fake cluster that reports each of `polls` in turn for partition a:1, which ends up on brokers 4 and 2. */
+function cluster(polls: readonly PartitionMove[]) {
   const asked: Parameters<Admin['movePartitions']>[0][number][] = []
-  const left = [...looks]
+  const left = [...polls]
   const weir = new FakeWeir({
     movePartitions: (moves) => {
       asked.push(...moves)
@@ -35,24 +35,24 @@ function cluster(looks: readonly PartitionMove[]) {
 }
 
 describe('weir partition move', () => {
-  it('waits until the partition is there, and says how far it is', async () => {
+  it('waits for the reassignment to complete and reports its progress', async () => {
     const { weir, asked } = cluster([MOVE, MOVE, { ...MOVE, isr: [1, 2, 4] }])
     const ran = await run([addPartition], ['partition', 'move', 'a:1', '--to', '4,2', '--format', 'json'], { weir })
     expect(asked).to.deep.equal([{ topic: 'a', partition: 1, replicas: [4, 2] }])
-    expect(ran.err).to.equal('a:1: 1,2 in sync of 4,2,1\na:1: 1,2,4 in sync of 4,2,1\n')
+    expect(ran.err).to.equal('a:1: replicas 4,2,1, in sync 1,2\na:1: replicas 4,2,1, in sync 1,2,4\n')
     expect(ran.json()).to.deep.equal({ topic: 'a', partition: 1, leader: 4, replicas: [4, 2] })
   })
 
-  it('gives up waiting at the deadline, not the move', async () => {
+  it('stops waiting at the timeout without canceling the reassignment', async () => {
     const { weir } = cluster(Array.from({ length: 100 }, () => MOVE))
     let nowMs = 0
     const io = { nowMs: () => nowMs, sleep: (ms: number) => Promise.resolve(void (nowMs += ms)) }
     const ran = await run([addPartition], ['partition', 'move', 'a:1', '--to', '4,2', '--timeout', '1s'], { weir, io })
     expect(ran.code).to.equal(3)
-    expect(ran.err).to.contain('the move goes on')
+    expect(ran.err).to.contain('is still in progress')
   })
 
-  it('cancels, and takes one of the two', async () => {
+  it('cancels a reassignment, and requires exactly one of --to and --cancel', async () => {
     const { weir, asked } = cluster([])
     await run([addPartition], ['partition', 'move', 'a:1', '--cancel'], { weir })
     expect(asked).to.deep.equal([{ topic: 'a', partition: 1, replicas: [] }])
@@ -63,7 +63,7 @@ describe('weir partition move', () => {
 })
 
 describe('weir node decommission', () => {
-  it('asks first, then until nothing is left', async () => {
+  it('requires confirmation, then polls until no replicas remain', async () => {
     const answers = [2, 2, 0]
     const asked: number[] = []
     const weir = new FakeWeir({
@@ -82,7 +82,7 @@ describe('weir node decommission', () => {
     expect(asked).to.deep.equal([3, 3, 3])
   })
 
-  it('ends as soon as only partitions are left that cannot move, and names them', async () => {
+  it('fails as soon as only leaderless partitions remain, and lists them', async () => {
     const left = [
       { remaining: 2, leaderless: 1 },
       { remaining: 1, leaderless: 1 }
@@ -102,15 +102,15 @@ describe('weir node decommission', () => {
     expect(ran.code).to.equal(1)
     const [first, second, third] = ran.err.split('\n')
     expect(first).to.equal(
-      'alone:4 cannot move from broker 3: no running broker has all their records; the others move on'
+      'cannot move alone:4 off broker 3: no in-sync replica is running; continuing with the other partitions'
     )
-    expect(second).to.equal('error: alone:4 cannot move from broker 3: no running broker has all their records')
+    expect(second).to.equal('error: cannot move alone:4 off broker 3: no in-sync replica is running')
     expect(third).to.contain('start broker 3').and.to.contain('--unclean').and.to.contain('weir topic delete')
   })
 })
 
 describe('weir node drain', () => {
-  it('ends at once when what is left has no other replica, and names it', async () => {
+  it('fails immediately if the remaining partitions have no other replica, and lists them', async () => {
     const partition = (topic: string, leader: number, replicas: readonly number[]) => ({
       topic,
       partition: 0,
@@ -126,6 +126,6 @@ describe('weir node drain', () => {
     })
     const ran = await run([addNode], ['node', 'drain', '3'], { weir })
     expect(ran.code).to.equal(1)
-    expect(ran.err).to.contain('broker 3 alone has alone:0 (1 others moved)')
+    expect(ran.err).to.contain('broker 3 has the only replica of alone:0 (1 others moved)')
   })
 })

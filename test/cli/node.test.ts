@@ -1,4 +1,4 @@
-// `weir node describe`.
+// Tests the output of `weir node describe`.
 
 import { expect } from 'chai'
 

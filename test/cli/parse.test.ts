@@ -1,4 +1,4 @@
-// What people type: durations, addresses, positions, times, pairs.
+// Tests the parsers for command-line values: durations, addresses, positions, timestamps and pairs.
 
 import { expect } from 'chai'
 
@@ -22,45 +22,45 @@ function refuses(parse: (text: string) => unknown, texts: readonly string[]): vo
   for (const text of texts) expect(() => parse(text), JSON.stringify(text)).to.throw(UsageError)
 }
 
-describe('a directory', () => {
-  it('is no ~ that a shell has left', () => {
+describe('parseDirectory', () => {
+  it('rejects an empty path and an unexpanded ~', () => {
     expect(parseDirectory('/a/~b')).to.equal('/a/~b')
     for (const text of ['~', '~/weir', '']) expect(() => parseDirectory(text)).to.throw(UsageError)
   })
 })
 
 describe('parseIds', () => {
-  it('reads ids in their order, each once', () => {
+  it('parses distinct ids in order', () => {
     expect(parseIds('3,1, 2')).to.deep.equal([3, 1, 2])
     refuses(parseIds, ['', '1,', '1,1', 'a', '-1', '1;2'])
   })
 })
 
 describe('parseDuration', () => {
-  it('reads numbers with units', () => {
+  it('parses numbers with units', () => {
     expect(['500ms', '5s', '2m', '1.5s', '24h', '1ms'].map(parseDuration)).to.deep.equal([
       500, 5_000, 120_000, 1_500, 86_400_000, 1
     ])
   })
 
-  it('refuses what is none, nothing at all, and more than a day', () => {
+  it('rejects malformed values, zero, and more than a day', () => {
     refuses(parseDuration, ['', '5', 's', '-5s', '5 s', '5S', '0s', '0.0001s', '25h', '1e3s', '5s5s', '∞s'])
   })
 })
 
 describe('parseAddresses', () => {
-  it('reads one and several, with brackets around IPv6', () => {
+  it('parses one or more addresses, with brackets around IPv6 hosts', () => {
     expect(parseAddresses('a:1')).to.deep.equal(['a:1'])
     expect(parseAddresses('127.0.0.1:7201, [::1]:7202,')).to.deep.equal(['127.0.0.1:7201', '[::1]:7202'])
   })
 
-  it('refuses what has no port, or a port beyond 65535', () => {
+  it('rejects malformed addresses and invalid ports', () => {
     refuses(parseAddresses, ['', ',', 'a', 'a:', ':1', 'a:0', 'a:65536', 'a:1,b', 'http://a:1', 'a b:1'])
   })
 })
 
 describe('parsePosition', () => {
-  it('reads start, end, offsets, times and places before the end', () => {
+  it('parses start, end, offsets, timestamps and positions relative to the end', () => {
     expect(parsePosition('start')).to.equal('start')
     expect(parsePosition('end')).to.equal('end')
     expect(parsePosition('42')).to.equal(42)
@@ -70,11 +70,11 @@ describe('parsePosition', () => {
     expect(parsePosition('@2026-01-31')).to.deep.equal({ timestamp: Date.UTC(2026, 0, 31) })
   })
 
-  it('refuses anything else', () => {
+  it('rejects any other value', () => {
     refuses(parsePosition, ['', 'begin', '1.5', '+1', '--1', '9007199254740992', '@', '@soon', '1e3', ' 1'])
   })
 
-  it('stops at no start and at no place before the end', () => {
+  it('rejects start and relative positions as end positions', () => {
     expect(parseEndPosition('end')).to.equal('end')
     expect(parseEndPosition('7')).to.equal(7)
     refuses(parseEndPosition, ['start', '-3'])
@@ -82,13 +82,13 @@ describe('parsePosition', () => {
 })
 
 describe('parseTime', () => {
-  it('reads ISO 8601, without a zone as UTC', () => {
+  it('parses ISO 8601 and defaults to UTC', () => {
     expect(parseTime('2026-01-31T08:30:00Z')).to.equal(Date.UTC(2026, 0, 31, 8, 30))
     expect(parseTime('2026-01-31T08:30')).to.equal(Date.UTC(2026, 0, 31, 8, 30))
     expect(parseTime('2026-01-31T08:30:00.250+02:00')).to.equal(Date.UTC(2026, 0, 31, 6, 30, 0, 250))
   })
 
-  it('takes other zones by name, with their summer time', () => {
+  it('accepts named time zones and applies daylight saving time', () => {
     expect(parseTime('2026-01-31T08:30 Europe/Berlin')).to.equal(Date.UTC(2026, 0, 31, 7, 30))
     expect(parseTime('2026-07-31T08:30Europe/Berlin')).to.equal(Date.UTC(2026, 6, 31, 6, 30))
     expect(parseTime('2026-03-29T03:00 Europe/Berlin')).to.equal(Date.UTC(2026, 2, 29, 1))
@@ -97,7 +97,7 @@ describe('parseTime', () => {
     expect(parseTime('2026-01-31T08:30 local')).to.equal(new Date(2026, 0, 31, 8, 30).getTime())
   })
 
-  it('refuses days that are none, unknown zones, and years before 1970', () => {
+  it('rejects invalid dates, unknown zones and years before 1970', () => {
     refuses(parseTime, [
       '2026-02-30',
       '2026-01-31T08:00 Mars/Base',
@@ -113,37 +113,37 @@ describe('parseTime', () => {
 })
 
 describe('parseInteger', () => {
-  it('keeps within its limits', () => {
+  it('accepts only decimal integers within the range', () => {
     expect(parseInteger('-3', -3, 3)).to.equal(-3)
     refuses((text) => parseInteger(text, 0, 10), ['-1', '11', '1.0', '0x1', '', ' 1', '1e1', '99999999999999999999'])
   })
 })
 
 describe('pairs', () => {
-  it('split at the first equals sign', () => {
+  it('are split at the first equals sign', () => {
     expect(parsePair('a=b=c')).to.deep.equal(['a', 'b=c'])
     expect(parsePair('a=')).to.deep.equal(['a', ''])
     refuses(parsePair, ['a', '=b', ''])
   })
 
-  it('gather; a key with two values is refused, one that is a trap in JavaScript is a key', () => {
+  it('are collected with __proto__ as an ordinary key, and conflicting values are rejected', () => {
     const pairs = collectPair('__proto__=1', collectPair('a=1'))
     expect(Object.entries(pairs)).to.deep.equal([
       ['a', '1'],
       ['__proto__', '1']
     ])
     expect(collectPair('a=1', { a: '1' })).to.deep.equal({ a: '1' })
-    expect(() => collectPair('a=2', { a: '1' })).to.throw(UsageError, 'twice')
+    expect(() => collectPair('a=2', { a: '1' })).to.throw(UsageError, 'conflicting values for a')
   })
 
-  it('name a partition', () => {
+  it('of topic and partition are parsed', () => {
     expect(parseTopicPartition('a.b-c:12')).to.deep.equal({ topic: 'a.b-c', partition: 12 })
     refuses(parseTopicPartition, ['a', 'a:', ':1', 'a:b:1', 'a:-1', 'a:99999999999'])
   })
 })
 
 describe('unescaped', () => {
-  it('knows what shells make hard to type, and leaves the rest', () => {
+  it('expands known escape sequences and leaves others unchanged', () => {
     expect(unescaped(String.raw`a\tb\n\0\\t\x`)).to.equal('a\tb\n\0\\t\\x')
   })
 })

@@ -1,4 +1,4 @@
-// `weir partition list --compaction`: how far the leaders of compacted topics are.
+// Tests how `weir partition list --compaction` reports the compaction progress of each leader.
 
 import { expect } from 'chai'
 
@@ -29,7 +29,7 @@ function logDir(...compactions: readonly (CompactionProgress | null)[]): LogDirD
 }
 
 describe('weir partition list --compaction', () => {
-  it('shows what each leader says, and does without those that are silent', async () => {
+  it('shows the progress reported by each leader and skips leaders that do not respond', async () => {
     const weir = new FakeWeir({
       listPartitions: () =>
         Promise.resolve([
@@ -40,12 +40,12 @@ describe('weir partition list --compaction', () => {
           listing('a', 4, 1)
         ]),
       describeLogDir: (id) => {
-        if (id === 3) return Promise.reject(new WeirError(fault('REQUEST_TIMED_OUT', 'no answer')))
+        if (id === 3) return Promise.reject(new WeirError(fault('REQUEST_TIMED_OUT', 'no response')))
         return Promise.resolve(logDir({ ...PROGRESS, running: id === 1 }, { ...PROGRESS, failure: 'disk full' }, null))
       }
     })
     const ran = await run([addPartition], ['partition', 'list', '--compaction'], { weir })
-    expect(ran.err).to.equal('broker 3 does not say how far it is: no answer\n')
+    expect(ran.err).to.equal('failed to get compaction progress from broker 3: no response\n')
     expect(ran.out.split('\n').map((line) => line.replaceAll(/ +/g, ' '))).to.deep.equal([
       'TOPIC PARTITION LEADER COMPACTED TO TO COMPACT STATE',
       'a 0 1 70 2.0 KiB compacting',

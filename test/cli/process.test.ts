@@ -1,4 +1,4 @@
-// The compiled command line as a process: exit codes, streams, and a cluster of processes that leaves nothing behind.
+// Tests the compiled CLI as a real process: exit codes, standard streams, and cleanup of a local cluster.
 
 import { expect } from 'chai'
 import { spawn, type ChildProcess } from 'node:child_process'
@@ -24,7 +24,7 @@ import { builtPath } from '../support/paths.ts'
 import { scratch } from '../support/scratch.ts'
 
 const MAIN = builtPath('src/cli/main.ts')
-/** No node listens there: port 1 is not for us. */
+/** An address that refuses connections, because port 1 is privileged and unused. */
 const NOBODY = '127.0.0.1:1'
 
 interface Process {
@@ -61,7 +61,7 @@ async function weir(...args: readonly string[]): Promise<Ended> {
   return { code, out, err }
 }
 
-/** One that ended and that nobody has waited for is not alive, though it has a number still. */
+/** True if the process is running. A zombie still has a pid but does not count as running. */
 function isAlive(pid: number): boolean {
   try {
     process.kill(pid, 0)
@@ -82,7 +82,7 @@ async function until(holds: () => boolean): Promise<void> {
 describe('weir as a process', () => {
   const dir = scratch('process')
 
-  it('exits 0 when done, 2 on wrong usage, 3 when nobody answers', async () => {
+  it('exits with 0 on success, 2 on a usage error, and 3 if the cluster is unreachable', async () => {
     const [done, usage, late, config] = await Promise.all([
       weir('config', 'list', '--node', 'broker', '--format', 'json'),
       weir('topik', 'list'),
@@ -98,7 +98,7 @@ describe('weir as a process', () => {
     expect(config.err).to.contain('no-such-file.json')
   })
 
-  it('says when its output cannot be written, as on a full disk', async () => {
+  it('reports an error if stdout is not writable', async () => {
     const full = openSync('/dev/full', 'w')
     const child = spawn(process.execPath, [MAIN, 'config', 'list'], { stdio: ['ignore', full, 'pipe'] })
     closeSync(full)
@@ -107,12 +107,12 @@ describe('weir as a process', () => {
       err += text
     })
     expect(await once(child, 'close')).to.deep.equal([1, null])
-    expect(err).to.match(/^error: the output cannot be written: ENOSPC.*\n$/)
+    expect(err).to.match(/^error: failed to write to stdout: ENOSPC.*\n$/)
   })
 
-  it('starts from the shell with its flag for Node, also where `env` knows no options', async () => {
+  it('passes its flags to Node when run from a shell, without relying on `env -S`', async () => {
     const bin = dir()
-    // The first lines of the command as npm installs it, and a `node` that shows what it is called with.
+    // Install the executable as npm would, next to a fake `node` that prints its arguments.
     const command = join(bin, 'weir')
     writeFileSync(command, readFileSync(MAIN))
     writeFileSync(join(bin, 'node'), '#!/bin/sh\nprintf "%s\\n" "$@"\n')
@@ -127,7 +127,7 @@ describe('weir as a process', () => {
     expect(readFileSync(MAIN, 'utf8').split('\n')[0]).to.match(/^#!\S+$/)
   })
 
-  it('as a node serves and drains while its log lines cannot be written', async () => {
+  it('runs and shuts down a node even if its log lines cannot be written', async () => {
     const {
       controllers: [ports]
     } = await freePorts({ controllers: 1, brokers: 0 })
@@ -166,7 +166,7 @@ describe('weir as a process', () => {
     expect(await ended).to.deep.equal([0, null])
   })
 
-  it('has every command of this release', async () => {
+  it('lists the core commands in --help', async () => {
     const { out } = await weir('--help')
     for (const verb of [
       'up',
@@ -190,7 +190,7 @@ describe('weir as a process', () => {
 describe('a local cluster @slow', () => {
   const dir = scratch('local-cluster')
 
-  it('serves, survives the death of a node, and keeps its data over a restart', async () => {
+  it('serves requests, restarts a killed node, and keeps its data across a restart', async () => {
     const data = dir()
     const notes: string[] = []
     const onNote = (text: string) => {
@@ -248,7 +248,7 @@ describe('a local cluster @slow', () => {
     expect(notes[0]).to.equal('warning: use an odd number of controllers: 2 tolerate no more failures than 1')
   })
 
-  it('says why it cannot start, and leaves nothing behind', async () => {
+  it('reports why startup failed and removes its temporary directory', async () => {
     const error = await failureOf(
       LocalCluster.start({
         controllers: 1,
@@ -261,13 +261,13 @@ describe('a local cluster @slow', () => {
       .to.contain('broker 1')
       .and.to.contain('exit code 2')
     expect((error as { readonly hint: string }).hint).to.contain('max.parked.requests')
-    const [, log] = /the end of (.*):$/m.exec((error as { readonly hint: string }).hint)!
+    const [, log] = /last lines of (.*):$/m.exec((error as { readonly hint: string }).hint)!
     expect(existsSync(log!), 'its temporary directory').to.equal(false)
   })
 
-  it('ends with `weir up`, however that one ends, and leaves nothing behind', async () => {
+  it('stops all nodes and removes its data however `weir up` exits', async () => {
     for (const end of ['SIGTERM', 'SIGHUP', 'SIGKILL', 'its parent'] as const) {
-      // A base that no other test uses, away from the default.
+      // Use a base port that is far from the default and that no other test uses.
       const child = start(
         ['up', '--controllers', '1', '--brokers', '1', '--port', '23700', '--format', 'json'],
         end === 'its parent' ? { WEIR_PARENT_PIPE: '1' } : {}
@@ -300,11 +300,11 @@ describe('a local cluster @slow', () => {
       const [code] = (await once(child, 'close')) as [number | null]
       expect(code, end).to.equal(end === 'SIGKILL' ? null : 0)
       await until(() => !pids.some(isAlive))
-      expect(existsSync(up.data), `data that nobody asked to keep, after ${end}`).to.equal(false)
+      expect(existsSync(up.data), `temporary data directory after ${end}`).to.equal(false)
     }
   })
 
-  it('started by a drill leaves nothing behind when the terminal is closed', async () => {
+  it('started by a drill is cleaned up when the terminal closes', async () => {
     const temporary = dir()
     const child = start(['drill', 'kill-leader', '--trials', '1000'], { TMPDIR: temporary })
     let said = ''
@@ -318,7 +318,7 @@ describe('a local cluster @slow', () => {
     expect(readdirSync(temporary)).to.deep.equal([])
   })
 
-  it('refuses a directory that is in use, and writes nothing there', async () => {
+  it('rejects a data directory that is in use without writing to it', async () => {
     const data = dir()
     const options = { controllers: 1, brokers: 1, data, port: 'free' } as const
     const first = await LocalCluster.start(options)
@@ -334,7 +334,7 @@ describe('a local cluster @slow', () => {
         .and.contain(`process ${process.pid}`)
       expect(read()).to.deep.equal(before)
       expect(existsSync(join(data, 'broker-2'))).to.equal(false)
-      // What was started again finds the others.
+      // The first cluster's configuration is intact, so a restarted broker still finds the controller.
       first.brokers[0]!.kill('SIGKILL')
       await first.brokers[0]!.exited
       await first.brokers[0]!.start()

@@ -1,4 +1,4 @@
-// `weir produce` against a real cluster: each partition gets its records in the order of the input.
+// Tests against a real cluster that `weir produce` preserves the input order within each partition.
 
 import { expect } from 'chai'
 
@@ -14,7 +14,7 @@ describe('weir produce, order of records', () => {
   })
   after(() => cluster.close())
 
-  /** Resolves with the numbers that the values begin with, by partition. */
+  /** Produces `input` and resolves with the leading number of each stored value, grouped by partition. */
   async function produce(topic: string, partitions: number, args: readonly string[], input: string) {
     const weir = await cluster.connect()
     await weir.admin.createTopic({ name: topic, partitions, replicationFactor: 1 })

@@ -1,4 +1,4 @@
-// The command tree: global options, wrong usage, and the way from errors to exit codes.
+// Tests global options, usage errors, the mapping of errors to exit codes, and `weir config`.
 
 import { expect } from 'chai'
 
@@ -38,19 +38,19 @@ describe('weir config', () => {
     }
   })
 
-  it('describe shows what holds and where it was set', async () => {
+  it('describe shows the effective values and their sources', async () => {
     const rowsOf = async (...args: readonly string[]) =>
       (await run(COMMANDS, ['config', 'describe', 'topic', 'a', ...args], { weir })).out
         .trimEnd()
         .split('\n')
         .slice(1)
         .map((line) => line.split(/ {2,}/))
-    const changed = ['retention.ms', '1000', 'the topic', '604800000']
+    const changed = ['retention.ms', '1000', 'topic', '604800000']
     expect(await rowsOf()).to.deep.equal([changed, ['segment.ms', '604800000', '-', '-']])
     expect(await rowsOf('--changed')).to.deep.equal([changed])
   })
 
-  it('alter changes one broker, or all; a topic must be named', async () => {
+  it('alter changes one broker or all brokers, and requires a name for a topic', async () => {
     const alter = async (...args: readonly string[]) =>
       (await run(COMMANDS, ['config', 'alter', ...args, '--set', 'a.b=1'], { weir })).code
     expect(await alter('topic')).to.equal(2)
@@ -70,22 +70,22 @@ describe('weir config', () => {
 })
 
 describe('global options', () => {
-  it('say at once that nothing listens there; a --timeout waits', async () => {
-    const io = { whyUnreachable: () => Promise.resolve('nothing listens at h:1') }
+  it('fail immediately if connections are refused, unless --timeout is set', async () => {
+    const io = { whyUnreachable: () => Promise.resolve('connection refused by h:1') }
     const ran = await run(COMMANDS, ['topic', 'list'], { io, weir: new FakeWeir(topics) })
     expect(ran.code).to.equal(3)
-    expect(ran.err).to.contain('nothing listens at h:1').and.contain('`weir up`')
+    expect(ran.err).to.contain('connection refused by h:1').and.contain('`weir up`')
     expect(
       (await run(COMMANDS, ['topic', 'list', '--timeout', '1s'], { io, weir: new FakeWeir(topics) })).code
     ).to.equal(0)
   })
 
-  it('help that was asked for is no error', async () => {
+  it('do not treat explicitly requested help as an error', async () => {
     expect((await run(COMMANDS, ['help'])).code).to.equal(0)
     expect((await run(COMMANDS, [])).code).to.equal(2)
   })
 
-  it('may stand before or after the command', async () => {
+  it('may appear before or after the command', async () => {
     for (const args of [
       ['--bootstrap', 'h:1,i:2', '--timeout', '2m', '--format', 'json', 'topic', 'list'],
       ['topic', '--timeout', '2m', 'list', '--format=json', '--bootstrap', 'h:1,i:2']
@@ -99,7 +99,7 @@ describe('global options', () => {
     }
   })
 
-  it('have the defaults of the contract', async () => {
+  it('have the documented defaults', async () => {
     const weir = new FakeWeir(topics)
     expect((await run(COMMANDS, ['topic', 'list'], { weir })).code).to.equal(0)
     expect(weir.connectedWith).to.deep.equal({
@@ -108,7 +108,7 @@ describe('global options', () => {
     })
   })
 
-  it('take the bootstrap from WEIR_BOOTSTRAP; the option wins', async () => {
+  it('read the bootstrap addresses from WEIR_BOOTSTRAP unless --bootstrap is set', async () => {
     const before = process.env['WEIR_BOOTSTRAP']
     process.env['WEIR_BOOTSTRAP'] = 'env:1'
     try {
@@ -123,7 +123,7 @@ describe('global options', () => {
   })
 })
 
-describe('wrong usage', () => {
+describe('a usage error', () => {
   const wrong: readonly (readonly [readonly string[], string])[] = [
     [['topci'], 'topic'],
     [['topic', 'lst'], 'list'],
@@ -131,7 +131,7 @@ describe('wrong usage', () => {
     [['topic', 'list', 'extra'], 'too many arguments'],
     [['topic', 'create'], 'name'],
     [['topic', 'create', 'x', '-p', 'three'], 'three'],
-    [['topic', 'create', 'x', '--config', 'k'], 'K=V'],
+    [['topic', 'create', 'x', '--config', 'k'], 'KEY=VALUE'],
     [['topic', 'list', '--timeout', '5'], '500ms'],
     [['topic', 'list', '--bootstrap', 'nowhere'], 'nowhere'],
     [['--format', 'xml', 'topic', 'list'], 'text, json'],
@@ -166,7 +166,7 @@ describe('wrong usage', () => {
   })
 })
 
-describe('an error of the cluster', () => {
+describe('a cluster error', () => {
   const codes: readonly (readonly [ErrorName, number])[] = [
     ['UNKNOWN_TOPIC_OR_PARTITION', 1],
     ['POLICY_VIOLATION', 1],
@@ -187,22 +187,22 @@ describe('an error of the cluster', () => {
     })
   }
 
-  it('without a hint has none', async () => {
+  it('omits the hint field if there is no hint', async () => {
     const ran = await run(COMMANDS, ['topic', 'list', '--format', 'json'], {
       weir: refusing(new WeirError({ code: 3, message: 'm' }))
     })
     expect(ran.json()).to.deep.equal({ error: { code: 'UNKNOWN_TOPIC_OR_PARTITION', message: 'm' } })
   })
 
-  it('when nobody can be reached exits 3', async () => {
+  it('exits 3 if the cluster is unreachable', async () => {
     expect((await run(COMMANDS, ['topic', 'list'])).code).to.equal(3)
   })
 
-  it('when nobody ever answers exits 3 at the deadline', async () => {
+  it('exits 3 at the timeout if no node responds', async () => {
     const never = {
       connect: () =>
         new Promise<never>(() => {
-          /* nobody answers */
+          /* The connection never completes. */
         })
     }
     const ran = await run(COMMANDS, ['topic', 'list', '--timeout', '20ms', '--bootstrap', 'h:1'], { io: never })
@@ -210,8 +210,8 @@ describe('an error of the cluster', () => {
     expect(ran.err).to.contain('h:1').and.to.contain('20 ms')
   })
 
-  it('is not caused by the time that loading the SDK takes', async () => {
-    // The timer of the load is longer than --timeout, so it fires after a deadline that was started too early.
+  it('is not reported when only loading the SDK exceeds the timeout', async () => {
+    // Loading takes longer than --timeout, so the command fails if the timer starts before loading has finished.
     let loading: Promise<void> | undefined
     const loadSdk = () =>
       (loading ??= new Promise((resolve) => {
@@ -221,14 +221,14 @@ describe('an error of the cluster', () => {
     expect((await run(COMMANDS, ['topic', 'list', '--timeout', '20ms'], { io: { loadSdk, connect } })).code).to.equal(0)
   })
 
-  it('that is unexpected is thrown', async () => {
+  it('is rethrown if it is unexpected', async () => {
     const bug = new TypeError('x is not a function')
     expect(await failureOf(run(COMMANDS, ['topic', 'list'], { weir: refusing(bug) }))).to.equal(bug)
   })
 })
 
 describe('weir config list', () => {
-  it('shows every key of every table, with the same defaults', async () => {
+  it('lists every setting with its default', async () => {
     const { keys } = (await run(COMMANDS, ['config', 'list', '--format', 'json'])).json() as {
       readonly keys: readonly { readonly node: string; readonly key: string; readonly default: string | null }[]
     }
@@ -241,7 +241,7 @@ describe('weir config list', () => {
     expect(keys.find(({ node, key }) => node === 'broker' && key === 'node.id')?.default).to.equal(null)
   })
 
-  it('shows one table', async () => {
+  it('lists only the settings selected by --node', async () => {
     const ran = await run(COMMANDS, ['config', 'list', '--node', 'topic'])
     expect(ran.code).to.equal(0)
     expect(ran.out.split('\n').length - 2).to.equal(Object.keys(TOPIC_KEYS).length)

@@ -1,4 +1,4 @@
-// What `weir produce` reads from its input, as editors, spreadsheets and shells write it; refusals name their cause.
+// Tests how `weir produce` parses input written by editors, spreadsheets and shells, and how it reports invalid input.
 
 import { expect } from 'chai'
 
@@ -46,7 +46,7 @@ async function read(input: Uint8Array | string, options: Partial<InputOptions> =
       records.push({ ...record, line })
     }
   })) {
-    /* the sink takes them */
+    /* The sink collects the records. */
   }
   return { records, warnings }
 }
@@ -67,7 +67,7 @@ const COLON = Buffer.from(':')
 const utf16be = (content: string) => Buffer.from(content, 'utf16le').swap16()
 
 describe('lines of text', () => {
-  it('come without byte-order mark and \\r, in UTF-8 and UTF-16', async () => {
+  it('are read without the byte-order mark and \\r, in UTF-8 and UTF-16', async () => {
     const wanted = [
       ['alice', 'grüß dich'],
       ['bob', 'hi']
@@ -90,7 +90,7 @@ describe('lines of text', () => {
     expect(warnings).to.deep.equal([])
   })
 
-  it('are converted from the encoding that is named', async () => {
+  it('are converted from the specified encoding', async () => {
     expect(await pairs(Buffer.from('Z\xfcrich\n', 'latin1'), { encoding: parseEncoding('latin1') })).to.deep.equal([
       [null, 'Zürich']
     ])
@@ -98,18 +98,20 @@ describe('lines of text', () => {
       [null, 'a'],
       [null, 'b']
     ])
-    expect(await refusal(Buffer.of(0x81, 0xff), { encoding: parseEncoding('shift_jis') })).to.contain('no shift_jis')
+    expect(await refusal(Buffer.of(0x81, 0xff), { encoding: parseEncoding('shift_jis') })).to.contain(
+      'not valid shift_jis'
+    )
     expect(() => parseEncoding('klingon')).to.throw(UsageError, 'klingon')
   })
 
-  it('that are no UTF-8 are sent as they are, and said once', async () => {
+  it('are sent unmodified with a single warning if they are not valid UTF-8', async () => {
     const { records, warnings } = await read(Buffer.from('a\nZ\xfcrich\n\xff\n', 'latin1'))
     expect(records.map(({ value }) => Buffer.from(value!).toString('latin1'))).to.deep.equal(['a', 'Z\xfcrich', '\xff'])
     expect(warnings).to.have.length(1)
     expect(warnings[0]).to.contain('line 2').and.contain('--encoding')
   })
 
-  it('that only \\r ends are said to be one', async () => {
+  it('become one record, with a warning, if they end only with \\r', async () => {
     const { records, warnings } = await read('a\rb\r')
     expect(records).to.have.length(1)
     expect(warnings.join()).to.contain('--record-separator')
@@ -121,24 +123,24 @@ describe('lines of text', () => {
     ])
   })
 
-  it('are refused when they are no text, with the cause', async () => {
+  it('are rejected with an explanation if the input is binary or in an unsupported encoding', async () => {
     expect(await refusal(Buffer.from('alice\n', 'utf16le')))
       .to.contain('UTF-16LE without')
       .and.contain('--encoding')
     expect(await refusal(utf16be('alice\n'))).to.contain('UTF-16BE without')
     expect(await refusal(Buffer.of(0xff, 0xfe, 0, 0, 0x61, 0, 0, 0))).to.contain('UTF-32')
     expect(await refusal(Buffer.of(0x1f, 0x8b, 8, 0, 0))).to.contain('gzip')
-    expect(await refusal('PK\x03\x04abc')).to.contain('workbook')
+    expect(await refusal('PK\x03\x04abc')).to.contain('spreadsheet')
   })
 
-  it('that are empty are records, which is said of those at the end', async () => {
+  it('become records even if empty, with a warning for trailing empty lines', async () => {
     const { records, warnings } = await read('a\n\nb\n\r\n\n')
     expect(records.map(({ value }) => text(value))).to.deep.equal(['a', '', 'b', '', ''])
-    expect(warnings.join()).to.contain('2 records with an empty value')
+    expect(warnings.join()).to.contain('2 empty lines, which are sent as records with an empty value')
     expect((await read('a\n\nb\n')).warnings).to.deep.equal([])
   })
 
-  it('are known to be short without looking at each', async () => {
+  it('are checked against a length limit by inspecting only chunk boundaries', async () => {
     const short = async (lines: readonly number[], chunkBytes: number, options = {}) => {
       const input = Buffer.from(lines.map((length) => 'x'.repeat(length)).join('\n'))
       const chunks: Uint8Array[] = []
@@ -147,7 +149,7 @@ describe('lines of text', () => {
         form: 'lines',
         skipLines: 0,
         warn: () => {
-          /* not read */
+          /* This test ignores warnings. */
         },
         ...options
       })
@@ -162,7 +164,7 @@ describe('lines of text', () => {
     expect(await short([1], 11, { form: 'jsonl' })).to.equal(false)
   })
 
-  it('end where the separator says', async () => {
+  it('are split at a custom separator', async () => {
     for (const separator of ['\0', '--', '\r\n', 'aab']) {
       const input = ['x', 'a-a\na', '', 'last'].join(separator)
       for (const chunkBytes of [1, 2, 3, 100]) {
@@ -175,7 +177,7 @@ describe('lines of text', () => {
     }
   })
 
-  it('may have a key and null', async () => {
+  it('may contain a key and a null marker', async () => {
     const options = { keySeparator: COLON, nullMarker: Buffer.from('NULL') }
     expect(await pairs('a:NULL\nNULL:b\nc\nNULL\n:\nNULL:NULL\na:b:c\n', options)).to.deep.equal([
       ['a', null],
@@ -196,7 +198,7 @@ describe('lines of text', () => {
     ])
   })
 
-  it('may be skipped, and keep their numbers', async () => {
+  it('keep their line numbers when earlier lines are skipped', async () => {
     const { records } = await read('a\nb\nc\nd\n', { skipLines: 2 }, 3)
     expect(records.map(({ line, value }) => [line, text(value)])).to.deep.equal([
       [3, 'c'],
@@ -206,7 +208,7 @@ describe('lines of text', () => {
 })
 
 describe('a whole file', () => {
-  it('is one record, byte for byte, also an empty one', async () => {
+  it('becomes one unmodified record, even if it is empty', async () => {
     const content = '\uFEFFa\r\nb\n'
     expect(await pairs(content, { form: 'whole' })).to.deep.equal([[null, content]])
     expect(await pairs('', { form: 'whole' })).to.deep.equal([[null, '']])
@@ -216,7 +218,7 @@ describe('a whole file', () => {
 describe('JSON', () => {
   const json = { form: 'jsonl' } as const
 
-  it('is one record a line, or one array of them', async () => {
+  it('is accepted as JSON Lines or as a single array', async () => {
     const records = [{ value: 'a,]["}{' }, { key: 'k', value: 'ü"\\' }, {}]
     const wanted = [
       [null, 'a,]["}{'],
@@ -235,22 +237,22 @@ describe('JSON', () => {
     expect(await pairs('', json)).to.deep.equal([])
   })
 
-  it('names record and line of what is wrong in an array', async () => {
+  it('errors in an array include the record and line number', async () => {
     expect(await refusal('[\n{"value":"a"},\n{"vlaue":"b"}]', json))
       .to.contain('record 2 (line 3)')
       .and.contain('vlaue')
-    expect(await refusal('[{"value":"a"}', json)).to.contain('no end')
+    expect(await refusal('[{"value":"a"}', json)).to.contain('unterminated JSON array')
     expect(await refusal('[{}]\n[{}]', json))
       .to.contain('line 2')
-      .and.contain('follows')
-    expect(await refusal('[{},,{}]', json)).to.contain('nothing before a comma')
+      .and.contain('after the JSON array')
+    expect(await refusal('[{},,{}]', json)).to.contain('expected an array element before the comma')
     expect(await refusal('[1]', json)).to.contain('expected an object')
   })
 
-  it('that is no UTF-8 is refused, unless its encoding is named', async () => {
+  it('is rejected if it is not valid UTF-8, unless its encoding is specified', async () => {
     const input = Buffer.from('{"value":"a"}\n{"value":"Z\xfcrich"}\n', 'latin1')
     expect(await refusal(input, json))
-      .to.contain('line 2: no UTF-8')
+      .to.contain('line 2: invalid UTF-8')
       .and.contain('--encoding')
     expect(await pairs(input, { ...json, encoding: 'windows-1252' })).to.deep.equal([
       [null, 'a'],
@@ -260,7 +262,7 @@ describe('JSON', () => {
 })
 
 describe('a timestamp in JSON', () => {
-  it('must be milliseconds, but what was consumed is copied as it is', async () => {
+  it('must be in milliseconds, unless the record comes from `weir consume`', async () => {
     const json = { form: 'jsonl' } as const
     for (const [timestamp, unit] of [
       [1_769_846_400, 'seconds'],
@@ -270,7 +272,7 @@ describe('a timestamp in JSON', () => {
     ] as const) {
       expect(await refusal(`{"timestamp":${timestamp}}`, json))
         .to.contain(unit)
-        .and.contain('write 1769846400')
+        .and.contain('in milliseconds, it is 1769846400')
     }
     const { records } = await read(
       '{"timestamp":1769846400,"offset":3}\n{"timestamp":5}\n{"timestamp":1769846400000}',

@@ -1,4 +1,4 @@
-// Records as JSON lines: nothing is lost on the way there and back, and what is malformed is named.
+// Tests that records survive a round trip through JSON Lines, and that malformed lines produce clear errors.
 
 import { expect } from 'chai'
 
@@ -29,14 +29,14 @@ function record(more: Partial<ConsumedRecord>): ConsumedRecord {
 }
 
 describe('bytes as JSON', () => {
-  it('are a string when they are UTF-8, base64 otherwise, null when null', () => {
+  it('are a string for valid UTF-8, base64 for other data, and null for null', () => {
     expect(jsonOfBytes(bytes('grüße'))).to.equal('grüße')
     expect(jsonOfBytes(Uint8Array.of(0xff, 0x00))).to.deep.equal({ base64: '/wA=' })
     expect(jsonOfBytes(null)).to.equal(null)
     expect(jsonOfBytes(new Uint8Array(0))).to.equal('')
   })
 
-  it('come back as they were: marks, zeros, separators, surrogates in disguise', () => {
+  it('survive a round trip with byte-order marks, NULs, separators and encoded surrogates', () => {
     const cases = [
       bytes('\uFEFF'),
       bytes('\uFEFFx'),
@@ -58,18 +58,18 @@ describe('bytes as JSON', () => {
     expect(roundTrip(null)).to.equal(null)
   })
 
-  it('come back as they were, whatever they are', () => {
+  it('survive a round trip with random contents', () => {
     const random = seeded(20_260_131)
     for (let round = 0; round < 3_000; round++) {
       const length = Math.floor(random() * 12)
-      // Few distinct bytes, so that sequences of UTF-8 come about as often as garbage.
+      // Use few distinct bytes, so that valid UTF-8 sequences are about as common as invalid ones.
       const pool = [0x00, 0x22, 0x41, 0x5c, 0x7f, 0x80, 0xbb, 0xbf, 0xc3, 0xe2, 0xed, 0xef, 0xf0, 0xff]
       const value = Uint8Array.from({ length }, () => pool[Math.floor(random() * pool.length)]!)
       expect(roundTrip(value), `round ${round}: ${Buffer.from(value).toString('hex')}`).to.deep.equal(value)
     }
   })
 
-  it('refuse what is no form of bytes', () => {
+  it('are rejected if the JSON value does not represent bytes', () => {
     for (const json of [
       1,
       true,
@@ -88,14 +88,14 @@ describe('bytes as JSON', () => {
 })
 
 describe('a record as a line', () => {
-  it('has the fields of the contract, in order', () => {
+  it('has the documented fields in order', () => {
     expect(lineOfRecord(record({ key: bytes('k'), value: bytes('v'), headers: [{ key: 'h', value: null }] }))).to.equal(
       '{"topic":"t","partition":1,"offset":7,"timestamp":1700000000000,"key":"k","value":"v",' +
         '"headers":[{"key":"h","value":null}]}'
     )
   })
 
-  it('is read back whole: nulls, empty values, headers in order, twice, and null', () => {
+  it('preserves nulls, empty values, and the order of duplicate and null headers', () => {
     const headers = [
       { key: 'b', value: bytes('1') },
       { key: 'a', value: null },
@@ -118,7 +118,7 @@ describe('a record as a line', () => {
     }
   })
 
-  it('may be short, and may have its headers in a map', () => {
+  it('may omit fields, and may give its headers as an object', () => {
     expect(recordOfLine('{}')).to.deep.equal({ key: null, value: null, headers: [] })
     expect(recordOfLine('{"headers":{"a":"1","b":null}}').headers).to.deep.equal([
       { key: 'a', value: bytes('1') },
@@ -126,11 +126,11 @@ describe('a record as a line', () => {
     ])
   })
 
-  it('names what is wrong with it', () => {
+  it('is rejected with a specific error if it is malformed', () => {
     const wrong: [string, string][] = [
-      ['', 'no JSON'],
-      ['{}\r{}', 'no JSON'],
-      ['{', 'no JSON'],
+      ['', 'invalid JSON'],
+      ['{}\r{}', 'invalid JSON'],
+      ['{', 'invalid JSON'],
       ['[]', 'object'],
       ['"x"', 'object'],
       ['{"vlaue":"x"}', 'vlaue'],
@@ -147,7 +147,7 @@ describe('a record as a line', () => {
     for (const [line, part] of wrong) expect(() => recordOfLine(line), line).to.throw(UsageError, part)
   })
 
-  it('of a consumer that failed is known as such', () => {
+  it('raises SourceError if it is the error output of a failed consumer', () => {
     expect(() => recordOfLine('{"error":{"code":"REQUEST_TIMED_OUT","message":"late"}}')).to.throw(
       SourceError,
       'REQUEST_TIMED_OUT: late'

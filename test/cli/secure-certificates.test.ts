@@ -1,4 +1,4 @@
-// The CA and the certificates of `weir secure`: what they contain, and which files a command may replace.
+// Tests the contents of the CA and certificates from `weir secure`, and which files each command may replace.
 
 import { spawnSync } from 'node:child_process'
 import { X509Certificate } from 'node:crypto'
@@ -41,7 +41,7 @@ describe('the certificates of weir secure', () => {
     ['ca.key', 'key'],
     ['ca.pem', 'certificate']
   ] as const) {
-    it(`are left as they are when the ${what} of the CA was moved away`, async () => {
+    it(`are not modified if the ${what} of the CA is missing`, async () => {
       await secure('init', ...NODES)
       renameSync(join(dir, moved), join(newDir(), moved))
       const before = files()
@@ -57,12 +57,12 @@ describe('the certificates of weir secure', () => {
     })
   }
 
-  it('are not signed with the key of another CA, nor by a new CA when both of its files are gone', async () => {
+  it('are not issued if the CA key does not match or both CA files are missing', async () => {
     const other = newDir()
     await secure('init', ...NODES)
     await run([addSecure], ['secure', 'init', other, ...NODES])
     copyFileSync(join(other, 'ca.key'), join(dir, 'ca.key'))
-    expect((await secure('client', 'alice')).err).to.include('does not belong to')
+    expect((await secure('client', 'alice')).err).to.include('does not match')
     for (const name of ['ca.key', 'ca.pem']) renameSync(join(dir, name), join(other, name))
     const before = files()
     expect((await secure('client', 'alice')).code).to.not.equal(0)
@@ -70,7 +70,7 @@ describe('the certificates of weir secure', () => {
     expect(files()).to.deep.equal(before)
   })
 
-  it('pass strict verification, and those of clients only as clients', async function () {
+  it('pass strict verification, and client certificates are not valid for servers', async function () {
     await secure('init', ...NODES)
     const verify = (purpose: string, file: string) =>
       openssl(this, 'verify', '-x509_strict', '-purpose', purpose, '-CAfile', 'ca.pem', file)
@@ -80,7 +80,7 @@ describe('the certificates of weir secure', () => {
     expect(verify('sslserver', 'clients/admin.pem')).to.include('certificate purpose')
   })
 
-  it('add a key identifier to the CA of an earlier release, and both copies trust old and new', async function () {
+  it('verify against both the old and the new CA file after a key identifier is added', async function () {
     openssl(
       this,
       'req',
@@ -117,7 +117,7 @@ describe('the certificates of weir secure', () => {
     expect(files()['ca.pem']).to.equal(upgraded)
   })
 
-  it('have the hosts of --kafka', async () => {
+  it('include the hosts given with --kafka', async () => {
     await secure('init', ...NODES, '--kafka', 'a.example.com:9092,[fd00::2]:9092')
     expect(namesOf('broker-1')).to.equal('DNS:a, DNS:a.example.com, URI:weir://prod/broker/1')
     expect(namesOf('broker-2')).to.equal('DNS:b, IP Address:FD00:0:0:0:0:0:0:2, URI:weir://prod/broker/2')
@@ -140,7 +140,7 @@ describe('the certificates of weir secure', () => {
     expect(files()['broker-7.pem']).to.not.equal(before['broker-7.pem'])
   })
 
-  it('are issued for one more node without touching any other file', async () => {
+  it('are issued for an additional node without modifying any other file', async () => {
     await secure('init', ...NODES)
     const before = files()
     const { out } = await secure('node', 'broker-7', ...CLUSTER, '--hosts', 'd.example.com,10.0.0.7,[::1]')

@@ -1,4 +1,4 @@
-// `weir secure`, and the client files that it writes.
+// Tests `weir secure` and the client files that it writes.
 
 import { X509Certificate } from 'node:crypto'
 import { readFileSync, statSync, writeFileSync } from 'node:fs'
@@ -17,7 +17,7 @@ const INIT = ['--cluster-id', 'prod', '--controllers', 'c:7101', '--brokers', 'a
 describe('weir secure', () => {
   const newDir = scratch('secure-command')
 
-  it('makes certificates for nodes and a client, and says how nodes are set up', async () => {
+  it('creates node and client certificates, and prints the node settings', async () => {
     const dir = newDir()
     const ran = await run([addSecure], ['secure', 'init', dir, ...INIT, '--format', 'json'])
     const { client, nodes } = ran.json() as {
@@ -53,7 +53,7 @@ describe('weir secure', () => {
     expect((await run([addSecure], ['secure', 'client', newDir(), 'alice'])).err).to.include('weir secure init')
   })
 
-  it('writes files that may have a user and a password instead', async () => {
+  it('accepts a client file with a user and password instead of a certificate', async () => {
     const file = join(newDir(), 'client.json')
     const access = { bootstrap: ['a:1'], user: 'alice', password: 'p' }
     writeFileSync(file, JSON.stringify({ ...access, tls: { ca: 'ca.pem' } }))
@@ -73,7 +73,7 @@ describe('weir secure', () => {
     expect(weir.connectedWith).to.deep.include({ bootstrap: ['a:1'] })
   })
 
-  it('refuses client files that it does not understand, and names the file', async () => {
+  it('rejects an invalid client file and names the file', async () => {
     const file = join(newDir(), 'client.json')
     for (const [text, wrong] of [
       ['{', 'JSON'],

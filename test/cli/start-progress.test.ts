@@ -1,4 +1,4 @@
-// How long `weir up` waits for a node, and what it shows meanwhile.
+// Tests how `weir up` detects and reports the progress of a starting node.
 
 import { expect } from 'chai'
 import { appendFileSync, writeFileSync } from 'node:fs'
@@ -8,7 +8,7 @@ import { signsOf, STALL_MS, StartProgress } from '../../src/cli/local/start-prog
 import { createLogger } from '../../src/observe/logger.ts'
 import { scratch } from '../support/scratch.ts'
 
-describe('progress of a start', () => {
+describe('startup progress', () => {
   const dir = scratch('start-progress')
 
   function watched() {
@@ -28,7 +28,7 @@ describe('progress of a start', () => {
     return { node, shown, logger, progress }
   }
 
-  it('waits while more logs are opened, and not for a line that repeats itself', () => {
+  it('counts newly opened logs as progress, but not a repeated log line', () => {
     const { shown, logger, progress } = watched()
     const stalled = [10, 20, 30, 30].map((opened, round) => {
       logger.info('opening partition logs', { opened, total: 50 })
@@ -39,7 +39,7 @@ describe('progress of a start', () => {
     expect(shown).to.deep.equal([10, 20, 30].map((opened) => `has opened ${opened} of 50 partition logs`))
   })
 
-  it('waits while much is read, and not for a trickle', () => {
+  it('counts large reads as progress, but not small ones', () => {
     const { node, shown, progress } = watched()
     node.readBytes = 100 * 1024 * 1024
     expect(progress.isStalled(STALL_MS)).to.equal(false)
@@ -48,7 +48,7 @@ describe('progress of a start', () => {
     expect(shown).to.deep.equal(['has read 100 MiB'])
   })
 
-  it('reads only the lines of this process, also after a rotation', () => {
+  it('reads only the log lines of the current process, even after log rotation', () => {
     const file = join(dir(), 'log')
     writeFileSync(file, 'earlier\n')
     const signs = signsOf(process.pid, file, 8)

@@ -1,5 +1,5 @@
-// `weir produce` and `weir consume` on a cluster that keeps what it is told: what is sent, in which order, what is
-// reported, and that a topic copied by way of JSON is the same.
+// Tests `weir produce` and `weir consume` against a fake cluster: the records sent, their order, the reported results,
+// and lossless copying of a topic through JSON.
 
 import { expect } from 'chai'
 import { closeSync, openSync, writeFileSync } from 'node:fs'
@@ -38,7 +38,7 @@ function stored(more: Partial<ConsumedRecord>, offset = 0): ConsumedRecord {
 describe('weir produce', () => {
   const dir = scratch('cli-produce')
 
-  it('sends a record a line, without the ends of lines', async () => {
+  it('sends one record per line, without line endings', async () => {
     const weir = new FakeWeir()
     const ran = await produce(weir, ['--format', 'json'], Buffer.from('one\n\ntwo\r\n\xff\x00', 'latin1'))
     expect(sent(weir)).to.deep.equal([
@@ -47,7 +47,7 @@ describe('weir produce', () => {
       [null, 'two'],
       [null, '\xff\x00']
     ])
-    expect(ran.err).to.contain('line 4 is no UTF-8')
+    expect(ran.err).to.contain('line 4 is not valid UTF-8')
     expect(ran.code).to.equal(0)
     expect(ran.json()).to.deep.include({
       records: 4,
@@ -67,7 +67,7 @@ describe('weir produce', () => {
     ])
   })
 
-  it('reads a file, and JSON Lines with all there is in them', async () => {
+  it('reads JSON Lines with all supported fields from a file', async () => {
     const weir = new FakeWeir()
     const file = join(dir(), 'in.jsonl')
     writeFileSync(
@@ -86,18 +86,18 @@ describe('weir produce', () => {
     expect(Date.now() - short!.timestamp!).to.be.within(0, 60_000)
   })
 
-  it('sends nothing of a file with a line that is no record, or that the topic refuses', async () => {
+  it('sends nothing from a file that contains a malformed record or one that the topic would reject', async () => {
     const weir = new FakeWeir({
       describeConfigs: () =>
         Promise.resolve([setting('max.message.bytes', '100'), setting('message.timestamp.after.max.ms', '1000')])
     })
     const file = join(dir(), 'in')
     const wrong: readonly (readonly [readonly string[], string, string])[] = [
-      [['--jsonl'], '{"value":"a"}\nbad\n', 'line 2: no JSON'],
+      [['--jsonl'], '{"value":"a"}\nbad\n', 'line 2: invalid JSON'],
       [['--jsonl'], '{"value":"a"}\n\n{"partition":3}\n', 'line 3: topic t has partitions 0 to 2'],
       [['--jsonl'], '{"value":"a"}\n{"timestamp":4102444800000}', 'line 2: timestamp 4102444800000'],
       [['--jsonl'], '{"value":"a"}\n{"timestamp":1769846400}', 'line 2: timestamp 1769846400 looks like seconds'],
-      [[], `a\n${'x'.repeat(100)}\n`, 'line 2: a record of']
+      [[], `a\n${'x'.repeat(100)}\n`, 'line 2: record of']
     ]
     for (const [args, content, message] of wrong) {
       writeFileSync(file, content)
@@ -108,14 +108,14 @@ describe('weir produce', () => {
     expect(weir.sent).to.deep.equal([])
   })
 
-  it('checks stdin, too, when it is a file, from where it is read', async () => {
+  it('validates stdin from its current position if it is a file', async () => {
     const weir = new FakeWeir()
     const file = join(dir(), 'in')
     writeFileSync(file, 'read before\n{"value":"a"}\nbad\n')
     const fd = openSync(file, 'r+')
     const io = { inputFile: () => ({ fd, start: 12 }) }
     const refused = await produce(weir, ['--jsonl'], '', { io })
-    expect(refused.err).to.contain('line 2: no JSON').and.contain('nothing was sent')
+    expect(refused.err).to.contain('line 2: invalid JSON').and.contain('nothing was sent')
     writeFileSync(file, 'read before\n{"value":"a"}\n{}\n')
     expect((await produce(weir, ['--jsonl'], '', { io })).code).to.equal(0)
     expect(sent(weir)).to.deep.equal([
@@ -125,7 +125,7 @@ describe('weir produce', () => {
     closeSync(fd)
   })
 
-  it('refuses records without a key for a compacted topic', async () => {
+  it('rejects records without a key for a compacted topic', async () => {
     const weir = new FakeWeir({ describeConfigs: () => Promise.resolve([setting('cleanup.policy', 'compact')]) })
     const ran = await produce(weir, ['--key-separator', ':'], 'k:v\nv\n')
     expect(ran.code).to.equal(2)
@@ -140,7 +140,7 @@ describe('weir produce', () => {
     expect(weir.sent.map(({ partition }) => partition)).to.deep.equal([1, 1, 1])
   })
 
-  it('passes on acks, compression and the deadline', async () => {
+  it('passes acks, compression and the timeout to the producer', async () => {
     const weir = new FakeWeir()
     const args = ['--acks', '0', '--compression', 'zstd', '--timeout', '7s', '--format', 'json']
     const ran = await produce(weir, args, 'x\n')
@@ -154,7 +154,7 @@ describe('weir produce', () => {
     expect(ran.json()).to.have.deep.property('partitions', { 0: { baseOffset: -1, lastOffset: -1, records: 1 } })
   })
 
-  it('stops at the first record that fails, and says what arrived', async () => {
+  it('stops at the first failed record and reports what was written', async () => {
     const weir = new FakeWeir()
     weir.failAt = 2
     const ran = await produce(weir, ['--format', 'json'], 'a\nb\nc\nd\n')
@@ -162,10 +162,10 @@ describe('weir produce', () => {
     expect(ran.json()).to.have.nested.property('error.code', 'MESSAGE_TOO_LARGE')
     expect(ran.json()).to.have.nested.property('error.message').that.contains('line 3').and.not.contains('batch')
     expect(ran.json()).to.deep.include({ records: 3, failedLines: [[3, 3]], skipLines: 4 })
-    expect(ran.err).to.contain('up to line 4 all are in t but line 3:').and.contain('--skip-lines 4')
+    expect(ran.err).to.contain('up to line 4 were written to t except line 3;').and.contain('--skip-lines 4')
   })
 
-  it('stops at the first line that is no record, named by number', async () => {
+  it('stops at the first malformed line and reports its number', async () => {
     const weir = new FakeWeir()
     const ran = await produce(weir, ['--jsonl', '--format', 'json'], '{"value":"a"}\n{"vlaue":"b"}\n{"value":"c"}\n')
     expect(ran.code).to.equal(2)
@@ -173,7 +173,7 @@ describe('weir produce', () => {
     expect(ran.json()).to.have.nested.property('error.message').that.contains('line 2').and.contains('vlaue')
     expect(ran.json()).to.have.nested.property('error.hint', 'did you mean value?')
     expect(ran.json()).to.include({ records: 1, skipLines: 1 })
-    expect(ran.err).to.contain('1 records before it are in t').and.contain('--skip-lines 1')
+    expect(ran.err).to.contain('1 records were written to t before the error').and.contain('--skip-lines 1')
     const mended = '{"value":"a"}\n{"value":"b"}\n{"value":"c"}\n'
     expect((await produce(weir, ['--jsonl', '--skip-lines', '1'], mended)).code).to.equal(0)
     expect(sent(weir)).to.deep.equal([
@@ -181,7 +181,9 @@ describe('weir produce', () => {
       [null, 'b'],
       [null, 'c']
     ])
-    expect((await produce(new FakeWeir(), ['--jsonl'], Uint8Array.of(0x22, 0xff, 0x22))).err).to.contain('no UTF-8')
+    expect((await produce(new FakeWeir(), ['--jsonl'], Uint8Array.of(0x22, 0xff, 0x22))).err).to.contain(
+      'invalid UTF-8'
+    )
   })
 
   it('fails when the program that writes its input has failed', async () => {
@@ -195,7 +197,7 @@ describe('weir produce', () => {
     expect(ran.err).to.contain('NETWORK_EXCEPTION: gone')
   })
 
-  it('refuses a partition that is not there before it reads', async () => {
+  it('rejects a nonexistent partition before reading the input', async () => {
     const weir = new FakeWeir()
     const unread = {
       input: {
@@ -216,12 +218,12 @@ describe('weir produce', () => {
     ['--file', 'no-such-file'],
     ['--file', '.']
   ]) {
-    it(`refuses ${args.join(' ')}`, async () => {
+    it(`rejects ${args.join(' ')}`, async () => {
       expect((await produce(new FakeWeir(), args, '')).code).to.equal(2)
     })
   }
 
-  it('completes records from its options', async () => {
+  it('applies --key and --header to the records', async () => {
     const weir = new FakeWeir()
     const args = ['--key', 'k', '--header', 'h=1', '--header', 'h=a=b']
     await produce(weir, [...args, '--key-separator', ':'], 'own:a\nb\n')
@@ -238,7 +240,7 @@ describe('weir produce', () => {
     expect(headers).to.have.members(['h=1,h=a=b', 'h=1,h=a=b', 'x=2,h=1,h=a=b', 'h=1,h=a=b'])
   })
 
-  it('sends records with a key where every Kafka client would', async () => {
+  it('partitions keyed records with the default Kafka partitioner', async () => {
     const weir = new FakeWeir()
     const keys = ['a', 'bc', 'def', 'ghij', 'klmno', '']
     await produce(weir, ['--key-separator', ':'], keys.map((key) => `${key}:v\n`).join(''))
@@ -247,7 +249,7 @@ describe('weir produce', () => {
     for (const { key, partition } of weir.sent) expect(partition).to.equal(partitionForKey(key as Uint8Array, 3))
   })
 
-  it('sends what waits for others after 100 ms, though the input never pauses', async () => {
+  it('sends buffered records after 100 ms even if the input never pauses', async () => {
     const weir = new FakeWeir()
     let nowMs = 0
     const arrived: number[] = []
@@ -260,7 +262,7 @@ describe('weir produce', () => {
     }
     const never = () =>
       new Promise<void>(() => {
-        /* no pause */
+        /* The linger timer never fires. */
       })
     await produce(weir, [], '', { io: { input: input(), nowMs: () => nowMs, sleep: never } })
     expect(arrived.filter((count, index) => count !== arrived[index - 1])).to.deep.equal([0, 11, 22])
@@ -305,7 +307,7 @@ describe('weir produce', () => {
 })
 
 describe('weir consume', () => {
-  it('prints JSON lines in order and ends with --until', async () => {
+  it('prints JSON lines in order and stops at --until', async () => {
     const weir = new FakeWeir()
     weir.stored.push(...[0, 1, 2, 3, 4].map((offset) => stored({ value: Buffer.from(`v${offset}`) }, offset)))
     const ran = await run(COMMANDS, ['consume', 's', '--until', 'end', '--format', 'json'], { weir })
@@ -318,7 +320,7 @@ describe('weir consume', () => {
     ).to.deep.equal([0, 1, 2, 3, 4])
   })
 
-  it('stops after --max, in the middle of what it got', async () => {
+  it('stops after --max records, even in the middle of a poll', async () => {
     const weir = new FakeWeir()
     weir.stored.push(...[0, 1, 2, 3, 4].map((offset) => stored({ value: Buffer.from(`v${offset}`) }, offset)))
     const ran = await run(COMMANDS, ['consume', 's', '--from', 'start', '--max', '3', '--print', '%o'], { weir })
@@ -327,7 +329,7 @@ describe('weir consume', () => {
 
   const timed = (times: readonly number[]) => times.map((timestamp, offset) => stored({ timestamp }, offset))
 
-  it('prints the records of a span of time in whatever order they are', async () => {
+  it('prints all records in a time range, even if timestamps are out of order', async () => {
     const spans: readonly (readonly [readonly string[], string])[] = [
       [['--from', '@10', '--until', '@20'], '1 4 5 '],
       [['--until', '@20'], '1 3 4 5 '],
@@ -343,7 +345,7 @@ describe('weir consume', () => {
     }
   })
 
-  it('stops a group at the first record from the end of a span, which it does not commit', async () => {
+  it('passes a timestamp --until to a group consumer instead of filtering records', async () => {
     const weir = new FakeWeir()
     await run(COMMANDS, ['consume', 's', '--group', 'g', '--until', '@20'], { weir })
     expect(weir.consumerOptions).to.deep.include({ until: { timestamp: 20 } })
@@ -376,7 +378,7 @@ describe('weir consume', () => {
     expect((await run(COMMANDS, ['consume', '-r', '('], { weir })).code).to.equal(2)
   })
 
-  it('refuses to start beyond the end of every partition', async () => {
+  it('rejects a start offset beyond the end of every partition', async () => {
     const ends = [4, 7]
     const weir = new FakeWeir({
       offsets: () => Promise.resolve(ends.map((offset, partition) => ({ partition, offset, timestamp: -1 })))
@@ -388,7 +390,7 @@ describe('weir consume', () => {
     expect(await from('4')).to.include({ code: 0, err: '' })
   })
 
-  it('says when its output cannot be written', async () => {
+  it('reports an error if stdout is not writable', async () => {
     const weir = new FakeWeir()
     weir.stored.push(stored({}))
     const full = () => Promise.reject(weirError('KAFKA_STORAGE_ERROR', 'no space'))
@@ -396,7 +398,7 @@ describe('weir consume', () => {
     expect(ran).to.include({ code: 1, err: 'error: no space\n' })
   })
 
-  it('gives back to the group what --max leaves', async () => {
+  it('seeks a group back to the first record that --max left unprinted', async () => {
     const weir = new FakeWeir()
     weir.stored.push(...timed([1, 2, 3, 4]))
     const args = ['consume', 's', '--group', 'g', '--until', 'end', '--max', '3', '--print', '%o']
@@ -440,10 +442,10 @@ describe('weir consume', () => {
     expect(ran.code).to.equal(3)
   })
 
-  it('ends at an interrupt', async () => {
+  it('exits with 0 when interrupted', async () => {
     const weir = new FakeWeir()
     let interrupt = (_signal: string) => {
-      /* replaced */
+      /* Replaced by `onInterrupt` below. */
     }
     weir.consumer = (given) => ({
       ...new FakeWeir().consumer(given),
@@ -459,7 +461,7 @@ describe('weir consume', () => {
         onInterrupt: (stop) => {
           interrupt = stop
           return () => {
-            /* the test is over */
+            /* There is no handler to remove. */
           }
         }
       }
@@ -474,14 +476,14 @@ describe('weir consume', () => {
     ['--print', '%q'],
     ['--isolation', 'none']
   ]) {
-    it(`refuses ${args.join(' ')}`, async () => {
+    it(`rejects ${args.join(' ')}`, async () => {
       expect((await run(COMMANDS, ['consume', 's', ...args], { weir: new FakeWeir() })).code).to.equal(2)
     })
   }
 })
 
 describe('a topic copied by `consume --format json | produce --jsonl`', () => {
-  it('is the same: nulls, empty, bytes that are no text, headers, timestamps, partitions', async () => {
+  it('preserves nulls, empty values, binary data, headers, timestamps and partitions', async () => {
     const bytes = [null, '', 'x', '\uFEFFbom', 'zero\u0000', '{"base64":"AA=="}'].map((one) =>
       one === null ? null : Buffer.from(one)
     )

@@ -1,4 +1,4 @@
-// What people read and write: tables, lines, the text form of a record, sizes.
+// Tests text formatting and splitting: tables, lines, record print formats and progress output.
 
 import { expect } from 'chai'
 
@@ -25,7 +25,7 @@ function linesFrom(chunks: readonly Uint8Array[], maxBytes = 1_000): string[] {
 }
 
 describe('table', () => {
-  it('aligns text to the left, numbers to the right, and trims', () => {
+  it('left-aligns text, right-aligns numbers, and trims trailing spaces', () => {
     expect(
       table(
         ['name', 'n'],
@@ -37,7 +37,7 @@ describe('table', () => {
     ).to.equal('NAME          N\na             5\nlong name  1000\n')
   })
 
-  it('shows nothing as a dash, and no control character', () => {
+  it('prints empty cells as a dash and escapes control characters', () => {
     expect(
       table(
         ['a', 'b'],
@@ -54,11 +54,11 @@ describe('table', () => {
     expect(table(['name', 'n'], rows)).to.equal('NAME  N\n東京  1\n🚀    1\ne\u0301     1\n')
   })
 
-  it('stands without rows', () => {
+  it('prints only the header if there are no rows', () => {
     expect(table(['a', 'b'], [])).to.equal('A  B\n')
   })
 
-  it('aligns facts', () => {
+  it('aligns name-value pairs', () => {
     expect(
       facts([
         ['a', 1],
@@ -69,14 +69,14 @@ describe('table', () => {
 })
 
 describe('LineSplitter', () => {
-  it('keeps bytes as they are, empty lines and a last line without an end', () => {
+  it('preserves bytes, empty lines and an unterminated last line', () => {
     expect(linesFrom([Buffer.from('a\r\n\nb\xff', 'latin1')])).to.deep.equal(['a\r', '', 'b\xff'])
     expect(linesFrom([Buffer.from('a\n')])).to.deep.equal(['a'])
     expect(linesFrom([])).to.deep.equal([])
     expect(linesFrom([Buffer.from('\n')])).to.deep.equal([''])
   })
 
-  it('does not care where chunks are cut', () => {
+  it('returns the same lines regardless of chunk boundaries', () => {
     const random = seeded(7)
     for (let round = 0; round < 200; round++) {
       const text = Array.from({ length: 30 }, () => (random() < 0.3 ? '\n' : 'x')).join('')
@@ -92,7 +92,7 @@ describe('LineSplitter', () => {
     }
   })
 
-  it('is bounded', () => {
+  it('rejects a line longer than maxBytes', () => {
     expect(() => linesFrom([Buffer.from('ok\nxxxx'), Buffer.from('yyyy')], 7)).to.throw(UsageError, /line 2 .* 7 bytes/)
   })
 })
@@ -117,11 +117,11 @@ describe('parsePrintFormat', () => {
     return Buffer.from(out.take())
   }
 
-  it('fills in every field once', () => {
+  it('substitutes each field without expanding specifiers in record data', () => {
     expect(printed(String.raw`%t:%p:%o:%T\t%k %v %h 100%%`).toString()).to.equal('t:2:9:5\tnull v%o a=1,b=null 100%')
   })
 
-  it('changes no byte of keys, values and headers, short or long', () => {
+  it('prints short and long keys, values and headers unmodified', () => {
     const bytes = Buffer.from(Array.from({ length: 256 }, (_, byte) => byte))
     const long = Buffer.concat(Array.from({ length: 1_000 }, () => bytes))
     const headers = [{ key: 'ü', value: bytes }]
@@ -130,13 +130,13 @@ describe('parsePrintFormat', () => {
     )
   })
 
-  it('refuses what means nothing', () => {
+  it('rejects an unknown format specifier', () => {
     for (const format of ['%x', '%', '%v %']) expect(() => parsePrintFormat(format), format).to.throw(UsageError)
   })
 })
 
 describe('progress', () => {
-  it('writes a line now and then where there is no terminal', async () => {
+  it('writes a line every five seconds if stderr is not a terminal', async () => {
     let now = 0
     const written: string[] = []
     const progress = await startProgress({

@@ -1,4 +1,4 @@
-// `weir topic`: what is asked of the cluster, and what asks first.
+// Tests the requests, output and confirmation prompts of the `weir topic` commands.
 
 import { expect } from 'chai'
 
@@ -8,7 +8,7 @@ import type { NewTopic } from '../../src/client/types.ts'
 import { FakeWeir, run, topicOf } from './fake-process.ts'
 
 describe('weir topic', () => {
-  it('create passes on what was given, and nothing that was not', async () => {
+  it('create sends only the options that were specified', async () => {
     const asked: NewTopic[] = []
     const waited: string[] = []
     const weir = new FakeWeir({
@@ -43,7 +43,7 @@ describe('weir topic', () => {
     )
     await run([addTopic], ['topic', 'create', 'c', '--dry-run'], { weir })
     const known = await run([addTopic], ['topic', 'create', 'd', '--if-not-exists'], { weir })
-    expect(known.out).to.equal('there is topic d: 3 partitions, 2 replicas each\n')
+    expect(known.out).to.equal('created or found topic d: 3 partitions, 2 replicas each\n')
     expect(asked).to.deep.equal([
       { name: 'a', validateOnly: false },
       {
@@ -56,11 +56,11 @@ describe('weir topic', () => {
       { name: 'c', validateOnly: true },
       { name: 'd', validateOnly: false, ifNotExists: true }
     ])
-    expect(waited, 'what was not created is not waited for').to.deep.equal(['a', 'b', 'd'])
+    expect(waited, 'a dry run does not wait for the topic').to.deep.equal(['a', 'b', 'd'])
     expect(ran.json()).to.deep.equal({ name: 'b', topicId: 'id', partitions: 3, replicationFactor: 2, dryRun: false })
   })
 
-  it('create takes several names, makes those it can, and fails for the others', async () => {
+  it('create accepts several names, creates the valid topics, and reports the failure', async () => {
     const weir = new FakeWeir({
       createTopic: ({ name }) =>
         name === 'bad'
@@ -83,7 +83,7 @@ describe('weir topic', () => {
     expect(topics.map(({ name }) => name)).to.deep.equal(['a', 'b'])
   })
 
-  it('offsets shows the first and the last record of each partition, as far as leaders tell', async () => {
+  it('offsets shows the first and last offset of each partition that has a leader', async () => {
     const weir = new FakeWeir({
       describeTopic: (name) => {
         const { partitions, ...topic } = topicOf(name, 3)
@@ -135,7 +135,7 @@ describe('weir topic', () => {
       return { weir, deleted }
     }
 
-    it('needs --yes where nobody can be asked', async () => {
+    it('requires --yes if there is no terminal', async () => {
       const { weir, deleted } = cluster()
       const ran = await run([addTopic], ['topic', 'delete', 'a'], { weir })
       expect(ran.code).to.equal(2)
@@ -145,7 +145,7 @@ describe('weir topic', () => {
       expect(deleted).to.deep.equal(['a'])
     })
 
-    it('asks at a terminal; only yes is yes', async () => {
+    it('prompts on a terminal and accepts only y or yes', async () => {
       const { weir, deleted } = cluster()
       for (const answer of ['', 'n', 'yellow', 'no']) {
         const ran = await run([addTopic], ['topic', 'delete', 'a'], { weir, answer })
@@ -157,7 +157,7 @@ describe('weir topic', () => {
       expect(deleted).to.deep.equal(['a', 'b'])
     })
 
-    it('shows what would go without touching it', async () => {
+    it('deletes nothing with --dry-run', async () => {
       const { weir, deleted } = cluster()
       const ran = await run([addTopic], ['topic', 'delete', 'a', '--dry-run', '--format', 'json'], { weir })
       expect(ran.json()).to.deep.equal({ name: 'a', partitions: 3, dryRun: true })
@@ -165,7 +165,7 @@ describe('weir topic', () => {
     })
   })
 
-  it('trim asks, deletes up to the offset that was shown, and can only show it', async () => {
+  it('trim requires confirmation, deletes up to the displayed offset, and supports --dry-run', async () => {
     const asked: unknown[] = []
     const weir = new FakeWeir({
       offsets: (_topic, position) =>
@@ -206,7 +206,7 @@ describe('weir topic', () => {
     expect((await trim('--before', '-3')).code).to.equal(2)
   })
 
-  it('alter sets and unsets, and refuses to do neither or both', async () => {
+  it('alter sets and unsets values, and rejects empty or conflicting changes', async () => {
     const asked: unknown[] = []
     const weir = new FakeWeir({
       alterConfigs: (...args) => {

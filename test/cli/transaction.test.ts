@@ -1,4 +1,4 @@
-// What `weir transaction` prints and asks for, with a cluster that is made up.
+// Tests the output and requests of `weir transaction` against a fake cluster.
 
 import { expect } from 'chai'
 
@@ -51,7 +51,7 @@ describe('weir transaction', () => {
     }
   })
 
-  it('list and describe say for how long a transaction is open', async () => {
+  it('list and describe show how long a transaction has been open', async () => {
     const listed = await run([addTransaction], ['transaction', 'list'], { weir })
     expect(listed.out)
       .to.match(/billing +Ongoing +7 +3 d\n/)
@@ -59,13 +59,13 @@ describe('weir transaction', () => {
     const described = await run([addTransaction], ['transaction', 'describe', 'billing'], { weir })
     expect(described.out)
       .to.match(/bills +2\n/)
-      .and.to.match(/time limit +60 s/)
+      .and.to.match(/timeout +60 s/)
     expect(
       (await run([addTransaction], ['transaction', 'describe', 'billing', '--format', 'json'], { weir })).json()
     ).to.deep.equal(OPEN)
   })
 
-  it('abort asks first', async () => {
+  it('abort requires confirmation', async () => {
     const refused = await run([addTransaction], ['transaction', 'abort', 'billing'], { weir })
     expect(refused.code).to.equal(2)
     expect(refused.err).to.contain('billing wrote to 2 partitions').and.to.contain('--yes')
@@ -74,7 +74,7 @@ describe('weir transaction', () => {
     expect(aborted).to.deep.equal(['billing'])
   })
 
-  it('abort takes a producer id with --partition, and asks first', async () => {
+  it('abort accepts a producer id with --partition, and requires confirmation', async () => {
     aborted.length = 0
     const hanging = ['7', '--partition', 'bills:2']
     for (const args of [hanging, ['-y', 'billing', ...hanging.slice(1)]]) {
@@ -85,7 +85,7 @@ describe('weir transaction', () => {
     expect([out, aborted]).to.deep.equal(['aborted the transaction of producer 7 in bills:2\n', ['bills 2 7']])
   })
 
-  it('weir topic describe names what readers of committed records wait for', async () => {
+  it('weir topic describe lists the open transactions that block read_committed consumers', async () => {
     const described = await run([addTopic], ['topic', 'describe', 'bills'], { weir })
     expect(described.out).to.match(/OPEN TRANSACTION +PARTITION +OPEN FOR *\nbilling +2 +3 d\n/)
     expect((await run([addTopic], ['topic', 'describe', 'other'], { weir })).out).not.to.contain('OPEN TRANSACTION')

@@ -1,4 +1,4 @@
-// `weir user`: passwords that are made or taken, and the list of users.
+// Tests `weir user`: generated and supplied passwords, the user list, and client files.
 
 import { spawnSync } from 'node:child_process'
 import { readFileSync, writeFileSync } from 'node:fs'
@@ -29,7 +29,7 @@ describe('weir user', () => {
     })
   const user = (...args: readonly string[]) => run([addUser], ['user', ...args], { weir: weir() })
 
-  it('makes a password and shows it once, or takes that of a file and does not', async () => {
+  it('prints a generated password, but not a password read from a file', async () => {
     const { out } = await user('set', 'alice')
     expect(passwords.get('alice')).to.match(/^[\w-]{24}$/)
     expect(out).to.include(passwords.get('alice')!)
@@ -40,13 +40,13 @@ describe('weir user', () => {
     expect((await user('set', 'bob', '--password-file', join(newDir(), 'none'))).code).to.equal(2)
   })
 
-  it('lists and removes', async () => {
+  it('lists and removes users', async () => {
     await user('remove', 'alice')
     const { json } = await user('list', '--format', 'json')
     expect(json()).to.deep.equal({ users: [{ name: 'bob', mechanisms: ['SCRAM-SHA-256'] }] })
   })
 
-  it('writes client files that mean what was said, whatever the password', async () => {
+  it('escapes special characters in the user name and password in client files', async () => {
     const dir = newDir()
     const admin = join(dir, 'admin.json')
     writeFileSync(admin, JSON.stringify({ bootstrap: ['a:7201'], tls: { ca: 'ca.pem', cert: 'admin.pem' } }))

@@ -1,13 +1,13 @@
-// The real data of the demo: US flights of early 2001, from the npm package `vega-datasets`.
+// Loads the demo data set, US flights of early 2001, from the npm package `vega-datasets`.
 
 import { createHash } from 'node:crypto'
 import { readFileSync } from 'node:fs'
 
 export interface Flight {
   readonly origin: string
-  /** Milliseconds since the Unix epoch (the dates of the file taken as UTC). */
+  /** The departure time in epoch milliseconds. Dates in the file are interpreted as UTC. */
   readonly departedMs: number
-  /** The row of the file, as JSON. */
+  /** The original row, serialized as JSON. */
   readonly json: string
 }
 
@@ -16,7 +16,7 @@ function rows(name: string): readonly Readonly<Record<string, unknown>>[] {
   return JSON.parse(readFileSync(file, 'utf8')) as Record<string, unknown>[]
 }
 
-/** 20,000 flights in order of departure. */
+/** Returns 20,000 flights, sorted by departure time. */
 export function flights(): readonly Flight[] {
   return rows('flights-20k.json')
     .map((row) => ({
@@ -27,18 +27,18 @@ export function flights(): readonly Flight[] {
     .sort((a, b) => a.departedMs - b.departedMs)
 }
 
-/** 200,000 rows of delay, distance and time of day. */
+/** Returns 200,000 JSON rows with the delay, distance and time of day of a flight. */
 export function delays(): readonly string[] {
   return rows('flights-200k.json').map((row) => JSON.stringify(row))
 }
 
-/** `2001/01/31 23:59` */
+/** Parses a date such as `2001/01/31 23:59` as UTC. */
 export function dateMs(text: string): number {
   const [, year, month, day, hour, minute] = /^(\d{4})\/(\d\d)\/(\d\d) (\d\d):(\d\d)$/.exec(text)!.map(Number)
   return Date.UTC(year!, month! - 1, day, hour, minute)
 }
 
-/** Of the lines in sorted order: the same for the same multiset. */
+/** Returns the SHA-256 hash of the sorted lines, which is independent of their original order. */
 export function hashOf(lines: readonly string[]): string {
   const hash = createHash('sha256')
   for (const line of [...lines].sort()) hash.update(line).update('\n')

@@ -1,7 +1,8 @@
-// `make demo`: 3 controllers, 3 brokers and real flights. Half-way through the feed the broker that leads most is
-// killed with SIGKILL; then everything is read back and compared. Exits 1 when anything differs.
+// `make demo` produces real flight data to a cluster of 3 controllers and 3 brokers. Halfway through, it kills the
+// broker that leads the most partitions with SIGKILL. It then reads all records back and exits with code 1 if they
+// differ from the input.
 //
-// DEMO_DATA=DIR keeps the files of the cluster in DIR.
+// Set DEMO_DATA=DIR to keep the cluster's files in DIR.
 
 import { setTimeout as sleep } from 'node:timers/promises'
 
@@ -67,13 +68,13 @@ async function main(): Promise<void> {
   } finally {
     await cluster.close()
   }
-  say(faults === 0 ? '\nEverything is there.' : `\n${faults} checks FAILED.`)
+  say(faults === 0 ? '\nAll checks passed.' : `\n${faults} checks FAILED.`)
   process.exitCode = faults === 0 ? 0 : 1
 }
 
 // ---- the live feed ------------------------------------------------------------------------------------------
 
-/** Longest time between two acknowledgements of any one partition. */
+/** Tracks the longest gap between two acknowledgments in any partition. */
 class Gaps {
   readonly #last = new Map<number, number>()
   longestMs = 0
@@ -100,7 +101,7 @@ async function playFeed(cluster: LocalCluster, weir: Weir): Promise<void> {
   const out = await readAll(weir, 'flights')
   compare(feed, out)
   await lookup(weir, feed, out)
-  say(`  longest write gap of one partition over the kill: ${number(gaps.longestMs)} ms`)
+  say(`  longest write gap in any partition during the failover: ${number(gaps.longestMs)} ms`)
 }
 
 async function send(cluster: LocalCluster, weir: Weir, feed: readonly Flight[]): Promise<Gaps> {
@@ -133,13 +134,13 @@ async function send(cluster: LocalCluster, weir: Weir, feed: readonly Flight[]):
   return gaps
 }
 
-/** Kills the broker that leads most partitions, and starts it again two seconds later. */
+/** Kills the broker that leads the most partitions, and restarts it two seconds later. */
 async function killLeader(cluster: LocalCluster, weir: Weir): Promise<void> {
   const { partitions } = await weir.admin.describeTopic('flights')
   const leads = (id: number) => partitions.filter(({ leader }) => leader === id).length
   const victim = [...cluster.brokers].sort((a, b) => leads(b.id) - leads(a.id))[0]!
   victim.kill('SIGKILL')
-  say(`  kill -9 of broker ${victim.id} (pid ${victim.pid}), which leads ${leads(victim.id)} of 6 partitions`)
+  say(`  kill -9 broker ${victim.id} (pid ${victim.pid}), which leads ${leads(victim.id)} of 6 partitions`)
   await sleep(DOWN_MS)
   await victim.start()
   await victim.ready()
@@ -164,7 +165,7 @@ function compare(feed: readonly Flight[], out: readonly ConsumedRecord[]): void 
   for (const partition of [...new Set(out.map((record) => record.partition))].sort((a, b) => a - b)) {
     say(`    partition ${partition}: ${number(out.filter((record) => record.partition === partition).length)}`)
   }
-  check(`as many out as in (${number(feed.length)})`, out.length === feed.length)
+  check(`the record counts match (${number(feed.length)})`, out.length === feed.length)
   const [input, output] = [hashOf(feed.map(({ json }) => json)), hashOf(values)]
   say(`  SHA-256 of the sorted input  ${input}\n  SHA-256 of the sorted output ${output}`)
   check('the hashes are equal', input === output)
@@ -187,7 +188,7 @@ function grouped(pairs: readonly (readonly [string, string])[]): ReadonlyMap<str
   return groups
 }
 
-/** The first flight from a date on, found by the time index and in the file. */
+/** Checks that a timestamp lookup finds the same first flight as a search of the input file. */
 async function lookup(weir: Weir, feed: readonly Flight[], out: readonly ConsumedRecord[]): Promise<void> {
   const fromMs = dateMs(LOOKUP)
   const found = await weir.admin.offsets('flights', { timestamp: fromMs })
@@ -198,7 +199,7 @@ async function lookup(weir: Weir, feed: readonly Flight[], out: readonly Consume
   const firstMs = Math.min(...found.filter(({ timestamp }) => timestamp >= 0).map(({ timestamp }) => timestamp))
   const expected = feed.find(({ departedMs }) => departedMs >= fromMs)!
   check(
-    `first flight from ${LOOKUP} on, by offset lookup in each partition, is that of the file ` +
+    `the timestamp lookup for ${LOOKUP} returns the first matching flight in the file ` +
       `(${new Date(firstMs).toISOString()})`,
     exact && firstMs === expected.departedMs
   )
@@ -209,7 +210,7 @@ async function lookup(weir: Weir, feed: readonly Flight[], out: readonly Consume
 async function loadRows(weir: Weir): Promise<void> {
   const rows = delays()
   say(
-    `\nLoading ${number(rows.length)} rows as fast as it goes, one fifth in each codec (${CODECS.join(', ')}), ` +
+    `\nLoading ${number(rows.length)} rows at full speed, one fifth with each codec (${CODECS.join(', ')}), ` +
       'acks=all …'
   )
   await weir.admin.createTopic({ name: 'delays', partitions: 6, replicationFactor: 3 })
@@ -238,7 +239,7 @@ async function loadRows(weir: Weir): Promise<void> {
   const readMs = performance.now()
   const out = await readAll(weir, 'delays')
   say(`  read back at ${number(out.length / ((performance.now() - readMs) / 1000))} records/s`)
-  check(`as many out as in (${number(rows.length)})`, out.length === rows.length)
+  check(`the record counts match (${number(rows.length)})`, out.length === rows.length)
   check('the hashes are equal', hashOf(rows) === hashOf(out.map(({ value }) => textOf(value))))
 }
 

@@ -1,11 +1,11 @@
-// What the members of a drill report, and what is concluded from it.
+// Tests how the reports of a drill's group members are evaluated.
 
 import { expect } from 'chai'
 
 import { GroupReaders, type MemberReport } from '../../src/drill/group-readers.ts'
 import { Silences } from '../../src/drill/silences.ts'
 
-describe('drills of consumer groups', () => {
+describe('consumer group drills', () => {
   function readersTold(...reports: readonly MemberReport[]): GroupReaders {
     const readers = new GroupReaders(
       (report) => {
@@ -21,7 +21,7 @@ describe('drills of consumer groups', () => {
   const read = (offset: number, end: number): MemberReport => ({ kind: 'read', partition: 0, offset, end })
   const ends = new Map([[0, 4]])
 
-  it('find records that no member has read', () => {
+  it('detect records that no member consumed', () => {
     expect(readersTold(read(0, 2), read(3, 4)).judge(ends)).to.deep.equal({
       unread: 1,
       readAgain: 0,
@@ -30,7 +30,7 @@ describe('drills of consumer groups', () => {
     })
   })
 
-  it('count records that were read again', () => {
+  it('count redelivered records', () => {
     expect(readersTold(read(0, 3), read(1, 4)).judge(ends)).to.deep.equal({
       unread: 0,
       readAgain: 2,
@@ -39,7 +39,7 @@ describe('drills of consumer groups', () => {
     })
   })
 
-  it('find committed offsets that went back', () => {
+  it('detect committed offsets that moved backwards', () => {
     const began = (offset: number): MemberReport => ({ kind: 'began', partition: 0, offset })
     const readers = readersTold(
       began(0),
@@ -51,11 +51,11 @@ describe('drills of consumer groups', () => {
     expect(readers.judge(ends).wentBack).to.equal(1)
   })
 
-  it('count members that ended by themselves', () => {
+  it('count members that exited unexpectedly', () => {
     expect(readersTold(read(0, 4), { kind: 'crashed' }).judge(ends).crashed).to.equal(1)
   })
 
-  it('measure the longest silence of a partition since the fault', () => {
+  it('measure the longest gap in any partition since the fault', () => {
     const silences = new Silences()
     silences.heard(0, 100)
     silences.heard(1, 100)

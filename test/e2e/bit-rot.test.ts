@@ -100,14 +100,14 @@ describe('bit rot', () => {
     })
     expect(await read('slow')).to.equal('abcde')
     expect((await weir.admin.describeTopic('slow')).partitions[0]!.leader).to.equal(2)
-    await untilHealth(/health +good/)
+    await untilHealth(/health +healthy/)
   })
 
   it('in all copies is an error that names it, and everything else goes on', async () => {
     await filled('all', [1, 2, 3])
     for (const id of [1, 2, 3]) rot(id, 'all', 2)
     expect(await read('all')).to.match(/^ab CORRUPT_MESSAGE: all-0: offsets 2 to 2 are damaged .* no replica has/)
-    await untilHealth(/health +not good[^]*(offsets 2 to 2 of all-0 on broker \d: no replica has a good copy[^]*){3}/)
+    await untilHealth(/health +unhealthy[^]*(offsets 2 to 2 of all-0 on broker \d: no replica has a good copy[^]*){3}/)
     await weir.producer().send({ topic: 'all', value: 'f' })
     expect(await read('all', 3)).to.equal('def')
 
@@ -129,6 +129,6 @@ describe('bit rot', () => {
     client.close()
 
     await weir.admin.trimPartition({ topic: 'all', partition: 0 }, 3)
-    await untilHealth(/health +good/)
+    await untilHealth(/health +healthy/)
   })
 })

@@ -127,8 +127,7 @@ describe('weir up and deleted directories', () => {
     try {
       rmSync(cluster.brokers[0]!.dir, { recursive: true })
       await until(
-        () =>
-          Promise.resolve(notes.some((note) => note.startsWith('broker 1 is ready again')) ? undefined : notes.join()),
+        () => Promise.resolve(notes.some((note) => note.startsWith('broker 1 restarted')) ? undefined : notes.join()),
         20_000
       )
       expect(notes[0]).to.contain('exit code 70')

@@ -73,7 +73,7 @@ describe('weir quorum recover', () => {
     const dry = async () => (await recover(['--dry-run', '--yes', '--format', 'json'])).json() as { lastIndex: number }
     const { lastIndex } = await dry()
     expect(await recover([])).to.include({ code: 2 })
-    expect((await recover([], undefined, { answer: 'n' })).out).to.contain(`after index ${lastIndex} are lost`)
+    expect((await recover([], undefined, { answer: 'n' })).out).to.contain(`after index ${lastIndex} will be lost`)
     expect(await dry()).to.deep.include({ lastIndex, recovered: false, topics: ['kept'] })
   })
 

@@ -30,7 +30,7 @@ describe('interop: quick starts with `weir up`', function () {
 
   before(async () => {
     cluster = weir('up', '--ephemeral', '--port', String(BASE_PORT))
-    await cluster.says(`for Kafka clients  ${BROKERS.join(',')}`, START_MS)
+    await cluster.says(`Kafka bootstrap  ${BROKERS.join(',')}`, START_MS)
   })
   after(() => cluster?.end())
 

@@ -1,4 +1,4 @@
-// `weir acl`: who may do what.
+// `weir acl`: lists, adds, removes and explains access control list (ACL) entries.
 
 import type { Command } from 'commander'
 
@@ -8,15 +8,15 @@ import { quoted, UsageError } from '../parse.ts'
 import { table } from '../output/table.ts'
 
 const CLUSTER = 'kafka-cluster'
-/** How people name the types of resources. */
+/** Maps the resource types used on the command line to Kafka's resource types. */
 const TYPES = new Map([
   ['topic', 'TOPIC'],
   ['group', 'GROUP'],
   ['transactional-id', 'TRANSACTIONAL_ID']
 ])
-const RESOURCES = 'topic:NAME, group:NAME, transactional-id:NAME or cluster; NAME* for all that begin so'
+const RESOURCES = 'topic:NAME, group:NAME, transactional-id:NAME or cluster; NAME* matches a prefix'
 const OPERATIONS =
-  'read, write, create, delete, alter, describe, describe-configs, alter-configs, … or all; several with commas'
+  'comma-separated list of read, write, create, delete, alter, describe, describe-configs, alter-configs, … or all'
 
 interface RuleOptions {
   readonly deny?: true
@@ -25,30 +25,32 @@ interface RuleOptions {
 }
 
 export function addAcl(program: Command, cli: CommandLine): void {
-  const acl = program.command('acl').description('who may do what')
+  const acl = program.command('acl').description('manage access control lists (ACLs)')
   acl
     .command('list')
-    .description('the access control lists')
-    .option('--user <name>', 'only those of this user')
-    .option('--resource <type:name>', 'only those that concern this resource')
+    .description('list ACLs')
+    .option('--user <name>', 'show only the ACLs of this user')
+    .option('--resource <type:name>', 'show only the ACLs that match this resource')
     .action(cli.action(list))
   const rule = (command: Command) =>
     command
-      .argument('<user>', 'or * for everybody')
+      .argument('<user>', 'user name, or * for all users')
       .argument('<operations>', OPERATIONS)
       .argument('<resources...>', RESOURCES)
-      .option('--deny', 'forbid it, whatever is allowed otherwise')
-      .option('--host <address>', 'only from this address')
-      .option('--literal', 'the * at the end belongs to the name')
-  rule(acl.command('add')).description('allow a user something').action(cli.action(add))
-  rule(acl.command('remove')).description('remove what `acl add` has added').action(cli.action(remove))
+      .option('--deny', 'deny instead of allow; a deny rule overrides all allow rules')
+      .option('--host <address>', 'apply the rule only to clients at this address')
+      .option('--literal', 'treat a trailing * as part of the name instead of a prefix match')
+  rule(acl.command('add')).description('allow or deny a user operations on resources').action(cli.action(add))
+  rule(acl.command('remove'))
+    .description('remove ACLs; takes the same arguments as `acl add`')
+    .action(cli.action(remove))
   acl
     .command('explain')
-    .argument('<user>', 'name')
-    .argument('<operation>', 'like read')
-    .argument('<resource>', 'like topic:orders')
-    .description('whether a user may do something, and what decides it')
-    .option('--host <address>', 'from which the user sends')
+    .argument('<user>', 'user name')
+    .argument('<operation>', 'operation to check, such as read')
+    .argument('<resource>', 'resource to check, such as topic:orders')
+    .description('show whether a user is allowed to perform an operation, and which rule applies')
+    .option('--host <address>', 'client address to check')
     .action(cli.action(explain))
 }
 
@@ -60,12 +62,12 @@ async function list(run: CommandRun, { resource, user }: { readonly resource?: s
   const acls = await (await run.connect()).admin.listAcls(filter)
   await run.print({ acls }, () =>
     table(
-      ['user', 'may', 'what', 'from'],
+      ['user', 'operation', 'resource', 'host'],
       acls.map((acl) => [
         acl.principal.replace(/^User:/, ''),
         mayOf(acl),
         shown(acl),
-        acl.host === '*' ? 'everywhere' : acl.host
+        acl.host === '*' ? 'any' : acl.host
       ])
     )
   )
@@ -117,7 +119,7 @@ async function explain(
       acl === undefined
         ? reason
         : `${acl.principal} ${mayOf(acl)} on ${shown(acl)}${acl.host === '*' ? '' : ` from ${acl.host}`}`
-    return `${allowed ? 'allowed' : 'refused'}: ${why}\n`
+    return `${allowed ? 'allowed' : 'denied'}: ${why}\n`
   })
 }
 
@@ -142,7 +144,7 @@ function principalOf(user: string): string {
   return user.startsWith('User:') ? user : `User:${user}`
 }
 
-/** Kafka's tools write `DescribeConfigs`, people also `describe-configs`. */
+/** Converts an operation to Kafka's enum name. Accepts both `DescribeConfigs` and `describe-configs`. */
 function operationOf(operation: string): string {
   return operation
     .trim()
@@ -156,14 +158,15 @@ function resourceOf(text: string, isLiteral: boolean): Pick<Acl, 'resourceType' 
   const colon = text.indexOf(':')
   const resourceType = TYPES.get(text.slice(0, Math.max(colon, 0)))
   const name = text.slice(colon + 1)
-  if (resourceType === undefined || name === '') throw new UsageError(`${quoted(text)} is no resource`, RESOURCES)
+  if (resourceType === undefined || name === '')
+    throw new UsageError(`invalid resource ${quoted(text)}`, `expected ${RESOURCES}`)
   return isLiteral || name === '*' || !name.endsWith('*')
     ? { resourceType, resourceName: name, patternType: 'LITERAL' }
     : { resourceType, resourceName: name.slice(0, -1), patternType: 'PREFIXED' }
 }
 
 function mayOf({ operation, permission }: Acl): string {
-  return `${permission === 'DENY' ? 'not ' : ''}${operation.toLowerCase().replaceAll('_', '-')}`
+  return `${permission === 'DENY' ? 'deny ' : ''}${operation.toLowerCase().replaceAll('_', '-')}`
 }
 
 function shown({ patternType, resourceName, resourceType }: Acl): string {

@@ -1,4 +1,4 @@
-// `weir bench`: measures a running cluster under load from this process. run-bench.ts does it.
+// Defines the `weir bench` commands, which benchmark a running cluster. The implementation is in run-bench.ts.
 
 import type { Command } from 'commander'
 
@@ -30,22 +30,28 @@ interface Options {
 }
 
 export function addBench(program: Command, cli: CommandLine): void {
-  const bench = program.command('bench').description('load from this process, and what it took')
-  withLoad(bench.command('produce').description('records as fast as they are acknowledged'))
-    .option('--raw', 'batches made beforehand, past the SDK: the ceiling')
+  const bench = program.command('bench').description('benchmark a running cluster')
+  withLoad(bench.command('produce').description('measure produce throughput'))
+    .option('--raw', 'bypass the SDK and send prebuilt batches to measure the broker limit')
     .action(
       cli.action(async (run, options: Options) =>
         (await runners()).benchProduceCommand(run, loadOf(options), options.raw === true)
       )
     )
-  withLoad(bench.command('fetch').description('everything that is in a topic; one of its own is filled first'))
-    .option('--raw', 'batches counted and not read, past the SDK: the ceiling')
+  withLoad(
+    bench
+      .command('fetch')
+      .description('measure fetch throughput by reading a whole topic; a temporary topic is filled first')
+  )
+    .option('--raw', 'bypass the SDK and count batches without decoding them to measure the broker limit')
     .action(
       cli.action(async (run, options: Options) =>
         (await runners()).benchFetchCommand(run, loadOf(options), options.raw === true)
       )
     )
-  withLoad(bench.command('latency').description('a fixed rate; each record is timed from when it was due'))
+  withLoad(
+    bench.command('latency').description('measure latency at a fixed rate, from the scheduled send time of each record')
+  )
     .option('--rate <n>', 'records per second', option(integer(1, 100_000)), 1_000)
     .action(
       cli.action(async (run, options: Options) => {
@@ -55,9 +61,9 @@ export function addBench(program: Command, cli: CommandLine): void {
     )
   bench
     .command('partitions')
-    .description('a topic with many partitions: made, led, deleted')
-    .option('--partitions <n>', 'how many', option(integer(1, 100_000)), 1_000)
-    .option('--replication-factor <n>', 'replicas of each', option(integer(1, 32)), 3)
+    .description('measure the time to create and delete a topic with many partitions')
+    .option('--partitions <n>', 'number of partitions', option(integer(1, 100_000)), 1_000)
+    .option('--replication-factor <n>', 'number of replicas per partition', option(integer(1, 32)), 3)
     .action(
       cli.action(async (run, options: Options) =>
         (await runners()).benchPartitionsCommand(run, options.partitions, options.replicationFactor)
@@ -69,34 +75,43 @@ const runners = () => import('../run-bench.ts')
 
 function withLoad(command: Command): Command {
   return command
-    .option('--topic <name>', 'an existing one (default: one of its own, deleted at the end)')
-    .option('--records <n>', `how many (default ${RECORDS}, or what --duration allows)`, option(integer(1, 1e9)))
-    .option('--duration <duration>', 'end then: 10s, 2m', option(parseDuration))
-    .option('--record-bytes <n>', 'of each value', option(integer(16, RECORD_BYTES_MAX)), 1_024)
+    .option('--topic <name>', 'existing topic to use (default: a temporary topic that is deleted afterwards)')
+    .option(
+      '--records <n>',
+      `number of records (default: ${RECORDS}, or unlimited with --duration)`,
+      option(integer(1, 1e9))
+    )
+    .option('--duration <duration>', 'stop after this time, such as 10s or 2m', option(parseDuration))
+    .option('--record-bytes <n>', 'size of each record value', option(integer(16, RECORD_BYTES_MAX)), 1_024)
     .option(
       '--batch-bytes <n>',
-      'a batch is sent when it is this large',
+      'send a batch when it reaches this size',
       option(integer(1_024, BATCH_BYTES_MAX)),
       65_536
     )
-    .option('--linger <ms>', 'how long a record waits for others', option(integer(0, 60_000)), 2)
-    .option('--partitions <n>', 'of its own topic', option(integer(1, 100_000)), 6)
-    .option('--replication-factor <n>', 'of its own topic', option(integer(1, 32)), 3)
+    .option(
+      '--linger <ms>',
+      'maximum time to wait for more records before sending a batch',
+      option(integer(0, 60_000)),
+      2
+    )
+    .option('--partitions <n>', 'number of partitions of the temporary topic', option(integer(1, 100_000)), 6)
+    .option('--replication-factor <n>', 'replication factor of the temporary topic', option(integer(1, 32)), 3)
     .option(
       '--acks <acks>',
-      '0, 1 or all in-sync replicas',
+      'required acknowledgments: 0, 1 or all',
       option((text) => oneOf(['0', '1', 'all'], text)),
       'all'
     )
     .option(
       '--compression <codec>',
-      CODECS.join(', '),
+      `compression codec: ${CODECS.join(', ')}`,
       option((text) => oneOf(CODECS, text)),
       'none'
     )
     .option(
       '--flush-mode <mode>',
-      'of its own topic: sync (fdatasync before an answer) or replicated (page cache)',
+      'flush mode of the temporary topic: sync (fdatasync before acknowledging) or replicated (page cache only)',
       option((text) => oneOf(['sync', 'replicated'], text)),
       'sync'
     )

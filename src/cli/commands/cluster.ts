@@ -1,4 +1,4 @@
-// `weir cluster`: the nodes of the cluster, and its health.
+// `weir cluster`: shows the nodes and the health of the cluster.
 
 import type { Command } from 'commander'
 
@@ -17,8 +17,8 @@ interface HealthOptions {
 }
 
 export function addCluster(program: Command, cli: CommandLine): void {
-  const cluster = program.command('cluster').description('the cluster as a whole')
-  cluster.command('info').description('id, controllers, brokers').action(cli.action(info))
+  const cluster = program.command('cluster').description('show cluster information and health')
+  cluster.command('info').description('show the cluster id, controllers and brokers').action(cli.action(info))
   cluster
     .command('health')
     .description('check controllers, brokers and partitions, and list the problems')
@@ -77,7 +77,7 @@ async function health(run: CommandRun, { check, wait }: HealthOptions): Promise<
     await run.print(healthDocument(report), () => healthText(report))
     return isChecked && !report.healthy ? EXIT.red : EXIT.done
   }
-  // Scripts rely on an error in this case, as from every other command that needs a controller.
+  // Like every other command that needs a controller, report a missing quorum as an error. Scripts rely on this.
   if (!run.json) await run.print(undefined, () => healthText(report))
   return run.fail(
     weirError(
@@ -89,7 +89,10 @@ async function health(run: CommandRun, { check, wait }: HealthOptions): Promise<
   )
 }
 
-/** Resolves with the first healthy report, or with the last one. Rejects when no node responds in the end. */
+/**
+ * Polls until the cluster is healthy or `waitMs` elapses, and resolves with the last report. Rejects if the last
+ * attempt fails.
+ */
 async function waitUntilHealthy(run: CommandRun, admin: Admin, waitMs: number): Promise<HealthReport> {
   const deadlineMs = run.io.nowMs() + waitMs
   let shownCodes = ''

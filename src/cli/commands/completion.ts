@@ -1,11 +1,11 @@
-// `weir completion`: a script that lets the Tab key complete commands and options in a shell.
+// `weir completion`: generates a shell completion script for bash, zsh or fish.
 
 import type { Command } from 'commander'
 
 import { oneOf } from '../parse.ts'
 import { option, type CommandLine } from '../command-run.ts'
 
-/** A command, with what may follow it. */
+/** A command path, such as `weir topic`, and the subcommands and options that can follow it. */
 interface Place {
   readonly path: string
   readonly next: readonly Word[]
@@ -27,7 +27,7 @@ export function addCompletion(program: Command, cli: CommandLine): void {
       SHELLS.join(', '),
       option((text) => oneOf(SHELLS, text))
     )
-    .description('print what makes the Tab key complete commands and options')
+    .description('print a shell completion script')
     .addHelpText(
       'after',
       `
@@ -51,12 +51,12 @@ function placesBelow(command: Command, program: Command, parent = ''): readonly 
   return [{ path, next }, ...command.commands.flatMap((below) => placesBelow(below, program, `${path} `))]
 }
 
-/** In single quotes, for each of the three shells. */
+/** Quotes `text` as a single-quoted literal that is valid in bash, zsh and fish. */
 function literal(text: string): string {
   return `'${text.replaceAll("'", `'"'"'`)}'`
 }
 
-/** Paths of all commands but the first, `weir` itself. */
+/** Returns the paths of all commands except the root command, `weir`. */
 function pathsBelow(places: readonly Place[]): readonly string[] {
   return places.slice(1).map(({ path }) => path)
 }

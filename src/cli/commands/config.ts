@@ -1,5 +1,5 @@
-// `weir config`: every configuration key, from the same tables that check files and requests; what holds for a topic or
-// a broker, and changes of it.
+// `weir config`: lists settings, validates configuration files, and shows or changes the configuration of a topic or
+// broker. The list of settings comes from the same tables that validate files and requests.
 
 import type { Command } from 'commander'
 
@@ -19,23 +19,23 @@ type Scope = (typeof SCOPES)[number]
 const NODES = ['broker', 'controller'] as const
 
 export function addConfig(program: Command, cli: CommandLine): void {
-  const config = program.command('config').description('configuration keys')
+  const config = program.command('config').description('list, check and change configuration')
   config
     .command('list')
-    .description('every key: type, unit, default, range, meaning')
+    .description('list all settings with their type, default, range and description')
     .option(
       '--node <kind>',
-      `${KINDS.join(', ')} (default: all)`,
+      `show only the settings of one kind: ${KINDS.join(', ')} (default: all)`,
       option((text) => oneOf(KINDS, text))
     )
     .action(cli.action(list))
   config
     .command('check')
-    .argument('<file>', 'JSON or YAML')
-    .description('what a node understands of its configuration file, and all that is wrong with it')
+    .argument('<file>', 'JSON or YAML configuration file')
+    .description('validate a node configuration file and show the parsed values')
     .option(
       '--node <kind>',
-      `${NODES.join(' or ')} (default: what the file looks like)`,
+      `node type: ${NODES.join(' or ')} (default: detected from the file)`,
       option((text) => oneOf(NODES, text))
     )
     .action(
@@ -50,9 +50,9 @@ export function addConfig(program: Command, cli: CommandLine): void {
       'topic or broker',
       option((text) => oneOf(SCOPES, text))
     )
-    .argument('<name>', 'of the topic, or id of the broker')
-    .description('what holds now, and where it was set')
-    .option('--changed', 'only what differs from the default')
+    .argument('<name>', 'topic name or broker id')
+    .description('show the effective configuration and the source of each value')
+    .option('--changed', 'show only settings that override the default')
     .action(cli.action(describe))
   config
     .command('alter')
@@ -61,11 +61,11 @@ export function addConfig(program: Command, cli: CommandLine): void {
       'topic or broker',
       option((text) => oneOf(SCOPES, text))
     )
-    .argument('[name]', 'of the topic, or id of the broker (default: all brokers)')
-    .description('change settings while all runs; `weir config list` shows which can be')
-    .option('--set <k=v>', 'set a key, may be repeated', option(collectPair))
-    .option('--unset <key>', 'back to the default, may be repeated', option(collectText))
-    .option('--dry-run', 'let the cluster check it, change nothing')
+    .argument('[name]', 'topic name or broker id (default: all brokers)')
+    .description('change dynamic configuration')
+    .option('--set <k=v>', 'set a configuration value (repeatable)', option(collectPair))
+    .option('--unset <key>', 'reset a setting to its default (repeatable)', option(collectText))
+    .option('--dry-run', 'validate the change without applying it')
     .action(cli.action(alter))
 }
 
@@ -74,11 +74,11 @@ interface KeyDocument {
   readonly key: string
   readonly type: Key['type']
   readonly unit: string | null
-  /** Null: must be given. */
+  /** The default value, or null if the setting is required. */
   readonly default: string | null
   readonly range: string | null
   readonly required: boolean
-  /** May be changed while it runs. */
+  /** True if the setting can be changed without a restart. */
   readonly dynamic: boolean
   readonly meaning: string
 }
@@ -89,7 +89,7 @@ async function list(run: CommandRun, { node }: { readonly node?: Kind }): Promis
   )
   await run.print({ keys }, () =>
     table(
-      [...(node === undefined ? ['of'] : []), 'key', 'type', 'default', 'range', 'meaning'],
+      [...(node === undefined ? ['scope'] : []), 'key', 'type', 'default', 'range', 'description'],
       keys.map((key) => [
         ...(node === undefined ? [key.node] : []),
         key.key,
@@ -113,7 +113,7 @@ async function describe(
   const settings = changed === true ? all.filter(({ source }) => source !== 'default') : all
   await run.print({ kind: scope, name, settings }, () =>
     table(
-      ['key', 'value', 'set in', 'default'],
+      ['key', 'value', 'source', 'default'],
       settings.map(({ defaultValue, key, source, value }) => [
         key,
         value,
@@ -124,16 +124,17 @@ async function describe(
   )
 }
 
-/** Where a value comes from, for people. */
+/** The labels of configuration sources in text output. */
 const PLACES: Readonly<Record<string, string>> = {
-  topic: 'the topic',
+  topic: 'topic',
   broker: 'this broker',
   cluster: 'all brokers',
-  static: "the broker's file"
+  static: 'configuration file'
 }
 
 async function alter(run: CommandRun, scope: Scope, name: string | undefined, options: SettingChanges): Promise<void> {
-  if (scope === 'topic' && name === undefined) throw new UsageError('which topic?', 'weir config alter topic NAME …')
+  if (scope === 'topic' && name === undefined)
+    throw new UsageError('missing topic name', 'usage: weir config alter topic NAME …')
   await alterSettings(run, { scope, name: name ?? '' }, options)
 }
 

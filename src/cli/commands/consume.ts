@@ -1,4 +1,4 @@
-// `weir consume`: the records of topics to stdout, as text or as JSON Lines.
+// `weir consume`: prints the records of one or more topics to stdout, as text or as JSON Lines.
 
 import type { Command } from 'commander'
 
@@ -34,36 +34,40 @@ export function addConsume(program: Command, cli: CommandLine): void {
   program
     .command('consume')
     .argument('<topic...>')
-    .description('records of topics; goes on until --until, --max or SIGINT')
-    .option('-r, --regex', 'each <topic> is a regular expression for whole names, of the topics that exist now')
-    .option('-p, --partition <p>', 'this one only', option(integer(0, 2 ** 31 - 1)))
+    .description('print records from topics until --until or --max is reached, or until interrupted')
+    .option('-r, --regex', 'treat each <topic> as a regular expression that matches whole names of existing topics')
+    .option('-p, --partition <p>', 'read only this partition', option(integer(0, 2 ** 31 - 1)))
     .option(
       '--from <position>',
-      'start, end, OFFSET, @TIME, or -N for N records before the end of each partition ' +
-        '(default: start with --until, else end)',
+      'start position: start, end, OFFSET, @TIME, or -N for the last N records of each partition ' +
+        '(default: start if --until is set, otherwise end)',
       option(parsePosition)
     )
-    .option('--until <position>', 'end (as of now), OFFSET or @TIME, exclusive', option(parseEndPosition))
-    .option('--max <n>', 'stop after so many records', option(integer(1, Number.MAX_SAFE_INTEGER)))
+    .option(
+      '--until <position>',
+      'stop before this position: end (the current end), OFFSET or @TIME',
+      option(parseEndPosition)
+    )
+    .option('--max <n>', 'stop after this many records', option(integer(1, Number.MAX_SAFE_INTEGER)))
     .option(
       '--group <group>',
-      'share the partitions with the other members of this consumer group, and commit what is ' +
-        'printed; --from counts where the group has committed nothing (default: start)'
+      'join this consumer group and commit the offsets of printed records; ' +
+        '--from applies only to partitions without a committed offset (default: start)'
     )
     .option(
       '--isolation <level>',
-      `${ISOLATIONS.join(' or ')}: also what open and aborted transactions wrote`,
+      `isolation level: ${ISOLATIONS.join(' or ')}; read_uncommitted includes open and aborted transactions`,
       option((text) => oneOf(ISOLATIONS, text)),
       'read_committed'
     )
     .option(
       '--print <format>',
-      `text form of a record: %t topic, %p partition, %o offset, %T timestamp, %k key, ` +
-        `%v value, %h headers, %%; \\n \\t \\0 (default: ${DEFAULT_PRINT}, of several topics with %t: before it)`,
+      `record format for text output: %t topic, %p partition, %o offset, %T timestamp, %k key, ` +
+        `%v value, %h headers, %%; \\n \\t \\0 (default: ${DEFAULT_PRINT}, prefixed with %t: for multiple topics)`,
       option(parsePrintFormat)
     )
-    .option('--null-marker <text>', 'text form of a key or value that is null', 'null')
-    .option('-D, --record-separator <text>', 'what follows each record in its text form', '\\n')
+    .option('--null-marker <text>', 'text to print for a null key or value', 'null')
+    .option('-D, --record-separator <text>', 'text to print after each record', '\\n')
     .action(cli.action(consume))
 }
 
@@ -75,10 +79,10 @@ async function consume(run: CommandRun, topics: readonly string[], options: Opti
   const onCommitError = ({ message }: WeirError) => {
     run.note(`failed to commit offsets: ${message}`)
   }
-  // A member that is already at work outlasts an outage.
+  // Fail if the first join times out. A member that has already joined keeps retrying during an outage.
   const onCoordinatorTimeout = (error: WeirError, { hasJoined }: { readonly hasJoined: boolean }) => {
     if (!hasJoined) throw error
-    run.note(`warning: ${error.message}; still trying`)
+    run.note(`warning: ${error.message}; retrying`)
   }
   const consumer = weir.consumer({
     ...selection.consumer,
@@ -88,11 +92,11 @@ async function consume(run: CommandRun, topics: readonly string[], options: Opti
   const stop = new AbortController()
   const forget = run.io.onInterrupt(() => {
     stop.abort()
-    // A member of a group commits first. Its next poll is short.
+    // A group member must commit before closing, so let its current poll finish, which takes little time.
     if (options.group === undefined) void consumer.close()
   })
   const printer = new Printer(run, options, selection)
-  // A consumer of the SDK without a group has more than its public interface.
+  // Without a group, the SDK consumer is a WeirConsumer, which has the internal `pollEach` method.
   const poll =
     options.group !== undefined
       ? () => printShare(consumer, printer)
@@ -111,7 +115,7 @@ async function consume(run: CommandRun, topics: readonly string[], options: Opti
   }
 }
 
-/** Prints what a member of a group gets. The group goes on with the first record that was not printed. */
+/** Polls once as a group member, prints the records, and returns the number of records received. */
 async function printShare(consumer: Consumer, printer: Printer): Promise<number> {
   const records = await consumer.poll(POLL_MS)
   const printed = records.findIndex((record) => !printer.print(record)) + 1
@@ -120,7 +124,7 @@ async function printShare(consumer: Consumer, printer: Printer): Promise<number>
   return records.length
 }
 
-/** The group goes on with the first record that was not printed. */
+/** Seeks each partition back to its first record in `records`, so that unprinted records are not committed. */
 async function giveBack(consumer: Consumer, records: readonly ConsumedRecord[]): Promise<void> {
   const seen = new Set<string>()
   for (const { offset, partition, topic } of records) {
@@ -131,7 +135,7 @@ async function giveBack(consumer: Consumer, records: readonly ConsumedRecord[]):
   }
 }
 
-/** Resolves with 0 when the poll was interrupted. */
+/** Runs `poll` and resolves with its record count, or with 0 if it failed because of an interrupt. */
 async function polled(poll: () => Promise<number>, stop: AbortSignal): Promise<number> {
   try {
     return await poll()
@@ -141,9 +145,9 @@ async function polled(poll: () => Promise<number>, stop: AbortSignal): Promise<n
   }
 }
 
-/** Collects the text of records until it is written. */
+/** Formats records and buffers the output until `write` is called. */
 class Printer {
-  /** How many more records may be printed. */
+  /** The number of records that can still be printed before --max is reached. */
   left: number
   readonly #io: CommandRun['io']
   readonly #out = new OutputBuffer()
@@ -163,7 +167,7 @@ class Printer {
     this.#separator = Buffer.from(run.json ? '\n' : unescaped(options.recordSeparator))
   }
 
-  /** Returns whether there may be more. */
+  /** Buffers one record. Returns false once --max is reached. */
   print(record: ConsumedRecord): boolean {
     if (this.#includes !== undefined && !this.#includes(record)) return true
     this.#print(record, this.#out, this.#nullText)
@@ -176,12 +180,15 @@ class Printer {
   }
 }
 
-/** All records before the end exist already, so silence means that a leader is gone. */
+/**
+ * Throws if no record has arrived within --timeout. With `--until end` all requested records already exist, so a stall
+ * means that a partition leader is unavailable.
+ */
 function checkQuiet(run: CommandRun, topics: readonly string[], sinceMs: number): void {
   if (run.io.nowMs() - sinceMs < run.timeoutMs) return
   throw weirError(
     'REQUEST_TIMED_OUT',
-    `no more records of ${topics.join(', ')} came within ${run.timeoutMs} ms`,
-    'look at `weir partition list --unhealthy`, or allow more time with --timeout'
+    `no records received from ${topics.join(', ')} for ${run.timeoutMs} ms`,
+    'check `weir partition list --unhealthy`, or increase --timeout'
   )
 }

@@ -1,4 +1,4 @@
-// `weir context`: the clusters that this person works with, by name.
+// `weir context`: manages contexts, which are named sets of cluster addresses and credentials.
 
 import { resolve } from 'node:path'
 
@@ -21,23 +21,27 @@ interface AddOptions {
 }
 
 export function addContext(program: Command, cli: CommandLine): void {
-  const context = program.command('context').description('clusters that you work with, by name')
-  context.command('list').description('all contexts; * marks the one in use').action(cli.action(list))
+  const context = program.command('context').description('manage saved cluster connections (contexts)')
+  context.command('list').description('list contexts; * marks the current context').action(cli.action(list))
   context
     .command('add')
-    .argument('<name>', 'of your choice')
-    .description('keep the address and the login of a cluster, from --client or --bootstrap, and use it from now on')
-    .option('--ca <file>', 'authority of the cluster, a PEM file')
-    .option('--cert <file>', 'your certificate and key')
-    .option('--user <name>', 'with a password')
-    .option('--password-file <file>', 'that has it')
+    .argument('<name>', 'name for the new context')
+    .description('save the connection given by --client or --bootstrap as a context, and make it current')
+    .option('--ca <file>', 'CA certificate of the cluster (PEM)')
+    .option('--cert <file>', 'client certificate and private key (PEM)')
+    .option('--user <name>', 'user name for password authentication')
+    .option('--password-file <file>', 'read the password from this file')
     .action(cli.action(add))
   context
     .command('use')
-    .argument('<name>', 'of a context')
-    .description('send all commands to this cluster')
+    .argument('<name>', 'context name')
+    .description('set the current context')
     .action(cli.action(use))
-  context.command('remove').argument('<name>', 'of a context').description('forget it').action(cli.action(remove))
+  context
+    .command('remove')
+    .argument('<name>', 'context name')
+    .description('delete a context')
+    .action(cli.action(remove))
 }
 
 async function list(run: CommandRun): Promise<void> {
@@ -57,10 +61,14 @@ async function list(run: CommandRun): Promise<void> {
 }
 
 async function add(run: CommandRun, name: string, options: AddOptions): Promise<void> {
-  if (!NAME.test(name)) throw new UsageError(`${quoted(name)} is no name`, 'up to 64 of [A-Za-z0-9._-]')
+  if (!NAME.test(name))
+    throw new UsageError(`invalid context name ${quoted(name)}`, 'use 1 to 64 characters from [A-Za-z0-9._-]')
   const { contexts } = readContexts()
   writeContexts({ current: name, contexts: { ...contexts, [name]: withOptions(run.given, options) } })
-  await run.print({ context: name, file: contextsFile() }, () => `${name} is in use, kept in ${contextsFile()}\n`)
+  await run.print(
+    { context: name, file: contextsFile() },
+    () => `switched to context ${name}, saved in ${contextsFile()}\n`
+  )
 }
 
 function withOptions(base: ClientFile, { ca, cert, passwordFile, user }: AddOptions): ClientFile {
@@ -81,7 +89,7 @@ async function use(run: CommandRun, name: string): Promise<void> {
   const { contexts } = readContexts()
   check(contexts, name)
   writeContexts({ current: name, contexts })
-  await run.print({ context: name }, () => `${name} is in use\n`)
+  await run.print({ context: name }, () => `switched to context ${name}\n`)
 }
 
 async function remove(run: CommandRun, name: string): Promise<void> {
@@ -89,10 +97,10 @@ async function remove(run: CommandRun, name: string): Promise<void> {
   check(contexts, name)
   const { [name]: _removed, ...others } = contexts
   writeContexts({ current: current === name ? undefined : current, contexts: others })
-  await run.print({ context: name }, () => `${name} is forgotten\n`)
+  await run.print({ context: name }, () => `deleted context ${name}\n`)
 }
 
 function check(contexts: Readonly<Record<string, ClientFile>>, name: string): void {
   if (Object.hasOwn(contexts, name)) return
-  throw new UsageError(`there is no context ${quoted(name)}`, '`weir context list` shows all')
+  throw new UsageError(`context ${quoted(name)} does not exist`, 'list contexts with `weir context list`')
 }

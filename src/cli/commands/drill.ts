@@ -1,4 +1,4 @@
-// `weir drill`: breaks a cluster on purpose. run-drill.ts does it.
+// Defines `weir drill`, which injects faults into a temporary cluster. The implementation is in run-drill.ts.
 
 import type { Command } from 'commander'
 
@@ -9,10 +9,10 @@ import type { DrillCommandOptions } from '../run-drill.ts'
 export function addDrill(program: Command, cli: CommandLine): void {
   program
     .command('drill')
-    .argument('<name>', 'which drill, or `list`')
-    .description('break a cluster on purpose, under load, and count what was lost')
-    .option('--trials <n>', 'how often', option(integer(1, 10_000)), 5)
-    .option('--seed <n>', 'draws who is struck', option(integer(0, 2 ** 32 - 1)), 1)
+    .argument('<name>', 'drill to run, or `list` to list the drills')
+    .description('inject faults into a temporary cluster under load and check for data loss')
+    .option('--trials <n>', 'number of trials', option(integer(1, 10_000)), 5)
+    .option('--seed <n>', 'random seed for choosing the nodes to disrupt', option(integer(0, 2 ** 32 - 1)), 1)
     .option('--rate <n>', 'records per second', option(integer(10, 100_000)), 1_000)
     .action(
       cli.action(async (run, name: string, options: DrillCommandOptions) =>

@@ -1,4 +1,4 @@
-// `weir group`: consumer groups, how far behind they are, and where they go on.
+// `weir group`: lists, describes and deletes consumer groups, and resets their offsets.
 
 import type { Command } from 'commander'
 
@@ -18,34 +18,34 @@ interface DeleteOptions {
 }
 
 export function addGroup(program: Command, cli: CommandLine): void {
-  const group = program.command('group').description('consumer groups: members, lag, committed offsets')
-  group.command('list').description('all groups').action(cli.action(list))
+  const group = program.command('group').description('manage consumer groups')
+  group.command('list').description('list consumer groups').action(cli.action(list))
   group
     .command('describe')
     .argument('<group>')
-    .description('who reads what, how far behind, and the last rebalances')
+    .description('show the members, assignments, lag and recent rebalances of a group')
     .action(cli.action(describe))
   group
     .command('reset')
     .argument('<group>')
-    .description('move where a group without members goes on; shows it only, without --execute')
+    .description('reset the offsets of an inactive group (dry run unless --execute)')
     .requiredOption(
       '--to <position>',
-      'start, end, OFFSET, @TIME, or +N or -N records from where it is',
+      'new position: start, end, OFFSET, @TIME, or +N or -N to shift the committed offset',
       option(parseResetTarget)
     )
     .option(
       '--topic <name>',
-      'this topic, or TOPIC:P for one partition, may be repeated (default: all that the group has committed)',
+      'reset only this topic, or TOPIC:P for one partition (repeatable; default: all with committed offsets)',
       option(collectText)
     )
-    .option('--execute', 'do it')
+    .option('--execute', 'apply the new offsets')
     .action(cli.action(reset))
   group
     .command('delete')
     .argument('<group>')
-    .description('remove a group without members, and what it has committed')
-    .option('-y, --yes', 'do not ask')
+    .description('delete an inactive group and its committed offsets')
+    .option('-y, --yes', 'skip the confirmation prompt')
     .action(cli.action(remove))
 }
 
@@ -79,10 +79,10 @@ async function reset(run: CommandRun, name: string, { execute = false, to, topic
   const failed = done.partitions.find(({ error }) => error !== undefined)
   if (failed?.error !== undefined) throw failed.error
   if (execute) return
-  run.note('nothing is changed yet: repeat with --execute')
+  run.note('dry run, no offsets were changed; add --execute to apply them')
   if (done.members.length > 0) {
     run.note(
-      `that needs a group without members; stop ${done.members.map(({ clientId, host, memberId }) => `${clientId === '' ? memberId : clientId} at ${host}`).join(', ')}`
+      `the group must be inactive for a reset; stop these members first: ${done.members.map(({ clientId, host, memberId }) => `${clientId === '' ? memberId : clientId} at ${host}`).join(', ')}`
     )
   }
 }
@@ -104,7 +104,7 @@ function parseTopicOrPartition(text: string): { readonly topic: string; readonly
   return text.includes(':') ? parseTopicPartition(text) : { topic: text }
 }
 
-/** An error as documents show it; none when all is well. */
+/** Converts the `error` property to its JSON form, or omits the property if there is no error. */
 function withError<T extends { readonly error: Error | undefined }>({ error, ...rest }: T) {
   return error === undefined ? rest : { ...rest, error: errorDocument(failureOf(error)) }
 }

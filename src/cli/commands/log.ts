@@ -1,4 +1,4 @@
-// `weir log`: the files of a data directory, offline: shown entry by entry, or checked.
+// `weir log`: dumps and verifies the files of a data directory without connecting to a cluster.
 
 import { statSync } from 'node:fs'
 
@@ -15,17 +15,17 @@ import { table } from '../output/table.ts'
 const CHUNK_ENTRIES = 500
 
 export function addLog(program: Command, cli: CommandLine): void {
-  const log = program.command('log').description('files of a data directory, offline')
+  const log = program.command('log').description('inspect and verify data files offline')
   log
     .command('dump')
     .argument('<file...>')
-    .description('what segments, indexes, checkpoints and snapshots say, one entry per line')
-    .option('--records', 'the records of each batch, the metadata of a snapshot')
+    .description('print the contents of segments, indexes, checkpoints and snapshots, one entry per line')
+    .option('--records', 'also print the records in each batch or metadata snapshot')
     .action(cli.action(dump))
   log
     .command('verify')
-    .argument('<dir>', 'of a partition, a broker, or a whole `weir up --data`')
-    .description('check every checksum, offset and index; exit code 4 when something is wrong')
+    .argument('<dir>', 'directory of a partition, a broker or a `weir up --data` cluster')
+    .description('verify checksums, offsets and indexes; exit with code 4 if a problem is found')
     .action(cli.action(verify))
 }
 
@@ -35,8 +35,8 @@ async function dump(run: CommandRun, files: readonly string[], options: { readon
     const kind = fileKind(file)
     if (kind !== undefined) return [file, kind] as const
     throw new UsageError(
-      `${file} is no file of a data directory by its name`,
-      '….log, .index, .timeindex, .snapshot, …-checkpoint, partition.metadata or meta.properties'
+      `cannot determine the file type of ${file} from its name`,
+      'expected *.log, *.index, *.timeindex, *.snapshot, *-checkpoint, partition.metadata or meta.properties'
     )
   })
   for (const [file, kind] of kinds) {
@@ -68,12 +68,13 @@ async function verify(run: CommandRun, dir: string): Promise<ExitCode> {
   const { partitionDirs, verifyPartition } = await import('../log/log-verify.ts')
   let partitions: readonly PartitionVerdict[]
   try {
-    if (!statSync(dir).isDirectory()) throw new UsageError(`${dir} is no directory`, '`weir log dump` shows one file')
+    if (!statSync(dir).isDirectory())
+      throw new UsageError(`${dir} is not a directory`, 'use `weir log dump` to inspect a single file')
     partitions = partitionDirs(dir).map(verifyPartition)
   } catch (error) {
     throw fileError(dir, error)
   }
-  if (partitions.length === 0) throw new UsageError(`there is no segment at or below ${dir}`)
+  if (partitions.length === 0) throw new UsageError(`no log segments found in ${dir}`)
   const problems = partitions.reduce((sum, partition) => sum + partition.problems.length, 0)
   const verdict = problems === 0 ? 'green' : 'red'
   await run.print({ verdict, dir, problems, partitions }, () => verdictText(partitions, verdict))

@@ -1,4 +1,4 @@
-// `weir controller` and `weir broker`: one node in the foreground, what production runs.
+// `weir controller` and `weir broker`: run a single node in the foreground, as in production.
 
 import type { Command } from 'commander'
 
@@ -9,19 +9,19 @@ interface NodeOptions {
 }
 
 function configHelp(kind: string): string {
-  return `JSON or YAML, optional with WEIR_… variables; \`weir config list --node ${kind}\` shows every key`
+  return `JSON or YAML configuration file (optional with WEIR_* variables); see \`weir config list --node ${kind}\``
 }
 
 function argumentsOf({ config }: NodeOptions): string[] {
   return config === undefined ? [] : ['--config', config]
 }
 
-// The node keeps running after the command. Signals end it, and it sets its own exit code (see src/node/run.ts).
+// The node keeps running after the action returns. It handles signals and sets its own exit code (see src/node/run.ts).
 
 export function addController(program: Command): void {
   program
     .command('controller')
-    .description('run one controller')
+    .description('run a controller in the foreground')
     .option('--config <file>', configHelp('controller'))
     .action((options: NodeOptions) => launchNode('controller', argumentsOf(options)))
 }
@@ -29,7 +29,7 @@ export function addController(program: Command): void {
 export function addBroker(program: Command): void {
   program
     .command('broker')
-    .description('run one broker')
+    .description('run a broker in the foreground')
     .option('--config <file>', configHelp('broker'))
     .action((options: NodeOptions) => launchNode('broker', argumentsOf(options)))
 }

@@ -1,4 +1,4 @@
-// `weir node`: lists brokers, and moves leadership and replicas away from one.
+// `weir node`: lists, describes, drains and decommissions brokers.
 
 import type { Command } from 'commander'
 
@@ -10,33 +10,36 @@ import { option, type CommandRun, type CommandLine } from '../command-run.ts'
 import { facts, table } from '../output/table.ts'
 
 const POLL_MS = 100
-/** Most partitions that an error names. */
+/** The maximum number of partitions listed in an error message. */
 const NAMES_MAX = 10
 
 export function addNode(program: Command, cli: CommandLine): void {
   const id = option(integer(0, 2 ** 31 - 1))
-  const node = program.command('node').description('brokers')
-  node.command('list').description('addresses, states, what each leads and holds').action(cli.action(list))
+  const node = program.command('node').description('manage brokers')
+  node
+    .command('list')
+    .description('list brokers with their state, addresses and partition counts')
+    .action(cli.action(list))
   node
     .command('describe')
-    .argument('<id>', 'broker', id)
-    .description('one broker, its disk, and the size of each replica on it')
+    .argument('<id>', 'broker id', id)
+    .description('show the state, disk usage and replica sizes of a broker')
     .action(cli.action(describe))
   node
     .command('drain')
-    .argument('<id>', 'broker', id)
-    .description('move all leaderships away from a broker, for example before it is stopped')
+    .argument('<id>', 'broker id', id)
+    .description('move all partition leadership off a broker, for example before stopping it')
     .action(cli.action(drain))
   node
     .command('resume')
-    .argument('<id>', 'broker', id)
-    .description('let a drained broker lead again')
+    .argument('<id>', 'broker id', id)
+    .description('allow a drained broker to lead partitions again')
     .action(cli.action(resume))
   node
     .command('decommission')
-    .argument('<id>', 'broker', id)
-    .description('move everything off a broker, and forget it once it is stopped')
-    .option('-y, --yes', 'do not ask')
+    .argument('<id>', 'broker id', id)
+    .description('move all replicas off a broker, and unregister it once it is stopped')
+    .option('-y, --yes', 'skip the confirmation prompt')
     .action(cli.action(decommission))
 }
 
@@ -91,8 +94,8 @@ function space(bytes: number): string {
 }
 
 /**
- * Repeats the request until the broker leads nothing or the deadline passes. A partition without other replicas never
- * moves.
+ * Repeats the drain request until the broker leads no partitions or the timeout expires. The leadership of a partition
+ * with a single replica cannot move.
  */
 async function drain(run: CommandRun, id: number): Promise<void> {
   const { admin } = await run.connect()
@@ -108,15 +111,15 @@ async function drain(run: CommandRun, id: number): Promise<void> {
       if (led.length > 0 && led.every(({ replicas }) => replicas.length === 1)) {
         throw weirError(
           'ELIGIBLE_LEADERS_NOT_AVAILABLE',
-          `broker ${id} alone has ${namesOf(led, led.length)} (${moved} others moved)`,
-          `stop it, and they are away until it is back; or move them first, with \`weir partition move\``
+          `broker ${id} has the only replica of ${namesOf(led, led.length)} (${moved} others moved)`,
+          'reassign these partitions with `weir partition move`, or they will be offline while the broker is stopped'
         )
       }
       if (isLate) {
         throw weirError(
           'REQUEST_TIMED_OUT',
           `broker ${id} still leads ${namesOf(led, step.remaining)} after ${run.timeoutMs} ms (${moved} moved)`,
-          'no other replica of theirs is in sync: look at `weir partition list --unhealthy`, or allow more --timeout'
+          'these partitions have no other in-sync replica; check `weir partition list --unhealthy`, or increase --timeout'
         )
       }
     }
@@ -124,22 +127,25 @@ async function drain(run: CommandRun, id: number): Promise<void> {
   }
   await run.print(
     { id, moved, remaining: 0 },
-    () => `broker ${id} leads nothing now (${moved} moved); \`weir node resume ${id}\` lets it lead again\n`
+    () => `drained broker ${id} (${moved} moved); undo with \`weir node resume ${id}\`\n`
   )
 }
 
 async function resume(run: CommandRun, id: number): Promise<void> {
   const { admin } = await run.connect()
   await admin.resumeBroker(id)
-  await run.print({ id }, () => `broker ${id} may lead again\n`)
+  await run.print({ id }, () => `resumed broker ${id}; it can lead partitions again\n`)
 }
 
-/** Repeats the request until the broker has no replicas or the deadline passes. Moves under way continue after that. */
+/**
+ * Repeats the decommission request until the broker has no replicas or the timeout expires. Reassignments that are in
+ * progress continue after a timeout.
+ */
 async function decommission(run: CommandRun, id: number, options: { readonly yes?: boolean }): Promise<void> {
   const { admin } = await run.connect()
   const { nowMs, sleep, bars, note } = run.io
   const total = (await admin.describeCluster()).brokers.find((broker) => broker.id === id)?.replicas ?? 0
-  if (!(await run.confirm(`this moves ${total} replicas from broker ${id} to others, for good`, options.yes))) return
+  if (!(await run.confirm(`this permanently moves ${total} replicas off broker ${id}`, options.yes))) return
   const deadlineMs = nowMs() + run.timeoutMs
   const progress = await startProgress({
     total,
@@ -158,19 +164,19 @@ async function decommission(run: CommandRun, id: number, options: { readonly yes
       if (remaining === 0) {
         return await run.print({ id, remaining, forgotten }, () =>
           forgotten
-            ? `broker ${id} is forgotten\n`
-            : `broker ${id} holds nothing any more: stop it, then repeat this, and it is forgotten\n`
+            ? `unregistered broker ${id}\n`
+            : `broker ${id} has no replicas left; stop it and run this command again to unregister it\n`
         )
       }
       const stuck = step.leaderless > 0 ? cannotMove(id, step) : undefined
       if (stuck !== undefined && remaining === step.leaderless) throw stuck
-      if (stuck !== undefined && !warned) run.note(`${stuck.message}; the others move on`)
+      if (stuck !== undefined && !warned) run.note(`${stuck.message}; continuing with the other partitions`)
       warned = stuck !== undefined
       if (nowMs() > deadlineMs) {
         throw weirError(
           'REQUEST_TIMED_OUT',
-          `${remaining} replicas are on broker ${id} after ${run.timeoutMs} ms`,
-          'those under way move on (`weir partition moves`); repeat this, with more --timeout, for the others'
+          `broker ${id} still has ${remaining} replicas after ${run.timeoutMs} ms`,
+          'reassignments in progress continue (see `weir partition moves`); retry with a longer --timeout to move the rest'
         )
       }
       await sleep(POLL_MS)
@@ -182,15 +188,15 @@ async function decommission(run: CommandRun, id: number, options: { readonly yes
 
 function cannotMove(id: number, { leaderless, firstLeaderless }: Decommission): WeirError {
   const holders = [...new Set(firstLeaderless.flatMap(({ isr }) => isr))].sort((a, b) => a - b)
-  const start = holders.length === 0 ? '' : `start broker ${holders.join(', ')}, which has them, and repeat this; or `
+  const start = holders.length === 0 ? '' : `start broker ${holders.join(', ')} (last in sync) and retry, or `
   return weirError(
     'ELIGIBLE_LEADERS_NOT_AVAILABLE',
-    `${namesOf(firstLeaderless, leaderless)} cannot move from broker ${id}: no running broker has all their records`,
-    `${start}give them up, with \`weir partition elect --unclean TOPIC:PARTITION\` or \`weir topic delete TOPIC\``
+    `cannot move ${namesOf(firstLeaderless, leaderless)} off broker ${id}: no in-sync replica is running`,
+    `${start}accept data loss with \`weir partition elect --unclean TOPIC:PARTITION\` or \`weir topic delete TOPIC\``
   )
 }
 
-/** The first of `total` partitions by name, and how many more there are. */
+/** Formats up to NAMES_MAX partition names, followed by "and N more" if `total` is larger. */
 function namesOf(partitions: readonly TopicPartition[], total: number): string {
   const names = partitions.slice(0, NAMES_MAX).map(({ topic, partition }) => `${topic}:${partition}`)
   return `${names.join(', ')}${total > names.length ? ` and ${total - names.length} more` : ''}`

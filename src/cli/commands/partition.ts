@@ -1,4 +1,4 @@
-// `weir partition`: leaders and replicas, elections, reassignments.
+// `weir partition`: lists partitions and their producers, reassigns replicas and elects leaders.
 
 import type { Command } from 'commander'
 
@@ -27,33 +27,36 @@ interface ElectOptions {
 }
 
 export function addPartition(program: Command, cli: CommandLine): void {
-  const partition = program.command('partition').description('leaders and replicas')
+  const partition = program.command('partition').description('manage partition leaders and replicas')
   partition
     .command('list')
-    .description('every partition with its leader and replicas')
-    .option('--topic <name>', 'of this topic only, may be repeated', option(collectText))
-    .option('--unhealthy', 'only those without a leader, or with replicas out of sync')
-    .option('--compaction', 'only those of compacted topics, with how far their leaders have compacted them')
+    .description('list partitions with their leader, replicas and in-sync replicas')
+    .option('--topic <name>', 'show only this topic (repeatable)', option(collectText))
+    .option('--unhealthy', 'show only leaderless or under-replicated partitions')
+    .option('--compaction', 'show the compaction progress of the partitions of compacted topics')
     .action(cli.action(list))
   partition
     .command('move')
-    .argument('<topic:p>', 'which partition', option(parseTopicPartition))
-    .description('move a partition to other brokers, and wait until it is there')
-    .option('--to <ids>', 'brokers that shall hold it, preferred leader first: 1,2,3', option(parseIds))
-    .option('--cancel', 'bring it back to where it was before the move under way')
+    .argument('<topic:p>', 'topic and partition, such as orders:0', option(parseTopicPartition))
+    .description('reassign a partition to other brokers and wait for completion')
+    .option('--to <ids>', 'target broker ids, preferred leader first, such as 1,2,3', option(parseIds))
+    .option('--cancel', 'cancel the reassignment in progress and restore the original replicas')
     .action(cli.action(move))
-  partition.command('moves').description('partitions on their way to other brokers').action(cli.action(moves))
+  partition.command('moves').description('list partition reassignments in progress').action(cli.action(moves))
   partition
     .command('producers')
-    .argument('<topic:p>', 'which partition', option(parseTopicPartition))
-    .description('idempotent producers that may go on writing to a partition')
+    .argument('<topic:p>', 'topic and partition, such as orders:0', option(parseTopicPartition))
+    .description('list the active idempotent and transactional producers of a partition')
     .action(cli.action(producers))
   partition
     .command('elect')
-    .argument('<topic:p>', 'which partition', option(parseTopicPartition))
-    .description('give leadership to the preferred replica')
-    .option('--unclean', 'to one that is not in sync, when no other is left: may lose acknowledged records')
-    .option('-y, --yes', 'do not ask')
+    .argument('<topic:p>', 'topic and partition, such as orders:0', option(parseTopicPartition))
+    .description('elect the preferred replica as the partition leader')
+    .option(
+      '--unclean',
+      'elect an out-of-sync replica if no in-sync replica is available; may lose acknowledged records'
+    )
+    .option('-y, --yes', 'skip the confirmation prompt')
     .action(cli.action(elect))
 }
 
@@ -76,7 +79,7 @@ async function list(run: CommandRun, options: ListOptions): Promise<void> {
   )
 }
 
-/** Asks every leader. One that does not answer leaves out its partitions, with a note. */
+/** Queries each leader for its compaction progress. If a leader fails, prints a warning and omits its partitions. */
 async function listCompaction(run: CommandRun, admin: Admin, listed: readonly PartitionListing[]): Promise<void> {
   const leaders = [...new Set(listed.map(({ leader }) => leader))].filter((id) => id !== -1)
   const found = new Map<string, CompactionProgress>()
@@ -88,7 +91,7 @@ async function listCompaction(run: CommandRun, admin: Admin, listed: readonly Pa
         }
       } catch (error) {
         if (!(error instanceof WeirError)) throw error
-        run.note(`broker ${id} does not say how far it is: ${error.message}`)
+        run.note(`failed to get compaction progress from broker ${id}: ${error.message}`)
       }
     })
   )
@@ -98,7 +101,7 @@ async function listCompaction(run: CommandRun, admin: Admin, listed: readonly Pa
   })
   await run.print({ partitions }, () =>
     partitions.length === 0
-      ? 'no partition is compacted\n'
+      ? 'no compacted partitions\n'
       : table(
           ['topic', 'partition', 'leader', 'compacted to', 'to compact', 'state'],
           partitions.map((one) => [
@@ -113,9 +116,9 @@ async function listCompaction(run: CommandRun, admin: Admin, listed: readonly Pa
   )
 }
 
-/** Waits for the move, which continues after the deadline. */
+/** Starts or cancels a reassignment and waits for it to complete. The reassignment continues after a timeout. */
 async function move(run: CommandRun, place: TopicPartition, { to, cancel }: MoveOptions): Promise<void> {
-  if ((to === undefined) === (cancel !== true)) throw new UsageError('give either --to or --cancel')
+  if ((to === undefined) === (cancel !== true)) throw new UsageError('specify exactly one of --to and --cancel')
   const { admin } = await run.connect()
   const name = `${place.topic}:${place.partition}`
   const deadlineMs = run.io.nowMs() + run.timeoutMs
@@ -124,21 +127,24 @@ async function move(run: CommandRun, place: TopicPartition, { to, cancel }: Move
   for (let told = ''; ; ) {
     const left = (await admin.listMoves([place.topic])).find(({ partition }) => partition === place.partition)
     if (left === undefined) break
-    const news = `${name}: ${left.isr.join(',')} in sync of ${left.replicas.join(',')}`
+    const news = `${name}: replicas ${left.replicas.join(',')}, in sync ${left.isr.join(',')}`
     if (news !== told) run.note(news)
     told = news
     if (run.io.nowMs() > deadlineMs) {
       throw weirError(
         'REQUEST_TIMED_OUT',
-        `${name} has not arrived after ${run.timeoutMs} ms; the move goes on`,
-        '`weir partition moves` shows it; allow more --timeout to wait for it'
+        `reassignment of ${name} is still in progress after ${run.timeoutMs} ms`,
+        'monitor it with `weir partition moves`, or increase --timeout to wait longer'
       )
     }
     await run.io.sleep(POLL_MS)
   }
   const now = (await admin.listPartitions([place.topic])).find(({ partition }) => partition === place.partition)
   const { leader = -1, replicas = [] } = now ?? {}
-  await run.print({ ...place, leader, replicas }, () => `${name} is on ${replicas.join(',')}, led by ${leader}\n`)
+  await run.print(
+    { ...place, leader, replicas },
+    () => `${name} now has replicas ${replicas.join(',')} and leader ${leader}\n`
+  )
 }
 
 async function moves(run: CommandRun): Promise<void> {
@@ -146,7 +152,7 @@ async function moves(run: CommandRun): Promise<void> {
   const under = await admin.listMoves()
   await run.print({ moves: under }, () =>
     under.length === 0
-      ? 'nothing moves\n'
+      ? 'no reassignments in progress\n'
       : table(
           ['topic', 'partition', 'replicas', 'adding', 'removing', 'in sync'],
           under.map((one) => [
@@ -183,15 +189,12 @@ async function elect(run: CommandRun, place: TopicPartition, options: ElectOptio
   const name = `${place.topic}:${place.partition}`
   if (
     unclean &&
-    !(await run.confirm(
-      `this may elect a leader of ${name} that lacks acknowledged records: they would be lost`,
-      options.yes
-    ))
+    !(await run.confirm(`an unclean election for ${name} may permanently lose acknowledged records`, options.yes))
   )
     return
   const { admin } = await run.connect()
   const [outcome] = await admin.electLeaders([place], { unclean })
-  // ELECTION_NOT_NEEDED: the preferred replica leads already.
+  // ELECTION_NOT_NEEDED means that the preferred replica is already the leader.
   const { error } = outcome ?? {}
   if (error !== undefined && error.name !== 'ELECTION_NOT_NEEDED') throw error
   const now = (await admin.listPartitions([place.topic])).find(({ partition }) => partition === place.partition)

@@ -1,4 +1,4 @@
-// `weir produce`: lines, JSON or a whole file, from stdin or a file into a topic.
+// `weir produce`: reads lines, JSON records or a whole file from stdin or a file, and writes them to a topic.
 
 import { statSync } from 'node:fs'
 
@@ -19,7 +19,7 @@ import { RecordChecker, topicRules, type Additions } from '../records/topic-rule
 
 const CODECS = ['none', 'gzip', 'snappy', 'lz4', 'zstd'] as const satisfies readonly CodecName[]
 const REQUEST_TIMEOUT_MS_MAX = 300_000
-/** How long records wait for others when the input pauses. */
+/** When the input pauses for this long, buffered records are sent without waiting for more. */
 const LINGER_MS = 5
 
 interface Options {
@@ -43,49 +43,52 @@ export function addProduce(program: Command, cli: CommandLine): void {
   program
     .command('produce')
     .argument('<topic>')
-    .description('lines, JSON as `consume --format json` prints it, or a whole file, into a topic')
-    .option('--file <path>', 'read this file instead of stdin; a file is checked whole before its first record is sent')
-    .option('-k, --key <text>', 'key of each record that brings none')
-    .option('-K, --key-separator <text>', 'a line is KEY, this, VALUE; a line without it has no key', unescaped)
-    .option('-H, --header <k=v>', 'a header of each record, may be repeated', option(collectHeader))
+    .description('write records to a topic from lines of text, JSON or a whole file')
+    .option('--file <path>', 'read this file instead of stdin; the whole file is validated before any record is sent')
+    .option('-k, --key <text>', 'key for records that have no key')
     .option(
-      '-D, --record-separator <text>',
-      String.raw`what ends a record, like \0 (default: the end of a line)`,
+      '-K, --key-separator <text>',
+      'split each line into key and value at this text; lines without it have no key',
       unescaped
     )
-    .option('--null-marker <text>', "a key or value that is this is null: '' makes empty values deletions")
-    .option('--whole-file', 'the input is one record, every byte as it is')
+    .option('-H, --header <k=v>', 'add a header to every record (repeatable)', option(collectHeader))
+    .option('-D, --record-separator <text>', String.raw`record delimiter, such as \0 (default: newline)`, unescaped)
+    .option(
+      '--null-marker <text>',
+      "send keys and values equal to this text as null; use '' to send empty values as tombstones"
+    )
+    .option('--whole-file', 'send the entire input, unmodified, as a single record')
     .option(
       '--jsonl',
-      'a line is {"key","value","headers","timestamp","partition"}, or the input is one array of ' +
-        'these; bytes that are no text: {"base64":"…"}'
+      'read JSON Lines or a JSON array of {"key","value","headers","timestamp","partition"} objects, ' +
+        'as printed by `consume --format json`; write binary data as {"base64":"…"}'
     )
     .option(
       '--encoding <name>',
-      `of the input, like windows-1252; ${BINARY}: every byte as it is, with byte-order ` +
-        String.raw`mark and \r (default: UTF-8, or UTF-16 with its mark)`,
+      `input encoding, such as windows-1252; ${BINARY} keeps all bytes, including a byte-order mark and ` +
+        String.raw`\r (default: UTF-8, or UTF-16 if the input has a UTF-16 byte-order mark)`,
       option(parseEncoding)
     )
     .option(
       '--skip-lines <n>',
-      'leave out the first lines, which an earlier run has sent',
+      'skip the first n lines, for example to resume an interrupted run',
       option(integer(0, Number.MAX_SAFE_INTEGER)),
       0
     )
-    .option('-p, --partition <p>', 'send everything there', option(integer(0, 2 ** 31 - 1)))
+    .option('-p, --partition <p>', 'send all records to this partition', option(integer(0, 2 ** 31 - 1)))
     .option(
       '--acks <acks>',
-      '0, 1 or all in-sync replicas',
+      'required acknowledgments: 0, 1 or all',
       option((text) => oneOf(['0', '1', 'all'], text)),
       'all'
     )
     .option(
       '--compression <codec>',
-      CODECS.join(', '),
+      `compression codec: ${CODECS.join(', ')}`,
       option((text) => oneOf(CODECS, text)),
       'none'
     )
-    .option('--idempotent', 'no duplicates by retries (as it is anyway with --acks all)')
+    .option('--idempotent', 'prevent duplicates caused by retries (always enabled with --acks all)')
     .action(cli.action(produce))
 }
 
@@ -99,7 +102,7 @@ async function produce(run: CommandRun, topic: string, options: Options): Promis
   const additions = additionsOf(options)
   const checkedFor = (sink: RecordSink) => new RecordChecker(rules, additions, options.compression !== 'none', sink)
   const checkedBytes = source.readsTwice ? await checkWhole(input, source, checkedFor(NOWHERE)) : undefined
-  // The producer of the SDK has more than its public interface.
+  // The SDK producer also implements the internal GroupProducer interface.
   const producer = weir.producer(producerOptions(run, options)) as Producer & GroupProducer
   const partitions = await producer.partitionsOf(topic)
   const sender = new RecordSender({ producer, partitions, rules }, additions, options.skipLines, run.io.nowMs)
@@ -133,21 +136,26 @@ function check(options: Options): void {
     ['--key-separator', keySeparator],
     ['--record-separator', recordSeparator]
   ] as const
-  for (const [name, value] of forLines) if (value === '') throw new UsageError(`${name} is empty`)
-  if (jsonl === true && wholeFile === true) throw new UsageError('--jsonl with --whole-file', 'leave one out')
+  for (const [name, value] of forLines) if (value === '') throw new UsageError(`${name} must not be empty`)
+  if (jsonl === true && wholeFile === true)
+    throw new UsageError('--jsonl cannot be used with --whole-file', 'remove one of these options')
   const [given] = forLines.find(([, value]) => value !== undefined) ?? []
   if (given !== undefined && (jsonl === true || wholeFile === true)) {
     throw new UsageError(
-      `${given} is for lines of text, not for ${jsonl === true ? '--jsonl' : '--whole-file'}`,
-      'leave one out'
+      `${given} cannot be used with ${jsonl === true ? '--jsonl' : '--whole-file'}`,
+      'remove one of these options'
     )
   }
   if (wholeFile === true && encoding !== undefined && encoding !== BINARY) {
-    throw new UsageError('--encoding with --whole-file', 'every byte is sent as it is: leave out --encoding')
+    throw new UsageError(
+      '--encoding cannot be used with --whole-file',
+      '--whole-file sends the input unmodified; remove --encoding'
+    )
   }
-  if (jsonl === true && nullMarker !== undefined) throw new UsageError('--null-marker with --jsonl', 'JSON has null')
+  if (jsonl === true && nullMarker !== undefined)
+    throw new UsageError('--null-marker cannot be used with --jsonl', 'use null in the JSON input instead')
   if (idempotent === true && acks !== 'all') {
-    throw new UsageError(`--idempotent with --acks ${acks}`, 'it needs --acks all')
+    throw new UsageError(`--idempotent cannot be used with --acks ${acks}`, 'idempotence requires --acks all')
   }
 }
 
@@ -188,7 +196,7 @@ function producerOptions(run: CommandRun, options: Options): ProducerOptions {
 // ---- input ------------------------------------------------------------------------------------------------
 
 interface Source {
-  /** Opens the input when it is read, since nothing would handle an error before. At most `bytes` of it. */
+  /** Returns up to `bytes` of the input. A file is opened lazily, so that the reader receives any open error. */
   readonly read: (bytes?: number) => AsyncIterable<Uint8Array>
   readonly readsTwice: boolean
 }
@@ -211,14 +219,14 @@ function sourceOf(run: CommandRun, { file }: Options): Source {
 
 const NOWHERE: RecordSink = { parts: noop, record: noop }
 
-/** Resolves with the size of the input when every record of it may be sent; rejects with UsageError otherwise. */
+/** Validates the whole input and resolves with its size in bytes. Rejects with UsageError if a record is invalid. */
 async function checkWhole(input: RecordInput, source: Source, checker: RecordChecker): Promise<number> {
   const scanned = new CountedChunks(source.read())
   const counted = new CountedChunks(source.read())
   try {
     if (await input.hasShortLines(scanned, checker.surelyFineBytes)) return scanned.bytes
     for await (const _ of input.read(counted, checker)) {
-      /* reading checks them */
+      /* `checker` validates each record as it is read. */
     }
   } catch (error) {
     const known = fileError('the input', error)
@@ -253,24 +261,27 @@ interface Transfer {
   readonly run: CommandRun
   readonly input: RecordInput
   readonly chunks: AsyncIterable<Uint8Array>
-  /** Where the records go first; from there to `sender`. */
+  /** Validates each record and passes it to `sender`. */
   readonly sink: RecordSink
   readonly sender: RecordSender
   readonly progress: Progress
 }
 
-/** Resolves with what is wrong with the input, if anything, once every record sent is acknowledged or has failed. */
+/**
+ * Sends the input and waits until every sent record is acknowledged or has failed. Resolves with the input error that
+ * stopped the transfer, if any.
+ */
 async function pump(transfer: Transfer): Promise<unknown> {
   const { run, sender } = transfer
   const stop = new AbortController()
   const forget = run.io.onInterrupt((signal) => {
-    run.note(`${signal}: waits for what was sent`)
+    run.note(`received ${signal}, waiting for in-flight records`)
     stop.abort()
   })
   try {
     const wrong = await sendAll(transfer, stop.signal)
     await sender.flush()
-    if (stop.signal.aborted && !sender.failed) run.note(`stopped: --skip-lines ${sender.lastLine} goes on from here`)
+    if (stop.signal.aborted && !sender.failed) run.note(`interrupted; resume with --skip-lines ${sender.lastLine}`)
     return wrong
   } finally {
     forget()

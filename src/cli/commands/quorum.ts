@@ -1,4 +1,4 @@
-// `weir quorum`: the controllers and their Raft group.
+// `weir quorum`: shows the state of the controller quorum, transfers its leadership, and recovers it.
 
 import type { Command } from 'commander'
 
@@ -8,19 +8,22 @@ import type { RecoverOptions } from '../quorum-recover.ts'
 import { facts, table } from '../output/table.ts'
 
 export function addQuorum(program: Command, cli: CommandLine): void {
-  const quorum = program.command('quorum').description('controllers')
-  quorum.command('status').description('leader, term, and how far every controller is').action(cli.action(status))
+  const quorum = program.command('quorum').description('manage the controller quorum')
+  quorum
+    .command('status')
+    .description('show the Raft leader, the term and the lag of each controller')
+    .action(cli.action(status))
   quorum
     .command('transfer')
-    .argument('<id>', 'controller', option(integer(0, 2 ** 31 - 1)))
-    .description('make another controller the active one')
+    .argument('<id>', 'controller id', option(integer(0, 2 ** 31 - 1)))
+    .description('transfer leadership to another controller')
     .action(cli.action(transfer))
   quorum
     .command('recover')
-    .description('after most controllers lost their disks: make this one, which is stopped, the seed of a new quorum')
-    .option('--config <file>', 'the file with which this controller runs, unless WEIR_… variables configure it')
-    .option('--dry-run', 'only show what it holds, and what may be lost')
-    .option('--yes', 'do not ask')
+    .description('rebuild the quorum from this stopped controller after a majority of controllers lost their data')
+    .option('--config <file>', 'configuration file of this controller (optional with WEIR_* variables)')
+    .option('--dry-run', 'show the stored metadata and the possible data loss without changing anything')
+    .option('--yes', 'skip the confirmation prompt')
     .action(
       cli.action(async (run, options: RecoverOptions) => (await import('../quorum-recover.ts')).recover(run, options))
     )
@@ -39,7 +42,7 @@ async function status(run: CommandRun): Promise<void> {
       ]) +
       '\n' +
       table(
-        ['id', 'role', 'address', 'match index', 'behind', 'last contact'],
+        ['id', 'role', 'address', 'match index', 'lag', 'last contact'],
         quorum.voters.map((voter) => [
           voter.id,
           voter.role,

@@ -1,4 +1,4 @@
-// `weir quota`: how much users, client ids and addresses may use.
+// `weir quota`: lists and sets quotas for users, client ids and IP addresses.
 
 import type { Command } from 'commander'
 
@@ -15,7 +15,7 @@ interface SetOptions extends QuotaEntity {
   readonly connections?: string
 }
 
-/** Kafka's name of each option. */
+/** Maps each command-line option to Kafka's quota key. */
 const KEYS = {
   produce: 'producer_byte_rate',
   consume: 'consumer_byte_rate',
@@ -26,22 +26,25 @@ const KEYS = {
 const NONE = 'none'
 
 export function addQuota(program: Command, cli: CommandLine): void {
-  const quota = program.command('quota').description('how much users and clients may use')
-  quota.command('list').description('all quotas').action(cli.action(list))
+  const quota = program.command('quota').description('manage client quotas')
+  quota.command('list').description('list quotas').action(cli.action(list))
   quota
     .command('set')
     .description(
-      'set limits for a user, a client id, both together, or an address; * for all ' +
-        'without a quota of their own; `none` removes a limit'
+      'set quotas for a user, a client id, both, or an IP address; ' +
+        'use * as the name to set the default, and `none` as a value to remove a limit'
     )
-    .option('--user <name>', 'of the user')
-    .option('--client-id <id>', 'of the client')
-    .option('--ip <address>', 'of clients')
-    .option('--produce <bytes>', 'a second')
-    .option('--consume <bytes>', 'a second')
-    .option('--requests <percent>', 'of the time of a broker, for Kafka clients')
-    .option('--mutations <n>', 'partitions created or deleted in a second')
-    .option('--connections <n>', 'new Kafka connections a second, with --ip')
+    .option('--user <name>', 'user name')
+    .option('--client-id <id>', 'client id')
+    .option('--ip <address>', 'client IP address')
+    .option('--produce <bytes>', 'produce limit in bytes per second')
+    .option('--consume <bytes>', 'consume limit in bytes per second')
+    .option(
+      '--requests <percent>',
+      'limit on request processing time, as a percentage of broker time (Kafka clients only)'
+    )
+    .option('--mutations <n>', 'limit on partitions created or deleted per second')
+    .option('--connections <n>', 'limit on new Kafka connections per second (requires --ip)')
     .action(cli.action(set))
 }
 
@@ -74,21 +77,22 @@ async function set(run: CommandRun, options: SetOptions): Promise<void> {
       return given === undefined ? [] : [[key, given === NONE ? null : limitOf(option, given)]]
     })
   )
-  if (Object.keys(entity).length === 0) throw new UsageError('whose quota?', 'give --user, --client-id or --ip')
+  if (Object.keys(entity).length === 0)
+    throw new UsageError('no quota entity specified', 'specify --user, --client-id or --ip')
   if (Object.keys(limits).length === 0) {
     throw new UsageError(
-      'which limit?',
-      `give one of ${Object.keys(KEYS)
+      'no limit specified',
+      `specify at least one of ${Object.keys(KEYS)
         .map((name) => `--${name}`)
         .join(', ')}`
     )
   }
   await (await run.connect()).admin.setQuota(entity, limits)
-  await run.print({ entity, limits }, () => 'the quota is set\n')
+  await run.print({ entity, limits }, () => 'quota updated\n')
 }
 
 function limitOf(option: string, text: string): number {
   const value = /^\d{1,16}(\.\d{1,3})?$/.test(text) ? Number(text) : NaN
   if (value > 0) return value
-  throw new UsageError(`--${option} ${text}: a number above 0, or ${NONE}`)
+  throw new UsageError(`invalid value "${text}" for --${option}: expected a positive number or ${NONE}`)
 }

@@ -1,4 +1,4 @@
-// `weir secure`: certificates for a cluster and its clients.
+// `weir secure`: creates a certificate authority (CA) and issues TLS certificates for nodes and clients.
 
 import { existsSync, readFileSync } from 'node:fs'
 import { isIP } from 'node:net'
@@ -34,47 +34,51 @@ interface NodeOptions {
 }
 
 export function addSecure(program: Command, cli: CommandLine): void {
-  const secure = program.command('secure').description('certificates for nodes and clients')
-  const days = ['--days <n>', 'how long the certificates are good', option(integer(1, DAYS_MAX)), DAYS] as const
+  const secure = program.command('secure').description('create TLS certificates for nodes and clients')
+  const days = ['--days <n>', 'certificate validity period in days', option(integer(1, DAYS_MAX)), DAYS] as const
   const clusterId = ['--cluster-id <id>', 'cluster.id of the nodes', option(parseClusterId)] as const
   secure
     .command('init')
-    .argument('<dir>', 'for the authority and all certificates', option(parseDirectory))
+    .argument('<dir>', 'output directory for the CA and the certificates', option(parseDirectory))
     .description(
-      'make an authority and a certificate for each node and for a client `admin`; run it again to renew them'
+      'create a CA and certificates for all nodes and an `admin` client; run again to renew the certificates'
     )
     .requiredOption(...clusterId)
     .requiredOption(
       '--controllers <host:port,…>',
-      'addresses of the controllers, in the order of their ids from 1',
+      'controller addresses, in node id order starting at 1',
       option(parseAddresses)
     )
-    .requiredOption('--brokers <host:port,…>', 'the same for the brokers', option(parseAddresses))
+    .requiredOption(
+      '--brokers <host:port,…>',
+      'broker addresses, in node id order starting at 1',
+      option(parseAddresses)
+    )
     .option(
       '--kafka <host:port,…>',
-      'addresses of the brokers for Kafka clients, in the same order',
+      'Kafka listener addresses of the brokers, in the same order as --brokers',
       option(parseAddresses)
     )
     .option(...days)
     .action(cli.action(init))
   secure
     .command('node')
-    .argument('<dir>', 'the directory of `secure init`', option(parseDirectory))
-    .argument('<node>', 'such as broker-4 or controller-2', option(parseNode))
-    .description('issue or renew the certificate of one node, and leave all others as they are')
+    .argument('<dir>', 'directory created by `weir secure init`', option(parseDirectory))
+    .argument('<node>', 'node name, such as broker-4 or controller-2', option(parseNode))
+    .description('issue or renew the certificate of a single node')
     .requiredOption(...clusterId)
     .requiredOption(
       '--hosts <host,…>',
-      'all names and IP addresses under which nodes and clients reach it',
+      'all host names and IP addresses that nodes and clients use to reach this node',
       option(parseHosts)
     )
     .option(...days)
     .action(cli.action(node))
   secure
     .command('client')
-    .argument('<dir>', 'that of `secure init`', option(parseDirectory))
-    .argument('<name>', 'of the client')
-    .description('make a certificate and files for one more client')
+    .argument('<dir>', 'directory created by `weir secure init`', option(parseDirectory))
+    .argument('<name>', 'client name')
+    .description('issue a certificate and write configuration files for a client')
     .option(...days)
     .action(cli.action(client))
 }
@@ -83,7 +87,7 @@ async function init(run: CommandRun, dir: string, options: InitOptions): Promise
   const { secureClient, secureNodes } = await import('../secure/secure-files.ts')
   let note = ''
   const settings = await secureNodes(dir, options.clusterId, nodesOf(options), options.days, (caFile) => {
-    note = `Added a key identifier to ${caFile}. It is the same CA; only strict clients need the new copy\n`
+    note = `Added a key identifier to ${caFile}. The CA is unchanged; only clients with strict certificate validation need the new file\n`
   })
   const file = await secureClient(
     dir,
@@ -98,13 +102,14 @@ async function init(run: CommandRun, dir: string, options: InitOptions): Promise
     { client: file, nodes: Object.fromEntries(settings) },
     () =>
       `${settingsText(settings)}${facts([['client', file]])}${note}` +
-      'Copy each file to its node only. Keep ca.key away from all of them, and put it back to issue certificates\n'
+      'Copy each node certificate only to its own node. Store ca.key offline, and restore it when you issue certificates\n'
   )
 }
 
 /**
- * With one Kafka address for each broker, each broker gets the host of its own. Otherwise they are bootstrap addresses,
- * such as a load balancer's, and every broker gets those that are not the host of a broker.
+ * Returns the nodes with the host names for their certificates. If there is one Kafka address per broker, each broker
+ * gets the host of its own address. Otherwise the Kafka addresses are bootstrap addresses, such as that of a load
+ * balancer, and every broker gets all Kafka hosts that are not broker hosts.
  */
 function nodesOf({ brokers, controllers, kafka = [] }: InitOptions): SecuredNode[] {
   const hostsOf = (addresses: readonly string[]) => addresses.map((address) => bareHost(parseAddress(address)!.host))
@@ -146,9 +151,10 @@ function settingsText(settings: ReadonlyMap<string, NodeSettings>): string {
 }
 
 async function client(run: CommandRun, dir: string, name: string, { days }: { readonly days: number }): Promise<void> {
-  if (!NAME.test(name)) throw new UsageError(`${name}: a name has up to 64 of [A-Za-z0-9._-]`)
+  if (!NAME.test(name))
+    throw new UsageError(`invalid client name "${name}": use 1 to 64 characters from [A-Za-z0-9._-]`)
   const admin = join(dir, 'clients', 'admin.json')
-  if (!existsSync(admin)) throw new UsageError(`${dir} has no certificates yet`, '`weir secure init` makes them')
+  if (!existsSync(admin)) throw new UsageError(`no certificates found in ${dir}`, 'run `weir secure init` first')
   const { secureClient } = await import('../secure/secure-files.ts')
   const kafka = /^bootstrap\.servers=(.*)$/m.exec(readFileSync(join(dir, 'clients', 'admin.properties'), 'utf8'))?.[1]
   const file = await secureClient(
@@ -182,5 +188,8 @@ function parseHosts(text: string): readonly string[] {
   const hosts = text.split(',').map((host) => host.trim().replace(/^\[(.*)\]$/, '$1'))
   const wrong = hosts.find((host) => !HOST_NAME.test(host) && (isIP(host) === 0 || host.includes('%')))
   if (wrong === undefined) return hosts
-  throw new UsageError(`invalid host ${quoted(wrong)}`, 'expected names or IP addresses without ports, with commas')
+  throw new UsageError(
+    `invalid host ${quoted(wrong)}`,
+    'expected comma-separated host names or IP addresses, without ports'
+  )
 }

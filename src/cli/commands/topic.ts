@@ -1,4 +1,4 @@
-// `weir topic`: create, list, describe, delete, alter, add partitions, trim.
+// `weir topic`: creates, lists, describes, alters, trims and deletes topics.
 
 import type { Command } from 'commander'
 
@@ -27,11 +27,11 @@ interface TrimOptions extends DeleteOptions {
 }
 
 export function addTopic(program: Command, cli: CommandLine): void {
-  const topic = program.command('topic').description('create, show, change and delete topics')
+  const topic = program.command('topic').description('manage topics')
   topic
     .command('create')
     .argument('<names...>')
-    .description('create a topic, or several')
+    .description('create one or more topics')
     .option(
       '-p, --partitions <n>',
       'number of partitions (default: num.partitions of the cluster)',
@@ -39,63 +39,63 @@ export function addTopic(program: Command, cli: CommandLine): void {
     )
     .option(
       '-r, --replication-factor <n>',
-      'replicas of each (default: default.replication.factor of the cluster)',
+      'number of replicas per partition (default: default.replication.factor of the cluster)',
       option(integer(1, 32_767))
     )
     .option(
       '--config <k=v>',
-      'configuration, may be repeated; `weir config list --node topic` shows every key',
+      'set a topic configuration value (repeatable); see `weir config list --node topic`',
       option(collectPair)
     )
-    .option('--dry-run', 'let the cluster check it, create nothing')
-    .option('--if-not-exists', 'leave a topic as it is that exists already')
+    .option('--dry-run', 'validate the request without creating the topic')
+    .option('--if-not-exists', 'succeed without changes if the topic already exists')
     .action(cli.action(create))
-  topic.command('list').description('names and sizes').action(cli.action(list))
+  topic.command('list').description('list topics').action(cli.action(list))
   topic
     .command('describe')
     .argument('<name>')
-    .description('partitions, leaders, replicas, configuration')
+    .description('show the partitions, leaders, replicas and configuration of a topic')
     .action(cli.action(describe))
   topic
     .command('offsets')
     .argument('<name>')
-    .description('first and last offsets of each partition')
+    .description('show the first and last offset of each partition')
     .action(cli.action(offsets))
   topic
     .command('delete')
     .argument('<name>')
     .description('delete a topic and its records')
-    .option('-y, --yes', 'do not ask')
-    .option('--dry-run', 'show what would go, delete nothing')
+    .option('-y, --yes', 'skip the confirmation prompt')
+    .option('--dry-run', 'show what would be deleted without deleting it')
     .action(cli.action(remove))
   topic
     .command('alter')
     .argument('<name>')
     .description('change the configuration of a topic')
-    .option('--set <k=v>', 'set a key, may be repeated', option(collectPair))
-    .option('--unset <key>', 'back to the default, may be repeated', option(collectText))
-    .option('--dry-run', 'let the cluster check it, change nothing')
+    .option('--set <k=v>', 'set a configuration value (repeatable)', option(collectPair))
+    .option('--unset <key>', 'reset a setting to its default (repeatable)', option(collectText))
+    .option('--dry-run', 'validate the change without applying it')
     .action(
       cli.action((run, name: string, changes: SettingChanges) => alterSettings(run, { scope: 'topic', name }, changes))
     )
   topic
     .command('add-partitions')
     .argument('<name>')
-    .argument('<total>', 'partitions there shall be', option(integer(1, 1_000_000)))
-    .description('raise the number of partitions')
+    .argument('<total>', 'new total number of partitions', option(integer(1, 1_000_000)))
+    .description('increase the number of partitions of a topic')
     .action(cli.action(addPartitions))
   topic
     .command('trim')
     .argument('<name>')
     .description('delete the oldest records of a partition')
-    .requiredOption('--partition <p>', 'which partition', option(integer(0, 2 ** 31 - 1)))
+    .requiredOption('--partition <p>', 'partition to trim', option(integer(0, 2 ** 31 - 1)))
     .requiredOption(
       '--before <position>',
-      'the first record to keep: an offset, @TIME, or end',
+      'delete the records before this position: OFFSET, @TIME or end',
       option(parseEndPosition)
     )
-    .option('-y, --yes', 'do not ask')
-    .option('--dry-run', 'show what would go, delete nothing')
+    .option('-y, --yes', 'skip the confirmation prompt')
+    .option('--dry-run', 'show what would be deleted without deleting it')
     .action(cli.action(trim))
 }
 
@@ -106,7 +106,7 @@ async function create(run: CommandRun, names: readonly string[], options: Create
   const created = outcomes.flatMap((outcome) => (outcome.status === 'fulfilled' ? [outcome.value] : []))
   const refused = outcomes.find((outcome) => outcome.status === 'rejected')
   const document = { topics: created, dryRun }
-  const done = options.ifNotExists === true ? 'there is' : 'created'
+  const done = options.ifNotExists === true ? 'created or found' : 'created'
   if (refused === undefined || !run.json) {
     await run.print(names.length > 1 ? document : { ...created[0], dryRun }, () =>
       created
@@ -201,7 +201,7 @@ function textOf(topic: TopicDescription): string {
 async function offsets(run: CommandRun, name: string): Promise<void> {
   const { admin } = await run.connect()
   const { partitions: described } = await admin.describeTopic(name)
-  // Only leaders know offsets.
+  // Offsets can only be queried for partitions that have a leader.
   const led = described.filter(({ leader }) => leader !== -1).map(({ partition }) => partition)
   const [first, end] = await Promise.all([admin.offsets(name, 'start', led), admin.offsets(name, 'end', led)])
   const partitions = described.map(({ partition }) => {
@@ -226,7 +226,7 @@ async function remove(run: CommandRun, name: string, options: DeleteOptions): Pr
   const { admin } = await run.connect()
   const { partitions } = await admin.describeTopic(name)
   const dryRun = options.dryRun === true
-  const what = `topic ${name}: ${count(partitions.length, 'partition')} with all records, on every replica`
+  const what = `topic ${name}: ${count(partitions.length, 'partition')} and all records, on every replica`
   if (!dryRun) {
     if (!(await run.confirm(`this deletes ${what}`, options.yes))) return
     await admin.deleteTopic(name)
@@ -259,7 +259,7 @@ async function trim(run: CommandRun, name: string, options: TrimOptions): Promis
   }
   await run.print({ name, partition, logStartOffset: offset, records, dryRun }, () =>
     records === 0
-      ? `${name}:${partition} begins at ${offset} already\n`
+      ? `nothing to delete: ${name}:${partition} already starts at offset ${offset}\n`
       : `${dryRun ? 'would delete' : 'deleted'} ${what}\n`
   )
 }

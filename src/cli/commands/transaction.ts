@@ -1,4 +1,4 @@
-// `weir transaction`: what producers with a transactional id are doing, and an end for what they have left open.
+// `weir transaction`: lists, describes and aborts transactions.
 
 import type { Command } from 'commander'
 
@@ -14,19 +14,23 @@ interface AbortOptions {
 }
 
 export function addTransaction(program: Command, cli: CommandLine): void {
-  const transaction = program.command('transaction').description('transactions of producers, open ones above all')
-  transaction.command('list').description('all transactional ids').action(cli.action(list))
+  const transaction = program.command('transaction').description('inspect and abort transactions')
+  transaction.command('list').description('list transactional ids and their transaction state').action(cli.action(list))
   transaction
     .command('describe')
     .argument('<id>', 'transactional id')
-    .description('the producer, and the partitions in its open transaction')
+    .description('show the producer, state and partitions of a transaction')
     .action(cli.action(describe))
   transaction
     .command('abort')
-    .argument('<id>', 'transactional id; with --partition, a producer id')
-    .description('end an open transaction without its producer: what it wrote does not count')
-    .option('--partition <topic:p>', 'abort a transaction that only this partition knows', option(parseTopicPartition))
-    .option('-y, --yes', 'do not ask')
+    .argument('<id>', 'transactional id, or producer id if --partition is set')
+    .description('abort an open transaction on behalf of its producer')
+    .option(
+      '--partition <topic:p>',
+      'abort a hanging transaction, unknown to the coordinator, in this partition',
+      option(parseTopicPartition)
+    )
+    .option('-y, --yes', 'skip the confirmation prompt')
     .action(cli.action(abort))
 }
 
@@ -49,7 +53,7 @@ async function describe(run: CommandRun, id: string): Promise<void> {
         ['transactional id', found.transactionalId],
         ['state', found.state],
         ['open for', ageOf(found)],
-        ['time limit', durationText(found.timeoutMs)],
+        ['timeout', durationText(found.timeoutMs)],
         ['producer', found.producerId],
         ['epoch', found.producerEpoch]
       ]) +
@@ -78,7 +82,7 @@ async function abortHanging(
   yes: boolean | undefined
 ): Promise<void> {
   const what = `the transaction of producer ${producerId} in ${partition.topic}:${partition.partition}`
-  if (!(await run.confirm(`this drops the records of ${what}`, yes))) return
+  if (!(await run.confirm(`this discards the records of ${what}`, yes))) return
   await (await run.connect()).admin.abortHangingTransaction(partition, producerId)
   await run.print({ producerId, partitions: [partition] }, () => `aborted ${what}\n`)
 }
@@ -87,7 +91,7 @@ async function abortById(run: CommandRun, id: string, yes: boolean | undefined):
   const { admin } = await run.connect()
   const { partitions, state } = await admin.describeTransaction(id)
   const what = `the records that ${id} wrote to ${partitions.length} partition${partitions.length === 1 ? '' : 's'}`
-  if (state === 'Ongoing' && !(await run.confirm(`this drops ${what} in its open transaction`, yes))) return
+  if (state === 'Ongoing' && !(await run.confirm(`this discards ${what} in its open transaction`, yes))) return
   await admin.abortTransaction(id)
   await run.print({ transactionalId: id, partitions }, () => `aborted the transaction of ${id}\n`)
 }

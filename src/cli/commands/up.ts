@@ -1,4 +1,4 @@
-// `weir up`: a whole cluster on this machine, in the foreground.
+// `weir up`: runs a complete local cluster in the foreground.
 
 import { dirname } from 'node:path'
 
@@ -25,26 +25,26 @@ interface Options {
 export function addUp(program: Command, cli: CommandLine): void {
   program
     .command('up')
-    .description('a cluster on this machine, every node a process of its own; Ctrl-C drains and ends it')
-    .option('--controllers <n>', 'how many', option(integer(1, NODES_MAX)), 3)
-    .option('--brokers <n>', 'how many', option(integer(1, NODES_MAX)), 3)
-    .option('--data <dir>', 'keep everything there, for the next time', option(parseDirectory))
-    .option('--ephemeral', 'keep nothing (the default without --data)')
+    .description('run a local cluster with one process per node; press Ctrl-C to stop it')
+    .option('--controllers <n>', 'number of controllers', option(integer(1, NODES_MAX)), 3)
+    .option('--brokers <n>', 'number of brokers', option(integer(1, NODES_MAX)), 3)
+    .option('--data <dir>', 'store data in this directory and keep it after shutdown', option(parseDirectory))
+    .option('--ephemeral', 'delete all data on shutdown (default unless --data is set)')
     .option(
       '--port <base>',
-      'controllers listen on base+1…, brokers on base+101…, for Kafka clients on base+1992…, ' +
-        'HTTP of brokers on base+201…, of controllers on base+301…',
+      'base port; the first ports are base+1 (controller gRPC), base+101 (broker gRPC), base+1992 (Kafka), ' +
+        'base+201 (broker HTTP) and base+301 (controller HTTP)',
       option(integer(BASE_MIN, BASE_MAX)),
       7_100
     )
-    .option('--secure', 'encrypt everything, and let nobody in without a certificate')
-    .option('--restart', 'start a node again when it dies')
+    .option('--secure', 'enable TLS and require authentication on all connections')
+    .option('--restart', 'restart nodes that exit')
     .action(cli.action(up))
 }
 
 async function up(run: CommandRun, options: Options): Promise<void> {
   if (options.ephemeral === true && options.data !== undefined) {
-    throw new UsageError('--ephemeral keeps nothing, --data keeps everything', 'give one of them')
+    throw new UsageError('--ephemeral cannot be used with --data', 'remove one of these options')
   }
   const stop = new AbortController()
   const ended = new Promise<void>((resolve) => {
@@ -72,11 +72,11 @@ async function up(run: CommandRun, options: Options): Promise<void> {
     const readyMs = Math.round(run.io.nowMs())
     await run.print(documentOf(cluster, readyMs), () => textOf(cluster, readyMs, options.data !== undefined))
     await ended
-    run.note('drains and stops all nodes')
+    run.note('draining and stopping all nodes')
     await cluster.close()
   } catch (error) {
     if (!stop.signal.aborted) throw error
-    run.note('stopped before it was ready')
+    run.note('interrupted before the cluster was ready')
   } finally {
     forget()
   }
@@ -103,15 +103,15 @@ function textOf(cluster: LocalCluster, readyMs: number, kept: boolean): string {
     facts([
       ['ready in', `${readyMs} ms`],
       ['bootstrap', cluster.bootstrap.join(',')],
-      ['for Kafka clients', cluster.kafkaBootstrap.join(',')],
+      ['Kafka bootstrap', cluster.kafkaBootstrap.join(',')],
       ...(clientFile === undefined
         ? []
         : [
-            ['for this command line', `export WEIR_CLIENT=${clientFile}`] as const,
-            ['for others', `${dirname(clientFile)}/admin.*`] as const
+            ['CLI credentials', `export WEIR_CLIENT=${clientFile}`] as const,
+            ['client files', `${dirname(clientFile)}/admin.*`] as const
           ]),
-      ['data', kept ? cluster.data : `${cluster.data} (removed at the end; --data DIR keeps it)`]
+      ['data', kept ? cluster.data : `${cluster.data} (deleted on shutdown; use --data DIR to keep data)`]
     ]) +
-    'Ctrl-C drains and stops all nodes\n'
+    'Press Ctrl-C to drain and stop all nodes\n'
   )
 }

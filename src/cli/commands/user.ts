@@ -1,4 +1,4 @@
-// `weir user`: who logs in with a password.
+// `weir user`: manages users who authenticate with a password.
 
 import { randomBytes } from 'node:crypto'
 
@@ -18,19 +18,23 @@ interface SetOptions {
 }
 
 export function addUser(program: Command, cli: CommandLine): void {
-  const user = program.command('user').description('users who log in with a password')
-  user.command('list').description('all users').action(cli.action(list))
+  const user = program.command('user').description('manage users and passwords')
+  user.command('list').description('list users').action(cli.action(list))
   user
     .command('set')
-    .argument('<name>', 'of the user')
-    .description('let a user log in, or change the password; makes a password and prints it')
-    .option('--password-file <file>', 'take the password in this file, without its line end')
-    .option('--files <dir>', 'also write ready files for the clients of this user', option(parseDirectory))
+    .argument('<name>', 'user name')
+    .description('create a user or change their password; generates and prints a password by default')
+    .option('--password-file <file>', 'read the password from this file, ignoring a trailing newline')
+    .option(
+      '--files <dir>',
+      'also write client configuration files for the user to this directory',
+      option(parseDirectory)
+    )
     .action(cli.action(set))
   user
     .command('remove')
-    .argument('<name>', 'of the user')
-    .description('end all that the user has open, for good')
+    .argument('<name>', 'user name')
+    .description('delete a user and close their connections')
     .action(cli.action(remove))
 }
 
@@ -38,7 +42,7 @@ async function list(run: CommandRun): Promise<void> {
   const users = await (await run.connect()).admin.listUsers()
   await run.print({ users }, () =>
     table(
-      ['user', 'password'],
+      ['user', 'mechanisms'],
       users.map(({ mechanisms, name }) => [name, mechanisms.join(', ')])
     )
   )
@@ -51,7 +55,7 @@ async function set(run: CommandRun, name: string, options: SetOptions): Promise<
   const { bootstrap, tls } = run.access
   if (files !== undefined) {
     if (tls === undefined) {
-      throw new UsageError('--files needs a connection with TLS', 'give --client a file that `weir secure` has written')
+      throw new UsageError('--files requires a TLS connection', 'use --client with a file created by `weir secure`')
     }
     for (const [what, text] of [
       ['the name', name],
@@ -82,5 +86,5 @@ async function set(run: CommandRun, name: string, options: SetOptions): Promise<
 
 async function remove(run: CommandRun, name: string): Promise<void> {
   await (await run.connect()).admin.removeUser(name)
-  await run.print({ user: name }, () => `user ${name} is removed\n`)
+  await run.print({ user: name }, () => `deleted user ${name}\n`)
 }

@@ -1,5 +1,5 @@
-// The process of a group member in a drill. Reads a topic, commits after every read, and reports both on its standard
-// output. It leaves the group when its standard input ends.
+// The entry point of a consumer group member in a drill. The process consumes a topic, commits after every poll, and
+// reports reads and commits on stdout. It leaves the group when stdin is closed.
 
 import { WeirError } from '../../base/error-code.ts'
 import { connect } from '../../client/index.ts'
@@ -30,7 +30,7 @@ while (!stop.signal.aborted) {
   const read: { kind: 'read'; partition: number; offset: number; end: number }[] = []
   for (const { offset, partition } of await consumer.poll(100)) {
     const last = read.at(-1)
-    // One report for records that follow each other.
+    // Merge consecutive records into one report.
     if (last?.partition === partition && last.end === offset) last.end++
     else read.push({ kind: 'read', partition, offset, end: offset + 1 })
     ends.set(partition, offset + 1)
@@ -40,7 +40,7 @@ while (!stop.signal.aborted) {
   try {
     await consumer.commit()
   } catch (error) {
-    // Another member has got a partition, and reads these records again.
+    // The commit fails if a partition was reassigned. Its new owner reads these records again.
     if (!(error instanceof WeirError)) throw error
     continue
   }

@@ -1,4 +1,4 @@
-// Starts the processes of group members for a drill.
+// Starts a consumer group member for a drill as a child process.
 
 import { spawn } from 'node:child_process'
 import { createInterface } from 'node:readline'
@@ -7,7 +7,7 @@ import { fileURLToPath } from 'node:url'
 import type { DrillMember, MemberReport } from '../../drill/group-readers.ts'
 
 const ENTRY = fileURLToPath(new URL('./main.js', import.meta.url))
-/** How long a member may take to leave, ms. Then it is killed. */
+/** A member that has not left the group after this time is killed. */
 const LEAVE_MS_MAX = 10_000
 
 export function startDrillMember(
@@ -17,7 +17,7 @@ export function startDrillMember(
   report: (what: MemberReport) => void
 ): DrillMember {
   const child = spawn(process.execPath, [ENTRY, bootstrap.join(','), topic, group], {
-    // Ctrl-C on the terminal reaches only the parent, whose end closes standard input.
+    // Detached, so that Ctrl-C reaches only the parent. The child stops when the parent exits and closes its stdin.
     stdio: ['pipe', 'pipe', 'inherit'],
     detached: true
   })
@@ -32,10 +32,10 @@ export function startDrillMember(
     child.once('error', end)
   })
   child.stdin.on('error', () => {
-    /* a pipe to a dead process */
+    /* Ignore EPIPE from a process that has already exited. */
   })
   createInterface({ input: child.stdout }).on('line', (line) => {
-    // The last line of a killed process may be cut.
+    // The last line from a killed process may be truncated.
     if (line.endsWith('}')) report(JSON.parse(line) as MemberReport)
   })
   return {

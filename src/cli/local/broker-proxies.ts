@@ -1,7 +1,8 @@
-// A TCP proxy in front of each broker of a local cluster, with which a drill cuts brokers off from each other without
-// root. Brokers advertise their proxies. The process that opened a connection tells whether it is one between brokers.
+// TCP proxies in front of the brokers of a local cluster, which let a drill simulate network partitions without root
+// privileges. Each broker advertises its proxy's address. A proxy distinguishes inter-broker connections from client
+// connections by looking up the process that opened them.
 //
-// A cut holds bytes back and closes nothing, as TCP does while packets are dropped.
+// During a simulated partition, the proxy stops forwarding but keeps connections open, as TCP does under packet loss.
 
 import { connect, createServer, type Server, type Socket } from 'node:net'
 
@@ -16,7 +17,7 @@ import { UsageError } from '../parse.ts'
 
 type Broker = Pick<LocalNode, 'id' | 'pid' | 'grpc'>
 
-/** One direction of a connection. The ids are those of brokers; undefined for a client. */
+/** One direction of a proxied connection. `from` and `to` are broker ids, or undefined for a client. */
 interface Flow {
   readonly source: Socket
   readonly target: Socket
@@ -26,7 +27,7 @@ interface Flow {
 }
 
 export class BrokerProxies implements BrokerNetwork {
-  /** host:port of the proxy of each broker, in the order of the brokers. */
+  /** The `host:port` of each broker's proxy, in broker order. */
   readonly addresses: string[] = []
   readonly #servers: Server[] = []
   readonly #sockets = new Set<Socket>()
@@ -34,10 +35,10 @@ export class BrokerProxies implements BrokerNetwork {
   readonly #brokers = deferred<readonly Broker[]>()
   #cut: { readonly brokerId: number; readonly direction: CutDirection } | undefined
 
-  /** Connections wait until `forwardTo` is called. Throws UsageError on systems other than Linux. */
+  /** Starts the proxies. Accepted connections wait until `forwardTo` is called. Throws UsageError except on Linux. */
   static async listen(brokers: number): Promise<BrokerProxies> {
     if (!canSeeConnections()) {
-      throw new UsageError('this drill needs /proc/net/tcp to tell brokers from clients', 'run it on Linux')
+      throw new UsageError('this drill requires /proc/net/tcp to distinguish brokers from clients', 'run it on Linux')
     }
     const proxies = new BrokerProxies()
     for (const [index, { grpc }] of (await freePorts({ controllers: 0, brokers })).brokers.entries()) {
@@ -74,7 +75,7 @@ export class BrokerProxies implements BrokerNetwork {
 
   #track(socket: Socket): void {
     this.#sockets.add(socket)
-    // 'close' follows every error.
+    // Errors need no handling because a 'close' event always follows.
     socket.on('error', noop).once('close', () => {
       this.#sockets.delete(socket)
     })

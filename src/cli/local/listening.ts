@@ -1,18 +1,21 @@
-// Finds out at once whether anything listens at an address, and which process has a port of this machine.
+// Checks quickly whether anything listens on an address, and finds the local process that owns a port.
 
 import { existsSync, readdirSync, readFileSync, readlinkSync } from 'node:fs'
 import { connect } from 'node:net'
 
 import { errnoOf } from '../../os/disk-error.ts'
 
-/** An address that has not answered by then may still do so, ms. */
+/** The probe timeout. An address that has not responded by then is assumed to be slow rather than unreachable. */
 const ANSWER_MS = 1_000
 const HOPELESS: ReadonlySet<string | undefined> = new Set(['ECONNREFUSED', 'ENOTFOUND'])
-/** State of a listening socket in /proc/net/tcp. */
+/** The state code of a listening socket in /proc/net/tcp. */
 const LISTENS = '0A'
 const COMMAND_SHOWN = 100
 
-/** Why nobody can be reached at any of `addresses`; undefined when somebody can, or may yet. */
+/**
+ * Resolves with an error message if every address refuses the connection or has an unknown host name. Resolves with
+ * undefined if any address may be reachable.
+ */
 export async function whyUnreachable(addresses: readonly string[]): Promise<string | undefined> {
   try {
     await Promise.any(addresses.map(reach))
@@ -23,13 +26,13 @@ export async function whyUnreachable(addresses: readonly string[]): Promise<stri
     const silent = failing('ECONNREFUSED')
     const unknown = failing('ENOTFOUND')
     return [
-      ...(silent === '' ? [] : [`nothing listens at ${silent}`]),
-      ...(unknown === '' ? [] : [`there is no host of the name in ${unknown}`])
+      ...(silent === '' ? [] : [`connection refused by ${silent}`]),
+      ...(unknown === '' ? [] : [`host not found for ${unknown}`])
     ].join(', and ')
   }
 }
 
-/** Rejects when nobody will answer there. */
+/** Probes `address`. Rejects only if the connection is refused or the host name is unknown. */
 function reach(address: string): Promise<void> {
   const colon = address.lastIndexOf(':')
   const host = address.slice(0, colon).replaceAll(/[[\]]/g, '')
@@ -49,8 +52,8 @@ function reach(address: string): Promise<void> {
 }
 
 /**
- * The process that listens on a port, as `process 12 (its command)`. Undefined when the system does not say: only Linux
- * does, and only of one's own processes.
+ * Describes the process that listens on `port`, as `process 12 (command line)`. Returns undefined if the process is
+ * unknown: the lookup works only on Linux, and only for processes of the current user.
  */
 export function listenerOn(port: number): string | undefined {
   const socket = findSocket(({ local, state }) => hasPort(local, port) && state === LISTENS)
@@ -67,7 +70,7 @@ export function canSeeConnections(): boolean {
   return existsSync('/proc/net/tcp')
 }
 
-/** Which of the processes `pids` has the connection from `localPort` to `remotePort`. */
+/** Returns the pid in `pids` that owns the connection from `localPort` to `remotePort`, if any. */
 export function processConnectedFrom(
   localPort: number,
   remotePort: number,
@@ -77,12 +80,12 @@ export function processConnectedFrom(
   return socket === undefined ? undefined : pids.find((pid) => hasOpen(String(pid), socket))
 }
 
-/** `address` is as in /proc/net/tcp. */
+/** True if `address`, in the hexadecimal format of /proc/net/tcp, has the given port. */
 function hasPort(address: string, port: number): boolean {
   return address.endsWith(`:${port.toString(16).toUpperCase().padStart(4, '0')}`)
 }
 
-/** Link to the first socket that matches, as in /proc/PID/fd. */
+/** Returns the first matching socket as `socket:[inode]`, the form used by the links in /proc/PID/fd. */
 function findSocket(matches: (socket: Record<'local' | 'remote' | 'state', string>) => boolean): string | undefined {
   const lines = ['/proc/net/tcp', '/proc/net/tcp6'].flatMap(
     (file) => tried(() => readFileSync(file, 'utf8'))?.split('\n') ?? []
@@ -100,7 +103,7 @@ function hasOpen(pid: string, socket: string): boolean {
   return files.some((file) => tried(() => readlinkSync(`${directory}/${file}`)) === socket)
 }
 
-/** Undefined when the system has no such file, or shows it to its owner only. */
+/** Returns the result of `read`, or undefined on a system error such as a missing or unreadable file. */
 function tried<T>(read: () => T): T | undefined {
   try {
     return read()

@@ -1,4 +1,4 @@
-// A cluster on this machine with one process per node, for `weir up`, drills, the demo and benchmarks.
+// Runs a local cluster with one process per node. Used by `weir up`, drills, the demo and benchmarks.
 
 import { randomBytes } from 'node:crypto'
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs'
@@ -22,14 +22,14 @@ const HOST = '127.0.0.1'
 const BASE_PORT = 7100
 const CLUSTER_FILE = 'cluster.json'
 const SECURE_DIRECTORY = 'secure'
-/** Users may log in with passwords. */
+/** The settings that enable password authentication in a secure cluster. */
 const LOGIN = { 'tls.client.auth': 'none', 'sasl.enabled.mechanisms': 'SCRAM-SHA-256,SCRAM-SHA-512,PLAIN' }
-/** They are renewed with each start. */
+/** The validity period of certificates, which are reissued on every start. */
 const CERTIFICATE_DAYS = 365
 const STOP_TIMEOUT_MS = 15_000
-/** Short, because the last leaderships cannot move anywhere when all brokers stop together. */
+/** The drain timeout is short because leadership has nowhere to move when all brokers stop at the same time. */
 const DRAIN_TIMEOUT_MS = '1000'
-/** These must differ between nodes, so they are removed from the environment. */
+/** Node-specific environment variables. The nodes must not inherit these from the parent process. */
 const OWN_VARIABLES = [
   'WEIR_NODE_ID',
   'WEIR_CLUSTER_ID',
@@ -47,39 +47,39 @@ const REVIVE_MS_MAX = 10_000
 export interface LocalClusterOptions {
   readonly controllers: number
   readonly brokers: number
-  /** Directory for all data. Default: a temporary one, which is removed when the cluster is closed. */
+  /** The data directory. Default: a temporary directory that is removed when the cluster is closed. */
   readonly data?: string
-  /** Where that temporary directory is made; default: where the system has them. */
+  /** The parent of the temporary data directory. Default: the system's temporary directory. */
   readonly temporaryRoot?: string
-  /** Base of all ports (default 7100), or 'free' for any free ones. */
+  /** The base port (default: 7100), or 'free' to use any free ports. */
   readonly port?: number | 'free'
-  /** Starts again what died without being asked to. */
+  /** If true, nodes that exit unexpectedly are restarted. */
   readonly restart?: boolean
   /**
-   * All connections have TLS, and everybody needs a certificate or a password. A cluster in `data` that is secure
-   * remains so.
+   * If true, all connections use TLS, and clients must authenticate with a certificate or a password. A cluster that
+   * was created as secure in `data` stays secure.
    */
   readonly secure?: boolean
-  /** More configuration for each broker or controller, as in a configuration file. */
+  /** Additional settings for every broker or controller, in configuration file form. */
   readonly brokerConfig?: Readonly<Record<string, string>>
   readonly controllerConfig?: Readonly<Record<string, string>>
-  /** The gRPC address that each broker advertises, in the order of the brokers. Default: the one it listens on. */
+  /** The gRPC address that each broker advertises, in broker order. Default: the listen address. */
   readonly advertised?: readonly string[]
-  /** Gives up starting: `start` rejects. */
+  /** Aborts the startup, which makes `start` reject. */
   readonly signal?: AbortSignal
   readonly logLevel?: 'debug' | 'info' | 'warn' | 'error' | 'silent'
-  /** Called with messages for people, for example when a node died or was started again. */
+  /** Called with status messages for the user, for example when a node exits or is restarted. */
   readonly onNote?: (text: string) => void
 }
 
 export class LocalCluster {
   /** Time from the call of `start` until the last node was ready. */
   readonly readyMs: number
-  /** Absolute. */
+  /** The absolute path of the data directory. */
   readonly data: string
   readonly controllers: readonly LocalNode[]
   readonly brokers: readonly LocalNode[]
-  /** What a client needs of a secure cluster: see `readClientFile`. */
+  /** The path of the admin client file (see `readClientFile`), or undefined if the cluster is not secure. */
   readonly clientFile: string | undefined
   readonly #nodes: Nodes
   #closing: Promise<void> | undefined
@@ -94,8 +94,9 @@ export class LocalCluster {
   }
 
   /**
-   * Resolves when every broker is active. Rejects with UsageError when a port is taken, or `data` in use or of another
-   * cluster, and with WeirError when a node fails or makes no progress for 30 s; nothing runs then.
+   * Starts the cluster and resolves when every broker is active. Rejects with UsageError if a port or `data` is in use,
+   * or if `data` belongs to a cluster with a different number of controllers. Rejects with WeirError if a node fails or
+   * makes no progress for 30 s. No process is left running after a rejection.
    */
   static async start(options: LocalClusterOptions): Promise<LocalCluster> {
     const startedMs = performance.now()
@@ -110,16 +111,16 @@ export class LocalCluster {
     }
   }
 
-  /** Addresses of the brokers. */
+  /** The gRPC addresses of the brokers. */
   get bootstrap(): string[] {
     return this.brokers.map(({ grpc }) => grpc)
   }
-  /** The same for Kafka clients. */
+  /** The Kafka listener addresses of the brokers. */
   get kafkaBootstrap(): string[] {
     return this.brokers.map(({ kafka }) => kafka)
   }
 
-  /** Stops all nodes cleanly, brokers first, and removes a temporary directory. */
+  /** Stops all nodes gracefully, brokers first, and removes the data directory if it is temporary. */
   close(): Promise<void> {
     this.#closing ??= this.#nodes.close()
     return this.#closing
@@ -142,10 +143,10 @@ class Nodes {
     this.killAll()
     if (this.#temporary) removeEphemeral(this.data)
   }
-  /** Writes the configuration of each node. */
+  /** For each node, a function that writes its configuration file. */
   readonly #configure = new Map<LocalNode, () => void>()
   readonly #clusterId: string
-  /** Settings of secure nodes, by name as in `broker-1`. */
+  /** The TLS settings of each node, keyed by node name, such as `broker-1`. Empty unless the cluster is secure. */
   #secured: ReadonlyMap<string, Readonly<Record<string, string>>> = new Map()
   clientFile: string | undefined
   readonly #revivals = new Map<LocalNode, { waitMs: number; startedMs: number }>()
@@ -189,7 +190,7 @@ class Nodes {
     this.controllers = ports.controllers.map((one, index) => node('controller', one, index))
     this.brokers = ports.brokers.map((one, index) => node('broker', one, index))
     process.once('exit', this.#onExit)
-    // `start` reports the rejection; later ones are ignored.
+    // `start` reports a failure during startup. Prevent an unhandled rejection at any other time.
     this.#failed.promise.catch(noop)
   }
 
@@ -200,7 +201,7 @@ class Nodes {
     return env
   }
 
-  /** Makes new certificates for all nodes and the client, if this cluster is secure. */
+  /** Issues new certificates for all nodes and the admin client if the cluster is secure. */
   async secure(): Promise<void> {
     const dir = join(this.data, SECURE_DIRECTORY)
     if (this.#options.secure !== true && !existsSync(dir)) return
@@ -233,20 +234,20 @@ class Nodes {
     this.#state = 'running'
   }
 
-  /** Asks one node after the other, because polling six starting processes at once slows them down. */
+  /** Waits for the nodes one at a time, because polling all of them at once slows down their startup. */
   async #ready(): Promise<void> {
     for (const node of this.#all) await node.ready(this.#options.onNote)
   }
 
   #died(node: LocalNode, code: number | NodeJS.Signals): void {
-    // After SIGTERM a node hands on what it leads, and ends with 0.
+    // Exit code 0 means that the node received SIGTERM and shut down gracefully.
     const how = code === 0 ? 'was stopped' : `died (${typeof code === 'number' ? `exit code ${code}` : code})`
     if (this.#state === 'starting') {
       this.#failed.reject(weirError('BROKER_NOT_AVAILABLE', `${node.name} ${how} before it was ready`, node.tail()))
     }
     if (this.#state !== 'running') return
     const revive = this.#options.restart === true
-    this.#options.onNote?.(`${node.name} ${how}; ${revive ? 'it is started again' : `log: ${node.logFile}`}`)
+    this.#options.onNote?.(`${node.name} ${how}; ${revive ? 'restarting' : `see ${node.logFile}`}`)
     if (revive) this.#revive(node)
   }
 
@@ -259,7 +260,7 @@ class Nodes {
       this.#revivals.set(node, { waitMs, startedMs: performance.now() })
       this.#startAgain(node).then(
         () => {
-          this.#options.onNote?.(`${node.name} is ready again, process ${node.pid}`)
+          this.#options.onNote?.(`${node.name} restarted, process ${node.pid}`)
         },
         (error: unknown) => {
           this.#options.onNote?.(error instanceof Error ? error.message : String(error))
@@ -268,7 +269,7 @@ class Nodes {
     }, waitMs).unref()
   }
 
-  /** A node also ends when somebody deletes its directory, and its configuration with it. */
+  /** Restarts a node. Rewrites its configuration file if the node exited because its directory was deleted. */
   async #startAgain(node: LocalNode): Promise<void> {
     if (!existsSync(node.configFile)) this.#configure.get(node)!()
     await node.start()
@@ -313,11 +314,11 @@ async function prepared(options: LocalClusterOptions): Promise<Nodes> {
   }
 }
 
-/** Never resolves. */
+/** Returns a promise that rejects when `signal` is aborted and never resolves. */
 function aborted(signal: AbortSignal | undefined): Promise<never> {
   return new Promise((_, reject) => {
     const give = () => {
-      reject(weirError('REQUEST_TIMED_OUT', 'the start was interrupted', 'start it again'))
+      reject(weirError('REQUEST_TIMED_OUT', 'cluster startup was interrupted', 'start the cluster again'))
     }
     if (signal?.aborted === true) give()
     else signal?.addEventListener('abort', give, { once: true })
@@ -337,7 +338,8 @@ async function stop(node: LocalNode): Promise<void> {
 }
 
 /**
- * The id of the cluster in `data`, created when it is new. Throws UsageError when the number of controllers differs.
+ * Returns the id of the cluster in `data`, and generates and stores an id if the directory is new. Throws UsageError if
+ * the existing cluster has a different number of controllers.
  */
 function claim(data: string, { controllers, brokers, onNote }: LocalClusterOptions): string {
   const path = join(data, CLUSTER_FILE)
@@ -354,9 +356,8 @@ function claim(data: string, { controllers, brokers, onNote }: LocalClusterOptio
   const found = parsedCluster(path)
   if (found.controllers !== controllers) {
     throw new UsageError(
-      `${data} holds a cluster of ${found.controllers} controllers, not ${controllers}`,
-      `the set of controllers is fixed for the life of a cluster: give --controllers ${found.controllers}, or another ` +
-        '--data'
+      `${data} contains a cluster with ${found.controllers} controllers, not ${controllers}`,
+      `the number of controllers cannot be changed; use --controllers ${found.controllers} or a different --data directory`
     )
   }
   return found.clusterId
@@ -380,8 +381,8 @@ function parsedCluster(path: string): { readonly clusterId: string; readonly con
   }
   throw weirError(
     'KAFKA_STORAGE_ERROR',
-    `${path} does not say which cluster this is`,
-    'restore it, or give another --data'
+    `cannot read the cluster id from ${path}`,
+    'restore the file, or use a different --data directory'
   )
 }
 

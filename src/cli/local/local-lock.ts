@@ -1,4 +1,4 @@
-// Locks the directory of a local cluster. It may be used by one process, and only when no node in it still runs.
+// Locks the data directory of a local cluster, and checks that no node from a previous run is still using it.
 
 import { mkdirSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
@@ -9,15 +9,15 @@ import { UsageError } from '../parse.ts'
 
 const LOCK_FILE = 'lock'
 const NODE_DIR = /^(controller|broker)-\d+$/
-/** Names of the lock files of controllers and brokers. */
+/** The names of the lock files of controllers and brokers. */
 const NODE_LOCK_FILES: ReadonlySet<string> = new Set(['lock', '.lock'])
-/** Nodes whose parent was killed end shortly afterwards, so wait for them. */
+/** How long to wait for a node's lock. Nodes exit shortly after their parent process is killed. */
 const NODE_END_WAIT_MS = 5_000
 const RETRY_MS = 50
 
 /**
- * Creates `data` when it is missing, and writes nothing else until the lock is held. Rejects with UsageError when the
- * directory is in use.
+ * Locks `data`, creating the directory if necessary. Nothing else is written before the lock is held. Rejects with
+ * UsageError if the directory is in use.
  */
 export async function lockData(data: string): Promise<DiskLock> {
   mkdirSync(data, { recursive: true })
@@ -44,7 +44,7 @@ async function take(data: string, path: string, waitMs: number): Promise<DiskLoc
       if (performance.now() >= untilMs) {
         throw new UsageError(
           `${data} is in use: ${error.message}`,
-          'stop what runs there (another `weir up`?), or give another --data'
+          'stop the process that uses it (another `weir up`?), or use a different --data directory'
         )
       }
     }

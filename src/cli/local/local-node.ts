@@ -1,4 +1,4 @@
-// One node of a local cluster: a child process that can be started, killed and started again.
+// A node of a local cluster, which runs as a child process that can be started, killed and restarted.
 
 import { spawn, type ChildProcess } from 'node:child_process'
 import { closeSync, fstatSync, openSync, readFileSync } from 'node:fs'
@@ -21,17 +21,17 @@ const TAIL_LINES = 8
 export interface NodePlace {
   readonly kind: 'controller' | 'broker'
   readonly id: number
-  /** Addresses, host:port. */
+  /** The listener addresses, as `host:port`. */
   readonly grpc: string
   readonly http: string
-  /** Empty = none. */
+  /** The Kafka listener address, or an empty string for a controller. */
   readonly kafka: string
-  /** Directory of the node's data, config.json and log. */
+  /** The directory that contains the node's data, config.json and log file. */
   readonly dir: string
   readonly env: Readonly<Record<string, string | undefined>>
-  /** File with the authority of its certificate, when it has one. */
+  /** Returns the path of the CA certificate, or undefined if the node does not use TLS. */
   readonly ca: () => string | undefined
-  /** Called when the process ended unexpectedly, with its exit code or signal; not after `expectEnd`. */
+  /** Called with the exit code or signal when the process exits, unless `expectExit` was called first. */
   readonly onDeath: (node: LocalNode, code: number | NodeJS.Signals) => void
 }
 
@@ -48,7 +48,7 @@ export class LocalNode {
   #child: ChildProcess | undefined
   #exited: Deferred<number | NodeJS.Signals> | undefined
   #endExpected = false
-  /** Size of the log file when the latest process began. */
+  /** The size of the log file when the most recent process was started. */
   #logStart = 0
 
   constructor(place: NodePlace) {
@@ -69,33 +69,33 @@ export class LocalNode {
   get alive(): boolean {
     return this.#child !== undefined
   }
-  /** Process id of the latest process, even when it has ended; -1 before the first start. */
+  /** The pid of the most recent process, even if it has exited, or -1 before the first start. */
   #pid = -1
   get pid(): number {
     return this.#pid
   }
 
-  /** Resolves with the exit code or signal of the running process or, when none runs, of the last one. */
+  /** Resolves with the exit code or signal of the most recently started process. */
   get exited(): Promise<number | NodeJS.Signals> {
     return this.#exited?.promise ?? Promise.reject(new Error(`${this.name} was never started`))
   }
 
-  /** Starts the process unless it runs. Wait for `ready` before using the node. */
+  /** Starts the process if it is not running. Wait for `ready` before using the node. */
   start(): Promise<void> {
     if (this.#child !== undefined) return Promise.resolve()
     const log = openSync(this.logFile, 'a')
     this.#logStart = fstatSync(log).size
-    // Detached, so that Ctrl-C on the terminal reaches only the parent, which stops the nodes in order. Stdin is a pipe
-    // without data: it ends when the parent does, and the node ends with it.
+    // The child is detached so that Ctrl-C reaches only the parent, which stops the nodes in order. Its stdin is an
+    // empty pipe that closes when the parent exits, which makes the node exit too.
     const child = spawn(process.execPath, [...NODE_FLAGS, entryOf(this.kind), '--config', this.configFile], {
       stdio: ['pipe', log, log],
       detached: true,
       env: { ...this.#place.env, [PARENT_PIPE_VARIABLE]: '1', [LOG_FILE_VARIABLE]: this.logFile }
     })
     closeSync(log)
-    // The 'exit' event below reports the end.
+    // The 'exit' handler below reports that the process has exited.
     child.stdin?.on('error', () => {
-      /* a pipe to a dead process */
+      /* Ignore EPIPE from a process that has already exited. */
     })
     const exited = deferred<number | NodeJS.Signals>()
     this.#child = child
@@ -107,7 +107,7 @@ export class LocalNode {
       child.once('error', (error) => {
         this.#child = undefined
         exited.resolve(-1)
-        reject(weirError('UNKNOWN_SERVER_ERROR', `${this.name} cannot be started: ${error.message}`))
+        reject(weirError('UNKNOWN_SERVER_ERROR', `failed to start ${this.name}: ${error.message}`))
       })
       child.once('exit', (code, signal) => {
         this.#child = undefined
@@ -118,19 +118,19 @@ export class LocalNode {
     })
   }
 
-  /** Does nothing without a process. SIGKILL ends a stopped process at once, SIGTERM only after SIGCONT. */
+  /** Sends a signal if the process is running. A suspended process handles SIGTERM only after SIGCONT. */
   kill(signal: 'SIGKILL' | 'SIGTERM' | 'SIGSTOP' | 'SIGCONT'): void {
     this.#child?.kill(signal)
   }
 
-  /** Suppresses `onDeath` for the current process. */
+  /** Marks the next exit as expected, so that `onUnexpectedExit` is not called. */
   expectEnd(): void {
     this.#endExpected = true
   }
 
   /**
-   * Resolves when a broker is active, or a controller knows the leader. Rejects when the process ends before that, or
-   * makes no progress for 30 s. `onProgress` gets lines for people.
+   * Resolves when the node is ready, which means that a broker is active or a controller knows the leader. Rejects if
+   * the process exits first or makes no progress for 30 s. `onProgress` receives status messages for the user.
    */
   async ready(onProgress: (text: string) => void = noop): Promise<void> {
     const progress = new StartProgress(signsOf(this.#pid, this.logFile, this.#logStart), performance.now(), (text) => {
@@ -140,14 +140,14 @@ export class LocalNode {
       if (!this.alive) {
         throw weirError(
           'BROKER_NOT_AVAILABLE',
-          `${this.name} ended (${String(await this.exited)}) before it was ready`,
+          `${this.name} exited (${String(await this.exited)}) before it was ready`,
           this.tail()
         )
       }
       if (progress.isStalled(performance.now())) {
         throw weirError(
           'REQUEST_TIMED_OUT',
-          `${this.name} is not ready, and has made no progress for ${STALL_MS} ms`,
+          `${this.name} is not ready and has made no progress for ${STALL_MS} ms`,
           this.tail()
         )
       }
@@ -157,14 +157,14 @@ export class LocalNode {
     }
   }
 
-  /** The last lines of its log, for people. */
+  /** Returns the last lines of the node's log file, for use in an error message. */
   tail(): string {
     const lines = readFileSync(this.logFile, 'utf8').trimEnd().split('\n').slice(-TAIL_LINES)
-    return [`the end of ${this.logFile}:`, ...lines.map((line) => `  ${line}`)].join('\n')
+    return [`last lines of ${this.logFile}:`, ...lines.map((line) => `  ${line}`)].join('\n')
   }
 }
 
-/** The compiled entry point beside this very file. */
+/** Returns the path of the compiled entry point for a node, resolved relative to this module. */
 function entryOf(kind: 'controller' | 'broker'): string {
   return fileURLToPath(new URL(`../../../${kind}/main.js`, import.meta.url))
 }
@@ -183,7 +183,7 @@ function isHealthy(http: string, ca: string | undefined): Promise<boolean> {
     request.once('timeout', () => {
       request.destroy()
     })
-    // Connection refused or broken: it does not serve yet.
+    // A refused or reset connection means that the node is not serving yet.
     request.once('error', () => {
       resolve(false)
     })

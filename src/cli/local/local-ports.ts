@@ -1,4 +1,4 @@
-// Chooses ports for the nodes of a local cluster: fixed offsets from a base, or any free ones.
+// Chooses the ports of a local cluster, either at fixed offsets from a base port or from the free ports.
 
 import { isPortFree, PortReservations } from '../../os/port-reservations.ts'
 import { listenerOn } from './listening.ts'
@@ -17,7 +17,8 @@ export interface BrokerPorts extends NodePorts {
 }
 
 /**
- * Offsets from the base for node 1. With base 7100 the ports are 7101, 7201, 7301, 7401 and 9092, the default of Kafka.
+ * Port offsets from the base for node 1. With base 7100, the ports are 7101, 7201, 7301, 7401 and 9092 (Kafka's
+ * default).
  */
 const CONTROLLER_GRPC = 1
 const BROKER_GRPC = 101
@@ -28,7 +29,7 @@ export const NODES_MAX = 99
 export const BASE_MAX = 65_535 - BROKER_KAFKA - NODES_MAX
 
 const TAKEN_SHOWN = 3
-/** From the base in use to the one that is advised. */
+/** The distance between the current base port and the alternative suggested when a port is in use. */
 const SHIFT = 10_000
 
 interface Counts {
@@ -36,7 +37,7 @@ interface Counts {
   readonly brokers: number
 }
 
-/** Throws UsageError when one of the ports is in use. */
+/** Returns the ports at fixed offsets from `base`. Rejects with UsageError if any of them is in use. */
 export async function fixedPorts(base: number, counts: Counts): Promise<PortPlan> {
   const of = (count: number, grpc: number, http: number) =>
     Array.from({ length: count }, (_, index) => ({ grpc: base + grpc + index, http: base + http + index }))
@@ -65,8 +66,8 @@ export async function fixedPorts(base: number, counts: Counts): Promise<PortPlan
   const owner = listenerOn(taken[0]!.port)
   const other = base + SHIFT <= BASE_MAX ? base + SHIFT : base - SHIFT
   throw new UsageError(
-    `${shown}${more} in use${owner === undefined ? '' : `, the first by ${owner}`}`,
-    `stop what listens there (another \`weir up\`?), or move all ports: --port ${other}`
+    `${shown}${more} already in use${owner === undefined ? '' : `; port ${taken[0]!.port} belongs to ${owner}`}`,
+    `stop the process that is listening (another \`weir up\`?), or use different ports with --port ${other}`
   )
 }
 
@@ -77,7 +78,7 @@ function namesOf(node: string, { grpc, http }: NodePorts): readonly { readonly p
   ]
 }
 
-/** By default the ports stay reserved until the process ends. */
+/** Reserves free ports for all nodes. By default, the ports stay reserved until the process exits. */
 export async function freePorts(counts: Counts, reservations = new PortReservations()): Promise<PortPlan> {
   const next = () => reservations.reserve()
   const of = async (count: number): Promise<NodePorts[]> => {

@@ -1,20 +1,23 @@
-// Tells whether a node that starts gets on: by its log lines about partition logs, and by how much it reads.
+// Detects whether a starting node is making progress, from its "opening partition logs" log lines and from the number
+// of bytes that it has read.
 
 import { readFileSync } from 'node:fs'
 
 import { errnoOf } from '../../os/disk-error.ts'
 
-/** A node that has not got on for so long is given up, ms. */
+/** Startup fails if a node makes no progress for this long. */
 export const STALL_MS = 30_000
 const LOOK_EVERY_MS = 1_000
 const MIB = 1024 * 1024
-/** More than a node reads by loading its code, or from heartbeats and probes within STALL_MS. */
+/**
+ * The amount of reading that counts as progress. It exceeds what loading code, heartbeats and probes read in STALL_MS.
+ */
 const READ_STEP_BYTES = 32 * MIB
 
 export interface StartSigns {
-  /** What this process has written to its log file. */
+  /** Returns everything that the current process has written to its log file. */
   log(): string
-  /** All bytes that the process has read; 0 when the system does not say. */
+  /** Returns the total number of bytes that the process has read, or 0 if the system does not report it. */
   readBytes(): number
 }
 
@@ -33,7 +36,7 @@ export class StartProgress {
     this.#movedMs = nowMs
   }
 
-  /** May be called often. Shows what is new, once a second at most. */
+  /** True if the node has made no progress for STALL_MS. Checks and reports progress at most once per second. */
   isStalled(nowMs: number): boolean {
     if (nowMs - this.#lookedMs < LOOK_EVERY_MS) return false
     this.#lookedMs = nowMs
@@ -59,12 +62,12 @@ export class StartProgress {
       this.#opened = opened
       return `has opened ${opened} of ${/"total":(\d+)/.exec(line)?.[1] ?? 'its'} partition logs`
     }
-    // The recovery of one large log may take long.
+    // Recovering a single large log can take a long time, so reading also counts as progress.
     return readsOn ? `has read ${Math.round(readBytes / MIB)} MiB` : undefined
   }
 }
 
-/** `logStart` is the size of `logFile` when the process began. */
+/** Returns the progress signals of a process. `logStart` is the size of `logFile` when the process started. */
 export function signsOf(pid: number, logFile: string, logStart: number): StartSigns {
   let from = logStart
   return {

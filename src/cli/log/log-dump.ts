@@ -1,4 +1,4 @@
-// `weir log dump`: yields the entries of a file of a data directory as objects for JSON.
+// Implements `weir log dump`, which converts a data file into a sequence of JSON-serializable entries.
 
 import { readFileSync } from 'node:fs'
 
@@ -24,10 +24,13 @@ import {
 } from './log-files.ts'
 import { jsonOfBytes } from '../records/record-json.ts'
 
-/** `kind` first; `problem` where something is wrong. */
+/** One line of a dump. `kind` is the first property, and `problem` is present if the entry is corrupt. */
 export type DumpEntry = Readonly<Record<string, unknown>> & { readonly kind: string }
 
-/** Throws the errors of node:fs. With `withRecords` the records behind each batch, and the metadata in a snapshot. */
+/**
+ * Yields the entries of a file. With `withRecords`, also yields the records in each batch or metadata snapshot. Errors
+ * from node:fs are propagated.
+ */
 export function* dumpFile(path: string, kind: FileKind, withRecords: boolean): Generator<DumpEntry, void, undefined> {
   switch (kind) {
     case 'log':

@@ -1,4 +1,4 @@
-// Reads the files of a data directory offline, without changing them. Their formats are those of src/storage.
+// Reads the files of a data directory offline, without modifying them. The formats are defined in src/storage.
 
 import { closeSync, fstatSync, openSync, readFileSync, readSync } from 'node:fs'
 import { basename } from 'node:path'
@@ -27,12 +27,12 @@ const KIND_BY_PATTERN: readonly (readonly [RegExp, FileKind])[] = [
   [/^(partition\.metadata|meta\.properties)$/, 'properties']
 ]
 
-/** The kind of a file by its name; undefined when it is not one of ours. */
+/** Returns the type of a data file based on its name, or undefined if the name is not recognized. */
 export function fileKind(path: string): FileKind | undefined {
   return KIND_BY_PATTERN.find(([pattern]) => pattern.test(basename(path)))?.[1]
 }
 
-/** What could be read, and what is wrong with the rest. */
+/** The entries that could be decoded from a file, and the problem that stopped decoding, if any. */
 export interface Entries<T> {
   readonly entries: readonly T[]
   readonly problem: string | undefined
@@ -45,25 +45,25 @@ function entriesIn<T>(result: Result<readonly T[]>): Entries<T> {
 // ---- segments ---------------------------------------------------------------------------------------------
 
 export interface FoundBatch {
-  /** Position of its first byte in the file. */
+  /** The file position of the first byte of the batch. */
   readonly position: number
-  /** Holds the whole batch at `at`. Valid until the next one is read. */
+  /** A buffer that contains the whole batch at index `at`. It is valid only until the next batch is read. */
   readonly bytes: Uint8Array
   readonly at: number
   readonly size: number
-  /** What `checkBatch` found. The length is correct even then. */
+  /** The problem reported by `checkBatch`, if any. `size` is reliable even if there is a problem. */
   readonly problem: string | undefined
 }
 
-/** The bytes after the last recognisable batch. */
+/** The trailing bytes of a segment after the last recognizable batch. */
 export interface Remainder extends FrameFault {
   readonly position: number
   readonly size: number
 }
 
 /**
- * Yields every batch of a .log file. Returns the bytes after the last recognisable one, unless they are preallocation.
- * Throws the errors of node:fs.
+ * Yields every batch of a .log file. Returns the trailing bytes after the last recognizable batch, unless they are
+ * preallocated space. Errors from node:fs are propagated.
  */
 export function* batchesOfFile(path: string): Generator<FoundBatch, Remainder | undefined, undefined> {
   const file = openSync(path, 'r')
@@ -91,7 +91,7 @@ export function* batchesOfFile(path: string): Generator<FoundBatch, Remainder | 
   }
 }
 
-/** The part of a file that is in memory; it moves forward. */
+/** A buffered window over a file that is read sequentially. */
 class Window {
   readonly #file: number
   bytes = new Uint8Array(CHUNK_BYTES)
@@ -102,7 +102,7 @@ class Window {
     this.#file = file
   }
 
-  /** Loads `size` bytes of the file from `position` on, which must exist, and returns where in `bytes` they begin. */
+  /** Buffers `size` bytes at file `position` and returns their index in `bytes`. The range must exist in the file. */
   find(position: number, size: number): number {
     if (position < this.#from || position + size > this.#from + this.#length) {
       if (size > this.bytes.length) this.bytes = new Uint8Array(size)
@@ -124,7 +124,7 @@ export interface IndexedTimestamp {
   readonly offset: number
 }
 
-/** Entries of a .index file, with absolute offsets. */
+/** Reads the entries of a .index file and converts their offsets to absolute offsets. */
 export function readOffsetIndex(path: string): Entries<IndexedPosition> {
   return readIndex(path, OFFSET_ENTRY_BYTES, readOffsetEntry, (base, { relativeOffset, position }) => ({
     offset: base + relativeOffset,
@@ -132,7 +132,7 @@ export function readOffsetIndex(path: string): Entries<IndexedPosition> {
   }))
 }
 
-/** Entries of a .timeindex file, with absolute offsets. */
+/** Reads the entries of a .timeindex file and converts their offsets to absolute offsets. */
 export function readTimeIndex(path: string): Entries<IndexedTimestamp> {
   return readIndex(path, TIME_ENTRY_BYTES, readTimeEntry, (base, { timestamp, relativeOffset }) => ({
     timestamp,
@@ -155,13 +155,14 @@ function readIndex<E, T>(
     if (!(error instanceof RangeError)) throw error
     return { entries, problem: `entry ${entries.length}: ${error.message}` }
   }
-  const problem = bytes.length % entryBytes === 0 ? undefined : `${bytes.length} bytes are no multiple of ${entryBytes}`
+  const problem =
+    bytes.length % entryBytes === 0 ? undefined : `file size ${bytes.length} is not a multiple of ${entryBytes}`
   return { entries, problem }
 }
 
 // ---- small files ------------------------------------------------------------------------------------------
 
-/** Reads a checkpoint with an offset of every partition. */
+/** Reads a checkpoint file that stores one offset per partition. */
 export function readOffsets(path: string): Entries<OffsetEntry> {
   return entriesIn(decodeOffsets(readFileSync(path, 'utf8')))
 }

@@ -1,5 +1,5 @@
-// `weir log verify`: checks the partitions of a data directory offline: checksums, offsets, and indexes that match the
-// batches. It changes nothing. src/storage/batch-format.ts says which offsets may be missing.
+// Implements `weir log verify`, a read-only offline check of the checksums, offsets and indexes of partitions. See
+// src/storage/batch-format.ts for the offset gaps that are allowed.
 
 import { existsSync, readdirSync, statSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
@@ -38,16 +38,16 @@ export interface PartitionVerdict {
   readonly batches: number
   readonly records: number
   readonly bytes: number
-  /** Offset of the first record; `endOffset` is the one after the last record. */
+  /** The base offset of the first segment. `endOffset` is the offset after the last record. */
   readonly startOffset: number
   readonly endOffset: number
-  /** Damage. */
+  /** Descriptions of the corruption that was found. */
   readonly problems: readonly string[]
-  /** Traces of a crash, which the next start of the broker repairs. */
+  /** Inconsistencies caused by a crash, which the broker repairs on its next start. */
   readonly warnings: readonly string[]
 }
 
-/** Directories at or below `dir` that have segments, sorted, without those that wait for deletion. */
+/** Returns the sorted directories at or below `dir` that contain segments, except those marked for deletion. */
 export function partitionDirs(dir: string): readonly string[] {
   const found: string[] = []
   const walk = (at: string) => {
@@ -73,19 +73,19 @@ class Verification {
   readonly #dir: string
   readonly #problems: string[] = []
   readonly #warnings: string[] = []
-  /** True when the broker stopped cleanly, so that no damage can come from a crash. */
+  /** True if the broker shut down cleanly, in which case a crash cannot explain any corruption. */
   readonly #clean: boolean
-  /** Compaction may have removed records. */
+  /** True if compaction may have removed records, so offset gaps are allowed. */
   readonly #isCompacted: boolean
-  /** Everything before this offset was durable; undefined without a checkpoint. */
+  /** All records before this offset were durable. Undefined if the partition has no checkpoint. */
   readonly #recoveryPoint: number | undefined
   #batches = 0
   #records = 0
   #bytes = 0
   #startOffset = -1
-  /** Offset at which the next batch must begin. */
+  /** The offset at which the next batch must start. */
   #nextOffset = -1
-  /** True after damage: the next batch may begin at any offset. */
+  /** True after corrupt data, when the next batch may start at any offset. */
   #gap = true
   #leaderEpoch = -1
 
@@ -114,7 +114,7 @@ class Verification {
     }
   }
 
-  /** Names and base offsets of the .log files, as the next start finds them: it finishes a replacement of segments. */
+  /** Returns the segments as the broker will see them after it completes any interrupted segment replacement. */
   #segments(): readonly { readonly name: string; readonly base: number }[] {
     const names = readdirSync(this.#dir)
     const replacements = unfinishedReplacements(names)
@@ -124,7 +124,7 @@ class Verification {
       .map((name) => ({ name, base: parseOffsetFileName(name)!.offset }))
     for (const { file, target } of replacements) {
       segments.push({ name: file, base: parseOffsetFileName(target)!.offset })
-      this.#warnings.push(`${file}: becomes ${target} at the next start`)
+      this.#warnings.push(`${file}: will be renamed to ${target} on the next start`)
     }
     return segments.sort((a, b) => a.base - b.base)
   }
@@ -132,12 +132,12 @@ class Verification {
   #segment(name: string, base: number, isLast: boolean): void {
     const path = join(this.#dir, name)
     if (!this.#gap && base !== this.#nextOffset) {
-      this.#problems.push(`${name}: begins at offset ${base}, the segment before it ends at ${this.#nextOffset}`)
+      this.#problems.push(`${name}: starts at offset ${base}, but the previous segment ends at ${this.#nextOffset}`)
     }
     this.#nextOffset = base
     this.#gap = false
     if (this.#startOffset < 0) this.#startOffset = base
-    // The next start builds the indexes of a segment that replaces others.
+    // A .swap file has no indexes yet. The broker builds them on its next start.
     const indexes = isLog(name) ? new IndexCheck(path) : undefined
     const batches = batchesOfFile(path)
     let step = batches.next()
@@ -152,7 +152,9 @@ class Verification {
     for (const fault of indexes?.faults() ?? []) {
       // Indexes are not synced with every batch; the broker rebuilds them after a crash.
       const rebuilt = !this.#clean && this.#nextOffset > (this.#recoveryPoint ?? 0)
-      ;(rebuilt ? this.#warnings : this.#problems).push(rebuilt ? `${fault} (built anew at the next start)` : fault)
+      ;(rebuilt ? this.#warnings : this.#problems).push(
+        rebuilt ? `${fault} (will be rebuilt on the next start)` : fault
+      )
     }
   }
 
@@ -174,7 +176,7 @@ class Verification {
       this.#gap
         ? undefined
         : isGap
-          ? `base offset ${first} where ${this.#nextOffset} must follow`
+          ? `base offset is ${first}, expected ${this.#nextOffset}`
           : offsetFault(bytes, at, place),
       epochFault(epoch, this.#leaderEpoch)
     ]
@@ -187,11 +189,11 @@ class Verification {
     indexes?.batch(bytes, at, position)
   }
 
-  /** Damage is only a warning at the end of the log, in records that were not yet durable when a broker crashed. */
+  /** Records corruption. It is only a warning if it is in the unflushed tail of the log after a crash. */
   #damage(what: string, isLast: boolean, cutShort: boolean): void {
     const unproven = this.#recoveryPoint !== undefined && this.#nextOffset >= this.#recoveryPoint
     if (isLast && !this.#clean && (cutShort || unproven)) {
-      this.#warnings.push(`${what} (not yet durable; cut off at the next start)`)
+      this.#warnings.push(`${what} (not yet durable; will be truncated on the next start)`)
     } else this.#problems.push(what)
   }
 
@@ -200,10 +202,10 @@ class Verification {
     const logStart = checkpointed(this.#dir, LOG_STARTS_FILE)
     const found: string[] = []
     if (!this.#gap && this.#recoveryPoint !== undefined && this.#nextOffset < this.#recoveryPoint) {
-      found.push(`ends at offset ${this.#nextOffset}, everything before ${this.#recoveryPoint} was durable`)
+      found.push(`log ends at offset ${this.#nextOffset}, before the recovery point ${this.#recoveryPoint}`)
     }
     if (logStart !== undefined && this.#startOffset > logStart) {
-      found.push(`begins at offset ${this.#startOffset}, the log starts at ${logStart}`)
+      found.push(`first segment starts at offset ${this.#startOffset}, after the log start offset ${logStart}`)
     }
     ;(this.#clean ? this.#problems : this.#warnings).push(...found)
   }
@@ -222,7 +224,7 @@ class Verification {
   }
 }
 
-/** The offset of the partition in a checkpoint beside its directory. */
+/** Returns the partition's offset from the checkpoint file `name` in the parent directory, if there is one. */
 function checkpointed(dir: string, name: string): number | undefined {
   const path = join(dirname(dir), name)
   if (!existsSync(path)) return undefined
@@ -236,7 +238,7 @@ class IndexCheck {
   readonly #offsets: Entries<IndexedPosition>
   readonly #times: Entries<IndexedTimestamp>
   readonly #faults: string[] = []
-  /** A log gets its indexes with its first batch. */
+  /** True if the segment is empty. Its index files may be missing because they are created with the first batch. */
   readonly #isEmpty: boolean
   #offsetAt = 0
   #timeAt = 0
@@ -263,14 +265,14 @@ class IndexCheck {
   batch(bytes: Uint8Array, at: number, position: number): void {
     if (this.#givenUp) return
     const last = batch.lastOffset(bytes, at)
-    // Batches that have lost all records to compaction are not in the time index.
+    // Batches that compaction has emptied are not in the time index.
     if (batch.recordCount(bytes, at) > 0) {
       this.#largestTimestamp = Math.max(this.#largestTimestamp, batch.maxTimestamp(bytes, at))
     }
     if (this.#offsets.entries[this.#offsetAt]?.position === position) {
       const { offset } = this.#offsets.entries[this.#offsetAt]!
       if (offset !== last) {
-        this.#fault(this.#paths.offset, `entry ${this.#offsetAt} says offset ${offset}, the batch ends with ${last}`)
+        this.#fault(this.#paths.offset, `entry ${this.#offsetAt} has offset ${offset}, but the batch ends at ${last}`)
       }
       this.#offsetAt++
     }
@@ -279,7 +281,7 @@ class IndexCheck {
       if (timestamp !== this.#largestTimestamp) {
         this.#fault(
           this.#paths.time,
-          `entry ${this.#timeAt} says ${timestamp} up to offset ${last}, the batches say ${this.#largestTimestamp}`
+          `entry ${this.#timeAt} has timestamp ${timestamp} for offset ${last}, expected ${this.#largestTimestamp}`
         )
       }
       this.#timeAt++
@@ -290,13 +292,13 @@ class IndexCheck {
     this.#faults.push(`${basename(path)}: ${what}`)
   }
 
-  /** Stops comparing: after a damaged batch the expected entries are unknown. */
+  /** Stops the comparison, because the expected index entries are unknown after a corrupt batch. */
   giveUp(): void {
     this.#givenUp = true
   }
 
   /**
-   * Call it after the last batch. An entry that matches no batch is reported once, not again for each entry after it.
+   * Returns the index problems. Call this after the last batch. Only the first entry that matches no batch is reported.
    */
   faults(): readonly string[] {
     if (this.#givenUp) return this.#faults
@@ -304,12 +306,15 @@ class IndexCheck {
     if (offset !== undefined) {
       this.#fault(
         this.#paths.offset,
-        `entry ${this.#offsetAt} points at byte ${offset.position}, where no batch begins`
+        `entry ${this.#offsetAt} points to byte ${offset.position}, which is not the start of a batch`
       )
     }
     const time = this.#times.entries[this.#timeAt]
     if (time !== undefined) {
-      this.#fault(this.#paths.time, `entry ${this.#timeAt} points at offset ${time.offset}, where no batch ends`)
+      this.#fault(
+        this.#paths.time,
+        `entry ${this.#timeAt} points to offset ${time.offset}, which is not the end of a batch`
+      )
     }
     return this.#faults
   }

@@ -1,9 +1,9 @@
-// What `weir group describe` prints: how far each partition is read, in words where a number would mislead.
+// Formats the text output of `weir group describe`, including the consumer lag of each partition.
 
 import type { GroupDescription, GroupLag, Rebalance } from '../../client/types.ts'
 import { facts, table } from './table.ts'
 
-/** The newest are shown; `--format json` has all. */
+/** The number of most recent rebalances in text output. JSON output includes all of them. */
 const REBALANCES_SHOWN = 8
 
 export function groupText(group: GroupDescription): string {
@@ -19,7 +19,7 @@ export function groupText(group: GroupDescription): string {
       ['members', members.length]
     ]),
     table(
-      ['topic', 'partition', 'committed', 'end', 'lag', 'behind', 'state', 'client', 'host'],
+      ['topic', 'partition', 'committed', 'end', 'lag', 'time lag', 'state', 'client', 'host'],
       partitions.map((one) => {
         const { highWatermark, memberId, offset, partition, topic } = one
         const member = hostOf.get(memberId)
@@ -40,11 +40,14 @@ export function groupText(group: GroupDescription): string {
       ['member', 'client', 'host', 'instance', 'partitions'],
       members.map((one) => [one.memberId, one.clientId, one.host, one.instanceId, one.partitions.length])
     ),
-    table(['rebalance', 'cause', 'took', 'members', 'member'], rebalances.slice(-REBALANCES_SHOWN).map(rebalanceRow))
+    table(
+      ['rebalance', 'cause', 'duration', 'members', 'member'],
+      rebalances.slice(-REBALANCES_SHOWN).map(rebalanceRow)
+    )
   ].join('\n')
 }
 
-/** What the numbers of a partition mean. */
+/** Describes the lag of a partition in words. The result is also the `state` field of the JSON output. */
 export function lagState({ error, highWatermark, logStartOffset, offset, records }: GroupLag): string {
   if (error !== undefined) return error.name
   if (offset < 0) return 'no commit'
@@ -63,7 +66,7 @@ function behindText({ behindMs, records }: GroupLag): string {
 
 function rebalanceRow({ cause, durationMs, memberId, members, started }: Rebalance) {
   const at = new Date(started).toISOString().replace('T', ' ').replace(/\..*/, '')
-  return [at, cause, durationMs < 0 ? 'under way' : durationText(durationMs), members, memberId]
+  return [at, cause, durationMs < 0 ? 'in progress' : durationText(durationMs), members, memberId]
 }
 
 const UNITS: readonly (readonly [name: string, ms: number])[] = [
@@ -73,7 +76,7 @@ const UNITS: readonly (readonly [name: string, ms: number])[] = [
   ['s', 1_000]
 ]
 
-/** In the largest unit of which there are two, so that the number says enough. */
+/** Formats a duration in the largest unit that gives a value of at least 2, which limits the rounding error. */
 export function durationText(ms: number): string {
   const unit = UNITS.find(([, unitMs]) => ms >= 2 * unitMs)
   return unit === undefined ? `${Math.round(ms)} ms` : `${Math.round(ms / unit[1])} ${unit[0]}`

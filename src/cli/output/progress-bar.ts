@@ -1,4 +1,4 @@
-// Shows progress on stderr: a bar on a terminal, otherwise a line every few seconds.
+// Shows progress on stderr, as a bar on a terminal and otherwise as one line every few seconds.
 
 import type { SingleBar } from 'cli-progress'
 
@@ -8,16 +8,16 @@ const LINE_EVERY_MS = 5_000
 const BAR_EVERY_MS = 100
 
 export interface Progress {
-  /** `done` of `total` units; may be called for every record. */
+  /** Reports that `done` units are complete. Output is rate-limited, so this can be called for every record. */
   update(done: number, detail?: string): void
   stop(): void
 }
 
 export interface ProgressOptions {
-  /** Undefined when the total is unknown; then there is no bar. */
+  /** The total number of units. If undefined, progress is printed as lines instead of a bar. */
   readonly total: number | undefined
   readonly what: string
-  /** Formats an amount for people. */
+  /** Formats a number of units for display. */
   readonly show: (done: number) => string
   readonly terminal: boolean
   readonly nowMs: () => number
@@ -29,7 +29,7 @@ export async function startProgress(options: ProgressOptions): Promise<Progress>
   const {
     default: { SingleBar }
   } = await import('cli-progress')
-  // The bar moves the cursor, so it writes to stderr itself and its texts are escaped here.
+  // The bar needs cursor control sequences, so it bypasses output escaping. Its labels are escaped here instead.
   const bar = new SingleBar({
     format: `${printable(options.what)} {bar} {percentage}% {shown} {detail}`,
     hideCursor: false,
@@ -84,11 +84,11 @@ class Lines implements Progress {
   }
 
   stop(): void {
-    /* lines leave nothing to take away */
+    /* Printed lines need no cleanup. */
   }
 }
 
-/** `1.5 MiB` for people. */
+/** Formats a byte count for display, such as `1.5 MiB`. */
 export function bytesText(bytes: number): string {
   const units = ['B', 'KiB', 'MiB', 'GiB', 'TiB']
   let value = bytes

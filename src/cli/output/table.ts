@@ -1,4 +1,4 @@
-// Tables for people: columns as wide as their widest cell, numbers to the right.
+// Formats text tables. Each column is as wide as its widest cell, and numeric columns are right-aligned.
 
 import { createRequire } from 'node:module'
 import type stringWidth from 'string-width'
@@ -10,7 +10,7 @@ let measureWidth: typeof stringWidth | undefined
 
 export type Cell = string | number | boolean | null | undefined
 
-/** `heads` and rows of as many cells; ends with a newline. Control characters of cells are shown as escapes. */
+/** Formats a table with a header row and a trailing newline. Control characters in cells are escaped. */
 export function table(heads: readonly string[], rows: readonly (readonly Cell[])[]): string {
   const texts = rows.map((row) => heads.map((_, column) => textOf(row[column])))
   const widths = heads.map((head, column) =>
@@ -30,7 +30,7 @@ export function table(heads: readonly string[], rows: readonly (readonly Cell[])
   return [line(heads.map((head) => head.toUpperCase())), ...texts.map(line), ''].join('\n')
 }
 
-/** One `name  value` per line, names aligned. */
+/** Formats name-value pairs, one per line, with the values aligned. */
 export function facts(pairs: readonly (readonly [string, Cell])[]): string {
   const widest = Math.max(0, ...pairs.map(([name]) => width(name)))
   return pairs.map(([name, value]) => `${name}${' '.repeat(widest - width(name))}  ${textOf(value)}\n`).join('')

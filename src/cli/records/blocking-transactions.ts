@@ -1,4 +1,4 @@
-// The open transactions that hold back readers of committed records in a topic.
+// Finds the open transactions that block read_committed consumers of a topic.
 
 import { WeirError } from '../../base/error-code.ts'
 import type { Admin } from '../../client/types.ts'
@@ -6,14 +6,17 @@ import type { Admin } from '../../client/types.ts'
 export interface OpenTransaction {
   readonly partition: number
   readonly transactionalId: string
-  /** Ms since the Unix epoch. */
+  /** The start time of the transaction, in epoch milliseconds. */
   readonly startTime: number
 }
 
-/** Those that are open longest: each is asked for by itself. */
+/** Only this many of the oldest transactions are examined, because each requires a separate request. */
 const SHOWN_MAX = 100
 
-/** Longest open first. A broker of an earlier release knows none. */
+/**
+ * Returns the open transactions in `topic`, oldest first. Returns an empty list if they cannot be listed, for example
+ * because the broker's release does not support transactions.
+ */
 export async function openTransactions(admin: Admin, topic: string): Promise<readonly OpenTransaction[]> {
   try {
     const open = (await admin.listTransactions())

@@ -1,5 +1,9 @@
-// Splits a JSON array into its elements while it arrives, so that it may be larger than memory. The elements are parsed
-// by others.
+// Splits a streamed JSON array into the raw bytes of its elements, so the array can be larger than memory. The caller
+// parses each element.
+//
+// Streaming JSON libraries do not fit here. stream-json does not report input positions. @streamparser/json decodes
+// every token and rejects malformed elements that `--skip-lines` must be able to skip, and it makes reading records 1.6
+// to 2 times slower.
 
 import { UsageError } from '../parse.ts'
 
@@ -11,19 +15,19 @@ export function isSpace(byte: number): boolean {
   return byte === 0x20 || byte === LF || byte === 0x0d || byte === 0x09
 }
 
-/** `line` is where the element begins, from 1. */
+/** Receives the bytes of an element and the 1-based number of the line on which it starts. */
 export type OnElement = (json: Uint8Array, line: number) => void
 
-/** Throws UsageError, with the line, when the input is no array. */
+/** Splits a JSON array incrementally. Throws a UsageError with the line number if the input is not an array. */
 export class ArraySplitter {
   readonly #onElement: OnElement
   #state: 'before' | 'inside' | 'behind' = 'before'
-  /** Brackets and braces that the element has open. */
+  /** The number of unclosed brackets and braces in the current element. */
   #depth = 0
   #inString = false
   #escaped = false
   #line = 1
-  /** Where the element begins; undefined before its first byte. */
+  /** The line on which the current element starts, or undefined before its first byte. */
   #startLine: number | undefined
   #parts: Uint8Array[] = []
   #bytes = 0
@@ -53,8 +57,8 @@ export class ArraySplitter {
   end(): void {
     if (this.#state === 'behind') return
     throw new UsageError(
-      `line ${this.#startLine ?? this.#line}: the array of records has no end`,
-      'a `]` is missing, or a quote or brace before it'
+      `line ${this.#startLine ?? this.#line}: unterminated JSON array`,
+      'check for a missing `]`, closing quote or closing brace'
     )
   }
 
@@ -67,7 +71,11 @@ export class ArraySplitter {
   #outside(byte: number): void {
     if (isSpace(byte)) return
     if (this.#state === 'before' && byte === OPEN) this.#state = 'inside'
-    else throw new UsageError(`line ${this.#line}: something follows the array of records`, 'send one array at a time')
+    else
+      throw new UsageError(
+        `line ${this.#line}: unexpected data after the JSON array`,
+        'the input must contain a single array'
+      )
   }
 
   #element(byte: number): void {
@@ -79,8 +87,9 @@ export class ArraySplitter {
 
   #finish(end: number): void {
     const line = this.#startLine
-    // An empty array has no element, and a comma may stand behind the last one.
-    if (line === undefined && end === COMMA) throw new UsageError(`line ${this.#line}: nothing before a comma`)
+    // An empty array and a trailing comma are allowed, but a comma must follow an element.
+    if (line === undefined && end === COMMA)
+      throw new UsageError(`line ${this.#line}: expected an array element before the comma`)
     const json = Buffer.concat(this.#parts)
     this.#parts = []
     this.#bytes = 0
@@ -92,7 +101,9 @@ export class ArraySplitter {
   #keep(part: Uint8Array): void {
     this.#bytes += part.length
     if (this.#bytes > ELEMENT_BYTES_MAX) {
-      throw new UsageError(`line ${this.#startLine ?? this.#line}: a record of more than ${ELEMENT_BYTES_MAX} bytes`)
+      throw new UsageError(
+        `line ${this.#startLine ?? this.#line}: record is larger than the limit of ${ELEMENT_BYTES_MAX} bytes`
+      )
     }
     this.#parts.push(part)
   }

@@ -1,23 +1,23 @@
-// Splits a stream of bytes into lines, or into what another separator ends. Nothing is decoded or copied, except lines
-// that begin in one chunk and end in another.
+// Splits a byte stream into lines, using a configurable separator. Lines are not decoded, and are copied only if they
+// span chunks.
 
 import { UsageError } from '../parse.ts'
 
 const LF = 0x0a
 const CR = 0x0d
 const NEWLINE = Uint8Array.of(LF)
-/** Longest line. No broker accepts a record of this size. */
+/** The maximum line length. No broker accepts a record of this size. */
 const LINE_BYTES_MAX = 64 * 1024 * 1024
 
 export interface LineOptions {
-  /** What ends a line; at least one byte. Default `\n`. */
+  /** The line separator, at least one byte long. Default: `\n`. */
   readonly separator?: Uint8Array
-  /** Drops a `\r` before the end of a line. */
+  /** If true, a trailing `\r` is removed from each line. */
   readonly dropCr?: boolean
   readonly maxBytes?: number
 }
 
-/** A line is the bytes from `start` to `end` (exclusive), without what ended it. They are its own, or in the chunk. */
+/** Receives a line as `bytes[start, end)`, without the separator. `bytes` is either the input chunk or a copy. */
 export type OnLine = (bytes: Uint8Array, start: number, end: number) => void
 
 export class LineSplitter {
@@ -25,7 +25,7 @@ export class LineSplitter {
   readonly #dropCr: boolean
   readonly #maxBytes: number
   readonly #onLine: OnLine
-  /** The begun line. */
+  /** The fragments of the current incomplete line. */
   #parts: Uint8Array[] = []
   #bytes = 0
   #lineNumber = 1
@@ -37,9 +37,9 @@ export class LineSplitter {
     this.#maxBytes = maxBytes
   }
 
-  /** Hands out the lines that the chunk completes. Throws UsageError when a line is longer than `maxBytes`. */
+  /** Emits every line that `chunk` completes. Throws UsageError if a line is longer than `maxBytes`. */
   push(chunk: Uint8Array): void {
-    // `indexOf` of a Buffer is much slower.
+    // Use a plain Uint8Array, because `Buffer.indexOf` is much slower.
     const bytes = new Uint8Array(chunk.buffer, chunk.byteOffset, chunk.length)
     const { length } = this.#separator
     const last = this.#separator[length - 1]!
@@ -56,14 +56,14 @@ export class LineSplitter {
     if (from < bytes.length) this.#keep(bytes.subarray(from))
   }
 
-  /** Hands out the last line, when nothing ended it. Returns whether there was one. */
+  /** Emits the last line if it has no trailing separator. Returns true if there was such a line. */
   end(): boolean {
     if (this.#bytes === 0) return false
     this.#handKept(0)
     return true
   }
 
-  /** Whether the begun line, with `tail` behind it, ends with the separator. */
+  /** True if the buffered fragments followed by `tail` end with the separator. */
   #endsWithSeparator(tail: Uint8Array): boolean {
     const { length } = this.#separator
     if (this.#bytes + tail.length < length) return false

@@ -1,7 +1,7 @@
-// Collects what is printed of many records, bytes as they are, for one write.
+// A growable byte buffer that collects the output of many records for a single write.
 
 const INITIAL_BYTES = 64 * 1024
-/** Up to this length a loop is faster than a call of `Buffer`. */
+/** Up to this many bytes, copying in a loop is faster than calling `Buffer.set`. */
 const SHORT = 64
 /** A UTF-16 code unit takes at most three bytes in UTF-8. */
 const MOST_UTF8_BYTES = 3
@@ -27,14 +27,14 @@ export class OutputBuffer {
     this.#length += this.#buffer.write(text, this.#length)
   }
 
-  /** A whole number of at least -1. */
+  /** Appends the decimal digits of an integer that is at least -1. */
   integer(value: number): void {
     const digits = String(value)
     this.#reserve(digits.length)
     for (let at = 0; at < digits.length; at++) this.#buffer[this.#length++] = digits.charCodeAt(at)
   }
 
-  /** Returns what was collected, and begins anew: it is valid until the next call of another method. */
+  /** Returns the collected bytes and empties the buffer. The result is valid only until the next append. */
   take(): Uint8Array {
     const taken = this.#buffer.subarray(0, this.#length)
     this.#length = 0

@@ -4,7 +4,7 @@ import type { ConsumedRecord } from '../../client/types.ts'
 import type { OutputBuffer } from './output-buffer.ts'
 import { quoted, unescaped, UsageError } from '../parse.ts'
 
-/** Prints keys, values and headers byte for byte. `nullText` stands for null. */
+/** Prints a record. Keys, values and headers are printed unmodified, and null is printed as `nullText`. */
 export type PrintRecord = (record: ConsumedRecord, out: OutputBuffer, nullText: Uint8Array) => void
 
 const COMMA = Buffer.from(',')
@@ -43,7 +43,7 @@ const PARTS: Readonly<Record<string, PrintRecord>> = {
   }
 }
 
-/** Throws UsageError for a `%` that means nothing. */
+/** Compiles a format string. Throws UsageError for an unknown `%` specifier. */
 export function parsePrintFormat(format: string): PrintRecord {
   const parts: PrintRecord[] = []
   for (const [, letter, plain] of unescaped(format).matchAll(/%(.?)|([^%]+)/gsu)) {
@@ -53,7 +53,11 @@ export function parsePrintFormat(format: string): PrintRecord {
         out.bytes(bytes)
       })
     } else if (letter !== undefined && Object.hasOwn(PARTS, letter)) parts.push(PARTS[letter]!)
-    else throw new UsageError(`${quoted(`%${letter ?? ''}`)} means nothing`, '%t %p %o %T %k %v %h or %%')
+    else
+      throw new UsageError(
+        `unknown format specifier ${quoted(`%${letter ?? ''}`)}`,
+        'expected %t %p %o %T %k %v %h or %%'
+      )
   }
   return (record, out, nullText) => {
     for (const part of parts) part(record, out, nullText)

@@ -1,4 +1,4 @@
-// What `produce` says at its end: what arrived and, when it stopped early, which lines did not and how to go on.
+// Prints the summary of `weir produce`. After a failure, also reports the lines that failed and how to resume.
 
 import { WeirError } from '../../base/error-code.ts'
 import { UsageError } from '../parse.ts'
@@ -27,12 +27,12 @@ export function summaryText(topic: string, summary: Summary): string {
 }
 
 export interface Stop {
-  /** What is wrong with the input; undefined when only records have failed. */
+  /** The input error that stopped the command, or undefined if it stopped only because records failed to send. */
   readonly wrong: unknown
   readonly sender: RecordSender
   readonly summary: Summary
   readonly rules: TopicRules
-  /** What the numbers of lines count. */
+  /** The unit in which input positions are reported. */
   readonly noun: 'line' | 'record'
 }
 
@@ -41,7 +41,8 @@ export async function reportStop(run: CommandRun, stop: Stop): Promise<ExitCode>
   const { failures } = sender
   const failedLines = rangesOf(failures.map(({ line }) => line))
   const last = failedLines.at(-1)
-  // One run of lines at the end can simply be sent again. Otherwise others behind the first one have arrived.
+  // If the failed lines form one range at the end, resuming can resend them. Otherwise later lines have already been
+  // written, so resuming must start after the last line that was sent.
   const isTail = failedLines.length === 1 && last![1] === sender.lastLine
   const skipLines = isTail ? failedLines[0]![0] - 1 : sender.lastLine
   const [first] = failures
@@ -52,20 +53,20 @@ export async function reportStop(run: CommandRun, stop: Stop): Promise<ExitCode>
   })
   if (failedLines.length === 0 || isTail) {
     run.note(
-      `  ${summary.records} records before it are in ${rules.topic}` +
-        (skipLines === 0 ? '' : `: to go on, repeat with --skip-lines ${skipLines}`)
+      `  ${summary.records} records were written to ${rules.topic} before the error` +
+        (skipLines === 0 ? '' : `; resume with --skip-lines ${skipLines}`)
     )
   } else {
     run.note(
-      `  up to ${noun} ${sender.lastLine} all are in ${rules.topic} but ${rangesText(noun, failedLines)}: ` +
-        `to go on behind them, repeat with --skip-lines ${skipLines}`
+      `  all records up to ${noun} ${sender.lastLine} were written to ${rules.topic} except ${rangesText(noun, failedLines)}; ` +
+        `continue after them with --skip-lines ${skipLines}`
     )
   }
-  if (first !== undefined && code === 3) run.note('  records without an answer may have arrived all the same')
+  if (first !== undefined && code === 3) run.note('  unacknowledged records may still have been written')
   return code
 }
 
-/** Puts the line into the message. A broker speaks of the batch that the record was sent in. */
+/** Prefixes the error message with the input line. Rewrites MESSAGE_TOO_LARGE, which refers to a whole batch. */
 function named(error: unknown, line: string, { maxMessageBytes, topic }: TopicRules): unknown {
   if (error instanceof UsageError) return new UsageError(`${line}: ${error.message}`, error.hint)
   if (!(error instanceof WeirError)) return error
@@ -74,7 +75,7 @@ function named(error: unknown, line: string, { maxMessageBytes, topic }: TopicRu
       ? error
       : {
           message: `the record is too large for topic ${topic}: max.message.bytes is ${maxMessageBytes}`,
-          hint: `\`weir topic alter ${topic} --set max.message.bytes=N\` raises it`
+          hint: `increase the limit with \`weir topic alter ${topic} --set max.message.bytes=N\``
         }
   return new WeirError(
     { code: error.code, message: `${line}: ${message}`, ...(hint === undefined ? {} : { hint }) },
@@ -82,7 +83,7 @@ function named(error: unknown, line: string, { maxMessageBytes, topic }: TopicRu
   )
 }
 
-/** Ascending numbers as ranges. */
+/** Merges ascending numbers into ranges of consecutive numbers. */
 function rangesOf(numbers: readonly number[]): readonly Range[] {
   const ranges: [number, number][] = []
   for (const number of numbers) {

@@ -1,5 +1,5 @@
 // Reads the records that `produce` sends: lines of text, JSON Lines, a JSON array, or the whole input as one record.
-// Every error names the line.
+// Errors include the line number.
 
 import { isUtf8 } from 'node:buffer'
 
@@ -18,30 +18,30 @@ const RECORD_BYTES_MAX = 64 * 1024 * 1024
 
 export interface InputOptions {
   readonly form: 'lines' | 'jsonl' | 'whole'
-  /** As in `utf8Of`, or BINARY. */
+  /** The input encoding as accepted by `decodeToUtf8`, or BINARY. */
   readonly encoding?: string
   readonly recordSeparator?: Uint8Array
   readonly keySeparator?: Uint8Array
-  /** A key or value of a line that is exactly this becomes null. */
+  /** A key or value that equals these bytes is sent as null. */
   readonly nullMarker?: Uint8Array
-  /** Leaves out so many lines at the start. */
+  /** The number of lines to skip at the start of the input. */
   readonly skipLines: number
   readonly warn: (text: string) => void
 }
 
-/** Takes the records in their order, with the number of the line that each was. Throws UsageError for a bad one. */
+/** Receives records in input order, with their line numbers. The methods throw UsageError for an invalid record. */
 export interface RecordSink {
-  /** A record as parts of some bytes. The object is used again for the next one. */
+  /** Receives a record as byte ranges of a buffer. The `parts` object is reused for the next record. */
   parts(parts: RecordParts, line: number): void
   record(record: RecordLine, line: number): void
 }
 
 export class RecordInput {
   readonly #options: InputOptions
-  /** What the numbers of lines count. */
+  /** The unit in which input positions are reported. */
   #noun: 'line' | 'record'
   #warned = false
-  /** The record that `sink` gets. */
+  /** The object passed to `sink.parts`, reused to avoid an allocation per record. */
   readonly #parts = { bytes: new Uint8Array(0) as Uint8Array, keyStart: -1, keyEnd: -1, valueStart: -1, valueEnd: -1 }
 
   constructor(options: InputOptions) {
@@ -53,10 +53,7 @@ export class RecordInput {
     return this.#noun
   }
 
-  /**
-   * Gives the records to `sink`, and yields after each chunk of the input. Throws UsageError at the first line that is
-   * none.
-   */
+  /** Passes each record to `sink`, and yields after each input chunk. Throws UsageError at the first invalid record. */
   async *read(chunks: AsyncIterable<Uint8Array>, sink: RecordSink): AsyncGenerator<void, void, undefined> {
     const { encoding, form } = this.#options
     if (form === 'whole') {
@@ -72,8 +69,8 @@ export class RecordInput {
   }
 
   /**
-   * Resolves with true when the input is lines, none of which has more than `maxBytes`. It looks only at the ends of
-   * chunks, so it may say false though they are as short. Throws as `read` when the input is no text.
+   * Resolves with true if the input is line-delimited and no line is longer than `maxBytes`. The check inspects only
+   * chunk boundaries, so false negatives are possible. Like `read`, rejects if the input is not text.
    */
   async hasShortLines(chunks: AsyncIterable<Uint8Array>, maxBytes: number): Promise<boolean> {
     const { encoding, form, recordSeparator } = this.#options
@@ -88,7 +85,7 @@ export class RecordInput {
     return true
   }
 
-  /** Converts a record, unless it is skipped, and names it in an error. */
+  /** Runs `convert` unless the line is skipped, and adds the input position to any error. */
   #take(line: number, convert: () => void, name = `${this.#noun} ${line}`): void {
     if (line <= this.#options.skipLines) return
     try {
@@ -104,7 +101,7 @@ export class RecordInput {
     const { encoding, recordSeparator: separator, skipLines } = this.#options
     let line = 0
     let emptyLines = 0
-    /** Whether this chunk, or the one before, may have something else than UTF-8. */
+    /** True if the current or the previous chunk may contain invalid UTF-8. */
     let isOdd = false
     let hasCr = false
     const splitter = new LineSplitter(
@@ -114,7 +111,7 @@ export class RecordInput {
         if (line <= skipLines) return
         if (isOdd && !this.#warned) this.#warnUnlessUtf8(bytes.subarray(start, end), line)
         if (line === 1) hasCr = bytes.subarray(start, end - 1).includes(CR)
-        // As `#take` does, but without a closure for each line.
+        // This is `#convert` inlined, to avoid allocating a closure per line.
         try {
           sink.parts(this.#split(bytes, start, end), line)
         } catch (error) {
@@ -136,7 +133,7 @@ export class RecordInput {
     if (encoding === undefined && !this.#warned) this.#warnOfLines(emptyLines, isUnended && line === 1 && hasCr)
   }
 
-  /** Key and value of a line. */
+  /** Splits a line into key and value. */
   #split(bytes: Uint8Array, start: number, end: number): RecordParts {
     const { keySeparator, nullMarker } = this.#options
     const parts = this.#parts
@@ -156,21 +153,21 @@ export class RecordInput {
     if (isUtf8(text)) return
     this.#warned = true
     this.#options.warn(
-      `${this.#noun} ${line} is no UTF-8, and is sent as it is: ` +
-        '--encoding windows-1252, or what it is, converts the input; --encoding binary if it shall be so'
+      `${this.#noun} ${line} is not valid UTF-8 and is sent unmodified; ` +
+        'use --encoding NAME (such as windows-1252) to convert the input, or --encoding binary to silence this warning'
     )
   }
 
-  /** Says when the input was sent as it is although it may have been meant otherwise. */
+  /** Warns about line endings that probably did not produce the records that the user intended. */
   #warnOfLines(emptyLines: number, hasOnlyCr: boolean): void {
     if (hasOnlyCr) {
       this.#options.warn(
-        'the input has \\r but no \\n, and is one record: ' +
-          "if each \\r ends a line, as on old Macs, use --record-separator '\\r'"
+        'the input contains \\r but no \\n, so it is sent as a single record; ' +
+          "if lines end with \\r, use --record-separator '\\r'"
       )
     }
     if (emptyLines > 0) {
-      this.#options.warn(`the input ends with empty lines, which are ${emptyLines} records with an empty value`)
+      this.#options.warn(`the input ends with ${emptyLines} empty lines, which are sent as records with an empty value`)
     }
     this.#warned = true
   }
@@ -199,7 +196,7 @@ export class RecordInput {
     })
     let splitter: LineSplitter | ArraySplitter | undefined
     for await (const chunk of text) {
-      // Spaces before the first record mean nothing, but their lines count.
+      // The first non-whitespace byte selects the format. Until then, both splitters count lines.
       const first = splitter === undefined ? chunk.find((byte) => !isSpace(byte)) : undefined
       if (first === ARRAY_START) {
         this.#noun = 'record'
@@ -219,7 +216,7 @@ export class RecordInput {
 function located(error: unknown, name: string): unknown {
   if (error instanceof UsageError) return new UsageError(`${name}: ${error.message}`, error.hint)
   if (!(error instanceof SourceError)) return error
-  return weirError('INVALID_REQUEST', `the input ends with the error of what wrote it: ${error.message}`)
+  return weirError('INVALID_REQUEST', `the command that wrote the input failed: ${error.message}`)
 }
 
 const decoder = new TextDecoder('utf-8', { fatal: true })
@@ -230,8 +227,8 @@ function textOf(bytes: Uint8Array): string {
   } catch (error) {
     if (!(error instanceof TypeError)) throw error
     throw new UsageError(
-      'no UTF-8',
-      '--encoding windows-1252, or what it is, converts the input; bytes that are no text are written {"base64": "…"}'
+      'invalid UTF-8',
+      'use --encoding NAME (such as windows-1252) to convert the input; write binary data as {"base64": "…"}'
     )
   }
 }
@@ -241,23 +238,23 @@ async function wholeOf(chunks: AsyncIterable<Uint8Array>): Promise<Uint8Array> {
   let bytes = 0
   for await (const chunk of chunks) {
     bytes += chunk.length
-    if (bytes > RECORD_BYTES_MAX) throw new UsageError(`a record of more than ${RECORD_BYTES_MAX} bytes`)
+    if (bytes > RECORD_BYTES_MAX) throw new UsageError(`record is larger than the limit of ${RECORD_BYTES_MAX} bytes`)
     parts.push(chunk)
   }
   return Buffer.concat(parts)
 }
 
-/** Where `wanted` begins within [start, end); -1 when it is not there. */
-function indexIn(bytes: Uint8Array, start: number, end: number, wanted: Uint8Array): number {
-  const [first] = wanted
-  for (let at = start; at <= end - wanted.length; at++) {
-    if (bytes[at] === first && isAt(bytes, at, at + wanted.length, wanted)) return at
+/** Returns the index of `pattern` in `bytes[start, end)`, or -1 if it does not occur. */
+function indexIn(bytes: Uint8Array, start: number, end: number, pattern: Uint8Array): number {
+  const [first] = pattern
+  for (let at = start; at <= end - pattern.length; at++) {
+    if (bytes[at] === first && isAt(bytes, at, at + pattern.length, pattern)) return at
   }
   return -1
 }
 
-function isAt(bytes: Uint8Array, start: number, end: number, wanted: Uint8Array): boolean {
-  if (end - start !== wanted.length) return false
-  for (let at = 0; at < wanted.length; at++) if (bytes[start + at] !== wanted[at]) return false
+function isAt(bytes: Uint8Array, start: number, end: number, pattern: Uint8Array): boolean {
+  if (end - start !== pattern.length) return false
+  for (let at = 0; at < pattern.length; at++) if (bytes[start + at] !== pattern[at]) return false
   return true
 }

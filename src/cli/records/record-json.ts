@@ -8,15 +8,15 @@ import { quoted, UsageError } from '../parse.ts'
 
 export type JsonBytes = string | { readonly base64: string } | null
 
-// `ignoreBOM` keeps a leading U+FEFF, which is text like any other.
+// `ignoreBOM` preserves a leading U+FEFF, which is part of the record data.
 const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
 const encoder = new TextEncoder()
 const FIELDS = ['topic', 'partition', 'offset', 'timestamp', 'key', 'value', 'headers'] as const
-/** With the `u` flag this matches only half of a surrogate pair, which UTF-8 cannot represent. */
+/** With the `u` flag, this matches only unpaired surrogates, which UTF-8 cannot represent. */
 const LONE_SURROGATE = /\p{Surrogate}/u
 const BASE64 = /^(?:[A-Za-z0-9+/]{4})*(?:[A-Za-z0-9+/]{2}==|[A-Za-z0-9+/]{3}=)?$/
 
-/** One record, ready for `produce`. */
+/** A record parsed from the input of `weir produce`. */
 export type RecordLine = Omit<OutgoingRecord, 'topic'> & {
   readonly key: Uint8Array | null
   readonly value: Uint8Array | null
@@ -33,25 +33,29 @@ export function jsonOfBytes(bytes: Uint8Array | null): JsonBytes {
   }
 }
 
-/** The inverse of `jsonOfBytes`; undefined counts as null. Throws UsageError, which names `what`, for anything else. */
+/** The inverse of `bytesToJson`, treating undefined as null. Throws a UsageError that names `what` if invalid. */
 export function bytesOfJson(json: unknown, what: string): Uint8Array | null {
   if (json === null || json === undefined) return null
   if (typeof json === 'string') {
-    if (LONE_SURROGATE.test(json)) throw new UsageError(`${what} has half of a surrogate pair: UTF-8 cannot hold it`)
+    if (LONE_SURROGATE.test(json))
+      throw new UsageError(`${what} contains an unpaired surrogate, which cannot be encoded as UTF-8`)
     return encoder.encode(json)
   }
   if (isMap(json) && Object.keys(json).length === 1 && typeof json['base64'] === 'string') {
-    if (!BASE64.test(json['base64'])) throw new UsageError(`the base64 of ${what} is malformed`)
+    if (!BASE64.test(json['base64'])) throw new UsageError(`invalid base64 in ${what}`)
     return Buffer.from(json['base64'], 'base64')
   }
-  throw new UsageError(`${what} is ${quoted(JSON.stringify(json))}`, 'expected a string, null, or {"base64": "…"}')
+  throw new UsageError(
+    `invalid type for ${what}: ${quoted(JSON.stringify(json))}`,
+    'expected a string, null, or {"base64": "…"}'
+  )
 }
 
 export function printJson(record: ConsumedRecord, out: OutputBuffer): void {
   out.text(lineOfRecord(record))
 }
 
-/** One line, without its end. */
+/** Formats a record as one line of JSON, without a trailing newline. */
 export function lineOfRecord(record: ConsumedRecord): string {
   return JSON.stringify({
     topic: record.topic,
@@ -65,8 +69,9 @@ export function lineOfRecord(record: ConsumedRecord): string {
 }
 
 /**
- * Ignores topic and offset, since the line may come from another topic. Headers may also be a map. Throws UsageError,
- * or SourceError when the line is the error with which a failed `consume` ends.
+ * Parses one JSON record. `topic` and `offset` are ignored, because the record may come from another topic. `headers`
+ * may be an array or an object. Throws UsageError for an invalid record, and SourceError if the line is the error
+ * document printed by a failed `weir consume`.
  */
 export function recordOfLine(line: string): RecordLine {
   const json = parsed(line)
@@ -80,10 +85,10 @@ export function recordOfLine(line: string): RecordLine {
     const near = nearest(FIELDS, name)
     throw new UsageError(
       `unknown field ${quoted(name)}`,
-      near === undefined ? `the fields are ${FIELDS.join(', ')}` : `did you mean ${near}?`
+      near === undefined ? `valid fields are ${FIELDS.join(', ')}` : `did you mean ${near}?`
     )
   }
-  // What `consume` prints has an offset, and is copied as it is.
+  // A record with an offset comes from `weir consume`, so its timestamp is already in milliseconds.
   if (json['offset'] === undefined) checkUnit(json['timestamp'])
   const timestamp = integerOf(json, 'timestamp')
   const partition = integerOf(json, 'partition')
@@ -96,7 +101,7 @@ export function recordOfLine(line: string): RecordLine {
   }
 }
 
-/** The program that wrote our input has failed. */
+/** Indicates that the program that wrote the input reported an error. */
 export class SourceError extends Error {}
 
 function parsed(line: string): unknown {
@@ -104,12 +109,12 @@ function parsed(line: string): unknown {
     return JSON.parse(line)
   } catch (error) {
     if (!(error instanceof SyntaxError)) throw error
-    // A `\r` is a space in JSON, and never part of a string.
+    // In valid JSON, a raw `\r` can only be whitespace. More data after it suggests `\r` line endings.
     throw new UsageError(
-      `no JSON: ${error.message}`,
+      `invalid JSON: ${error.message}`,
       /\r\s*\S/.test(line)
-        ? "its lines end in \\r alone, as on old Macs: `tr '\\r' '\\n'` converts them"
-        : 'one record per line, like {"key":"k","value":"v"}: `jq -c .` writes it so'
+        ? "the input uses \\r line endings; convert them with `tr '\\r' '\\n'`"
+        : 'expected one record per line, such as {"key":"k","value":"v"}; `jq -c .` produces this format'
     )
   }
 }
@@ -123,17 +128,21 @@ function headersOf(json: unknown): RecordLine['headers'] {
         typeof header['key'] !== 'string' ||
         Object.keys(header).some((name) => name !== 'key' && name !== 'value')
       ) {
-        throw new UsageError(`header ${index} is ${quoted(JSON.stringify(header))}`, 'expected {"key": …, "value": …}')
+        throw new UsageError(
+          `invalid header ${index}: ${quoted(JSON.stringify(header))}`,
+          'expected {"key": …, "value": …}'
+        )
       }
       return headerOf(header['key'], header['value'])
     })
   }
-  if (!isMap(json)) throw new UsageError(`headers are ${quoted(JSON.stringify(json))}`, 'expected a list or a map')
+  if (!isMap(json))
+    throw new UsageError(`invalid headers ${quoted(JSON.stringify(json))}`, 'expected an array or an object')
   return Object.entries(json).map(([key, value]) => headerOf(key, value))
 }
 
 function headerOf(key: string, value: unknown): RecordLine['headers'][number] {
-  if (LONE_SURROGATE.test(key)) throw new UsageError(`header key ${quoted(key)} has half of a surrogate pair`)
+  if (LONE_SURROGATE.test(key)) throw new UsageError(`header key ${quoted(key)} contains an unpaired surrogate`)
   return { key, value: bytesOfJson(value, `header ${quoted(key)}`) }
 }
 
@@ -141,10 +150,10 @@ function integerOf(json: Readonly<Record<string, unknown>>, name: 'timestamp' | 
   const value = json[name]
   if (value === null || value === undefined) return undefined
   if (Number.isSafeInteger(value) && (value as number) >= 0) return value as number
-  throw new UsageError(`${name} is ${quoted(JSON.stringify(value))}`, 'expected a whole number from 0')
+  throw new UsageError(`invalid ${name} ${quoted(JSON.stringify(value))}`, 'expected a non-negative integer')
 }
 
-/** What a timestamp of this century is divided by to be milliseconds, by the name of its unit. */
+/** Time units that are commonly used by mistake, with the number of units per millisecond. */
 const UNITS: readonly (readonly [name: string, perMs: number])[] = [
   ['seconds', 1e-3],
   ['microseconds', 1e3],
@@ -152,7 +161,10 @@ const UNITS: readonly (readonly [name: string, perMs: number])[] = [
 ]
 const [YEAR_2001_MS, YEAR_2286_MS] = [1e12, 1e13]
 
-/** Taken as milliseconds, seconds would be in 1970, and retention would delete the record at once. */
+/**
+ * Rejects a timestamp that appears to be in the wrong unit. A value in seconds, for example, would be interpreted as a
+ * date in 1970, and retention would delete the record immediately.
+ */
 function checkUnit(timestamp: unknown): void {
   if (typeof timestamp !== 'number') return
   const unit = UNITS.find(([, perMs]) => timestamp / perMs >= YEAR_2001_MS && timestamp / perMs < YEAR_2286_MS)
@@ -160,7 +172,7 @@ function checkUnit(timestamp: unknown): void {
   const [name, perMs] = unit
   throw new UsageError(
     `timestamp ${timestamp} looks like ${name} since 1970, not milliseconds`,
-    `write ${Math.round(timestamp / perMs)}`
+    `in milliseconds, it is ${Math.round(timestamp / perMs)}`
   )
 }
 

@@ -1,4 +1,4 @@
-// Which records `consume` reads: resolves names and patterns of topics, positions, and the times of --from and --until.
+// Determines which records `weir consume` reads, by resolving topic names and patterns, --from and --until.
 
 import { weirError } from '../../base/error-code.ts'
 import type { ConsumedRecord, ConsumerOptions, Position, Weir } from '../../client/types.ts'
@@ -15,13 +15,14 @@ export interface SelectionOptions {
 export interface Selection {
   readonly topics: readonly string[]
   readonly consumer: ConsumerOptions
-  /** Tells which of the records read are meant; undefined: all. */
+  /** Selects the fetched records to print. If undefined, all records are printed. */
   readonly includes: ((record: ConsumedRecord) => boolean) | undefined
 }
 
 /**
- * Rejects at once when a topic or partition is missing, instead of waiting until it is created, and when no partition
- * has as many records as `from` says. `note` gets what people should know about the selection.
+ * Resolves the options into a selection. Rejects immediately if a topic or partition does not exist, instead of waiting
+ * for it to be created, or if the `from` offset is beyond the end of every partition. `note` receives informational
+ * messages for the user.
  */
 export async function selectRecords(
   weir: Weir,
@@ -31,7 +32,10 @@ export async function selectRecords(
 ): Promise<Selection> {
   const { from, group, partition, until } = options
   if (group !== undefined && partition !== undefined) {
-    throw new UsageError('a group shares out whole topics', 'leave out --group or --partition')
+    throw new UsageError(
+      '--partition cannot be used with --group',
+      'the group assigns partitions; remove one of these options'
+    )
   }
   const topics = options.regex === true ? await matching(weir, names) : [...new Set(names)]
   for (const topic of topics) await checkTopic(weir, topic, partition)
@@ -41,8 +45,8 @@ export async function selectRecords(
   ] as const) {
     if (isTime(position)) note(`${name} ${timeText(position.timestamp)}`)
   }
-  // Times need not ascend with the offsets, so a record before `until` may be anywhere. A group would commit the ones
-  // behind it, too, and stops at the first.
+  // Timestamps need not increase with offsets, so read to the end and filter by time. A group member cannot filter,
+  // because it would commit the skipped records, so it stops at the first record at or after `until`.
   const byTime = group === undefined && isTime(until) ? until : undefined
   const end = byTime === undefined ? until : 'end'
   if (end === 'end' && typeof from === 'number' && group === undefined) {
@@ -68,7 +72,7 @@ function within(fromMs: number, untilMs: number): (record: ConsumedRecord) => bo
   return ({ timestamp }) => timestamp >= fromMs && timestamp < untilMs
 }
 
-/** Topics that the cluster made for itself match only their own name. */
+/** Returns the topics that match any pattern. An internal topic matches only its exact name. */
 async function matching(weir: Weir, patterns: readonly string[]): Promise<readonly string[]> {
   const expressions = patterns.map(wholeName)
   const known = await weir.admin.listTopics()
@@ -81,7 +85,7 @@ async function matching(weir: Weir, patterns: readonly string[]): Promise<readon
   throw weirError(
     'UNKNOWN_TOPIC_OR_PARTITION',
     `no topic matches ${patterns.join(' or ')}`,
-    '`weir topic list` shows them; a pattern must match the whole name'
+    'a pattern must match the whole name; list topics with `weir topic list`'
   )
 }
 
@@ -90,7 +94,7 @@ function wholeName(pattern: string): RegExp {
     return new RegExp(`^(?:${pattern})$`, 'u')
   } catch (error) {
     if (!(error instanceof SyntaxError)) throw error
-    throw new UsageError(`${quoted(pattern)} is no regular expression: ${error.message}`)
+    throw new UsageError(`invalid regular expression ${quoted(pattern)}: ${error.message}`)
   }
 }
 
@@ -103,7 +107,10 @@ async function checkTopic(weir: Weir, topic: string, partition: number | undefin
   )
 }
 
-/** Without an end, the leaders refuse to read from beyond it. With one there would be just nothing to print. */
+/**
+ * Reports a `from` offset beyond the end of a partition. With `--until end` the consumer would silently print nothing,
+ * whereas in other cases the leader rejects the offset.
+ */
 async function checkStart(
   weir: Weir,
   topics: readonly string[],
@@ -123,5 +130,5 @@ async function checkStart(
     `offset ${from} is beyond the end of ` +
     short.map((end) => `${end.topic}-${end.partition} (${end.offset})`).join(', ')
   if (short.length < ends.length) note(text)
-  else throw weirError('OFFSET_OUT_OF_RANGE', text, 'start from `start`, or -N records before the end')
+  else throw weirError('OFFSET_OUT_OF_RANGE', text, 'use --from start, or --from -N for the last N records')
 }

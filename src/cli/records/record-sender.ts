@@ -1,5 +1,5 @@
-// Sends records to a topic in groups, in their order within a partition, with a limit on those in flight. Counts them
-// by partition when they are acknowledged, and remembers the lines of those that failed.
+// Sends records to a topic in per-partition groups, preserving their order and limiting the bytes in flight. Counts
+// acknowledged records per partition and tracks the input lines of failed records.
 
 import { deferred, type Deferred } from '../../base/async.ts'
 import { partitionForKey, type PartitionChooser } from '../../client/producer/partitioner.ts'
@@ -11,18 +11,18 @@ import type { RecordLine } from './record-json.ts'
 import type { Additions, TopicRules } from './topic-rules.ts'
 
 const INFLIGHT_BYTES_MAX = 8 * 1024 * 1024
-/** A group is sent when it is this large. */
+/** A group of records is sent when it reaches this size. */
 const GROUP_BYTES = 256 * 1024
-/** Or when its first record has waited for so long. */
+/** A smaller group is sent when its first record has waited this long. */
 const GROUP_MS = 100
 
-/** What the producer of the SDK offers besides its public interface. */
+/** Internal methods of the SDK producer that are not part of its public interface. */
 export interface GroupProducer extends Pick<Producer, 'flush'> {
   sendGroup(to: TopicPartition, group: RecordGroup): void
   partitionsOf(topic: string): Promise<PartitionChooser>
 }
 
-/** Where the records go. */
+/** The topic to which records are sent, and the producer that sends them. */
 export interface Destination {
   readonly producer: GroupProducer
   readonly partitions: PartitionChooser
@@ -37,7 +37,7 @@ export interface PartitionSummary {
 
 export interface SendSummary {
   readonly records: number
-  /** Size of keys, values and headers. */
+  /** The total size of all keys, values and headers. */
   readonly bytes: number
   readonly partitions: Readonly<Record<string, PartitionSummary>>
 }
@@ -50,12 +50,12 @@ export interface Failure {
 interface OpenGroup {
   readonly partition: number
   readonly records: BatchBuilder
-  /** Of records without one of their own. */
+  /** The timestamp for records that do not specify one. */
   readonly timestamp: number
   readonly openedMs: number
-  /** Line of each record. */
+  /** The input line number of each record. */
   readonly lines: number[]
-  /** Bytes of keys, values and headers up to and including each record. */
+  /** The cumulative size of keys, values and headers, up to and including each record. */
   readonly bytes: number[]
 }
 
@@ -67,11 +67,11 @@ export class RecordSender implements RecordSink {
   readonly #nowMs: () => number
   readonly #headerBytes: number
   readonly #groupBytes: number
-  /** By partition. A second open group for a partition would change the order of its records. */
+  /** The open group of each partition. A second open group for the same partition could reorder its records. */
   readonly #open = new Map<number, OpenGroup>()
   readonly #partitions = new Map<number, PartitionSummary>()
   readonly #failures: Failure[] = []
-  /** The partition for records without a key, until its group is sent. */
+  /** The sticky partition for records without a key. It is chosen again after its group is sent. */
   #withoutKey: number | undefined
   #inflightBytes = 0
   #records = 0
@@ -79,7 +79,7 @@ export class RecordSender implements RecordSink {
   #lastLine: number
   #ready: Deferred<void> | undefined
 
-  /** The first `skippedLines` of the input were sent before. `nowMs` is a monotonic clock. */
+  /** `skippedLines` is the number of input lines that an earlier run sent. `nowMs` is a monotonic clock. */
   constructor(
     { producer, partitions, rules }: Destination,
     additions: Additions,
@@ -99,18 +99,21 @@ export class RecordSender implements RecordSink {
   get failed(): boolean {
     return this.#failures.length > 0
   }
-  /** In the order of their lines; complete after `flush`. No more than were in flight at the first one. */
+  /**
+   * The failed records in line order. The list is complete after `flush`, and is bounded by the number of records that
+   * were in flight at the first failure.
+   */
   get failures(): readonly Failure[] {
     return this.#failures.toSorted((a, b) => a.line - b.line)
   }
   get acknowledged(): number {
     return this.#records
   }
-  /** Line of the last record taken. */
+  /** The line number of the most recently added record. */
   get lastLine(): number {
     return this.#lastLine
   }
-  /** True when records wait for others to be sent with: `send` sends them now. */
+  /** True if any records are buffered and have not been sent yet. */
   get hasOpen(): boolean {
     return this.#open.size > 0
   }
@@ -138,18 +141,18 @@ export class RecordSender implements RecordSink {
     this.#added(group, line, headersBytes(headers) + (key?.length ?? 0) + (value?.length ?? 0))
   }
 
-  /** Sends the records that have waited long for others. */
+  /** Sends the groups that have been open for at least GROUP_MS. */
   sendLate(): void {
     const openedMs = this.#nowMs() - GROUP_MS
     for (const group of this.#open.values()) if (group.openedMs <= openedMs) this.#send(group)
   }
 
-  /** Sends the records that wait for others. */
+  /** Sends all buffered records. */
   send(): void {
     for (const group of this.#open.values()) this.#send(group)
   }
 
-  /** Resolves when more may be sent. */
+  /** Resolves when the bytes in flight are below the limit. */
   ready(): Promise<void> {
     if (this.#inflightBytes < INFLIGHT_BYTES_MAX) return Promise.resolve()
     this.#ready ??= deferred<void>()

@@ -1,13 +1,14 @@
-// Turns text input into UTF-8: drops a byte-order mark, decodes UTF-16 that has one, and refuses what is no text.
+// Converts text input to UTF-8. Removes a byte-order mark (BOM), decodes UTF-16 that has a BOM, and rejects input that
+// is recognizably binary.
 
 import { quoted, UsageError } from '../parse.ts'
 
-/** The encoding that means no text: every byte is kept. */
+/** The pseudo-encoding that disables all decoding, so every input byte is preserved. */
 export const BINARY = 'binary'
 
-const AS_BINARY = `--encoding ${BINARY} sends the bytes as they are`
+const AS_BINARY = `use --encoding ${BINARY} to send the bytes unmodified`
 const MARKS: readonly { readonly bytes: readonly number[]; readonly encoding: string | undefined }[] = [
-  // Before UTF-16, whose mark is the beginning of this one.
+  // UTF-32 must come first, because its little-endian BOM starts with the UTF-16LE BOM.
   { bytes: [0xff, 0xfe, 0, 0], encoding: undefined },
   { bytes: [0, 0, 0xfe, 0xff], encoding: undefined },
   { bytes: [0xef, 0xbb, 0xbf], encoding: 'utf-8' },
@@ -17,25 +18,25 @@ const MARKS: readonly { readonly bytes: readonly number[]; readonly encoding: st
 const NO_TEXT: readonly { readonly bytes: readonly number[]; readonly what: string; readonly hint: string }[] = [
   { bytes: [0x1f, 0x8b, 8], what: 'compressed with gzip', hint: 'pipe it through `gunzip -c`' },
   { bytes: [0x28, 0xb5, 0x2f, 0xfd], what: 'compressed with zstd', hint: 'pipe it through `zstd -dc`' },
-  { bytes: [0x50, 0x4b, 3, 4], what: 'a ZIP archive or a workbook of a spreadsheet program', hint: 'save it as text' }
+  { bytes: [0x50, 0x4b, 3, 4], what: 'a ZIP archive or a spreadsheet file', hint: 'extract or export it as text' }
 ]
-/** Bytes looked at for UTF-16 without a mark. */
+/** The number of bytes inspected to detect UTF-16 without a BOM. */
 const SAMPLE_BYTES = 64
 
-/** The name of an encoding as it is decoded with. Throws UsageError for an unknown one. */
+/** Returns the canonical name of an encoding. Throws UsageError if the encoding is unknown. */
 export function parseEncoding(text: string): string {
   if (text.toLowerCase() === BINARY) return BINARY
   try {
     return new TextDecoder(text).encoding
   } catch (error) {
     if (!(error instanceof RangeError)) throw error
-    throw new UsageError(`${quoted(text)} is no known encoding`, `like windows-1252, utf-16le, shift_jis or ${BINARY}`)
+    throw new UsageError(`unknown encoding ${quoted(text)}`, `examples: windows-1252, utf-16le, shift_jis, ${BINARY}`)
   }
 }
 
 /**
- * Yields the input as UTF-8, without a byte-order mark. Without `encoding`, the mark decides, and bytes without one are
- * yielded as they are. Throws UsageError for other kinds of input.
+ * Yields the input as UTF-8, without a BOM. If `encoding` is undefined, the BOM determines the encoding, and input
+ * without a BOM is passed through. Throws UsageError if the input is binary or cannot be decoded.
  */
 export async function* utf8Of(
   chunks: AsyncIterable<Uint8Array>,
@@ -63,7 +64,7 @@ export async function* utf8Of(
   if (decoder !== undefined) yield decoder.end()
 }
 
-/** True while more bytes decide which mark it is. */
+/** True if `head` is an incomplete prefix of a BOM, so more bytes are needed to detect the encoding. */
 function isStartOfMark(head: Uint8Array): boolean {
   return MARKS.some(({ bytes }) => head.length < bytes.length && startsWith(bytes, head))
 }
@@ -74,7 +75,8 @@ function begin(
 ): { readonly text: Uint8Array; readonly decoder: Decoder | undefined } {
   const mark = MARKS.find(({ bytes }) => startsWith(head, bytes))
   const found = encoding ?? (mark === undefined ? 'utf-8' : mark.encoding)
-  if (found === undefined) throw new UsageError('the input is UTF-32', 'convert it, as `iconv -f UTF-32 -t UTF-8` does')
+  if (found === undefined)
+    throw new UsageError('UTF-32 input is not supported', 'convert it with `iconv -f UTF-32 -t UTF-8`')
   if (encoding === undefined && mark === undefined) refuseNoText(head)
   const text = mark?.encoding === found ? head.subarray(mark.bytes.length) : head
   if (found === 'utf-8') return { text, decoder: undefined }
@@ -89,11 +91,11 @@ function refuseNoText(head: Uint8Array): void {
   if (encoding === undefined) return
   throw new UsageError(
     `the input looks like ${encoding.toUpperCase()} without a byte-order mark`,
-    `--encoding ${encoding} reads it; ${AS_BINARY}`
+    `use --encoding ${encoding} to decode it; ${AS_BINARY}`
   )
 }
 
-/** Most text has many characters below U+0100, each of which has one zero byte in UTF-16. */
+/** Detects UTF-16 without a BOM. Most text has many characters below U+0100, which have one zero byte in UTF-16. */
 function unmarkedUtf16(head: Uint8Array): 'utf-16le' | 'utf-16be' | undefined {
   const pairs = Math.floor(Math.min(head.length, SAMPLE_BYTES) / 2)
   if (pairs < 2) return undefined
@@ -134,7 +136,7 @@ class Decoder {
       return Buffer.from(decode())
     } catch (error) {
       if (!(error instanceof TypeError)) throw error
-      throw new UsageError(`the input is no ${this.#encoding}`, 'name its encoding with --encoding')
+      throw new UsageError(`the input is not valid ${this.#encoding}`, 'specify its encoding with --encoding')
     }
   }
 }

@@ -1,5 +1,5 @@
-// Finds a record that its topic would refuse before it is sent. Brokers refuse whole batches, which says nothing about
-// the line that a record came from.
+// Validates records against the topic configuration before they are sent. A broker rejects a whole batch, so its error
+// cannot identify the input line of the invalid record.
 
 import { ErrorCode, WeirError, weirError } from '../../base/error-code.ts'
 import type { ConfigValue, Weir } from '../../client/types.ts'
@@ -12,22 +12,22 @@ import type { RecordLine } from './record-json.ts'
 export interface TopicRules {
   readonly topic: string
   readonly partitions: number
-  /** Largest batch, which may have one record. */
+  /** The maximum batch size, which also limits the size of a single record. */
   readonly maxMessageBytes: number
   readonly isCompacted: boolean
-  /** How far timestamps may be in the past and in the future; Infinity where brokers set them. */
+  /** How far a timestamp may be in the past and in the future. Infinity if the topic uses LogAppendTime. */
   readonly beforeMaxMs: number
   readonly afterMaxMs: number
 }
 
-/** Rejects with UNKNOWN_TOPIC_OR_PARTITION when the topic, or `partition` of it, does not exist. */
+/** Fetches the limits of a topic. Rejects with UNKNOWN_TOPIC_OR_PARTITION if the topic or `partition` is missing. */
 export async function topicRules(weir: Weir, topic: string, partition: number | undefined): Promise<TopicRules> {
   const [{ partitions }, configs] = await Promise.all([weir.admin.describeTopic(topic), configsOf(weir, topic)])
   if (partition !== undefined && partition >= partitions.length) {
     throw weirError(
       'UNKNOWN_TOPIC_OR_PARTITION',
       `topic ${topic} has partitions 0 to ${partitions.length - 1}, not ${partition}`,
-      '`weir topic add-partitions` adds some'
+      'add partitions with `weir topic add-partitions`'
     )
   }
   const value = (name: string) => configs.find(({ key }) => key === name)?.value
@@ -43,7 +43,10 @@ export async function topicRules(weir: Weir, topic: string, partition: number | 
   }
 }
 
-/** None for a user who may not see them: then only brokers check the records. */
+/**
+ * Returns the topic configuration, or an empty list if the user is not authorized to describe it. In that case only the
+ * brokers enforce the configured limits.
+ */
 async function configsOf({ admin }: Weir, topic: string): Promise<readonly ConfigValue[]> {
   try {
     return await admin.describeConfigs({ scope: 'topic', name: topic })
@@ -53,23 +56,23 @@ async function configsOf({ admin }: Weir, topic: string): Promise<readonly Confi
   }
 }
 
-/** What the options of `produce` give to each record. */
+/** The values that the --key, --header and --partition options apply to each record. */
 export interface Additions {
-  /** For records that bring none. */
+  /** The key for records that have no key. */
   readonly key?: Uint8Array
   readonly headers: RecordLine['headers']
   readonly partition?: number
 }
 
-/** Completes records and gives them to `next`, unless the topic would refuse them: then it throws UsageError. */
+/** Applies the record options and passes each record to `next`. Throws UsageError if the topic would reject it. */
 export class RecordChecker implements RecordSink {
   readonly #rules: TopicRules
   readonly #additions: Additions
   readonly #next: RecordSink
-  /** Size of key and value from which on a record is measured exactly. */
+  /** Records whose key and value exceed this size are encoded to determine their exact size. */
   readonly #largeBytes: number
 
-  /** The size of records is checked unless they are `compressed`, since they may turn out smaller. */
+  /** If `compressed` is true, record sizes are not checked, because compression may bring a record under the limit. */
   constructor(rules: TopicRules, additions: Additions, compressed: boolean, next: RecordSink) {
     this.#rules = rules
     this.#additions = additions
@@ -79,7 +82,7 @@ export class RecordChecker implements RecordSink {
       : rules.maxMessageBytes - BATCH_HEADER_BYTES - recordSizeUpperBound(null, null, additions.headers)
   }
 
-  /** Lines up to this size need no check. */
+  /** Lines up to this size are always valid and need no validation. */
   get surelyFineBytes(): number {
     const { isCompacted, maxMessageBytes } = this.#rules
     return isCompacted && this.#additions.key === undefined ? 0 : Math.min(this.#largeBytes, maxMessageBytes)
@@ -120,13 +123,13 @@ export class RecordChecker implements RecordSink {
     if (partition !== undefined && partition >= partitions) {
       throw new UsageError(
         `topic ${topic} has partitions 0 to ${partitions - 1}, not ${partition}`,
-        '--partition sends everything to one'
+        'use --partition to send all records to one partition'
       )
     }
     if (key === null && isCompacted) {
       throw new UsageError(
-        `a record without a key, and topic ${topic} is compacted (cleanup.policy)`,
-        'give it one, for example with --key-separator or --key'
+        `record has no key, but topic ${topic} is compacted (cleanup.policy)`,
+        'provide a key, for example with --key-separator or --key'
       )
     }
     if (recordSizeUpperBound(key, value, headers) > this.#largeBytes) this.#checkSize(record)
@@ -138,8 +141,8 @@ export class RecordChecker implements RecordSink {
     const bytes = buildBatch([{ ...record, timestamp: 0 }]).length
     if (bytes <= maxMessageBytes) return
     throw new UsageError(
-      `a record of ${bytes} bytes, max.message.bytes of topic ${topic} is ${maxMessageBytes}`,
-      `\`weir topic alter ${topic} --set max.message.bytes=N\` raises it`
+      `record of ${bytes} bytes exceeds max.message.bytes (${maxMessageBytes}) of topic ${topic}`,
+      `increase the limit with \`weir topic alter ${topic} --set max.message.bytes=N\``
     )
   }
 
@@ -150,7 +153,7 @@ export class RecordChecker implements RecordSink {
     if (Math.abs(aheadMs) <= limit) return
     throw new UsageError(
       `timestamp ${timestamp} is ${Math.abs(aheadMs)} ms in the ${aheadMs > 0 ? 'future' : 'past'}, ` +
-        `message.timestamp.${side}.max.ms of topic ${topic} is ${limit}`,
+        `but message.timestamp.${side}.max.ms of topic ${topic} is ${limit}`,
       'timestamps are milliseconds since 1970'
     )
   }

@@ -1,5 +1,5 @@
-// A certificate authority of one's own, in a directory: makes certificates for nodes and clients. Its library needs
-// `reflect-metadata` to be loaded before.
+// A private certificate authority (CA), stored in a directory, that issues certificates for nodes and clients.
+// `reflect-metadata` must be loaded before this module, because @peculiar/x509 requires it.
 
 import { KeyObject, X509Certificate as NodeCertificate, createPrivateKey, randomBytes, webcrypto } from 'node:crypto'
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
@@ -24,28 +24,28 @@ import { weirError } from '../../base/error-code.ts'
 
 const ALGORITHM = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' } as const
 const DAY_MS = 24 * 3600 * 1000
-/** Clocks of other machines may be behind. */
+/** Certificates are backdated by this much, because the clocks of other machines may be behind. */
 const CLOCK_SKEW_MS = 3600 * 1000
 const AUTHORITY_DAYS = 3_650
 const CA_FILE = 'ca.pem'
 const CA_KEY_FILE = 'ca.key'
 const CA_NAME = 'Weir authority'
-/** `ca.pem` may have further authorities after the one that signs. */
+/** Matches the signing certificate, which comes first in `ca.pem`. Further CA certificates may follow it. */
 const FIRST_CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----/
-/** Nobody else may read private keys. */
+/** The file mode for private keys, which only the owner may read. */
 const SECRET = 0o600
 
 export interface Subject {
-  /** Common name. */
+  /** The common name (CN). */
   readonly name: string
-  /** Names and IP addresses under which others reach it. */
+  /** The host names and IP addresses to include as subject alternative names. */
   readonly hosts: readonly string[]
-  /** See `nodeUri`. Only a certificate that has one is valid for a server. */
+  /** The node URI (see `nodeUri`). Only certificates with a URI are valid for server authentication. */
   readonly uri?: string
 }
 
 export class CertificateAuthority {
-  /** Path of the authority's own certificate, which everybody may read. */
+  /** The path of the CA certificate, which is public. */
   readonly file: string
   readonly #certificate: X509Certificate
   readonly #key: webcrypto.CryptoKey
@@ -56,7 +56,7 @@ export class CertificateAuthority {
     this.#key = key
   }
 
-  /** Creates an authority in `dir` if neither of its files is there. */
+  /** Creates a CA in `dir` if neither ca.pem nor ca.key exists. */
   static async createIfAbsent(dir: string): Promise<void> {
     const [file, keyFile] = [resolve(dir, CA_FILE), resolve(dir, CA_KEY_FILE)]
     if (existsSync(file) || existsSync(keyFile)) return
@@ -66,7 +66,7 @@ export class CertificateAuthority {
     writeFileSync(file, `${certificate.toString('pem')}\n`, { flag: 'wx' })
   }
 
-  /** Rejects with WeirError INVALID_CONFIG unless `dir` has the certificate of an authority and its key. */
+  /** Loads the CA in `dir`. Rejects with WeirError INVALID_CONFIG if its certificate or key is missing or invalid. */
   static async open(dir: string): Promise<CertificateAuthority> {
     const [file, keyFile] = [resolve(dir, CA_FILE), resolve(dir, CA_KEY_FILE)]
     const missing = [file, keyFile].filter((path) => !existsSync(path))
@@ -74,13 +74,13 @@ export class CertificateAuthority {
       throw weirError(
         'INVALID_CONFIG',
         `cannot sign certificates without ${missing.join(' and ')}`,
-        'restore what is missing for this command; for a new CA, run `weir secure init` with an empty directory'
+        'restore the missing files, or run `weir secure init` with an empty directory to create a new CA'
       )
     }
     try {
       const [pem, privateKey] = [readFileSync(file, 'utf8'), createPrivateKey(readFileSync(keyFile))]
       if (!new NodeCertificate(pem).checkPrivateKey(privateKey)) {
-        throw new Error('the key does not belong to the certificate')
+        throw new Error('the private key does not match the certificate')
       }
       const der = privateKey.export({ type: 'pkcs8', format: 'der' })
       const key = await webcrypto.subtle.importKey('pkcs8', der, ALGORITHM, true, ['sign'])
@@ -95,8 +95,9 @@ export class CertificateAuthority {
   }
 
   /**
-   * Adds the key identifier that strict verifiers require to a CA certificate of an earlier release, and returns
-   * whether it did. Name, key and validity stay the same, so either copy verifies the same certificates.
+   * Adds a subject key identifier, which strict verifiers require, to a CA certificate that an earlier release created
+   * without one. Returns true if the file was updated. The name, key and validity period do not change, so the old and
+   * new CA certificates are interchangeable.
    */
   async addKeyIdentifier(): Promise<boolean> {
     const { extensions, notAfter, notBefore, publicKey, subject } = this.#certificate
@@ -122,7 +123,7 @@ export class CertificateAuthority {
     return this.#certificate.getExtension(SubjectKeyIdentifierExtension)?.keyId
   }
 
-  /** Writes a new private key and its certificate to `file`, in place of former ones. */
+  /** Generates a private key and a certificate, and writes both to `file`, replacing its contents. */
   async issue(file: string, { hosts, name, uri }: Subject, days: number): Promise<void> {
     const keys = await webcrypto.subtle.generateKey(ALGORITHM, true, ['sign', 'verify'])
     const names: JsonGeneralName[] = hosts.map((value) => ({ type: isIP(value) === 0 ? 'dns' : 'ip', value }))
@@ -154,7 +155,7 @@ export class CertificateAuthority {
 async function newAuthority(): Promise<{ readonly certificate: X509Certificate; readonly key: webcrypto.CryptoKey }> {
   const keys = await webcrypto.subtle.generateKey(ALGORITHM, true, ['sign', 'verify'])
   const certificate = await X509CertificateGenerator.createSelfSigned({
-    // Two authorities with the same name would be taken for each other.
+    // The name has a random suffix, because verifiers would confuse two CAs with the same name.
     serialNumber: serialNumber(),
     name: [{ CN: [`${CA_NAME} ${randomBytes(4).toString('hex')}`] }],
     ...validity(AUTHORITY_DAYS),
@@ -174,7 +175,7 @@ function validity(days: number): { readonly notBefore: Date; readonly notAfter: 
   return { notBefore: new Date(nowMs - CLOCK_SKEW_MS), notAfter: new Date(nowMs + days * DAY_MS) }
 }
 
-/** Positive, and new each time. */
+/** Returns a random positive serial number in hexadecimal. */
 function serialNumber(): string {
   return `01${randomBytes(15).toString('hex')}`
 }

@@ -1,4 +1,4 @@
-// Ready files for the programs of one client: our command line and SDK, Java, librdkafka and scripts.
+// Writes the configuration files of a client: for the Weir CLI and SDK, Java clients, librdkafka and shell scripts.
 
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { resolve } from 'node:path'
@@ -11,13 +11,16 @@ const SECRET_DIRECTORY = 0o700
 const MECHANISM = 'SCRAM-SHA-256'
 
 export interface ClientAccess extends ClientFile {
-  /** Addresses for Kafka clients. */
+  /** The Kafka listener addresses of the brokers. */
   readonly kafkaBootstrap: readonly string[]
 }
 
 type Lines = readonly (readonly [name: string, value: string | undefined])[]
 
-/** Writes them to `dir`, which it makes, for the owner only. Returns the path of the one that `--client` takes. */
+/**
+ * Writes the client files, readable only by the owner, to `dir`, which is created if necessary. Returns the path of the
+ * JSON file for `--client`.
+ */
 export function writeClientFiles(dir: string, name: string, access: ClientAccess): string {
   const { kafkaBootstrap, ...client } = access
   const { password, tls, user } = client
@@ -31,7 +34,7 @@ export function writeClientFiles(dir: string, name: string, access: ClientAccess
   const json = write('json', `${JSON.stringify(client, undefined, 2)}\n`)
   write(
     'properties',
-    `# For Java clients and the tools of Kafka\n${linesOf(
+    `# For Java clients and the Kafka command-line tools\n${linesOf(
       [
         ['bootstrap.servers', bootstrap],
         ['security.protocol', user === undefined ? 'SSL' : 'SASL_SSL'],
@@ -52,7 +55,7 @@ export function writeClientFiles(dir: string, name: string, access: ClientAccess
   )
   write(
     'conf',
-    `# For kcat -F, and as settings of librdkafka\n${linesOf(
+    `# For kcat -F and other librdkafka clients\n${linesOf(
       [
         ['bootstrap.servers', bootstrap],
         ['security.protocol', user === undefined ? 'ssl' : 'sasl_ssl'],
@@ -83,7 +86,7 @@ export function writeClientFiles(dir: string, name: string, access: ClientAccess
   return json
 }
 
-/** The content of the file, since Kafka 2 takes no file whose key has no password. */
+/** Returns keystore settings with the PEM data inline, because Kafka 2.x rejects a key file without a password. */
 function keyStore(file: string | undefined): Lines {
   if (file === undefined) return []
   const pem = readFileSync(file, 'utf8')
@@ -95,12 +98,12 @@ function keyStore(file: string | undefined): Lines {
   ]
 }
 
-/** Throws UsageError for a text that a configuration file would change: its lines are trimmed. */
+/** Throws UsageError if `text` cannot be stored in a client file, because clients trim the lines of these files. */
 export function checkFitsFiles(what: string, text: string): void {
   if (text.trim() === text && !/\p{Cc}/u.test(text)) return
   throw new UsageError(
-    `${what} begins or ends with a space or has control characters, which client files lose`,
-    'choose another one, or leave out --files'
+    `${what} contains leading or trailing whitespace or control characters, which client files cannot store`,
+    'choose a different value, or omit --files'
   )
 }
 
@@ -108,12 +111,12 @@ function linesOf(lines: Lines, written: (value: string) => string): string {
   return lines.map(([name, value]) => (value === undefined ? '' : `${name}=${written(value)}\n`)).join('')
 }
 
-/** Within the login module's line. */
+/** Quotes a value for use in `sasl.jaas.config`. */
 function quoted(text: string): string {
   return `"${text.replaceAll(/["\\]/g, '\\$&')}"`
 }
 
-/** Java reads these files as Latin-1. */
+/** Escapes a value for a Java properties file, which Java reads as Latin-1. */
 function propertyOf(value: string): string {
   return value
     .replaceAll('\\', '\\\\')

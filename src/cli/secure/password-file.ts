@@ -1,10 +1,10 @@
-// The files that commands take passwords from, so that none is on a command line.
+// Reads passwords from files, so that they never appear on a command line.
 
 import { readFileSync } from 'node:fs'
 
 import { fileError } from '../parse.ts'
 
-/** Without the line end that editors add. */
+/** Returns the contents of `file` without a trailing newline. */
 export function readPassword(file: string): string {
   try {
     return readFileSync(file, 'utf8').replace(/\r?\n$/, '')

@@ -1,4 +1,4 @@
-// The files that make a cluster secure: an authority, a certificate for each node, and ready files for clients.
+// Creates the files of a secure cluster: a CA, a certificate for each node, and client configuration files.
 
 import { mkdirSync } from 'node:fs'
 import { join, resolve } from 'node:path'
@@ -8,27 +8,27 @@ import type { CertificateAuthority } from './certificate-authority.ts'
 import { writeClientFiles } from './client-files.ts'
 
 const CLIENTS = 'clients'
-/** The client that may do everything. */
+/** The name of the client that is configured as a super user. */
 export const ADMIN = 'admin'
 
 export interface SecuredNode {
   readonly kind: 'controller' | 'broker'
   readonly id: number
-  /** Names and IP addresses under which others reach it. */
+  /** The host names and IP addresses that other nodes and clients use to reach this node. */
   readonly hosts: readonly string[]
 }
 
 export interface Addresses {
   readonly bootstrap: readonly string[]
-  /** The same for Kafka clients. */
+  /** The Kafka listener addresses of the brokers. */
   readonly kafkaBootstrap: readonly string[]
 }
 
 export type NodeSettings = Readonly<Record<string, string>>
 
 /**
- * Writes the certificate of each node, and returns its settings, by the name of the node as in `broker-1`. Creates the
- * authority if there is none. `onUpgraded` is called with the path of its certificate if that got a key identifier.
+ * Issues a certificate for each node, creating the CA if necessary. Returns the TLS settings of each node, keyed by
+ * node name, such as `broker-1`. If a key identifier is added to the CA certificate, calls `onUpgraded` with its path.
  */
 export async function secureNodes(
   dir: string,
@@ -42,7 +42,7 @@ export async function secureNodes(
   return new Map(await Promise.all(nodes.map((node) => issueForNode(authority, dir, clusterId, node, days))))
 }
 
-/** As `secureNodes`, but the authority must exist, and no file other than that of `node` is written. */
+/** Like `secureNodes` for a single node, except that the CA must exist and only the node's own file is written. */
 export async function secureNode(
   dir: string,
   clusterId: string,
@@ -73,7 +73,7 @@ async function issueForNode(
   ]
 }
 
-/** Writes a certificate for a client, and what its programs need. Returns the path of the client file. */
+/** Issues a client certificate and writes the client's configuration files. Returns the path of the JSON file. */
 export async function secureClient(
   dir: string,
   name: string,
