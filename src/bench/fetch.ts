@@ -9,7 +9,7 @@ import { recordCount } from '../records/batch.ts'
 import type { FetchStreamResponse } from '../rpc/messages.ts'
 import { methods } from '../rpc/protos.ts'
 import { Meter, type Rates } from './meter.ts'
-import { costOf, type Cost, type NodeFigures } from './node-figures.ts'
+import { startCpuMeasurement, type CpuCost, type NodeMetrics } from './node-metrics.ts'
 import { rawFill } from './raw-produce.ts'
 import { leaderAddresses, withTopic, type BenchTopic } from './topic.ts'
 import type { BenchContext, Load } from './context.ts'
@@ -21,8 +21,8 @@ const FORM_BATCHES = 1
 export interface FetchReport extends Rates {
   readonly path: 'sdk' | 'raw'
   readonly topic: string
-  readonly cpuSecondsPerGb: Cost
-  readonly nodes: readonly NodeFigures[]
+  readonly cpuSecondsPerGb: CpuCost
+  readonly nodes: readonly NodeMetrics[]
 }
 
 /** A fetch implementation. It stops after `load.records`, after `load.durationMs`, or at the end of the topic. */
@@ -31,7 +31,7 @@ export type FetchPath = (context: BenchContext, load: Load, topic: BenchTopic) =
 /** Runs the fetch benchmark. A temporary topic is filled with records first. */
 export function benchFetch(context: BenchContext, load: Load, path: FetchPath): Promise<FetchReport> {
   return withTopic(context, load, async (topic) => {
-    if (topic.own) await rawFill({ ...context, onProgress: () => undefined }, load, topic)
+    if (topic.isTemporary) await rawFill({ ...context, onProgress: () => undefined }, load, topic)
     return path(context, load, topic)
   })
 }
@@ -39,7 +39,7 @@ export function benchFetch(context: BenchContext, load: Load, path: FetchPath): 
 /** Reads with the SDK consumer, as an application would. */
 export const fetchBySdk: FetchPath = async (context, load, topic) => {
   const total = await recordsIn(context, load, topic)
-  const endCost = await costOf(context)
+  const endCost = await startCpuMeasurement(context)
   const consumer = context.weir.consumer({ topics: [topic.name], from: 'start', until: 'end' })
   const meter = new Meter(context.clock, { records: total, durationMs: load.durationMs })
   try {
@@ -69,7 +69,7 @@ export const fetchRaw: FetchPath = async (context, load, topic) => {
   ])
   const startOf = new Map(starts.map(({ partition, offset }) => [partition, offset]))
   const endOf = new Map(ends.map(({ partition, offset }) => [partition, offset]))
-  const endCost = await costOf(context)
+  const endCost = await startCpuMeasurement(context)
   const meter = new Meter(context.clock, { records: total, durationMs: load.durationMs })
   const peers: Peer[] = []
   try {
@@ -77,9 +77,9 @@ export const fetchRaw: FetchPath = async (context, load, topic) => {
       [...led].map(async ([address, partitions]) => {
         const peer = context.network.dial(address)
         peers.push(peer)
-        const wanted = partitions.filter((partition) => endOf.get(partition)! > startOf.get(partition)!)
-        if (wanted.length === 0) return
-        await new RawReader({ context, load, meter, topic, peer, wanted, startOf, endOf }).done
+        const assigned = partitions.filter((partition) => endOf.get(partition)! > startOf.get(partition)!)
+        if (assigned.length === 0) return
+        await new RawReader({ context, load, meter, topic, peer, assigned, startOf, endOf }).done
       })
     )
   } finally {
@@ -94,8 +94,8 @@ async function recordsIn(context: BenchContext, load: Load, { name }: BenchTopic
     context.weir.admin.offsets(name, 'start'),
     context.weir.admin.offsets(name, 'end')
   ])
-  const there = ends.reduce((sum, { offset }, index) => sum + offset - starts[index]!.offset, 0)
-  return Math.min(there, load.topic === undefined ? Infinity : load.records)
+  const available = ends.reduce((sum, { offset }, index) => sum + offset - starts[index]!.offset, 0)
+  return Math.min(available, load.topic === undefined ? Infinity : load.records)
 }
 
 function shouldContinue(context: BenchContext, load: Load, meter: Meter): boolean {
@@ -103,48 +103,48 @@ function shouldContinue(context: BenchContext, load: Load, meter: Meter): boolea
 }
 
 async function costIn(
-  endCost: Awaited<ReturnType<typeof costOf>>,
+  endCost: Awaited<ReturnType<typeof startCpuMeasurement>>,
   bytes: number
 ): Promise<{
-  readonly cpuSecondsPerGb: Cost
-  readonly nodes: readonly NodeFigures[]
+  readonly cpuSecondsPerGb: CpuCost
+  readonly nodes: readonly NodeMetrics[]
 }> {
   const { cost, nodes } = await endCost(bytes)
   return { cpuSecondsPerGb: cost, nodes }
 }
 
-interface Reading {
+interface RawReaderOptions {
   readonly context: BenchContext
   readonly load: Load
   readonly meter: Meter
   readonly topic: BenchTopic
   readonly peer: Peer
-  readonly wanted: readonly number[]
+  readonly assigned: readonly number[]
   readonly startOf: ReadonlyMap<number, number>
   readonly endOf: ReadonlyMap<number, number>
 }
 
 /** Reads from one broker over one stream until each partition has reached its end. */
 class RawReader {
-  readonly #reading: Reading
+  readonly #options: RawReaderOptions
   readonly #done = deferred<void>()
   readonly #open: Set<number>
-  #owed = 0
+  #pendingCreditBytes = 0
 
-  constructor(reading: Reading) {
-    this.#reading = reading
-    this.#open = new Set(reading.wanted)
-    const { peer, topic } = reading
+  constructor(options: RawReaderOptions) {
+    this.#options = options
+    this.#open = new Set(options.assigned)
+    const { peer, topic } = options
     const stream = peer.open(methods.data.fetchStream)
     stream.handle({
       message: (response) => {
-        this.#owed += this.#take(response)
-        if (this.#open.size === 0 || !shouldContinue(reading.context, reading.load, reading.meter)) {
+        this.#pendingCreditBytes += this.#handleResponse(response)
+        if (this.#open.size === 0 || !shouldContinue(options.context, options.load, options.meter)) {
           this.#done.resolve()
           stream.destroy('benchmark finished')
-        } else if (this.#owed >= CREDIT_BYTES / 4) {
-          stream.send({ creditBytes: this.#owed })
-          this.#owed = 0
+        } else if (this.#pendingCreditBytes >= CREDIT_BYTES / 4) {
+          stream.send({ creditBytes: this.#pendingCreditBytes })
+          this.#pendingCreditBytes = 0
         }
       },
       close: (error) => {
@@ -157,14 +157,14 @@ class RawReader {
       }
     })
     stream.send({ open: { form: FORM_BATCHES, creditBytes: CREDIT_BYTES } })
-    for (const partition of reading.wanted) {
+    for (const partition of options.assigned) {
       stream.send({
         subscribe: {
           subscription: partition + 1,
           partition: {
             topic: topic.name,
             partition,
-            offset: reading.startOf.get(partition)!,
+            offset: options.startOf.get(partition)!,
             leaderEpoch: -1,
             maxBytes: 0
           }
@@ -178,20 +178,20 @@ class RawReader {
   }
 
   /** Counts the records in a response and returns its size in batch bytes. */
-  #take({ partitions }: FetchStreamResponse): number {
-    const { meter, endOf, context } = this.#reading
-    let taken = 0
+  #handleResponse({ partitions }: FetchStreamResponse): number {
+    const { meter, endOf, context } = this.#options
+    let bytes = 0
     for (const { partition, status, batches, nextOffset } of partitions) {
       const fault = faultOf(status)
       if (fault !== undefined) this.#done.reject(new WeirError(fault))
       let records = 0
       for (const at of batchesIn(batches)) records += recordCount(batches, at)
-      taken += batches.length
+      bytes += batches.length
       meter.count(records, batches.length)
       if (nextOffset >= endOf.get(partition)!) this.#open.delete(partition)
     }
     meter.tick()
     context.onProgress(meter.records)
-    return taken
+    return bytes
   }
 }

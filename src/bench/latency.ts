@@ -5,7 +5,7 @@ import { sleep } from '../base/async.ts'
 import { weirError, type WeirError } from '../base/error-code.ts'
 import type { ConsumedRecord, Consumer, Producer } from '../client/types.ts'
 import { Latencies, type Percentiles } from './latencies.ts'
-import { nodeFigures, type NodeFigures } from './node-figures.ts'
+import { scrapeNodeMetrics, type NodeMetrics } from './node-metrics.ts'
 import { withTopic, type BenchTopic } from './topic.ts'
 import { randomValues } from './random-values.ts'
 import type { BenchContext, Load } from './context.ts'
@@ -27,7 +27,7 @@ export interface LatencyReport {
   readonly produceMs: Percentiles
   /** The latency from the scheduled send time of a record until a consumer in this process receives it. */
   readonly consumeMs: Percentiles
-  readonly nodes: readonly NodeFigures[]
+  readonly nodes: readonly NodeMetrics[]
 }
 
 /**
@@ -44,9 +44,9 @@ export function benchLatency(context: BenchContext, load: Load, rate: number): P
       lingerMs: load.lingerMs
     })
     try {
-      await positioned(context, consumer, topic)
-      await nodeFigures(context)
-      return await new FixedRate(context, load, topic, rate).run(producer, consumer)
+      await waitForStartOffsets(context, consumer, topic)
+      await scrapeNodeMetrics(context)
+      return await new FixedRateRun(context, load, topic, rate).run(producer, consumer)
     } finally {
       await consumer.close()
       await producer.close()
@@ -55,7 +55,7 @@ export function benchLatency(context: BenchContext, load: Load, rate: number): P
 }
 
 /** Resolves when the consumer has fetched its start offsets, so that it receives every record sent afterwards. */
-async function positioned(context: BenchContext, consumer: Consumer, topic: BenchTopic): Promise<void> {
+async function waitForStartOffsets(context: BenchContext, consumer: Consumer, topic: BenchTopic): Promise<void> {
   const deadlineMs = context.clock.monotonicMs() + START_TIMEOUT_MS
   while (consumer.position(topic.name, topic.partitions - 1) === undefined) {
     if (context.clock.monotonicMs() > deadlineMs) {
@@ -66,7 +66,7 @@ async function positioned(context: BenchContext, consumer: Consumer, topic: Benc
   }
 }
 
-class FixedRate {
+class FixedRateRun {
   readonly #context: BenchContext
   readonly #load: Load
   readonly #topic: BenchTopic
@@ -76,7 +76,7 @@ class FixedRate {
   readonly #runId: string
   readonly #produce = new Latencies()
   readonly #consume = new Latencies()
-  #begunMs = 0
+  #startMs = 0
   #acknowledged = 0
   #received = 0
   #failure: WeirError | undefined
@@ -92,11 +92,11 @@ class FixedRate {
 
   async run(producer: Producer, consumer: Consumer): Promise<LatencyReport> {
     const sending = { over: false }
-    this.#begunMs = this.#context.clock.monotonicMs()
+    this.#startMs = this.#context.clock.monotonicMs()
     const received = this.#receive(consumer, sending)
     const sent = await this.#send(producer)
     await producer.flush()
-    const ms = Math.round(this.#context.clock.monotonicMs() - this.#begunMs)
+    const ms = Math.round(this.#context.clock.monotonicMs() - this.#startMs)
     sending.over = true
     await received
     if (this.#failure !== undefined) throw this.#failure
@@ -107,7 +107,7 @@ class FixedRate {
       ms,
       produceMs: this.#produce.percentiles(),
       consumeMs: this.#consume.percentiles(),
-      nodes: await nodeFigures(this.#context)
+      nodes: await scrapeNodeMetrics(this.#context)
     }
   }
 
@@ -116,7 +116,7 @@ class FixedRate {
     return (number * 1000) / this.#rate
   }
   #dueMs(number: number): number {
-    return this.#begunMs + this.#delayMs(number)
+    return this.#startMs + this.#delayMs(number)
   }
 
   async #send(producer: Producer): Promise<number> {
@@ -139,7 +139,7 @@ class FixedRate {
     producer.send({ topic: this.#topic.name, value, headers }).then(
       () => {
         this.#acknowledged++
-        this.#note(this.#produce, number, clock.monotonicMs())
+        this.#recordLatency(this.#produce, number, clock.monotonicMs())
       },
       (error: WeirError) => {
         this.#failure ??= error
@@ -147,25 +147,25 @@ class FixedRate {
     )
   }
 
-  #note(latencies: Latencies, number: number, nowMs: number): void {
+  #recordLatency(latencies: Latencies, number: number, nowMs: number): void {
     if (this.#delayMs(number) >= WARM_UP_MS) latencies.add(nowMs - this.#dueMs(number))
   }
 
   async #receive(consumer: Consumer, sending: { readonly over: boolean }): Promise<void> {
     let deadlineMs = Infinity
     while (!(sending.over && this.#received >= this.#acknowledged)) {
-      for (const record of await consumer.poll(POLL_MS)) this.#take(record)
+      for (const record of await consumer.poll(POLL_MS)) this.#handleRecord(record)
       const nowMs = this.#context.clock.monotonicMs()
       if (sending.over && deadlineMs === Infinity) deadlineMs = nowMs + DRAIN_MS
       if (nowMs > deadlineMs) return
     }
   }
 
-  #take({ headers }: ConsumedRecord): void {
+  #handleRecord({ headers }: ConsumedRecord): void {
     const mark = headers.find(({ key }) => key === 'bench')?.value
     const [runId, number] = mark === null || mark === undefined ? [] : Buffer.from(mark).toString().split(' ')
     if (runId !== this.#runId) return
     this.#received++
-    this.#note(this.#consume, Number(number), this.#context.clock.monotonicMs())
+    this.#recordLatency(this.#consume, Number(number), this.#context.clock.monotonicMs())
   }
 }

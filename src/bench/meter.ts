@@ -21,7 +21,7 @@ export interface Rates {
 export class Meter {
   readonly #clock: Clock
   readonly #expected: { readonly records: number; readonly durationMs: number }
-  readonly #begunMs: number
+  readonly #startMs: number
   #records = 0
   #bytes = 0
   #lastMs: number
@@ -30,15 +30,15 @@ export class Meter {
   constructor(clock: Clock, expected: { readonly records: number; readonly durationMs: number }) {
     this.#clock = clock
     this.#expected = expected
-    this.#begunMs = clock.monotonicMs()
-    this.#lastMs = this.#begunMs
+    this.#startMs = clock.monotonicMs()
+    this.#lastMs = this.#startMs
   }
 
   get records(): number {
     return this.#records
   }
   get elapsedMs(): number {
-    return this.#clock.monotonicMs() - this.#begunMs
+    return this.#clock.monotonicMs() - this.#startMs
   }
 
   count(records: number, bytes: number): void {
@@ -51,17 +51,17 @@ export class Meter {
     this.#lastMs = this.#clock.monotonicMs()
     if (this.#warm !== undefined) return
     const { records, durationMs } = this.#expected
-    if (this.#records < records * WARM_UP && this.#lastMs - this.#begunMs < durationMs * WARM_UP) return
+    if (this.#records < records * WARM_UP && this.#lastMs - this.#startMs < durationMs * WARM_UP) return
     this.#warm = { records: this.#records, bytes: this.#bytes, atMs: this.#lastMs }
   }
 
   /** Returns the throughput up to the last `tick`. */
   rates(): Rates {
-    const ms = this.#lastMs - this.#begunMs
+    const ms = this.#lastMs - this.#startMs
     const from =
       this.#warm !== undefined && this.#warm.atMs < this.#lastMs
         ? this.#warm
-        : { records: 0, bytes: 0, atMs: this.#begunMs }
+        : { records: 0, bytes: 0, atMs: this.#startMs }
     const seconds = (this.#lastMs - from.atMs) / 1000
     const perSecond = (amount: number, over: number) => (over > 0 ? amount / over : 0)
     return {

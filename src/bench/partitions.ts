@@ -29,15 +29,15 @@ export async function benchPartitions(
     weir: { admin }
   } = context
   const name = `weir-bench-${context.random.id().slice(0, NAME_DIGITS)}`
-  const begunMs = clock.monotonicMs()
+  const startMs = clock.monotonicMs()
   await admin.createTopic({ name, partitions, replicationFactor, configs: { 'file.delete.delay.ms': '0' } })
-  const createMs = clock.monotonicMs() - begunMs
+  const createMs = clock.monotonicMs() - startMs
   context.onProgress(0)
   let ledMs: number
   let deletingMs: number
   try {
     await admin.waitForTopic(name, READY_TIMEOUT_MS)
-    ledMs = clock.monotonicMs() - begunMs
+    ledMs = clock.monotonicMs() - startMs
     context.onProgress(partitions)
   } finally {
     deletingMs = clock.monotonicMs()

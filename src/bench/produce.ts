@@ -5,7 +5,7 @@ import type { WeirError } from '../base/error-code.ts'
 import type { Delivery, Producer } from '../client/types.ts'
 import { Latencies, type Percentiles } from './latencies.ts'
 import { Meter, type Rates } from './meter.ts'
-import { costOf, type Cost, type NodeFigures } from './node-figures.ts'
+import { startCpuMeasurement, type CpuCost, type NodeMetrics } from './node-metrics.ts'
 import { withTopic, type BenchTopic } from './topic.ts'
 import { randomValues } from './random-values.ts'
 import type { BenchContext, Load } from './context.ts'
@@ -22,8 +22,8 @@ export interface ProduceReport extends Rates {
   readonly path: 'sdk' | 'raw'
   readonly topic: string
   readonly latencyMs: Percentiles
-  readonly cpuSecondsPerGb: Cost
-  readonly nodes: readonly NodeFigures[]
+  readonly cpuSecondsPerGb: CpuCost
+  readonly nodes: readonly NodeMetrics[]
 }
 
 /** Runs the produce benchmark. Rejects with the WeirError of the first record that fails. */
@@ -37,7 +37,7 @@ export function benchProduce(context: BenchContext, load: Load): Promise<Produce
       maxBufferedBytes: BUFFER_BYTES
     })
     try {
-      const endCost = await costOf(context)
+      const endCost = await startCpuMeasurement(context)
       const { rates, latencyMs } = await new LoadGenerator(context, load, topic, producer).run()
       const { cost, nodes } = await endCost(rates.bytes)
       return { path: 'sdk', topic: topic.name, ...rates, latencyMs, cpuSecondsPerGb: cost, nodes }
@@ -54,11 +54,11 @@ class LoadGenerator {
   readonly #producer: Producer
   readonly #meter: Meter
   readonly #latencies = new Latencies()
-  readonly #openMax: number
-  readonly #acked = () => {
-    this.#answered()
+  readonly #inFlightMax: number
+  readonly #onAck = () => {
+    this.#countAck()
   }
-  readonly #refused = (error: WeirError) => {
+  readonly #onError = (error: WeirError) => {
     this.#fail(error)
   }
   #sent = 0
@@ -71,15 +71,15 @@ class LoadGenerator {
     this.#topic = topic
     this.#producer = producer
     this.#meter = new Meter(context.clock, load)
-    this.#openMax = Math.max(2 * BURST, Math.floor(BUFFER_BYTES / (load.recordBytes + OVERHEAD_BYTES)))
+    this.#inFlightMax = Math.max(2 * BURST, Math.floor(BUFFER_BYTES / (load.recordBytes + OVERHEAD_BYTES)))
   }
 
   async run(): Promise<{ readonly rates: Rates; readonly latencyMs: Percentiles }> {
     const values = randomValues(this.#context.random, this.#load.recordBytes)
-    while (this.#sent < this.#load.records && !this.#over()) {
+    while (this.#sent < this.#load.records && !this.#isFinished()) {
       const until = Math.min(this.#sent + BURST, this.#load.records)
       for (; this.#sent < until; this.#sent++) this.#send(values[this.#sent % values.length]!)
-      await (this.#sent - this.#meter.records < this.#openMax ? this.#nextTurn() : this.#untilCapacity())
+      await (this.#sent - this.#meter.records < this.#inFlightMax ? this.#nextTick() : this.#untilCapacity())
       this.#meter.tick()
       this.#context.onProgress(this.#meter.records)
     }
@@ -89,27 +89,27 @@ class LoadGenerator {
     return { rates: this.#meter.rates(), latencyMs: this.#latencies.percentiles() }
   }
 
-  #over(): boolean {
+  #isFinished(): boolean {
     return this.#failure !== undefined || this.#context.signal.aborted || this.#meter.elapsedMs >= this.#load.durationMs
   }
 
   #send(value: Uint8Array): void {
     const sent: Promise<Delivery> = this.#producer.send({ topic: this.#topic.name, value })
     if (this.#sent % SAMPLE_EVERY !== 0) {
-      void sent.then(this.#acked, this.#refused)
+      void sent.then(this.#onAck, this.#onError)
       return
     }
     const { clock } = this.#context
     const sentMs = clock.monotonicMs()
     void sent.then(() => {
       this.#latencies.add(clock.monotonicMs() - sentMs)
-      this.#answered()
-    }, this.#refused)
+      this.#countAck()
+    }, this.#onError)
   }
 
-  #answered(): void {
+  #countAck(): void {
     this.#meter.count(1, this.#load.recordBytes)
-    if (this.#capacity !== undefined && this.#sent - this.#meter.records < this.#openMax - BURST) this.#wake()
+    if (this.#capacity !== undefined && this.#sent - this.#meter.records < this.#inFlightMax - BURST) this.#wake()
   }
 
   #fail(error: WeirError): void {
@@ -117,7 +117,7 @@ class LoadGenerator {
     this.#wake()
   }
 
-  #nextTurn(): Promise<void> {
+  #nextTick(): Promise<void> {
     return new Promise((resolve) => {
       this.#context.timers.soon(resolve)
     })

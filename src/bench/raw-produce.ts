@@ -11,7 +11,7 @@ import { faultOf } from '../rpc/status-codec.ts'
 import { methods } from '../rpc/protos.ts'
 import { Latencies } from './latencies.ts'
 import { Meter } from './meter.ts'
-import { costOf } from './node-figures.ts'
+import { startCpuMeasurement } from './node-metrics.ts'
 import type { ProduceReport } from './produce.ts'
 import { leaderAddresses, withTopic, type BenchTopic } from './topic.ts'
 import { randomValues } from './random-values.ts'
@@ -31,15 +31,15 @@ export function benchRawProduce(context: BenchContext, load: Load): Promise<Prod
 /** Fills `topic` with prebuilt batches. Rejects with the WeirError of the first batch that is rejected. */
 export async function rawFill(context: BenchContext, load: Load, topic: BenchTopic): Promise<ProduceReport> {
   const led = await leaderAddresses(context, topic.name)
-  const endCost = await costOf(context)
-  const run = new Run(context, load)
+  const endCost = await startCpuMeasurement(context)
+  const run = new RawProduceRun(context, load)
   const peers: Peer[] = []
   try {
     await Promise.all(
       [...led].map(([address, partitions]) => {
         const peer = context.network.dial(address)
         peers.push(peer)
-        return new Sender(run, peer, topic.name, partitions).done
+        return new RawSender(run, peer, topic.name, partitions).done
       })
     )
   } finally {
@@ -59,14 +59,14 @@ export async function rawFill(context: BenchContext, load: Load, topic: BenchTop
 }
 
 /** State shared by the senders of one run. */
-class Run {
+class RawProduceRun {
   readonly context: BenchContext
   readonly load: Load
   readonly meter: Meter
   readonly latencies = new Latencies()
   readonly batch: Uint8Array
   readonly recordsOfBatch: number
-  #asked = 0
+  #recordsSent = 0
 
   constructor(context: BenchContext, load: Load) {
     this.context = context
@@ -90,10 +90,14 @@ class Run {
   }
 
   /** Reserves records for a request of `batches` batches. Returns false if the run is complete. */
-  take(batches: number): boolean {
-    if (this.context.signal.aborted || this.#asked >= this.load.records || this.meter.elapsedMs >= this.load.durationMs)
+  tryReserve(batches: number): boolean {
+    if (
+      this.context.signal.aborted ||
+      this.#recordsSent >= this.load.records ||
+      this.meter.elapsedMs >= this.load.durationMs
+    )
       return false
-    this.#asked += batches * this.recordsOfBatch
+    this.#recordsSent += batches * this.recordsOfBatch
     return true
   }
 
@@ -107,15 +111,15 @@ class Run {
 }
 
 /** Sends produce requests to one broker over a single stream. */
-class Sender {
-  readonly #run: Run
+class RawSender {
+  readonly #run: RawProduceRun
   readonly #done: Deferred<void> = deferred<void>()
   readonly #stream: MessageStream<ProduceRequest, ProduceResponse>
   readonly #request: ProduceRequest
   readonly #sentMs: number[] = []
   #ended = false
 
-  constructor(run: Run, peer: Peer, topic: string, partitions: readonly number[]) {
+  constructor(run: RawProduceRun, peer: Peer, topic: string, partitions: readonly number[]) {
     this.#run = run
     this.#request = {
       acks: ACKS[run.load.acks],
@@ -125,7 +129,7 @@ class Sender {
     this.#stream = peer.open(methods.data.produceStream)
     this.#stream.handle({
       message: (response) => {
-        this.#answer(response)
+        this.#handleResponse(response)
       },
       end: () => {
         this.#end()
@@ -146,13 +150,13 @@ class Sender {
   }
 
   #next(): void {
-    if (this.#run.take(this.#request.partitions.length)) {
+    if (this.#run.tryReserve(this.#request.partitions.length)) {
       this.#sentMs.push(this.#run.context.clock.monotonicMs())
       this.#stream.send(this.#request)
     } else if (this.#sentMs.length === 0) this.#end()
   }
 
-  #answer({ partitions }: ProduceResponse): void {
+  #handleResponse({ partitions }: ProduceResponse): void {
     const sentMs = this.#sentMs.shift()
     for (const { status } of partitions) {
       const fault = faultOf(status)

@@ -9,7 +9,7 @@ const NAME_DIGITS = 8
 export interface BenchTopic {
   readonly name: string
   readonly partitions: number
-  readonly own: boolean
+  readonly isTemporary: boolean
 }
 
 /** Calls `run` with the benchmark topic. For a temporary topic, first waits until every partition has a leader. */
@@ -21,7 +21,7 @@ export async function withTopic<T>(
   const { admin } = context.weir
   if (load.topic !== undefined) {
     const { partitions } = await admin.describeTopic(load.topic)
-    return run({ name: load.topic, partitions: partitions.length, own: false })
+    return run({ name: load.topic, partitions: partitions.length, isTemporary: false })
   }
   const name = `weir-bench-${context.random.id().slice(0, NAME_DIGITS)}`
   const { partitions, replicationFactor, flushMode } = load
@@ -38,7 +38,7 @@ export async function withTopic<T>(
   })
   try {
     await admin.waitForTopic(name, READY_TIMEOUT_MS)
-    return await run({ name, partitions, own: true })
+    return await run({ name, partitions, isTemporary: true })
   } finally {
     await admin.deleteTopic(name)
   }

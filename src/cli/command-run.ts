@@ -11,14 +11,14 @@ import { DiskError, NetworkError } from '../ports.ts'
 import { UsageError } from './parse.ts'
 
 export const EXIT = {
-  done: 0,
+  success: 0,
   /** The cluster rejected the request, or the operation failed. */
-  refused: 1,
+  failure: 1,
   usage: 2,
   /** The request timed out, or the cluster is unreachable. */
-  late: 3,
+  unreachable: 3,
   /** A drill, a verification or a health check found a problem. */
-  red: 4
+  checkFailed: 4
 } as const
 export type ExitCode = (typeof EXIT)[keyof typeof EXIT]
 
@@ -30,11 +30,11 @@ export interface ProcessIo {
   /** Writes to stderr without waiting for the write to complete. */
   readonly note: (text: string) => void
   /** True if stdin and stderr are both terminals, so the user can be prompted. */
-  readonly canAsk: boolean
+  readonly canPrompt: boolean
   /** True if stderr is a terminal, so a progress bar can be shown. */
-  readonly bars: boolean
+  readonly isErrTerminal: boolean
   /** Prompts the user and resolves with the reply, without the trailing newline. */
-  readonly ask: (question: string) => Promise<string>
+  readonly prompt: (question: string) => Promise<string>
   readonly input: AsyncIterable<Uint8Array>
   /** Returns the descriptor and read position of stdin if it is a regular file, which can be read twice. */
   readonly inputFile: () => { readonly fd: number; readonly start: number } | undefined
@@ -44,7 +44,7 @@ export interface ProcessIo {
   /** Returns the context selected with `weir context use`, or undefined if none is selected. */
   readonly context: () => ClientFile | undefined
   /** Resolves with an error message if all addresses are definitely unreachable, and with undefined otherwise. */
-  readonly whyUnreachable: (addresses: readonly string[]) => Promise<string | undefined>
+  readonly diagnoseUnreachable: (addresses: readonly string[]) => Promise<string | undefined>
   /**
    * Calls `stop` on the first SIGINT, SIGTERM or SIGHUP. A second signal terminates the process. With `withParent`,
    * `stop` is also called when the parent process exits, provided that the parent announced that it keeps our stdin
@@ -57,7 +57,7 @@ export interface ProcessIo {
 
 export type Format = 'text' | 'json'
 
-interface Globals {
+interface GlobalOptions {
   readonly bootstrap: readonly string[]
   /** The path of a client configuration file. */
   readonly client?: string
@@ -66,7 +66,7 @@ interface Globals {
 }
 
 /** Records which global options the user set explicitly, as opposed to leaving them at their defaults. */
-interface Given {
+interface ExplicitOptions {
   readonly timeout: boolean
   readonly bootstrap: boolean
 }
@@ -94,7 +94,7 @@ function withEscaping(io: ProcessIo): ProcessIo {
     note: (text) => {
       io.note(printableLines(text))
     },
-    ask: (question) => io.ask(printableLines(question))
+    prompt: (question) => io.prompt(printableLines(question))
   }
 }
 
@@ -117,12 +117,12 @@ export class CommandLine {
     return async (...args) => {
       const command = args.at(-1) as Command
       const sourceOf = (name: string) => command.getOptionValueSourceWithGlobals(name)
-      const run = new CommandRun(this.io, command.optsWithGlobals<Globals>(), {
+      const run = new CommandRun(this.io, command.optsWithGlobals<GlobalOptions>(), {
         timeout: sourceOf('timeout') === 'cli',
         bootstrap: sourceOf('bootstrap') !== 'default'
       })
       try {
-        this.exitCode = (await execute(run, ...(args.slice(0, -1) as never[]))) ?? EXIT.done
+        this.exitCode = (await execute(run, ...(args.slice(0, -1) as never[]))) ?? EXIT.success
       } catch (error) {
         this.exitCode = await run.fail(error)
       } finally {
@@ -137,14 +137,14 @@ export class CommandRun {
   readonly io: ProcessIo
   readonly format: Format
   readonly timeoutMs: number
-  readonly #globals: Globals
-  readonly #given: Given
+  readonly #globals: GlobalOptions
+  readonly #explicit: ExplicitOptions
   #weir: Promise<Weir> | undefined
 
-  constructor(io: ProcessIo, globals: Globals, given: Given) {
+  constructor(io: ProcessIo, globals: GlobalOptions, explicit: ExplicitOptions) {
     this.io = io
     this.#globals = globals
-    this.#given = given
+    this.#explicit = explicit
     this.format = globals.format
     this.timeoutMs = globals.timeout
   }
@@ -154,16 +154,16 @@ export class CommandRun {
    * current context. Throws WeirError INVALID_CONFIG if a client or context file cannot be used.
    */
   get access(): ClientFile {
-    const isGiven = this.#given.bootstrap || this.#globals.client !== undefined
-    return (isGiven ? undefined : this.io.context()) ?? this.given
+    const isExplicit = this.#explicit.bootstrap || this.#globals.client !== undefined
+    return (isExplicit ? undefined : this.io.context()) ?? this.accessFromOptions
   }
 
   /** The cluster addresses and credentials from the global options only, ignoring the current context. */
-  get given(): ClientFile {
+  get accessFromOptions(): ClientFile {
     const { bootstrap, client } = this.#globals
     if (client === undefined) return { bootstrap }
     const file = readClientFile(client)
-    return this.#given.bootstrap ? { ...file, bootstrap } : file
+    return this.#explicit.bootstrap ? { ...file, bootstrap } : file
   }
 
   get json(): boolean {
@@ -182,18 +182,19 @@ export class CommandRun {
   async #connect({ mayBeStarting = false, ...options }: ConnectionOptions): Promise<Weir> {
     const { access } = this
     // An explicit --timeout means that the user is willing to wait for a cluster that is still starting.
-    const why = this.#given.timeout || mayBeStarting ? undefined : await this.io.whyUnreachable(access.bootstrap)
-    if (why !== undefined) {
+    const unreachable =
+      this.#explicit.timeout || mayBeStarting ? undefined : await this.io.diagnoseUnreachable(access.bootstrap)
+    if (unreachable !== undefined) {
       throw weirError(
         'NETWORK_EXCEPTION',
-        why,
+        unreachable,
         'start a local cluster with `weir up`, or connect to another cluster with --bootstrap; ' +
           'use --timeout 30s to wait for a cluster that is starting'
       )
     }
     // Load the SDK before starting the timer, so that loading time does not count toward the timeout.
     await this.io.loadSdk()
-    return this.within(
+    return this.withTimeout(
       this.io.connect({ ...access, timeoutMs: this.timeoutMs, ...options }),
       () => `no response from ${access.bootstrap.join(', ')}`
     )
@@ -206,7 +207,7 @@ export class CommandRun {
   }
 
   /** Settles like `promise`, or rejects with REQUEST_TIMED_OUT after `--timeout`. `promise` is not canceled. */
-  within<T>(promise: Promise<T>, what: () => string): Promise<T> {
+  withTimeout<T>(promise: Promise<T>, what: () => string): Promise<T> {
     return new Promise((resolve, reject) => {
       const timer = setTimeout(() => {
         reject(
@@ -239,16 +240,16 @@ export class CommandRun {
    */
   async confirm(what: string, yes: boolean | undefined): Promise<boolean> {
     if (yes === true) return true
-    if (!this.io.canAsk) throw new UsageError(what, 'run the command again with --yes to confirm')
-    const answer = await this.io.ask(`${what}\nContinue? [y/N] `)
-    if (/^y(es)?$/i.test(answer.trim())) return true
+    if (!this.io.canPrompt) throw new UsageError(what, 'run the command again with --yes to confirm')
+    const reply = await this.io.prompt(`${what}\nContinue? [y/N] `)
+    if (/^y(es)?$/i.test(reply.trim())) return true
     this.note('canceled, nothing was changed')
     return false
   }
 
   /** Reports an error in the chosen format and returns the exit code. Rethrows unexpected errors. */
   async fail(error: unknown, extra: Readonly<Record<string, unknown>> = {}): Promise<ExitCode> {
-    const failure = failureOf(error)
+    const failure = toCommandFailure(error)
     const text = failure.hint === undefined ? failure.message : `${failure.message}\n${failure.hint}`
     // Indent continuation lines, so that a name containing a newline cannot forge a separate error message.
     this.io.note(`error: ${text.replaceAll('\n', '\n  ')}\n`)
@@ -266,42 +267,46 @@ export class CommandRun {
   }
 }
 
-interface Failure {
+interface CommandFailure {
   readonly code: string
   readonly message: string
   readonly hint: string | undefined
   readonly exitCode: ExitCode
 }
 
-export function errorDocument({ code, message, hint }: Omit<Failure, 'exitCode'>): Readonly<Record<string, string>> {
+export function errorDocument({
+  code,
+  message,
+  hint
+}: Omit<CommandFailure, 'exitCode'>): Readonly<Record<string, string>> {
   return hint === undefined ? { code, message } : { code, message, hint }
 }
 
-const LATE: ReadonlySet<string> = new Set<ErrorName>(['REQUEST_TIMED_OUT', 'NETWORK_EXCEPTION'])
+const UNREACHABLE_ERRORS: ReadonlySet<string> = new Set<ErrorName>(['REQUEST_TIMED_OUT', 'NETWORK_EXCEPTION'])
 
 /** Maps an expected error to its message and exit code. Rethrows any other error so that its stack is printed. */
-export function failureOf(error: unknown): Failure {
+export function toCommandFailure(error: unknown): CommandFailure {
   if (error instanceof WeirError) {
-    const exitCode = LATE.has(error.name) ? EXIT.late : EXIT.refused
+    const exitCode = UNREACHABLE_ERRORS.has(error.name) ? EXIT.unreachable : EXIT.failure
     return { code: error.name, message: error.message, hint: error.hint, exitCode }
   }
   if (error instanceof UsageError) {
     return { code: 'USAGE', message: error.message, hint: error.hint, exitCode: EXIT.usage }
   }
   if (error instanceof NetworkError) {
-    return { code: 'NETWORK_EXCEPTION', message: error.message, hint: undefined, exitCode: EXIT.late }
+    return { code: 'NETWORK_EXCEPTION', message: error.message, hint: undefined, exitCode: EXIT.unreachable }
   }
   if (error instanceof DiskError) {
-    return { code: 'KAFKA_STORAGE_ERROR', message: error.message, hint: undefined, exitCode: EXIT.refused }
+    return { code: 'KAFKA_STORAGE_ERROR', message: error.message, hint: undefined, exitCode: EXIT.failure }
   }
   throw error
 }
 
 /** Adapts a parser for commander, which adds the name of the option to a usage error. */
-export function option<T>(parse: (text: string, before: T | undefined) => T): (text: string, before?: T) => T {
-  return (text, before) => {
+export function option<T>(parse: (text: string, previous: T | undefined) => T): (text: string, previous?: T) => T {
+  return (text, previous) => {
     try {
-      return parse(text, before)
+      return parse(text, previous)
     } catch (error) {
       if (!(error instanceof UsageError)) throw error
       throw new InvalidArgumentError(error.hint === undefined ? error.message : `${error.message} (${error.hint})`)

@@ -13,7 +13,7 @@ export type NodeKind = keyof typeof TABLES
 /** Prints the settings in `file`. Throws a UsageError that lists every problem if the file is invalid. */
 export async function checkConfigFile(run: CommandRun, file: string, kind?: NodeKind): Promise<void> {
   try {
-    const node = kind ?? likelyKind(file)
+    const node = kind ?? detectNodeKind(file)
     const config = loadConfig<KeyTable>(TABLES[node], node, { file })
     const settings = readConfigFile(file).map(({ name, line }) => {
       const key = lookup(TABLES[node], name)
@@ -42,7 +42,7 @@ function valueText(value: string, unit: string | null): string {
  * Guesses the node type from the settings in `file`. A file that is valid for both types is a controller file if its
  * `listen` port equals the port that `controllers` lists for its `node.id`.
  */
-function likelyKind(file: string): NodeKind {
+function detectNodeKind(file: string): NodeKind {
   const entries = new Map(readConfigFile(file).map(({ name, text }) => [name, text]))
   const only = (own: KeyTable, other: KeyTable) =>
     [...entries.keys()].some((name) => lookup(own, name) !== undefined && lookup(other, name) === undefined)

@@ -42,13 +42,13 @@ export function parseAddresses(text: string): readonly string[] {
     .split(',')
     .map((part) => part.trim())
     .filter((part) => part !== '')
-  const wrong = addresses.find((address) => {
+  const invalid = addresses.find((address) => {
     const match = /^(?:\[[0-9a-fA-F:.]+\]|[A-Za-z0-9._-]+):(\d{1,5})$/.exec(address)
     return match === null || Number(match[1]) < 1 || Number(match[1]) > 65_535
   })
-  if (wrong === undefined && addresses.length > 0) return addresses
+  if (invalid === undefined && addresses.length > 0) return addresses
   throw new UsageError(
-    `invalid address ${quoted(wrong ?? text)}`,
+    `invalid address ${quoted(invalid ?? text)}`,
     'expected comma-separated HOST:PORT values, such as 127.0.0.1:7201'
   )
 }
@@ -170,25 +170,25 @@ export function parsePair(text: string): readonly [string, string] {
 }
 
 /** Collects the `KEY=VALUE` pairs of a repeatable option. Throws UsageError if a key has conflicting values. */
-export function collectPair(text: string, before: Readonly<Record<string, string>> = {}): Record<string, string> {
+export function collectPair(text: string, previous: Readonly<Record<string, string>> = {}): Record<string, string> {
   const [key, value] = parsePair(text)
-  if (Object.hasOwn(before, key) && before[key] !== value) {
-    throw new UsageError(`conflicting values for ${key}: ${quoted(before[key] ?? '')} and ${quoted(value)}`)
+  if (Object.hasOwn(previous, key) && previous[key] !== value) {
+    throw new UsageError(`conflicting values for ${key}: ${quoted(previous[key] ?? '')} and ${quoted(value)}`)
   }
   // `Object.fromEntries` keeps `__proto__` as an ordinary key, so that the server can reject it as unknown.
-  return Object.fromEntries([...Object.entries(before), [key, value]])
+  return Object.fromEntries([...Object.entries(previous), [key, value]])
 }
 
 export type HeaderText = readonly [key: string, value: string]
 
 /** Collects the values of a repeatable header option. Duplicate keys are allowed. */
-export function collectHeader(text: string, before: readonly HeaderText[] = []): HeaderText[] {
-  return [...before, parsePair(text)]
+export function collectHeader(text: string, previous: readonly HeaderText[] = []): HeaderText[] {
+  return [...previous, parsePair(text)]
 }
 
 /** Collects the values of a repeatable option, in order. */
-export function collectText(text: string, before: readonly string[] = []): string[] {
-  return [...before, text]
+export function collectText(text: string, previous: readonly string[] = []): string[] {
+  return [...previous, text]
 }
 
 /**
@@ -218,7 +218,7 @@ export function parseIds(text: string): readonly number[] {
 }
 
 /** Expands the escape sequences `\n`, `\t`, `\r`, `\0` and `\\`, for characters that are hard to type in a shell. */
-export function unescaped(text: string): string {
+export function expandEscapes(text: string): string {
   const plain: Readonly<Record<string, string>> = { n: '\n', t: '\t', r: '\r', 0: '\0', '\\': '\\' }
   return text.replaceAll(/\\(.)/gs, (whole, letter: string) => plain[letter] ?? whole)
 }

@@ -10,26 +10,26 @@ import { writeError } from '../os/error-output.ts'
 import { onParentGone, PARENT_PIPE_VARIABLE } from '../os/parent-pipe.ts'
 import { onEndSignals, writeOut } from '../os/process.ts'
 import type { ProcessIo } from './command-run.ts'
-import { whyUnreachable } from './local/listening.ts'
+import { diagnoseUnreachable } from './local/port-probes.ts'
 
 const INTERRUPTED = 130
 
 export function processIo(): ProcessIo {
-  const bars = isatty(2)
+  const isErrTerminal = isatty(2)
   return {
     out,
     isOutTerminal: isatty(1),
     note: writeError,
-    canAsk: isatty(0) && bars,
-    bars,
-    ask,
+    canPrompt: isatty(0) && isErrTerminal,
+    isErrTerminal,
+    prompt,
     // Touch stdin only when a command reads it: an open pipe would keep the process alive.
     input: { [Symbol.asyncIterator]: () => (process.stdin as AsyncIterable<Uint8Array>)[Symbol.asyncIterator]() },
     inputFile,
     loadSdk,
     connect: async (options) => (await loadSdk()).connect(options),
     context: currentContext,
-    whyUnreachable,
+    diagnoseUnreachable,
     onInterrupt: (stop, withParent) => {
       if (withParent !== undefined && PARENT_PIPE_VARIABLE in process.env)
         onParentGone(() => {
@@ -68,7 +68,7 @@ function inputFile(): ReturnType<ProcessIo['inputFile']> {
   return start === undefined ? undefined : { fd: 0, start: Number(start) }
 }
 
-async function ask(question: string): Promise<string> {
+async function prompt(question: string): Promise<string> {
   const lines = createInterface({ input: process.stdin, output: process.stderr })
   try {
     return await lines.question(question)

@@ -11,7 +11,7 @@ import { readEnv } from '../os/process.ts'
 import { systemRandom, systemTimers } from '../os/system.ts'
 import type { CommandRun } from './command-run.ts'
 import { UsageError } from './parse.ts'
-import { facts } from './output/table.ts'
+import { keyValueTable } from './output/table.ts'
 
 const TOPICS_SHOWN = 20
 const MAY_BE_LOST = [
@@ -82,7 +82,7 @@ function planText(config: ControllerConfig, { image, lastIndex, lastTerm }: Reco
   const names = [...image.topicIdByName.keys()].sort()
   const more = names.length > TOPICS_SHOWN ? ` and ${names.length - TOPICS_SHOWN} more (--format json lists all)` : ''
   return (
-    facts([
+    keyValueTable([
       ['cluster', image.clusterId],
       ['controller', config['node.id']],
       ['data.dir', config['data.dir']],

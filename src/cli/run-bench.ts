@@ -3,7 +3,7 @@
 import { benchFetch, fetchBySdk, fetchRaw, type FetchReport } from '../bench/fetch.ts'
 import { benchLatency } from '../bench/latency.ts'
 import type { Percentiles } from '../bench/latencies.ts'
-import type { Cost } from '../bench/node-figures.ts'
+import type { CpuCost } from '../bench/node-metrics.ts'
 import { benchPartitions } from '../bench/partitions.ts'
 import { benchProduce, type ProduceReport } from '../bench/produce.ts'
 import { benchRawProduce } from '../bench/raw-produce.ts'
@@ -13,7 +13,7 @@ import { grpcNetwork } from '../rpc/grpc-network.ts'
 import { startProgress } from './output/progress-bar.ts'
 import { scrape } from './scrape.ts'
 import type { CommandRun } from './command-run.ts'
-import { facts } from './output/table.ts'
+import { keyValueTable } from './output/table.ts'
 
 /** The minimum request timeout. A cluster under load or with thousands of partitions responds slowly. */
 const TIMEOUT_MS_MIN = 60_000
@@ -37,7 +37,7 @@ export async function benchLatencyCommand(run: CommandRun, load: Load, rate: num
   await onCluster(run, total, async (context) => {
     const report = await benchLatency(context, load, rate)
     await run.print({ bench: 'latency', ...loadDocument(load), ...report }, () =>
-      facts([
+      keyValueTable([
         ['records', `${report.records} in ${report.ms} ms`],
         ['acknowledgment latency', percentilesText(report.produceMs)],
         ['end-to-end latency', percentilesText(report.consumeMs)],
@@ -55,7 +55,7 @@ export async function benchPartitionsCommand(
   await onCluster(run, partitions, async (context) => {
     const report = await benchPartitions(context, partitions, replicationFactor)
     await run.print({ bench: 'partitions', ...report }, () =>
-      facts([
+      keyValueTable([
         ['partitions', report.partitions],
         ['replication factor', report.replicationFactor],
         ['committed after', `${report.createMs} ms`],
@@ -74,19 +74,19 @@ async function onCluster(
   const { io } = run
   const timeoutMs = Math.max(run.timeoutMs, TIMEOUT_MS_MIN)
   await io.loadSdk()
-  const weir = await run.within(
+  const weir = await run.withTimeout(
     io.connect({ ...run.access, timeoutMs }),
     () => `no response from ${run.access.bootstrap.join(', ')}`
   )
   const stop = new AbortController()
-  const forget = io.onInterrupt(() => {
+  const removeHandler = io.onInterrupt(() => {
     stop.abort()
   })
   const progress = await startProgress({
     total: Number.isFinite(total) ? total : undefined,
     what: 'bench',
     show: (done) => `${done} done`,
-    terminal: io.bars,
+    terminal: io.isErrTerminal,
     nowMs: io.nowMs,
     write: io.note
   })
@@ -105,7 +105,7 @@ async function onCluster(
       }
     })
   } finally {
-    forget()
+    removeHandler()
     progress.stop()
     await weir.close()
   }
@@ -124,7 +124,7 @@ function loadDocument({ records: _records, durationMs, topic: _topic, ...load }:
 }
 
 function rateText(report: FetchReport | ProduceReport): string {
-  return facts([
+  return keyValueTable([
     ['topic', report.topic],
     ['records', `${report.records} in ${report.ms} ms`],
     [
@@ -137,7 +137,7 @@ function rateText(report: FetchReport | ProduceReport): string {
   ])
 }
 
-function costText({ client, nodes }: Cost): readonly (readonly [string, string])[] {
+function costText({ client, nodes }: CpuCost): readonly (readonly [string, string])[] {
   return [
     ['CPU of this process', `${client} s/GB`],
     ...Object.entries(nodes ?? {}).map(([node, seconds]) => [`CPU of ${node}`, `${seconds} s/GB`] as const)

@@ -34,8 +34,8 @@ export async function runCli(
     await written
     if (!(error instanceof CommanderError)) throw error
     // Commander also throws after printing --help or --version, with exit code 0.
-    if (error.exitCode === 0) return EXIT.done
-    if (wantsJson(args)) {
+    if (error.exitCode === 0) return EXIT.success
+    if (isJsonRequested(args)) {
       const message = error.code === 'commander.help' ? 'missing command' : error.message.replace(/^error: /, '')
       await cli.io.out(
         `${JSON.stringify({
@@ -48,19 +48,19 @@ export async function runCli(
   return cli.exitCode
 }
 
-interface Output {
+interface CommanderOutput {
   writeOut(text: string): void
   writeErr(text: string): void
 }
 
 /** Builds the root command and adds `commands` to it. */
-export function commandTree(commands: readonly AddCommand[], cli: CommandLine, output: Output): Command {
+export function commandTree(commands: readonly AddCommand[], cli: CommandLine, output: CommanderOutput): Command {
   const program = rootCommand(output)
   for (const add of commands) add(program, cli)
   return program
 }
 
-function rootCommand(output: Output): Command {
+function rootCommand(output: CommanderOutput): Command {
   return new Command('weir')
     .description('Run and manage Weir, a Kafka-compatible distributed log.')
     .version(packageVersion(), '-V, --version', 'print the version')
@@ -93,7 +93,7 @@ function rootCommand(output: Output): Command {
     )
 }
 
-function wantsJson(args: readonly string[]): boolean {
+function isJsonRequested(args: readonly string[]): boolean {
   return args.some((arg, index) => arg === '--format=json' || (arg === '--format' && args[index + 1] === 'json'))
 }
 

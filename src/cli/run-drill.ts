@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { noop } from '../base/async.ts'
 import { weirError } from '../base/error-code.ts'
 import { nearest } from '../base/spelling.ts'
-import { volumeFor } from '../drill/disk-full.ts'
+import { chooseVolume } from '../drill/disk-full.ts'
 import { runDrill, type DrillOptions, type DrillReport } from '../drill/drill-runner.ts'
 import { DRILLS, type DrillScript } from '../drill/scripts.ts'
 import type { Spread } from '../drill/statistics.ts'
@@ -17,11 +17,11 @@ import { LocalCluster } from './local/local-cluster.ts'
 import { UsageError } from './parse.ts'
 import { startProgress } from './output/progress-bar.ts'
 import { EXIT, type ExitCode, type CommandRun } from './command-run.ts'
-import { facts, table } from './output/table.ts'
+import { keyValueTable, table } from './output/table.ts'
 
 const MIB = 1024 * 1024
 /** Volumes that the disk-full drill can fill without root privileges. /dev/shm is preferred as it is rarely used. */
-const PLACES = [
+const VOLUME_CANDIDATES = [
   { dir: '/dev/shm', marginBytes: 64 * MIB },
   { dir: tmpdir(), marginBytes: 256 * MIB }
 ]
@@ -41,12 +41,12 @@ export async function drill(run: CommandRun, name: string, options: DrillCommand
         drills.map(({ name: drillName, about, limitMs }) => [drillName, about, String(limitMs)])
       )
     )
-    return EXIT.done
+    return EXIT.success
   }
-  const report = await onOwnCluster(run, scriptOf(name), options)
+  const report = await runOnTemporaryCluster(run, scriptOf(name), options)
   await run.print(report, () => reportText(report))
   if (report.verdict === 'red') run.note(`drill failed: ${report.reason}`)
-  return report.verdict === 'green' ? EXIT.done : EXIT.red
+  return report.verdict === 'green' ? EXIT.success : EXIT.checkFailed
 }
 
 function scriptOf(name: string): DrillScript {
@@ -62,12 +62,16 @@ function scriptOf(name: string): DrillScript {
   )
 }
 
-async function onOwnCluster(run: CommandRun, script: DrillScript, options: DrillCommandOptions): Promise<DrillReport> {
-  const volume = script.fillsDisk === true ? await volumeFor(nodeDisk(), PLACES) : undefined
+async function runOnTemporaryCluster(
+  run: CommandRun,
+  script: DrillScript,
+  options: DrillCommandOptions
+): Promise<DrillReport> {
+  const volume = script.fillsDisk === true ? await chooseVolume(nodeDisk(), VOLUME_CANDIDATES) : undefined
   const proxies = script.isolatesLeader === true ? await BrokerProxies.listen(3) : undefined
   run.note('starting 3 controllers and 3 brokers')
   const stop = new AbortController()
-  const forget = run.io.onInterrupt(() => {
+  const removeHandler = run.io.onInterrupt(() => {
     stop.abort()
   }, 'withParent')
   const cluster = await LocalCluster.start({
@@ -95,7 +99,7 @@ async function onOwnCluster(run: CommandRun, script: DrillScript, options: Drill
     total: options.trials,
     what: script.name,
     show: (done) => `${done} trials`,
-    terminal: run.io.bars,
+    terminal: run.io.isErrTerminal,
     nowMs: run.io.nowMs,
     write: run.io.note
   })
@@ -116,7 +120,7 @@ async function onOwnCluster(run: CommandRun, script: DrillScript, options: Drill
     })
     return await Promise.race([trials, interrupted])
   } finally {
-    forget()
+    removeHandler()
     progress.stop()
     proxies?.close()
     cluster.killAll()
@@ -126,11 +130,11 @@ async function onOwnCluster(run: CommandRun, script: DrillScript, options: Drill
 
 async function runTrials(
   run: CommandRun,
-  drilled: Omit<DrillOptions, 'weir' | 'clock' | 'timers'> & { readonly cluster: LocalCluster }
+  drillOptions: Omit<DrillOptions, 'weir' | 'clock' | 'timers'> & { readonly cluster: LocalCluster }
 ): Promise<DrillReport> {
-  const weir = await run.io.connect({ bootstrap: drilled.cluster.bootstrap, timeoutMs: 30_000 })
+  const weir = await run.io.connect({ bootstrap: drillOptions.cluster.bootstrap, timeoutMs: 30_000 })
   try {
-    return await runDrill({ ...drilled, weir, clock: systemClock(), timers: systemTimers() })
+    return await runDrill({ ...drillOptions, weir, clock: systemClock(), timers: systemTimers() })
   } finally {
     await weir.close()
   }
@@ -138,8 +142,8 @@ async function runTrials(
 
 function reportText(report: DrillReport): string {
   const { unavailableMs, metadataCommitMs, restartMs } = report
-  const three = ({ p50, p99, max }: Spread) => `p50 ${p50}, p99 ${p99}, max ${max} ms`
-  return facts([
+  const formatSpread = ({ p50, p99, max }: Spread) => `p50 ${p50}, p99 ${p99}, max ${max} ms`
+  return keyValueTable([
     ['drill', report.drill],
     ['trials', String(report.trials)],
     ['seed', String(report.seed)],
@@ -173,9 +177,9 @@ function reportText(report: DrillReport): string {
           ['with all replicas corrupt', report.rot.withoutGoodCopy] as const
         ]),
     ...(report.isolation === undefined ? [] : [['unstable partitions', String(report.isolation.unstable)] as const]),
-    [report.rot === undefined ? 'unavailable' : 'start to repair', three(unavailableMs)],
-    ...(metadataCommitMs === undefined ? [] : [['next metadata commit', three(metadataCommitMs)] as const]),
-    ...(restartMs === undefined ? [] : [['start to ready', three(restartMs)] as const]),
+    [report.rot === undefined ? 'unavailable' : 'start to repair', formatSpread(unavailableMs)],
+    ...(metadataCommitMs === undefined ? [] : [['next metadata commit', formatSpread(metadataCommitMs)] as const]),
+    ...(restartMs === undefined ? [] : [['start to ready', formatSpread(restartMs)] as const]),
     ['verdict', report.verdict]
   ])
 }

@@ -6,13 +6,13 @@ import { sleep } from '../base/async.ts'
 import { ErrorCode, WeirError } from '../base/error-code.ts'
 import type { Weir } from '../client/types.ts'
 import type { Clock, Disk, Random, Timers } from '../ports.ts'
-import { STEADY_MS, until } from './steady.ts'
+import { STEADY_MS, until } from './polling.ts'
 
 /** Small initial segments let the drill start without a long wait for a segment to be sealed. */
 const SMALL_SEGMENTS = { 'segment.bytes': '16384' }
 const LOG_FILE = /^\d{20}\.log$/
 
-export interface RottingBroker {
+export interface RestartableBroker {
   readonly id: number
   /** The broker's `data.dir`. */
   readonly dir: string
@@ -26,7 +26,7 @@ export interface RotDrillDependencies {
   readonly timers: Timers
   readonly disk: Disk
   readonly topic: string
-  readonly brokers: readonly RottingBroker[]
+  readonly brokers: readonly RestartableBroker[]
 }
 
 export interface RotVerdict {
@@ -39,9 +39,9 @@ export interface RotVerdict {
 }
 
 /** The location of one bit in the first segment of a partition. */
-interface Bit {
+interface SegmentBit {
   readonly partition: number
-  readonly preferredLeader: RottingBroker
+  readonly preferredLeader: RestartableBroker
   /** The path of the segment file, relative to `data.dir`. */
   readonly file: string
   readonly position: number
@@ -83,10 +83,10 @@ export class RotDrill {
   /** Resolves with the milliseconds from the broker's restart to the repair. Rejects with WeirError on timeout. */
   async runTrial(random: Random): Promise<number> {
     const { clock } = this.#deps
-    const bit = await this.#draw(random)
+    const bit = await this.#pickBit(random)
     const broker = bit.preferredLeader
     const records = await this.#read(bit)
-    const sound = await this.#xor(broker, bit, 0)
+    const original = await this.#xor(broker, bit, 0)
     const trial = this.#counts.flipped++
     let startMs = 0
     await broker.restart(trial % 4 < 2 ? 'SIGTERM' : 'SIGKILL', async () => {
@@ -95,7 +95,7 @@ export class RotDrill {
     })
     await this.#elect(bit)
     if (trial % 2 === 0 && (await this.#read(bit)) !== records) this.#counts.served++
-    await until(this.#deps, `${bit.file} to be repaired`, async () => (await this.#xor(broker, bit, 0)) === sound)
+    await until(this.#deps, `${bit.file} to be repaired`, async () => (await this.#xor(broker, bit, 0)) === original)
     this.#counts.repaired++
     return clock.monotonicMs() - startMs
   }
@@ -104,9 +104,9 @@ export class RotDrill {
    * Runs the final check and returns the verdict. Corrupts all replicas, expects a consumer error, then restores one
    * replica and waits until the records are readable again.
    */
-  async judge(random: Random): Promise<RotVerdict> {
+  async evaluate(random: Random): Promise<RotVerdict> {
     const { brokers, topic } = this.#deps
-    const bit = await this.#draw(random)
+    const bit = await this.#pickBit(random)
     const records = await this.#read(bit)
     // Restart the leader so that it cannot serve these records from its cache.
     await bit.preferredLeader.restart('SIGTERM', async () => {
@@ -114,7 +114,7 @@ export class RotDrill {
     })
     await this.#elect(bit)
     const got = await this.#read(bit)
-    const isNamed =
+    const isReported =
       got instanceof WeirError &&
       got.code === ErrorCode.CORRUPT_MESSAGE &&
       got.message.includes(`${topic}-${bit.partition}: offsets`)
@@ -122,15 +122,15 @@ export class RotDrill {
       await this.#xor(bit.preferredLeader, bit, bit.mask)
     })
     await until(this.#deps, 'the records to be readable again', async () => (await this.#read(bit)) === records)
-    return { ...this.#counts, withoutGoodCopy: isNamed ? `${got.name}: ${got.message}` : '' }
+    return { ...this.#counts, withoutGoodCopy: isReported ? `${got.name}: ${got.message}` : '' }
   }
 
-  async #segments({ dir }: RottingBroker, partition: number): Promise<readonly string[]> {
+  async #segments({ dir }: RestartableBroker, partition: number): Promise<readonly string[]> {
     const { disk, topic } = this.#deps
     return (await disk.list(`${dir}/${topic}-${partition}`)).filter((name) => LOG_FILE.test(name))
   }
 
-  async #draw(random: Random): Promise<Bit> {
+  async #pickBit(random: Random): Promise<SegmentBit> {
     const { brokers, disk, topic, weir } = this.#deps
     const partitions = await weir.admin.listPartitions([topic])
     const { partition, replicas } = partitions[random.below(partitions.length)]!
@@ -144,7 +144,7 @@ export class RotDrill {
   }
 
   /** XORs the byte that contains the bit with `mask`, and resolves with its previous value. A mask of 0 only reads. */
-  async #xor({ dir }: RottingBroker, { file, position }: Bit, mask: number): Promise<number> {
+  async #xor({ dir }: RestartableBroker, { file, position }: SegmentBit, mask: number): Promise<number> {
     const opened = await this.#deps.disk.open(`${dir}/${file}`, { create: false })
     try {
       const byte = new Uint8Array(1)
@@ -156,12 +156,12 @@ export class RotDrill {
     }
   }
 
-  async #elect({ partition }: Bit): Promise<void> {
+  async #elect({ partition }: SegmentBit): Promise<void> {
     await this.#deps.weir.admin.electLeaders([{ topic: this.#deps.topic, partition }])
   }
 
   /** Consumes the segment and resolves with its records serialized as text, or with the consumer's error. */
-  async #read({ endOffset, partition }: Bit): Promise<string | WeirError> {
+  async #read({ endOffset, partition }: SegmentBit): Promise<string | WeirError> {
     const { topic, weir } = this.#deps
     const consumer = weir.consumer({ partitions: [{ topic, partition }], from: 'start', until: endOffset })
     let text = ''

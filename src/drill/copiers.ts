@@ -5,7 +5,7 @@ import { sleep } from '../base/async.ts'
 import { weirError, WeirError } from '../base/error-code.ts'
 import type { Weir } from '../client/types.ts'
 import type { Clock, Timers } from '../ports.ts'
-import { until } from './steady.ts'
+import { until } from './polling.ts'
 
 const COPIERS = 3
 const POLL_MS = 100
@@ -24,7 +24,7 @@ export interface CopierDependencies {
  * Waits until all committed and aborted transactions have their markers. A commit is acknowledged before its markers
  * are written, and read_committed consumers see the records only after that.
  */
-export function untilMarked(ports: Pick<CopierDependencies, 'clock' | 'timers'>, weir: Weir): Promise<void> {
+export function waitForMarkers(ports: Pick<CopierDependencies, 'clock' | 'timers'>, weir: Weir): Promise<void> {
   return until(
     ports,
     'the markers of all completing transactions',
@@ -37,7 +37,7 @@ export class Copiers {
   /** For each partition, the offset after the last copied record. */
   readonly #copied = new Map<number, number>()
   readonly #running: readonly Promise<void>[]
-  #isOver = false
+  #isStopped = false
 
   constructor(deps: CopierDependencies) {
     this.#deps = deps
@@ -48,7 +48,7 @@ export class Copiers {
     const { from, to, weir } = this.#deps
     const producer = weir.producer({ transactionalId })
     const consumer = weir.consumer({ group: 'copiers', topics: [from], autoCommit: false })
-    while (!this.#isOver) {
+    while (!this.#isStopped) {
       const records = await consumer.poll(POLL_MS)
       if (records.length === 0) continue
       try {
@@ -82,11 +82,11 @@ export class Copiers {
       await sleep(timers, POLL_MS)
     }
     await this.stop()
-    await untilMarked(this.#deps, weir)
+    await waitForMarkers(this.#deps, weir)
   }
 
   async stop(): Promise<void> {
-    this.#isOver = true
+    this.#isStopped = true
     await Promise.all(this.#running)
   }
 }

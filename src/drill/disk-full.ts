@@ -7,7 +7,7 @@ import { weirError } from '../base/error-code.ts'
 import type { Weir } from '../client/types.ts'
 import { DiskError, type Clock, type Disk, type Timers } from '../ports.ts'
 import type { Ledger } from './ledger.ts'
-import { until } from './steady.ts'
+import { until } from './polling.ts'
 
 const CHUNK = new Uint8Array(4 * 1024 * 1024)
 const FILLER = 'filler'
@@ -28,9 +28,12 @@ export interface Volume {
 }
 
 /** Returns the first candidate volume that is writable and has enough space. Rejects with WeirError if none does. */
-export async function volumeFor(disk: Disk, places: readonly Pick<Volume, 'dir' | 'marginBytes'>[]): Promise<Volume> {
+export async function chooseVolume(
+  disk: Disk,
+  candidates: readonly Pick<Volume, 'dir' | 'marginBytes'>[]
+): Promise<Volume> {
   const seen: string[] = []
-  for (const { dir, marginBytes } of places) {
+  for (const { dir, marginBytes } of candidates) {
     try {
       const { usableBytes } = await disk.space(dir)
       seen.push(`${dir} has ${usableBytes} bytes free, but ${4 * marginBytes} are required`)
@@ -89,15 +92,15 @@ export async function fillAndFree(deps: DiskFullDependencies): Promise<number> {
   const path = `${dir}/weir-${FILLER}-${Math.floor(clock.monotonicMs())}`
   try {
     await fill(deps, path)
-    const newest = () => Math.max(...partitions.map((partition) => ledger.silences.lastMs(partition)))
+    const newest = () => Math.max(...partitions.map((partition) => ledger.ackGaps.lastMs(partition)))
     await until(deps, 'produce requests to be rejected', () => clock.monotonicMs() - newest() > SILENT_MS)
-    await serveWithoutSpace(weir)
+    await verifyOperationsOnFullDisk(weir)
   } finally {
     await disk.remove(path)
   }
   const freedMs = clock.monotonicMs()
   await until(deps, 'all partitions to accept records again', () =>
-    partitions.every((partition) => ledger.silences.lastMs(partition) >= freedMs)
+    partitions.every((partition) => ledger.ackGaps.lastMs(partition) >= freedMs)
   )
   const resumedMs = clock.monotonicMs() - freedMs
   const after = await leaders()
@@ -122,7 +125,7 @@ async function fill({ timers, volume: { disk, marginBytes } }: DiskFullDependenc
 }
 
 /** Checks that consuming, trimming and deleting a topic work while the disk is full. */
-async function serveWithoutSpace(weir: Weir): Promise<void> {
+async function verifyOperationsOnFullDisk(weir: Weir): Promise<void> {
   let records = 0
   for await (const { value } of weir.consumer({ topics: [TOPIC], from: 'start', until: 'end' })) {
     if (value !== null) records++

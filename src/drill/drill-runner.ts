@@ -10,12 +10,12 @@ import { RotDrill, type RotVerdict } from './bit-rot.ts'
 import { fillAndFree, type Volume } from './disk-full.ts'
 import { Copiers } from './copiers.ts'
 import { IsolationDrill, type BrokerNetwork, type IsolationVerdict } from './isolation.ts'
-import { isGreen, isUndamaged, Ledger, type LedgerVerdict } from './ledger.ts'
+import { isGreen, hasNoViolations, Ledger, type LedgerVerdict } from './ledger.ts'
 import type { DrillMember, GroupVerdict, StartMember } from './group-readers.ts'
 import { DRILL_GROUP, GroupDrill } from './group-trials.ts'
 import type { DrillScript, ClusterRoles, FaultAction } from './scripts.ts'
-import type { Damage } from './read-back.ts'
-import { RECOVERY_MAX_MS, STEADY_MS, untilSteady } from './steady.ts'
+import type { ViolationCounts } from './read-back.ts'
+import { RECOVERY_MAX_MS, STEADY_MS, untilSteady } from './polling.ts'
 import { spread, type Spread } from './statistics.ts'
 import { Workload } from './workload.ts'
 
@@ -64,15 +64,15 @@ export interface DrillOptions {
   onTrial(trial: number, unavailableMs: number): void
 }
 
-interface Found extends LedgerVerdict {
+interface DrillFindings extends LedgerVerdict {
   readonly group?: GroupVerdict
   /** The violations found in the transactional copy of the topic. */
-  readonly copy?: Damage
+  readonly copy?: ViolationCounts
   readonly rot?: RotVerdict
   readonly isolation?: IsolationVerdict
 }
 
-export interface DrillReport extends Found {
+export interface DrillReport extends DrillFindings {
   readonly drill: string
   readonly seed: number
   readonly trials: number
@@ -101,30 +101,30 @@ export async function runDrill(options: DrillOptions): Promise<DrillReport> {
   const workload = new Workload({ topic: TOPIC, producer, ledger, rate, clock, timers })
   const group = groupOf(options)
   const copiers = options.script.copies === true ? await startCopiers(options) : undefined
-  const rotting = options.script.flipsBits === true ? rotDrill(options) : undefined
+  const bitRot = options.script.flipsBits === true ? rotDrill(options) : undefined
   const { network } = options
-  const isolating = network && new IsolationDrill({ ...options, network, topic: TOPIC, silences: ledger.silences })
+  const isolating = network && new IsolationDrill({ ...options, network, topic: TOPIC, ackGaps: ledger.ackGaps })
   try {
     await group?.start()
-    await rotting?.start()
+    await bitRot?.start()
     const measured = await runTrials(
       options,
       ledger,
-      rotting ??
+      bitRot ??
         isolating ??
         (group && {
-          runTrial: (random) => group.runTrial(options.script.strikesGroup!, random)
+          runTrial: (random) => group.runTrial(options.script.groupTarget!, random)
         })
     )
-    const rot = await rotting?.judge(seededRandom(options.seed))
+    const rot = await bitRot?.evaluate(seededRandom(options.seed))
     await workload.stop()
     await producer.close()
-    const groupVerdict = await group?.judge()
-    const found = await ledger.judge(weir.consumer({ topics: [TOPIC], from: 'start', until: 'end' }))
+    const groupVerdict = await group?.evaluate()
+    const found = await ledger.evaluate(weir.consumer({ topics: [TOPIC], from: 'start', until: 'end' }))
     await copiers?.finish()
     const copy =
       copiers &&
-      (await ledger.judgeCopy(
+      (await ledger.evaluateCopy(
         weir.consumer({ topics: [COPY], from: 'start', until: 'end', isolation: 'read_committed' })
       ))
     const all = {
@@ -134,7 +134,7 @@ export async function runDrill(options: DrillOptions): Promise<DrillReport> {
       ...(rot && { rot }),
       ...(isolating && { isolation: isolating.verdict })
     }
-    return judge(options, all, measured, workload.failure)
+    return buildReport(options, all, measured, workload.failure)
   } finally {
     group?.end()
     await copiers?.stop()
@@ -171,17 +171,21 @@ function rotDrill(options: DrillOptions): RotDrill {
 }
 
 /** A drill that implements its own trials. `runTrial` resolves with the measured time in milliseconds. */
-interface OwnTrials {
+interface CustomTrials {
   runTrial(random: Random): Promise<number>
 }
 
-async function runTrials(options: DrillOptions, ledger: Ledger, own: OwnTrials | undefined): Promise<Measured> {
+async function runTrials(
+  options: DrillOptions,
+  ledger: Ledger,
+  custom: CustomTrials | undefined
+): Promise<TrialMeasurements> {
   const random = seededRandom(options.seed)
-  const measured: Measured = { gaps: [], commits: [], restarts: [] }
+  const measured: TrialMeasurements = { gaps: [], commits: [], restarts: [] }
   for (let trial = 1; trial <= options.trials; trial++) {
     await waitUntilInSync(options)
     await sleep(options.timers, STEADY_MS)
-    const result = await runTrial(options, ledger, random, own)
+    const result = await runTrial(options, ledger, random, custom)
     measured.gaps.push(result.unavailableMs)
     if (result.metadataCommitMs !== undefined) measured.commits.push(result.metadataCommitMs)
     if (result.restartMs !== undefined) measured.restarts.push(result.restartMs)
@@ -192,22 +196,22 @@ async function runTrials(options: DrillOptions, ledger: Ledger, own: OwnTrials |
 }
 
 /** The measurements of all trials, in milliseconds. */
-interface Measured {
+interface TrialMeasurements {
   readonly gaps: number[]
   readonly commits: number[]
   readonly restarts: number[]
 }
 
-function judge(
+function buildReport(
   { script, trials, seed }: DrillOptions,
-  found: Found,
-  measured: Measured,
+  found: DrillFindings,
+  measured: TrialMeasurements,
   failure: string | undefined
 ): DrillReport {
   const unavailableMs = spread(measured.gaps)
   const reasons = [
     ...(isGreen(found) ? [] : ['records were lost, duplicated, reordered or corrupted']),
-    ...(found.copy === undefined || isUndamaged(found.copy)
+    ...(found.copy === undefined || hasNoViolations(found.copy)
       ? []
       : ['the transactional copy has lost, duplicated, reordered or corrupted records']),
     ...((found.group?.unread ?? 0) === 0 ? [] : ['some records were never consumed']),
@@ -245,15 +249,15 @@ async function runTrial(
   options: DrillOptions,
   ledger: Ledger,
   random: Random,
-  own: OwnTrials | undefined
+  custom: CustomTrials | undefined
 ): Promise<{
   readonly unavailableMs: number
   readonly metadataCommitMs: number | undefined
   readonly restartMs: number | undefined
 }> {
   const { script, clock } = options
-  if (own !== undefined) {
-    const unavailableMs = await own.runTrial(random)
+  if (custom !== undefined) {
+    const unavailableMs = await custom.runTrial(random)
     return { unavailableMs, metadataCommitMs: undefined, restartMs: undefined }
   }
   const partitions = await options.weir.admin.listPartitions([TOPIC])
@@ -267,26 +271,26 @@ async function runTrial(
     })
     return { unavailableMs, metadataCommitMs: undefined, restartMs: undefined }
   }
-  const roles = await drawRoles(options, partitions, random)
+  const roles = await pickRoles(options, partitions, random)
   const faults = script.faults(roles)
   const watched = affectedPartitions(partitions, faults)
   const faultMs = clock.monotonicMs()
-  ledger.silences.watch(watched, faultMs)
+  ledger.ackGaps.watch(watched, faultMs)
   for (const { kind, id, signal } of faults) nodeOf(options, kind, id).kill(signal)
-  const backMs = script.restartFirst === true ? await startAll(options, faults) : undefined
+  const restartMs = script.restartFirst === true ? await startAll(options, faults) : undefined
   const commit = faults.some(({ kind }) => kind === 'controller') ? nextCommit(options, faultMs) : undefined
-  await untilSteady(options, watched, (partition) => ledger.silences.lastMs(partition), faultMs)
+  await untilSteady(options, watched, (partition) => ledger.ackGaps.lastMs(partition), faultMs)
   const metadataCommitMs = await commit
-  const unavailableMs = ledger.silences.longestMs(clock.monotonicMs())
-  if (backMs === undefined) {
+  const unavailableMs = ledger.ackGaps.longestMs(clock.monotonicMs())
+  if (restartMs === undefined) {
     for (const fault of faults) await recover(nodeOf(options, fault.kind, fault.id), fault)
   }
-  return { unavailableMs, metadataCommitMs, restartMs: backMs }
+  return { unavailableMs, metadataCommitMs, restartMs: restartMs }
 }
 
 function groupOf(options: DrillOptions): GroupDrill | undefined {
   const { clock, script, startMember, timers, weir } = options
-  if (script.strikesGroup === undefined) return undefined
+  if (script.groupTarget === undefined) return undefined
   if (startMember === undefined) throw new Error(`${script.name} needs startMember`)
   return new GroupDrill({
     weir,
@@ -314,17 +318,17 @@ async function startAll(options: DrillOptions, faults: readonly FaultAction[]): 
   return options.clock.monotonicMs() - fromMs
 }
 
-async function drawRoles(
+async function pickRoles(
   { weir, cluster }: DrillOptions,
   partitions: readonly PartitionListing[],
   random: Random
 ): Promise<ClusterRoles> {
-  const drawn = partitions[random.below(partitions.length)]!
-  const followers = drawn.replicas.filter((id) => id !== drawn.leader)
+  const chosen = partitions[random.below(partitions.length)]!
+  const followers = chosen.replicas.filter((id) => id !== chosen.leader)
   const { leaderId } = await weir.admin.describeQuorum()
   const ids = (nodes: readonly DrillNode[]) => nodes.map(({ id }) => id)
   return {
-    leader: drawn.leader,
+    leader: chosen.leader,
     follower: followers[random.below(followers.length)]!,
     controller: leaderId,
     brokers: ids(cluster.brokers),
@@ -381,8 +385,8 @@ async function waitUntilInSync({ weir, clock, timers }: DrillOptions): Promise<v
   const deadlineMs = clock.monotonicMs() + RECOVERY_MAX_MS
   for (;;) {
     try {
-      const ill = await weir.admin.listPartitions([TOPIC], true)
-      if (ill.length === 0) return
+      const unhealthy = await weir.admin.listPartitions([TOPIC], true)
+      if (unhealthy.length === 0) return
     } catch (error) {
       if (!(error instanceof WeirError)) throw error
     }

@@ -2,7 +2,7 @@
 // reports are used to detect records that were never consumed and committed offsets that moved backwards.
 
 import type { Random } from '../ports.ts'
-import { Silences } from './silences.ts'
+import { GapTracker } from './gap-tracker.ts'
 
 export type MemberReport =
   /** The member was assigned a partition and starts reading at `offset`. */
@@ -34,13 +34,13 @@ export interface GroupVerdict {
 }
 
 export class GroupReaders {
-  readonly reads = new Silences()
-  readonly commits = new Silences()
+  readonly reads = new GapTracker()
+  readonly commits = new GapTracker()
   readonly #start: StartMember
   readonly #nowMs: () => number
   readonly #members: DrillMember[] = []
   /** For each partition, the number of times each offset was consumed. */
-  readonly #times = new Map<number, number[]>()
+  readonly #readCounts = new Map<number, number[]>()
   readonly #committed = new Map<number, number>()
   #wentBack = 0
   #crashed = 0
@@ -53,7 +53,7 @@ export class GroupReaders {
   add(): void {
     this.#members.push(
       this.#start((report) => {
-        this.#take(report)
+        this.#handleReport(report)
       })
     )
   }
@@ -70,7 +70,7 @@ export class GroupReaders {
     await Promise.all(this.#members.map((member) => member.stop()))
   }
 
-  #take(report: MemberReport): void {
+  #handleReport(report: MemberReport): void {
     if (report.kind === 'crashed') {
       this.#crashed++
       return
@@ -81,21 +81,21 @@ export class GroupReaders {
       if (offset < committed) this.#wentBack++
     } else if (report.kind === 'committed') {
       this.#committed.set(partition, Math.max(committed, offset))
-      this.commits.heard(partition, this.#nowMs())
+      this.commits.record(partition, this.#nowMs())
     } else {
-      const times = this.#times.get(partition) ?? []
-      this.#times.set(partition, times)
+      const times = this.#readCounts.get(partition) ?? []
+      this.#readCounts.set(partition, times)
       for (let at = offset; at < report.end; at++) times[at] = (times[at] ?? 0) + 1
-      this.reads.heard(partition, this.#nowMs())
+      this.reads.record(partition, this.#nowMs())
     }
   }
 
   /** Evaluates the reports. `ends` maps each partition to the offset after its last record. */
-  judge(ends: ReadonlyMap<number, number>): GroupVerdict {
+  evaluate(ends: ReadonlyMap<number, number>): GroupVerdict {
     let unread = 0
     let readAgain = 0
     for (const [partition, end] of ends) {
-      const times = this.#times.get(partition) ?? []
+      const times = this.#readCounts.get(partition) ?? []
       for (let offset = 0; offset < end; offset++) {
         const count = times[offset] ?? 0
         if (count === 0) unread++

@@ -6,7 +6,7 @@ import type { Weir } from '../client/types.ts'
 import type { Clock, Random, Timers } from '../ports.ts'
 import { GroupReaders, type GroupVerdict, type StartMember } from './group-readers.ts'
 import type { DrillScript } from './scripts.ts'
-import { untilSteady } from './steady.ts'
+import { untilSteady } from './polling.ts'
 
 export const DRILL_GROUP = 'drill'
 const MEMBERS = 3
@@ -43,16 +43,16 @@ export class GroupDrill {
   }
 
   /** Runs one trial, and resolves with the longest time in milliseconds that any partition made no progress. */
-  async runTrial(strikes: NonNullable<DrillScript['strikesGroup']>, random: Random): Promise<number> {
+  async runTrial(target: NonNullable<DrillScript['groupTarget']>, random: Random): Promise<number> {
     const { clock, partitions, weir } = this.#deps
-    const silences = strikes === 'member' ? this.#readers.reads : this.#readers.commits
+    const gaps = target === 'member' ? this.#readers.reads : this.#readers.commits
     const steady = async (faultMs: number) => {
-      await untilSteady(this.#deps, partitions, (partition) => silences.lastMs(partition), faultMs)
-      return silences.longestMs(clock.monotonicMs())
+      await untilSteady(this.#deps, partitions, (partition) => gaps.lastMs(partition), faultMs)
+      return gaps.longestMs(clock.monotonicMs())
     }
-    if (strikes === 'member') {
+    if (target === 'member') {
       const faultMs = clock.monotonicMs()
-      silences.watch(partitions, faultMs)
+      gaps.watch(partitions, faultMs)
       this.#readers.killOne(random)
       const silentMs = await steady(faultMs)
       this.#readers.add()
@@ -64,7 +64,7 @@ export class GroupDrill {
     }
     const { coordinator } = await weir.admin.describeGroup(DRILL_GROUP)
     const faultMs = clock.monotonicMs()
-    silences.watch(partitions, faultMs)
+    gaps.watch(partitions, faultMs)
     let silentMs = 0
     await this.#deps.killBroker(coordinator, async () => {
       silentMs = await steady(faultMs)
@@ -78,18 +78,18 @@ export class GroupDrill {
   }
 
   /** Stops the members and returns the verdict. Call this after the workload has stopped. */
-  async judge(): Promise<GroupVerdict> {
+  async evaluate(): Promise<GroupVerdict> {
     const { topic, weir } = this.#deps
     const found = await weir.admin.offsets(topic, 'end')
     const ends = new Map(found.map(({ offset, partition }) => [partition, offset]))
     // Records that are still unread after this wait are reported in the verdict.
-    await this.#soon(() => this.#readers.judge(ends).unread === 0)
+    await this.#pollUntil(() => this.#readers.evaluate(ends).unread === 0)
     await this.#readers.stop()
-    return this.#readers.judge(ends)
+    return this.#readers.evaluate(ends)
   }
 
-  async #waitFor(what: string, holds: () => boolean | Promise<boolean>): Promise<void> {
-    if (await this.#soon(holds)) return
+  async #waitFor(what: string, condition: () => boolean | Promise<boolean>): Promise<void> {
+    if (await this.#pollUntil(condition)) return
     throw weirError(
       'REQUEST_TIMED_OUT',
       `the consumer group did not ${what} within ${WAIT_MS_MAX} ms`,
@@ -98,10 +98,10 @@ export class GroupDrill {
   }
 
   /** Polls the condition, and resolves with false if it does not become true within WAIT_MS_MAX. */
-  async #soon(holds: () => boolean | Promise<boolean>): Promise<boolean> {
+  async #pollUntil(condition: () => boolean | Promise<boolean>): Promise<boolean> {
     const { clock, timers } = this.#deps
     const deadlineMs = clock.monotonicMs() + WAIT_MS_MAX
-    while (!(await holds())) {
+    while (!(await condition())) {
       if (clock.monotonicMs() > deadlineMs) return false
       await sleep(timers, POLL_MS)
     }

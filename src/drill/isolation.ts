@@ -4,8 +4,8 @@
 import { sleep } from '../base/async.ts'
 import type { PartitionListing, Weir } from '../client/types.ts'
 import type { Clock, Random, Timers } from '../ports.ts'
-import type { Silences } from './silences.ts'
-import { untilSteady } from './steady.ts'
+import type { GapTracker } from './gap-tracker.ts'
+import { untilSteady } from './polling.ts'
 
 /** The directions in which the isolated broker's traffic is dropped. Successive trials cycle through them. */
 const DIRECTIONS = ['both', 'inbound', 'outbound'] as const
@@ -35,7 +35,7 @@ export interface IsolationDrillDependencies {
   readonly topic: string
   readonly network: BrokerNetwork
   /** Tracks the gaps between acknowledgments of the workload. */
-  readonly silences: Silences
+  readonly ackGaps: GapTracker
 }
 
 export class IsolationDrill {
@@ -53,22 +53,22 @@ export class IsolationDrill {
 
   /** Runs one trial, and resolves with the longest gap between acknowledgments in any partition, in milliseconds. */
   async runTrial(random: Random): Promise<number> {
-    const { clock, network, silences, timers } = this.#deps
+    const { clock, network, ackGaps, timers } = this.#deps
     const before = await this.#partitions()
     const isolated = before[random.below(before.length)]!.leader
     const watched = before.map(({ partition }) => partition)
     const faultMs = clock.monotonicMs()
-    silences.watch(watched, faultMs)
+    ackGaps.watch(watched, faultMs)
     network.isolate(isolated, DIRECTIONS[this.#trials++ % DIRECTIONS.length]!)
     try {
-      await untilSteady(this.#deps, watched, (partition) => silences.lastMs(partition), faultMs)
+      await untilSteady(this.#deps, watched, (partition) => ackGaps.lastMs(partition), faultMs)
       const recovered = await this.#partitions()
       await sleep(timers, HOLD_MS)
       this.#unstable += (await this.#partitions()).filter(
         ({ isr, partitionEpoch }, index) =>
           isr.includes(isolated) || partitionEpoch !== recovered[index]?.partitionEpoch
       ).length
-      return silences.longestMs(clock.monotonicMs())
+      return ackGaps.longestMs(clock.monotonicMs())
     } finally {
       network.heal()
     }

@@ -3,30 +3,30 @@
 
 import { assert } from '../base/assert.ts'
 import type { ConsumedRecord, Delivery } from '../client/types.ts'
-import { ReadBack, type Damage, type Place, type SentRecord } from './read-back.ts'
-import { Silences } from './silences.ts'
+import { ReadBack, type ViolationCounts, type RecordLocation, type SentRecord } from './read-back.ts'
+import { GapTracker } from './gap-tracker.ts'
 
 /** The number of distinct keys. Records with the same key must stay in order. */
 export const KEYS = 120
 
-export interface LedgerVerdict extends Damage {
+export interface LedgerVerdict extends ViolationCounts {
   readonly acked: number
   /** The number of failed sends. Their records may or may not be in the log. */
   readonly failed: number
 }
 
-interface Sent extends SentRecord {
-  place: Place | undefined
+interface LedgerRecord extends SentRecord {
+  location: RecordLocation | undefined
 }
 
 export class Ledger {
   readonly #payload: number
   /** All sent records, indexed by record number. */
-  readonly #sent: Sent[] = []
+  readonly #sent: LedgerRecord[] = []
   #acked = 0
   #failed = 0
   /** Tracks the gaps between acknowledgments in each partition. */
-  readonly silences = new Silences()
+  readonly ackGaps = new GapTracker()
 
   /** `payload` is the size of each value, at least 64 bytes. */
   constructor(payload: number) {
@@ -48,14 +48,14 @@ export class Ledger {
   next(): { readonly number: number; readonly key: string; readonly value: string } {
     const number = this.#sent.length
     const key = keyOf(number)
-    this.#sent.push({ line: key, number, place: undefined })
+    this.#sent.push({ sequence: key, number, location: undefined })
     return { number, key, value: valueOf(number, this.#payload) }
   }
 
   acknowledged(number: number, { partition, offset }: Delivery, nowMs: number): void {
     this.#acked++
-    this.#sent[number]!.place = { log: String(partition), offset }
-    this.silences.heard(partition, nowMs)
+    this.#sent[number]!.location = { log: String(partition), offset }
+    this.ackGaps.record(partition, nowMs)
   }
 
   rejected(): void {
@@ -65,20 +65,23 @@ export class Ledger {
   // ---- reading back ---------------------------------------------------------------------------------------
 
   /** Compares all records in the topic, given in offset order per partition, with what was sent. */
-  async judge(records: AsyncIterable<ConsumedRecord>): Promise<LedgerVerdict> {
+  async evaluate(records: AsyncIterable<ConsumedRecord>): Promise<LedgerVerdict> {
     return { acked: this.#acked, failed: this.#failed, ...(await this.#compare(records, this.#sent)) }
   }
 
   /** Compares a copy of the topic with what was sent. Offsets are ignored, because they differ in the copy. */
-  judgeCopy(records: AsyncIterable<ConsumedRecord>): Promise<Damage> {
+  evaluateCopy(records: AsyncIterable<ConsumedRecord>): Promise<ViolationCounts> {
     return this.#compare(
       records,
-      this.#sent.map((one) => ({ ...one, place: one.place === undefined ? undefined : { ...one.place, offset: -1 } }))
+      this.#sent.map((one) => ({
+        ...one,
+        place: one.location === undefined ? undefined : { ...one.location, offset: -1 }
+      }))
     )
   }
 
-  async #compare(records: AsyncIterable<ConsumedRecord>, sent: readonly Sent[]): Promise<Damage> {
-    const found = new ReadBack<Sent>()
+  async #compare(records: AsyncIterable<ConsumedRecord>, sent: readonly LedgerRecord[]): Promise<ViolationCounts> {
+    const found = new ReadBack<LedgerRecord>()
     for await (const record of records) {
       found.take({ log: String(record.partition), offset: record.offset }, this.#identify(record, sent))
     }
@@ -86,7 +89,7 @@ export class Ledger {
   }
 
   /** Returns the sent record that `record` matches exactly, or undefined if there is none. */
-  #identify(record: ConsumedRecord, sent: readonly Sent[]): Sent | undefined {
+  #identify(record: ConsumedRecord, sent: readonly LedgerRecord[]): LedgerRecord | undefined {
     const key = record.key === null ? '' : Buffer.from(record.key).toString()
     const value = record.value === null ? '' : Buffer.from(record.value).toString()
     const number = Number(value.slice(0, value.indexOf(' ')))
@@ -95,10 +98,10 @@ export class Ledger {
 }
 
 export function isGreen(verdict: LedgerVerdict): boolean {
-  return verdict.acked > 0 && isUndamaged(verdict)
+  return verdict.acked > 0 && hasNoViolations(verdict)
 }
 
-export function isUndamaged({ ackedLost, corrupt, duplicated, reordered }: Damage): boolean {
+export function hasNoViolations({ ackedLost, corrupt, duplicated, reordered }: ViolationCounts): boolean {
   return ackedLost + duplicated + reordered + corrupt === 0
 }
 

@@ -2,20 +2,20 @@
 // Used by drills, tests and the simulator.
 
 /** The position of a record. `log` identifies the partition. */
-export interface Place {
+export interface RecordLocation {
   readonly log: string
   readonly offset: number
 }
 
 export interface SentRecord {
   /** Identifies a sequence of records sent in order to one partition, whose numbers and offsets increase together. */
-  readonly line: string
+  readonly sequence: string
   readonly number: number
   /** The acknowledged position, or undefined if not acknowledged. The offset is -1 if the broker reported none. */
-  readonly place: Place | undefined
+  readonly location: RecordLocation | undefined
 }
 
-export type BrokenPromise =
+export type ViolationKind =
   /** The record was acknowledged but is missing, although the log extends past its offset. */
   | 'lost-write'
   /** The record was acknowledged, but the log ends before its offset. */
@@ -32,7 +32,7 @@ export type BrokenPromise =
   | 'phantom'
 
 /** The number of records with each kind of violation. */
-export interface Damage {
+export interface ViolationCounts {
   /** Records that were acknowledged but are missing. */
   readonly ackedLost: number
   /** Extra copies of records that appear more than once. */
@@ -44,61 +44,61 @@ export interface Damage {
 }
 
 export class ReadBack<Sent extends SentRecord> {
-  readonly #blame: (promise: BrokenPromise, what: string) => void
-  readonly #counts = new Map<BrokenPromise, number>()
-  readonly #found = new Map<Sent, Place>()
+  readonly #report: (kind: ViolationKind, what: string) => void
+  readonly #counts = new Map<ViolationKind, number>()
+  readonly #found = new Map<Sent, RecordLocation>()
   /** The highest record number seen so far in each sequence. */
   readonly #newest = new Map<string, number>()
   readonly #ends = new Map<string, number>()
 
-  /** `blame` is called for each violation. */
-  constructor(blame: (promise: BrokenPromise, what: string) => void = () => {}) {
-    this.#blame = (promise, what) => {
-      this.#counts.set(promise, (this.#counts.get(promise) ?? 0) + 1)
-      blame(promise, what)
+  /** `onViolation` is called for each violation. */
+  constructor(onViolation: (kind: ViolationKind, what: string) => void = () => {}) {
+    this.#report = (kind, what) => {
+      this.#counts.set(kind, (this.#counts.get(kind) ?? 0) + 1)
+      onViolation(kind, what)
     }
   }
 
   /** Checks the next record of a log. `sent` is the matching sent record, or undefined if there is none. */
-  take(place: Place, sent: Sent | undefined): void {
-    this.#ends.set(place.log, place.offset + 1)
+  take(location: RecordLocation, sent: Sent | undefined): void {
+    this.#ends.set(location.log, location.offset + 1)
     if (sent === undefined) {
-      this.#blame('phantom', `the record at ${show(place)} was never sent`)
+      this.#report('phantom', `the record at ${show(location)} was never sent`)
       return
     }
     const found = this.#found.get(sent)
     if (found !== undefined) {
-      this.#blame('duplicate', `${nameOf(sent)} is at ${show(found)} and at ${show(place)}`)
-      if (isSame(sent.place, place)) this.#found.set(sent, place)
+      this.#report('duplicate', `${nameOf(sent)} is at ${show(found)} and at ${show(location)}`)
+      if (isSame(sent.location, location)) this.#found.set(sent, location)
       return
     }
-    this.#found.set(sent, place)
-    const newest = this.#newest.get(sent.line) ?? -1
+    this.#found.set(sent, location)
+    const newest = this.#newest.get(sent.sequence) ?? -1
     if (sent.number < newest)
-      this.#blame('reordered', `${nameOf(sent)} at ${show(place)} comes after record number ${newest}`)
-    else this.#newest.set(sent.line, sent.number)
+      this.#report('reordered', `${nameOf(sent)} at ${show(location)} comes after record number ${newest}`)
+    else this.#newest.set(sent.sequence, sent.number)
   }
 
   /** Completes the check after the last record was read. `sent` contains the records to verify, in send order. */
-  end(sent: Iterable<Sent>): Damage {
-    const told = new Map<string, number>()
+  end(sent: Iterable<Sent>): ViolationCounts {
+    const highestAcked = new Map<string, number>()
     for (const record of sent) {
-      const { place, line } = record
-      if (place === undefined) continue
-      this.#checkPlace(record, place)
+      const { location, sequence } = record
+      if (location === undefined) continue
+      this.#checkLocation(record, location)
       // A lost record has already been reported, and its offset may have been reused.
       if (!this.#found.has(record)) continue
-      const before = told.get(line) ?? -1
-      if (place.offset >= 0 && place.offset <= before) {
-        this.#blame(
+      const before = highestAcked.get(sequence) ?? -1
+      if (location.offset >= 0 && location.offset <= before) {
+        this.#report(
           'nonmonotonic-send',
-          `${nameOf(record)} was acknowledged at ${show(place)}, but an earlier record at ${before}`
+          `${nameOf(record)} was acknowledged at ${show(location)}, but an earlier record at ${before}`
         )
       }
-      told.set(line, Math.max(before, place.offset))
+      highestAcked.set(sequence, Math.max(before, location.offset))
     }
-    const count = (...promises: readonly BrokenPromise[]) =>
-      promises.reduce((sum, promise) => sum + (this.#counts.get(promise) ?? 0), 0)
+    const count = (...kinds: readonly ViolationKind[]) =>
+      kinds.reduce((sum, kind) => sum + (this.#counts.get(kind) ?? 0), 0)
     return {
       ackedLost: count('lost-write', 'unseen'),
       duplicated: count('duplicate'),
@@ -107,28 +107,28 @@ export class ReadBack<Sent extends SentRecord> {
     }
   }
 
-  #checkPlace(record: Sent, place: Place): void {
+  #checkLocation(record: Sent, location: RecordLocation): void {
     const found = this.#found.get(record)
-    const told = `${nameOf(record)} was acknowledged at ${show(place)}`
+    const prefix = `${nameOf(record)} was acknowledged at ${show(location)}`
     if (found !== undefined) {
-      if (place.offset >= 0 && !isSame(found, place)) {
-        this.#blame('inconsistent-offsets', `${told}, but is at ${show(found)}`)
+      if (location.offset >= 0 && !isSame(found, location)) {
+        this.#report('inconsistent-offsets', `${prefix}, but is at ${show(found)}`)
       }
       return
     }
-    const end = this.#ends.get(place.log) ?? 0
-    if (place.offset >= end) this.#blame('unseen', `${told}, but the log ends at ${end}`)
-    else this.#blame('lost-write', `${told}, but is missing from the log`)
+    const end = this.#ends.get(location.log) ?? 0
+    if (location.offset >= end) this.#report('unseen', `${prefix}, but the log ends at ${end}`)
+    else this.#report('lost-write', `${prefix}, but is missing from the log`)
   }
 }
 
-function isSame(one: Place | undefined, other: Place): boolean {
+function isSame(one: RecordLocation | undefined, other: RecordLocation): boolean {
   return one?.log === other.log && one.offset === other.offset
 }
 
-function nameOf({ line, number }: SentRecord): string {
-  return `${line}#${number}`
+function nameOf({ sequence, number }: SentRecord): string {
+  return `${sequence}#${number}`
 }
-function show({ log, offset }: Place): string {
+function show({ log, offset }: RecordLocation): string {
   return `${log}@${offset}`
 }

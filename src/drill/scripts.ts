@@ -32,7 +32,7 @@ export interface DrillScript {
    * Kills a member or the coordinator of a consumer group that reads the topic. Measures how long a partition goes
    * without a read (member) or a commit (coordinator).
    */
-  readonly strikesGroup?: 'member' | 'coordinator'
+  readonly groupTarget?: 'member' | 'coordinator'
   /** Copies the records to another topic in transactions, and checks that each record is copied exactly once. */
   readonly copies?: true
   /** Flips bits in the brokers' segment files, and measures the time until they are repaired. */
@@ -104,7 +104,7 @@ export const DRILLS: readonly DrillScript[] = [
     name: 'kill-coordinator',
     about: 'kill -9 the coordinator of a consumer group; measures the time without a commit',
     limitMs: 1_000,
-    strikesGroup: 'coordinator',
+    groupTarget: 'coordinator',
     faults: () => []
   },
   {
@@ -121,7 +121,7 @@ export const DRILLS: readonly DrillScript[] = [
     name: 'group-churn',
     about: 'kill -9 a consumer group member, then add a new one; measures the time without a read',
     limitMs: 800,
-    strikesGroup: 'member',
+    groupTarget: 'member',
     faults: () => []
   },
   {

@@ -8,7 +8,7 @@ import type { Ledger } from './ledger.ts'
 
 const TICK_MS = 4
 /** The maximum number of unacknowledged records. Sending pauses at this limit to bound memory use. */
-const OPEN_MAX = 200_000
+const IN_FLIGHT_MAX = 200_000
 
 export interface WorkloadOptions {
   readonly topic: string
@@ -22,14 +22,14 @@ export interface WorkloadOptions {
 
 export class Workload {
   readonly #options: WorkloadOptions
-  readonly #open = new Set<Promise<void>>()
-  readonly #begunMs: number
+  readonly #inFlight = new Set<Promise<void>>()
+  readonly #startMs: number
   #timer: Timer | undefined
   #failure: string | undefined
 
   constructor(options: WorkloadOptions) {
     this.#options = options
-    this.#begunMs = options.clock.monotonicMs()
+    this.#startMs = options.clock.monotonicMs()
     this.#tick(0)
   }
 
@@ -41,8 +41,8 @@ export class Workload {
   #tick(due: number): void {
     const { clock, timers, rate } = this.#options
     this.#timer = timers.after(TICK_MS, () => {
-      const target = Math.floor(((clock.monotonicMs() - this.#begunMs) * rate) / 1000)
-      for (let number = due; number < target && this.#open.size < OPEN_MAX; number++) this.#send()
+      const target = Math.floor(((clock.monotonicMs() - this.#startMs) * rate) / 1000)
+      for (let number = due; number < target && this.#inFlight.size < IN_FLIGHT_MAX; number++) this.#send()
       this.#tick(Math.max(due, target))
     })
   }
@@ -63,14 +63,14 @@ export class Workload {
         }
       )
       .finally(() => {
-        this.#open.delete(sent)
+        this.#inFlight.delete(sent)
       })
-    this.#open.add(sent)
+    this.#inFlight.add(sent)
   }
 
   /** Stops sending, and resolves when every record has been acknowledged or has failed. */
   async stop(): Promise<void> {
     if (this.#timer !== undefined) this.#options.timers.cancel(this.#timer)
-    await Promise.all(this.#open)
+    await Promise.all(this.#inFlight)
   }
 }

@@ -6,7 +6,7 @@ import { join } from 'node:path'
 
 import { fetchBySdk, fetchRaw, type FetchReport } from '../../src/bench/fetch.ts'
 import { benchLatency, type LatencyReport } from '../../src/bench/latency.ts'
-import type { NodeFigures } from '../../src/bench/node-figures.ts'
+import type { NodeMetrics } from '../../src/bench/node-metrics.ts'
 import { benchPartitions } from '../../src/bench/partitions.ts'
 import { benchProduce } from '../../src/bench/produce.ts'
 import { benchRawProduce, rawFill } from '../../src/bench/raw-produce.ts'
@@ -96,7 +96,7 @@ function nodesCost({ cpuSecondsPerGb: { nodes } }: Pick<FetchReport, 'cpuSeconds
   return Object.values(nodes ?? {}).reduce((sum, seconds) => sum + seconds, 0)
 }
 
-function loopDelay(nodes: readonly NodeFigures[]): number {
+function loopDelay(nodes: readonly NodeMetrics[]): number {
   return Math.max(...nodes.filter(({ node }) => node.startsWith('broker')).map(({ loopDelayP99Ms }) => loopDelayP99Ms))
 }
 

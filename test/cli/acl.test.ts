@@ -25,7 +25,7 @@ const READ: Acl = {
 
 describe('weir acl', () => {
   let added: readonly NewAcl[]
-  let asked: AclFilter[]
+  let requests: AclFilter[]
   const weir = () =>
     new FakeWeir({
       addAcls: (acls) => {
@@ -33,11 +33,11 @@ describe('weir acl', () => {
         return Promise.resolve()
       },
       removeAcls: (filter) => {
-        asked.push(filter)
+        requests.push(filter)
         return Promise.resolve([READ])
       },
       listAcls: (filter) => {
-        asked.push(filter!)
+        requests.push(filter!)
         return Promise.resolve([READ, { ...READ, resourceName: 'a', patternType: 'PREFIXED', permission: 'DENY' }])
       },
       explainAccess: ({ operation }) =>
@@ -49,7 +49,7 @@ describe('weir acl', () => {
     })
   const acl = (...args: readonly string[]) => run([addAcl], ['acl', ...args], { weir: weir() })
   beforeEach(() => {
-    ;[added, asked] = [[], []]
+    ;[added, requests] = [[], []]
   })
 
   it('adds a rule for each operation and resource', async () => {
@@ -88,14 +88,14 @@ describe('weir acl', () => {
 
   it('removes, lists and explains ACLs', async () => {
     expect((await acl('remove', 'alice', 'read', 'topic:orders')).out).to.equal('1 removed\n')
-    expect(asked).to.deep.equal([READ])
+    expect(requests).to.deep.equal([READ])
     const { out } = await acl('list', '--resource', 'topic:orders', '--user', 'alice')
     expect(out.split('\n').slice(1)).to.deep.equal([
       'alice  read       topic:orders  any',
       'alice  deny read  topic:a*      any',
       ''
     ])
-    expect(asked[1]).to.include({ principal: 'User:alice', resourceName: 'orders', patternType: 'MATCH' })
+    expect(requests[1]).to.include({ principal: 'User:alice', resourceName: 'orders', patternType: 'MATCH' })
     expect((await acl('explain', 'alice', 'read', 'topic:orders')).out).to.equal(
       'allowed: User:alice read on topic:orders\n'
     )

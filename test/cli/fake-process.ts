@@ -19,7 +19,7 @@ import { weirError, type WeirError } from '../../src/base/error-code.ts'
 import type { RecordGroup } from '../../src/client/producer/batches.ts'
 import { recordsIn } from '../../src/records/record.ts'
 
-export interface Ran {
+export interface CommandResult {
   readonly code: number | undefined
   readonly out: string
   readonly err: string
@@ -27,7 +27,7 @@ export interface Ran {
   readonly json: () => unknown
 }
 
-export interface World {
+export interface FakeEnvironment {
   readonly weir?: FakeWeir
   readonly input?: string | Uint8Array
   /** The reply to confirmation prompts. If undefined, there is no terminal. */
@@ -36,7 +36,11 @@ export interface World {
 }
 
 /** Runs `weir …args` with only the given commands registered. */
-export async function run(commands: readonly AddCommand[], args: readonly string[], world: World = {}): Promise<Ran> {
+export async function run(
+  commands: readonly AddCommand[],
+  args: readonly string[],
+  world: FakeEnvironment = {}
+): Promise<CommandResult> {
   let out = ''
   let err = ''
   const input = typeof world.input === 'string' ? Buffer.from(world.input) : world.input
@@ -49,9 +53,9 @@ export async function run(commands: readonly AddCommand[], args: readonly string
     note: (text) => {
       err += text
     },
-    canAsk: world.answer !== undefined,
-    bars: false,
-    ask: (question) => {
+    canPrompt: world.answer !== undefined,
+    isErrTerminal: false,
+    prompt: (question) => {
       err += question
       return Promise.resolve(world.answer ?? '')
     },
@@ -65,7 +69,7 @@ export async function run(commands: readonly AddCommand[], args: readonly string
       return Promise.resolve(world.weir as unknown as Weir)
     },
     context: () => undefined,
-    whyUnreachable: () => Promise.resolve(undefined),
+    diagnoseUnreachable: () => Promise.resolve(undefined),
     onInterrupt: () => () => {
       /* The fake process receives no signals. */
     },

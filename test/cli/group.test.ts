@@ -77,10 +77,10 @@ describe('weir group', () => {
   })
 
   it('reset shows the old and new offsets, and applies them only with --execute', async () => {
-    const asked: unknown[] = []
+    const requests: unknown[] = []
     const weir = new FakeWeir({
       resetGroup: (...args) => {
-        asked.push(args)
+        requests.push(args)
         const partitions = [{ topic: 't', partition: 0, oldOffset: 50, newOffset: 40, error: undefined }]
         return Promise.resolve({ partitions, members: [MEMBER] })
       }
@@ -93,7 +93,7 @@ describe('weir group', () => {
     })
     expect(done.json()).to.deep.include({ group: 'report', execute: true })
     expect(done.err).to.equal('')
-    expect(asked).to.deep.equal([
+    expect(requests).to.deep.equal([
       ['report', { shift: -10 }, { execute: false, partitions: [{ topic: 't', partition: 0 }] }],
       ['report', { timestamp: 5 }, { execute: true }]
     ])
@@ -111,9 +111,9 @@ describe('weir group', () => {
         return Promise.resolve()
       }
     })
-    const refused = await run([addGroup], ['group', 'delete', 'report'], { weir })
-    expect(refused.code).to.equal(2)
-    expect(refused.err).to.contain('offsets of 1 partition').and.to.contain('--yes')
+    const rejected = await run([addGroup], ['group', 'delete', 'report'], { weir })
+    expect(rejected.code).to.equal(2)
+    expect(rejected.err).to.contain('offsets of 1 partition').and.to.contain('--yes')
     expect(deleted).to.deep.equal([])
     expect((await run([addGroup], ['group', 'delete', 'report', '-y'], { weir })).code).to.equal(0)
     expect(deleted).to.deep.equal(['report'])

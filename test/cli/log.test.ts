@@ -35,7 +35,7 @@ interface Verdict {
     readonly warnings: readonly string[]
   }[]
 }
-type Entry = Readonly<Record<string, unknown>>
+type DumpLine = Readonly<Record<string, unknown>>
 
 async function openLog(dir: string): Promise<{ readonly logs: LogManager; readonly log: PartitionLog }> {
   const ports = { disk: nodeDisk(), clock: systemClock(), timers: systemTimers() }
@@ -131,7 +131,7 @@ describe('weir log', () => {
     return { code: ran.code, verdict: ran.json() as Verdict }
   }
 
-  async function isRed(path: string, ...parts: readonly string[]): Promise<void> {
+  async function expectCorrupt(path: string, ...parts: readonly string[]): Promise<void> {
     const { code, verdict } = await verify(path)
     expect(code, JSON.stringify(verdict)).to.equal(4)
     expect(verdict.verdict).to.equal('red')
@@ -145,13 +145,13 @@ describe('weir log', () => {
     writeFileSync(path, bytes)
   }
 
-  async function dump(...args: readonly string[]): Promise<Entry[]> {
+  async function dump(...args: readonly string[]): Promise<DumpLine[]> {
     const ran = await run([addLog], ['log', 'dump', ...args, '--format', 'json'])
     expect(ran.code, ran.err).to.equal(0)
     return ran.out
       .trimEnd()
       .split('\n')
-      .map((line) => JSON.parse(line) as Entry)
+      .map((line) => JSON.parse(line) as DumpLine)
   }
 
   it('verify accepts an intact log, given the partition or the broker directory', async () => {
@@ -195,32 +195,32 @@ describe('weir log', () => {
   it('verify reports a flipped bit exactly once', async () => {
     const { broker, logs } = copy()
     flip(logs()[0]!, 70)
-    await isRed(broker, 'CRC-32C')
+    await expectCorrupt(broker, 'CRC-32C')
     expect((await verify(broker)).verdict.partitions[0]!.problems).to.have.length(1)
   })
 
   it('verify detects corrupt offsets and leader epochs, which the checksum does not cover', async () => {
     const gap = copy()
     flip(gap.logs()[0]!, 7)
-    await isRed(gap.partition, 'base offset is 1, expected 0')
+    await expectCorrupt(gap.partition, 'base offset is 1, expected 0')
     const epoch = copy()
     flip(epoch.logs().at(-1)!, 15)
-    await isRed(epoch.partition, 'leader epoch 2 behind leader epoch 3')
+    await expectCorrupt(epoch.partition, 'leader epoch 2 behind leader epoch 3')
   })
 
   it('verify detects a missing segment and a missing index', async () => {
     const segment = copy()
     rmSync(segment.logs()[1]!)
-    await isRed(segment.broker, 'the previous segment ends at')
+    await expectCorrupt(segment.broker, 'the previous segment ends at')
     const first = copy()
     rmSync(first.logs()[0]!)
-    await isRed(first.broker, 'after the log start offset 0')
+    await expectCorrupt(first.broker, 'after the log start offset 0')
     const last = copy()
     rmSync(last.logs().at(-1)!)
-    await isRed(last.broker, `before the recovery point ${RECORDS}`)
+    await expectCorrupt(last.broker, `before the recovery point ${RECORDS}`)
     const index = copy()
     rmSync(index.logs()[0]!.replace('.log', '.index'))
-    await isRed(index.broker, '.index is missing')
+    await expectCorrupt(index.broker, '.index is missing')
   })
 
   it('verify does not require indexes for an empty log', async () => {
@@ -240,7 +240,7 @@ describe('weir log', () => {
     ] as const) {
       const { broker, logs } = copy()
       flip(logs()[0]!.replace('.log', suffix), at)
-      await isRed(broker, suffix, part)
+      await expectCorrupt(broker, suffix, part)
     }
   })
 
@@ -262,7 +262,7 @@ describe('weir log', () => {
   it('verify accepts offset gaps only in a compacted log', async () => {
     const { broker, partition, logs } = copy()
     const { from, to } = compact(partition, logs())
-    await isRed(broker, `base offset is ${from + 2}, expected ${from}`)
+    await expectCorrupt(broker, `base offset is ${from + 2}, expected ${from}`)
     writeFileSync(join(broker, 'cleaner-offset-checkpoint'), `0\n1\na-b 2 ${to}\n`)
     const { code, verdict } = await verify(broker)
     expect(code, JSON.stringify(verdict)).to.equal(0)
@@ -277,27 +277,27 @@ describe('weir log', () => {
     // Without its final empty batch, the segment is indistinguishable from one truncated at a batch boundary.
     const log = logs()[1]!
     truncateSync(log, readFileSync(log).length - 61)
-    await isRed(broker, `starts at offset ${to}, but the previous segment ends at ${to - 2}`)
+    await expectCorrupt(broker, `starts at offset ${to}, but the previous segment ends at ${to - 2}`)
   })
 
   it('verify tolerates a torn tail after a crash, but not after a clean shutdown', async () => {
     const { broker, logs } = copy()
     const last = logs().at(-1)!
     truncateSync(last, readFileSync(last).length - 5)
-    await isRed(broker, 'the file has')
+    await expectCorrupt(broker, 'the file has')
     rmSync(join(broker, '.kafka_cleanshutdown'))
     const { code, verdict } = await verify(broker)
     expect(code, JSON.stringify(verdict)).to.equal(0)
     expect(verdict.partitions[0]!.warnings.join()).to.contain('truncated on the next start')
     const first = logs()[0]!
     truncateSync(first, readFileSync(first).length - 5)
-    await isRed(broker, 'the file has')
+    await expectCorrupt(broker, 'the file has')
   })
 
   it('verify detects a corrupt checkpoint', async () => {
     const { broker, partition } = copy()
     writeFileSync(join(partition, 'leader-epoch-checkpoint'), '0\n2\n0 0\n')
-    await isRed(broker, 'leader-epoch-checkpoint')
+    await expectCorrupt(broker, 'leader-epoch-checkpoint')
   })
 
   it('verify rejects a path that contains no log', async () => {
@@ -346,11 +346,11 @@ describe('weir log', () => {
   it('dump shows indexes, checkpoints and properties', async () => {
     const { broker, partition, logs } = copy()
     const [log] = logs()
-    const place = (offset: unknown, position: unknown) => `${String(offset)} ${String(position)}`
-    const ends = new Set((await dump(log!)).map(({ lastOffset, position }) => place(lastOffset, position)))
+    const location = (offset: unknown, position: unknown) => `${String(offset)} ${String(position)}`
+    const ends = new Set((await dump(log!)).map(({ lastOffset, position }) => location(lastOffset, position)))
     const index = await dump(log!.replace('.log', '.index'))
     expect(index.length).to.be.greaterThan(1)
-    expect(index.filter(({ offset, position }) => !ends.has(place(offset, position)))).to.deep.equal([])
+    expect(index.filter(({ offset, position }) => !ends.has(location(offset, position)))).to.deep.equal([])
     expect((await dump(log!.replace('.log', '.timeindex')))[0]).to.have.keys('file', 'kind', 'timestamp', 'offset')
     const epochs = await dump(join(partition, 'leader-epoch-checkpoint'))
     expect(epochs.map(({ epoch, startOffset }) => [epoch, startOffset])).to.deep.equal([

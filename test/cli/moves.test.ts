@@ -18,11 +18,11 @@ const MOVE: PartitionMove = {
 
 /** Returns a fake cluster that reports each of `polls` in turn for partition a:1, which ends up on brokers 4 and 2. */
 function cluster(polls: readonly PartitionMove[]) {
-  const asked: Parameters<Admin['movePartitions']>[0][number][] = []
+  const requests: Parameters<Admin['movePartitions']>[0][number][] = []
   const left = [...polls]
   const weir = new FakeWeir({
     movePartitions: (moves) => {
-      asked.push(...moves)
+      requests.push(...moves)
       return Promise.resolve(moves.map(({ topic, partition }) => ({ topic, partition, error: undefined })))
     },
     listMoves: () => Promise.resolve(left.splice(0, 1)),
@@ -31,14 +31,14 @@ function cluster(polls: readonly PartitionMove[]) {
         { topic: 'a', partition: 1, leader: 4, leaderEpoch: 1, partitionEpoch: 3, replicas: [4, 2], isr: [4, 2] }
       ])
   })
-  return { weir, asked }
+  return { weir, requests }
 }
 
 describe('weir partition move', () => {
   it('waits for the reassignment to complete and reports its progress', async () => {
-    const { weir, asked } = cluster([MOVE, MOVE, { ...MOVE, isr: [1, 2, 4] }])
+    const { weir, requests } = cluster([MOVE, MOVE, { ...MOVE, isr: [1, 2, 4] }])
     const ran = await run([addPartition], ['partition', 'move', 'a:1', '--to', '4,2', '--format', 'json'], { weir })
-    expect(asked).to.deep.equal([{ topic: 'a', partition: 1, replicas: [4, 2] }])
+    expect(requests).to.deep.equal([{ topic: 'a', partition: 1, replicas: [4, 2] }])
     expect(ran.err).to.equal('a:1: replicas 4,2,1, in sync 1,2\na:1: replicas 4,2,1, in sync 1,2,4\n')
     expect(ran.json()).to.deep.equal({ topic: 'a', partition: 1, leader: 4, replicas: [4, 2] })
   })
@@ -53,9 +53,9 @@ describe('weir partition move', () => {
   })
 
   it('cancels a reassignment, and requires exactly one of --to and --cancel', async () => {
-    const { weir, asked } = cluster([])
+    const { weir, requests } = cluster([])
     await run([addPartition], ['partition', 'move', 'a:1', '--cancel'], { weir })
-    expect(asked).to.deep.equal([{ topic: 'a', partition: 1, replicas: [] }])
+    expect(requests).to.deep.equal([{ topic: 'a', partition: 1, replicas: [] }])
     for (const args of [[], ['--cancel', '--to', '1']]) {
       expect((await run([addPartition], ['partition', 'move', 'a:1', ...args], { weir })).code).to.equal(2)
     }
@@ -64,22 +64,22 @@ describe('weir partition move', () => {
 
 describe('weir node decommission', () => {
   it('requires confirmation, then polls until no replicas remain', async () => {
-    const answers = [2, 2, 0]
-    const asked: number[] = []
+    const responses = [2, 2, 0]
+    const requests: number[] = []
     const weir = new FakeWeir({
       describeCluster: () =>
         Promise.resolve({ brokers: [{ id: 3, replicas: 2 } as BrokerDescription] } as unknown as ClusterDescription),
       decommissionBroker: (id) => {
-        asked.push(id)
-        return Promise.resolve({ remaining: answers.shift()!, forgotten: false, leaderless: 0, firstLeaderless: [] })
+        requests.push(id)
+        return Promise.resolve({ remaining: responses.shift()!, forgotten: false, leaderless: 0, firstLeaderless: [] })
       }
     })
-    const refused = await run([addNode], ['node', 'decommission', '3'], { weir })
-    expect([refused.code, asked]).to.deep.equal([2, []])
-    expect(refused.err).to.contain('2 replicas')
+    const rejected = await run([addNode], ['node', 'decommission', '3'], { weir })
+    expect([rejected.code, requests]).to.deep.equal([2, []])
+    expect(rejected.err).to.contain('2 replicas')
     const ran = await run([addNode], ['node', 'decommission', '3', '--yes', '--format', 'json'], { weir })
     expect(ran.json()).to.deep.equal({ id: 3, remaining: 0, forgotten: false })
-    expect(asked).to.deep.equal([3, 3, 3])
+    expect(requests).to.deep.equal([3, 3, 3])
   })
 
   it('fails as soon as only leaderless partitions remain, and lists them', async () => {

@@ -14,11 +14,11 @@ import {
   parsePosition,
   parseTime,
   parseTopicPartition,
-  unescaped,
+  expandEscapes,
   UsageError
 } from '../../src/cli/parse.ts'
 
-function refuses(parse: (text: string) => unknown, texts: readonly string[]): void {
+function expectRejected(parse: (text: string) => unknown, texts: readonly string[]): void {
   for (const text of texts) expect(() => parse(text), JSON.stringify(text)).to.throw(UsageError)
 }
 
@@ -32,7 +32,7 @@ describe('parseDirectory', () => {
 describe('parseIds', () => {
   it('parses distinct ids in order', () => {
     expect(parseIds('3,1, 2')).to.deep.equal([3, 1, 2])
-    refuses(parseIds, ['', '1,', '1,1', 'a', '-1', '1;2'])
+    expectRejected(parseIds, ['', '1,', '1,1', 'a', '-1', '1;2'])
   })
 })
 
@@ -44,7 +44,7 @@ describe('parseDuration', () => {
   })
 
   it('rejects malformed values, zero, and more than a day', () => {
-    refuses(parseDuration, ['', '5', 's', '-5s', '5 s', '5S', '0s', '0.0001s', '25h', '1e3s', '5s5s', '∞s'])
+    expectRejected(parseDuration, ['', '5', 's', '-5s', '5 s', '5S', '0s', '0.0001s', '25h', '1e3s', '5s5s', '∞s'])
   })
 })
 
@@ -55,7 +55,7 @@ describe('parseAddresses', () => {
   })
 
   it('rejects malformed addresses and invalid ports', () => {
-    refuses(parseAddresses, ['', ',', 'a', 'a:', ':1', 'a:0', 'a:65536', 'a:1,b', 'http://a:1', 'a b:1'])
+    expectRejected(parseAddresses, ['', ',', 'a', 'a:', ':1', 'a:0', 'a:65536', 'a:1,b', 'http://a:1', 'a b:1'])
   })
 })
 
@@ -71,13 +71,13 @@ describe('parsePosition', () => {
   })
 
   it('rejects any other value', () => {
-    refuses(parsePosition, ['', 'begin', '1.5', '+1', '--1', '9007199254740992', '@', '@soon', '1e3', ' 1'])
+    expectRejected(parsePosition, ['', 'begin', '1.5', '+1', '--1', '9007199254740992', '@', '@soon', '1e3', ' 1'])
   })
 
   it('rejects start and relative positions as end positions', () => {
     expect(parseEndPosition('end')).to.equal('end')
     expect(parseEndPosition('7')).to.equal(7)
-    refuses(parseEndPosition, ['start', '-3'])
+    expectRejected(parseEndPosition, ['start', '-3'])
   })
 })
 
@@ -98,7 +98,7 @@ describe('parseTime', () => {
   })
 
   it('rejects invalid dates, unknown zones and years before 1970', () => {
-    refuses(parseTime, [
+    expectRejected(parseTime, [
       '2026-02-30',
       '2026-01-31T08:00 Mars/Base',
       '2026-01-31T08:00+1',
@@ -115,7 +115,10 @@ describe('parseTime', () => {
 describe('parseInteger', () => {
   it('accepts only decimal integers within the range', () => {
     expect(parseInteger('-3', -3, 3)).to.equal(-3)
-    refuses((text) => parseInteger(text, 0, 10), ['-1', '11', '1.0', '0x1', '', ' 1', '1e1', '99999999999999999999'])
+    expectRejected(
+      (text) => parseInteger(text, 0, 10),
+      ['-1', '11', '1.0', '0x1', '', ' 1', '1e1', '99999999999999999999']
+    )
   })
 })
 
@@ -123,7 +126,7 @@ describe('pairs', () => {
   it('are split at the first equals sign', () => {
     expect(parsePair('a=b=c')).to.deep.equal(['a', 'b=c'])
     expect(parsePair('a=')).to.deep.equal(['a', ''])
-    refuses(parsePair, ['a', '=b', ''])
+    expectRejected(parsePair, ['a', '=b', ''])
   })
 
   it('are collected with __proto__ as an ordinary key, and conflicting values are rejected', () => {
@@ -138,12 +141,12 @@ describe('pairs', () => {
 
   it('of topic and partition are parsed', () => {
     expect(parseTopicPartition('a.b-c:12')).to.deep.equal({ topic: 'a.b-c', partition: 12 })
-    refuses(parseTopicPartition, ['a', 'a:', ':1', 'a:b:1', 'a:-1', 'a:99999999999'])
+    expectRejected(parseTopicPartition, ['a', 'a:', ':1', 'a:b:1', 'a:-1', 'a:99999999999'])
   })
 })
 
 describe('unescaped', () => {
   it('expands known escape sequences and leaves others unchanged', () => {
-    expect(unescaped(String.raw`a\tb\n\0\\t\x`)).to.equal('a\tb\n\0\\t\\x')
+    expect(expandEscapes(String.raw`a\tb\n\0\\t\x`)).to.equal('a\tb\n\0\\t\\x')
   })
 })

@@ -25,7 +25,7 @@ import { scratch } from '../support/scratch.ts'
 
 const MAIN = builtPath('src/cli/main.ts')
 /** An address that refuses connections, because port 1 is privileged and unused. */
-const NOBODY = '127.0.0.1:1'
+const CLOSED_ADDRESS = '127.0.0.1:1'
 
 interface Process {
   readonly pid: number
@@ -36,7 +36,7 @@ interface Up {
   readonly controllers: readonly Process[]
   readonly brokers: readonly Process[]
 }
-interface Ended {
+interface ProcessResult {
   readonly code: number | null
   readonly out: string
   readonly err: string
@@ -46,7 +46,7 @@ function start(args: readonly string[], env: Readonly<Record<string, string>> = 
   return spawn(process.execPath, [MAIN, ...args], { stdio: ['pipe', 'pipe', 'pipe'], env: { ...process.env, ...env } })
 }
 
-async function weir(...args: readonly string[]): Promise<Ended> {
+async function weir(...args: readonly string[]): Promise<ProcessResult> {
   const child = start(args)
   child.stdin!.end()
   let out = ''
@@ -72,8 +72,8 @@ function isAlive(pid: number): boolean {
   }
 }
 
-async function until(holds: () => boolean): Promise<void> {
-  while (!holds())
+async function until(condition: () => boolean): Promise<void> {
+  while (!condition())
     await new Promise((resolve) => {
       setTimeout(resolve, 10)
     })
@@ -86,7 +86,7 @@ describe('weir as a process', () => {
     const [done, usage, late, config] = await Promise.all([
       weir('config', 'list', '--node', 'broker', '--format', 'json'),
       weir('topik', 'list'),
-      weir('topic', 'list', '--bootstrap', NOBODY, '--timeout', '300ms', '--format', 'json'),
+      weir('topic', 'list', '--bootstrap', CLOSED_ADDRESS, '--timeout', '300ms', '--format', 'json'),
       weir('broker', '--config', 'no-such-file.json')
     ])
     expect(done.code, done.err).to.equal(0)
@@ -132,9 +132,9 @@ describe('weir as a process', () => {
       controllers: [ports]
     } = await freePorts({ controllers: 1, brokers: 0 })
     const [address, http] = [`127.0.0.1:${ports!.grpc}`, `127.0.0.1:${ports!.http}`]
-    const place = dir()
-    const config = join(place, 'config.json')
-    mkdirSync(join(place, 'data'))
+    const location = dir()
+    const config = join(location, 'config.json')
+    mkdirSync(join(location, 'data'))
     writeFileSync(
       config,
       JSON.stringify({
@@ -142,7 +142,7 @@ describe('weir as a process', () => {
         'cluster.id': 'c',
         listen: address,
         http,
-        'data.dir': join(place, 'data'),
+        'data.dir': join(location, 'data'),
         controllers: `1@${address}`
       })
     )
@@ -307,11 +307,11 @@ describe('a local cluster @slow', () => {
   it('started by a drill is cleaned up when the terminal closes', async () => {
     const temporary = dir()
     const child = start(['drill', 'kill-leader', '--trials', '1000'], { TMPDIR: temporary })
-    let said = ''
+    let output = ''
     child.stderr!.setEncoding('utf8').on('data', (text: string) => {
-      said += text
+      output += text
     })
-    await until(() => said.includes('ready in'))
+    await until(() => output.includes('ready in'))
     expect(readdirSync(temporary)).to.have.length(1)
     child.kill('SIGHUP')
     await once(child, 'close')

@@ -13,7 +13,7 @@ import { FakeWeir, run } from './fake-process.ts'
 const COMMANDS = [addTopic, addConfig]
 const topics = { listTopics: () => Promise.resolve([]) }
 
-function refusing(reason: Error): FakeWeir {
+function failingWith(reason: Error): FakeWeir {
   return new FakeWeir({ listTopics: () => Promise.reject(reason) })
 }
 
@@ -28,12 +28,12 @@ describe('weir config', () => {
     defaultValue: '604800000',
     readOnly: false
   }
-  const asked: unknown[] = []
+  const requests: unknown[] = []
   const weir = new FakeWeir({
     describeConfigs: () =>
       Promise.resolve([setting, { ...setting, key: 'segment.ms', value: '604800000', source: 'default' }]),
     alterConfigs: (...args) => {
-      asked.push(args)
+      requests.push(args)
       return Promise.resolve()
     }
   })
@@ -56,7 +56,7 @@ describe('weir config', () => {
     expect(await alter('topic')).to.equal(2)
     expect(await alter('broker')).to.equal(0)
     expect(await alter('broker', '2', '--dry-run')).to.equal(0)
-    expect(asked).to.deep.equal([
+    expect(requests).to.deep.equal([
       [
         { scope: 'broker', name: '' },
         { set: { 'a.b': '1' }, unset: [], validateOnly: false }
@@ -71,7 +71,7 @@ describe('weir config', () => {
 
 describe('global options', () => {
   it('fail immediately if connections are refused, unless --timeout is set', async () => {
-    const io = { whyUnreachable: () => Promise.resolve('connection refused by h:1') }
+    const io = { diagnoseUnreachable: () => Promise.resolve('connection refused by h:1') }
     const ran = await run(COMMANDS, ['topic', 'list'], { io, weir: new FakeWeir(topics) })
     expect(ran.code).to.equal(3)
     expect(ran.err).to.contain('connection refused by h:1').and.contain('`weir up`')
@@ -179,17 +179,17 @@ describe('a cluster error', () => {
   for (const [name, code] of codes) {
     it(`${name} exits ${code}`, async () => {
       const error = weirError(name, 'what is wrong', 'what to do')
-      const ran = await run(COMMANDS, ['topic', 'list', '--format', 'json'], { weir: refusing(error) })
+      const ran = await run(COMMANDS, ['topic', 'list', '--format', 'json'], { weir: failingWith(error) })
       expect(ran.code).to.equal(code)
       expect(ran.json()).to.deep.equal({ error: { code: name, message: 'what is wrong', hint: 'what to do' } })
       expect(ran.err).to.contain('what is wrong').and.to.contain('what to do')
-      expect(await run(COMMANDS, ['topic', 'list'], { weir: refusing(error) })).to.include({ code, out: '' })
+      expect(await run(COMMANDS, ['topic', 'list'], { weir: failingWith(error) })).to.include({ code, out: '' })
     })
   }
 
   it('omits the hint field if there is no hint', async () => {
     const ran = await run(COMMANDS, ['topic', 'list', '--format', 'json'], {
-      weir: refusing(new WeirError({ code: 3, message: 'm' }))
+      weir: failingWith(new WeirError({ code: 3, message: 'm' }))
     })
     expect(ran.json()).to.deep.equal({ error: { code: 'UNKNOWN_TOPIC_OR_PARTITION', message: 'm' } })
   })
@@ -223,7 +223,7 @@ describe('a cluster error', () => {
 
   it('is rethrown if it is unexpected', async () => {
     const bug = new TypeError('x is not a function')
-    expect(await failureOf(run(COMMANDS, ['topic', 'list'], { weir: refusing(bug) }))).to.equal(bug)
+    expect(await failureOf(run(COMMANDS, ['topic', 'list'], { weir: failingWith(bug) }))).to.equal(bug)
   })
 })
 

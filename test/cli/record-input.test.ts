@@ -9,15 +9,19 @@ import { parseEncoding } from '../../src/cli/records/text-encoding.ts'
 import { failureOf } from '../support/failures.ts'
 import { chunksOf } from './fake-process.ts'
 
-interface Taken extends RecordLine {
+interface ParsedRecord extends RecordLine {
   readonly line: number
 }
-interface Read {
-  readonly records: Taken[]
+interface ReadResult {
+  readonly records: ParsedRecord[]
   readonly warnings: string[]
 }
 
-async function read(input: Uint8Array | string, options: Partial<InputOptions> = {}, chunkBytes = 7): Promise<Read> {
+async function read(
+  input: Uint8Array | string,
+  options: Partial<InputOptions> = {},
+  chunkBytes = 7
+): Promise<ReadResult> {
   const bytes = Buffer.from(input as string)
   const chunks: Uint8Array[] = []
   for (let at = 0; at < bytes.length; at += chunkBytes) chunks.push(bytes.subarray(at, at + chunkBytes))
@@ -30,7 +34,7 @@ async function read(input: Uint8Array | string, options: Partial<InputOptions> =
     },
     ...options
   })
-  const records: Taken[] = []
+  const records: ParsedRecord[] = []
   const part = (of: Uint8Array, start: number, end: number) =>
     start < 0 ? null : Uint8Array.from(of.subarray(start, end))
   for await (const _ of reader.read(chunksOf(chunks), {
@@ -57,7 +61,7 @@ async function pairs(input: Uint8Array | string, options: Partial<InputOptions> 
   return (await read(input, options)).records.map(({ key, value }) => [text(key), text(value)])
 }
 
-async function refusal(input: Uint8Array | string, options: Partial<InputOptions> = {}): Promise<string> {
+async function errorText(input: Uint8Array | string, options: Partial<InputOptions> = {}): Promise<string> {
   const error = await failureOf(read(input, options))
   expect(error).to.be.instanceOf(UsageError)
   return `${(error as UsageError).message} | ${(error as UsageError).hint ?? ''}`
@@ -68,7 +72,7 @@ const utf16be = (content: string) => Buffer.from(content, 'utf16le').swap16()
 
 describe('lines of text', () => {
   it('are read without the byte-order mark and \\r, in UTF-8 and UTF-16', async () => {
-    const wanted = [
+    const expected = [
       ['alice', 'grüß dich'],
       ['bob', 'hi']
     ]
@@ -80,7 +84,7 @@ describe('lines of text', () => {
       Buffer.from(`\uFEFF${content}`, 'utf16le'),
       utf16be(`\uFEFF${content}`)
     ]) {
-      expect(await pairs(input, { keySeparator: COLON })).to.deep.equal(wanted)
+      expect(await pairs(input, { keySeparator: COLON })).to.deep.equal(expected)
     }
   })
 
@@ -98,7 +102,7 @@ describe('lines of text', () => {
       [null, 'a'],
       [null, 'b']
     ])
-    expect(await refusal(Buffer.of(0x81, 0xff), { encoding: parseEncoding('shift_jis') })).to.contain(
+    expect(await errorText(Buffer.of(0x81, 0xff), { encoding: parseEncoding('shift_jis') })).to.contain(
       'not valid shift_jis'
     )
     expect(() => parseEncoding('klingon')).to.throw(UsageError, 'klingon')
@@ -124,13 +128,13 @@ describe('lines of text', () => {
   })
 
   it('are rejected with an explanation if the input is binary or in an unsupported encoding', async () => {
-    expect(await refusal(Buffer.from('alice\n', 'utf16le')))
+    expect(await errorText(Buffer.from('alice\n', 'utf16le')))
       .to.contain('UTF-16LE without')
       .and.contain('--encoding')
-    expect(await refusal(utf16be('alice\n'))).to.contain('UTF-16BE without')
-    expect(await refusal(Buffer.of(0xff, 0xfe, 0, 0, 0x61, 0, 0, 0))).to.contain('UTF-32')
-    expect(await refusal(Buffer.of(0x1f, 0x8b, 8, 0, 0))).to.contain('gzip')
-    expect(await refusal('PK\x03\x04abc')).to.contain('spreadsheet')
+    expect(await errorText(utf16be('alice\n'))).to.contain('UTF-16BE without')
+    expect(await errorText(Buffer.of(0xff, 0xfe, 0, 0, 0x61, 0, 0, 0))).to.contain('UTF-32')
+    expect(await errorText(Buffer.of(0x1f, 0x8b, 8, 0, 0))).to.contain('gzip')
+    expect(await errorText('PK\x03\x04abc')).to.contain('spreadsheet')
   })
 
   it('become records even if empty, with a warning for trailing empty lines', async () => {
@@ -220,7 +224,7 @@ describe('JSON', () => {
 
   it('is accepted as JSON Lines or as a single array', async () => {
     const records = [{ value: 'a,]["}{' }, { key: 'k', value: 'ü"\\' }, {}]
-    const wanted = [
+    const expected = [
       [null, 'a,]["}{'],
       ['k', 'ü"\\'],
       [null, null]
@@ -231,27 +235,27 @@ describe('JSON', () => {
       `\uFEFF \r\n${JSON.stringify(records, undefined, 2)}\n`,
       Buffer.from(`\uFEFF${JSON.stringify(records)}`, 'utf16le')
     ]) {
-      expect(await pairs(input, json)).to.deep.equal(wanted)
+      expect(await pairs(input, json)).to.deep.equal(expected)
     }
     expect(await pairs('[]', json)).to.deep.equal([])
     expect(await pairs('', json)).to.deep.equal([])
   })
 
   it('errors in an array include the record and line number', async () => {
-    expect(await refusal('[\n{"value":"a"},\n{"vlaue":"b"}]', json))
+    expect(await errorText('[\n{"value":"a"},\n{"vlaue":"b"}]', json))
       .to.contain('record 2 (line 3)')
       .and.contain('vlaue')
-    expect(await refusal('[{"value":"a"}', json)).to.contain('unterminated JSON array')
-    expect(await refusal('[{}]\n[{}]', json))
+    expect(await errorText('[{"value":"a"}', json)).to.contain('unterminated JSON array')
+    expect(await errorText('[{}]\n[{}]', json))
       .to.contain('line 2')
       .and.contain('after the JSON array')
-    expect(await refusal('[{},,{}]', json)).to.contain('expected an array element before the comma')
-    expect(await refusal('[1]', json)).to.contain('expected an object')
+    expect(await errorText('[{},,{}]', json)).to.contain('expected an array element before the comma')
+    expect(await errorText('[1]', json)).to.contain('expected an object')
   })
 
   it('is rejected if it is not valid UTF-8, unless its encoding is specified', async () => {
     const input = Buffer.from('{"value":"a"}\n{"value":"Z\xfcrich"}\n', 'latin1')
-    expect(await refusal(input, json))
+    expect(await errorText(input, json))
       .to.contain('line 2: invalid UTF-8')
       .and.contain('--encoding')
     expect(await pairs(input, { ...json, encoding: 'windows-1252' })).to.deep.equal([
@@ -270,7 +274,7 @@ describe('a timestamp in JSON', () => {
       [1_769_846_400_000_000, 'microseconds'],
       [1.7698464e18, 'nanoseconds']
     ] as const) {
-      expect(await refusal(`{"timestamp":${timestamp}}`, json))
+      expect(await errorText(`{"timestamp":${timestamp}}`, json))
         .to.contain(unit)
         .and.contain('in milliseconds, it is 1769846400')
     }

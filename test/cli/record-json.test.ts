@@ -2,7 +2,13 @@
 
 import { expect } from 'chai'
 
-import { bytesOfJson, jsonOfBytes, lineOfRecord, recordOfLine, SourceError } from '../../src/cli/records/record-json.ts'
+import {
+  bytesFromJson,
+  bytesToJson,
+  formatRecordLine,
+  parseRecordLine,
+  SourceError
+} from '../../src/cli/records/record-json.ts'
 import { UsageError } from '../../src/cli/parse.ts'
 import type { ConsumedRecord } from '../../src/client/types.ts'
 import { seeded } from '../support/numbers.ts'
@@ -10,8 +16,8 @@ import { seeded } from '../support/numbers.ts'
 const bytes = (text: string) => Uint8Array.from(Buffer.from(text))
 
 function roundTrip(value: Uint8Array | null): Uint8Array | null {
-  const json: unknown = JSON.parse(JSON.stringify(jsonOfBytes(value)))
-  const back = bytesOfJson(json, 'it')
+  const json: unknown = JSON.parse(JSON.stringify(bytesToJson(value)))
+  const back = bytesFromJson(json, 'it')
   return back === null ? null : Uint8Array.from(back)
 }
 
@@ -30,10 +36,10 @@ function record(more: Partial<ConsumedRecord>): ConsumedRecord {
 
 describe('bytes as JSON', () => {
   it('are a string for valid UTF-8, base64 for other data, and null for null', () => {
-    expect(jsonOfBytes(bytes('grüße'))).to.equal('grüße')
-    expect(jsonOfBytes(Uint8Array.of(0xff, 0x00))).to.deep.equal({ base64: '/wA=' })
-    expect(jsonOfBytes(null)).to.equal(null)
-    expect(jsonOfBytes(new Uint8Array(0))).to.equal('')
+    expect(bytesToJson(bytes('grüße'))).to.equal('grüße')
+    expect(bytesToJson(Uint8Array.of(0xff, 0x00))).to.deep.equal({ base64: '/wA=' })
+    expect(bytesToJson(null)).to.equal(null)
+    expect(bytesToJson(new Uint8Array(0))).to.equal('')
   })
 
   it('survive a round trip with byte-order marks, NULs, separators and encoded surrogates', () => {
@@ -82,14 +88,16 @@ describe('bytes as JSON', () => {
       '\ud800',
       'a\udc00b'
     ]) {
-      expect(() => bytesOfJson(json, 'the key'), JSON.stringify(json)).to.throw(UsageError, 'the key')
+      expect(() => bytesFromJson(json, 'the key'), JSON.stringify(json)).to.throw(UsageError, 'the key')
     }
   })
 })
 
 describe('a record as a line', () => {
   it('has the documented fields in order', () => {
-    expect(lineOfRecord(record({ key: bytes('k'), value: bytes('v'), headers: [{ key: 'h', value: null }] }))).to.equal(
+    expect(
+      formatRecordLine(record({ key: bytes('k'), value: bytes('v'), headers: [{ key: 'h', value: null }] }))
+    ).to.equal(
       '{"topic":"t","partition":1,"offset":7,"timestamp":1700000000000,"key":"k","value":"v",' +
         '"headers":[{"key":"h","value":null}]}'
     )
@@ -109,7 +117,7 @@ describe('a record as a line', () => {
       [Uint8Array.of(0xfe), bytes('\uFEFF')]
     ] as const
     for (const [key, value] of pairs) {
-      const back = recordOfLine(lineOfRecord(record({ key, value, headers })))
+      const back = parseRecordLine(formatRecordLine(record({ key, value, headers })))
       expect(plain(back.key)).to.deep.equal(key)
       expect(plain(back.value)).to.deep.equal(value)
       expect(back.headers.map((header) => ({ ...header, value: plain(header.value) }))).to.deep.equal(headers)
@@ -119,8 +127,8 @@ describe('a record as a line', () => {
   })
 
   it('may omit fields, and may give its headers as an object', () => {
-    expect(recordOfLine('{}')).to.deep.equal({ key: null, value: null, headers: [] })
-    expect(recordOfLine('{"headers":{"a":"1","b":null}}').headers).to.deep.equal([
+    expect(parseRecordLine('{}')).to.deep.equal({ key: null, value: null, headers: [] })
+    expect(parseRecordLine('{"headers":{"a":"1","b":null}}').headers).to.deep.equal([
       { key: 'a', value: bytes('1') },
       { key: 'b', value: null }
     ])
@@ -144,11 +152,11 @@ describe('a record as a line', () => {
       ['{"headers":[{"key":"a","vlaue":"x"}]}', 'header 0'],
       [String.raw`{"headers":[{"key":"\ud800","value":null}]}`, 'surrogate']
     ]
-    for (const [line, part] of wrong) expect(() => recordOfLine(line), line).to.throw(UsageError, part)
+    for (const [line, part] of wrong) expect(() => parseRecordLine(line), line).to.throw(UsageError, part)
   })
 
   it('raises SourceError if it is the error output of a failed consumer', () => {
-    expect(() => recordOfLine('{"error":{"code":"REQUEST_TIMED_OUT","message":"late"}}')).to.throw(
+    expect(() => parseRecordLine('{"error":{"code":"REQUEST_TIMED_OUT","message":"late"}}')).to.throw(
       SourceError,
       'REQUEST_TIMED_OUT: late'
     )

@@ -4,7 +4,7 @@ import { expect } from 'chai'
 import { appendFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 
-import { signsOf, STALL_MS, StartProgress } from '../../src/cli/local/start-progress.ts'
+import { progressSignalsOf, STALL_MS, StartProgress } from '../../src/cli/local/start-progress.ts'
 import { createLogger } from '../../src/observe/logger.ts'
 import { scratch } from '../support/scratch.ts'
 
@@ -51,7 +51,7 @@ describe('startup progress', () => {
   it('reads only the log lines of the current process, even after log rotation', () => {
     const file = join(dir(), 'log')
     writeFileSync(file, 'earlier\n')
-    const signs = signsOf(process.pid, file, 8)
+    const signs = progressSignalsOf(process.pid, file, 8)
     appendFileSync(file, 'now\n')
     expect(signs.log()).to.equal('now\n')
     writeFileSync(file, 'anew\n')

@@ -11,11 +11,11 @@ import { addProduce } from '../../src/cli/commands/produce.ts'
 import { partitionForKey } from '../../src/client/producer/partitioner.ts'
 import type { ConfigValue, ConsumedRecord, OutgoingRecord } from '../../src/client/types.ts'
 import { scratch } from '../support/scratch.ts'
-import { chunksOf, FakeWeir, run, type World } from './fake-process.ts'
+import { chunksOf, FakeWeir, run, type FakeEnvironment } from './fake-process.ts'
 
 const COMMANDS = [addProduce, addConsume]
 
-function produce(weir: FakeWeir, args: readonly string[], input: string | Uint8Array, more: World = {}) {
+function produce(weir: FakeWeir, args: readonly string[], input: string | Uint8Array, more: FakeEnvironment = {}) {
   return run(COMMANDS, ['produce', 't', ...args], { weir, input, ...more })
 }
 
@@ -114,8 +114,8 @@ describe('weir produce', () => {
     writeFileSync(file, 'read before\n{"value":"a"}\nbad\n')
     const fd = openSync(file, 'r+')
     const io = { inputFile: () => ({ fd, start: 12 }) }
-    const refused = await produce(weir, ['--jsonl'], '', { io })
-    expect(refused.err).to.contain('line 2: invalid JSON').and.contain('nothing was sent')
+    const rejected = await produce(weir, ['--jsonl'], '', { io })
+    expect(rejected.err).to.contain('line 2: invalid JSON').and.contain('nothing was sent')
     writeFileSync(file, 'read before\n{"value":"a"}\n{}\n')
     expect((await produce(weir, ['--jsonl'], '', { io })).code).to.equal(0)
     expect(sent(weir)).to.deep.equal([
@@ -271,7 +271,7 @@ describe('weir produce', () => {
 
   it('limits the bytes in flight', async () => {
     const weir = new FakeWeir()
-    let underWay = 0
+    let inFlight = 0
     let most = 0
     const real = weir.producer.bind(weir)
     weir.producer = (options) => {
@@ -279,12 +279,12 @@ describe('weir produce', () => {
       const pending: Promise<void>[] = []
       const slowly = async (...[to, group]: Parameters<typeof producer.sendGroup>) => {
         const bytes = group.records.sizeBytes
-        underWay += bytes
-        most = Math.max(most, underWay)
+        inFlight += bytes
+        most = Math.max(most, inFlight)
         await new Promise((resolve) => {
           setImmediate(resolve)
         })
-        underWay -= bytes
+        inFlight -= bytes
         producer.sendGroup(to, group)
       }
       return {
@@ -416,11 +416,11 @@ describe('weir consume', () => {
         { partitions: [{ topic: 's', partition: 2 }], from: { timestamp: 7 }, until: 9 }
       ]
     ]
-    for (const [args, wanted] of cases) {
+    for (const [args, expected] of cases) {
       const weir = new FakeWeir()
       weir.stored.push(stored({}))
       await run(COMMANDS, ['consume', 's', ...args], { weir })
-      expect(weir.consumerOptions).to.deep.equal({ ...wanted, isolation: 'read_committed' })
+      expect(weir.consumerOptions).to.deep.equal({ ...expected, isolation: 'read_committed' })
     }
   })
 

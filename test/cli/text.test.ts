@@ -7,7 +7,7 @@ import { OutputBuffer } from '../../src/cli/records/output-buffer.ts'
 import { UsageError } from '../../src/cli/parse.ts'
 import { parsePrintFormat } from '../../src/cli/records/print-format.ts'
 import { bytesText, startProgress } from '../../src/cli/output/progress-bar.ts'
-import { facts, table } from '../../src/cli/output/table.ts'
+import { keyValueTable, table } from '../../src/cli/output/table.ts'
 import type { ConsumedRecord } from '../../src/client/types.ts'
 import { seeded } from '../support/numbers.ts'
 
@@ -60,7 +60,7 @@ describe('table', () => {
 
   it('aligns name-value pairs', () => {
     expect(
-      facts([
+      keyValueTable([
         ['a', 1],
         ['bcd', 'x']
       ])
@@ -86,9 +86,9 @@ describe('LineSplitter', () => {
         chunks.push(Buffer.from(text.slice(at, at + size)))
         at += size
       }
-      const wanted = text.split('\n')
-      if (wanted.at(-1) === '') wanted.pop()
-      expect(linesFrom(chunks), JSON.stringify(text)).to.deep.equal(wanted)
+      const expected = text.split('\n')
+      if (expected.at(-1) === '') expected.pop()
+      expect(linesFrom(chunks), JSON.stringify(text)).to.deep.equal(expected)
     }
   })
 

@@ -9,11 +9,11 @@ import { FakeWeir, run, topicOf } from './fake-process.ts'
 
 describe('weir topic', () => {
   it('create sends only the options that were specified', async () => {
-    const asked: NewTopic[] = []
+    const requests: NewTopic[] = []
     const waited: string[] = []
     const weir = new FakeWeir({
       createTopic: (topic) => {
-        asked.push(topic)
+        requests.push(topic)
         return Promise.resolve({ name: topic.name, topicId: 'id', partitions: 3, replicationFactor: 2 })
       },
       waitForTopic: (name) => {
@@ -44,7 +44,7 @@ describe('weir topic', () => {
     await run([addTopic], ['topic', 'create', 'c', '--dry-run'], { weir })
     const known = await run([addTopic], ['topic', 'create', 'd', '--if-not-exists'], { weir })
     expect(known.out).to.equal('created or found topic d: 3 partitions, 2 replicas each\n')
-    expect(asked).to.deep.equal([
+    expect(requests).to.deep.equal([
       { name: 'a', validateOnly: false },
       {
         name: 'b',
@@ -166,7 +166,7 @@ describe('weir topic', () => {
   })
 
   it('trim requires confirmation, deletes up to the displayed offset, and supports --dry-run', async () => {
-    const asked: unknown[] = []
+    const requests: unknown[] = []
     const weir = new FakeWeir({
       offsets: (_topic, position) =>
         Promise.resolve([
@@ -177,7 +177,7 @@ describe('weir topic', () => {
           }
         ]),
       trimPartition: (...args) => {
-        asked.push(args)
+        requests.push(args)
         return Promise.resolve({ logStartOffset: 15 })
       }
     })
@@ -194,7 +194,7 @@ describe('weir topic', () => {
       dryRun: true
     })
     expect((await trim('--before', '5', '--yes')).json()).to.include({ logStartOffset: 10, records: 0 })
-    expect(asked).to.deep.equal([])
+    expect(requests).to.deep.equal([])
     expect((await trim('--before', '15', '--yes')).json()).to.deep.equal({
       name: 'a',
       partition: 2,
@@ -202,15 +202,15 @@ describe('weir topic', () => {
       records: 5,
       dryRun: false
     })
-    expect(asked).to.deep.equal([[{ topic: 'a', partition: 2 }, 15]])
+    expect(requests).to.deep.equal([[{ topic: 'a', partition: 2 }, 15]])
     expect((await trim('--before', '-3')).code).to.equal(2)
   })
 
   it('alter sets and unsets values, and rejects empty or conflicting changes', async () => {
-    const asked: unknown[] = []
+    const requests: unknown[] = []
     const weir = new FakeWeir({
       alterConfigs: (...args) => {
-        asked.push(args)
+        requests.push(args)
         return Promise.resolve()
       }
     })
@@ -221,7 +221,7 @@ describe('weir topic', () => {
     expect(await alter()).to.equal(2)
     expect(await alter('--set', 'x=1', '--unset', 'x')).to.equal(2)
     expect(await alter('--set', 'x=1', '--unset', 'y', '--unset', 'z')).to.equal(0)
-    expect(asked).to.deep.equal([
+    expect(requests).to.deep.equal([
       [
         { scope: 'topic', name: 'a' },
         { set: { x: '1' }, unset: ['y', 'z'], validateOnly: false }

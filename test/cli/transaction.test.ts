@@ -20,7 +20,7 @@ const OPEN: TransactionDescription = {
     { topic: 'mails', partition: 0 }
   ]
 }
-const OVER: TransactionDescription = {
+const COMPLETED: TransactionDescription = {
   ...OPEN,
   transactionalId: 'audit',
   state: 'CompleteCommit',
@@ -31,8 +31,8 @@ const OVER: TransactionDescription = {
 describe('weir transaction', () => {
   const aborted: string[] = []
   const weir = new FakeWeir({
-    listTransactions: () => Promise.resolve([OPEN, OVER]),
-    describeTransaction: (id) => Promise.resolve(id === 'billing' ? OPEN : OVER),
+    listTransactions: () => Promise.resolve([OPEN, COMPLETED]),
+    describeTransaction: (id) => Promise.resolve(id === 'billing' ? OPEN : COMPLETED),
     describeTopic: (name) =>
       Promise.resolve({
         name,
@@ -66,9 +66,9 @@ describe('weir transaction', () => {
   })
 
   it('abort requires confirmation', async () => {
-    const refused = await run([addTransaction], ['transaction', 'abort', 'billing'], { weir })
-    expect(refused.code).to.equal(2)
-    expect(refused.err).to.contain('billing wrote to 2 partitions').and.to.contain('--yes')
+    const rejected = await run([addTransaction], ['transaction', 'abort', 'billing'], { weir })
+    expect(rejected.code).to.equal(2)
+    expect(rejected.err).to.contain('billing wrote to 2 partitions').and.to.contain('--yes')
     expect(aborted).to.deep.equal([])
     expect((await run([addTransaction], ['transaction', 'abort', 'billing', '-y'], { weir })).code).to.equal(0)
     expect(aborted).to.deep.equal(['billing'])

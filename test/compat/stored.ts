@@ -1,7 +1,7 @@
 // What a cluster has stored, as lines of text: two clusters store the same when they give the same lines.
 
 import type { Weir } from '../../src/client/types.ts'
-import { lineOfRecord } from '../../src/cli/records/record-json.ts'
+import { formatRecordLine } from '../../src/cli/records/record-json.ts'
 import { systemClock } from '../../src/os/system.ts'
 import {
   baseOffset,
@@ -128,7 +128,7 @@ export async function topicLines(weir: Weir, name: string): Promise<string[]> {
 async function recordsOf(weir: Weir, topic: string): Promise<string[]> {
   const lines: string[] = []
   for await (const record of weir.consumer({ topics: [topic], from: 'start', until: 'end' })) {
-    lines.push(`record ${lineOfRecord(record)}`)
+    lines.push(`record ${formatRecordLine(record)}`)
   }
   return lines
 }

@@ -11,7 +11,7 @@ import { allCommands } from '../../src/cli/command-list.ts'
 import { connect } from '../../src/client/index.ts'
 import { FAIL_FAST_VARIABLE } from '../../src/observe/internal-errors.ts'
 import { startCluster, type Cluster, type ClusterOptions } from '../../src/testing/cluster.ts'
-import { run, type Ran } from '../cli/fake-process.ts'
+import { run, type CommandResult } from '../cli/fake-process.ts'
 import { activeController } from '../support/faults.ts'
 import { injectBug, restoreMethods } from '../support/injected-bugs.ts'
 import { pause, until } from '../support/ledger.ts'
@@ -29,7 +29,7 @@ describe('the command line during an outage', () => {
   }
   afterEach(() => cluster.close())
 
-  const weirAt = async (bootstrap: readonly string[], ...args: readonly string[]): Promise<Ran> =>
+  const weirAt = async (bootstrap: readonly string[], ...args: readonly string[]): Promise<CommandResult> =>
     run(await allCommands(), [...args, '--bootstrap', bootstrap.join()], { io: { connect, sleep: pause } })
   const weir = (...args: readonly string[]) => weirAt(cluster.bootstrap, ...args)
   const health = async () => (await weir('cluster', 'health', '--format', 'json')).json() as Report

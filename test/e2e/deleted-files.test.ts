@@ -33,7 +33,7 @@ describe('files deleted under running nodes', () => {
 
   /** Resolves with the exit code, or undefined when the node still runs after NOTICED_MS. */
   async function codeAfter(node: LocalNode, damage: () => void): Promise<unknown> {
-    node.expectEnd()
+    node.expectExit()
     damage()
     return Promise.race([
       node.exited,

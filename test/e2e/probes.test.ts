@@ -89,14 +89,14 @@ function runWeir(args: readonly string[], bootstrap: readonly string[]): Promise
 
 /** As systemd does, this does not wait until the new process is ready. */
 async function restart(node: LocalNode): Promise<void> {
-  node.expectEnd()
+  node.expectExit()
   node.kill('SIGTERM')
   await node.exited
   await node.start()
 }
 
 async function kill(node: LocalNode): Promise<void> {
-  node.expectEnd()
+  node.expectExit()
   node.kill('SIGKILL')
   await node.exited
 }

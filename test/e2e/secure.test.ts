@@ -188,7 +188,7 @@ describe('a secure cluster', () => {
     const cert = readClientFile(await secureClient(dirname(ca), 'bob', cluster, 1)).tls!.cert!
     const broker = cluster.brokers[0]!
     for (const node of [...cluster.controllers, broker]) {
-      node.expectEnd()
+      node.expectExit()
       node.kill('SIGKILL')
       await node.exited
     }

@@ -6,7 +6,7 @@ import { expect } from 'chai'
 import { seededRandom } from '../../src/base/seeded-random.ts'
 import { LocalCluster } from '../../src/cli/local/local-cluster.ts'
 import { connect, type ConsumedRecord, type Weir, type WeirError } from '../../src/client/index.ts'
-import { untilMarked } from '../../src/drill/copiers.ts'
+import { waitForMarkers } from '../../src/drill/copiers.ts'
 import { systemClock, systemTimers } from '../../src/os/system.ts'
 import { grpcNetwork } from '../../src/rpc/grpc-network.ts'
 import { methods } from '../../src/rpc/protos.ts'
@@ -225,7 +225,7 @@ describe('transactions', function () {
     }
     progress.isOver = true
     await Promise.all(workers)
-    await untilMarked({ clock: systemClock(), timers: systemTimers() }, weir)
+    await waitForMarkers({ clock: systemClock(), timers: systemTimers() }, weir)
     const bills = await readAll('bills')
     expect(numbers(bills), [...errors].join()).to.deep.equal(
       Array.from({ length: progress.written }, (_, number) => number)

@@ -136,7 +136,7 @@ describe('interop: copiers in transactions', function () {
     const { partitions } = await weir.admin.describeTopic(topic)
     const { leader } = partitions[partitionOfId(id, partitions.length)]!
     const broker = cluster.brokers.find((one) => one.id === leader)!
-    broker.expectEnd()
+    broker.expectExit()
     broker.kill('SIGKILL')
     await broker.exited
     await meanwhile()

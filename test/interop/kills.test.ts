@@ -140,7 +140,7 @@ describe(`interop: ${kills} kills under VerifiableProducer`, function () {
       for (let kill = 0; kill < kills; kill++) {
         await producer.progress(BETWEEN)
         const broker = cluster.brokers[kill % cluster.brokers.length]!
-        broker.expectEnd()
+        broker.expectExit()
         broker.kill('SIGKILL')
         await broker.exited
         await producer.progress(BETWEEN)

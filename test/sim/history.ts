@@ -1,7 +1,7 @@
 // What clients sent, what they were promised and what they read, and whether all of that is consistent.
 
 import type { ConsumedRecord, Delivery } from '../../src/client/types.ts'
-import { ReadBack, type Place, type SentRecord } from '../../src/drill/read-back.ts'
+import { ReadBack, type RecordLocation, type SentRecord } from '../../src/drill/read-back.ts'
 import { Readers } from '../support/readers.ts'
 import type { World } from './world.ts'
 
@@ -12,7 +12,7 @@ export interface Sent extends SentRecord {
   readonly log: string
   readonly acks: 'all' | 1 | 0
   state: 'waiting' | 'acknowledged' | 'failed'
-  place: Place | undefined
+  location: RecordLocation | undefined
   /** Timestamp of the record once it is acknowledged, else -1. */
   timestamp: number
 }
@@ -64,11 +64,11 @@ export class History {
     const sent: Sent = {
       value: `${producer}#${number}`,
       log,
-      line: `${producer} to ${log}`,
+      sequence: `${producer} to ${log}`,
       number,
       acks,
       state: 'waiting',
-      place: undefined,
+      location: undefined,
       timestamp: -1
     }
     this.sent.set(sent.value, sent)
@@ -77,7 +77,7 @@ export class History {
 
   delivered(sent: Sent, { offset, timestamp }: Delivery): void {
     sent.state = 'acknowledged'
-    sent.place = { log: sent.log, offset }
+    sent.location = { log: sent.log, offset }
     sent.timestamp = timestamp
     this.acknowledged++
   }
@@ -118,7 +118,7 @@ export class History {
    * A reader that looked for the timestamp of `sent` read `first` as its first record. It must not be behind that
    * record. It may be an earlier one: a deposed leader may not have the record yet, and then returns its log end.
    */
-  foundByTime({ log, place, timestamp }: Sent, first: ConsumedRecord): void {
+  foundByTime({ log, location: place, timestamp }: Sent, first: ConsumedRecord): void {
     if (this.groundTruth?.lossy.has(log) === true || place === undefined) return
     if (first.offset <= place.offset) return
     this.#world.fail(

@@ -178,16 +178,16 @@ export class StaleClient {
       if (offset !== undefined) this.#acknowledged(sent, { ...place, offset, timestamp: -1 })
       await this.#cluster.world.sleep(random.below(2) === 0 ? 0 : random.below(1_000))
     }
-    if (sent.place === undefined) this.#history.failed(sent, new NetworkError('TIMEOUT', 'no answer'))
+    if (sent.location === undefined) this.#history.failed(sent, new NetworkError('TIMEOUT', 'no answer'))
   }
 
   #acknowledged(sent: Sent, delivery: Delivery): void {
     const { world } = this.#cluster
     const { offset } = delivery
-    if (sent.place === undefined) this.#history.delivered(sent, delivery)
-    else if (sent.place.offset === offset) world.coverage.reached('a repeated batch is in the log once')
+    if (sent.location === undefined) this.#history.delivered(sent, delivery)
+    else if (sent.location.offset === offset) world.coverage.reached('a repeated batch is in the log once')
     else if (offset >= 0 && this.#history.groundTruth?.lossy.has(sent.log) !== true) {
-      world.fail('stale-client', `${sent.value} was acknowledged at ${sent.place.offset} and at ${offset}`)
+      world.fail('stale-client', `${sent.value} was acknowledged at ${sent.location.offset} and at ${offset}`)
     }
   }
 

@@ -4,7 +4,7 @@
 import { sleep } from '../../src/base/async.ts'
 import { WeirError } from '../../src/base/error-code.ts'
 import type { ConsumedRecord, Producer, ProducerOptions, Weir } from '../../src/client/types.ts'
-import { ReadBack, type Damage, type Place, type SentRecord } from '../../src/drill/read-back.ts'
+import { ReadBack, type ViolationCounts, type RecordLocation, type SentRecord } from '../../src/drill/read-back.ts'
 import { systemClock, systemTimers } from '../../src/os/system.ts'
 import { crc32c } from '../../src/records/crc32c.ts'
 import { Readers } from './readers.ts'
@@ -30,7 +30,7 @@ export interface LedgerOptions {
   readonly producer?: ProducerOptions
 }
 
-export interface LedgerReport extends Damage {
+export interface LedgerReport extends ViolationCounts {
   /** Records acknowledged, and those whose `send` was rejected: their outcome is unknown, or they were not written. */
   readonly acked: number
   readonly failed: number
@@ -40,7 +40,7 @@ export interface LedgerReport extends Damage {
 
 interface Sent extends SentRecord {
   readonly partition: number
-  place: Place | undefined
+  location: RecordLocation | undefined
 }
 
 export class Ledger {
@@ -73,7 +73,7 @@ export class Ledger {
   }
 
   get ackedCount(): number {
-    return this.#sent.reduce((sum, { place }) => sum + (place === undefined ? 0 : 1), 0)
+    return this.#sent.reduce((sum, { location: place }) => sum + (place === undefined ? 0 : 1), 0)
   }
   get failures(): readonly WeirError[] {
     return this.#failures
@@ -111,7 +111,7 @@ export class Ledger {
     return until(() => {
       const byPartition = new Array<number>(this.#options.partitions).fill(0)
       for (let index = from; index < this.#sent.length; index++) {
-        const { place, partition } = this.#sent[index]!
+        const { location: place, partition } = this.#sent[index]!
         if (place !== undefined) byPartition[partition]!++
       }
       return Promise.resolve(
@@ -182,7 +182,7 @@ export class Ledger {
     const line = this.#byKey.get(key) ?? []
     this.#byKey.set(key, line)
     const number = line.length
-    const sent: Sent = { line: key, number, partition, place: undefined }
+    const sent: Sent = { sequence: key, number, partition, location: undefined }
     line.push(sent)
     this.#sent.push(sent)
     this.#open++
@@ -192,7 +192,7 @@ export class Ledger {
     const value = format(key, number, this.#padding, this.#options.valueBytes)
     this.#producer.send({ topic: this.#options.topic, partition, key, value }).then(
       (delivery) => {
-        sent.place = placeOf(delivery)
+        sent.location = placeOf(delivery)
         this.#answered(partition, true)
       },
       (error: unknown) => {
@@ -252,7 +252,7 @@ function parse(text: string, key: string): { readonly key: string; readonly numb
   return checksum(body) === text.slice(0, 8) && named === key ? { key, number: Number(number) } : undefined
 }
 
-function placeOf({ partition, offset }: { readonly partition: number; readonly offset: number }): Place {
+function placeOf({ partition, offset }: { readonly partition: number; readonly offset: number }): RecordLocation {
   return { log: String(partition), offset }
 }
 

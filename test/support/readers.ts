@@ -1,7 +1,7 @@
 // Checks what consumers read while a log changes: offsets without gaps, the same value at an offset for every reader,
 // and no record that nobody sent. The simulator and the test ledger use it.
 
-import type { Place } from '../../src/drill/read-back.ts'
+import type { RecordLocation } from '../../src/drill/read-back.ts'
 
 export type Misreading =
   /** A reader skipped an offset. */
@@ -16,7 +16,7 @@ export type Misreading =
   | 'vanished'
 
 /** Takes the next record of a reader. `isKnown` is true when a client sent this value to this log. */
-export type Reader = (place: Place, value: string, isKnown: boolean) => void
+export type Reader = (place: RecordLocation, value: string, isKnown: boolean) => void
 
 export class Readers {
   readonly #blame: (misreading: Misreading, what: string) => void
@@ -46,7 +46,7 @@ export class Readers {
     }
   }
 
-  #compare(name: string, place: Place, value: string): void {
+  #compare(name: string, place: RecordLocation, value: string): void {
     const { log, offset } = place
     let values = this.#values.get(log)
     if (values === undefined) this.#values.set(log, (values = new Map<number, string>()))
@@ -68,7 +68,7 @@ export class Readers {
   }
 }
 
-function show({ log, offset }: Place): string {
+function show({ log, offset }: RecordLocation): string {
   return `${log}@${offset}`
 }
 function shorten(value: string): string {

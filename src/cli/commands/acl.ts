@@ -57,7 +57,7 @@ export function addAcl(program: Command, cli: CommandLine): void {
 async function list(run: CommandRun, { resource, user }: { readonly resource?: string; readonly user?: string }) {
   const filter: AclFilter = {
     ...(user === undefined ? {} : { principal: principalOf(user) }),
-    ...(resource === undefined ? {} : { ...resourceOf(resource, true), patternType: 'MATCH' })
+    ...(resource === undefined ? {} : { ...parseResource(resource, true), patternType: 'MATCH' })
   }
   const acls = await (await run.connect()).admin.listAcls(filter)
   await run.print({ acls }, () =>
@@ -65,8 +65,8 @@ async function list(run: CommandRun, { resource, user }: { readonly resource?: s
       ['user', 'operation', 'resource', 'host'],
       acls.map((acl) => [
         acl.principal.replace(/^User:/, ''),
-        mayOf(acl),
-        shown(acl),
+        formatOperation(acl),
+        formatResource(acl),
         acl.host === '*' ? 'any' : acl.host
       ])
     )
@@ -105,21 +105,21 @@ async function explain(
   resource: string,
   { host = '' }: { readonly host?: string }
 ): Promise<void> {
-  const { resourceName, resourceType } = resourceOf(resource, true)
-  const answer = await (await run.connect()).admin.explainAccess({
+  const { resourceName, resourceType } = parseResource(resource, true)
+  const decision = await (await run.connect()).admin.explainAccess({
     principal: principalOf(user),
-    operation: operationOf(operation),
+    operation: parseOperation(operation),
     resourceType,
     resourceName,
     host
   })
-  await run.print(answer, () => {
-    const { acl, allowed, reason } = answer
-    const why =
+  await run.print(decision, () => {
+    const { acl, allowed, reason } = decision
+    const explanation =
       acl === undefined
         ? reason
-        : `${acl.principal} ${mayOf(acl)} on ${shown(acl)}${acl.host === '*' ? '' : ` from ${acl.host}`}`
-    return `${allowed ? 'allowed' : 'denied'}: ${why}\n`
+        : `${acl.principal} ${formatOperation(acl)} on ${formatResource(acl)}${acl.host === '*' ? '' : ` from ${acl.host}`}`
+    return `${allowed ? 'allowed' : 'denied'}: ${explanation}\n`
   })
 }
 
@@ -131,10 +131,10 @@ function rulesOf(
 ): readonly (NewAcl & Acl)[] {
   return resources.flatMap((resource) =>
     operations.split(',').map((operation) => ({
-      ...resourceOf(resource, literal === true),
+      ...parseResource(resource, literal === true),
       principal: principalOf(user),
       host,
-      operation: operationOf(operation),
+      operation: parseOperation(operation),
       permission: deny === true ? 'DENY' : 'ALLOW'
     }))
   )
@@ -145,7 +145,7 @@ function principalOf(user: string): string {
 }
 
 /** Converts an operation to Kafka's enum name. Accepts both `DescribeConfigs` and `describe-configs`. */
-function operationOf(operation: string): string {
+function parseOperation(operation: string): string {
   return operation
     .trim()
     .replaceAll(/([a-z])([A-Z])/g, '$1_$2')
@@ -153,7 +153,7 @@ function operationOf(operation: string): string {
     .toUpperCase()
 }
 
-function resourceOf(text: string, isLiteral: boolean): Pick<Acl, 'resourceType' | 'resourceName' | 'patternType'> {
+function parseResource(text: string, isLiteral: boolean): Pick<Acl, 'resourceType' | 'resourceName' | 'patternType'> {
   if (text === 'cluster') return { resourceType: 'CLUSTER', resourceName: CLUSTER, patternType: 'LITERAL' }
   const colon = text.indexOf(':')
   const resourceType = TYPES.get(text.slice(0, Math.max(colon, 0)))
@@ -165,11 +165,11 @@ function resourceOf(text: string, isLiteral: boolean): Pick<Acl, 'resourceType' 
     : { resourceType, resourceName: name.slice(0, -1), patternType: 'PREFIXED' }
 }
 
-function mayOf({ operation, permission }: Acl): string {
+function formatOperation({ operation, permission }: Acl): string {
   return `${permission === 'DENY' ? 'deny ' : ''}${operation.toLowerCase().replaceAll('_', '-')}`
 }
 
-function shown({ patternType, resourceName, resourceType }: Acl): string {
+function formatResource({ patternType, resourceName, resourceType }: Acl): string {
   if (resourceType === 'CLUSTER') return 'cluster'
   return `${resourceType.toLowerCase().replaceAll('_', '-')}:${resourceName}${patternType === 'PREFIXED' ? '*' : ''}`
 }

@@ -13,7 +13,7 @@ const LATENCY_MS = 10_000
 const RECORD_BYTES_MAX = 1024 * 1024
 const BATCH_BYTES_MAX = 1024 * 1024
 
-interface Options {
+interface BenchOptions {
   readonly topic?: string
   readonly records?: number
   readonly duration?: number
@@ -34,7 +34,7 @@ export function addBench(program: Command, cli: CommandLine): void {
   withLoad(bench.command('produce').description('measure produce throughput'))
     .option('--raw', 'bypass the SDK and send prebuilt batches to measure the broker limit')
     .action(
-      cli.action(async (run, options: Options) =>
+      cli.action(async (run, options: BenchOptions) =>
         (await runners()).benchProduceCommand(run, loadOf(options), options.raw === true)
       )
     )
@@ -45,7 +45,7 @@ export function addBench(program: Command, cli: CommandLine): void {
   )
     .option('--raw', 'bypass the SDK and count batches without decoding them to measure the broker limit')
     .action(
-      cli.action(async (run, options: Options) =>
+      cli.action(async (run, options: BenchOptions) =>
         (await runners()).benchFetchCommand(run, loadOf(options), options.raw === true)
       )
     )
@@ -54,7 +54,7 @@ export function addBench(program: Command, cli: CommandLine): void {
   )
     .option('--rate <n>', 'records per second', option(integer(1, 100_000)), 1_000)
     .action(
-      cli.action(async (run, options: Options) => {
+      cli.action(async (run, options: BenchOptions) => {
         const load = loadOf({ duration: options.records === undefined ? LATENCY_MS : 24 * 3_600_000, ...options })
         await (await runners()).benchLatencyCommand(run, load, options.rate)
       })
@@ -65,7 +65,7 @@ export function addBench(program: Command, cli: CommandLine): void {
     .option('--partitions <n>', 'number of partitions', option(integer(1, 100_000)), 1_000)
     .option('--replication-factor <n>', 'number of replicas per partition', option(integer(1, 32)), 3)
     .action(
-      cli.action(async (run, options: Options) =>
+      cli.action(async (run, options: BenchOptions) =>
         (await runners()).benchPartitionsCommand(run, options.partitions, options.replicationFactor)
       )
     )
@@ -117,7 +117,7 @@ function withLoad(command: Command): Command {
     )
 }
 
-function loadOf(options: Options): Load {
+function loadOf(options: BenchOptions): Load {
   const { topic, records, duration, linger, acks, ...rest } = options
   return {
     ...rest,

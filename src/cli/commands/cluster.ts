@@ -4,10 +4,10 @@ import type { Command } from 'commander'
 
 import { WeirError, weirError } from '../../base/error-code.ts'
 import type { Admin, HealthReport } from '../../client/types.ts'
-import { EXIT, failureOf, option, type CommandRun, type CommandLine, type ExitCode } from '../command-run.ts'
+import { EXIT, toCommandFailure, option, type CommandRun, type CommandLine, type ExitCode } from '../command-run.ts'
 import { healthDocument, healthText } from '../output/health-output.ts'
 import { parseDuration } from '../parse.ts'
-import { facts, table } from '../output/table.ts'
+import { keyValueTable, table } from '../output/table.ts'
 
 const WAIT_POLL_MS = 500
 
@@ -37,7 +37,7 @@ async function info(run: CommandRun): Promise<void> {
   await run.print(
     cluster,
     () =>
-      facts([
+      keyValueTable([
         ['cluster id', cluster.clusterId],
         ['active controller', cluster.controllerId === -1 ? 'none' : cluster.controllerId],
         ['controller epoch', cluster.controllerEpoch],
@@ -75,7 +75,7 @@ async function health(run: CommandRun, { check, wait }: HealthOptions): Promise<
   const noQuorum = report.problems.find(({ code }) => code === 'no-quorum')
   if (noQuorum === undefined || isChecked) {
     await run.print(healthDocument(report), () => healthText(report))
-    return isChecked && !report.healthy ? EXIT.red : EXIT.done
+    return isChecked && !report.healthy ? EXIT.checkFailed : EXIT.success
   }
   // Like every other command that needs a controller, report a missing quorum as an error. Scripts rely on this.
   if (!run.json) await run.print(undefined, () => healthText(report))
@@ -104,7 +104,7 @@ async function waitUntilHealthy(run: CommandRun, admin: Admin, waitMs: number): 
       if (codes !== shownCodes) run.note(`waiting: ${report.problems[0]!.message}`)
       shownCodes = codes
     } catch (error) {
-      const isTransient = error instanceof WeirError && failureOf(error).exitCode === EXIT.late
+      const isTransient = error instanceof WeirError && toCommandFailure(error).exitCode === EXIT.unreachable
       if (!isTransient || run.io.nowMs() >= deadlineMs) throw error
     }
     await run.io.sleep(Math.min(WAIT_POLL_MS, Math.max(deadlineMs - run.io.nowMs(), 0)))

@@ -12,9 +12,9 @@ import { table } from '../output/table.ts'
 
 const TABLES = { broker: BROKER_KEYS, controller: CONTROLLER_KEYS, topic: TOPIC_KEYS } as const
 const KINDS = ['broker', 'controller', 'topic'] as const
-type Kind = keyof typeof TABLES
+type SettingKind = keyof typeof TABLES
 const SCOPES = ['topic', 'broker'] as const
-type Scope = (typeof SCOPES)[number]
+type SettingScope = (typeof SCOPES)[number]
 
 const NODES = ['broker', 'controller'] as const
 
@@ -70,7 +70,7 @@ export function addConfig(program: Command, cli: CommandLine): void {
 }
 
 interface KeyDocument {
-  readonly node: Kind
+  readonly node: SettingKind
   readonly key: string
   readonly type: Key['type']
   readonly unit: string | null
@@ -83,7 +83,7 @@ interface KeyDocument {
   readonly meaning: string
 }
 
-async function list(run: CommandRun, { node }: { readonly node?: Kind }): Promise<void> {
+async function list(run: CommandRun, { node }: { readonly node?: SettingKind }): Promise<void> {
   const keys = KINDS.filter((kind) => node === undefined || node === kind).flatMap((kind) =>
     Object.entries<Key>(TABLES[kind] satisfies KeyTable).map(([name, key]) => documentOf(kind, name, key))
   )
@@ -104,7 +104,7 @@ async function list(run: CommandRun, { node }: { readonly node?: Kind }): Promis
 
 async function describe(
   run: CommandRun,
-  scope: Scope,
+  scope: SettingScope,
   name: string,
   { changed }: { readonly changed?: boolean }
 ): Promise<void> {
@@ -117,7 +117,7 @@ async function describe(
       settings.map(({ defaultValue, key, source, value }) => [
         key,
         value,
-        source === 'default' ? '' : (PLACES[source] ?? source),
+        source === 'default' ? '' : (SOURCE_LABELS[source] ?? source),
         source === 'default' ? '' : defaultValue
       ])
     )
@@ -125,20 +125,25 @@ async function describe(
 }
 
 /** The labels of configuration sources in text output. */
-const PLACES: Readonly<Record<string, string>> = {
+const SOURCE_LABELS: Readonly<Record<string, string>> = {
   topic: 'topic',
   broker: 'this broker',
   cluster: 'all brokers',
   static: 'configuration file'
 }
 
-async function alter(run: CommandRun, scope: Scope, name: string | undefined, options: SettingChanges): Promise<void> {
+async function alter(
+  run: CommandRun,
+  scope: SettingScope,
+  name: string | undefined,
+  options: SettingChanges
+): Promise<void> {
   if (scope === 'topic' && name === undefined)
     throw new UsageError('missing topic name', 'usage: weir config alter topic NAME …')
   await alterSettings(run, { scope, name: name ?? '' }, options)
 }
 
-function documentOf(node: Kind, name: string, key: Key): KeyDocument {
+function documentOf(node: SettingKind, name: string, key: Key): KeyDocument {
   const required = key.required === true
   return {
     node,

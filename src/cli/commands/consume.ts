@@ -5,19 +5,19 @@ import type { Command } from 'commander'
 import { weirError, type WeirError } from '../../base/error-code.ts'
 import type { WeirConsumer } from '../../client/consumer/consumer.ts'
 import type { ConsumedRecord, Consumer, GroupConsumer, Position } from '../../client/types.ts'
-import { integer, oneOf, parseEndPosition, parsePosition, unescaped } from '../parse.ts'
+import { integer, oneOf, parseEndPosition, parsePosition, expandEscapes } from '../parse.ts'
 import { OutputBuffer } from '../records/output-buffer.ts'
 import { parsePrintFormat, type PrintRecord } from '../records/print-format.ts'
-import { selectRecords, type Selection } from '../records/record-selection.ts'
+import { selectRecords, type RecordSelection } from '../records/record-selection.ts'
 import { printJson } from '../records/record-json.ts'
 import { option, type CommandRun, type CommandLine } from '../command-run.ts'
 
 const POLL_MS = 200
 const DEFAULT_PRINT = '%p:%o\\t%k\\t%v'
-const DEFAULT_PRINT_OF_SEVERAL = `%t:${DEFAULT_PRINT}`
+const DEFAULT_PRINT_WITH_TOPIC = `%t:${DEFAULT_PRINT}`
 const ISOLATIONS = ['read_committed', 'read_uncommitted'] as const
 
-interface Options {
+interface ConsumeOptions {
   readonly regex?: boolean
   readonly partition?: number
   readonly from?: Position
@@ -71,7 +71,7 @@ export function addConsume(program: Command, cli: CommandLine): void {
     .action(cli.action(consume))
 }
 
-async function consume(run: CommandRun, topics: readonly string[], options: Options): Promise<void> {
+async function consume(run: CommandRun, topics: readonly string[], options: ConsumeOptions): Promise<void> {
   const weir = await run.connect()
   const selection = await selectRecords(weir, topics, options, (text) => {
     run.note(text)
@@ -90,42 +90,42 @@ async function consume(run: CommandRun, topics: readonly string[], options: Opti
     ...(options.group === undefined ? {} : { onCommitError, onCoordinatorTimeout })
   })
   const stop = new AbortController()
-  const forget = run.io.onInterrupt(() => {
+  const removeHandler = run.io.onInterrupt(() => {
     stop.abort()
     // A group member must commit before closing, so let its current poll finish, which takes little time.
     if (options.group === undefined) void consumer.close()
   })
-  const printer = new Printer(run, options, selection)
+  const printer = new RecordPrinter(run, options, selection)
   // Without a group, the SDK consumer is a WeirConsumer, which has the internal `pollEach` method.
   const poll =
     options.group !== undefined
-      ? () => printShare(consumer, printer)
+      ? () => pollAndPrint(consumer, printer)
       : () => (consumer as WeirConsumer).pollEach(POLL_MS, (record) => printer.print(record))
   try {
-    let quietSinceMs = run.io.nowMs()
-    while (!stop.signal.aborted && printer.left > 0 && !consumer.finished) {
-      if ((await polled(poll, stop.signal)) > 0) quietSinceMs = run.io.nowMs()
-      else if (selection.consumer.until === 'end') checkQuiet(run, selection.topics, quietSinceMs)
+    let lastRecordMs = run.io.nowMs()
+    while (!stop.signal.aborted && printer.remaining > 0 && !consumer.finished) {
+      if ((await pollUnlessAborted(poll, stop.signal)) > 0) lastRecordMs = run.io.nowMs()
+      else if (selection.consumer.until === 'end') checkNotStalled(run, selection.topics, lastRecordMs)
       await printer.write()
     }
     if (options.group !== undefined) await (consumer as GroupConsumer).commit()
   } finally {
-    forget()
+    removeHandler()
     await consumer.close()
   }
 }
 
 /** Polls once as a group member, prints the records, and returns the number of records received. */
-async function printShare(consumer: Consumer, printer: Printer): Promise<number> {
+async function pollAndPrint(consumer: Consumer, printer: RecordPrinter): Promise<number> {
   const records = await consumer.poll(POLL_MS)
   const printed = records.findIndex((record) => !printer.print(record)) + 1
   await printer.write()
-  await giveBack(consumer, records.slice(printed === 0 ? records.length : printed))
+  await rewindTo(consumer, records.slice(printed === 0 ? records.length : printed))
   return records.length
 }
 
 /** Seeks each partition back to its first record in `records`, so that unprinted records are not committed. */
-async function giveBack(consumer: Consumer, records: readonly ConsumedRecord[]): Promise<void> {
+async function rewindTo(consumer: Consumer, records: readonly ConsumedRecord[]): Promise<void> {
   const seen = new Set<string>()
   for (const { offset, partition, topic } of records) {
     const name = `${topic}:${partition}`
@@ -136,7 +136,7 @@ async function giveBack(consumer: Consumer, records: readonly ConsumedRecord[]):
 }
 
 /** Runs `poll` and resolves with its record count, or with 0 if it failed because of an interrupt. */
-async function polled(poll: () => Promise<number>, stop: AbortSignal): Promise<number> {
+async function pollUnlessAborted(poll: () => Promise<number>, stop: AbortSignal): Promise<number> {
   try {
     return await poll()
   } catch (error) {
@@ -146,25 +146,25 @@ async function polled(poll: () => Promise<number>, stop: AbortSignal): Promise<n
 }
 
 /** Formats records and buffers the output until `write` is called. */
-class Printer {
+class RecordPrinter {
   /** The number of records that can still be printed before --max is reached. */
-  left: number
+  remaining: number
   readonly #io: CommandRun['io']
   readonly #out = new OutputBuffer()
-  readonly #includes: Selection['includes']
+  readonly #includes: RecordSelection['includes']
   readonly #print: PrintRecord
   readonly #nullText: Uint8Array
   readonly #separator: Uint8Array
 
-  constructor(run: CommandRun, options: Options, { includes, topics }: Selection) {
-    this.left = options.max ?? Infinity
+  constructor(run: CommandRun, options: ConsumeOptions, { includes, topics }: RecordSelection) {
+    this.remaining = options.max ?? Infinity
     this.#io = run.io
     this.#includes = includes
     this.#print = run.json
       ? printJson
-      : (options.print ?? parsePrintFormat(topics.length > 1 ? DEFAULT_PRINT_OF_SEVERAL : DEFAULT_PRINT))
+      : (options.print ?? parsePrintFormat(topics.length > 1 ? DEFAULT_PRINT_WITH_TOPIC : DEFAULT_PRINT))
     this.#nullText = Buffer.from(options.nullMarker)
-    this.#separator = Buffer.from(run.json ? '\n' : unescaped(options.recordSeparator))
+    this.#separator = Buffer.from(run.json ? '\n' : expandEscapes(options.recordSeparator))
   }
 
   /** Buffers one record. Returns false once --max is reached. */
@@ -172,7 +172,7 @@ class Printer {
     if (this.#includes !== undefined && !this.#includes(record)) return true
     this.#print(record, this.#out, this.#nullText)
     this.#out.bytes(this.#separator)
-    return --this.left > 0
+    return --this.remaining > 0
   }
 
   async write(): Promise<void> {
@@ -184,7 +184,7 @@ class Printer {
  * Throws if no record has arrived within --timeout. With `--until end` all requested records already exist, so a stall
  * means that a partition leader is unavailable.
  */
-function checkQuiet(run: CommandRun, topics: readonly string[], sinceMs: number): void {
+function checkNotStalled(run: CommandRun, topics: readonly string[], sinceMs: number): void {
   if (run.io.nowMs() - sinceMs < run.timeoutMs) return
   throw weirError(
     'REQUEST_TIMED_OUT',

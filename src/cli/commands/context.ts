@@ -64,7 +64,7 @@ async function add(run: CommandRun, name: string, options: AddOptions): Promise<
   if (!NAME.test(name))
     throw new UsageError(`invalid context name ${quoted(name)}`, 'use 1 to 64 characters from [A-Za-z0-9._-]')
   const { contexts } = readContexts()
-  writeContexts({ current: name, contexts: { ...contexts, [name]: withOptions(run.given, options) } })
+  writeContexts({ current: name, contexts: { ...contexts, [name]: withOptions(run.accessFromOptions, options) } })
   await run.print(
     { context: name, file: contextsFile() },
     () => `switched to context ${name}, saved in ${contextsFile()}\n`
@@ -87,20 +87,20 @@ function withOptions(base: ClientFile, { ca, cert, passwordFile, user }: AddOpti
 
 async function use(run: CommandRun, name: string): Promise<void> {
   const { contexts } = readContexts()
-  check(contexts, name)
+  requireContext(contexts, name)
   writeContexts({ current: name, contexts })
   await run.print({ context: name }, () => `switched to context ${name}\n`)
 }
 
 async function remove(run: CommandRun, name: string): Promise<void> {
   const { contexts, current } = readContexts()
-  check(contexts, name)
+  requireContext(contexts, name)
   const { [name]: _removed, ...others } = contexts
   writeContexts({ current: current === name ? undefined : current, contexts: others })
   await run.print({ context: name }, () => `deleted context ${name}\n`)
 }
 
-function check(contexts: Readonly<Record<string, ClientFile>>, name: string): void {
+function requireContext(contexts: Readonly<Record<string, ClientFile>>, name: string): void {
   if (Object.hasOwn(contexts, name)) return
   throw new UsageError(`context ${quoted(name)} does not exist`, 'list contexts with `weir context list`')
 }

@@ -3,7 +3,7 @@
 import type { Command } from 'commander'
 
 import type { GroupReset, ResetTarget } from '../../client/types.ts'
-import { errorDocument, failureOf, option, type CommandLine, type CommandRun } from '../command-run.ts'
+import { errorDocument, toCommandFailure, option, type CommandLine, type CommandRun } from '../command-run.ts'
 import { groupText, lagState } from '../output/group-text.ts'
 import { collectText, parseResetTarget, parseTopicPartition } from '../parse.ts'
 import { table } from '../output/table.ts'
@@ -13,7 +13,7 @@ interface ResetOptions {
   readonly topic?: readonly string[]
   readonly execute?: boolean
 }
-interface DeleteOptions {
+interface GroupDeleteOptions {
   readonly yes?: boolean
 }
 
@@ -106,10 +106,10 @@ function parseTopicOrPartition(text: string): { readonly topic: string; readonly
 
 /** Converts the `error` property to its JSON form, or omits the property if there is no error. */
 function withError<T extends { readonly error: Error | undefined }>({ error, ...rest }: T) {
-  return error === undefined ? rest : { ...rest, error: errorDocument(failureOf(error)) }
+  return error === undefined ? rest : { ...rest, error: errorDocument(toCommandFailure(error)) }
 }
 
-async function remove(run: CommandRun, name: string, { yes }: DeleteOptions): Promise<void> {
+async function remove(run: CommandRun, name: string, { yes }: GroupDeleteOptions): Promise<void> {
   const { admin } = await run.connect()
   const { partitions } = await admin.describeGroup(name)
   const committed = partitions.filter(({ offset }) => offset >= 0).length

@@ -78,7 +78,7 @@ async function verify(run: CommandRun, dir: string): Promise<ExitCode> {
   const problems = partitions.reduce((sum, partition) => sum + partition.problems.length, 0)
   const verdict = problems === 0 ? 'green' : 'red'
   await run.print({ verdict, dir, problems, partitions }, () => verdictText(partitions, verdict))
-  return verdict === 'green' ? EXIT.done : EXIT.red
+  return verdict === 'green' ? EXIT.success : EXIT.checkFailed
 }
 
 function verdictText(partitions: readonly PartitionVerdict[], verdict: string): string {

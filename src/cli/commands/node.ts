@@ -7,7 +7,7 @@ import type { Decommission, TopicPartition } from '../../client/types.ts'
 import { integer } from '../parse.ts'
 import { bytesText, startProgress } from '../output/progress-bar.ts'
 import { option, type CommandRun, type CommandLine } from '../command-run.ts'
-import { facts, table } from '../output/table.ts'
+import { keyValueTable, table } from '../output/table.ts'
 
 const POLL_MS = 100
 /** The maximum number of partitions listed in an error message. */
@@ -72,7 +72,7 @@ async function describe(run: CommandRun, id: number): Promise<void> {
   await run.print(
     { ...broker, logDir: { ...logDir, replicas } },
     () =>
-      facts([
+      keyValueTable([
         ['broker', id],
         ['state', broker?.state],
         ['address', broker?.address],
@@ -80,7 +80,7 @@ async function describe(run: CommandRun, id: number): Promise<void> {
         ['rack', broker?.rack],
         ['leads', broker?.leads],
         ['directory', logDir.path],
-        ['free', `${space(logDir.usableBytes)} of ${space(logDir.totalBytes)}`]
+        ['free', `${formatSpace(logDir.usableBytes)} of ${formatSpace(logDir.totalBytes)}`]
       ]) +
       table(
         ['topic', 'partition', 'size', 'lag'],
@@ -89,7 +89,7 @@ async function describe(run: CommandRun, id: number): Promise<void> {
   )
 }
 
-function space(bytes: number): string {
+function formatSpace(bytes: number): string {
   return bytes < 0 ? 'unknown' : bytesText(bytes)
 }
 
@@ -105,20 +105,20 @@ async function drain(run: CommandRun, id: number): Promise<void> {
     const step = await admin.drainBroker(id)
     moved += step.moved
     if (step.remaining === 0) break
-    const isLate = run.io.nowMs() > deadlineMs
-    if (isFirst || isLate) {
+    const isTimedOut = run.io.nowMs() > deadlineMs
+    if (isFirst || isTimedOut) {
       const led = (await admin.listPartitions()).filter(({ leader }) => leader === id)
       if (led.length > 0 && led.every(({ replicas }) => replicas.length === 1)) {
         throw weirError(
           'ELIGIBLE_LEADERS_NOT_AVAILABLE',
-          `broker ${id} has the only replica of ${namesOf(led, led.length)} (${moved} others moved)`,
+          `broker ${id} has the only replica of ${formatPartitionNames(led, led.length)} (${moved} others moved)`,
           'reassign these partitions with `weir partition move`, or they will be offline while the broker is stopped'
         )
       }
-      if (isLate) {
+      if (isTimedOut) {
         throw weirError(
           'REQUEST_TIMED_OUT',
-          `broker ${id} still leads ${namesOf(led, step.remaining)} after ${run.timeoutMs} ms (${moved} moved)`,
+          `broker ${id} still leads ${formatPartitionNames(led, step.remaining)} after ${run.timeoutMs} ms (${moved} moved)`,
           'these partitions have no other in-sync replica; check `weir partition list --unhealthy`, or increase --timeout'
         )
       }
@@ -143,7 +143,7 @@ async function resume(run: CommandRun, id: number): Promise<void> {
  */
 async function decommission(run: CommandRun, id: number, options: { readonly yes?: boolean }): Promise<void> {
   const { admin } = await run.connect()
-  const { nowMs, sleep, bars, note } = run.io
+  const { nowMs, sleep, isErrTerminal, note } = run.io
   const total = (await admin.describeCluster()).brokers.find((broker) => broker.id === id)?.replicas ?? 0
   if (!(await run.confirm(`this permanently moves ${total} replicas off broker ${id}`, options.yes))) return
   const deadlineMs = nowMs() + run.timeoutMs
@@ -151,7 +151,7 @@ async function decommission(run: CommandRun, id: number, options: { readonly yes
     total,
     what: `broker ${id}`,
     show: (done) => `${done} replicas`,
-    terminal: bars,
+    terminal: isErrTerminal,
     nowMs,
     write: note
   })
@@ -168,7 +168,7 @@ async function decommission(run: CommandRun, id: number, options: { readonly yes
             : `broker ${id} has no replicas left; stop it and run this command again to unregister it\n`
         )
       }
-      const stuck = step.leaderless > 0 ? cannotMove(id, step) : undefined
+      const stuck = step.leaderless > 0 ? leaderlessError(id, step) : undefined
       if (stuck !== undefined && remaining === step.leaderless) throw stuck
       if (stuck !== undefined && !warned) run.note(`${stuck.message}; continuing with the other partitions`)
       warned = stuck !== undefined
@@ -186,18 +186,18 @@ async function decommission(run: CommandRun, id: number, options: { readonly yes
   }
 }
 
-function cannotMove(id: number, { leaderless, firstLeaderless }: Decommission): WeirError {
+function leaderlessError(id: number, { leaderless, firstLeaderless }: Decommission): WeirError {
   const holders = [...new Set(firstLeaderless.flatMap(({ isr }) => isr))].sort((a, b) => a - b)
   const start = holders.length === 0 ? '' : `start broker ${holders.join(', ')} (last in sync) and retry, or `
   return weirError(
     'ELIGIBLE_LEADERS_NOT_AVAILABLE',
-    `cannot move ${namesOf(firstLeaderless, leaderless)} off broker ${id}: no in-sync replica is running`,
+    `cannot move ${formatPartitionNames(firstLeaderless, leaderless)} off broker ${id}: no in-sync replica is running`,
     `${start}accept data loss with \`weir partition elect --unclean TOPIC:PARTITION\` or \`weir topic delete TOPIC\``
   )
 }
 
 /** Formats up to NAMES_MAX partition names, followed by "and N more" if `total` is larger. */
-function namesOf(partitions: readonly TopicPartition[], total: number): string {
+function formatPartitionNames(partitions: readonly TopicPartition[], total: number): string {
   const names = partitions.slice(0, NAMES_MAX).map(({ topic, partition }) => `${topic}:${partition}`)
   return `${names.join(', ')}${total > names.length ? ` and ${total - names.length} more` : ''}`
 }

@@ -117,19 +117,19 @@ async function listCompaction(run: CommandRun, admin: Admin, listed: readonly Pa
 }
 
 /** Starts or cancels a reassignment and waits for it to complete. The reassignment continues after a timeout. */
-async function move(run: CommandRun, place: TopicPartition, { to, cancel }: MoveOptions): Promise<void> {
+async function move(run: CommandRun, target: TopicPartition, { to, cancel }: MoveOptions): Promise<void> {
   if ((to === undefined) === (cancel !== true)) throw new UsageError('specify exactly one of --to and --cancel')
   const { admin } = await run.connect()
-  const name = `${place.topic}:${place.partition}`
+  const name = `${target.topic}:${target.partition}`
   const deadlineMs = run.io.nowMs() + run.timeoutMs
-  const [outcome] = await admin.movePartitions([{ ...place, replicas: to ?? [] }])
+  const [outcome] = await admin.movePartitions([{ ...target, replicas: to ?? [] }])
   if (outcome?.error !== undefined) throw outcome.error
-  for (let told = ''; ; ) {
-    const left = (await admin.listMoves([place.topic])).find(({ partition }) => partition === place.partition)
-    if (left === undefined) break
-    const news = `${name}: replicas ${left.replicas.join(',')}, in sync ${left.isr.join(',')}`
-    if (news !== told) run.note(news)
-    told = news
+  for (let lastStatus = ''; ; ) {
+    const pending = (await admin.listMoves([target.topic])).find(({ partition }) => partition === target.partition)
+    if (pending === undefined) break
+    const status = `${name}: replicas ${pending.replicas.join(',')}, in sync ${pending.isr.join(',')}`
+    if (status !== lastStatus) run.note(status)
+    lastStatus = status
     if (run.io.nowMs() > deadlineMs) {
       throw weirError(
         'REQUEST_TIMED_OUT',
@@ -139,23 +139,23 @@ async function move(run: CommandRun, place: TopicPartition, { to, cancel }: Move
     }
     await run.io.sleep(POLL_MS)
   }
-  const now = (await admin.listPartitions([place.topic])).find(({ partition }) => partition === place.partition)
+  const now = (await admin.listPartitions([target.topic])).find(({ partition }) => partition === target.partition)
   const { leader = -1, replicas = [] } = now ?? {}
   await run.print(
-    { ...place, leader, replicas },
+    { ...target, leader, replicas },
     () => `${name} now has replicas ${replicas.join(',')} and leader ${leader}\n`
   )
 }
 
 async function moves(run: CommandRun): Promise<void> {
   const { admin } = await run.connect()
-  const under = await admin.listMoves()
-  await run.print({ moves: under }, () =>
-    under.length === 0
+  const inProgress = await admin.listMoves()
+  await run.print({ moves: inProgress }, () =>
+    inProgress.length === 0
       ? 'no reassignments in progress\n'
       : table(
           ['topic', 'partition', 'replicas', 'adding', 'removing', 'in sync'],
-          under.map((one) => [
+          inProgress.map((one) => [
             one.topic,
             one.partition,
             one.replicas.join(','),
@@ -167,10 +167,10 @@ async function moves(run: CommandRun): Promise<void> {
   )
 }
 
-async function producers(run: CommandRun, place: TopicPartition): Promise<void> {
+async function producers(run: CommandRun, target: TopicPartition): Promise<void> {
   const { admin } = await run.connect()
-  const active = await admin.describeProducers(place)
-  await run.print({ ...place, producers: active }, () =>
+  const active = await admin.describeProducers(target)
+  await run.print({ ...target, producers: active }, () =>
     table(
       ['producer', 'epoch', 'last sequence', 'last timestamp', 'transaction since'],
       active.map((one) => [
@@ -184,19 +184,19 @@ async function producers(run: CommandRun, place: TopicPartition): Promise<void> 
   )
 }
 
-async function elect(run: CommandRun, place: TopicPartition, options: ElectOptions): Promise<void> {
+async function elect(run: CommandRun, target: TopicPartition, options: ElectOptions): Promise<void> {
   const unclean = options.unclean === true
-  const name = `${place.topic}:${place.partition}`
+  const name = `${target.topic}:${target.partition}`
   if (
     unclean &&
     !(await run.confirm(`an unclean election for ${name} may permanently lose acknowledged records`, options.yes))
   )
     return
   const { admin } = await run.connect()
-  const [outcome] = await admin.electLeaders([place], { unclean })
+  const [outcome] = await admin.electLeaders([target], { unclean })
   // ELECTION_NOT_NEEDED means that the preferred replica is already the leader.
   const { error } = outcome ?? {}
   if (error !== undefined && error.name !== 'ELECTION_NOT_NEEDED') throw error
-  const now = (await admin.listPartitions([place.topic])).find(({ partition }) => partition === place.partition)
-  await run.print({ ...place, leader: now?.leader ?? -1 }, () => `broker ${now?.leader ?? -1} leads ${name}\n`)
+  const now = (await admin.listPartitions([target.topic])).find(({ partition }) => partition === target.partition)
+  await run.print({ ...target, leader: now?.leader ?? -1 }, () => `broker ${now?.leader ?? -1} leads ${name}\n`)
 }

@@ -9,20 +9,20 @@ import { WeirError } from '../../base/error-code.ts'
 import type { CodecName, Producer, ProducerOptions } from '../../client/types.ts'
 import { EXIT, option, type ExitCode, type CommandRun, type CommandLine } from '../command-run.ts'
 import { fileChunks } from '../records/file-chunks.ts'
-import { collectHeader, fileError, integer, oneOf, unescaped, UsageError, type HeaderText } from '../parse.ts'
-import { reportStop, summaryText } from '../records/produce-report.ts'
+import { collectHeader, fileError, integer, oneOf, expandEscapes, UsageError, type HeaderText } from '../parse.ts'
+import { reportFailure, summaryText } from '../records/produce-report.ts'
 import { bytesText, startProgress, type Progress } from '../output/progress-bar.ts'
 import { RecordInput, type InputOptions, type RecordSink } from '../records/record-input.ts'
 import { RecordSender, type GroupProducer } from '../records/record-sender.ts'
 import { BINARY, parseEncoding } from '../records/text-encoding.ts'
-import { RecordChecker, topicRules, type Additions } from '../records/topic-rules.ts'
+import { RecordChecker, topicRules, type RecordAdditions } from '../records/topic-rules.ts'
 
 const CODECS = ['none', 'gzip', 'snappy', 'lz4', 'zstd'] as const satisfies readonly CodecName[]
 const REQUEST_TIMEOUT_MS_MAX = 300_000
 /** When the input pauses for this long, buffered records are sent without waiting for more. */
 const LINGER_MS = 5
 
-interface Options {
+interface ProduceOptions {
   readonly file?: string
   readonly key?: string
   readonly keySeparator?: string
@@ -49,10 +49,10 @@ export function addProduce(program: Command, cli: CommandLine): void {
     .option(
       '-K, --key-separator <text>',
       'split each line into key and value at this text; lines without it have no key',
-      unescaped
+      expandEscapes
     )
     .option('-H, --header <k=v>', 'add a header to every record (repeatable)', option(collectHeader))
-    .option('-D, --record-separator <text>', String.raw`record delimiter, such as \0 (default: newline)`, unescaped)
+    .option('-D, --record-separator <text>', String.raw`record delimiter, such as \0 (default: newline)`, expandEscapes)
     .option(
       '--null-marker <text>',
       "send keys and values equal to this text as null; use '' to send empty values as tombstones"
@@ -92,16 +92,18 @@ export function addProduce(program: Command, cli: CommandLine): void {
     .action(cli.action(produce))
 }
 
-async function produce(run: CommandRun, topic: string, options: Options): Promise<ExitCode> {
-  check(options)
+async function produce(run: CommandRun, topic: string, options: ProduceOptions): Promise<ExitCode> {
+  validateOptions(options)
   const source = sourceOf(run, options)
   const startedMs = run.io.nowMs()
   const weir = await run.connect()
   const rules = await topicRules(weir, topic, options.partition)
   const input = new RecordInput(inputOptions(run, options))
   const additions = additionsOf(options)
-  const checkedFor = (sink: RecordSink) => new RecordChecker(rules, additions, options.compression !== 'none', sink)
-  const checkedBytes = source.readsTwice ? await checkWhole(input, source, checkedFor(NOWHERE)) : undefined
+  const withValidation = (sink: RecordSink) => new RecordChecker(rules, additions, options.compression !== 'none', sink)
+  const checkedBytes = source.isRereadable
+    ? await validateInput(input, source, withValidation(DISCARD_SINK))
+    : undefined
   // The SDK producer also implements the internal GroupProducer interface.
   const producer = weir.producer(producerOptions(run, options)) as Producer & GroupProducer
   const partitions = await producer.partitionsOf(topic)
@@ -110,7 +112,7 @@ async function produce(run: CommandRun, topic: string, options: Options): Promis
     total: checkedBytes,
     what: topic,
     show: bytesText,
-    terminal: run.io.bars,
+    terminal: run.io.isErrTerminal,
     nowMs: run.io.nowMs,
     write: run.io.note
   })
@@ -118,19 +120,19 @@ async function produce(run: CommandRun, topic: string, options: Options): Promis
     run,
     input,
     chunks: source.read(checkedBytes),
-    sink: checkedFor(sender),
+    sink: withValidation(sender),
     sender,
     progress
   })
   const summary = { ...sender.summary(), ms: Math.round(run.io.nowMs() - startedMs) }
   if (failure !== undefined || sender.failed) {
-    return reportStop(run, { wrong: failure, sender, summary, rules, noun: input.noun })
+    return reportFailure(run, { inputError: failure, sender, summary, rules, noun: input.noun })
   }
   await run.print(summary, () => summaryText(topic, summary))
-  return EXIT.done
+  return EXIT.success
 }
 
-function check(options: Options): void {
+function validateOptions(options: ProduceOptions): void {
   const { acks, encoding, idempotent, jsonl, keySeparator, nullMarker, recordSeparator, wholeFile } = options
   const forLines = [
     ['--key-separator', keySeparator],
@@ -159,7 +161,7 @@ function check(options: Options): void {
   }
 }
 
-function additionsOf({ header = [], key, partition }: Options): Additions {
+function additionsOf({ header = [], key, partition }: ProduceOptions): RecordAdditions {
   return {
     headers: header.map(([name, value]) => ({ key: name, value: Buffer.from(value) })),
     ...(key === undefined ? {} : { key: Buffer.from(key) }),
@@ -167,7 +169,7 @@ function additionsOf({ header = [], key, partition }: Options): Additions {
   }
 }
 
-function inputOptions(run: CommandRun, options: Options): InputOptions {
+function inputOptions(run: CommandRun, options: ProduceOptions): InputOptions {
   const { encoding, jsonl, keySeparator, nullMarker, recordSeparator, skipLines, wholeFile } = options
   return {
     form: wholeFile === true ? 'whole' : jsonl === true ? 'jsonl' : 'lines',
@@ -182,7 +184,7 @@ function inputOptions(run: CommandRun, options: Options): InputOptions {
   }
 }
 
-function producerOptions(run: CommandRun, options: Options): ProducerOptions {
+function producerOptions(run: CommandRun, options: ProduceOptions): ProducerOptions {
   const { timeoutMs } = run
   return {
     acks: options.acks === 'all' ? 'all' : (Number(options.acks) as 0 | 1),
@@ -195,47 +197,49 @@ function producerOptions(run: CommandRun, options: Options): ProducerOptions {
 
 // ---- input ------------------------------------------------------------------------------------------------
 
-interface Source {
+interface InputSource {
   /** Returns up to `bytes` of the input. A file is opened lazily, so that the reader receives any open error. */
   readonly read: (bytes?: number) => AsyncIterable<Uint8Array>
-  readonly readsTwice: boolean
+  readonly isRereadable: boolean
 }
 
-function sourceOf(run: CommandRun, { file }: Options): Source {
+function sourceOf(run: CommandRun, { file }: ProduceOptions): InputSource {
   if (file === undefined) {
     const found = run.io.inputFile()
     return found === undefined
-      ? { read: () => run.io.input, readsTwice: false }
-      : { read: (bytes) => fileChunks(found, bytes), readsTwice: true }
+      ? { read: () => run.io.input, isRereadable: false }
+      : { read: (bytes) => fileChunks(found, bytes), isRereadable: true }
   }
   try {
     const stats = statSync(file)
     if (stats.isDirectory()) throw new UsageError(`--file ${file} is a directory`)
-    return { read: (bytes) => fileChunks({ file }, bytes), readsTwice: stats.isFile() }
+    return { read: (bytes) => fileChunks({ file }, bytes), isRereadable: stats.isFile() }
   } catch (error) {
     throw fileError(`--file ${file}`, error)
   }
 }
 
-const NOWHERE: RecordSink = { parts: noop, record: noop }
+const DISCARD_SINK: RecordSink = { parts: noop, record: noop }
 
 /** Validates the whole input and resolves with its size in bytes. Rejects with UsageError if a record is invalid. */
-async function checkWhole(input: RecordInput, source: Source, checker: RecordChecker): Promise<number> {
+async function validateInput(input: RecordInput, source: InputSource, checker: RecordChecker): Promise<number> {
   const scanned = new CountedChunks(source.read())
   const counted = new CountedChunks(source.read())
   try {
-    if (await input.hasShortLines(scanned, checker.surelyFineBytes)) return scanned.bytes
+    if (await input.hasShortLines(scanned, checker.alwaysValidBytes)) return scanned.bytes
     for await (const _ of input.read(counted, checker)) {
       /* `checker` validates each record as it is read. */
     }
   } catch (error) {
-    const known = fileError('the input', error)
-    throw known instanceof UsageError ? new UsageError(known.message, hinted(known.hint, 'nothing was sent')) : known
+    const mapped = fileError('the input', error)
+    throw mapped instanceof UsageError
+      ? new UsageError(mapped.message, appendHint(mapped.hint, 'nothing was sent'))
+      : mapped
   }
   return counted.bytes
 }
 
-function hinted(hint: string | undefined, more: string): string {
+function appendHint(hint: string | undefined, more: string): string {
   return hint === undefined ? more : `${hint}; ${more}`
 }
 
@@ -257,7 +261,7 @@ class CountedChunks implements AsyncIterable<Uint8Array> {
 
 // ---- from input to topic ----------------------------------------------------------------------------------
 
-interface Transfer {
+interface ProducePipeline {
   readonly run: CommandRun
   readonly input: RecordInput
   readonly chunks: AsyncIterable<Uint8Array>
@@ -271,25 +275,25 @@ interface Transfer {
  * Sends the input and waits until every sent record is acknowledged or has failed. Resolves with the input error that
  * stopped the transfer, if any.
  */
-async function pump(transfer: Transfer): Promise<unknown> {
+async function pump(transfer: ProducePipeline): Promise<unknown> {
   const { run, sender } = transfer
   const stop = new AbortController()
-  const forget = run.io.onInterrupt((signal) => {
+  const removeHandler = run.io.onInterrupt((signal) => {
     run.note(`received ${signal}, waiting for in-flight records`)
     stop.abort()
   })
   try {
-    const wrong = await sendAll(transfer, stop.signal)
+    const inputError = await sendAll(transfer, stop.signal)
     await sender.flush()
     if (stop.signal.aborted && !sender.failed) run.note(`interrupted; resume with --skip-lines ${sender.lastLine}`)
-    return wrong
+    return inputError
   } finally {
-    forget()
+    removeHandler()
     transfer.progress.stop()
   }
 }
 
-async function sendAll(transfer: Transfer, stop: AbortSignal): Promise<unknown> {
+async function sendAll(transfer: ProducePipeline, stop: AbortSignal): Promise<unknown> {
   const { chunks, input, progress, run, sender, sink } = transfer
   const interrupted = new Promise<undefined>((resolve) => {
     stop.addEventListener('abort', () => {
@@ -307,15 +311,15 @@ async function sendAll(transfer: Transfer, stop: AbortSignal): Promise<unknown> 
       }
       const read = await Promise.race([next, interrupted])
       if (read === undefined || read.done === true) return undefined
-      sender.sendLate()
+      sender.sendExpired()
       await sender.ready()
       if (sender.failed || stop.aborted) return undefined
       progress.update(counted.bytes, `${sender.acknowledged} records`)
     }
   } catch (error) {
     if (error instanceof UsageError || error instanceof WeirError) return error
-    const known = fileError('the input', error)
-    if (known instanceof UsageError) return known
+    const mapped = fileError('the input', error)
+    if (mapped instanceof UsageError) return mapped
     throw error
   }
 }

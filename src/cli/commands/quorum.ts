@@ -5,7 +5,7 @@ import type { Command } from 'commander'
 import { integer } from '../parse.ts'
 import { option, type CommandRun, type CommandLine } from '../command-run.ts'
 import type { RecoverOptions } from '../quorum-recover.ts'
-import { facts, table } from '../output/table.ts'
+import { keyValueTable, table } from '../output/table.ts'
 
 export function addQuorum(program: Command, cli: CommandLine): void {
   const quorum = program.command('quorum').description('manage the controller quorum')
@@ -35,7 +35,7 @@ async function status(run: CommandRun): Promise<void> {
   await run.print(
     quorum,
     () =>
-      facts([
+      keyValueTable([
         ['leader', quorum.leaderId === -1 ? 'none' : quorum.leaderId],
         ['term', quorum.term],
         ['commit index', quorum.commitIndex]

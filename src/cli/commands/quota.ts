@@ -7,7 +7,7 @@ import type { CommandLine, CommandRun } from '../command-run.ts'
 import { UsageError } from '../parse.ts'
 import { table } from '../output/table.ts'
 
-interface SetOptions extends QuotaEntity {
+interface QuotaSetOptions extends QuotaEntity {
   readonly produce?: string
   readonly consume?: string
   readonly requests?: string
@@ -64,7 +64,7 @@ async function list(run: CommandRun): Promise<void> {
   )
 }
 
-async function set(run: CommandRun, options: SetOptions): Promise<void> {
+async function set(run: CommandRun, options: QuotaSetOptions): Promise<void> {
   const entity = Object.fromEntries(
     (['user', 'clientId', 'ip'] as const).flatMap((part) => {
       const given = options[part]

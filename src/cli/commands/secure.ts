@@ -12,7 +12,7 @@ import { readClientFile } from '../../os/client-file.ts'
 import { option, type CommandLine, type CommandRun } from '../command-run.ts'
 import { integer, parseAddresses, parseDirectory, parseInteger, quoted, UsageError } from '../parse.ts'
 import type { NodeSettings, SecuredNode } from '../secure/secure-files.ts'
-import { facts } from '../output/table.ts'
+import { keyValueTable } from '../output/table.ts'
 
 const DAYS = 365
 const DAYS_MAX = 3_650
@@ -27,7 +27,7 @@ interface InitOptions {
   readonly days: number
 }
 
-interface NodeOptions {
+interface SecureNodeOptions {
   readonly clusterId: string
   readonly hosts: readonly string[]
   readonly days: number
@@ -101,7 +101,7 @@ async function init(run: CommandRun, dir: string, options: InitOptions): Promise
   await run.print(
     { client: file, nodes: Object.fromEntries(settings) },
     () =>
-      `${settingsText(settings)}${facts([['client', file]])}${note}` +
+      `${settingsText(settings)}${keyValueTable([['client', file]])}${note}` +
       'Copy each node certificate only to its own node. Store ca.key offline, and restore it when you issue certificates\n'
   )
 }
@@ -131,11 +131,11 @@ function nodesOf({ brokers, controllers, kafka = [] }: InitOptions): SecuredNode
 async function node(
   run: CommandRun,
   dir: string,
-  which: Omit<SecuredNode, 'hosts'>,
-  { clusterId, days, hosts }: NodeOptions
+  identity: Omit<SecuredNode, 'hosts'>,
+  { clusterId, days, hosts }: SecureNodeOptions
 ): Promise<void> {
   const { secureNode } = await import('../secure/secure-files.ts')
-  const settings = await secureNode(dir, clusterId, { ...which, hosts }, days)
+  const settings = await secureNode(dir, clusterId, { ...identity, hosts }, days)
   await run.print({ nodes: Object.fromEntries(settings) }, () => settingsText(settings))
 }
 
@@ -166,7 +166,7 @@ async function client(run: CommandRun, dir: string, name: string, { days }: { re
     },
     days
   )
-  await run.print({ client: file }, () => facts([['client', file]]))
+  await run.print({ client: file }, () => keyValueTable([['client', file]]))
 }
 
 function parseClusterId(text: string): string {
@@ -186,10 +186,10 @@ function parseNode(text: string): Omit<SecuredNode, 'hosts'> {
 
 function parseHosts(text: string): readonly string[] {
   const hosts = text.split(',').map((host) => host.trim().replace(/^\[(.*)\]$/, '$1'))
-  const wrong = hosts.find((host) => !HOST_NAME.test(host) && (isIP(host) === 0 || host.includes('%')))
-  if (wrong === undefined) return hosts
+  const invalid = hosts.find((host) => !HOST_NAME.test(host) && (isIP(host) === 0 || host.includes('%')))
+  if (invalid === undefined) return hosts
   throw new UsageError(
-    `invalid host ${quoted(wrong)}`,
+    `invalid host ${quoted(invalid)}`,
     'expected comma-separated host names or IP addresses, without ports'
   )
 }

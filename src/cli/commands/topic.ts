@@ -8,7 +8,7 @@ import { option, type CommandRun, type CommandLine, type ExitCode } from '../com
 import { durationText } from '../output/group-text.ts'
 import { openTransactions } from '../records/blocking-transactions.ts'
 import { alterSettings, type SettingChanges } from '../alter-settings.ts'
-import { facts, table } from '../output/table.ts'
+import { keyValueTable, table } from '../output/table.ts'
 
 interface CreateOptions {
   readonly partitions?: number
@@ -17,11 +17,11 @@ interface CreateOptions {
   readonly dryRun?: boolean
   readonly ifNotExists?: boolean
 }
-interface DeleteOptions {
+interface TopicDeleteOptions {
   readonly yes?: boolean
   readonly dryRun?: boolean
 }
-interface TrimOptions extends DeleteOptions {
+interface TrimOptions extends TopicDeleteOptions {
   readonly partition: number
   readonly before: Position
 }
@@ -104,21 +104,21 @@ async function create(run: CommandRun, names: readonly string[], options: Create
   const dryRun = options.dryRun === true
   const outcomes = await Promise.allSettled(names.map((name) => createOne(run, admin, name, options)))
   const created = outcomes.flatMap((outcome) => (outcome.status === 'fulfilled' ? [outcome.value] : []))
-  const refused = outcomes.find((outcome) => outcome.status === 'rejected')
+  const rejected = outcomes.find((outcome) => outcome.status === 'rejected')
   const document = { topics: created, dryRun }
-  const done = options.ifNotExists === true ? 'created or found' : 'created'
-  if (refused === undefined || !run.json) {
+  const verb = options.ifNotExists === true ? 'created or found' : 'created'
+  if (rejected === undefined || !run.json) {
     await run.print(names.length > 1 ? document : { ...created[0], dryRun }, () =>
       created
         .map(
           ({ name, partitions, replicationFactor }) =>
-            `${dryRun ? 'would create' : done} topic ${name}: ` +
+            `${dryRun ? 'would create' : verb} topic ${name}: ` +
             `${count(partitions, 'partition')}, ${count(replicationFactor, 'replica')} each\n`
         )
         .join('')
     )
   }
-  if (refused !== undefined) return run.fail(refused.reason, names.length > 1 ? document : {})
+  if (rejected !== undefined) return run.fail(rejected.reason, names.length > 1 ? document : {})
 }
 
 async function createOne(run: CommandRun, admin: Admin, name: string, options: CreateOptions): Promise<CreatedTopic> {
@@ -178,7 +178,7 @@ function textOf(topic: TopicDescription): string {
   const configs = Object.entries(topic.configs)
   const name = topic.name + (topic.internal ? ' (internal)' : '')
   return (
-    facts([
+    keyValueTable([
       ['name', name],
       ['topic id', topic.topicId],
       ['partitions', topic.partitions.length],
@@ -222,7 +222,7 @@ async function offsets(run: CommandRun, name: string): Promise<void> {
   )
 }
 
-async function remove(run: CommandRun, name: string, options: DeleteOptions): Promise<void> {
+async function remove(run: CommandRun, name: string, options: TopicDeleteOptions): Promise<void> {
   const { admin } = await run.connect()
   const { partitions } = await admin.describeTopic(name)
   const dryRun = options.dryRun === true
@@ -248,8 +248,8 @@ async function trim(run: CommandRun, name: string, options: TrimOptions): Promis
   const { partition, before } = options
   const { admin } = await run.connect()
   const [first] = await admin.offsets(name, 'start', [partition])
-  const [wanted] = await admin.offsets(name, before, [partition])
-  const offset = Math.max(wanted!.offset, first!.offset)
+  const [target] = await admin.offsets(name, before, [partition])
+  const offset = Math.max(target!.offset, first!.offset)
   const dryRun = options.dryRun === true
   const records = offset - first!.offset
   const what = `${count(records, 'record')} of ${name}:${partition}, offsets ${first!.offset} to ${offset - 1}`

@@ -6,7 +6,7 @@ import type { TopicPartition, TransactionListing } from '../../client/types.ts'
 import { option, type CommandLine, type CommandRun } from '../command-run.ts'
 import { durationText } from '../output/group-text.ts'
 import { parseInteger, parseTopicPartition } from '../parse.ts'
-import { facts, table } from '../output/table.ts'
+import { keyValueTable, table } from '../output/table.ts'
 
 interface AbortOptions {
   readonly yes?: boolean
@@ -49,7 +49,7 @@ async function describe(run: CommandRun, id: string): Promise<void> {
   await run.print(
     found,
     () =>
-      facts([
+      keyValueTable([
         ['transactional id', found.transactionalId],
         ['state', found.state],
         ['open for', ageOf(found)],

@@ -7,12 +7,12 @@ import type { Command } from 'commander'
 import { BASE_MAX, NODES_MAX } from '../local/local-ports.ts'
 import { integer, parseDirectory, UsageError } from '../parse.ts'
 import { option, type CommandRun, type CommandLine } from '../command-run.ts'
-import { facts, table } from '../output/table.ts'
+import { keyValueTable, table } from '../output/table.ts'
 import type { LocalCluster, LocalNode } from '../local/local-cluster.ts'
 
 const BASE_MIN = 1_024
 
-interface Options {
+interface UpOptions {
   readonly controllers: number
   readonly brokers: number
   readonly data?: string
@@ -42,17 +42,17 @@ export function addUp(program: Command, cli: CommandLine): void {
     .action(cli.action(up))
 }
 
-async function up(run: CommandRun, options: Options): Promise<void> {
+async function up(run: CommandRun, options: UpOptions): Promise<void> {
   if (options.ephemeral === true && options.data !== undefined) {
     throw new UsageError('--ephemeral cannot be used with --data', 'remove one of these options')
   }
   const stop = new AbortController()
-  const ended = new Promise<void>((resolve) => {
+  const interrupted = new Promise<void>((resolve) => {
     stop.signal.addEventListener('abort', () => {
       resolve()
     })
   })
-  const forget = run.io.onInterrupt(() => {
+  const removeHandler = run.io.onInterrupt(() => {
     stop.abort()
   }, 'withParent')
   const { LocalCluster } = await import('../local/local-cluster.ts')
@@ -71,14 +71,14 @@ async function up(run: CommandRun, options: Options): Promise<void> {
     })
     const readyMs = Math.round(run.io.nowMs())
     await run.print(documentOf(cluster, readyMs), () => textOf(cluster, readyMs, options.data !== undefined))
-    await ended
+    await interrupted
     run.note('draining and stopping all nodes')
     await cluster.close()
   } catch (error) {
     if (!stop.signal.aborted) throw error
     run.note('interrupted before the cluster was ready')
   } finally {
-    forget()
+    removeHandler()
   }
 }
 
@@ -92,7 +92,7 @@ function documentOf(cluster: LocalCluster, readyMs: number): unknown {
   }
 }
 
-function textOf(cluster: LocalCluster, readyMs: number, kept: boolean): string {
+function textOf(cluster: LocalCluster, readyMs: number, isPersistent: boolean): string {
   const { clientFile } = cluster
   const scheme = clientFile === undefined ? 'http' : 'https'
   const row = ({ name, grpc, kafka, http, pid }: LocalNode) => [name, grpc, kafka, `${scheme}://${http}`, pid]
@@ -100,7 +100,7 @@ function textOf(cluster: LocalCluster, readyMs: number, kept: boolean): string {
   return (
     table(['node', 'grpc', 'kafka', 'http', 'process'], nodes.map(row)) +
     '\n' +
-    facts([
+    keyValueTable([
       ['ready in', `${readyMs} ms`],
       ['bootstrap', cluster.bootstrap.join(',')],
       ['Kafka bootstrap', cluster.kafkaBootstrap.join(',')],
@@ -110,7 +110,7 @@ function textOf(cluster: LocalCluster, readyMs: number, kept: boolean): string {
             ['CLI credentials', `export WEIR_CLIENT=${clientFile}`] as const,
             ['client files', `${dirname(clientFile)}/admin.*`] as const
           ]),
-      ['data', kept ? cluster.data : `${cluster.data} (deleted on shutdown; use --data DIR to keep data)`]
+      ['data', isPersistent ? cluster.data : `${cluster.data} (deleted on shutdown; use --data DIR to keep data)`]
     ]) +
     'Press Ctrl-C to drain and stop all nodes\n'
   )

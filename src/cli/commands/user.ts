@@ -8,11 +8,11 @@ import { checkFitsFiles, writeClientFiles } from '../secure/client-files.ts'
 import { option, type CommandLine, type CommandRun } from '../command-run.ts'
 import { parseDirectory, UsageError } from '../parse.ts'
 import { readPassword } from '../secure/password-file.ts'
-import { facts, table } from '../output/table.ts'
+import { keyValueTable, table } from '../output/table.ts'
 
 const PASSWORD_BYTES = 18
 
-interface SetOptions {
+interface UserSetOptions {
   readonly passwordFile?: string
   readonly files?: string
 }
@@ -48,7 +48,7 @@ async function list(run: CommandRun): Promise<void> {
   )
 }
 
-async function set(run: CommandRun, name: string, options: SetOptions): Promise<void> {
+async function set(run: CommandRun, name: string, options: UserSetOptions): Promise<void> {
   const { files, passwordFile } = options
   const password =
     passwordFile === undefined ? randomBytes(PASSWORD_BYTES).toString('base64url') : readPassword(passwordFile)
@@ -65,7 +65,7 @@ async function set(run: CommandRun, name: string, options: SetOptions): Promise<
   }
   const { admin } = await run.connect()
   await admin.setUser(name, password)
-  const made = passwordFile === undefined ? { password } : {}
+  const generated = passwordFile === undefined ? { password } : {}
   const written =
     files === undefined
       ? {}
@@ -80,8 +80,8 @@ async function set(run: CommandRun, name: string, options: SetOptions): Promise<
             password
           })
         }
-  const result = { user: name, ...made, ...written }
-  await run.print(result, () => facts(Object.entries(result)))
+  const result = { user: name, ...generated, ...written }
+  await run.print(result, () => keyValueTable(Object.entries(result)))
 }
 
 async function remove(run: CommandRun, name: string): Promise<void> {

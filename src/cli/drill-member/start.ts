@@ -8,7 +8,7 @@ import type { DrillMember, MemberReport } from '../../drill/group-readers.ts'
 
 const ENTRY = fileURLToPath(new URL('./main.js', import.meta.url))
 /** A member that has not left the group after this time is killed. */
-const LEAVE_MS_MAX = 10_000
+const LEAVE_TIMEOUT_MS = 10_000
 
 export function startDrillMember(
   bootstrap: readonly string[],
@@ -21,15 +21,15 @@ export function startDrillMember(
     stdio: ['pipe', 'pipe', 'inherit'],
     detached: true
   })
-  let isEndExpected = false
+  let isExitExpected = false
   const exited = new Promise<void>((resolve) => {
-    const end = () => {
-      if (!isEndExpected) report({ kind: 'crashed' })
-      isEndExpected = true
+    const onExit = () => {
+      if (!isExitExpected) report({ kind: 'crashed' })
+      isExitExpected = true
       resolve()
     }
-    child.once('close', end)
-    child.once('error', end)
+    child.once('close', onExit)
+    child.once('error', onExit)
   })
   child.stdin.on('error', () => {
     /* Ignore EPIPE from a process that has already exited. */
@@ -40,17 +40,17 @@ export function startDrillMember(
   })
   return {
     kill: () => {
-      isEndExpected = true
+      isExitExpected = true
       child.kill('SIGKILL')
     },
     stop: async () => {
-      isEndExpected = true
-      const late = setTimeout(() => {
+      isExitExpected = true
+      const killTimer = setTimeout(() => {
         child.kill('SIGKILL')
-      }, LEAVE_MS_MAX)
+      }, LEAVE_TIMEOUT_MS)
       child.stdin.end()
       await exited
-      clearTimeout(late)
+      clearTimeout(killTimer)
     }
   }
 }

@@ -10,15 +10,15 @@ import { parseAddress } from '../../base/address.ts'
 import { deferred, noop } from '../../base/async.ts'
 import type { BrokerNetwork, CutDirection } from '../../drill/isolation.ts'
 import { bind } from '../../os/sockets.ts'
-import { canSeeConnections, processConnectedFrom } from './listening.ts'
+import { canSeeConnections, findConnectionOwner } from './port-probes.ts'
 import type { LocalNode } from './local-node.ts'
 import { freePorts } from './local-ports.ts'
 import { UsageError } from '../parse.ts'
 
-type Broker = Pick<LocalNode, 'id' | 'pid' | 'grpc'>
+type ProxiedBroker = Pick<LocalNode, 'id' | 'pid' | 'grpc'>
 
 /** One direction of a proxied connection. `from` and `to` are broker ids, or undefined for a client. */
-interface Flow {
+interface ProxyFlow {
   readonly source: Socket
   readonly target: Socket
   readonly from: number | undefined
@@ -31,8 +31,8 @@ export class BrokerProxies implements BrokerNetwork {
   readonly addresses: string[] = []
   readonly #servers: Server[] = []
   readonly #sockets = new Set<Socket>()
-  readonly #flows = new Set<Flow>()
-  readonly #brokers = deferred<readonly Broker[]>()
+  readonly #flows = new Set<ProxyFlow>()
+  readonly #brokers = deferred<readonly ProxiedBroker[]>()
   #cut: { readonly brokerId: number; readonly direction: CutDirection } | undefined
 
   /** Starts the proxies. Accepted connections wait until `forwardTo` is called. Throws UsageError except on Linux. */
@@ -54,7 +54,7 @@ export class BrokerProxies implements BrokerNetwork {
     return proxies
   }
 
-  forwardTo(brokers: readonly Broker[]): void {
+  forwardTo(brokers: readonly ProxiedBroker[]): void {
     this.#brokers.resolve(brokers)
   }
 
@@ -81,9 +81,9 @@ export class BrokerProxies implements BrokerNetwork {
     })
   }
 
-  #forward(incoming: Socket, broker: Broker, all: readonly Broker[]): void {
+  #forward(incoming: Socket, broker: ProxiedBroker, all: readonly ProxiedBroker[]): void {
     if (incoming.destroyed) return
-    const pid = processConnectedFrom(
+    const pid = findConnectionOwner(
       incoming.remotePort ?? 0,
       incoming.localPort ?? 0,
       all.map((one) => one.pid)
@@ -95,7 +95,7 @@ export class BrokerProxies implements BrokerNetwork {
     this.#addFlow({ source: outgoing, target: incoming, from: broker.id, to: caller, isForwarding: false })
   }
 
-  #addFlow(flow: Flow): void {
+  #addFlow(flow: ProxyFlow): void {
     this.#flows.add(flow)
     flow.source.once('close', () => {
       this.#applyCut(flow)
@@ -103,7 +103,7 @@ export class BrokerProxies implements BrokerNetwork {
     this.#applyCut(flow)
   }
 
-  #applyCut(flow: Flow): void {
+  #applyCut(flow: ProxyFlow): void {
     const { source, target } = flow
     const isCut = this.#isCut(flow)
     if (source.closed && !isCut) {
@@ -116,7 +116,7 @@ export class BrokerProxies implements BrokerNetwork {
     }
   }
 
-  #isCut({ from, to }: Flow): boolean {
+  #isCut({ from, to }: ProxyFlow): boolean {
     if (this.#cut === undefined || from === undefined || to === undefined || from === to) return false
     const { brokerId, direction } = this.#cut
     return (from === brokerId && direction !== 'inbound') || (to === brokerId && direction !== 'outbound')

@@ -23,14 +23,17 @@ const BASE_PORT = 7100
 const CLUSTER_FILE = 'cluster.json'
 const SECURE_DIRECTORY = 'secure'
 /** The settings that enable password authentication in a secure cluster. */
-const LOGIN = { 'tls.client.auth': 'none', 'sasl.enabled.mechanisms': 'SCRAM-SHA-256,SCRAM-SHA-512,PLAIN' }
+const PASSWORD_AUTH_SETTINGS = {
+  'tls.client.auth': 'none',
+  'sasl.enabled.mechanisms': 'SCRAM-SHA-256,SCRAM-SHA-512,PLAIN'
+}
 /** The validity period of certificates, which are reissued on every start. */
 const CERTIFICATE_DAYS = 365
 const STOP_TIMEOUT_MS = 15_000
 /** The drain timeout is short because leadership has nowhere to move when all brokers stop at the same time. */
 const DRAIN_TIMEOUT_MS = '1000'
 /** Node-specific environment variables. The nodes must not inherit these from the parent process. */
-const OWN_VARIABLES = [
+const NODE_SPECIFIC_VARIABLES = [
   'WEIR_NODE_ID',
   'WEIR_CLUSTER_ID',
   'WEIR_LISTEN',
@@ -41,8 +44,8 @@ const OWN_VARIABLES = [
   'WEIR_KAFKA_LISTEN',
   'WEIR_KAFKA_ADVERTISED'
 ]
-const REVIVE_MS = 250
-const REVIVE_MS_MAX = 10_000
+const RESTART_BACKOFF_MS = 250
+const RESTART_BACKOFF_MS_MAX = 10_000
 
 export interface LocalClusterOptions {
   readonly controllers: number
@@ -81,10 +84,10 @@ export class LocalCluster {
   readonly brokers: readonly LocalNode[]
   /** The path of the admin client file (see `readClientFile`), or undefined if the cluster is not secure. */
   readonly clientFile: string | undefined
-  readonly #nodes: Nodes
+  readonly #nodes: NodeSupervisor
   #closing: Promise<void> | undefined
 
-  private constructor(nodes: Nodes, readyMs: number) {
+  private constructor(nodes: NodeSupervisor, readyMs: number) {
     this.#nodes = nodes
     this.readyMs = readyMs
     this.data = nodes.data
@@ -100,7 +103,7 @@ export class LocalCluster {
    */
   static async start(options: LocalClusterOptions): Promise<LocalCluster> {
     const startedMs = performance.now()
-    const nodes = await prepared(options)
+    const nodes = await prepareCluster(options)
     try {
       await nodes.start()
       return new LocalCluster(nodes, performance.now() - startedMs)
@@ -132,7 +135,7 @@ export class LocalCluster {
   }
 }
 
-class Nodes {
+class NodeSupervisor {
   readonly data: string
   readonly controllers: readonly LocalNode[]
   readonly brokers: readonly LocalNode[]
@@ -149,9 +152,9 @@ class Nodes {
   /** The TLS settings of each node, keyed by node name, such as `broker-1`. Empty unless the cluster is secure. */
   #secured: ReadonlyMap<string, Readonly<Record<string, string>>> = new Map()
   clientFile: string | undefined
-  readonly #revivals = new Map<LocalNode, { waitMs: number; startedMs: number }>()
+  readonly #restarts = new Map<LocalNode, { waitMs: number; startedMs: number }>()
   readonly #failed = deferred<never>()
-  #state: 'starting' | 'running' | 'ending' = 'starting'
+  #state: 'starting' | 'running' | 'stopping' = 'starting'
 
   /** `release` frees the lock on `options.data` and the ports when the cluster is closed. */
   constructor(options: LocalClusterOptions, ports: PortPlan, release: () => Promise<void>) {
@@ -160,14 +163,14 @@ class Nodes {
     this.#temporary = options.data === undefined
     this.data =
       options.data === undefined ? mkdtempSync(join(options.temporaryRoot ?? tmpdir(), 'weir-')) : resolve(options.data)
-    const clusterId = claim(this.data, options)
+    const clusterId = loadOrCreateClusterId(this.data, options)
     this.#clusterId = clusterId
     const env = this.#environment()
     const controllers = ports.controllers.map(({ grpc }, index) => `${index + 1}@${HOST}:${grpc}`).join(',')
     const node = (kind: 'controller' | 'broker', own: NodePorts & { kafka?: number }, index: number) => {
       const { grpc, http, kafka } = own
       const id = index + 1
-      const place = {
+      const nodeOptions = {
         kind,
         id,
         env,
@@ -176,16 +179,16 @@ class Nodes {
         http: `${HOST}:${http}`,
         kafka: kafka === undefined ? '' : `${HOST}:${kafka}`,
         dir: join(this.data, `${kind}-${id}`),
-        onDeath: (dead: LocalNode, code: number | NodeJS.Signals) => {
-          this.#died(dead, code)
+        onUnexpectedExit: (dead: LocalNode, code: number | NodeJS.Signals) => {
+          this.#onNodeExit(dead, code)
         }
       }
-      const made = new LocalNode(place)
-      this.#configure.set(made, () => {
-        writeConfig(made, { clusterId, controllers, options, secured: this.#secured.get(`${kind}-${id}`) })
+      const created = new LocalNode(nodeOptions)
+      this.#configure.set(created, () => {
+        writeConfig(created, { clusterId, controllers, options, secured: this.#secured.get(`${kind}-${id}`) })
       })
-      this.#configure.get(made)!()
-      return made
+      this.#configure.get(created)!()
+      return created
     }
     this.controllers = ports.controllers.map((one, index) => node('controller', one, index))
     this.brokers = ports.brokers.map((one, index) => node('broker', one, index))
@@ -196,7 +199,7 @@ class Nodes {
 
   #environment(): Readonly<Record<string, string | undefined>> {
     const env: Record<string, string | undefined> = { ...process.env }
-    for (const name of OWN_VARIABLES) env[name] = undefined
+    for (const name of NODE_SPECIFIC_VARIABLES) env[name] = undefined
     env[EPHEMERAL_DIR_VARIABLE] = this.#temporary ? this.data : undefined
     return env
   }
@@ -230,7 +233,7 @@ class Nodes {
 
   async start(): Promise<void> {
     await Promise.all(this.#all.map((node) => node.start()))
-    await Promise.race([this.#ready(), this.#failed.promise, aborted(this.#options.signal)])
+    await Promise.race([this.#ready(), this.#failed.promise, rejectOnAbort(this.#options.signal)])
     this.#state = 'running'
   }
 
@@ -239,26 +242,26 @@ class Nodes {
     for (const node of this.#all) await node.ready(this.#options.onNote)
   }
 
-  #died(node: LocalNode, code: number | NodeJS.Signals): void {
+  #onNodeExit(node: LocalNode, code: number | NodeJS.Signals): void {
     // Exit code 0 means that the node received SIGTERM and shut down gracefully.
     const how = code === 0 ? 'was stopped' : `died (${typeof code === 'number' ? `exit code ${code}` : code})`
     if (this.#state === 'starting') {
       this.#failed.reject(weirError('BROKER_NOT_AVAILABLE', `${node.name} ${how} before it was ready`, node.tail()))
     }
     if (this.#state !== 'running') return
-    const revive = this.#options.restart === true
-    this.#options.onNote?.(`${node.name} ${how}; ${revive ? 'restarting' : `see ${node.logFile}`}`)
-    if (revive) this.#revive(node)
+    const shouldRestart = this.#options.restart === true
+    this.#options.onNote?.(`${node.name} ${how}; ${shouldRestart ? 'restarting' : `see ${node.logFile}`}`)
+    if (shouldRestart) this.#scheduleRestart(node)
   }
 
-  #revive(node: LocalNode): void {
-    const last = this.#revivals.get(node)
-    const quick = last !== undefined && performance.now() - last.startedMs < REVIVE_MS_MAX
-    const waitMs = quick ? Math.min(last.waitMs * 2, REVIVE_MS_MAX) : REVIVE_MS
+  #scheduleRestart(node: LocalNode): void {
+    const last = this.#restarts.get(node)
+    const isCrashLoop = last !== undefined && performance.now() - last.startedMs < RESTART_BACKOFF_MS_MAX
+    const waitMs = isCrashLoop ? Math.min(last.waitMs * 2, RESTART_BACKOFF_MS_MAX) : RESTART_BACKOFF_MS
     setTimeout(() => {
       if (this.#state !== 'running' || node.alive) return
-      this.#revivals.set(node, { waitMs, startedMs: performance.now() })
-      this.#startAgain(node).then(
+      this.#restarts.set(node, { waitMs, startedMs: performance.now() })
+      this.#restart(node).then(
         () => {
           this.#options.onNote?.(`${node.name} restarted, process ${node.pid}`)
         },
@@ -270,22 +273,22 @@ class Nodes {
   }
 
   /** Restarts a node. Rewrites its configuration file if the node exited because its directory was deleted. */
-  async #startAgain(node: LocalNode): Promise<void> {
+  async #restart(node: LocalNode): Promise<void> {
     if (!existsSync(node.configFile)) this.#configure.get(node)!()
     await node.start()
     await node.ready(this.#options.onNote)
   }
 
   killAll(): void {
-    this.#state = 'ending'
+    this.#state = 'stopping'
     for (const node of this.#all) {
-      node.expectEnd()
+      node.expectExit()
       node.kill('SIGKILL')
     }
   }
 
   async close(): Promise<void> {
-    this.#state = 'ending'
+    this.#state = 'stopping'
     await Promise.all(this.brokers.map(stop))
     await Promise.all(this.controllers.map(stop))
     process.off('exit', this.#onExit)
@@ -295,7 +298,7 @@ class Nodes {
 }
 
 /** Creates directories and configuration files, after checking that the directory and the ports are free. */
-async function prepared(options: LocalClusterOptions): Promise<Nodes> {
+async function prepareCluster(options: LocalClusterOptions): Promise<NodeSupervisor> {
   let lock: DiskLock | undefined
   const reservations = new PortReservations()
   const release = async () => {
@@ -305,7 +308,7 @@ async function prepared(options: LocalClusterOptions): Promise<Nodes> {
     if (options.data !== undefined) lock = await lockData(resolve(options.data))
     const port = options.port ?? BASE_PORT
     const ports = port === 'free' ? await freePorts(options, reservations) : await fixedPorts(port, options)
-    const nodes = new Nodes(options, ports, release)
+    const nodes = new NodeSupervisor(options, ports, release)
     await nodes.secure()
     return nodes
   } catch (error) {
@@ -315,33 +318,33 @@ async function prepared(options: LocalClusterOptions): Promise<Nodes> {
 }
 
 /** Returns a promise that rejects when `signal` is aborted and never resolves. */
-function aborted(signal: AbortSignal | undefined): Promise<never> {
+function rejectOnAbort(signal: AbortSignal | undefined): Promise<never> {
   return new Promise((_, reject) => {
-    const give = () => {
+    const onAbort = () => {
       reject(weirError('REQUEST_TIMED_OUT', 'cluster startup was interrupted', 'start the cluster again'))
     }
-    if (signal?.aborted === true) give()
-    else signal?.addEventListener('abort', give, { once: true })
+    if (signal?.aborted === true) onAbort()
+    else signal?.addEventListener('abort', onAbort, { once: true })
   })
 }
 
 async function stop(node: LocalNode): Promise<void> {
   if (!node.alive) return
-  node.expectEnd()
+  node.expectExit()
   node.kill('SIGTERM')
   node.kill('SIGCONT')
-  const late = setTimeout(() => {
+  const killTimer = setTimeout(() => {
     node.kill('SIGKILL')
   }, STOP_TIMEOUT_MS)
   await node.exited
-  clearTimeout(late)
+  clearTimeout(killTimer)
 }
 
 /**
  * Returns the id of the cluster in `data`, and generates and stores an id if the directory is new. Throws UsageError if
  * the existing cluster has a different number of controllers.
  */
-function claim(data: string, { controllers, brokers, onNote }: LocalClusterOptions): string {
+function loadOrCreateClusterId(data: string, { controllers, brokers, onNote }: LocalClusterOptions): string {
   const path = join(data, CLUSTER_FILE)
   if (!existsSync(path)) {
     if (controllers % 2 === 0) {
@@ -353,7 +356,7 @@ function claim(data: string, { controllers, brokers, onNote }: LocalClusterOptio
     writeFileSync(path, `${JSON.stringify({ clusterId, controllers, brokers })}\n`)
     return clusterId
   }
-  const found = parsedCluster(path)
+  const found = readClusterFile(path)
   if (found.controllers !== controllers) {
     throw new UsageError(
       `${data} contains a cluster with ${found.controllers} controllers, not ${controllers}`,
@@ -363,7 +366,7 @@ function claim(data: string, { controllers, brokers, onNote }: LocalClusterOptio
   return found.clusterId
 }
 
-function parsedCluster(path: string): { readonly clusterId: string; readonly controllers: number } {
+function readClusterFile(path: string): { readonly clusterId: string; readonly controllers: number } {
   try {
     const found: unknown = JSON.parse(readFileSync(path, 'utf8'))
     if (
@@ -414,7 +417,7 @@ function writeConfig(
           ...LOCAL_GROUPS
         }),
     ...(advertised === undefined ? {} : { advertised }),
-    ...(secured === undefined ? {} : { ...secured, ...LOGIN }),
+    ...(secured === undefined ? {} : { ...secured, ...PASSWORD_AUTH_SETTINGS }),
     ...more
   }
   mkdirSync(node.dir, { recursive: true })

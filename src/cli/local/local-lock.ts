@@ -12,7 +12,7 @@ const NODE_DIR = /^(controller|broker)-\d+$/
 /** The names of the lock files of controllers and brokers. */
 const NODE_LOCK_FILES: ReadonlySet<string> = new Set(['lock', '.lock'])
 /** How long to wait for a node's lock. Nodes exit shortly after their parent process is killed. */
-const NODE_END_WAIT_MS = 5_000
+const NODE_EXIT_WAIT_MS = 5_000
 const RETRY_MS = 50
 
 /**
@@ -21,11 +21,11 @@ const RETRY_MS = 50
  */
 export async function lockData(data: string): Promise<DiskLock> {
   mkdirSync(data, { recursive: true })
-  const lock = await take(data, join(data, LOCK_FILE), 0)
+  const lock = await acquireLock(data, join(data, LOCK_FILE), 0)
   try {
     for (const dir of readdirSync(data).filter((name) => NODE_DIR.test(name))) {
       const names = readdirSync(join(data, dir)).filter((name) => NODE_LOCK_FILES.has(name))
-      for (const name of names) await (await take(data, join(data, dir, name), NODE_END_WAIT_MS)).release()
+      for (const name of names) await (await acquireLock(data, join(data, dir, name), NODE_EXIT_WAIT_MS)).release()
     }
     return lock
   } catch (error) {
@@ -34,7 +34,7 @@ export async function lockData(data: string): Promise<DiskLock> {
   }
 }
 
-async function take(data: string, path: string, waitMs: number): Promise<DiskLock> {
+async function acquireLock(data: string, path: string, waitMs: number): Promise<DiskLock> {
   const untilMs = performance.now() + waitMs
   for (;;) {
     try {

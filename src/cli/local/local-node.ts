@@ -12,13 +12,13 @@ import { weirError } from '../../base/error-code.ts'
 import { NODE_FLAGS } from '../../node/flags.ts'
 import { LOG_FILE_VARIABLE } from '../../os/error-output.ts'
 import { PARENT_PIPE_VARIABLE } from '../../os/parent-pipe.ts'
-import { signsOf, STALL_MS, StartProgress } from './start-progress.ts'
+import { progressSignalsOf, STALL_MS, StartProgress } from './start-progress.ts'
 
 const POLL_MS = 40
 const PROBE_TIMEOUT_MS = 1_000
 const TAIL_LINES = 8
 
-export interface NodePlace {
+export interface LocalNodeOptions {
   readonly kind: 'controller' | 'broker'
   readonly id: number
   /** The listener addresses, as `host:port`. */
@@ -32,7 +32,7 @@ export interface NodePlace {
   /** Returns the path of the CA certificate, or undefined if the node does not use TLS. */
   readonly ca: () => string | undefined
   /** Called with the exit code or signal when the process exits, unless `expectExit` was called first. */
-  readonly onDeath: (node: LocalNode, code: number | NodeJS.Signals) => void
+  readonly onUnexpectedExit: (node: LocalNode, code: number | NodeJS.Signals) => void
 }
 
 export class LocalNode {
@@ -44,23 +44,23 @@ export class LocalNode {
   readonly dir: string
   readonly configFile: string
   readonly logFile: string
-  readonly #place: NodePlace
+  readonly #options: LocalNodeOptions
   #child: ChildProcess | undefined
   #exited: Deferred<number | NodeJS.Signals> | undefined
-  #endExpected = false
+  #isExitExpected = false
   /** The size of the log file when the most recent process was started. */
   #logStart = 0
 
-  constructor(place: NodePlace) {
-    this.kind = place.kind
-    this.id = place.id
-    this.grpc = place.grpc
-    this.http = place.http
-    this.kafka = place.kafka
-    this.dir = place.dir
-    this.configFile = join(place.dir, 'config.json')
-    this.logFile = join(place.dir, 'log')
-    this.#place = place
+  constructor(nodeOptions: LocalNodeOptions) {
+    this.kind = nodeOptions.kind
+    this.id = nodeOptions.id
+    this.grpc = nodeOptions.grpc
+    this.http = nodeOptions.http
+    this.kafka = nodeOptions.kafka
+    this.dir = nodeOptions.dir
+    this.configFile = join(nodeOptions.dir, 'config.json')
+    this.logFile = join(nodeOptions.dir, 'log')
+    this.#options = nodeOptions
   }
 
   get name(): string {
@@ -90,7 +90,7 @@ export class LocalNode {
     const child = spawn(process.execPath, [...NODE_FLAGS, entryOf(this.kind), '--config', this.configFile], {
       stdio: ['pipe', log, log],
       detached: true,
-      env: { ...this.#place.env, [PARENT_PIPE_VARIABLE]: '1', [LOG_FILE_VARIABLE]: this.logFile }
+      env: { ...this.#options.env, [PARENT_PIPE_VARIABLE]: '1', [LOG_FILE_VARIABLE]: this.logFile }
     })
     closeSync(log)
     // The 'exit' handler below reports that the process has exited.
@@ -101,7 +101,7 @@ export class LocalNode {
     this.#child = child
     this.#exited = exited
     this.#pid = child.pid ?? -1
-    this.#endExpected = false
+    this.#isExitExpected = false
     return new Promise((resolve, reject) => {
       child.once('spawn', resolve)
       child.once('error', (error) => {
@@ -111,9 +111,9 @@ export class LocalNode {
       })
       child.once('exit', (code, signal) => {
         this.#child = undefined
-        const how = code ?? signal ?? -1
-        exited.resolve(how)
-        if (!this.#endExpected) this.#place.onDeath(this, how)
+        const status = code ?? signal ?? -1
+        exited.resolve(status)
+        if (!this.#isExitExpected) this.#options.onUnexpectedExit(this, status)
       })
     })
   }
@@ -124,8 +124,8 @@ export class LocalNode {
   }
 
   /** Marks the next exit as expected, so that `onUnexpectedExit` is not called. */
-  expectEnd(): void {
-    this.#endExpected = true
+  expectExit(): void {
+    this.#isExitExpected = true
   }
 
   /**
@@ -133,10 +133,14 @@ export class LocalNode {
    * the process exits first or makes no progress for 30 s. `onProgress` receives status messages for the user.
    */
   async ready(onProgress: (text: string) => void = noop): Promise<void> {
-    const progress = new StartProgress(signsOf(this.#pid, this.logFile, this.#logStart), performance.now(), (text) => {
-      onProgress(`${this.name} ${text}`)
-    })
-    while (!(await isHealthy(this.http, this.#place.ca()))) {
+    const progress = new StartProgress(
+      progressSignalsOf(this.#pid, this.logFile, this.#logStart),
+      performance.now(),
+      (text) => {
+        onProgress(`${this.name} ${text}`)
+      }
+    )
+    while (!(await isHealthy(this.http, this.#options.ca()))) {
       if (!this.alive) {
         throw weirError(
           'BROKER_NOT_AVAILABLE',
@@ -172,14 +176,14 @@ function entryOf(kind: 'controller' | 'broker'): string {
 function isHealthy(http: string, ca: string | undefined): Promise<boolean> {
   return new Promise((resolve) => {
     const options: RequestOptions = { timeout: PROBE_TIMEOUT_MS }
-    const answered = (response: IncomingMessage) => {
+    const onResponse = (response: IncomingMessage) => {
       response.resume()
       resolve(response.statusCode === 200)
     }
     const request =
       ca === undefined
-        ? get(`http://${http}/health`, options, answered)
-        : getSecurely(`https://${http}/health`, { ...options, ca: readFileSync(ca) }, answered)
+        ? get(`http://${http}/health`, options, onResponse)
+        : getSecurely(`https://${http}/health`, { ...options, ca: readFileSync(ca) }, onResponse)
     request.once('timeout', () => {
       request.destroy()
     })

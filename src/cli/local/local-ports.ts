@@ -1,7 +1,7 @@
 // Chooses the ports of a local cluster, either at fixed offsets from a base port or from the free ports.
 
 import { isPortFree, PortReservations } from '../../os/port-reservations.ts'
-import { listenerOn } from './listening.ts'
+import { describePortOwner } from './port-probes.ts'
 import { UsageError } from '../parse.ts'
 
 export interface PortPlan {
@@ -32,13 +32,13 @@ const TAKEN_SHOWN = 3
 /** The distance between the current base port and the alternative suggested when a port is in use. */
 const SHIFT = 10_000
 
-interface Counts {
+interface NodeCounts {
   readonly controllers: number
   readonly brokers: number
 }
 
 /** Returns the ports at fixed offsets from `base`. Rejects with UsageError if any of them is in use. */
-export async function fixedPorts(base: number, counts: Counts): Promise<PortPlan> {
+export async function fixedPorts(base: number, counts: NodeCounts): Promise<PortPlan> {
   const of = (count: number, grpc: number, http: number) =>
     Array.from({ length: count }, (_, index) => ({ grpc: base + grpc + index, http: base + http + index }))
   const plan = {
@@ -63,7 +63,7 @@ export async function fixedPorts(base: number, counts: Counts): Promise<PortPlan
     .map(({ port, what }) => `port ${port} (${what})`)
     .join(', ')
   const more = taken.length > TAKEN_SHOWN ? ` and ${taken.length - TAKEN_SHOWN} more` : ''
-  const owner = listenerOn(taken[0]!.port)
+  const owner = describePortOwner(taken[0]!.port)
   const other = base + SHIFT <= BASE_MAX ? base + SHIFT : base - SHIFT
   throw new UsageError(
     `${shown}${more} already in use${owner === undefined ? '' : `; port ${taken[0]!.port} belongs to ${owner}`}`,
@@ -79,7 +79,7 @@ function namesOf(node: string, { grpc, http }: NodePorts): readonly { readonly p
 }
 
 /** Reserves free ports for all nodes. By default, the ports stay reserved until the process exits. */
-export async function freePorts(counts: Counts, reservations = new PortReservations()): Promise<PortPlan> {
+export async function freePorts(counts: NodeCounts, reservations = new PortReservations()): Promise<PortPlan> {
   const next = () => reservations.reserve()
   const of = async (count: number): Promise<NodePorts[]> => {
     const ports: NodePorts[] = []

@@ -7,14 +7,14 @@ import { errnoOf } from '../../os/disk-error.ts'
 
 /** Startup fails if a node makes no progress for this long. */
 export const STALL_MS = 30_000
-const LOOK_EVERY_MS = 1_000
+const CHECK_INTERVAL_MS = 1_000
 const MIB = 1024 * 1024
 /**
  * The amount of reading that counts as progress. It exceeds what loading code, heartbeats and probes read in STALL_MS.
  */
 const READ_STEP_BYTES = 32 * MIB
 
-export interface StartSigns {
+export interface ProgressSignals {
   /** Returns everything that the current process has written to its log file. */
   log(): string
   /** Returns the total number of bytes that the process has read, or 0 if the system does not report it. */
@@ -22,66 +22,66 @@ export interface StartSigns {
 }
 
 export class StartProgress {
-  readonly #signs: StartSigns
+  readonly #signals: ProgressSignals
   readonly #show: (text: string) => void
-  #lookedMs: number
-  #movedMs: number
+  #lastCheckMs: number
+  #lastProgressMs: number
   #opened = -1
   #readBytes = 0
 
-  constructor(signs: StartSigns, nowMs: number, show: (text: string) => void) {
-    this.#signs = signs
+  constructor(signals: ProgressSignals, nowMs: number, show: (text: string) => void) {
+    this.#signals = signals
     this.#show = show
-    this.#lookedMs = nowMs
-    this.#movedMs = nowMs
+    this.#lastCheckMs = nowMs
+    this.#lastProgressMs = nowMs
   }
 
   /** True if the node has made no progress for STALL_MS. Checks and reports progress at most once per second. */
   isStalled(nowMs: number): boolean {
-    if (nowMs - this.#lookedMs < LOOK_EVERY_MS) return false
-    this.#lookedMs = nowMs
-    const news = this.#news()
-    if (news !== undefined) {
-      this.#movedMs = nowMs
-      this.#show(news)
+    if (nowMs - this.#lastCheckMs < CHECK_INTERVAL_MS) return false
+    this.#lastCheckMs = nowMs
+    const status = this.#pollProgress()
+    if (status !== undefined) {
+      this.#lastProgressMs = nowMs
+      this.#show(status)
     }
-    return nowMs - this.#movedMs >= STALL_MS
+    return nowMs - this.#lastProgressMs >= STALL_MS
   }
 
-  #news(): string | undefined {
+  #pollProgress(): string | undefined {
     const line =
-      this.#signs
+      this.#signals
         .log()
         .split('\n')
         .findLast((one) => one.includes('"msg":"opening partition logs"')) ?? ''
     const opened = Number(/"opened":(\d+)/.exec(line)?.[1] ?? -1)
-    const readBytes = this.#signs.readBytes()
-    const readsOn = readBytes - this.#readBytes >= READ_STEP_BYTES
-    this.#readBytes = readsOn ? readBytes : this.#readBytes
+    const readBytes = this.#signals.readBytes()
+    const hasReadMore = readBytes - this.#readBytes >= READ_STEP_BYTES
+    this.#readBytes = hasReadMore ? readBytes : this.#readBytes
     if (opened > this.#opened) {
       this.#opened = opened
       return `has opened ${opened} of ${/"total":(\d+)/.exec(line)?.[1] ?? 'its'} partition logs`
     }
     // Recovering a single large log can take a long time, so reading also counts as progress.
-    return readsOn ? `has read ${Math.round(readBytes / MIB)} MiB` : undefined
+    return hasReadMore ? `has read ${Math.round(readBytes / MIB)} MiB` : undefined
   }
 }
 
 /** Returns the progress signals of a process. `logStart` is the size of `logFile` when the process started. */
-export function signsOf(pid: number, logFile: string, logStart: number): StartSigns {
+export function progressSignalsOf(pid: number, logFile: string, logStart: number): ProgressSignals {
   let from = logStart
   return {
     log: () => {
-      const bytes = readIfThere(logFile)
+      const bytes = readIfExists(logFile)
       // The file was rotated.
       if (bytes.length < from) from = 0
       return bytes.toString('utf8', from)
     },
-    readBytes: () => Number(/^rchar: (\d+)/.exec(readIfThere(`/proc/${pid}/io`).toString())?.[1] ?? 0)
+    readBytes: () => Number(/^rchar: (\d+)/.exec(readIfExists(`/proc/${pid}/io`).toString())?.[1] ?? 0)
   }
 }
 
-function readIfThere(path: string): Buffer {
+function readIfExists(path: string): Buffer {
   try {
     return readFileSync(path)
   } catch (error) {

@@ -18,11 +18,11 @@ import {
   readOffsets,
   readProducers,
   readTimeIndex,
-  type Entries,
+  type DecodedEntries,
   type FileKind,
-  type FoundBatch
+  type ScannedBatch
 } from './log-files.ts'
-import { jsonOfBytes } from '../records/record-json.ts'
+import { bytesToJson } from '../records/record-json.ts'
 
 /** One line of a dump. `kind` is the first property, and `problem` is present if the entry is corrupt. */
 export type DumpEntry = Readonly<Record<string, unknown>> & { readonly kind: string }
@@ -55,7 +55,7 @@ export function* dumpFile(path: string, kind: FileKind, withRecords: boolean): G
 
 function* dumpEntries<T>(
   kind: string,
-  { entries, problem }: Entries<T>,
+  { entries, problem }: DecodedEntries<T>,
   show: (entry: T) => object
 ): Generator<DumpEntry, void, undefined> {
   for (const entry of entries) yield { kind, ...show(entry) }
@@ -75,7 +75,7 @@ function* dumpLog(path: string, withRecords: boolean): Generator<DumpEntry, void
   }
 }
 
-function batchEntry({ bytes, at, position, size, problem }: FoundBatch): DumpEntry {
+function batchEntry({ bytes, at, position, size, problem }: ScannedBatch): DumpEntry {
   const codec = batch.codecOf(bytes, at)
   const numbers =
     problem === undefined
@@ -105,16 +105,16 @@ function batchEntry({ bytes, at, position, size, problem }: FoundBatch): DumpEnt
   }
 }
 
-function* recordEntries({ bytes, at }: FoundBatch): Generator<DumpEntry, void, undefined> {
+function* recordEntries({ bytes, at }: ScannedBatch): Generator<DumpEntry, void, undefined> {
   try {
     for (const { offset, timestamp, key, value, headers } of recordsOf(bytes, at)) {
       yield {
         kind: 'record',
         offset,
         timestamp,
-        key: jsonOfBytes(key),
-        value: jsonOfBytes(value),
-        headers: headers.map((header) => ({ key: header.key, value: jsonOfBytes(header.value) }))
+        key: bytesToJson(key),
+        value: bytesToJson(value),
+        headers: headers.map((header) => ({ key: header.key, value: bytesToJson(header.value) }))
       }
     }
   } catch (error) {

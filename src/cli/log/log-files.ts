@@ -33,18 +33,18 @@ export function fileKind(path: string): FileKind | undefined {
 }
 
 /** The entries that could be decoded from a file, and the problem that stopped decoding, if any. */
-export interface Entries<T> {
+export interface DecodedEntries<T> {
   readonly entries: readonly T[]
   readonly problem: string | undefined
 }
 
-function entriesIn<T>(result: Result<readonly T[]>): Entries<T> {
+function entriesIn<T>(result: Result<readonly T[]>): DecodedEntries<T> {
   return result.ok ? { entries: result.value, problem: undefined } : { entries: [], problem: result.fault.message }
 }
 
 // ---- segments ---------------------------------------------------------------------------------------------
 
-export interface FoundBatch {
+export interface ScannedBatch {
   /** The file position of the first byte of the batch. */
   readonly position: number
   /** A buffer that contains the whole batch at index `at`. It is valid only until the next batch is read. */
@@ -56,7 +56,7 @@ export interface FoundBatch {
 }
 
 /** The trailing bytes of a segment after the last recognizable batch. */
-export interface Remainder extends FrameFault {
+export interface TrailingBytes extends FrameFault {
   readonly position: number
   readonly size: number
 }
@@ -65,11 +65,11 @@ export interface Remainder extends FrameFault {
  * Yields every batch of a .log file. Returns the trailing bytes after the last recognizable batch, unless they are
  * preallocated space. Errors from node:fs are propagated.
  */
-export function* batchesOfFile(path: string): Generator<FoundBatch, Remainder | undefined, undefined> {
+export function* batchesOfFile(path: string): Generator<ScannedBatch, TrailingBytes | undefined, undefined> {
   const file = openSync(path, 'r')
   try {
     const fileBytes = fstatSync(file).size
-    const window = new Window(file)
+    const window = new FileWindow(file)
     for (let position = 0; position < fileBytes; ) {
       const left = fileBytes - position
       const at = window.find(position, Math.min(BATCH_HEADER_BYTES, left))
@@ -92,7 +92,7 @@ export function* batchesOfFile(path: string): Generator<FoundBatch, Remainder | 
 }
 
 /** A buffered window over a file that is read sequentially. */
-class Window {
+class FileWindow {
   readonly #file: number
   bytes = new Uint8Array(CHUNK_BYTES)
   #from = 0
@@ -125,7 +125,7 @@ export interface IndexedTimestamp {
 }
 
 /** Reads the entries of a .index file and converts their offsets to absolute offsets. */
-export function readOffsetIndex(path: string): Entries<IndexedPosition> {
+export function readOffsetIndex(path: string): DecodedEntries<IndexedPosition> {
   return readIndex(path, OFFSET_ENTRY_BYTES, readOffsetEntry, (base, { relativeOffset, position }) => ({
     offset: base + relativeOffset,
     position
@@ -133,7 +133,7 @@ export function readOffsetIndex(path: string): Entries<IndexedPosition> {
 }
 
 /** Reads the entries of a .timeindex file and converts their offsets to absolute offsets. */
-export function readTimeIndex(path: string): Entries<IndexedTimestamp> {
+export function readTimeIndex(path: string): DecodedEntries<IndexedTimestamp> {
   return readIndex(path, TIME_ENTRY_BYTES, readTimeEntry, (base, { timestamp, relativeOffset }) => ({
     timestamp,
     offset: base + relativeOffset
@@ -145,7 +145,7 @@ function readIndex<E, T>(
   entryBytes: number,
   read: (bytes: Uint8Array, entry: number) => E,
   absolute: (base: number, entry: E) => T
-): Entries<T> {
+): DecodedEntries<T> {
   const base = Number(/^\d+/.exec(basename(path))?.[0])
   const bytes = readFileSync(path)
   const entries: T[] = []
@@ -163,14 +163,14 @@ function readIndex<E, T>(
 // ---- small files ------------------------------------------------------------------------------------------
 
 /** Reads a checkpoint file that stores one offset per partition. */
-export function readOffsets(path: string): Entries<OffsetEntry> {
+export function readOffsets(path: string): DecodedEntries<OffsetEntry> {
   return entriesIn(decodeOffsets(readFileSync(path, 'utf8')))
 }
 
-export function readEpochs(path: string): Entries<EpochStart> {
+export function readEpochs(path: string): DecodedEntries<EpochStart> {
   return entriesIn(decodeEpochs(readFileSync(path, 'utf8')))
 }
 
-export function readProducers(path: string): Entries<ProducerEntry> {
+export function readProducers(path: string): DecodedEntries<ProducerEntry> {
   return decodeProducers(readFileSync(path))
 }

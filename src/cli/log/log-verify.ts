@@ -26,8 +26,8 @@ import {
   readOffsets,
   readProducers,
   readTimeIndex,
-  type Entries,
-  type FoundBatch,
+  type DecodedEntries,
+  type ScannedBatch,
   type IndexedPosition,
   type IndexedTimestamp
 } from './log-files.ts'
@@ -66,10 +66,10 @@ function isLog(name: string): boolean {
 }
 
 export function verifyPartition(dir: string): PartitionVerdict {
-  return new Verification(dir).run()
+  return new PartitionVerifier(dir).run()
 }
 
-class Verification {
+class PartitionVerifier {
   readonly #dir: string
   readonly #problems: string[] = []
   readonly #warnings: string[] = []
@@ -92,15 +92,16 @@ class Verification {
   constructor(dir: string) {
     this.#dir = dir
     this.#clean = existsSync(join(dirname(dir), CLEAN_SHUTDOWN_FILE))
-    this.#isCompacted = checkpointed(dir, CLEANED_OFFSETS_FILE) !== undefined
-    this.#recoveryPoint = checkpointed(dir, RECOVERY_POINTS_FILE)
+    this.#isCompacted = readCheckpointedOffset(dir, CLEANED_OFFSETS_FILE) !== undefined
+    this.#recoveryPoint = readCheckpointedOffset(dir, RECOVERY_POINTS_FILE)
   }
 
   run(): PartitionVerdict {
-    const segments = this.#segments()
-    for (const [index, { name, base }] of segments.entries()) this.#segment(name, base, index === segments.length - 1)
-    this.#ends()
-    this.#smallFiles()
+    const segments = this.#listSegments()
+    for (const [index, { name, base }] of segments.entries())
+      this.#verifySegment(name, base, index === segments.length - 1)
+    this.#verifyBounds()
+    this.#verifyMetadataFiles()
     return {
       dir: this.#dir,
       segments: segments.length,
@@ -115,7 +116,7 @@ class Verification {
   }
 
   /** Returns the segments as the broker will see them after it completes any interrupted segment replacement. */
-  #segments(): readonly { readonly name: string; readonly base: number }[] {
+  #listSegments(): readonly { readonly name: string; readonly base: number }[] {
     const names = readdirSync(this.#dir)
     const replacements = unfinishedReplacements(names)
     const replaced = new Set(replacements.flatMap((replacement) => replacement.replaced))
@@ -129,7 +130,7 @@ class Verification {
     return segments.sort((a, b) => a.base - b.base)
   }
 
-  #segment(name: string, base: number, isLast: boolean): void {
+  #verifySegment(name: string, base: number, isLast: boolean): void {
     const path = join(this.#dir, name)
     if (!this.#gap && base !== this.#nextOffset) {
       this.#problems.push(`${name}: starts at offset ${base}, but the previous segment ends at ${this.#nextOffset}`)
@@ -141,13 +142,13 @@ class Verification {
     const indexes = isLog(name) ? new IndexCheck(path) : undefined
     const batches = batchesOfFile(path)
     let step = batches.next()
-    for (; step.done !== true; step = batches.next()) this.#batch(name, base, isLast, step.value, indexes)
+    for (; step.done !== true; step = batches.next()) this.#verifyBatch(name, base, isLast, step.value, indexes)
     const rest = step.value
     if (rest !== undefined) {
       this.#bytes += rest.size
       this.#gap = true
-      indexes?.giveUp()
-      this.#damage(`${name} at byte ${rest.position}: ${rest.problem}`, isLast, rest.cutShort)
+      indexes?.abandon()
+      this.#reportCorruption(`${name} at byte ${rest.position}: ${rest.problem}`, isLast, rest.cutShort)
     }
     for (const fault of indexes?.faults() ?? []) {
       // Indexes are not synced with every batch; the broker rebuilds them after a crash.
@@ -158,18 +159,24 @@ class Verification {
     }
   }
 
-  #batch(name: string, segmentBase: number, isLast: boolean, found: FoundBatch, indexes: IndexCheck | undefined): void {
+  #verifyBatch(
+    name: string,
+    segmentBase: number,
+    isLast: boolean,
+    found: ScannedBatch,
+    indexes: IndexCheck | undefined
+  ): void {
     const { bytes, at, position, size, problem } = found
     this.#bytes += size
     if (problem !== undefined) {
-      this.#damage(`${name} at byte ${position}: ${problem}`, isLast, false)
+      this.#reportCorruption(`${name} at byte ${position}: ${problem}`, isLast, false)
       this.#gap = true
-      indexes?.giveUp()
+      indexes?.abandon()
       return
     }
     const where = `${name} at byte ${position}`
-    const place = { nextOffset: this.#nextOffset, segmentBase }
-    const first = offsetInSegment(bytes, at, place)
+    const expected = { nextOffset: this.#nextOffset, segmentBase }
+    const first = offsetInSegment(bytes, at, expected)
     const isGap = !this.#isCompacted && first > this.#nextOffset
     const epoch = batch.partitionLeaderEpoch(bytes, at)
     const faults = [
@@ -177,7 +184,7 @@ class Verification {
         ? undefined
         : isGap
           ? `base offset is ${first}, expected ${this.#nextOffset}`
-          : offsetFault(bytes, at, place),
+          : offsetFault(bytes, at, expected),
       epochFault(epoch, this.#leaderEpoch)
     ]
     this.#problems.push(...faults.filter((fault) => fault !== undefined).map((fault) => `${where}: ${fault}`))
@@ -190,7 +197,7 @@ class Verification {
   }
 
   /** Records corruption. It is only a warning if it is in the unflushed tail of the log after a crash. */
-  #damage(what: string, isLast: boolean, cutShort: boolean): void {
+  #reportCorruption(what: string, isLast: boolean, cutShort: boolean): void {
     const unproven = this.#recoveryPoint !== undefined && this.#nextOffset >= this.#recoveryPoint
     if (isLast && !this.#clean && (cutShort || unproven)) {
       this.#warnings.push(`${what} (not yet durable; will be truncated on the next start)`)
@@ -198,8 +205,8 @@ class Verification {
   }
 
   /** Checks for missing segments at either end. Checkpoints may lag unless the broker stopped cleanly. */
-  #ends(): void {
-    const logStart = checkpointed(this.#dir, LOG_STARTS_FILE)
+  #verifyBounds(): void {
+    const logStart = readCheckpointedOffset(this.#dir, LOG_STARTS_FILE)
     const found: string[] = []
     if (!this.#gap && this.#recoveryPoint !== undefined && this.#nextOffset < this.#recoveryPoint) {
       found.push(`log ends at offset ${this.#nextOffset}, before the recovery point ${this.#recoveryPoint}`)
@@ -210,7 +217,7 @@ class Verification {
     ;(this.#clean ? this.#problems : this.#warnings).push(...found)
   }
 
-  #smallFiles(): void {
+  #verifyMetadataFiles(): void {
     for (const name of readdirSync(this.#dir)) {
       const path = join(this.#dir, name)
       const problem =
@@ -225,7 +232,7 @@ class Verification {
 }
 
 /** Returns the partition's offset from the checkpoint file `name` in the parent directory, if there is one. */
-function checkpointed(dir: string, name: string): number | undefined {
+function readCheckpointedOffset(dir: string, name: string): number | undefined {
   const path = join(dirname(dir), name)
   if (!existsSync(path)) return undefined
   const { entries } = readOffsets(path)
@@ -235,15 +242,15 @@ function checkpointed(dir: string, name: string): number | undefined {
 /** Compares both indexes of a segment with its batches, in one pass. */
 class IndexCheck {
   readonly #paths: { readonly offset: string; readonly time: string }
-  readonly #offsets: Entries<IndexedPosition>
-  readonly #times: Entries<IndexedTimestamp>
+  readonly #offsets: DecodedEntries<IndexedPosition>
+  readonly #times: DecodedEntries<IndexedTimestamp>
   readonly #faults: string[] = []
   /** True if the segment is empty. Its index files may be missing because they are created with the first batch. */
   readonly #isEmpty: boolean
   #offsetAt = 0
   #timeAt = 0
   #largestTimestamp = -1
-  #givenUp = false
+  #isAbandoned = false
 
   constructor(logPath: string) {
     this.#isEmpty = statSync(logPath).size === 0
@@ -252,7 +259,7 @@ class IndexCheck {
     this.#times = this.#read(this.#paths.time, readTimeIndex)
   }
 
-  #read<T>(path: string, read: (path: string) => Entries<T>): Entries<T> {
+  #read<T>(path: string, read: (path: string) => DecodedEntries<T>): DecodedEntries<T> {
     if (!existsSync(path)) {
       if (!this.#isEmpty) this.#faults.push(`${basename(path)} is missing`)
       return { entries: [], problem: undefined }
@@ -263,7 +270,7 @@ class IndexCheck {
   }
 
   batch(bytes: Uint8Array, at: number, position: number): void {
-    if (this.#givenUp) return
+    if (this.#isAbandoned) return
     const last = batch.lastOffset(bytes, at)
     // Batches that compaction has emptied are not in the time index.
     if (batch.recordCount(bytes, at) > 0) {
@@ -293,15 +300,15 @@ class IndexCheck {
   }
 
   /** Stops the comparison, because the expected index entries are unknown after a corrupt batch. */
-  giveUp(): void {
-    this.#givenUp = true
+  abandon(): void {
+    this.#isAbandoned = true
   }
 
   /**
    * Returns the index problems. Call this after the last batch. Only the first entry that matches no batch is reported.
    */
   faults(): readonly string[] {
-    if (this.#givenUp) return this.#faults
+    if (this.#isAbandoned) return this.#faults
     const offset = this.#offsets.entries[this.#offsetAt]
     if (offset !== undefined) {
       this.#fault(

@@ -1,7 +1,7 @@
 // Formats the text output of `weir group describe`, including the consumer lag of each partition.
 
 import type { GroupDescription, GroupLag, Rebalance } from '../../client/types.ts'
-import { facts, table } from './table.ts'
+import { keyValueTable, table } from './table.ts'
 
 /** The number of most recent rebalances in text output. JSON output includes all of them. */
 const REBALANCES_SHOWN = 8
@@ -10,7 +10,7 @@ export function groupText(group: GroupDescription): string {
   const { assignor, coordinator, members, partitions, rebalances, state, type } = group
   const hostOf = new Map(members.map(({ clientId, host, memberId }) => [memberId, { clientId, host }]))
   return [
-    facts([
+    keyValueTable([
       ['group', group.group],
       ['state', state],
       ['protocol', type],
@@ -26,10 +26,10 @@ export function groupText(group: GroupDescription): string {
         return [
           topic,
           partition,
-          orNothing(offset),
-          orNothing(highWatermark),
-          orNothing(one.records),
-          behindText(one),
+          omitIfNegative(offset),
+          omitIfNegative(highWatermark),
+          omitIfNegative(one.records),
+          timeLagText(one),
           lagState(one),
           member?.clientId ?? '',
           member?.host ?? ''
@@ -56,11 +56,11 @@ export function lagState({ error, highWatermark, logStartOffset, offset, records
   return records === 0 ? 'idle' : 'behind'
 }
 
-function orNothing(number: number): number | undefined {
+function omitIfNegative(number: number): number | undefined {
   return number < 0 ? undefined : number
 }
 
-function behindText({ behindMs, records }: GroupLag): string {
+function timeLagText({ behindMs, records }: GroupLag): string {
   return behindMs < 0 || records <= 0 ? '' : durationText(behindMs)
 }
 

@@ -1,7 +1,7 @@
 // Formats the output of `weir cluster health` as JSON and as text.
 
 import type { HealthReport } from '../../client/types.ts'
-import { facts } from './table.ts'
+import { keyValueTable } from './table.ts'
 
 /** Returns the JSON form of a health report. The counts are omitted if there is no quorum, because they are unknown. */
 export function healthDocument(report: HealthReport): Readonly<Record<string, unknown>> {
@@ -42,7 +42,7 @@ export function healthText(report: HealthReport): string {
     observation: { metadata }
   } = report
   return (
-    facts([['health', healthy ? 'healthy' : 'unhealthy'], ...summaryOf(report)]) +
+    keyValueTable([['health', healthy ? 'healthy' : 'unhealthy'], ...summaryOf(report)]) +
     problems.map(({ message }) => `problem: ${message}\n`).join('') +
     warnings.map(({ message }) => `warning: ${message}\n`).join('') +
     (healthy || metadata === undefined

@@ -25,7 +25,7 @@ export interface ProgressOptions {
 }
 
 export async function startProgress(options: ProgressOptions): Promise<Progress> {
-  if (!options.terminal || options.total === undefined) return new Lines(options)
+  if (!options.terminal || options.total === undefined) return new LineProgress(options)
   const {
     default: { SingleBar }
   } = await import('cli-progress')
@@ -40,10 +40,10 @@ export async function startProgress(options: ProgressOptions): Promise<Progress>
     stream: process.stderr
   })
   bar.start(options.total, 0, { shown: options.show(0), detail: '' })
-  return new Bar(bar, options)
+  return new TerminalProgress(bar, options)
 }
 
-class Bar implements Progress {
+class TerminalProgress implements Progress {
   readonly #bar: SingleBar
   readonly #options: ProgressOptions
   #nextMs = 0
@@ -65,7 +65,7 @@ class Bar implements Progress {
   }
 }
 
-class Lines implements Progress {
+class LineProgress implements Progress {
   readonly #options: ProgressOptions
   #nextMs: number
 

@@ -11,13 +11,13 @@ let measureWidth: typeof stringWidth | undefined
 export type Cell = string | number | boolean | null | undefined
 
 /** Formats a table with a header row and a trailing newline. Control characters in cells are escaped. */
-export function table(heads: readonly string[], rows: readonly (readonly Cell[])[]): string {
-  const texts = rows.map((row) => heads.map((_, column) => textOf(row[column])))
-  const widths = heads.map((head, column) =>
+export function table(headers: readonly string[], rows: readonly (readonly Cell[])[]): string {
+  const texts = rows.map((row) => headers.map((_, column) => textOf(row[column])))
+  const widths = headers.map((head, column) =>
     texts.reduce((widest, row) => Math.max(widest, width(row[column]!)), width(head))
   )
-  const numeric = heads.map(
-    (_, column) => rows.length > 0 && rows.every((row) => typeof row[column] === 'number' || isNothing(row[column]))
+  const numeric = headers.map(
+    (_, column) => rows.length > 0 && rows.every((row) => typeof row[column] === 'number' || isEmptyCell(row[column]))
   )
   const line = (cells: readonly string[]) =>
     cells
@@ -27,21 +27,21 @@ export function table(heads: readonly string[], rows: readonly (readonly Cell[])
       })
       .join('  ')
       .trimEnd()
-  return [line(heads.map((head) => head.toUpperCase())), ...texts.map(line), ''].join('\n')
+  return [line(headers.map((head) => head.toUpperCase())), ...texts.map(line), ''].join('\n')
 }
 
 /** Formats name-value pairs, one per line, with the values aligned. */
-export function facts(pairs: readonly (readonly [string, Cell])[]): string {
+export function keyValueTable(pairs: readonly (readonly [string, Cell])[]): string {
   const widest = Math.max(0, ...pairs.map(([name]) => width(name)))
   return pairs.map(([name, value]) => `${name}${' '.repeat(widest - width(name))}  ${textOf(value)}\n`).join('')
 }
 
-function isNothing(cell: Cell): boolean {
+function isEmptyCell(cell: Cell): boolean {
   return cell === undefined || cell === null || cell === ''
 }
 
 function textOf(cell: Cell): string {
-  return isNothing(cell) ? '-' : printable(String(cell))
+  return isEmptyCell(cell) ? '-' : printable(String(cell))
 }
 
 /** Returns the width of `text` in terminal columns. The library is loaded only for non-ASCII text, which is rare. */

@@ -21,7 +21,7 @@ export type OnElement = (json: Uint8Array, line: number) => void
 /** Splits a JSON array incrementally. Throws a UsageError with the line number if the input is not an array. */
 export class ArraySplitter {
   readonly #onElement: OnElement
-  #state: 'before' | 'inside' | 'behind' = 'before'
+  #state: 'before' | 'inside' | 'after' = 'before'
   /** The number of unclosed brackets and braces in the current element. */
   #depth = 0
   #inString = false
@@ -41,34 +41,34 @@ export class ArraySplitter {
     for (let at = 0; at < chunk.length; at++) {
       const byte = chunk[at]!
       if (byte === LF) this.#line++
-      if (this.#inString) this.#string(byte)
+      if (this.#inString) this.#scanString(byte)
       else if (this.#state !== 'inside') {
-        this.#outside(byte)
+        this.#scanOutside(byte)
         from = at + 1
       } else if (this.#depth === 0 && (byte === COMMA || byte === CLOSE)) {
-        this.#keep(chunk.subarray(from, at))
-        this.#finish(byte)
+        this.#buffer(chunk.subarray(from, at))
+        this.#finishElement(byte)
         from = at + 1
-      } else this.#element(byte)
+      } else this.#scanElement(byte)
     }
-    if (this.#state === 'inside') this.#keep(chunk.subarray(from))
+    if (this.#state === 'inside') this.#buffer(chunk.subarray(from))
   }
 
   end(): void {
-    if (this.#state === 'behind') return
+    if (this.#state === 'after') return
     throw new UsageError(
       `line ${this.#startLine ?? this.#line}: unterminated JSON array`,
       'check for a missing `]`, closing quote or closing brace'
     )
   }
 
-  #string(byte: number): void {
+  #scanString(byte: number): void {
     if (this.#escaped) this.#escaped = false
     else if (byte === BACKSLASH) this.#escaped = true
     else if (byte === QUOTE) this.#inString = false
   }
 
-  #outside(byte: number): void {
+  #scanOutside(byte: number): void {
     if (isSpace(byte)) return
     if (this.#state === 'before' && byte === OPEN) this.#state = 'inside'
     else
@@ -78,14 +78,14 @@ export class ArraySplitter {
       )
   }
 
-  #element(byte: number): void {
+  #scanElement(byte: number): void {
     if (this.#startLine === undefined && !isSpace(byte)) this.#startLine = this.#line
     if (byte === QUOTE) this.#inString = true
     else if (byte === OPEN || byte === OPEN_MAP) this.#depth++
     else if (byte === CLOSE || byte === CLOSE_MAP) this.#depth--
   }
 
-  #finish(end: number): void {
+  #finishElement(end: number): void {
     const line = this.#startLine
     // An empty array and a trailing comma are allowed, but a comma must follow an element.
     if (line === undefined && end === COMMA)
@@ -94,11 +94,11 @@ export class ArraySplitter {
     this.#parts = []
     this.#bytes = 0
     this.#startLine = undefined
-    if (end === CLOSE) this.#state = 'behind'
+    if (end === CLOSE) this.#state = 'after'
     if (line !== undefined) this.#onElement(json, line)
   }
 
-  #keep(part: Uint8Array): void {
+  #buffer(part: Uint8Array): void {
     this.#bytes += part.length
     if (this.#bytes > ELEMENT_BYTES_MAX) {
       throw new UsageError(

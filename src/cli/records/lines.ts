@@ -46,20 +46,20 @@ export class LineSplitter {
     let from = 0
     for (let at = bytes.indexOf(last); at >= 0; at = bytes.indexOf(last, at + 1)) {
       if (length > 1 && !this.#endsWithSeparator(bytes.subarray(from, at + 1))) continue
-      if (this.#bytes === 0) this.#hand(bytes, from, at + 1 - length)
+      if (this.#bytes === 0) this.#emit(bytes, from, at + 1 - length)
       else {
-        this.#keep(bytes.subarray(from, at + 1))
-        this.#handKept(length)
+        this.#buffer(bytes.subarray(from, at + 1))
+        this.#emitBuffered(length)
       }
       from = at + 1
     }
-    if (from < bytes.length) this.#keep(bytes.subarray(from))
+    if (from < bytes.length) this.#buffer(bytes.subarray(from))
   }
 
   /** Emits the last line if it has no trailing separator. Returns true if there was such a line. */
   end(): boolean {
     if (this.#bytes === 0) return false
-    this.#handKept(0)
+    this.#emitBuffered(0)
     return true
   }
 
@@ -75,7 +75,7 @@ export class LineSplitter {
     return Buffer.compare(end.subarray(-length), this.#separator) === 0
   }
 
-  #keep(part: Uint8Array): void {
+  #buffer(part: Uint8Array): void {
     this.#bytes += part.length
     if (this.#bytes > this.#maxBytes) {
       throw new UsageError(`line ${this.#lineNumber} is longer than ${this.#maxBytes} bytes`)
@@ -83,14 +83,14 @@ export class LineSplitter {
     this.#parts.push(part)
   }
 
-  #handKept(separatorBytes: number): void {
+  #emitBuffered(separatorBytes: number): void {
     const line = this.#parts.length === 1 ? this.#parts[0]! : Buffer.concat(this.#parts)
     this.#parts = []
     this.#bytes = 0
-    this.#hand(line, 0, line.length - separatorBytes)
+    this.#emit(line, 0, line.length - separatorBytes)
   }
 
-  #hand(bytes: Uint8Array, start: number, end: number): void {
+  #emit(bytes: Uint8Array, start: number, end: number): void {
     this.#lineNumber++
     this.#onLine(bytes, start, this.#dropCr && end > start && bytes[end - 1] === CR ? end - 1 : end)
   }

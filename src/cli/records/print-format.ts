@@ -2,7 +2,7 @@
 
 import type { ConsumedRecord } from '../../client/types.ts'
 import type { OutputBuffer } from './output-buffer.ts'
-import { quoted, unescaped, UsageError } from '../parse.ts'
+import { quoted, expandEscapes, UsageError } from '../parse.ts'
 
 /** Prints a record. Keys, values and headers are printed unmodified, and null is printed as `nullText`. */
 export type PrintRecord = (record: ConsumedRecord, out: OutputBuffer, nullText: Uint8Array) => void
@@ -46,7 +46,7 @@ const PARTS: Readonly<Record<string, PrintRecord>> = {
 /** Compiles a format string. Throws UsageError for an unknown `%` specifier. */
 export function parsePrintFormat(format: string): PrintRecord {
   const parts: PrintRecord[] = []
-  for (const [, letter, plain] of unescaped(format).matchAll(/%(.?)|([^%]+)/gsu)) {
+  for (const [, letter, plain] of expandEscapes(format).matchAll(/%(.?)|([^%]+)/gsu)) {
     if (plain !== undefined) {
       const bytes = Buffer.from(plain)
       parts.push((_, out) => {

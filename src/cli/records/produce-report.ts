@@ -10,10 +10,10 @@ import type { TopicRules } from './topic-rules.ts'
 
 const RANGES_SHOWN = 5
 
-type Summary = SendSummary & { readonly ms: number }
-type Range = readonly [first: number, last: number]
+type ProduceSummary = SendSummary & { readonly ms: number }
+type LineRange = readonly [first: number, last: number]
 
-export function summaryText(topic: string, summary: Summary): string {
+export function summaryText(topic: string, summary: ProduceSummary): string {
   const rows = Object.entries(summary.partitions).map(([partition, { baseOffset, lastOffset, records }]) => [
     Number(partition),
     baseOffset < 0 ? undefined : baseOffset,
@@ -26,17 +26,17 @@ export function summaryText(topic: string, summary: Summary): string {
   )
 }
 
-export interface Stop {
+export interface ProduceFailure {
   /** The input error that stopped the command, or undefined if it stopped only because records failed to send. */
-  readonly wrong: unknown
+  readonly inputError: unknown
   readonly sender: RecordSender
-  readonly summary: Summary
+  readonly summary: ProduceSummary
   readonly rules: TopicRules
   /** The unit in which input positions are reported. */
   readonly noun: 'line' | 'record'
 }
 
-export async function reportStop(run: CommandRun, stop: Stop): Promise<ExitCode> {
+export async function reportFailure(run: CommandRun, stop: ProduceFailure): Promise<ExitCode> {
   const { noun, rules, sender, summary } = stop
   const { failures } = sender
   const failedLines = rangesOf(failures.map(({ line }) => line))
@@ -46,11 +46,14 @@ export async function reportStop(run: CommandRun, stop: Stop): Promise<ExitCode>
   const isTail = failedLines.length === 1 && last![1] === sender.lastLine
   const skipLines = isTail ? failedLines[0]![0] - 1 : sender.lastLine
   const [first] = failures
-  const code = await run.fail(first === undefined ? stop.wrong : named(first.error, `${noun} ${first.line}`, rules), {
-    ...summary,
-    skipLines,
-    ...(failedLines.length === 0 ? {} : { failedLines })
-  })
+  const code = await run.fail(
+    first === undefined ? stop.inputError : withInputLine(first.error, `${noun} ${first.line}`, rules),
+    {
+      ...summary,
+      skipLines,
+      ...(failedLines.length === 0 ? {} : { failedLines })
+    }
+  )
   if (failedLines.length === 0 || isTail) {
     run.note(
       `  ${summary.records} records were written to ${rules.topic} before the error` +
@@ -67,7 +70,7 @@ export async function reportStop(run: CommandRun, stop: Stop): Promise<ExitCode>
 }
 
 /** Prefixes the error message with the input line. Rewrites MESSAGE_TOO_LARGE, which refers to a whole batch. */
-function named(error: unknown, line: string, { maxMessageBytes, topic }: TopicRules): unknown {
+function withInputLine(error: unknown, line: string, { maxMessageBytes, topic }: TopicRules): unknown {
   if (error instanceof UsageError) return new UsageError(`${line}: ${error.message}`, error.hint)
   if (!(error instanceof WeirError)) return error
   const { hint, message } =
@@ -84,7 +87,7 @@ function named(error: unknown, line: string, { maxMessageBytes, topic }: TopicRu
 }
 
 /** Merges ascending numbers into ranges of consecutive numbers. */
-function rangesOf(numbers: readonly number[]): readonly Range[] {
+function rangesOf(numbers: readonly number[]): readonly LineRange[] {
   const ranges: [number, number][] = []
   for (const number of numbers) {
     const last = ranges.at(-1)
@@ -94,7 +97,7 @@ function rangesOf(numbers: readonly number[]): readonly Range[] {
   return ranges
 }
 
-function rangesText(noun: string, ranges: readonly Range[]): string {
+function rangesText(noun: string, ranges: readonly LineRange[]): string {
   const shown = ranges
     .slice(0, RANGES_SHOWN)
     .map(([from, to]) => (from === to ? `${from}` : `${from}-${to}`))

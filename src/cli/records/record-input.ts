@@ -8,8 +8,8 @@ import type { RecordParts } from '../../records/builder.ts'
 import { ArraySplitter, isSpace } from './json-array.ts'
 import { LineSplitter } from './lines.ts'
 import { UsageError } from '../parse.ts'
-import { recordOfLine, SourceError, type RecordLine } from './record-json.ts'
-import { BINARY, utf8Of } from './text-encoding.ts'
+import { parseRecordLine, SourceError, type RecordLine } from './record-json.ts'
+import { BINARY, decodeToUtf8 } from './text-encoding.ts'
 
 const LF = 0x0a
 const CR = 0x0d
@@ -57,13 +57,13 @@ export class RecordInput {
   async *read(chunks: AsyncIterable<Uint8Array>, sink: RecordSink): AsyncGenerator<void, void, undefined> {
     const { encoding, form } = this.#options
     if (form === 'whole') {
-      const value = await wholeOf(chunks)
-      this.#take(1, () => {
+      const value = await readAll(chunks)
+      this.#convert(1, () => {
         sink.parts(this.#split(value, 0, value.length), 1)
       })
       return
     }
-    const text = encoding === BINARY ? chunks : utf8Of(chunks, encoding)
+    const text = encoding === BINARY ? chunks : decodeToUtf8(chunks, encoding)
     if (form === 'lines') yield* this.#readText(text, sink)
     else yield* this.#readJson(text, sink)
   }
@@ -75,23 +75,23 @@ export class RecordInput {
   async hasShortLines(chunks: AsyncIterable<Uint8Array>, maxBytes: number): Promise<boolean> {
     const { encoding, form, recordSeparator } = this.#options
     if (form !== 'lines' || recordSeparator !== undefined) return false
-    let begunBytes = 0
-    for await (const chunk of encoding === BINARY ? chunks : utf8Of(chunks, encoding)) {
+    let partialLineBytes = 0
+    for await (const chunk of encoding === BINARY ? chunks : decodeToUtf8(chunks, encoding)) {
       if (chunk.length > maxBytes) return false
       const last = chunk.lastIndexOf(LF)
-      if (begunBytes + (last < 0 ? chunk.length : chunk.indexOf(LF)) > maxBytes) return false
-      begunBytes = last < 0 ? begunBytes + chunk.length : chunk.length - last - 1
+      if (partialLineBytes + (last < 0 ? chunk.length : chunk.indexOf(LF)) > maxBytes) return false
+      partialLineBytes = last < 0 ? partialLineBytes + chunk.length : chunk.length - last - 1
     }
     return true
   }
 
   /** Runs `convert` unless the line is skipped, and adds the input position to any error. */
-  #take(line: number, convert: () => void, name = `${this.#noun} ${line}`): void {
+  #convert(line: number, convert: () => void, name = `${this.#noun} ${line}`): void {
     if (line <= this.#options.skipLines) return
     try {
       convert()
     } catch (error) {
-      throw located(error, name)
+      throw withPosition(error, name)
     }
   }
 
@@ -102,35 +102,36 @@ export class RecordInput {
     let line = 0
     let emptyLines = 0
     /** True if the current or the previous chunk may contain invalid UTF-8. */
-    let isOdd = false
+    let mayBeInvalid = false
     let hasCr = false
     const splitter = new LineSplitter(
       (bytes, start, end) => {
         line++
         emptyLines = start === end ? emptyLines + 1 : 0
         if (line <= skipLines) return
-        if (isOdd && !this.#warned) this.#warnUnlessUtf8(bytes.subarray(start, end), line)
+        if (mayBeInvalid && !this.#warned) this.#warnUnlessUtf8(bytes.subarray(start, end), line)
         if (line === 1) hasCr = bytes.subarray(start, end - 1).includes(CR)
         // This is `#convert` inlined, to avoid allocating a closure per line.
         try {
           sink.parts(this.#split(bytes, start, end), line)
         } catch (error) {
-          throw located(error, `${this.#noun} ${line}`)
+          throw withPosition(error, `${this.#noun} ${line}`)
         }
       },
       { ...(separator === undefined ? {} : { separator }), dropCr: encoding !== BINARY && separator === undefined }
     )
-    let wasOdd = false
+    let wasInvalid = false
     for await (const chunk of text) {
-      const isChunkOdd = encoding === undefined && !isUtf8(chunk)
-      isOdd = wasOdd || isChunkOdd
-      wasOdd = isChunkOdd
+      const isChunkInvalid = encoding === undefined && !isUtf8(chunk)
+      mayBeInvalid = wasInvalid || isChunkInvalid
+      wasInvalid = isChunkInvalid
       splitter.push(chunk)
       yield
     }
-    isOdd = wasOdd
-    const isUnended = splitter.end()
-    if (encoding === undefined && !this.#warned) this.#warnOfLines(emptyLines, isUnended && line === 1 && hasCr)
+    mayBeInvalid = wasInvalid
+    const isUnterminated = splitter.end()
+    if (encoding === undefined && !this.#warned)
+      this.#warnAboutLineEndings(emptyLines, isUnterminated && line === 1 && hasCr)
   }
 
   /** Splits a line into key and value. */
@@ -159,7 +160,7 @@ export class RecordInput {
   }
 
   /** Warns about line endings that probably did not produce the records that the user intended. */
-  #warnOfLines(emptyLines: number, hasOnlyCr: boolean): void {
+  #warnAboutLineEndings(emptyLines: number, hasOnlyCr: boolean): void {
     if (hasOnlyCr) {
       this.#options.warn(
         'the input contains \\r but no \\n, so it is sent as a single record; ' +
@@ -176,23 +177,23 @@ export class RecordInput {
 
   async *#readJson(text: AsyncIterable<Uint8Array>, sink: RecordSink): AsyncGenerator<void, void, undefined> {
     let number = 0
-    const take = (json: Uint8Array, name?: string) => {
-      this.#take(
+    const convert = (json: Uint8Array, name?: string) => {
+      this.#convert(
         number,
         () => {
-          const content = textOf(json)
-          if (content.trim() !== '') sink.record(recordOfLine(content), number)
+          const content = decodeUtf8(json)
+          if (content.trim() !== '') sink.record(parseRecordLine(content), number)
         },
         name
       )
     }
     const lines = new LineSplitter((bytes, start, end) => {
       number++
-      take(bytes.subarray(start, end))
+      convert(bytes.subarray(start, end))
     })
     const elements = new ArraySplitter((json, line) => {
       number++
-      take(json, `record ${number} (line ${line})`)
+      convert(json, `record ${number} (line ${line})`)
     })
     let splitter: LineSplitter | ArraySplitter | undefined
     for await (const chunk of text) {
@@ -213,7 +214,7 @@ export class RecordInput {
   }
 }
 
-function located(error: unknown, name: string): unknown {
+function withPosition(error: unknown, name: string): unknown {
   if (error instanceof UsageError) return new UsageError(`${name}: ${error.message}`, error.hint)
   if (!(error instanceof SourceError)) return error
   return weirError('INVALID_REQUEST', `the command that wrote the input failed: ${error.message}`)
@@ -221,7 +222,7 @@ function located(error: unknown, name: string): unknown {
 
 const decoder = new TextDecoder('utf-8', { fatal: true })
 
-function textOf(bytes: Uint8Array): string {
+function decodeUtf8(bytes: Uint8Array): string {
   try {
     return decoder.decode(bytes)
   } catch (error) {
@@ -233,7 +234,7 @@ function textOf(bytes: Uint8Array): string {
   }
 }
 
-async function wholeOf(chunks: AsyncIterable<Uint8Array>): Promise<Uint8Array> {
+async function readAll(chunks: AsyncIterable<Uint8Array>): Promise<Uint8Array> {
   const parts: Uint8Array[] = []
   let bytes = 0
   for await (const chunk of chunks) {

@@ -23,7 +23,7 @@ export type RecordLine = Omit<OutgoingRecord, 'topic'> & {
   readonly headers: readonly { readonly key: string; readonly value: Uint8Array | null }[]
 }
 
-export function jsonOfBytes(bytes: Uint8Array | null): JsonBytes {
+export function bytesToJson(bytes: Uint8Array | null): JsonBytes {
   if (bytes === null) return null
   try {
     return decoder.decode(bytes)
@@ -34,14 +34,14 @@ export function jsonOfBytes(bytes: Uint8Array | null): JsonBytes {
 }
 
 /** The inverse of `bytesToJson`, treating undefined as null. Throws a UsageError that names `what` if invalid. */
-export function bytesOfJson(json: unknown, what: string): Uint8Array | null {
+export function bytesFromJson(json: unknown, what: string): Uint8Array | null {
   if (json === null || json === undefined) return null
   if (typeof json === 'string') {
     if (LONE_SURROGATE.test(json))
       throw new UsageError(`${what} contains an unpaired surrogate, which cannot be encoded as UTF-8`)
     return encoder.encode(json)
   }
-  if (isMap(json) && Object.keys(json).length === 1 && typeof json['base64'] === 'string') {
+  if (isObject(json) && Object.keys(json).length === 1 && typeof json['base64'] === 'string') {
     if (!BASE64.test(json['base64'])) throw new UsageError(`invalid base64 in ${what}`)
     return Buffer.from(json['base64'], 'base64')
   }
@@ -52,19 +52,19 @@ export function bytesOfJson(json: unknown, what: string): Uint8Array | null {
 }
 
 export function printJson(record: ConsumedRecord, out: OutputBuffer): void {
-  out.text(lineOfRecord(record))
+  out.text(formatRecordLine(record))
 }
 
 /** Formats a record as one line of JSON, without a trailing newline. */
-export function lineOfRecord(record: ConsumedRecord): string {
+export function formatRecordLine(record: ConsumedRecord): string {
   return JSON.stringify({
     topic: record.topic,
     partition: record.partition,
     offset: record.offset,
     timestamp: record.timestamp,
-    key: jsonOfBytes(record.key),
-    value: jsonOfBytes(record.value),
-    headers: record.headers.map(({ key, value }) => ({ key, value: jsonOfBytes(value) }))
+    key: bytesToJson(record.key),
+    value: bytesToJson(record.value),
+    headers: record.headers.map(({ key, value }) => ({ key, value: bytesToJson(value) }))
   })
 }
 
@@ -73,11 +73,11 @@ export function lineOfRecord(record: ConsumedRecord): string {
  * may be an array or an object. Throws UsageError for an invalid record, and SourceError if the line is the error
  * document printed by a failed `weir consume`.
  */
-export function recordOfLine(line: string): RecordLine {
-  const json = parsed(line)
-  if (!isMap(json)) throw new UsageError(`expected an object, found ${quoted(line)}`)
+export function parseRecordLine(line: string): RecordLine {
+  const json = parseJson(line)
+  if (!isObject(json)) throw new UsageError(`expected an object, found ${quoted(line)}`)
   const failure = json['error']
-  if (isMap(failure) && typeof failure['code'] === 'string') {
+  if (isObject(failure) && typeof failure['code'] === 'string') {
     throw new SourceError(`${failure['code']}: ${String(failure['message'])}`)
   }
   for (const name of Object.keys(json)) {
@@ -93,8 +93,8 @@ export function recordOfLine(line: string): RecordLine {
   const timestamp = integerOf(json, 'timestamp')
   const partition = integerOf(json, 'partition')
   return {
-    key: bytesOfJson(json['key'], 'the key'),
-    value: bytesOfJson(json['value'], 'the value'),
+    key: bytesFromJson(json['key'], 'the key'),
+    value: bytesFromJson(json['value'], 'the value'),
     headers: headersOf(json['headers']),
     ...(timestamp === undefined ? {} : { timestamp }),
     ...(partition === undefined ? {} : { partition })
@@ -104,7 +104,7 @@ export function recordOfLine(line: string): RecordLine {
 /** Indicates that the program that wrote the input reported an error. */
 export class SourceError extends Error {}
 
-function parsed(line: string): unknown {
+function parseJson(line: string): unknown {
   try {
     return JSON.parse(line)
   } catch (error) {
@@ -124,7 +124,7 @@ function headersOf(json: unknown): RecordLine['headers'] {
   if (Array.isArray(json)) {
     return json.map((header: unknown, index) => {
       if (
-        !isMap(header) ||
+        !isObject(header) ||
         typeof header['key'] !== 'string' ||
         Object.keys(header).some((name) => name !== 'key' && name !== 'value')
       ) {
@@ -136,14 +136,14 @@ function headersOf(json: unknown): RecordLine['headers'] {
       return headerOf(header['key'], header['value'])
     })
   }
-  if (!isMap(json))
+  if (!isObject(json))
     throw new UsageError(`invalid headers ${quoted(JSON.stringify(json))}`, 'expected an array or an object')
   return Object.entries(json).map(([key, value]) => headerOf(key, value))
 }
 
 function headerOf(key: string, value: unknown): RecordLine['headers'][number] {
   if (LONE_SURROGATE.test(key)) throw new UsageError(`header key ${quoted(key)} contains an unpaired surrogate`)
-  return { key, value: bytesOfJson(value, `header ${quoted(key)}`) }
+  return { key, value: bytesFromJson(value, `header ${quoted(key)}`) }
 }
 
 function integerOf(json: Readonly<Record<string, unknown>>, name: 'timestamp' | 'partition'): number | undefined {
@@ -176,6 +176,6 @@ function checkUnit(timestamp: unknown): void {
   )
 }
 
-function isMap(json: unknown): json is Readonly<Record<string, unknown>> {
+function isObject(json: unknown): json is Readonly<Record<string, unknown>> {
   return typeof json === 'object' && json !== null && !Array.isArray(json)
 }

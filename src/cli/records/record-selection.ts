@@ -12,7 +12,7 @@ export interface SelectionOptions {
   readonly group?: string
 }
 
-export interface Selection {
+export interface RecordSelection {
   readonly topics: readonly string[]
   readonly consumer: ConsumerOptions
   /** Selects the fetched records to print. If undefined, all records are printed. */
@@ -29,7 +29,7 @@ export async function selectRecords(
   names: readonly string[],
   options: SelectionOptions,
   note: (text: string) => void
-): Promise<Selection> {
+): Promise<RecordSelection> {
   const { from, group, partition, until } = options
   if (group !== undefined && partition !== undefined) {
     throw new UsageError(
@@ -37,7 +37,7 @@ export async function selectRecords(
       'the group assigns partitions; remove one of these options'
     )
   }
-  const topics = options.regex === true ? await matching(weir, names) : [...new Set(names)]
+  const topics = options.regex === true ? await findMatchingTopics(weir, names) : [...new Set(names)]
   for (const topic of topics) await checkTopic(weir, topic, partition)
   for (const [name, position] of [
     ['from', from],
@@ -73,8 +73,8 @@ function within(fromMs: number, untilMs: number): (record: ConsumedRecord) => bo
 }
 
 /** Returns the topics that match any pattern. An internal topic matches only its exact name. */
-async function matching(weir: Weir, patterns: readonly string[]): Promise<readonly string[]> {
-  const expressions = patterns.map(wholeName)
+async function findMatchingTopics(weir: Weir, patterns: readonly string[]): Promise<readonly string[]> {
+  const expressions = patterns.map(compileAnchored)
   const known = await weir.admin.listTopics()
   const topics = known
     .filter(({ internal, name }) =>
@@ -89,7 +89,7 @@ async function matching(weir: Weir, patterns: readonly string[]): Promise<readon
   )
 }
 
-function wholeName(pattern: string): RegExp {
+function compileAnchored(pattern: string): RegExp {
   try {
     return new RegExp(`^(?:${pattern})$`, 'u')
   } catch (error) {
@@ -118,10 +118,12 @@ async function checkStart(
   from: number,
   note: (text: string) => void
 ): Promise<void> {
-  const wanted = partition === undefined ? undefined : [partition]
+  const partitionFilter = partition === undefined ? undefined : [partition]
   const ends = (
     await Promise.all(
-      topics.map(async (topic) => (await weir.admin.offsets(topic, 'end', wanted)).map((end) => ({ ...end, topic })))
+      topics.map(async (topic) =>
+        (await weir.admin.offsets(topic, 'end', partitionFilter)).map((end) => ({ ...end, topic }))
+      )
     )
   ).flat()
   const short = ends.filter(({ offset }) => offset < from)

@@ -8,7 +8,7 @@ import type { Producer, TopicPartition } from '../../client/types.ts'
 import { BatchBuilder, type RecordParts } from '../../records/builder.ts'
 import type { RecordSink } from './record-input.ts'
 import type { RecordLine } from './record-json.ts'
-import type { Additions, TopicRules } from './topic-rules.ts'
+import type { RecordAdditions, TopicRules } from './topic-rules.ts'
 
 const INFLIGHT_BYTES_MAX = 8 * 1024 * 1024
 /** A group of records is sent when it reaches this size. */
@@ -23,7 +23,7 @@ export interface GroupProducer extends Pick<Producer, 'flush'> {
 }
 
 /** The topic to which records are sent, and the producer that sends them. */
-export interface Destination {
+export interface SendDestination {
   readonly producer: GroupProducer
   readonly partitions: PartitionChooser
   readonly rules: TopicRules
@@ -42,7 +42,7 @@ export interface SendSummary {
   readonly partitions: Readonly<Record<string, PartitionSummary>>
 }
 
-export interface Failure {
+export interface FailedRecord {
   readonly line: number
   readonly error: unknown
 }
@@ -63,14 +63,14 @@ export class RecordSender implements RecordSink {
   readonly #producer: GroupProducer
   readonly #chooser: PartitionChooser
   readonly #rules: TopicRules
-  readonly #additions: Additions
+  readonly #additions: RecordAdditions
   readonly #nowMs: () => number
   readonly #headerBytes: number
   readonly #groupBytes: number
   /** The open group of each partition. A second open group for the same partition could reorder its records. */
   readonly #open = new Map<number, OpenGroup>()
   readonly #partitions = new Map<number, PartitionSummary>()
-  readonly #failures: Failure[] = []
+  readonly #failures: FailedRecord[] = []
   /** The sticky partition for records without a key. It is chosen again after its group is sent. */
   #withoutKey: number | undefined
   #inflightBytes = 0
@@ -81,8 +81,8 @@ export class RecordSender implements RecordSink {
 
   /** `skippedLines` is the number of input lines that an earlier run sent. `nowMs` is a monotonic clock. */
   constructor(
-    { producer, partitions, rules }: Destination,
-    additions: Additions,
+    { producer, partitions, rules }: SendDestination,
+    additions: RecordAdditions,
     skippedLines: number,
     nowMs: () => number
   ) {
@@ -103,7 +103,7 @@ export class RecordSender implements RecordSink {
    * The failed records in line order. The list is complete after `flush`, and is bounded by the number of records that
    * were in flight at the first failure.
    */
-  get failures(): readonly Failure[] {
+  get failures(): readonly FailedRecord[] {
     return this.#failures.toSorted((a, b) => a.line - b.line)
   }
   get acknowledged(): number {
@@ -125,7 +125,7 @@ export class RecordSender implements RecordSink {
       (keyStart < 0 ? this.#partitionWithoutKey() : partitionForKey(bytes, this.#chooser.count(), keyStart, keyEnd))
     const group = this.#groupFor(partition)
     group.records.appendParts(parts, this.#additions.headers, group.timestamp)
-    this.#added(
+    this.#onAdded(
       group,
       line,
       this.#headerBytes + (keyStart < 0 ? 0 : keyEnd - keyStart) + (valueStart < 0 ? 0 : valueEnd - valueStart)
@@ -138,11 +138,11 @@ export class RecordSender implements RecordSink {
       record.partition ?? (key === null ? this.#partitionWithoutKey() : partitionForKey(key, this.#chooser.count()))
     const group = this.#groupFor(partition)
     group.records.append({ key, value, headers, timestamp: record.timestamp ?? group.timestamp })
-    this.#added(group, line, headersBytes(headers) + (key?.length ?? 0) + (value?.length ?? 0))
+    this.#onAdded(group, line, headersBytes(headers) + (key?.length ?? 0) + (value?.length ?? 0))
   }
 
   /** Sends the groups that have been open for at least GROUP_MS. */
-  sendLate(): void {
+  sendExpired(): void {
     const openedMs = this.#nowMs() - GROUP_MS
     for (const group of this.#open.values()) if (group.openedMs <= openedMs) this.#send(group)
   }
@@ -190,7 +190,7 @@ export class RecordSender implements RecordSink {
     return group
   }
 
-  #added(group: OpenGroup, line: number, bytes: number): void {
+  #onAdded(group: OpenGroup, line: number, bytes: number): void {
     const { lines } = group
     group.bytes.push(bytes + (lines.length === 0 ? 0 : group.bytes[lines.length - 1]!))
     lines.push(line)
@@ -211,8 +211,8 @@ export class RecordSender implements RecordSink {
       {
         records,
         settled: (first, settledCount, result) => {
-          if (result instanceof Error) this.#failed(group, first, settledCount, result)
-          else this.#acknowledged(group, first, settledCount, result)
+          if (result instanceof Error) this.#onFailed(group, first, settledCount, result)
+          else this.#onAcknowledged(group, first, settledCount, result)
           left -= settledCount
           if (left === 0) this.#free(sizeBytes)
         }
@@ -227,11 +227,11 @@ export class RecordSender implements RecordSink {
     this.#ready = undefined
   }
 
-  #failed({ lines }: OpenGroup, first: number, count: number, error: Error): void {
+  #onFailed({ lines }: OpenGroup, first: number, count: number, error: Error): void {
     for (const line of lines.slice(first, first + count)) this.#failures.push({ line, error })
   }
 
-  #acknowledged({ bytes }: OpenGroup, first: number, count: number, { offset, partition }: GroupPlace): void {
+  #onAcknowledged({ bytes }: OpenGroup, first: number, count: number, { offset, partition }: GroupPlace): void {
     this.#records += count
     this.#bytes += bytes[first + count - 1]! - (first === 0 ? 0 : bytes[first - 1]!)
     // The offset is -1 when it is unknown (acks 0).

@@ -7,7 +7,7 @@ import { quoted, UsageError } from '../parse.ts'
 export const BINARY = 'binary'
 
 const AS_BINARY = `use --encoding ${BINARY} to send the bytes unmodified`
-const MARKS: readonly { readonly bytes: readonly number[]; readonly encoding: string | undefined }[] = [
+const BYTE_ORDER_MARKS: readonly { readonly bytes: readonly number[]; readonly encoding: string | undefined }[] = [
   // UTF-32 must come first, because its little-endian BOM starts with the UTF-16LE BOM.
   { bytes: [0xff, 0xfe, 0, 0], encoding: undefined },
   { bytes: [0, 0, 0xfe, 0xff], encoding: undefined },
@@ -15,7 +15,11 @@ const MARKS: readonly { readonly bytes: readonly number[]; readonly encoding: st
   { bytes: [0xff, 0xfe], encoding: 'utf-16le' },
   { bytes: [0xfe, 0xff], encoding: 'utf-16be' }
 ]
-const NO_TEXT: readonly { readonly bytes: readonly number[]; readonly what: string; readonly hint: string }[] = [
+const BINARY_SIGNATURES: readonly {
+  readonly bytes: readonly number[]
+  readonly what: string
+  readonly hint: string
+}[] = [
   { bytes: [0x1f, 0x8b, 8], what: 'compressed with gzip', hint: 'pipe it through `gunzip -c`' },
   { bytes: [0x28, 0xb5, 0x2f, 0xfd], what: 'compressed with zstd', hint: 'pipe it through `zstd -dc`' },
   { bytes: [0x50, 0x4b, 3, 4], what: 'a ZIP archive or a spreadsheet file', hint: 'extract or export it as text' }
@@ -38,12 +42,12 @@ export function parseEncoding(text: string): string {
  * Yields the input as UTF-8, without a BOM. If `encoding` is undefined, the BOM determines the encoding, and input
  * without a BOM is passed through. Throws UsageError if the input is binary or cannot be decoded.
  */
-export async function* utf8Of(
+export async function* decodeToUtf8(
   chunks: AsyncIterable<Uint8Array>,
   encoding: string | undefined
 ): AsyncGenerator<Uint8Array, void, undefined> {
   let head: Uint8Array | undefined = new Uint8Array(0)
-  let decoder: Decoder | undefined
+  let decoder: StrictDecoder | undefined
   for await (const chunk of chunks) {
     if (head === undefined) {
       yield decoder === undefined ? chunk : decoder.decode(chunk)
@@ -51,13 +55,13 @@ export async function* utf8Of(
     }
     head = head.length === 0 ? chunk : Buffer.concat([head, chunk])
     if (isStartOfMark(head)) continue
-    const start = begin(head, encoding)
+    const start = startDecoding(head, encoding)
     decoder = start.decoder
     yield start.text
     head = undefined
   }
   if (head !== undefined && head.length > 0) {
-    const start = begin(head, encoding)
+    const start = startDecoding(head, encoding)
     decoder = start.decoder
     yield start.text
   }
@@ -66,28 +70,28 @@ export async function* utf8Of(
 
 /** True if `head` is an incomplete prefix of a BOM, so more bytes are needed to detect the encoding. */
 function isStartOfMark(head: Uint8Array): boolean {
-  return MARKS.some(({ bytes }) => head.length < bytes.length && startsWith(bytes, head))
+  return BYTE_ORDER_MARKS.some(({ bytes }) => head.length < bytes.length && startsWith(bytes, head))
 }
 
-function begin(
+function startDecoding(
   head: Uint8Array,
   encoding: string | undefined
-): { readonly text: Uint8Array; readonly decoder: Decoder | undefined } {
-  const mark = MARKS.find(({ bytes }) => startsWith(head, bytes))
+): { readonly text: Uint8Array; readonly decoder: StrictDecoder | undefined } {
+  const mark = BYTE_ORDER_MARKS.find(({ bytes }) => startsWith(head, bytes))
   const found = encoding ?? (mark === undefined ? 'utf-8' : mark.encoding)
   if (found === undefined)
     throw new UsageError('UTF-32 input is not supported', 'convert it with `iconv -f UTF-32 -t UTF-8`')
-  if (encoding === undefined && mark === undefined) refuseNoText(head)
+  if (encoding === undefined && mark === undefined) rejectBinaryInput(head)
   const text = mark?.encoding === found ? head.subarray(mark.bytes.length) : head
   if (found === 'utf-8') return { text, decoder: undefined }
-  const decoder = new Decoder(found)
+  const decoder = new StrictDecoder(found)
   return { text: decoder.decode(text), decoder }
 }
 
-function refuseNoText(head: Uint8Array): void {
-  const known = NO_TEXT.find(({ bytes }) => startsWith(head, bytes))
+function rejectBinaryInput(head: Uint8Array): void {
+  const known = BINARY_SIGNATURES.find(({ bytes }) => startsWith(head, bytes))
   if (known !== undefined) throw new UsageError(`the input is ${known.what}`, `${known.hint}; ${AS_BINARY}`)
-  const encoding = unmarkedUtf16(head)
+  const encoding = detectUtf16(head)
   if (encoding === undefined) return
   throw new UsageError(
     `the input looks like ${encoding.toUpperCase()} without a byte-order mark`,
@@ -96,7 +100,7 @@ function refuseNoText(head: Uint8Array): void {
 }
 
 /** Detects UTF-16 without a BOM. Most text has many characters below U+0100, which have one zero byte in UTF-16. */
-function unmarkedUtf16(head: Uint8Array): 'utf-16le' | 'utf-16be' | undefined {
+function detectUtf16(head: Uint8Array): 'utf-16le' | 'utf-16be' | undefined {
   const pairs = Math.floor(Math.min(head.length, SAMPLE_BYTES) / 2)
   if (pairs < 2) return undefined
   let zeros = [0, 0]
@@ -114,7 +118,7 @@ function startsWith(bytes: ArrayLike<number>, start: ArrayLike<number>): boolean
   return true
 }
 
-class Decoder {
+class StrictDecoder {
   readonly #encoding: string
   readonly #decoder: InstanceType<typeof TextDecoder>
 

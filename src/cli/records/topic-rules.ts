@@ -57,7 +57,7 @@ async function configsOf({ admin }: Weir, topic: string): Promise<readonly Confi
 }
 
 /** The values that the --key, --header and --partition options apply to each record. */
-export interface Additions {
+export interface RecordAdditions {
   /** The key for records that have no key. */
   readonly key?: Uint8Array
   readonly headers: RecordLine['headers']
@@ -67,13 +67,13 @@ export interface Additions {
 /** Applies the record options and passes each record to `next`. Throws UsageError if the topic would reject it. */
 export class RecordChecker implements RecordSink {
   readonly #rules: TopicRules
-  readonly #additions: Additions
+  readonly #additions: RecordAdditions
   readonly #next: RecordSink
   /** Records whose key and value exceed this size are encoded to determine their exact size. */
   readonly #largeBytes: number
 
   /** If `compressed` is true, record sizes are not checked, because compression may bring a record under the limit. */
-  constructor(rules: TopicRules, additions: Additions, compressed: boolean, next: RecordSink) {
+  constructor(rules: TopicRules, additions: RecordAdditions, compressed: boolean, next: RecordSink) {
     this.#rules = rules
     this.#additions = additions
     this.#next = next
@@ -83,7 +83,7 @@ export class RecordChecker implements RecordSink {
   }
 
   /** Lines up to this size are always valid and need no validation. */
-  get surelyFineBytes(): number {
+  get alwaysValidBytes(): number {
     const { isCompacted, maxMessageBytes } = this.#rules
     return isCompacted && this.#additions.key === undefined ? 0 : Math.min(this.#largeBytes, maxMessageBytes)
   }

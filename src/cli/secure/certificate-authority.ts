@@ -26,7 +26,7 @@ const ALGORITHM = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' } as con
 const DAY_MS = 24 * 3600 * 1000
 /** Certificates are backdated by this much, because the clocks of other machines may be behind. */
 const CLOCK_SKEW_MS = 3600 * 1000
-const AUTHORITY_DAYS = 3_650
+const CA_VALIDITY_DAYS = 3_650
 const CA_FILE = 'ca.pem'
 const CA_KEY_FILE = 'ca.key'
 const CA_NAME = 'Weir authority'
@@ -35,7 +35,7 @@ const FIRST_CERTIFICATE = /-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-
 /** The file mode for private keys, which only the owner may read. */
 const SECRET = 0o600
 
-export interface Subject {
+export interface CertificateSubject {
   /** The common name (CN). */
   readonly name: string
   /** The host names and IP addresses to include as subject alternative names. */
@@ -60,7 +60,7 @@ export class CertificateAuthority {
   static async createIfAbsent(dir: string): Promise<void> {
     const [file, keyFile] = [resolve(dir, CA_FILE), resolve(dir, CA_KEY_FILE)]
     if (existsSync(file) || existsSync(keyFile)) return
-    const { certificate, key } = await newAuthority()
+    const { certificate, key } = await generateCa()
     mkdirSync(dir, { recursive: true, mode: 0o700 })
     writeFileSync(keyFile, pemOf(key), { mode: SECRET, flag: 'wx' })
     writeFileSync(file, `${certificate.toString('pem')}\n`, { flag: 'wx' })
@@ -124,7 +124,7 @@ export class CertificateAuthority {
   }
 
   /** Generates a private key and a certificate, and writes both to `file`, replacing its contents. */
-  async issue(file: string, { hosts, name, uri }: Subject, days: number): Promise<void> {
+  async issue(file: string, { hosts, name, uri }: CertificateSubject, days: number): Promise<void> {
     const keys = await webcrypto.subtle.generateKey(ALGORITHM, true, ['sign', 'verify'])
     const names: JsonGeneralName[] = hosts.map((value) => ({ type: isIP(value) === 0 ? 'dns' : 'ip', value }))
     if (uri !== undefined) names.push({ type: 'url', value: uri })
@@ -152,13 +152,13 @@ export class CertificateAuthority {
   }
 }
 
-async function newAuthority(): Promise<{ readonly certificate: X509Certificate; readonly key: webcrypto.CryptoKey }> {
+async function generateCa(): Promise<{ readonly certificate: X509Certificate; readonly key: webcrypto.CryptoKey }> {
   const keys = await webcrypto.subtle.generateKey(ALGORITHM, true, ['sign', 'verify'])
   const certificate = await X509CertificateGenerator.createSelfSigned({
     // The name has a random suffix, because verifiers would confuse two CAs with the same name.
     serialNumber: serialNumber(),
     name: [{ CN: [`${CA_NAME} ${randomBytes(4).toString('hex')}`] }],
-    ...validity(AUTHORITY_DAYS),
+    ...validity(CA_VALIDITY_DAYS),
     signingAlgorithm: ALGORITHM,
     keys,
     extensions: [

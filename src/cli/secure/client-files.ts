@@ -15,7 +15,7 @@ export interface ClientAccess extends ClientFile {
   readonly kafkaBootstrap: readonly string[]
 }
 
-type Lines = readonly (readonly [name: string, value: string | undefined])[]
+type ConfigLines = readonly (readonly [name: string, value: string | undefined])[]
 
 /**
  * Writes the client files, readable only by the owner, to `dir`, which is created if necessary. Returns the path of the
@@ -87,7 +87,7 @@ export function writeClientFiles(dir: string, name: string, access: ClientAccess
 }
 
 /** Returns keystore settings with the PEM data inline, because Kafka 2.x rejects a key file without a password. */
-function keyStore(file: string | undefined): Lines {
+function keyStore(file: string | undefined): ConfigLines {
   if (file === undefined) return []
   const pem = readFileSync(file, 'utf8')
   const certificateAt = pem.indexOf('-----BEGIN CERTIFICATE')
@@ -107,7 +107,7 @@ export function checkFitsFiles(what: string, text: string): void {
   )
 }
 
-function linesOf(lines: Lines, written: (value: string) => string): string {
+function linesOf(lines: ConfigLines, written: (value: string) => string): string {
   return lines.map(([name, value]) => (value === undefined ? '' : `${name}=${written(value)}\n`)).join('')
 }
 

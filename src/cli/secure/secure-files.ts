@@ -18,7 +18,7 @@ export interface SecuredNode {
   readonly hosts: readonly string[]
 }
 
-export interface Addresses {
+export interface BootstrapAddresses {
   readonly bootstrap: readonly string[]
   /** The Kafka listener addresses of the brokers. */
   readonly kafkaBootstrap: readonly string[]
@@ -37,7 +37,7 @@ export async function secureNodes(
   days: number,
   onUpgraded?: (caFile: string) => void
 ): Promise<ReadonlyMap<string, NodeSettings>> {
-  const authority = await authorityIn(dir, { create: true })
+  const authority = await openCa(dir, { create: true })
   if (await authority.addKeyIdentifier()) onUpgraded?.(authority.file)
   return new Map(await Promise.all(nodes.map((node) => issueForNode(authority, dir, clusterId, node, days))))
 }
@@ -49,7 +49,7 @@ export async function secureNode(
   node: SecuredNode,
   days: number
 ): Promise<ReadonlyMap<string, NodeSettings>> {
-  return new Map([await issueForNode(await authorityIn(dir, { create: false }), dir, clusterId, node, days)])
+  return new Map([await issueForNode(await openCa(dir, { create: false }), dir, clusterId, node, days)])
 }
 
 async function issueForNode(
@@ -77,18 +77,18 @@ async function issueForNode(
 export async function secureClient(
   dir: string,
   name: string,
-  { bootstrap, kafkaBootstrap }: Addresses,
+  { bootstrap, kafkaBootstrap }: BootstrapAddresses,
   days: number
 ): Promise<string> {
-  const authority = await authorityIn(dir, { create: false })
-  const own = join(dir, CLIENTS)
-  mkdirSync(own, { recursive: true, mode: 0o700 })
-  const cert = resolve(own, `${name}.pem`)
+  const authority = await openCa(dir, { create: false })
+  const clientsDir = join(dir, CLIENTS)
+  mkdirSync(clientsDir, { recursive: true, mode: 0o700 })
+  const cert = resolve(clientsDir, `${name}.pem`)
   await authority.issue(cert, { name, hosts: [] }, days)
-  return writeClientFiles(own, name, { bootstrap, kafkaBootstrap, tls: { ca: authority.file, cert } })
+  return writeClientFiles(clientsDir, name, { bootstrap, kafkaBootstrap, tls: { ca: authority.file, cert } })
 }
 
-async function authorityIn(dir: string, { create }: { readonly create: boolean }): Promise<CertificateAuthority> {
+async function openCa(dir: string, { create }: { readonly create: boolean }): Promise<CertificateAuthority> {
   await import('reflect-metadata')
   const library = await import('./certificate-authority.ts')
   if (create) await library.CertificateAuthority.createIfAbsent(dir)

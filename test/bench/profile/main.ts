@@ -67,7 +67,7 @@ async function main(): Promise<void> {
 async function profiled(broker: LocalNode, what: string, run: () => Promise<unknown>): Promise<void> {
   const file = `${[process.env['NAME'], what].filter(Boolean).join('-')}.cpuprofile`
   mkdirSync(DIR, { recursive: true })
-  broker.expectEnd()
+  broker.expectExit()
   broker.kill('SIGTERM')
   await broker.exited
   const child = spawn(

@@ -163,7 +163,7 @@ describe('checker of client histories', () => {
     }
     ledger.rejected()
     const judged = (...order: readonly number[]) =>
-      ledger.judge(
+      ledger.evaluate(
         (async function* () {
           for (const [offset, number] of order.entries()) {
             const { key, value } = sent[number] ?? { key: 'key-0', value: 'anything' }

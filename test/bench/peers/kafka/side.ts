@@ -125,7 +125,7 @@ export function weirSide(cluster: LocalCluster, weir: Weir): Side {
       return {
         kill: () => {
           for (const node of nodes) {
-            node.expectEnd()
+            node.expectExit()
             node.kill('SIGKILL')
           }
         },

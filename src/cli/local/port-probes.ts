@@ -6,48 +6,48 @@ import { connect } from 'node:net'
 import { errnoOf } from '../../os/disk-error.ts'
 
 /** The probe timeout. An address that has not responded by then is assumed to be slow rather than unreachable. */
-const ANSWER_MS = 1_000
-const HOPELESS: ReadonlySet<string | undefined> = new Set(['ECONNREFUSED', 'ENOTFOUND'])
+const PROBE_TIMEOUT_MS = 1_000
+const UNREACHABLE_CODES: ReadonlySet<string | undefined> = new Set(['ECONNREFUSED', 'ENOTFOUND'])
 /** The state code of a listening socket in /proc/net/tcp. */
-const LISTENS = '0A'
+const LISTEN_STATE = '0A'
 const COMMAND_SHOWN = 100
 
 /**
  * Resolves with an error message if every address refuses the connection or has an unknown host name. Resolves with
  * undefined if any address may be reachable.
  */
-export async function whyUnreachable(addresses: readonly string[]): Promise<string | undefined> {
+export async function diagnoseUnreachable(addresses: readonly string[]): Promise<string | undefined> {
   try {
-    await Promise.any(addresses.map(reach))
+    await Promise.any(addresses.map(probe))
     return undefined
   } catch (error) {
     if (!(error instanceof AggregateError)) throw error
     const failing = (code: string) => addresses.filter((_, index) => errnoOf(error.errors[index]) === code).join(', ')
-    const silent = failing('ECONNREFUSED')
+    const refused = failing('ECONNREFUSED')
     const unknown = failing('ENOTFOUND')
     return [
-      ...(silent === '' ? [] : [`connection refused by ${silent}`]),
+      ...(refused === '' ? [] : [`connection refused by ${refused}`]),
       ...(unknown === '' ? [] : [`host not found for ${unknown}`])
     ].join(', and ')
   }
 }
 
 /** Probes `address`. Rejects only if the connection is refused or the host name is unknown. */
-function reach(address: string): Promise<void> {
+function probe(address: string): Promise<void> {
   const colon = address.lastIndexOf(':')
   const host = address.slice(0, colon).replaceAll(/[[\]]/g, '')
   return new Promise((resolve, reject) => {
     const socket = connect({ host, port: Number(address.slice(colon + 1)) })
-    const mayAnswer = () => {
+    const assumeReachable = () => {
       socket.destroy()
       resolve()
     }
-    socket.once('connect', mayAnswer)
+    socket.once('connect', assumeReachable)
     socket.once('error', (error) => {
-      if (HOPELESS.has(errnoOf(error))) reject(error)
-      else mayAnswer()
+      if (UNREACHABLE_CODES.has(errnoOf(error))) reject(error)
+      else assumeReachable()
     })
-    socket.setTimeout(ANSWER_MS, mayAnswer)
+    socket.setTimeout(PROBE_TIMEOUT_MS, assumeReachable)
   })
 }
 
@@ -55,13 +55,13 @@ function reach(address: string): Promise<void> {
  * Describes the process that listens on `port`, as `process 12 (command line)`. Returns undefined if the process is
  * unknown: the lookup works only on Linux, and only for processes of the current user.
  */
-export function listenerOn(port: number): string | undefined {
-  const socket = findSocket(({ local, state }) => hasPort(local, port) && state === LISTENS)
+export function describePortOwner(port: number): string | undefined {
+  const socket = findSocket(({ local, state }) => hasPort(local, port) && state === LISTEN_STATE)
   const pid =
     socket === undefined
       ? undefined
-      : tried(() => readdirSync('/proc'))?.find((name) => /^\d+$/.test(name) && hasOpen(name, socket))
-  const command = tried(() => readFileSync(`/proc/${pid}/cmdline`, 'utf8').split('\0').join(' ').trim())
+      : tryRead(() => readdirSync('/proc'))?.find((name) => /^\d+$/.test(name) && hasSocketOpen(name, socket))
+  const command = tryRead(() => readFileSync(`/proc/${pid}/cmdline`, 'utf8').split('\0').join(' ').trim())
   if (pid === undefined || command === undefined) return undefined
   return `process ${pid} (${command.length > COMMAND_SHOWN ? `${command.slice(0, COMMAND_SHOWN)}…` : command})`
 }
@@ -71,13 +71,13 @@ export function canSeeConnections(): boolean {
 }
 
 /** Returns the pid in `pids` that owns the connection from `localPort` to `remotePort`, if any. */
-export function processConnectedFrom(
+export function findConnectionOwner(
   localPort: number,
   remotePort: number,
   pids: readonly number[]
 ): number | undefined {
   const socket = findSocket(({ local, remote }) => hasPort(local, localPort) && hasPort(remote, remotePort))
-  return socket === undefined ? undefined : pids.find((pid) => hasOpen(String(pid), socket))
+  return socket === undefined ? undefined : pids.find((pid) => hasSocketOpen(String(pid), socket))
 }
 
 /** True if `address`, in the hexadecimal format of /proc/net/tcp, has the given port. */
@@ -88,7 +88,7 @@ function hasPort(address: string, port: number): boolean {
 /** Returns the first matching socket as `socket:[inode]`, the form used by the links in /proc/PID/fd. */
 function findSocket(matches: (socket: Record<'local' | 'remote' | 'state', string>) => boolean): string | undefined {
   const lines = ['/proc/net/tcp', '/proc/net/tcp6'].flatMap(
-    (file) => tried(() => readFileSync(file, 'utf8'))?.split('\n') ?? []
+    (file) => tryRead(() => readFileSync(file, 'utf8'))?.split('\n') ?? []
   )
   for (const line of lines) {
     const [, local = '', remote = '', state = '', , , , , , inode] = line.trim().split(/\s+/)
@@ -97,14 +97,14 @@ function findSocket(matches: (socket: Record<'local' | 'remote' | 'state', strin
   return undefined
 }
 
-function hasOpen(pid: string, socket: string): boolean {
+function hasSocketOpen(pid: string, socket: string): boolean {
   const directory = `/proc/${pid}/fd`
-  const files = tried(() => readdirSync(directory)) ?? []
-  return files.some((file) => tried(() => readlinkSync(`${directory}/${file}`)) === socket)
+  const files = tryRead(() => readdirSync(directory)) ?? []
+  return files.some((file) => tryRead(() => readlinkSync(`${directory}/${file}`)) === socket)
 }
 
 /** Returns the result of `read`, or undefined on a system error such as a missing or unreadable file. */
-function tried<T>(read: () => T): T | undefined {
+function tryRead<T>(read: () => T): T | undefined {
   try {
     return read()
   } catch (error) {

@@ -41,10 +41,10 @@ export async function untilSteady(
 export async function until(
   { clock, timers }: { readonly clock: Clock; readonly timers: Timers },
   what: string,
-  holds: () => Promise<boolean> | boolean
+  condition: () => Promise<boolean> | boolean
 ): Promise<void> {
   const deadlineMs = clock.monotonicMs() + RECOVERY_MAX_MS
-  while (!(await holds())) {
+  while (!(await condition())) {
     if (clock.monotonicMs() > deadlineMs) {
       throw weirError(
         'REQUEST_TIMED_OUT',

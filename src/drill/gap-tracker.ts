@@ -1,11 +1,11 @@
 // Tracks the longest gap between events, such as acknowledgments or commits, in each partition.
 
-export class Silences {
+export class GapTracker {
   readonly #lastMs = new Map<number, number>()
   /** For each watched partition, the time of its last event and its longest gap since `watch` was called. */
   #watched = new Map<number, { lastMs: number; longestMs: number }>()
 
-  heard(partition: number, nowMs: number): void {
+  record(partition: number, nowMs: number): void {
     this.#lastMs.set(partition, nowMs)
     const watched = this.#watched.get(partition)
     if (watched === undefined) return

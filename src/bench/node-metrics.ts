@@ -7,7 +7,7 @@ const GB = 1e9
 /** The event loop lag metric measures the time between samples, so the sampling interval must be subtracted. */
 const LOOP_SAMPLING_MS = 20
 
-export interface NodeFigures {
+export interface NodeMetrics {
   readonly node: string
   readonly cpuSeconds: number
   readonly rssBytes: number
@@ -16,25 +16,25 @@ export interface NodeFigures {
 }
 
 /** CPU seconds per GB (10^9 bytes) of record values. `nodes` is undefined if no node reported its CPU time. */
-export interface Cost {
+export interface CpuCost {
   readonly client: number
   readonly nodes: Readonly<Record<string, number>> | undefined
 }
 
 /** Scrapes the resource usage of the nodes. Nodes that do not respond are omitted. */
-export async function nodeFigures(context: BenchContext): Promise<readonly NodeFigures[]> {
+export async function scrapeNodeMetrics(context: BenchContext): Promise<readonly NodeMetrics[]> {
   const nodes =
     context.nodes ??
     (await context.weir.admin.describeCluster()).brokers
       .filter(({ httpAddress }) => httpAddress !== '')
       .map(({ id, httpAddress }) => ({ name: `broker ${id}`, http: httpAddress }))
   const found = await Promise.allSettled(
-    nodes.map(async ({ name, http }) => figuresOf(name, await context.scrape(http)))
+    nodes.map(async ({ name, http }) => parseNodeMetrics(name, await context.scrape(http)))
   )
   return found.flatMap((one) => (one.status === 'fulfilled' ? [one.value] : []))
 }
 
-export function figuresOf(node: string, metrics: string): NodeFigures {
+export function parseNodeMetrics(node: string, metrics: string): NodeMetrics {
   return {
     node,
     cpuSeconds: sample(metrics, 'weir_process_cpu_seconds_total'),
@@ -53,17 +53,17 @@ function sample(metrics: string, name: string): number {
 }
 
 /** Starts measuring CPU time. The returned function stops the measurement and computes the cost per GB. */
-export async function costOf(context: BenchContext): Promise<
+export async function startCpuMeasurement(context: BenchContext): Promise<
   (bytes: number) => Promise<{
-    readonly cost: Cost
-    readonly nodes: readonly NodeFigures[]
+    readonly cost: CpuCost
+    readonly nodes: readonly NodeMetrics[]
   }>
 > {
-  const before = await nodeFigures(context)
+  const before = await scrapeNodeMetrics(context)
   const ownBefore = context.ownCpuSeconds()
   return async (bytes) => {
     const own = context.ownCpuSeconds() - ownBefore
-    const nodes = await nodeFigures(context)
+    const nodes = await scrapeNodeMetrics(context)
     const perGb = (seconds: number) => rounded(bytes === 0 ? 0 : seconds / (bytes / GB))
     const used = nodes.flatMap(({ node, cpuSeconds }) => {
       const first = before.find((one) => one.node === node)
