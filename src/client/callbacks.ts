@@ -1,14 +1,17 @@
-// Calls the synchronous functions that a program passes to the SDK, so that none of their failures ends the process.
+// Invokes synchronous callbacks supplied by the application, so that a failing callback cannot crash the process.
 
 import { noop } from '../base/async.ts'
 import { fault, WeirError } from '../base/error-code.ts'
 
-/** Throws the WeirError that `call` throws, or INVALID_REQUEST when it throws anything else or returns a promise. */
+/**
+ * Returns the result of `call`. Rethrows a WeirError unchanged, and throws INVALID_REQUEST if `call` throws anything
+ * else or returns a promise.
+ */
 export function callUserFunction<T>(name: string, call: () => T): T {
   try {
     const result = call()
     if (typeof (result as Partial<Promise<unknown>> | undefined)?.then !== 'function') return result
-    // Nobody else would handle its rejection.
+    // Prevent an unhandled rejection, because the promise is discarded.
     Promise.resolve(result).catch(noop)
     throw new TypeError('it returned a promise, but must be synchronous')
   } catch (error) {

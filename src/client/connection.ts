@@ -1,4 +1,4 @@
-// The `Weir` that `connect` returns: creates producers and consumers, and closes them with itself.
+// The connection that `connect` returns. It creates producers and consumers, and closes them when it is closed.
 
 import { weirError } from '../base/error-code.ts'
 import { WeirAdmin } from './admin/admin.ts'
@@ -88,11 +88,15 @@ class Connection implements Weir {
   }
 }
 
-/** Resolves when one node of `bootstrap` has answered, or at once with `lazy`. */
+/** Resolves when one of the `bootstrap` nodes has responded, or immediately if `lazy` is set. */
 export async function openConnection(options: ConnectOptions, ports: ClientPorts): Promise<Weir> {
   const { bootstrap, signal } = options
   if (bootstrap.length === 0) {
-    throw weirError('INVALID_REQUEST', 'bootstrap is empty', 'give host:port of a broker or controller')
+    throw weirError(
+      'INVALID_REQUEST',
+      'bootstrap is empty',
+      'specify the host:port of at least one broker or controller'
+    )
   }
   const timeoutMs = integerOption(options.timeoutMs, {
     name: 'timeoutMs',

@@ -1,5 +1,5 @@
-// Entry point of the SDK: `connect`, with the system's clock, timers, random numbers and network unless others are
-// given.
+// The entry point of the SDK. `connect` uses the system's clock, timers, random number generator and network unless the
+// caller supplies others.
 
 import '../os/bundle-require.ts'
 
@@ -18,8 +18,10 @@ export { readClientFile } from '../os/client-file.ts'
 export type * from './types.ts'
 
 /**
- * Resolves when one node of `bootstrap` has answered. Rejects with WeirError: NETWORK_EXCEPTION or REQUEST_TIMED_OUT
- * when none did within `timeoutMs`, INVALID_REQUEST on malformed options.
+ * Connects to a cluster. Resolves when one of the `bootstrap` nodes has responded, or immediately if `lazy` is set.
+ *
+ * Rejects with a `WeirError`: NETWORK_EXCEPTION or REQUEST_TIMED_OUT if no node responds within `timeoutMs`, or
+ * INVALID_REQUEST if the options are invalid.
  */
 export async function connect(options: ConnectOptions): Promise<Weir> {
   checkConnectOptions(options)
@@ -28,10 +30,14 @@ export async function connect(options: ConnectOptions): Promise<Weir> {
 
 function systemPorts({ password, tls, token, user = '' }: ConnectOptions): ClientPorts {
   if (tls === undefined && (password !== undefined || token !== undefined)) {
-    throw weirError('INVALID_REQUEST', 'passwords and tokens are sent with TLS only', 'give tls, at least tls: {}')
+    throw weirError(
+      'INVALID_REQUEST',
+      'password and token authentication require TLS',
+      'set the tls option, for example tls: {}'
+    )
   }
   if (password !== undefined && token !== undefined) {
-    throw weirError('INVALID_REQUEST', 'password and token contradict each other', 'give one of them')
+    throw weirError('INVALID_REQUEST', 'password and token are mutually exclusive', 'set only one of them')
   }
   const basic = password === undefined ? undefined : `Basic ${Buffer.from(`${user}:${password}`).toString('base64')}`
   const authorization = token !== undefined ? bearerAuthorization(token) : basic === undefined ? undefined : () => basic
@@ -53,13 +59,13 @@ function bearerAuthorization(token: string | (() => string)): () => string {
   return () => header
 }
 
-/** gRPC rejects other characters with an error that quotes the token. */
+/** Accepts only printable ASCII, because gRPC rejects other characters with an error that would reveal the token. */
 function bearerHeader(token: unknown): string {
   const text = Buffer.isBuffer(token) ? token.toString() : token
   if (typeof text === 'string' && /^[ -~]*$/.test(text)) return `Bearer ${text}`
   throw weirError(
     'INVALID_REQUEST',
     'the token is not a string of printable ASCII characters',
-    'remove a trailing line break, for example'
+    'check the token for a trailing line break'
   )
 }

@@ -1,5 +1,5 @@
-// The lifetime of a client object. When it ends, its timers are cancelled, its waiting promises reject, and its
-// listeners are called.
+// The lifetime of a client object, such as a connection or producer. When the lifetime ends, its timers are canceled,
+// its pending promises reject, and its listeners are called.
 
 import { weirError, type WeirError } from '../base/error-code.ts'
 import type { Clock, Timer, Timers } from '../ports.ts'
@@ -15,17 +15,16 @@ export class Lifetime {
     this.#timers = timers
   }
 
-  /** The error that says why it ended; undefined while it lasts. */
+  /** The error that describes why the lifetime ended, or undefined if it has not ended. */
   get over(): WeirError | undefined {
     return this.#over
   }
 
-  /** Throws when it has ended. */
   check(): void {
     if (this.#over !== undefined) throw this.#over
   }
 
-  /** Calls `fire` after `delayMs` unless the lifetime ends or the returned function is called before. */
+  /** Calls `fire` after `delayMs`. The timer is canceled when the lifetime ends or the returned function is called. */
   after(delayMs: number, fire: () => void): () => void {
     if (this.#over !== undefined)
       return () => {
@@ -51,7 +50,7 @@ export class Lifetime {
     })
   }
 
-  /** Rejects when the lifetime ends meanwhile. */
+  /** Resolves after `delayMs`, or rejects if the lifetime ends first. */
   sleep(delayMs: number): Promise<void> {
     return this.within(
       new Promise((resolve) => {
@@ -61,12 +60,13 @@ export class Lifetime {
   }
 
   /**
-   * Settles as `promise` does, but rejects when the lifetime ends or the deadline passes. `promise` is not cancelled.
+   * Settles like `promise`, but rejects if the lifetime ends or the deadline passes first. The operation behind
+   * `promise` is not canceled.
    */
   within<T>(promise: Promise<T>, deadline?: { readonly atMs: number; error(): Error }): Promise<T> {
     if (this.#over !== undefined) {
       promise.catch(() => {
-        /* the caller gets `over` instead */
+        /* the caller receives `endError` instead */
       })
       return Promise.reject(this.#over)
     }
@@ -100,12 +100,12 @@ export class Lifetime {
     })
   }
 
-  /** Calls `run` once when the lifetime ends (at once if it has), unless the returned function is called before. */
+  /** Calls `run` when the lifetime ends, or immediately if it has ended. Returns a function that unregisters `run`. */
   onEnd(run: (error: WeirError) => void): () => void {
     if (this.#over !== undefined) {
       run(this.#over)
       return () => {
-        /* it ran */
+        /* the listener has already run */
       }
     }
     this.#ends.add(run)
@@ -114,11 +114,11 @@ export class Lifetime {
     }
   }
 
-  /** Ends the lifetime; further calls do nothing. `what` names the object in the error. */
+  /** Ends the lifetime. Further calls have no effect. `objectName` is used in the error message. */
   end(what: string, cause?: unknown): void {
     if (this.#over !== undefined) return
     const why = cause === undefined ? 'closed' : `aborted: ${cause instanceof Error ? cause.message : String(cause)}`
-    const over = weirError('INVALID_REQUEST', `the ${what} is ${why}`, 'make a new one')
+    const over = weirError('INVALID_REQUEST', `the ${what} is ${why}`, `create a new ${what}`)
     this.#over = over
     for (const run of [...this.#ends]) run(over)
     this.#ends.clear()

@@ -1,6 +1,6 @@
-// The public types of the SDK: what `connect` takes and gives.
+// The public types of the SDK: the options of `connect`, the connection it returns, and the admin API.
 
-// AsyncDisposable, for programs whose own compiler options do not bring it.
+// Declares AsyncDisposable for programs whose compiler options do not include it.
 /// <reference lib="esnext.disposable" preserve="true" />
 
 import type { WeirError } from '../base/error-code.ts'
@@ -38,7 +38,7 @@ export type { ClientTls } from '../os/client-file.ts'
 
 // ---- connection -----------------------------------------------------------------------------------------
 
-/** The outside world as the SDK needs it. Tests pass their own. */
+/** The clock, timers, random number generator and network used by the SDK. Tests can supply their own. */
 export interface ClientPorts {
   readonly clock: Clock
   readonly timers: Timers
@@ -46,61 +46,72 @@ export interface ClientPorts {
   readonly network: Network
 }
 
+/** Options for `connect`. */
 export interface ConnectOptions {
-  /** host:port of any brokers or controllers; one that answers is enough. */
+  /** The `host:port` addresses of brokers or controllers to contact first. One reachable node is sufficient. */
   readonly bootstrap: readonly string[]
-  /** Connects with TLS. See `readClientFile` for a file with all that a client needs. */
+  /** Enables TLS. `readClientFile` loads the addresses, TLS settings and credentials from a client file. */
   readonly tls?: ClientTls
-  /** Of a user of the cluster, who then needs no certificate. Only with `tls`. */
+  /** The user name for password authentication, an alternative to a client certificate. Requires `tls`. */
   readonly user?: string
+  /** The password of `user`. Requires `tls`, and cannot be combined with `token`. */
   readonly password?: string
   /**
-   * A token of an identity provider that the cluster trusts, in place of a password. Since tokens expire, a function
-   * is called for each connection and call. It must be synchronous; when it throws, the attempt is retried.
+   * A bearer token from an identity provider that the cluster trusts. Requires `tls`, and cannot be combined with
+   * `password`.
+   *
+   * To renew tokens before they expire, pass a function. The function is called for each connection and each request,
+   * and must be synchronous. If it throws, the attempt is retried.
    */
   readonly token?: string | (() => string)
-  /** How long one operation may take with all its retries, ms. Default 30000. */
+  /** The timeout of one operation including all retries, in milliseconds. Default: 30000. */
   readonly timeoutMs?: number
   /**
-   * Resolves without contacting a node: the first operation connects. With it `admin.describeHealth` works on a cluster
-   * that accepts no clients. Default false.
+   * If true, `connect` resolves without contacting a node, and the first operation establishes the connection. This
+   * allows `admin.describeHealth` to be used on a cluster that is not accepting clients. Default: false.
    */
   readonly lazy?: boolean
-  /** Closes everything that came from this connection when aborted. */
+  /** Aborting this signal closes the connection and all producers and consumers created from it. */
   readonly signal?: AbortSignal
-  /** Default: the machine's. */
+  /** Overrides the clock, timers, random number generator and network. Default: the system implementations. */
   readonly ports?: ClientPorts
 }
 
+/** A connection to a Weir cluster, as returned by `connect`. */
 export interface Weir extends AsyncDisposable {
+  /** The admin API, for managing topics, brokers, consumer groups, transactions and access control. */
   readonly admin: Admin
-  /** For records that count together or not at all. */
+  /** Creates a transactional producer, which commits the records of each transaction atomically. */
   producer(options: TransactionalProducerOptions): TransactionalProducer
+  /** Creates a producer. */
   producer(options?: ProducerOptions): Producer
-  /** Throws INVALID_REQUEST for options that contradict each other. */
+  /** Creates a consumer that joins a consumer group. Throws INVALID_REQUEST if the options are invalid. */
   consumer(options: GroupConsumerOptions): GroupConsumer
+  /** Creates a standalone consumer. Throws INVALID_REQUEST if the options are invalid. */
   consumer(options: ConsumerOptions): Consumer
-  /** Closes its producers (after a flush) and consumers, then the connections. */
+  /** Flushes and closes all producers, closes all consumers, and then closes the network connections. */
   close(): Promise<void>
 }
 
 // ---- administration -------------------------------------------------------------------------------------
 
+/** The definition of a topic to create. */
 export interface NewTopic {
   readonly name: string
-  /** Default: the cluster's num.partitions. */
+  /** The number of partitions. Default: the cluster's `num.partitions`. */
   readonly partitions?: number
-  /** Default: the cluster's default.replication.factor. */
+  /** The number of replicas of each partition. Default: the cluster's `default.replication.factor`. */
   readonly replicationFactor?: number
+  /** Topic-level configuration overrides, such as `{ 'retention.ms': '86400000' }`. */
   readonly configs?: Readonly<Record<string, string>>
-  /** Replicas of each partition, preferred leader first. */
+  /** A manual replica assignment: one list of broker ids per partition, with the preferred leader first. */
   readonly assignment?: readonly (readonly number[])[]
 }
 
 export interface CreateTopicOptions {
-  /** Let the cluster check it, create nothing. */
+  /** If true, the cluster validates the request without creating the topic. Default: false. */
   readonly validateOnly?: boolean
-  /** Resolve with the topic of this name when there is one already, whatever its settings. */
+  /** If true and the topic already exists, resolves with that topic even if its settings differ. Default: false. */
   readonly ifNotExists?: boolean
 }
 
@@ -111,42 +122,44 @@ export interface CreatedTopic {
   readonly replicationFactor: number
 }
 
-/** One item of a request that had several: either done or refused. */
+/** The result for one item of a batch request. `error` is undefined if the operation succeeded for that item. */
 export type Outcome<T> = T & { readonly error: WeirError | undefined }
 
 export interface TopicListing {
   readonly name: string
   readonly topicId: string
   readonly partitions: number
-  /** The lowest of its partitions. Replicas that a move is still adding do not count. */
+  /** The lowest replication factor of any partition, excluding replicas that a reassignment is still adding. */
   readonly replicationFactor: number
-  /** The highest of its partitions; present only when they differ. */
+  /** The highest replication factor of any partition. Present only if it differs from `replicationFactor`. */
   readonly maxReplicationFactor?: number
-  /** Made by the cluster for itself, such as `__consumer_offsets`: clients only read it. */
+  /** True for topics that the cluster manages, such as `__consumer_offsets`. They are read-only for clients. */
   readonly internal: boolean
 }
 
 export interface PartitionDescription {
   readonly partition: number
-  /** -1 = none now. */
+  /** The broker id of the leader, or -1 if the partition has no leader. */
   readonly leader: number
   readonly leaderEpoch: number
   readonly partitionEpoch: number
+  /** The ids of the brokers that host a replica. */
   readonly replicas: readonly number[]
+  /** The ids of the brokers whose replicas are in sync. */
   readonly isr: readonly number[]
 }
 
 export interface TopicDescription {
   readonly name: string
   readonly topicId: string
-  /** As in TopicListing. */
+  /** True for topics that the cluster manages, such as `__consumer_offsets`. They are read-only for clients. */
   readonly internal: boolean
   readonly partitions: readonly PartitionDescription[]
-  /** Only what was set for this topic. */
+  /** The configuration overrides of this topic. Default values are not included. */
   readonly configs: Readonly<Record<string, string>>
 }
 
-/** A topic by name, or a broker by id; an empty broker name is the default of all brokers. */
+/** Identifies a topic by name or a broker by id. An empty broker name selects the cluster-wide defaults. */
 export interface ConfigResource {
   readonly scope: 'topic' | 'broker'
   readonly name: string
@@ -155,21 +168,24 @@ export interface ConfigResource {
 export interface ConfigValue {
   readonly key: string
   readonly value: string
-  /** topic, broker, cluster, static or default. */
+  /** The source of the value: `topic`, `broker`, `cluster`, `static` or `default`. */
   readonly source: string
-  /** bool, int, long, double, text, enum, list or nodes. */
+  /** The type of the value: `bool`, `int`, `long`, `double`, `text`, `enum`, `list` or `nodes`. */
   readonly type: string
   readonly unit: string
+  /** A description of the setting. */
   readonly doc: string
   readonly defaultValue: string
-  /** Cannot be changed while the broker runs. */
+  /** True if the setting cannot be changed while the broker is running. */
   readonly readOnly: boolean
 }
 
 export interface ConfigChange {
+  /** The settings to set, by key. */
   readonly set?: Readonly<Record<string, string>>
-  /** Back to the default. */
+  /** The keys of the settings to reset to their defaults. */
   readonly unset?: readonly string[]
+  /** If true, the cluster validates the change without applying it. Default: false. */
   readonly validateOnly?: boolean
 }
 
@@ -177,54 +193,57 @@ export interface PartitionListing extends PartitionDescription {
   readonly topic: string
 }
 
-/** A partition on its way to other brokers. */
+/** A partition reassignment that is in progress. */
 export interface PartitionMove extends TopicPartition {
-  /** Those it had and those it shall have. */
+  /** The union of the original replicas and the target replicas. */
   readonly replicas: readonly number[]
-  /** What it did not have before, and what it will not have afterwards. */
+  /** The replicas that the reassignment is adding. */
   readonly adding: readonly number[]
+  /** The replicas that will be removed when the reassignment completes. */
   readonly removing: readonly number[]
-  /** The move is over when it has every replica that stays. */
+  /** The in-sync replicas. The reassignment completes when they include all target replicas. */
   readonly isr: readonly number[]
 }
 
-/** A producer that may go on writing to a partition. */
+/** An idempotent or transactional producer for which a partition holds state. */
 export interface ActiveProducer {
   readonly producerId: number
   readonly producerEpoch: number
-  /** -1 = none in this epoch. */
+  /** The sequence number of the producer's last record, or -1 if it has written none in this epoch. */
   readonly lastSequence: number
-  /** Largest timestamp of its newest batch, ms since the Unix epoch. */
+  /** The largest timestamp in the producer's latest batch, in milliseconds since the Unix epoch. */
   readonly lastTimestamp: number
-  /** Where its open transaction begins in the partition, if one is open. */
+  /** The first offset of the producer's open transaction in this partition. Undefined if none is open. */
   readonly transactionOffset?: number | undefined
 }
 
 export interface ReplicaSize extends TopicPartition {
-  /** Of its segments, without indexes. */
+  /** The total size of the replica's log segments, excluding indexes. */
   readonly sizeBytes: number
-  /** Records that the leader had committed when it was last heard and that are not there yet. */
+  /** The number of committed records that this replica lacks, as of its last contact with the leader. */
   readonly offsetLag: number
-  /** Missing or null when the topic is not compacted. */
+  /** The progress of log compaction. Absent or null if the topic is not compacted. */
   readonly compaction?: CompactionProgress | null
 }
 
-/** How far one replica of a compacted topic is compacted. */
+/** The progress of log compaction on one replica. */
 export interface CompactionProgress {
-  /** Before it only the last record of each key is left. */
+  /** The offset up to which the log is compacted. Before it, only the latest record of each key remains. */
   readonly compactedOffset: number
-  /** Size of what the next pass will compact. */
+  /** The number of bytes that the next compaction pass will process. */
   readonly dirtyBytes: number
-  /** A pass is under way. */
+  /** True while a compaction pass is running. */
   readonly running: boolean
-  /** Why the last pass failed; empty when it did not. */
+  /** The error message of the last compaction pass, or an empty string if it did not fail. */
   readonly failure: string
 }
 
-/** The data directory of one broker. Space is that of its volume, -1 = unknown. */
+/** The data directory of one broker. */
 export interface LogDirDescription {
   readonly path: string
+  /** The capacity of the volume that holds the directory, or -1 if unknown. */
   readonly totalBytes: number
+  /** The free space on that volume, or -1 if unknown. */
   readonly usableBytes: number
   readonly replicas: readonly ReplicaSize[]
 }
@@ -232,105 +251,151 @@ export interface LogDirDescription {
 export interface PartitionOffset {
   readonly partition: number
   readonly offset: number
-  /** Of the record at `offset` when the position was a timestamp, else -1. */
+  /** The timestamp of the record at `offset` if the lookup was by timestamp, otherwise -1. */
   readonly timestamp: number
 }
 
-/** How far the removal of a broker is. */
+/** The progress of decommissioning a broker. */
 export interface Decommission {
-  /** Partitions that still have a replica on it. */
+  /** The number of partitions that still have a replica on the broker. */
   readonly remaining: number
+  /** True if the broker has been unregistered from the cluster. */
   readonly forgotten: boolean
-  /** How many of those have no leader: they do not move until a broker that has their records is back. */
+  /**
+   * The number of remaining partitions that have no leader. They cannot be reassigned until a broker that has their
+   * records is back online.
+   */
   readonly leaderless: number
-  /** The first of them, with the brokers that have every acknowledged record. */
+  /** Up to 20 of the leaderless partitions. `isr` lists the brokers that have every acknowledged record. */
   readonly firstLeaderless: readonly (TopicPartition & { readonly isr: readonly number[] })[]
 }
 
 export interface User {
   readonly name: string
-  /** How the password is kept: SCRAM-SHA-256, SCRAM-SHA-512. */
+  /** The mechanisms for which the user has credentials: `SCRAM-SHA-256`, `SCRAM-SHA-512` or both. */
   readonly mechanisms: readonly string[]
 }
 
-/** Every method works on brokers and controllers, retries what is retriable, and rejects with WeirError. */
+/**
+ * The admin API. Its methods work with both broker and controller bootstrap addresses, retry after retriable errors,
+ * and reject with `WeirError`.
+ */
 export interface Admin extends AccessAdmin {
+  /** Creates a topic. Rejects with TOPIC_ALREADY_EXISTS if the topic exists, unless `ifNotExists` is set. */
   createTopic(topic: NewTopic & CreateTopicOptions): Promise<CreatedTopic>
+  /** Creates several topics and resolves with one result per topic. Check the `error` of each result. */
   createTopics(
     topics: readonly NewTopic[],
     options?: { readonly validateOnly?: boolean }
   ): Promise<readonly Outcome<CreatedTopic>[]>
+  /** Permanently deletes a topic and all its records. */
   deleteTopic(name: string): Promise<void>
+  /** Lists all topics with their partition counts and replication factors. */
   listTopics(): Promise<readonly TopicListing[]>
+  /** Returns the partitions, replicas and configuration overrides of a topic. */
   describeTopic(name: string): Promise<TopicDescription>
-  /** Raises the number of partitions to `total`. */
+  /** Increases the partition count of a topic to `total`. */
   addPartitions(name: string, total: number): Promise<void>
+  /** Returns all settings of a topic or broker, with the source of each value. */
   describeConfigs(resource: ConfigResource): Promise<readonly ConfigValue[]>
+  /** Sets or resets the given settings of a topic or broker. Other settings are unchanged. */
   alterConfigs(resource: ConfigResource, change: ConfigChange): Promise<void>
+  /** Returns the brokers, the controllers and the number of unhealthy partitions. */
   describeCluster(): Promise<ClusterDescription>
-  /** Asks the active controller and every broker. Also resolves without a quorum, provided that a node responds. */
+  /**
+   * Checks the health of the cluster by querying the active controller and every broker. Resolves even if there is no
+   * quorum, as long as at least one node responds.
+   */
   describeHealth(): Promise<HealthReport>
-  /** Default: all topics, all partitions. Unhealthy: no leader, or an ISR smaller than the replicas. */
+  /**
+   * Lists the partitions of `topics`, or of all topics by default. With `onlyUnhealthy`, lists only leaderless and
+   * under-replicated partitions.
+   */
   listPartitions(topics?: readonly string[], onlyUnhealthy?: boolean): Promise<readonly PartitionListing[]>
-  /** Preferred leaders; `unclean` allows a replica outside the ISR and may lose acknowledged records. */
+  /**
+   * Elects the preferred leader of each partition. With `unclean`, a replica outside the ISR may be elected, which can
+   * lose acknowledged records.
+   */
   electLeaders(
     partitions: readonly TopicPartition[],
     options?: { readonly unclean?: boolean }
   ): Promise<readonly Outcome<TopicPartition>[]>
   /**
-   * Sends partitions on their way to the brokers `replicas` (preferred leader first; empty = back to where they were):
-   * `listMoves` names them until they have arrived.
+   * Starts reassigning each partition to the brokers in `replicas`, with the preferred leader first. An empty
+   * `replicas` list cancels the reassignment in progress. Use `listMoves` to monitor progress.
    */
   movePartitions(
     moves: readonly (TopicPartition & { readonly replicas: readonly number[] })[]
   ): Promise<readonly Outcome<TopicPartition>[]>
-  /** Default: of all topics. */
+  /** Lists the reassignments in progress for `topics`, or for all topics by default. */
   listMoves(topics?: readonly string[]): Promise<readonly PartitionMove[]>
-  /** Moves leadership away from the broker. Call again until `remaining` is 0. */
+  /** Moves partition leadership away from a broker. Call it repeatedly until `remaining` is 0. */
   drainBroker(id: number): Promise<{ readonly moved: number; readonly remaining: number }>
+  /** Makes a drained broker eligible for partition leadership again. */
   resumeBroker(id: number): Promise<void>
   /**
-   * Gives every replica of the broker to others. Call again until `remaining` is 0, the number of partitions it still
-   * holds; a broker that is stopped by then is `forgotten`. Partitions without a leader do not move.
+   * Reassigns all replicas of a broker to other brokers. Call it repeatedly until `remaining` is 0. If the broker is
+   * stopped at that point, it is unregistered and `forgotten` is true. Leaderless partitions are not reassigned.
    */
   decommissionBroker(id: number): Promise<Decommission>
-  /** Rejects with BROKER_ID_NOT_REGISTERED when there is no such broker, NETWORK_EXCEPTION when it is silent. */
+  /**
+   * Returns the disk usage of a broker's data directory. Rejects with BROKER_ID_NOT_REGISTERED if the broker does not
+   * exist, and with NETWORK_EXCEPTION if it is unreachable.
+   */
   describeLogDir(brokerId: number): Promise<LogDirDescription>
-  /** As the partition's leader knows them, longest silent first. */
+  /** Returns the producers known to the partition leader, least recently active first. */
   describeProducers(partition: TopicPartition): Promise<readonly ActiveProducer[]>
+  /** Returns the state of the controller quorum and the replication progress of each controller. */
   describeQuorum(): Promise<QuorumDescription>
+  /** Lists the users that have password credentials. */
   listUsers(): Promise<readonly User[]>
-  /** Lets a user log in with this password, and no other. The password itself is not sent. */
+  /** Creates a user or replaces the user's password. Only the derived SCRAM credentials are sent to the cluster. */
   setUser(name: string, password: string): Promise<void>
-  /** Ends what the user has open, within two seconds. Rejects with RESOURCE_NOT_FOUND when there is none. */
+  /**
+   * Deletes a user and closes the user's connections within two seconds. Rejects with RESOURCE_NOT_FOUND if the user
+   * does not exist.
+   */
   removeUser(name: string): Promise<void>
+  /** Makes the controller with id `to` the active controller. */
   transferLeadership(to: number): Promise<{ readonly leaderId: number }>
-  /** The offset of `position` in each partition (default: all), as the partition leaders see it. */
+  /** Resolves `position` to an offset in each of `partitions` (default: all) by querying the partition leaders. */
   offsets(topic: string, position: Position, partitions?: readonly number[]): Promise<readonly PartitionOffset[]>
   /**
-   * Deletes the records before `before` for good, on every replica; resolves with the first offset left. Rejects with
-   * OFFSET_OUT_OF_RANGE above the high watermark.
+   * Permanently deletes the records before the given position from every replica, and resolves with the new log start
+   * offset. Rejects with OFFSET_OUT_OF_RANGE if the position is above the high watermark.
    */
   trimPartition(partition: TopicPartition, before: Position): Promise<{ readonly logStartOffset: number }>
-  /** The consumer groups of the cluster, by name. */
+  /** Lists all consumer groups, sorted by name. */
   listGroups(): Promise<readonly GroupListing[]>
-  /** Rejects with GROUP_ID_NOT_FOUND when there is no such group. */
+  /**
+   * Returns the members, lag and recent rebalances of a consumer group. Rejects with GROUP_ID_NOT_FOUND if the group
+   * does not exist.
+   */
   describeGroup(group: string): Promise<GroupDescription>
-  /** Moves what a group has committed. To `execute`, it must have no members: NON_EMPTY_GROUP names them. */
+  /**
+   * Resets the committed offsets of a consumer group. This is a dry run unless `execute` is set. With `execute`, fails
+   * with NON_EMPTY_GROUP if the group has active members.
+   */
   resetGroup(group: string, to: ResetTarget, options?: GroupResetOptions): Promise<GroupReset>
-  /** Removes a group without members, and what it has committed. */
+  /** Deletes a consumer group and its committed offsets. The group must have no active members. */
   deleteGroup(group: string): Promise<void>
-  /** Every transactional id of the cluster, by name. */
+  /** Lists all transactional ids in sorted order, with the state of their current transactions. */
   listTransactions(): Promise<readonly TransactionListing[]>
-  /** Rejects with TRANSACTIONAL_ID_NOT_FOUND when nobody has used it. */
+  /**
+   * Returns the transaction state of a transactional id. Rejects with TRANSACTIONAL_ID_NOT_FOUND if the id is unknown.
+   */
   describeTransaction(transactionalId: string): Promise<TransactionDescription>
-  /** Ends an open transaction without its producer, whose records do not count then. */
+  /** Forcibly aborts the open transaction of a transactional id and fences its producer. */
   abortTransaction(transactionalId: string): Promise<void>
   /**
-   * Aborts a transaction that `describeProducers` shows as open although its coordinator does not know it. Rejects with
-   * INVALID_TXN_STATE when the producer has none open in the partition, or when the coordinator knows it.
+   * Aborts a hanging transaction: one that `describeProducers` shows as open but that is unknown to its coordinator.
+   * Rejects with INVALID_TXN_STATE if the producer has no open transaction in the partition, or if the coordinator
+   * knows the transaction.
    */
   abortHangingTransaction(partition: TopicPartition, producerId: number): Promise<void>
-  /** Resolves when a broker knows the topic and each partition has a leader. REQUEST_TIMED_OUT after `timeoutMs`. */
+  /**
+   * Resolves when the topic exists in a broker's metadata and every partition has a leader. Rejects with
+   * REQUEST_TIMED_OUT after `timeoutMs`.
+   */
   waitForTopic(name: string, timeoutMs: number): Promise<TopicDescription>
 }

@@ -13,24 +13,26 @@ import {
 import { shape } from '../client/arguments/argument-shape.ts'
 import type { NewTopic } from '../client/types.ts'
 
+/** Options for `startCluster`. */
 export interface ClusterOptions {
-  /** Default 3. */
+  /** The number of controllers. Default: 3. */
   readonly controllers?: number
-  /** Default 3. */
+  /** The number of brokers. Default: 3. */
   readonly brokers?: number
   /**
-   * Keeps everything in this directory instead of memory. A cluster that was closed there goes on, with the same number
-   * of controllers.
+   * Stores all data in this directory instead of in memory. If the directory holds the data of an earlier cluster, that
+   * cluster is resumed, and `controllers` must be unchanged.
    */
   readonly directory?: string
-  /** Made before `startCluster` resolves; one that is in `directory` already stays as it is. */
+  /** Topics to create before `startCluster` resolves. A topic that already exists in `directory` is left unchanged. */
   readonly topics?: readonly NewTopic[]
-  /** Racks of broker 1, 2 …; default: none. */
+  /** The rack of each broker, in order of broker id. Default: no racks. */
   readonly racks?: readonly string[]
-  /** More configuration for each broker or controller, as in a configuration file. */
+  /** Additional settings for every broker, with the same keys as in a configuration file. */
   readonly brokerConfig?: Readonly<Record<string, string>>
+  /** Additional settings for every controller, with the same keys as in a configuration file. */
   readonly controllerConfig?: Readonly<Record<string, string>>
-  /** Least severe log line written to stderr. Default: silent. */
+  /** The minimum level of the log lines written to stderr. Default: `'silent'`. */
   readonly logLevel?: 'debug' | 'info' | 'warn' | 'error' | 'silent'
 }
 
@@ -60,7 +62,7 @@ const CLUSTER_OPTIONS = shape<ClusterOptions>(
   }
 )
 
-/** Throws INVALID_REQUEST. */
+/** Throws INVALID_REQUEST if the options are invalid. */
 export function checkClusterOptions(options: ClusterOptions): void {
   applyRule(CLUSTER_OPTIONS, options, 'startCluster', 'options')
 }

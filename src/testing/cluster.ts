@@ -1,5 +1,5 @@
-// `startCluster`: a real cluster inside the caller's process, for tests. The same servers as in production, over real
-// gRPC on free ports of 127.0.0.1; metadata and records in memory, or in a directory.
+// `startCluster` runs a real cluster inside the caller's process, for tests. It uses the production servers and real
+// gRPC on free ports of 127.0.0.1. Metadata and records are stored in memory or in a directory.
 
 import { noop, sleep } from '../base/async.ts'
 import { WeirError, weirError } from '../base/error-code.ts'
@@ -21,31 +21,35 @@ const UNKNOWN_TOPIC_MS = 15_000
 const POLL_MS = 5
 const CALL_TIMEOUT_MS = 1_000
 
+/** An in-process test cluster, as returned by `startCluster`. */
 export interface Cluster extends AsyncDisposable {
-  /** Broker addresses, for `connect({ bootstrap })` or any gRPC client. */
+  /** The brokers' gRPC addresses, for `connect({ bootstrap })` or any gRPC client. */
   readonly bootstrap: readonly string[]
-  /** The same for Kafka clients. */
+  /** The brokers' Kafka listener addresses, for Kafka clients. */
   readonly kafkaBootstrap: readonly string[]
   readonly controllers: readonly TestNode[]
   readonly brokers: readonly TestNode[]
-  /** A client of this cluster; closed with the cluster. */
+  /** Connects a client to this cluster. The client is closed when the cluster is closed. */
   connect(): Promise<Weir>
+  /** Returns the broker with this id. Ids start at 1. */
   broker(id: number): TestNode
+  /** Returns the controller with this id. Ids start at 1. */
   controller(id: number): TestNode
   /**
-   * The id of the broker that leads a partition now; waits until there is one. Rejects with WeirError
-   * UNKNOWN_TOPIC_OR_PARTITION when the partition does not exist after 15 s.
+   * Resolves with the broker id of a partition's current leader, waiting for an election if necessary. Rejects with
+   * UNKNOWN_TOPIC_OR_PARTITION if the partition still does not exist after 15 s.
    */
   leaderOf(topic: string, partition: number): Promise<number>
-  /** Resolves when every running broker is active and an active controller answers. */
+  /** Resolves when every running broker is active and an active controller responds. */
   ready(): Promise<void>
-  /** Stops everything at once and leaves no handle, port, timer or (in memory) file behind. */
+  /** Stops all nodes immediately and releases all handles, ports and timers. Files in `directory` are kept. */
   close(): Promise<void>
 }
 
 /**
- * Resolves when every broker serves and every one of `topics` has its leaders. Rejects with WeirError after 60 s, or
- * with what kept a node from starting; nothing is left running then.
+ * Starts a test cluster. Resolves when every broker is active and every partition of `topics` has a leader. Rejects
+ * with a `WeirError` after 60 s, or with the error that prevented a node from starting. In both cases, all nodes are
+ * stopped.
  */
 export async function startCluster(options: ClusterOptions = {}): Promise<Cluster> {
   checkClusterOptions(options)
@@ -116,12 +120,12 @@ class RunningCluster implements Cluster {
     applyRule(required(STRING), topic, 'leaderOf', 'topic')
     applyRule(required(INTEGER), partition, 'leaderOf', 'partition')
     let leader = -1
-    await this.#until(`${topic}-${partition} has a leader`, async (weir) => {
+    await this.#until(`${topic}-${partition} to have a leader`, async (weir) => {
       const { partitions } = await weir.admin.describeTopic(topic)
       if (partitions[partition] === undefined) {
         throw weirError(
           'UNKNOWN_TOPIC_OR_PARTITION',
-          `topic ${topic} has partitions 0 to ${partitions.length - 1}, not ${partition}`
+          `partition ${partition} does not exist: topic ${topic} has partitions 0 to ${partitions.length - 1}`
         )
       }
       leader = partitions[partition].leader
@@ -131,7 +135,7 @@ class RunningCluster implements Cluster {
   }
 
   ready(): Promise<void> {
-    return this.#until('every running broker is active', async (weir) => {
+    return this.#until('every running broker to become active', async (weir) => {
       const running = this.brokers.filter(({ state }) => state === 'running')
       if (running.some((node) => !node.isActive)) return false
       const { brokers } = await weir.admin.describeCluster()
@@ -139,7 +143,9 @@ class RunningCluster implements Cluster {
     })
   }
 
-  /** Controllers must know each other's ports before the first one starts, and every node keeps its own. */
+  /**
+   * Reserves all ports up front. Controllers need each other's ports to start, and nodes keep theirs across restarts.
+   */
   async reservePorts(): Promise<void> {
     const address = async () => `127.0.0.1:${await this.#ports.reserve()}`
     for (const node of [...this.controllers, ...this.brokers]) node.address = await address()
@@ -158,7 +164,9 @@ class RunningCluster implements Cluster {
     await weir.close()
   }
 
-  /** Asks again until `holds` says true; a cluster that is changing may refuse meanwhile. */
+  /**
+   * Polls until `condition` returns true. Tolerates WeirErrors, because requests may fail while the cluster changes.
+   */
   async #until(what: string, holds: (weir: Weir) => Promise<boolean>): Promise<void> {
     const clock = systemClock()
     const timers = systemTimers()
@@ -175,7 +183,7 @@ class RunningCluster implements Cluster {
         const states = [...this.controllers, ...this.brokers].map((node) => `${node.kind} ${node.id} ${node.detail}`)
         throw weirError(
           'REQUEST_TIMED_OUT',
-          `after ${READY_TIMEOUT_MS} ms it is not so that ${what}: ` + states.join(', '),
+          `timed out after ${READY_TIMEOUT_MS} ms waiting for ${what}: ` + states.join(', '),
           "start the cluster with logLevel: 'info' to see why"
         )
       }
@@ -183,7 +191,7 @@ class RunningCluster implements Cluster {
     }
   }
 
-  /** The cluster's own client. A connection that failed is tried anew the next time. */
+  /** Returns the cluster's internal client. If connecting fails, the next call tries again. */
   #client(): Promise<Weir> {
     this.#own ??= connect({
       bootstrap: [...this.controllers, ...this.brokers].map(({ address }) => address),
@@ -216,5 +224,5 @@ class RunningCluster implements Cluster {
 function find(nodes: readonly TestNode[], id: number): TestNode {
   const node = nodes.find((one) => one.id === id)
   if (node !== undefined) return node
-  throw weirError('INVALID_REQUEST', `there is no node ${id}`, `the ids are 1 to ${nodes.length}`)
+  throw weirError('INVALID_REQUEST', `node ${id} does not exist`, `valid ids are 1 to ${nodes.length}`)
 }

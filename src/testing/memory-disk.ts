@@ -1,5 +1,5 @@
-// The Disk port in memory. `losePower` drops all bytes and directory entries that were not synced. Tests can make calls
-// fail and limit the capacity.
+// An in-memory implementation of the Disk port. `losePower` discards all bytes and directory entries that were not
+// synced. Tests can inject errors and limit the capacity.
 
 import { DiskError, type Disk, type DiskFile, type DiskLock, type DiskSpace } from '../ports.ts'
 import { MemoryFile } from './memory-file.ts'
@@ -7,7 +7,7 @@ import { promised } from './promised.ts'
 
 class Directory {
   readonly live = new Map<string, Entry>()
-  /** Entries that survive a power loss: as of the last `syncDir`. */
+  /** The entries as of the last `syncDir`, which survive a power loss. */
   durable = new Map<string, Entry>()
 }
 type Entry = MemoryFile | Directory
@@ -35,16 +35,16 @@ interface Fault {
   readonly code: string
 }
 
-/** A file as `view` shows it. */
+/** A file as returned by `view`. */
 export interface FileView {
   readonly path: string
   readonly size: number
-  /** True when its bytes and every directory entry on its path would survive a power loss. */
+  /** True if the file's content and every directory entry on its path would survive a power loss. */
   readonly durable: boolean
 }
 
 export interface MemoryDiskOptions {
-  /** Schedules the end of a sync. Default: setImmediate. Must keep the order. */
+  /** Schedules the completion of a sync. Callbacks must run in the order they were scheduled. Default: setImmediate. */
   readonly defer?: (done: () => void) => void
 }
 
@@ -57,7 +57,7 @@ export class MemoryDisk implements Disk {
   #openFilesMax = Number.POSITIVE_INFINITY
   readonly #identities = new WeakMap<Entry, string>()
   #lastIdentity = 0
-  /** Raised by a kill or power loss, which closes all open handles. */
+  /** Incremented by a kill or a power loss, which invalidates all open handles. */
   #life = 0
 
   constructor(options: MemoryDiskOptions = {}) {
@@ -176,7 +176,7 @@ export class MemoryDisk implements Disk {
       this.#mayFail('lock', path)
       const key = parts(path).join('/')
       const { parent, name } = this.#locate(path)
-      if (this.#locks.has(key)) throw fault('EBUSY', path, 'lock: held already')
+      if (this.#locks.has(key)) throw fault('EBUSY', path, 'acquire a lock that is already held')
       if (!parent.live.has(name)) parent.live.set(name, new MemoryFile())
       this.#locks.add(key)
       const life = this.#life
@@ -194,7 +194,8 @@ export class MemoryDisk implements Disk {
   // ---- for tests ----------------------------------------------------------------------------------------
 
   /**
-   * Drops unsynced bytes and unsynced directory entries, and every lock. Handles that are open answer EBADF.
+   * Simulates a power loss: discards unsynced bytes and directory entries, and releases all locks. Open handles then
+   * fail with EBADF.
    */
   losePower(): void {
     this.kill()
@@ -207,12 +208,12 @@ export class MemoryDisk implements Disk {
     this.#locks.clear()
   }
 
-  /** The next `op` on a path that `path` matches fails with `code` (EIO, ENOSPC …), once. Calls add up. */
+  /** Makes the next `op` on a matching path fail once with `code`, such as EIO. Each call queues one more failure. */
   failNext(op: DiskOperation, path: RegExp, code: string): void {
     this.#faults.push({ op, path, code })
   }
 
-  /** From now on writes fail with ENOSPC, after what still fits, rather than let all files exceed `bytes`. */
+  /** Limits the total size of all files. A write that exceeds the limit stores what fits and then fails with ENOSPC. */
   setCapacity(bytes: number): void {
     this.#capacity = bytes
   }
@@ -222,7 +223,7 @@ export class MemoryDisk implements Disk {
     this.#openFilesMax = files
   }
 
-  /** All files, sorted by path. */
+  /** Returns all files, sorted by path. */
   view(): readonly FileView[] {
     const files: FileView[] = []
     walk(this.#root, '', true, (path, file, durable) => {
@@ -231,14 +232,14 @@ export class MemoryDisk implements Disk {
     return files.sort((a, b) => (a.path < b.path ? -1 : 1))
   }
 
-  /** The content of a file now; throws DiskError ENOENT. */
+  /** Returns a copy of a file's current content. Throws a DiskError with ENOENT if the file does not exist. */
   copyOf(path: string): Uint8Array {
     const entry = this.#find(path)
     if (!(entry instanceof MemoryFile)) throw fault('ENOENT', path, 'copy')
     return entry.copy()
   }
 
-  /** Creates or replaces a file with its directories. All of it is durable. */
+  /** Durably creates or replaces a file, including any missing parent directories. */
   put(path: string, bytes: Uint8Array): void {
     const file = new MemoryFile()
     file.write(bytes, 0)
@@ -257,7 +258,7 @@ export class MemoryDisk implements Disk {
     directory.durable.set(name, file)
   }
 
-  // ---- inside -------------------------------------------------------------------------------------------
+  // ---- internals ----------------------------------------------------------------------------------------
 
   #create(parent: Directory, name: string, path: string): DiskFile {
     const file = new MemoryFile()
@@ -337,7 +338,7 @@ export class MemoryDisk implements Disk {
     const index = this.#faults.findIndex((planted) => planted.op === op && planted.path.test(path))
     if (index < 0) return
     const [planted] = this.#faults.splice(index, 1)
-    throw fault(planted!.code, path, `${op}: a planted fault`)
+    throw fault(planted!.code, path, `${op} (injected error)`)
   }
 
   #find(path: string): Entry | undefined {
@@ -352,7 +353,7 @@ export class MemoryDisk implements Disk {
     throw fault(entry === undefined ? 'ENOENT' : 'ENOTDIR', path, tried)
   }
 
-  /** The directory that holds (or would hold) `path`, and its name there. */
+  /** Returns the parent directory of `path` and the last path component. The path itself need not exist. */
   #locate(path: string): { readonly parent: Directory; readonly name: string } {
     const names = parts(path)
     const name = names.pop()
@@ -364,7 +365,7 @@ export class MemoryDisk implements Disk {
     let directory = this.#root
     for (const name of parts(path)) {
       const entry = directory.live.get(name) ?? new Directory()
-      if (!(entry instanceof Directory)) throw fault('ENOTDIR', path, 'make directory')
+      if (!(entry instanceof Directory)) throw fault('ENOTDIR', path, 'create directory')
       directory.live.set(name, entry)
       directory = entry
     }

@@ -1,34 +1,34 @@
-// One file of the memory disk: its bytes in chunks, and how to undo the changes that were not synced.
+// One file of the in-memory disk. It stores its content in chunks and keeps an undo log of unsynced changes.
 
 const CHUNK_BYTES = 64 * 1024
 const FIRST_BYTES = 1024
 
-/** The bytes that a change overwrote or cut off, to undo it. */
+/** The information needed to undo one change: the bytes that it overwrote or truncated, and the previous size. */
 interface Undo {
   readonly position: number
-  /** The bytes from `position` before the change; none for a pure append. */
+  /** The previous bytes starting at `position`. Empty for a pure append. */
   readonly bytes: Uint8Array
   readonly oldSize: number
 }
 
 export class MemoryFile {
-  /** All have CHUNK_BYTES, except that a single first one starts smaller and grows. */
+  /** Every chunk has CHUNK_BYTES, except that the first starts smaller and grows while it is the only one. */
   readonly #chunks: Uint8Array[] = []
   #size = 0
   #undo: Undo[] = []
-  /** Number of changes that are durable. Marks count all changes since the file was created. */
+  /** The number of durable changes. Like marks, it counts from the creation of the file. */
   #settled = 0
   #lastMark = 0
 
   get size(): number {
     return this.#size
   }
-  /** Every byte, and the length, would survive a power loss. */
+  /** True if the whole content and the file size would survive a power loss. */
   get isDurable(): boolean {
     return this.#undo.length === 0
   }
 
-  /** Bytes read: fewer than `into.length` at end of file only. */
+  /** Returns the number of bytes read, which is less than `into.length` only at the end of the file. */
   read(into: Uint8Array, position: number): number {
     const length = Math.max(0, Math.min(into.length, this.#size - position))
     for (let done = 0; done < length; ) {
@@ -41,7 +41,7 @@ export class MemoryFile {
     return length
   }
 
-  /** Copies `bytes` to `position`; a gap before it reads as zeros. */
+  /** Copies `bytes` to `position`. Any gap before `position` is filled with zeros. */
   write(bytes: Uint8Array, position: number): void {
     if (bytes.length === 0) return
     this.#remember(position, position + bytes.length)
@@ -55,7 +55,7 @@ export class MemoryFile {
     this.#resize(size)
   }
 
-  /** Returns a mark for the current content; `settle` with it makes that content durable. */
+  /** Returns a mark for the current content. Passing the mark to `markDurable` makes that content durable. */
   mark(): number {
     this.#lastMark = this.#settled + this.#undo.length
     return this.#lastMark
@@ -68,7 +68,7 @@ export class MemoryFile {
     this.#settled = mark
   }
 
-  /** Back to the last settled state. */
+  /** Reverts the file to its last durable state. */
   losePower(): void {
     for (const { position, bytes, oldSize } of this.#undo.toReversed()) {
       this.#put(bytes, position)
@@ -85,8 +85,8 @@ export class MemoryFile {
   }
 
   /**
-   * Before a change of [from, to). An append behind another change since the mark needs nothing: taking that one back
-   * restores the size it found.
+   * Saves undo information before the range [from, to) is changed. A pure append needs none if another change has been
+   * saved since the last mark, because undoing that change restores the earlier size.
    */
   #remember(from: number, to: number): void {
     const kept = Math.max(0, Math.min(to, this.#size) - from)
@@ -107,7 +107,7 @@ export class MemoryFile {
     }
   }
 
-  /** Bytes behind the size are zeros at all times. */
+  /** Changes the file size, and keeps the invariant that all bytes past the end of the file are zero. */
   #resize(size: number): void {
     if (size > this.#size) this.#reserve(size)
     else {

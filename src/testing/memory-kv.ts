@@ -1,33 +1,33 @@
-// Key-value stores in memory. They keep their entries when closed and opened again; a power loss drops lazy writes.
+// In-memory key-value stores. They keep their entries across close and reopen. A power loss discards lazy writes.
 
 import { assert } from '../base/assert.ts'
 import { DiskError, type KeyValueStore, type KvEntry, type KvOp, type OpenKeyValueStore } from '../ports.ts'
 import { promised } from './promised.ts'
 
 export interface MemoryStores {
-  /** EBUSY when the path is open already. */
+  /** Opens a store. Rejects with EBUSY if the path is already open. */
   readonly open: OpenKeyValueStore
-  /** Drops every batch after the last completed 'sync' one. An open handle fails with EBADF from now on. */
+  /** Discards every batch written after the last completed 'sync' batch. An open handle then fails with EBADF. */
   losePower(path: string): void
-  /** Removes the store. An open handle fails with EBADF from now on. */
+  /** Deletes the store. An open handle then fails with EBADF. */
   wipe(path: string): void
   /** Simulates a kill of the process: an open handle fails with EBADF, and all written data stays. */
   kill(path: string): void
-  /** The value that would be found after a power loss now. */
+  /** Returns the value that the key would have after an immediate power loss. */
   durable(path: string, key: Uint8Array): Uint8Array | undefined
-  /** Takes a copy of the store; the result puts it back, durable, in place of what is there then. */
+  /** Takes a snapshot of the store. The returned function replaces the store's content with the snapshot, durably. */
   copy(path: string): () => void
-  /** The next `write` to `path` rejects with `code`, once; nothing of the batch is kept. */
+  /** Makes the next `write` to `path` reject with `code` without storing any part of the batch. */
   failNextWrite(path: string, code: string): void
   /**
-   * While it is full each `write` to `path`, and each `open`, rejects with ENOSPC. As with LevelDB a store that could
-   * not write takes nothing until it is opened again.
+   * Simulates a full disk, on which `write` and `open` reject with ENOSPC. As in LevelDB, a store with a failed write
+   * rejects all writes until it is reopened.
    */
   setFull(path: string, isFull: boolean): void
 }
 
 export interface MemoryStoresOptions {
-  /** Schedules the end of a sync. Default: setImmediate. Must keep the order. */
+  /** Schedules the completion of a sync. Callbacks must run in the order they were scheduled. Default: setImmediate. */
   readonly defer?: (done: () => void) => void
 }
 
@@ -38,7 +38,7 @@ export function memoryStores({ defer = setImmediate }: MemoryStoresOptions = {})
       promised(() => {
         const content = stores.get(path) ?? new Content()
         stores.set(path, content)
-        if (content.handle !== undefined) throw failure('EBUSY', path, 'open the store: it is open already')
+        if (content.handle !== undefined) throw failure('EBUSY', path, 'open a store that is already open')
         if (content.isFull) throw failure('ENOSPC', path, 'open the store')
         return new MemoryStore(content, path, defer)
       }),
@@ -79,14 +79,14 @@ interface Undo {
   readonly old: Uint8Array | undefined
 }
 
-/** The content of one store: entries sorted by key, and how to undo the changes that are not durable. */
+/** The content of one store: its entries sorted by key, and an undo log of the changes that are not durable yet. */
 class Content {
   handle: MemoryStore | undefined
   fault: string | undefined
   isFull = false
   readonly #entries: KvEntry[]
   #undo: Undo[] = []
-  /** Changes made durable so far. */
+  /** The number of changes that have become durable. */
   #settled = 0
 
   constructor(entries: readonly KvEntry[] = []) {
@@ -161,7 +161,7 @@ class MemoryStore implements KeyValueStore {
   readonly #content: Content
   readonly #path: string
   readonly #defer: (done: () => void) => void
-  /** A write found the volume full. */
+  /** True once a write has failed because the disk was full. */
   #isStuck = false
 
   constructor(content: Content, path: string, defer: (done: () => void) => void) {
@@ -185,7 +185,7 @@ class MemoryStore implements KeyValueStore {
     const code = this.#isStuck ? 'ENOSPC' : content.fault
     if (code !== undefined) {
       content.fault = undefined
-      throw failure(code, this.#path, 'write: a planted fault')
+      throw failure(code, this.#path, 'write (injected error)')
     }
     content.apply(batch)
     if (durability === 'lazy') return
@@ -193,7 +193,7 @@ class MemoryStore implements KeyValueStore {
     await new Promise<void>((resolve) => {
       this.#defer(resolve)
     })
-    // After a kill or a power loss in the meantime the batch must not become durable.
+    // The batch must not become durable if a kill or a power loss occurred during the sync.
     if (content.handle === this) content.settle(mark)
   }
 
@@ -205,7 +205,7 @@ class MemoryStore implements KeyValueStore {
     })
   }
 
-  /** Always undefined: `wipe` closes the handle instead. */
+  /** Always resolves with undefined, because `wipe` invalidates the handle instead. */
   lostFile(): Promise<undefined> {
     return Promise.resolve(undefined)
   }
@@ -220,7 +220,7 @@ class MemoryStore implements KeyValueStore {
   }
 }
 
-/** Unsigned, byte by byte; a prefix comes first. */
+/** Compares keys lexicographically as unsigned bytes. */
 function compare(a: Uint8Array, b: Uint8Array): number {
   return Buffer.compare(a, b)
 }

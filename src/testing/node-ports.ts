@@ -1,6 +1,5 @@
-// The ports of one node of a cluster in a single process, with two faults: `crash` stops the node as kill -9 would (its
-// timers, calls, streams and file handles; nothing is flushed or answered), and `isolate` disconnects it from the
-// network.
+// Wraps the ports of one node of an in-process cluster to inject faults. `crash` simulates kill -9: it stops the node's
+// timers, calls, streams and file handles without flushing or responding. `isolate` simulates a network partition.
 
 import { noop } from '../base/async.ts'
 import { weirError } from '../base/error-code.ts'
@@ -27,15 +26,15 @@ import {
 
 export interface NodeControl {
   readonly ports: Ports
-  /** Resolves when ports and file handles are free for the next incarnation. */
+  /** Crashes the node. Resolves when its network ports and file handles are free for a restart. */
   crash(): Promise<void>
-  /** Drops all messages from and to the node. Connections stay open, without any traffic. */
+  /** Drops all messages to and from the node. Connections stay open but carry no traffic. */
   isolate(): void
-  /** Ends the isolation. Connections that were open during it are reset; new ones work. */
+  /** Ends the isolation. Connections that lost traffic are reset, and new connections work normally. */
   heal(): void
 }
 
-/** The faults of one run of the node, shared by the wrappers of its ports. */
+/** The fault state of one node incarnation, shared by all its port wrappers. */
 class FaultState {
   crashed = false
   isolated = false
@@ -47,7 +46,7 @@ class FaultState {
     this.onUse = onUse
   }
 
-  /** Settles as `promise` does, but never after a crash. */
+  /** Settles like `promise`, unless the node has crashed, in which case it never settles. */
   guard<T>(promise: Promise<T>): Promise<T> {
     return new Promise((resolve, reject) => {
       promise.then(
@@ -62,7 +61,7 @@ class FaultState {
   }
 }
 
-/** `onUse` is called with everything that a client asks of the node. */
+/** Wraps `base` for fault injection. `onUse` is called for each client request that the node receives. */
 export function nodePorts(
   base: Ports,
   onDeath: (reason: string, cause?: unknown) => void,
@@ -314,7 +313,9 @@ function guardedPeer(peer: Peer, faults: FaultState): Peer {
   }
 }
 
-/** The result of a call during an isolation: a timeout, or a reset when the isolation ends first. */
+/**
+ * Simulates a call during isolation. Rejects with a timeout, or with a connection reset if the isolation ends first.
+ */
 function unanswered<T>(faults: FaultState, timeoutMs: number): Promise<T> {
   return new Promise((_resolve, reject) => {
     const end = (code: 'TIMEOUT' | 'UNAVAILABLE') => {
@@ -337,7 +338,7 @@ function unanswered<T>(faults: FaultState, timeoutMs: number): Promise<T> {
   })
 }
 
-/** What nodes ask each other, and what an idle client asks by itself. */
+/** Matches inter-node calls and the metadata refreshes of idle clients, which do not count as use of the cluster. */
 const IN_BACKGROUND = /[.](Raft|BrokerLink|Replica)\/|\/GetMetadata$/
 
 function guardedHandler(handler: Handler, faults: FaultState): Handler {
@@ -357,7 +358,7 @@ function guardedHandler(handler: Handler, faults: FaultState): Handler {
   return { ...handler, run }
 }
 
-/** Drops the response of an isolated node: the caller gets a timeout, or a reset when the isolation ends first. */
+/** Drops the response of an isolated node. The caller gets a timeout, or a reset if the isolation ends first. */
 async function lostResponse(faults: FaultState, caller: Caller): Promise<never> {
   try {
     return await unanswered<never>(faults, caller.timeoutMs)
@@ -373,7 +374,7 @@ function guardedStream<Out, In>(
 ): MessageStream<Out, In> {
   // A stream that lost a message must not continue after the isolation, so it is reset.
   const reset = () => {
-    inner.destroy('the network was cut')
+    inner.destroy('the node was isolated from the network')
   }
   const cut = () => {
     if (!faults.isolated) return false

@@ -1,6 +1,6 @@
-// For in-memory versions of asynchronous ports, whose work is done at once.
+// A helper for in-memory implementations of asynchronous ports, which do their work synchronously.
 
-/** Runs `work` now and resolves with its result; an exception becomes a rejection. */
+/** Runs `work` immediately and resolves with its result. An exception becomes a rejection. */
 export function promised<T>(work: () => T): Promise<T> {
   return new Promise((resolve) => {
     resolve(work())

@@ -1,13 +1,14 @@
-// A test that forgets `close` succeeds, and its process never ends. One line on stderr then says who keeps it alive.
+// Warns on stderr when a test cluster is idle. A test that forgets to call `close` passes, but its process never exits.
 
 import { writeError } from '../os/error-output.ts'
 
-/** Long enough for most tests that only wait. The line is harmless where a quiet cluster is meant to run on. */
+/** Longer than the pauses of most tests. The warning is harmless if an idle cluster is meant to keep running. */
 const IDLE_MS = 10_000
 
 /**
- * Writes the line once no client has used the cluster for 10 s. `takeUse` says whether one has since the last call.
- * Call it in `startCluster` itself, whose caller is named. Returns a function that ends the watch.
+ * Prints the warning once no client has used the cluster for `idleMs`. `takeUse` returns whether the cluster was used
+ * since its previous call. Call this function directly from `startCluster`, because the warning names that function's
+ * caller. Returns a function that cancels the warning.
  */
 export function remindToClose(takeUse: () => boolean, idleMs = IDLE_MS): () => void {
   const frames = (new Error().stack ?? '').split('\n')

@@ -1,11 +1,11 @@
-// What a directory says about the cluster that was started there before.
+// Reads the id of the cluster that previously ran in a directory.
 
 import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 
 import { IDENTITY_FILE, parseProperties } from '../storage/properties.ts'
 
-/** The cluster.id in the data of any node below `directory`; undefined when there is none. */
+/** Returns the `cluster.id` stored by any node under `directory`, or undefined if there is none. */
 export function storedClusterId(directory: string): string | undefined {
   if (!existsSync(directory)) return undefined
   const files = readdirSync(directory)

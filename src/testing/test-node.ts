@@ -28,6 +28,7 @@ import { memoryStores } from './memory-kv.ts'
 import { nodePorts, type NodeControl } from './node-ports.ts'
 import type { ClusterOptions } from './cluster-options.ts'
 
+/** The state of a node: `'killed'` after `kill` or a fatal error, and `'stopped'` after a graceful `stop`. */
 export type NodeState = 'running' | 'killed' | 'stopped'
 
 /** State shared by the nodes of one cluster. */
@@ -35,32 +36,33 @@ export interface Shape {
   readonly clusterId: string
   readonly options: ClusterOptions
   readonly nodes: TestNode[]
-  /** Set when a client asks anything of any node. */
+  /** Set to true whenever any node receives a client request. */
   used: boolean
 }
 
-/** The data of a node, which survives restarts. */
+/** The storage of a node, which survives restarts. */
 interface Data {
   readonly disk: Disk
   readonly openKeyValueStore: OpenKeyValueStore
-  /** Undefined on a real disk. */
+  /** Simulates a power loss. Undefined if the node uses a real disk. */
   readonly losePower: (() => void) | undefined
 }
 
-/** One run of the node. */
+/** One incarnation of a node, from its start until it is killed or stopped. */
 interface Run {
   readonly control: NodeControl
   readonly server: RunningBroker | RunningController
 }
 
+/** A controller or broker of a test cluster, with methods to stop it, restart it and inject faults. */
 export class TestNode {
   readonly kind: 'controller' | 'broker'
   readonly id: number
-  /** Where its files are; a made-up path when in memory. */
+  /** The node's data directory. For an in-memory cluster, the path is virtual. */
   readonly directory: string
-  /** host:port of its gRPC listener; stays the same over restarts. */
+  /** The `host:port` address of the gRPC listener. It does not change across restarts. */
   address = ''
-  /** host:port for Kafka clients, likewise; empty on a controller. */
+  /** The `host:port` address of the Kafka listener, or an empty string for a controller. It does not change either. */
   kafkaAddress = ''
   readonly #shape: Shape
   readonly #data: Data
@@ -81,25 +83,25 @@ export class TestNode {
     return this.#state
   }
 
-  /** The node's disk. Only read it while the node runs. */
+  /** The node's disk. Treat it as read-only while the node is running. */
   get disk(): Disk {
     return this.#data.disk
   }
 
-  /** A broker that serves, or a running controller. */
+  /** True for a broker in the `active` state and for a running controller. */
   get isActive(): boolean {
     const server = this.#run?.server
     return server !== undefined && (!('state' in server) || server.state() === 'active')
   }
 
-  /** State of the node, or why it died, for error messages. */
+  /** A description of the node's state or fatal error, for use in error messages. */
   get detail(): string {
     const server = this.#run?.server
     if (this.#failure !== undefined) return `died: ${this.#failure}`
     return server !== undefined && 'state' in server ? server.state() : this.#state
   }
 
-  /** Rejects with what the server says when it cannot start. */
+  /** Starts the node unless it is running. Rejects with the server's error if it fails to start. */
   async start(): Promise<void> {
     if (this.#state === 'running') return
     this.#failure = undefined
@@ -127,7 +129,7 @@ export class TestNode {
         tcp: systemTcp(tls?.accept),
         logger,
         die: () => {
-          /* nodePorts calls the one below */
+          /* nodePorts replaces this with the callback below */
         }
       },
       (reason, cause) => {
@@ -147,7 +149,7 @@ export class TestNode {
     }
   }
 
-  /** The server with its configuration; throws ConfigError. */
+  /** Loads the node's configuration and returns it with a function that starts the server. Throws ConfigError. */
   #program(): {
     readonly config: TlsConfig & ListenerLimitConfig
     start(ports: Ports): Promise<RunningBroker | RunningController>
@@ -177,7 +179,10 @@ export class TestNode {
     return { config, start: (ports) => startController(config, ports) }
   }
 
-  /** As kill -9: nothing is flushed, handed over or answered. What was written survives, as in the page cache. */
+  /**
+   * Simulates kill -9. The node stops without flushing, transferring leadership or responding to requests. Written data
+   * survives, as it would in the page cache.
+   */
   async kill(): Promise<void> {
     const run = this.#run
     this.#run = undefined
@@ -185,17 +190,23 @@ export class TestNode {
     await run?.control.crash()
   }
 
-  /** As power loss: like `kill`, and unsynced bytes are gone. Rejects on a real disk. */
+  /**
+   * Simulates a power loss: kills the node and discards its unsynced data. Rejects if the cluster has a `directory`.
+   */
   async powerLoss(): Promise<void> {
     const { losePower } = this.#data
     if (losePower === undefined) {
-      throw weirError('INVALID_REQUEST', 'a cluster with a directory cannot lose power', 'start it without one')
+      throw weirError(
+        'INVALID_REQUEST',
+        'power loss can be simulated only in an in-memory cluster',
+        'start the cluster without `directory`'
+      )
     }
     await this.kill()
     losePower()
   }
 
-  /** As SIGTERM: hands leadership over, flushes, closes. */
+  /** Shuts the node down gracefully, as on SIGTERM. The node transfers leadership, flushes its data and closes. */
   async stop(): Promise<void> {
     const run = this.#run
     if (run === undefined) return
@@ -205,16 +216,17 @@ export class TestNode {
     await run.control.crash()
   }
 
-  /** Starts it again on the same port and data; a running node is killed first. */
+  /** Restarts the node with the same ports and data. A running node is killed first. */
   async restart(): Promise<void> {
     await this.kill()
     await this.start()
   }
 
-  /** Cuts it off every other node and client, silently, until `heal`. */
+  /** Simulates a network partition: silently drops all traffic to and from the node until `heal` is called. */
   isolate(): void {
     this.#run?.control.isolate()
   }
+  /** Ends the network partition that `isolate` started. */
   heal(): void {
     this.#run?.control.heal()
   }

@@ -1,4 +1,4 @@
-// Administration calls against fake nodes: outcomes, repetitions after a lost answer, offsets, waiting for a topic.
+// Tests the admin API against fake nodes: results, retries after a lost response, offsets, and waiting for a topic.
 
 import { expect } from 'chai'
 
@@ -15,10 +15,10 @@ describe('Admin', () => {
   let time: FakeTime
   let cluster: FakeCluster
   let weir: Weir
-  /** Answers to the calls of one test; each is made when its call comes. */
+  /** The queued responses of one test. Each function runs when its request arrives. */
   let created: (() => Promise<void>)[]
   let deleted: (() => Promise<void>)[]
-  /** Ids of requests that changed something. */
+  /** The request ids of the mutating requests received. */
   let carriedOut: Set<string>
 
   beforeEach(async () => {
@@ -89,7 +89,7 @@ describe('Admin', () => {
     )) as WeirError
   }
 
-  it('creates a topic, and refuses a second one of its name', async () => {
+  it('creates a topic and rejects a duplicate name', async () => {
     const topic = { name: 't', partitions: 3 }
     expect(await time.result(weir.admin.createTopic(topic))).to.deep.equal({
       name: 't',
@@ -102,7 +102,7 @@ describe('Admin', () => {
     expect(outcome!.error?.name).to.equal('TOPIC_ALREADY_EXISTS')
   })
 
-  it('recognises its own change when the answer was lost', async () => {
+  it('recognizes its own change when it retries after a lost response', async () => {
     created.push(lost)
     expect(await time.result(weir.admin.createTopic({ name: 't', partitions: 3 }))).to.include({
       name: 't',
@@ -114,13 +114,13 @@ describe('Admin', () => {
     expect((await failure(weir.admin.deleteTopic('t'))).name).to.equal('UNKNOWN_TOPIC_OR_PARTITION')
   })
 
-  it('does not take a topic of somebody else for its own when an answer was lost', async () => {
+  it("does not mistake another client's topic for its own after a lost response", async () => {
     cluster.create('t', 1)
     created.push(lost)
     expect((await failure(weir.admin.createTopic({ name: 't', partitions: 3 }))).name).to.equal('TOPIC_ALREADY_EXISTS')
   })
 
-  it('goes to another node when one is silent, and gives up at the deadline', async () => {
+  it('fails over from an unresponsive node, and times out at the deadline', async () => {
     cluster.create('t', 1)
     cluster.freeze(1)
     expect((await time.result(weir.admin.describeTopic('t'))).configs).to.deep.equal({ 'retention.ms': '5' })
@@ -130,14 +130,14 @@ describe('Admin', () => {
     expect(time.monotonicMs() - before).to.be.within(7_000, 8_100)
   })
 
-  it('works on a controller', async () => {
+  it('works with a controller as the bootstrap node', async () => {
     const other = await time.result(openConnection({ bootstrap: [addController(cluster)] }, cluster.clientPorts(7)))
     for (const { id } of cluster.brokers) cluster.kill(id)
     expect((await time.result(other.admin.describeCluster())).brokers.length).to.equal(3)
     await time.result(other.close())
   })
 
-  it('answers offsets of every partition', async () => {
+  it('returns the offsets of every partition', async () => {
     cluster.create('t', 2)
     const bytes = buildBatch([1, 2, 3].map((timestamp) => ({ key: null, value: null, headers: [], timestamp })))
     cluster.append('t', 1, bytes)
@@ -169,7 +169,7 @@ describe('Admin', () => {
     expect(await time.result(weir.admin.offsets('t', { timestamp: 99 }))).to.have.nested.property('[0].offset', 0)
   })
 
-  it('deletes records at the leader of the partition, and follows it when it moves', async () => {
+  it('deletes records at the partition leader, and follows a leader change', async () => {
     cluster.create('t', 2)
     await time.result(weir.admin.offsets('t', 'end'))
     cluster.moveLeader('t', 1, 3)
@@ -185,7 +185,7 @@ describe('Admin', () => {
     )
   })
 
-  it('waits for a topic and for the leaders of its partitions', async () => {
+  it('waits until a topic exists and its partitions have leaders', async () => {
     const waiting = weir.admin.waitForTopic('t', 10_000)
     await time.advance(1_000)
     cluster.create('t', 2)

@@ -1,4 +1,4 @@
-// What the SDK and weir/testing do with arguments that their types forbid, as JavaScript programs pass them.
+// Tests how the SDK and weir/testing handle arguments that violate their types, as JavaScript callers may pass them.
 
 import { expect } from 'chai'
 
@@ -44,9 +44,9 @@ describe('SDK arguments', () => {
     startCluster(untyped({ controllers: 1, brokers: 0, ...options })).then((other) => other.close())
 
   const REJECTED: readonly (readonly [title: string, call: () => unknown, message: string])[] = [
-    ['the messages of kafkajs', () => send({ messages: [{ value: 'a' }] }), 'did you mean value?'],
+    ['a kafkajs-style messages array', () => send({ messages: [{ value: 'a' }] }), 'did you mean value?'],
     ['a misspelled value', () => send({ vaule: 'a' }), 'did you mean value?'],
-    ['a record whose only content is unknown', () => send({ text: 'a' }), 'unknown key record.text'],
+    ['a record with only an unknown key', () => send({ text: 'a' }), 'unknown key record.text'],
     ['headers in a Map', () => send({ value: 'a', headers: new Map([['a', 'b']]) }), 'record.headers'],
     ['headers in a string', () => send({ value: 'a', headers: 'ab' }), 'record.headers'],
     ['a header without a key', () => send({ headers: [{ name: 'a', value: 'b' }] }), 'did you mean key?'],
@@ -60,7 +60,7 @@ describe('SDK arguments', () => {
       'did you mean value?'
     ],
     ['transactionId', () => weir.producer(untyped({ transactionId: 'a' })), 'did you mean transactionalId?'],
-    ['a partitioner that is no function', () => weir.producer(untyped({ partitioner: 'murmur2' })), 'a function'],
+    ['a partitioner that is not a function', () => weir.producer(untyped({ partitioner: 'murmur2' })), 'a function'],
     ['groupId', () => consume({ groupId: 'g' }), 'did you mean group?'],
     ['group.id', () => consume({ 'group.id': 'g' }), 'did you mean group?'],
     ['fromBeginning', () => consume({ fromBeginning: true }), 'did you mean from?'],
@@ -76,7 +76,7 @@ describe('SDK arguments', () => {
     ],
     ['an object for poll', () => consume({ from: 'start', until: 0 }).poll(untyped({ timeout: 5 })), 'a number'],
     ['an object for poll in a group', () => consume({ group: 'poll', until: 0 }).poll(untyped({})), 'a number'],
-    ['a position that seek does not know', () => consume({}).seek(TOPIC, 0, untyped('earliest')), "'start'?"],
+    ['an unknown position in seek', () => consume({}).seek(TOPIC, 0, untyped('earliest')), "'start'?"],
     [
       'a transaction without a function',
       () => weir.producer({ transactionalId: 'b' }).transaction(untyped(undefined)),
@@ -96,20 +96,20 @@ describe('SDK arguments', () => {
       'validateOnly'
     ],
     [
-      'a dry run that does not exist',
+      'a dry run of a method that does not support it',
       () => weir.admin.deleteTopic(...(untyped(['missing', { validateOnly: true }]) as [string])),
       'validateOnly'
     ],
     [
-      'a broker id that would mean all brokers',
+      'a numeric broker id, which would select all brokers',
       () => weir.admin.alterConfigs(untyped({ scope: 'broker', name: 1 }), {}),
       'did you mean "1"?'
     ],
     ['an unknown scope', () => weir.admin.describeConfigs(untyped({ scope: 'topics', name: '' })), '"topic"'],
     [
-      'a name for the cluster, which would mean a broker',
+      'a name with the cluster scope, which would select a broker',
       () => weir.admin.alterConfigs(untyped({ scope: 'cluster', name: '1' }), {}),
-      'takes no name'
+      'does not accept a name'
     ],
     [
       'a misspelled key in the filter of a listing',
@@ -125,17 +125,17 @@ describe('SDK arguments', () => {
     ['a filter that would match every ACL', () => weir.admin.removeAcls(untyped({ who: 'User:bob' })), 'filter.who'],
     ['an array as an ACL filter', () => weir.admin.removeAcls(untyped([ACL])), 'got an array'],
     [
-      'a DENY that would allow',
+      'a misnamed DENY that would create an ALLOW',
       () => weir.admin.addAcls(untyped([{ ...ACL, permissionType: 'DENY' }])),
       'did you mean permission?'
     ],
     [
-      'a quota for a wider entity',
+      'a misnamed quota key that would widen the entity',
       () => weir.admin.setQuota(untyped({ user: 'a', client_id: 'b' }), { producer_byte_rate: 1 }),
       'did you mean clientId?'
     ],
     [
-      'a reset of all topics instead of one',
+      'a misnamed reset option that would reset all topics',
       () => weir.admin.resetGroup('g', 'start', untyped({ topic: TOPIC })),
       'did you mean partitions?'
     ],
@@ -162,7 +162,7 @@ describe('SDK arguments', () => {
     })
   }
 
-  it('warns once about an unknown key, and carries out the call', async () => {
+  it('warns once about an unknown key and still executes the call', async () => {
     await send({ value: 'a', colour: 'red' })
     await send({ value: 'b', colour: 'blue' })
     expect(warnings).to.deep.equal(['send: unknown key record.colour is ignored'])
@@ -173,7 +173,7 @@ describe('SDK arguments', () => {
     expect(warnings).to.deep.equal(['producer: unknown key options.linger_ms is ignored; did you mean lingerMs?'])
   })
 
-  it('only warns when the correct key is given too, or the value asks for the default', async () => {
+  it('only warns when the correct key is also set, or the value requests the default', async () => {
     await consume({ group: 'g', groupId: 'g', fromBeginning: true }).close()
     await open({ ssl: false })
     expect(warnings).to.have.length(3)
@@ -191,7 +191,7 @@ describe('SDK arguments', () => {
     expect(warnings).to.deep.equal([])
   })
 
-  it('accepts values outside of the types that have always been understood', async () => {
+  it('accepts values of the wrong type whose meaning is clear', async () => {
     expect(await create({ name: 'lenient', partitions: '3', configs: null })).to.include({ partitions: 3 })
     await consume({ topics: new Set([TOPIC]), groupId: undefined }).close()
     await weir.admin.waitForTopic(TOPIC, untyped(undefined))
@@ -214,7 +214,7 @@ describe('SDK arguments', () => {
     expect(String(error)).to.include('did you mean value?')
   })
 
-  it('does not take the partitions of a topic for a misspelled partitioner', async () => {
+  it("does not mistake a topic's partitions option for a misspelled partitioner", async () => {
     const shared = { partitions: 3, lingerMs: 0 }
     await weir.producer(shared).send({ topic: TOPIC, value: 'a' })
   })
@@ -224,7 +224,7 @@ describe('SDK arguments', () => {
     await create({ name: 'conditional', configs: false })
   })
 
-  it('accepts the values of an environment variable that are not misread as a boolean', async () => {
+  it('accepts environment variable strings that are interpreted correctly as booleans', async () => {
     expect(await create({ name: 'environment', validateOnly: '1' })).to.include({ topicId: '' })
     expect(await create({ name: 'environment', validateOnly: '' })).not.to.include({ topicId: '' })
   })
@@ -238,17 +238,17 @@ describe('SDK arguments', () => {
       weir.consumer({ partitions: [{ topic: 'saved', partition: 0, ...entry }], ...options })
     const firstOffset = async (consumer: Consumer) => (await consumer.poll(5_000))[0]?.offset
 
-    it('starts there, also when a database has returned it as another type', async () => {
+    it('starts at that offset, even if a database returned it as a non-number', async () => {
       for (const offset of [1, '1', 1n]) expect(await firstOffset(resume({ offset }))).to.equal(1)
       expect(warnings).to.deep.equal([])
     })
 
-    it('prefers any from', async () => {
+    it('gives `from` precedence over the offset', async () => {
       expect(await firstOffset(resume({ offset: 1, from: 2 }))).to.equal(2)
       expect(await firstOffset(resume({ offset: 1 }, { from: 'start' }))).to.equal(0)
     })
 
-    it('follows a seek, whatever the offset is, and warns once about one that is no offset', async () => {
+    it('honors a seek regardless of the offset, and warns once about an invalid offset', async () => {
       for (const offset of [1, 99, null, -1, NaN]) {
         const consumer = resume({ offset })
         await consumer.seek('saved', 0, 2)
@@ -258,7 +258,7 @@ describe('SDK arguments', () => {
     })
   })
 
-  it('takes the scope cluster for the defaults of all brokers', async () => {
+  it('treats the cluster scope as the defaults of all brokers', async () => {
     await weir.admin.alterConfigs(untyped({ scope: 'cluster' }), { set: { 'min.insync.replicas': '1' } })
     for (const resource of [{ scope: 'cluster', name: '' }, { scope: 'BROKER', name: '1' }, { scope: 'brokers' }]) {
       const values = await weir.admin.describeConfigs(untyped(resource))
@@ -266,7 +266,7 @@ describe('SDK arguments', () => {
     }
   })
 
-  it('takes NaN, as from an environment variable that is not set, for the default size of a topic', async () => {
+  it('treats NaN, as from an unset environment variable, as the default topic size', async () => {
     expect(await create({ name: 'nan', partitions: NaN, replicationFactor: NaN })).to.include({
       partitions: 1,
       replicationFactor: 1
@@ -278,12 +278,12 @@ describe('SDK arguments', () => {
     expect(warnings).to.deep.equal(['send: unknown key record.partitions is ignored; did you mean partition?'])
   })
 
-  it('only warns about a topic that the partitions of a consumer name too', async () => {
+  it("only warns about a topic option that also appears in the consumer's partitions", async () => {
     await weir.consumer(untyped({ topic: TOPIC, partitions: [{ topic: TOPIC, partition: 0 }] })).close()
     expect(warnings).to.deep.equal(['consumer: unknown key options.topic is ignored; did you mean topics?'])
   })
 
-  it('only warns about an extra key in a call that changes nothing', async () => {
+  it('only warns about an extra key in a read-only call', async () => {
     await weir.admin.describeConfigs(untyped({ scope: 'broker', comment: 'a' }))
     // The request reaches the cluster, which has no ACLs.
     expect(await failureOf(weir.admin.listAcls(untyped({ principal: 'User:bob', comment: 'a' })))).to.include({
@@ -292,7 +292,7 @@ describe('SDK arguments', () => {
     expect(warnings).to.have.length(2)
   })
 
-  it('never puts a secret into an error', async () => {
+  it('never includes a secret in an error', async () => {
     const error = await open({ tls: { key: '-----BEGIN PRIVATE KEY-----\nsecret' } }).catch((thrown: unknown) => thrown)
     expect((error as WeirError).message)
       .to.include('path')

@@ -1,5 +1,5 @@
-// A callback of a group consumer that throws fails that consumer, never the process. Mocha reports an uncaught
-// exception or an unhandled rejection as a failure.
+// Tests that a throwing callback fails its group consumer but never crashes the process. Mocha reports an uncaught
+// exception or an unhandled rejection as a test failure.
 
 import { expect } from 'chai'
 import { setTimeout as wait } from 'node:timers/promises'
@@ -41,7 +41,7 @@ describe('callbacks of a group consumer', () => {
     )
 
   for (const [how, fail] of Object.entries(FAILURES)) {
-    it(`reports an onAssigned that ${how} while nobody polls, with its cause`, async () => {
+    it(`reports the error and its cause when onAssigned ${how} between polls`, async () => {
       let isCalled = false
       await using consumer = weir.consumer({
         topics,
@@ -55,7 +55,7 @@ describe('callbacks of a group consumer', () => {
       expect(await failureOf(consumer.poll(0))).to.include({ cause })
     })
 
-    it(`passes the partitions on when onRevoked ${how} in a rebalance`, async () => {
+    it(`reassigns the partitions when onRevoked ${how} during a rebalance`, async () => {
       const group = `revoked-${how}`
       await using first = weir.consumer({ topics, group, onRevoked: fail })
       await pollUntilAssigned(first, 2)
@@ -64,7 +64,7 @@ describe('callbacks of a group consumer', () => {
       expect(await failureOf(first.poll(0))).to.include({ cause })
     })
 
-    it(`leaves the group when onRevoked ${how} in close`, async () => {
+    it(`leaves the group when onRevoked ${how} during close`, async () => {
       const group = `closed-${how}`
       const first = weir.consumer({ topics, group, onRevoked: fail })
       await pollUntilAssigned(first, 2)

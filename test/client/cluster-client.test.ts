@@ -1,4 +1,4 @@
-// The client and the view it keeps: any node as bootstrap, never back in time, a slow node costs 50 ms.
+// Tests the cluster client and its metadata cache: bootstrapping, ignoring stale metadata, and hedging slow nodes.
 
 import { expect } from 'chai'
 
@@ -31,7 +31,7 @@ function answer(metadataOffset: number, leader: number, leaderEpoch: number): Ge
 describe('ClusterView', () => {
   const leaderOf = (view: ClusterView) => view.topic('t')?.partitions[0]
 
-  it('keeps the answer with the larger metadata offset', () => {
+  it('keeps the response with the higher metadata offset', () => {
     const view = new ClusterView()
     expect(view.take(answer(10, 1, 5))).to.deep.equal(['t'])
     expect(view.take(answer(9, 2, 6))).to.deep.equal([])
@@ -40,7 +40,7 @@ describe('ClusterView', () => {
     expect(leaderOf(view)).to.deep.include({ leader: 2, leaderEpoch: 6, address: 'broker-2:7201' })
   })
 
-  it('never goes back to a lower leader epoch of a partition', () => {
+  it('never lowers the leader epoch of a partition', () => {
     const view = new ClusterView()
     view.take(answer(10, 1, 5))
     expect(view.hint('t', 0, { id: 2, address: 'broker-2:7201', leaderEpoch: 6 })).to.equal(true)
@@ -50,7 +50,7 @@ describe('ClusterView', () => {
     expect(view.hint('t', 0, { id: 1, address: 'broker-1:7201', leaderEpoch: 6 })).to.equal(false)
   })
 
-  it('starts over with a new topic of the same name', () => {
+  it('resets the leader epochs when a topic is re-created', () => {
     const view = new ClusterView()
     view.take(answer(10, 1, 5))
     const {
@@ -61,7 +61,7 @@ describe('ClusterView', () => {
     expect(leaderOf(view)).to.deep.include({ leader: 2, leaderEpoch: 0 })
   })
 
-  it('forgets a topic that is missing in a newer answer, not in an older one', () => {
+  it('removes a topic that is missing from a newer response, but not from an older one', () => {
     const view = new ClusterView()
     view.take(answer(10, 1, 5))
     const without = (metadataOffset: number): GetMetadataResponse => ({
@@ -121,7 +121,7 @@ describe('ClusterClient', () => {
     expect(partitions.map(({ address }) => address)).to.deep.equal(cluster.addresses)
   })
 
-  it('asks a second node after 50 ms', async () => {
+  it('queries a second node after 50 ms', async () => {
     cluster.freeze(1)
     make(cluster.broker(1).address, cluster.broker(2).address)
     const before = time.monotonicMs()
@@ -129,7 +129,7 @@ describe('ClusterClient', () => {
     expect(time.monotonicMs() - before).to.be.within(50, 52)
   })
 
-  it('asks the next node at once when one refuses the connection', async () => {
+  it('queries the next node immediately when a connection is refused', async () => {
     cluster.kill(1)
     make(cluster.broker(1).address, cluster.broker(2).address)
     const before = time.monotonicMs()
@@ -137,14 +137,14 @@ describe('ClusterClient', () => {
     expect(time.monotonicMs() - before).to.be.lessThan(2)
   })
 
-  it('has one refresh at a time', async () => {
+  it('runs only one refresh at a time', async () => {
     make(cluster.broker(1).address)
     const both = Promise.all([client.refresh(), client.refresh()])
     await time.result(both)
     expect(cluster.broker(1).metadataRequests).to.have.length(1)
   })
 
-  it('looks up a new topic without those that it knows, and refreshes all', async () => {
+  it('requests only the new topic in a lookup, and all topics in a refresh', async () => {
     cluster.create('u', 1)
     make(cluster.broker(1).address)
     for (const topic of ['t', 'u']) await time.result(client.follow(topic, time.monotonicMs() + 1_000))
@@ -152,7 +152,7 @@ describe('ClusterClient', () => {
     expect(cluster.broker(1).metadataRequests).to.deep.equal([['t'], ['u'], ['t', 'u']])
   })
 
-  it('ignores the metadata of a broker that is behind', async () => {
+  it('ignores stale metadata from a lagging broker', async () => {
     make(...cluster.addresses)
     await time.result(client.follow('t', time.monotonicMs() + 1_000))
     const old = cluster.metadata(['t'])
@@ -177,14 +177,14 @@ describe('ClusterClient', () => {
     expect(told).to.deep.equal(['t'])
   })
 
-  it('connect fails with a reason when nobody answers in time', async () => {
+  it('connect rejects with the reason when no node responds in time', async () => {
     make('nobody:1')
     const error = await failure(openConnection({ bootstrap: ['nobody:1'], timeoutMs: 500 }, ports()))
     expect(error.name).to.equal('REQUEST_TIMED_OUT')
     expect(error.message).to.contain('nobody:1')
   })
 
-  it('connect honours the signal', async () => {
+  it('connect honors the abort signal', async () => {
     make('nobody:1')
     const abort = new AbortController()
     const connecting = openConnection({ bootstrap: ['nobody:1'], signal: abort.signal }, ports())
@@ -194,7 +194,7 @@ describe('ClusterClient', () => {
     expect((await failed).message).to.contain('enough')
   })
 
-  it('names the operation in a timeout, and tells an unknown topic from a slow answer', async () => {
+  it('names the operation in a timeout, and distinguishes an unknown topic from a slow response', async () => {
     make(...cluster.addresses)
     expect((await failure(client.follow('never', time.monotonicMs() + 10_000))).name).to.equal(
       'UNKNOWN_TOPIC_OR_PARTITION'

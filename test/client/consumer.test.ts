@@ -1,4 +1,4 @@
-// The consumer against a fake cluster in virtual time: positions, ends, credit, errors, new leaders.
+// Tests the consumer against a fake cluster in virtual time: positions, end offsets, credit, errors and leader changes.
 
 import { expect } from 'chai'
 
@@ -31,7 +31,7 @@ describe('Consumer', () => {
     expect(cluster.network.open).to.equal(0)
   })
 
-  /** One batch of records with these values; the timestamp of value N is N. */
+  /** Appends one batch with these values. A record with the value N has the timestamp N. */
   function put(values: readonly (number | string)[], partition = 0, codec = 'none'): void {
     cluster.append(
       TOPIC,
@@ -70,7 +70,7 @@ describe('Consumer', () => {
     return outcome as WeirError
   }
 
-  it('reads everything from the start to the end, then iteration ends', async () => {
+  it('reads from the start to the end, and then finishes iterating', async () => {
     put(span(0, 5))
     put(span(5, 9), 0, 'zstd')
     put(['other'], 1)
@@ -84,7 +84,7 @@ describe('Consumer', () => {
     expect(consumer.finished).to.equal(true)
   })
 
-  it('shows each record in place, until told to stop', async () => {
+  it('pollEach visits each record until the callback returns false', async () => {
     put([0, 1])
     put([2, 3, 4], 0, 'gzip')
     const consumer = only('start', { until: 'end' }) as WeirConsumer
@@ -102,7 +102,7 @@ describe('Consumer', () => {
         seen.push(text(value))
         return text(value) !== last
       })
-    // What arrives apart is shown apart.
+    // Records that arrive in separate responses are delivered by separate calls.
     expect(await time.result(visitTo('2'))).to.equal(2)
     expect(await time.result(visitTo('2'))).to.equal(1)
     expect(seen).to.deep.equal(['0', '1', '2'])
@@ -111,7 +111,7 @@ describe('Consumer', () => {
     expect(consumer.finished).to.equal(true)
   })
 
-  it('ends at once when there is nothing before `until`', async () => {
+  it('finishes immediately when there are no records before `until`', async () => {
     expect(await time.result(collect(only('start', { until: 'end' })), 1_000)).to.deep.equal([])
   })
 
@@ -122,7 +122,7 @@ describe('Consumer', () => {
     expect(consumer.position(TOPIC, 0)).to.equal(4)
   })
 
-  it('begins at an offset in the middle of a batch, at a time, and before the end', async () => {
+  it('starts at an offset inside a batch, at a timestamp, or at a distance from the end', async () => {
     put(span(0, 10))
     put(span(10, 20))
     const firstFrom = async (from: ConsumerOptions['from']) =>
@@ -134,7 +134,7 @@ describe('Consumer', () => {
     expect(await firstFrom({ timestamp: 999 })).to.equal(undefined)
   })
 
-  it('waits for new records, from the end by default', async () => {
+  it('starts at the end by default and waits for new records', async () => {
     put(['old'])
     const consumer = only(undefined)
     const polled = consumer.poll(10_000)
@@ -155,14 +155,14 @@ describe('Consumer', () => {
     cluster.network.latencyMs = 0
   })
 
-  it('poll answers with nothing after maxWaitMs', async () => {
+  it('poll returns no records after maxWaitMs', async () => {
     const consumer = only('start')
     const before = time.monotonicMs()
     expect(await time.result(consumer.poll(250))).to.deep.equal([])
     expect(time.monotonicMs() - before).to.be.within(250, 251)
   })
 
-  it('never has more than maxBufferedBytes and one batch ahead, and goes on when records are taken', async () => {
+  it('prefetches at most maxBufferedBytes plus one batch, and resumes when records are consumed', async () => {
     const maxBufferedBytes = 64 * 1024
     for (let index = 0; index < 40; index++) put(['x'.repeat(20_000)])
     const size = 20_100
@@ -178,7 +178,7 @@ describe('Consumer', () => {
     expect(taken).to.equal(40)
   })
 
-  it('reads from a broker that is added while the streams to the others are quiet', async () => {
+  it('reads from a newly added broker while the other streams are idle', async () => {
     const before = cluster.metadata([TOPIC])
     for (const broker of cluster.brokers) broker.stale = { ...before, brokers: before.brokers.slice(0, 2) }
     const consumer = weir.consumer({ topics: [TOPIC] })
@@ -205,7 +205,7 @@ describe('Consumer', () => {
     for (let index = 0; index < 3; index++) expect(await time.result(consumer.poll(1_000))).to.have.length(1)
   })
 
-  it('goes on at the next offset after a broken stream', async () => {
+  it('resumes at the next offset after a broken stream', async () => {
     put(span(0, 3))
     const consumer = only('start')
     expect((await time.result(consumer.poll(1_000))).length).to.equal(3)
@@ -214,7 +214,7 @@ describe('Consumer', () => {
     expect(values(await time.result(consumer.poll(1_000)))).to.deep.equal(['3', '4', '5'])
   })
 
-  it('follows a new leader, also when the old one is silent', async () => {
+  it('follows a new leader even when the old one is unresponsive', async () => {
     put(span(0, 3))
     const consumer = only('start')
     expect((await time.result(consumer.poll(1_000))).length).to.equal(3)
@@ -239,7 +239,7 @@ describe('Consumer', () => {
     expect(values(await time.result(polled, 1_000))).to.deep.equal(['1'])
   })
 
-  it('rejects with an offset that is out of range', async () => {
+  it('rejects when the start offset is out of range', async () => {
     put(span(0, 3))
     const consumer = only(50)
     expect((await failure(consumer.poll(1_000))).name).to.equal('OFFSET_OUT_OF_RANGE')
@@ -247,13 +247,13 @@ describe('Consumer', () => {
     expect((await time.result(consumer.poll(1_000))).length).to.equal(3)
   })
 
-  it('resets an offset that is out of range when `from` says where to', async () => {
+  it('resets an out-of-range offset to the `from` position', async () => {
     put(span(0, 3))
     const consumer = only('start')
     expect((await time.result(consumer.poll(1_000))).length).to.equal(3)
     for (const { id } of cluster.brokers) cluster.freeze(id)
     for (let offset = 3; offset < 8; offset++) put([offset])
-    // Retention removed what the consumer had not fetched yet.
+    // Retention deletes records that the consumer has not fetched yet.
     cluster.topics.get(TOPIC)![0]!.startOffset = 6
     for (const { id } of cluster.brokers) cluster.unfreeze(id)
     cluster.resetConnections(1)
@@ -262,7 +262,7 @@ describe('Consumer', () => {
     expect(found).to.deep.equal([6, 7])
   })
 
-  it('seek drops what was fetched ahead', async () => {
+  it('seek discards prefetched records', async () => {
     put(span(0, 5))
     put(span(5, 10))
     const consumer = only('start')
@@ -273,7 +273,7 @@ describe('Consumer', () => {
     expect(values(await time.result(consumer.poll(1_000)))[0]).to.equal('1')
   })
 
-  it('pause stops one partition, resume continues where it was', async () => {
+  it('pause stops one partition, and resume continues from its position', async () => {
     put(span(0, 4))
     put(['other'], 1)
     const consumer = weir.consumer({ topics: [TOPIC], from: 'start' })
@@ -285,7 +285,7 @@ describe('Consumer', () => {
     expect(values(await time.result(consumer.poll(500)))).to.deep.equal(['0', '1', '2', '3'])
   })
 
-  it('leaves control records out, unless they are asked for', async () => {
+  it('omits control records unless `raw` is set', async () => {
     put([0])
     cluster.append(
       TOPIC,
@@ -299,13 +299,13 @@ describe('Consumer', () => {
     expect(await offsets(true)).to.deep.equal([0, 1, 2])
   })
 
-  it('refuses a batch whose checksum is wrong', async () => {
+  it('rejects a batch with an invalid checksum', async () => {
     put(span(0, 3))
     cluster.topics.get(TOPIC)![0]!.batches[0]!.bytes[70]! ^= 1
     expect((await failure(only('start').poll(1_000))).name).to.equal('CORRUPT_MESSAGE')
   })
 
-  it('finds partitions that were added, and reads them from their start', async () => {
+  it('discovers added partitions and reads them from the start', async () => {
     const consumer = weir.consumer({ topics: [TOPIC] })
     await time.advance(100)
     cluster.create(TOPIC, 3)
@@ -313,7 +313,7 @@ describe('Consumer', () => {
     expect(values(await time.result(consumer.poll(20_000)))).to.deep.equal(['fresh'])
   })
 
-  it('ends quietly when closed, with an error when aborted', async () => {
+  it('finishes without an error when closed, and with an error when aborted', async () => {
     const closed = only('start')
     const iterated = collect(closed)
     await time.advance(100)
@@ -326,9 +326,9 @@ describe('Consumer', () => {
     expect((await failure(aborted)).message).to.contain('enough')
   })
 
-  it('refuses unknown topics and contradictions', async () => {
+  it('rejects unknown topics and conflicting options', async () => {
     expect(() => weir.consumer({ group: 'g', topics: [], partitions: [{ topic: TOPIC, partition: 0 }] })).to.throw(
-      'shares out whole topics'
+      'must subscribe to whole topics'
     )
     expect(() => weir.consumer({})).to.throw('neither topics nor partitions')
     expect(() => weir.consumer({ topics: [TOPIC], partitions: [{ topic: TOPIC, partition: 0 }] })).to.throw('twice')

@@ -1,5 +1,5 @@
-// A cluster in memory for tests of the SDK. Its brokers share one log for each partition. Tests can kill and freeze
-// brokers, let them refuse requests or leave out responses, and move leaderships.
+// An in-memory cluster for SDK tests. Its brokers share one log per partition. Tests can kill and freeze brokers, make
+// them reject requests or drop responses, and change leaders.
 
 import { ErrorCode, isRetriable, type ErrorName } from '../../src/base/error-code.ts'
 import { seededRandom } from '../../src/base/seeded-random.ts'
@@ -24,9 +24,9 @@ import { methods } from '../../src/rpc/protos.ts'
 import { FakeNetwork } from '../support/fake-network.ts'
 import type { FakeTime } from '../support/fake-time.ts'
 
-/** Node name of the SDK on the network; a broker's name is `broker-<id>`. */
+/** The SDK's node name on the simulated network. Brokers are named `broker-<id>`. */
 const CLIENT = 'client'
-/** Time that a message travels, ms. */
+/** The one-way network latency. */
 const LATENCY_MS = 0.25
 
 export interface StoredBatch {
@@ -60,7 +60,7 @@ export class FakePartition {
     return this.batches.flatMap(({ bytes }) => [...recordsIn(bytes)].map(({ value }) => text(value)))
   }
 
-  /** Kafka's rules for idempotent producers. */
+  /** Appends a batch, applying Kafka's sequence checks for idempotent producers. */
   append(bytes: Uint8Array): number | ErrorName {
     const producer = batch.producerId(bytes)
     const first = batch.baseSequence(bytes)
@@ -86,17 +86,17 @@ export class FakeBroker {
   readonly address: string
   readonly handlers: readonly Handler[]
   isDown = false
-  /** Errors for the next produce requests, one for each partition in a request; such a batch is not written. */
+  /** Errors to return for the next produced batches, one per batch. A rejected batch is not written. */
   readonly refusals: ErrorName[] = []
-  /** Larger batches are refused. */
+  /** The broker rejects batches larger than this. */
   maxMessageBytes = Infinity
-  /** Produce requests are carried out but never answered. */
+  /** If true, produce requests are executed but get no response. */
   isMute = false
   /** All produce requests received. */
   readonly produced: ProduceRequest[] = []
-  /** The topics of each. */
+  /** The topics of each metadata request received. */
   readonly metadataRequests: (readonly string[])[] = []
-  /** Outdated metadata that this broker answers with; undefined: the current metadata. */
+  /** Stale metadata for this broker to return. If undefined, it returns the current metadata. */
   stale: GetMetadataResponse | undefined
   readonly fetchers = new Set<FakeFetchStream>()
 
@@ -138,7 +138,7 @@ export class FakeCluster {
   nextProducerId = 1_000
   readonly #time: FakeTime
 
-  /** `extraHandlers`: what each broker serves in addition. */
+  /** `extraHandlers` returns additional request handlers for each broker. */
   constructor(time: FakeTime, extraHandlers: (brokerId: number) => readonly Handler[] = () => []) {
     this.#time = time
     this.network = new FakeNetwork(time)
@@ -164,7 +164,7 @@ export class FakeCluster {
     return this.brokers[id - 1]!
   }
 
-  /** Partition i is led by broker 1 + i mod brokers. */
+  /** Creates a topic. Partition i is led by broker 1 + (i mod the number of brokers). */
   create(topic: string, partitions: number): FakePartition[] {
     const made = Array.from({ length: partitions }, (_, index) => new FakePartition(1 + (index % this.brokers.length)))
     this.topics.set(topic, made)
@@ -177,14 +177,14 @@ export class FakeCluster {
     this.network.kill(this.broker(id).name)
   }
 
-  /** Starts a killed broker again. */
+  /** Restarts a killed broker. */
   restart(id: number): void {
     const { name, address, handlers, isDown } = this.broker(id)
     if (isDown) this.listen(name, address, handlers)
     this.broker(id).isDown = false
   }
 
-  /** Drops all messages between the client and the broker, as a stopped process does. */
+  /** Drops all messages between the client and the broker, as if the broker process were suspended. */
   freeze(id: number): void {
     this.network.cut(CLIENT, this.broker(id).name)
   }
@@ -192,12 +192,12 @@ export class FakeCluster {
     this.network.heal(CLIENT, this.broker(id).name)
   }
 
-  /** Breaks the client's connections to the broker; new ones work. */
+  /** Breaks the client's existing connections to the broker. New connections succeed. */
   resetConnections(id: number): void {
     this.network.reset(CLIENT, this.broker(id).name)
   }
 
-  /** -1: nobody leads. */
+  /** Changes the leader of a partition. The id -1 makes the partition leaderless. */
   moveLeader(topic: string, partition: number, to: number): void {
     const moved = this.topics.get(topic)![partition]!
     moved.leader = to
@@ -240,7 +240,7 @@ export class FakeCluster {
     }
   }
 
-  /** Why broker `id` does not serve the partition; undefined when it does. */
+  /** Returns the error that broker `id` would return for the partition, or undefined if it can serve it. */
   refusal(id: number, topic: string, partition: number, leaderEpoch: number): Status | undefined {
     const found = this.topics.get(topic)?.[partition]
     if (found === undefined) return statusOf('UNKNOWN_TOPIC_OR_PARTITION')
@@ -276,7 +276,7 @@ export class FakeCluster {
         incoming.end()
       },
       close: () => {
-        /* nothing is kept */
+        /* there is no state to clean up */
       }
     })
   }
@@ -297,7 +297,7 @@ export class FakeCluster {
 
 type FetchEnd = MessageStream<FetchStreamResponse, FetchStreamRequest>
 
-/** Pushes one batch at a time while there is credit, as a broker does: the last one may exceed it. */
+/** Pushes one batch at a time while there is credit. As with a real broker, the last batch may exceed the credit. */
 export class FakeFetchStream {
   creditBytes = 0
   readonly #cluster: FakeCluster
@@ -362,7 +362,7 @@ export class FakeFetchStream {
   }
 }
 
-/** Adds a controller to the cluster, and returns its address. It serves no metadata, but knows the brokers. */
+/** Adds a controller to the cluster and returns its address. It lists the brokers but serves no topic metadata. */
 export function addController(cluster: FakeCluster): string {
   const address = 'controller-1:7101'
   cluster.listen('controller-1', address, [
@@ -397,7 +397,7 @@ export function addController(cluster: FakeCluster): string {
 
 export function statusOf(name: ErrorName): Status {
   const code = ErrorCode[name]
-  return { code, name, message: `the fake says ${name}`, hint: '', leader: null, retriable: isRetriable(code) }
+  return { code, name, message: `injected ${name}`, hint: '', leader: null, retriable: isRetriable(code) }
 }
 
 export function text(bytes: Uint8Array | null): string {

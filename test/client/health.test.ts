@@ -1,4 +1,4 @@
-// The rules by which the SDK judges the health of a cluster.
+// Tests the rules that the SDK uses to assess cluster health.
 
 import { expect } from 'chai'
 
@@ -31,23 +31,23 @@ const CASES: Readonly<Record<Exclude<HealthProblemCode, 'no-quorum' | 'no-broker
 }
 
 describe('assessHealth', () => {
-  it('finds nothing in a healthy cluster, even when followers lack the newest entry', () => {
+  it('reports no problems for a healthy cluster, even when followers lack the latest entry', () => {
     expect(assessHealth(observation())).to.deep.include({ healthy: true, problems: [], warnings: [] })
   })
 
-  it('warns about an open cluster, which is still healthy', () => {
+  it('warns about open access without marking the cluster unhealthy', () => {
     const { healthy, warnings } = assessHealth(observation({ health: { open: true } }))
     expect([healthy, warnings.length]).to.deep.equal([true, 1])
   })
 
-  it('accepts brokers of an earlier release, which do not describe themselves', () => {
+  it('accepts brokers of an earlier release that do not support DescribeNode', () => {
     const { probes, ...rest } = observation()
     const bare = probes.map(({ kind, id, address }) => ({ kind, id, address }))
     expect(assessHealth({ ...rest, probes: bare }).healthy).to.equal(true)
   })
 
   for (const [code, cases] of Object.entries(CASES)) {
-    it(`reports ${code}, and nothing else`, () => {
+    it(`reports only ${code}`, () => {
       for (const changes of cases) {
         const { healthy, problems } = assessHealth(observation(changes))
         expect([healthy, problems.map((problem) => problem.code)]).to.deep.equal([false, [code]])
@@ -55,7 +55,7 @@ describe('assessHealth', () => {
     })
   }
 
-  it('reports no-quorum, with the nodes that are unreachable', () => {
+  it('reports no-quorum along with the unreachable nodes', () => {
     const { problems } = assessHealth({
       probes: [
         { kind: 'controller', id: 1, address: 'c1:1' },
@@ -67,7 +67,7 @@ describe('assessHealth', () => {
     expect(problems[0]!.message).to.contain('1 of 2 controllers are reachable, and a quorum needs 2')
   })
 
-  it('has every code in the manual', () => {
+  it('documents every code in the manual', () => {
     const manual = read('docs/monitoring.md')
     for (const code of ['no-quorum', 'no-brokers', ...Object.keys(CASES)]) {
       expect(manual).to.contain(`\`${code}\``)

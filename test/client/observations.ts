@@ -1,4 +1,4 @@
-// Builds observations of a cluster of two brokers and three controllers, for tests of health.
+// Builds observations of a cluster with two brokers and three controllers, for health tests.
 
 import type {
   BrokerDescription,
@@ -10,12 +10,12 @@ import type {
   QuorumVoter
 } from '../../src/client/types.ts'
 
-/** Differences from a healthy cluster. They apply to broker 2 and controller 2. */
+/** Deviations from a healthy cluster. By default, they apply to broker 2 and controller 2. */
 export interface Changes {
   readonly broker?: Partial<BrokerDescription>
   readonly probe?: Partial<NodeProbe>
   readonly node?: Partial<NodeStatus>
-  /** Applies to broker 1. */
+  /** Deviations in the status of broker 1. */
   readonly otherNode?: Partial<NodeStatus>
   readonly controller?: Partial<ControllerDescription>
   readonly voter?: Partial<QuorumVoter>

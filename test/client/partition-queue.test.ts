@@ -1,4 +1,4 @@
-// The queue of one partition: which batch may be sent next, and what a response means for the batches behind it.
+// Tests the producer's partition queue: which batch may be sent next, and how a response affects later batches.
 
 import { expect } from 'chai'
 
@@ -22,10 +22,10 @@ describe('PartitionQueue', () => {
       const batch = new Batch('t', 0, Infinity)
       const waiter = {
         resolve: () => {
-          /* nobody waits */
+          /* the result is not needed */
         },
         reject: () => {
-          /* nobody waits */
+          /* the result is not needed */
         }
       }
       for (let count = 0; count < 2; count++) {
@@ -37,7 +37,7 @@ describe('PartitionQueue', () => {
     })
   })
 
-  /** Sends all that may be sent to the leader of `leaderEpoch`; their indices. */
+  /** Sends every batch that may be sent to the leader in `leaderEpoch`, and returns their indices. */
   function sendAll(leaderEpoch = 0): number[] {
     const sent: number[] = []
     for (let batch = queue.next(0, leaderEpoch); batch !== undefined; batch = queue.next(0, leaderEpoch)) {
@@ -57,7 +57,7 @@ describe('PartitionQueue', () => {
       producerState === undefined ? undefined : [producerState.producerId, producerState.baseSequence]
     )
 
-  it('sends the first batch alone, then as many as may be in flight', () => {
+  it('sends the first batch alone, then up to maxInFlight batches', () => {
     expect(sendAll()).to.deep.equal([0])
     answer(0)
     expect(sendAll()).to.deep.equal([1, 2, 3])
@@ -66,7 +66,7 @@ describe('PartitionQueue', () => {
     expect(sequences()).to.deep.equal([[7, 0], [7, 2], [7, 4], [7, 6], [7, 8], undefined])
   })
 
-  it('sends the first batch alone to each new leader, whatever its epoch', () => {
+  it('sends the first batch alone to each new leader, regardless of its epoch', () => {
     sendAll(5)
     answer(0)
     expect(sendAll(5)).to.deep.equal([1, 2, 3])
@@ -76,7 +76,7 @@ describe('PartitionQueue', () => {
     expect(sendAll(0)).to.deep.equal([5])
   })
 
-  it('sends nothing after a failure until every answer is there, then all again in order', () => {
+  it('waits for all responses after a failure, then resends the batches in order', () => {
     sendAll()
     answer(0)
     sendAll()
@@ -93,7 +93,7 @@ describe('PartitionQueue', () => {
     ])
   })
 
-  it('takes a new producer id after a gap, and writes it into the batches', () => {
+  it('switches to a new producer id after a sequence gap, and rewrites the batches with it', () => {
     sendAll()
     answer(0)
     sendAll()
@@ -130,7 +130,7 @@ describe('PartitionQueue', () => {
     expect(sequences()[4]).to.deep.equal([8, 0])
   })
 
-  it('notices whether a leader changed', () => {
+  it('detects a leader change', () => {
     sendAll()
     expect(queue.movedTo('a:1', 0)).to.equal(false)
     expect(queue.movedTo('b:1', 1)).to.equal(true)

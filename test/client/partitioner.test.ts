@@ -1,4 +1,4 @@
-// Partitioner: the values of Kafka's own tests, and how records without a key spread.
+// Tests the partitioner against Kafka's own test vectors, and the distribution of records without a key.
 
 import { expect } from 'chai'
 
@@ -19,7 +19,7 @@ describe('murmur2', () => {
   ]
 
   for (const [text, hash] of GOLDENS) {
-    it(`of ${text} is ${hash}`, () => {
+    it(`hashes ${text} to ${hash}`, () => {
       expect(murmur2(bytes(text))).to.equal(hash)
     })
   }
@@ -29,13 +29,13 @@ describe('murmur2', () => {
     expect(partitionForKey(bytes('abc'), 6)).to.equal(479470107 % 6)
   })
 
-  it('takes an empty key', () => {
+  it('accepts an empty key', () => {
     expect(murmur2(new Uint8Array(0))).to.equal(275646681)
   })
 })
 
 describe('StickyPartition', () => {
-  it('stays until the batch is closed, then takes another partition that has a leader', () => {
+  it('keeps a partition until its batch is closed, then switches to another that has a leader', () => {
     const sticky = new StickyPartition(seededRandom(1))
     const first = sticky.choose(() => [0, 2], 3)
     expect(first).to.be.oneOf([0, 2])
@@ -44,14 +44,14 @@ describe('StickyPartition', () => {
     expect(sticky.choose(() => [0, 2], 3)).to.equal(2 - first)
   })
 
-  it('ignores the end of a batch of another partition', () => {
+  it('ignores a closed batch of another partition', () => {
     const sticky = new StickyPartition(seededRandom(1))
     const first = sticky.choose(() => [0, 1, 2], 3)
     sticky.batchClosed((first + 1) % 3, () => [0, 1, 2], 3)
     expect(sticky.choose(() => [0, 1, 2], 3)).to.equal(first)
   })
 
-  it('takes any partition when none has a leader, and the only one when there is one', () => {
+  it('chooses any partition when none has a leader, and keeps the only one that has a leader', () => {
     const sticky = new StickyPartition(seededRandom(1))
     expect(sticky.choose(() => [], 4)).to.be.within(0, 3)
     const only = new StickyPartition(seededRandom(1))

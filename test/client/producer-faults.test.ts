@@ -1,5 +1,5 @@
-// The idempotent producer under random faults: every record must be in the log exactly once and in order, whichever
-// brokers die, freeze, lose leadership or do not respond.
+// Tests the idempotent producer under random faults. Every record must be written exactly once and in order, even when
+// brokers crash, freeze, lose leadership or stop responding.
 
 import { expect } from 'chai'
 
@@ -19,7 +19,7 @@ const REFUSALS: readonly ErrorName[] = [
   'UNKNOWN_LEADER_EPOCH'
 ]
 
-/** One fault, or the end of one. */
+/** Injects or heals one random fault. */
 function disturb(cluster: FakeCluster, random: () => number): void {
   const below = (bound: number) => Math.floor(random() * bound)
   const broker = cluster.brokers[below(cluster.brokers.length)]!
@@ -50,7 +50,7 @@ function disturb(cluster: FakeCluster, random: () => number): void {
 function heal(cluster: FakeCluster, id: number): void {
   const broker = cluster.broker(id)
   cluster.unfreeze(id)
-  // The responses that a mute broker left out never come.
+  // The responses that a muted broker dropped will never arrive.
   if (broker.isMute) cluster.resetConnections(id)
   broker.isMute = false
   cluster.restart(id)
@@ -59,7 +59,7 @@ function heal(cluster: FakeCluster, id: number): void {
 
 describe('Producer under faults', () => {
   for (let round = 0; round < ROUNDS; round++) {
-    it(`loses, repeats and reorders nothing (seed ${round})`, async () => {
+    it(`does not lose, duplicate or reorder records (seed ${round})`, async () => {
       const random = seeded(round)
       const time = new FakeTime()
       const cluster = new FakeCluster(time)

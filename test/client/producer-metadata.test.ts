@@ -1,4 +1,4 @@
-// The producer against a fake cluster in virtual time: added partitions, missing topics, sends that wait for memory.
+// Tests the producer's metadata handling in virtual time: added partitions, missing topics and blocked sends.
 
 import { expect } from 'chai'
 
@@ -47,7 +47,7 @@ describe('Producer and metadata', () => {
   const lastPartition = (_: OutgoingRecord, count: number) => count - 1
   const metadataRequests = () => cluster.brokers.reduce((sum, broker) => sum + broker.metadataRequests.length, 0)
 
-  /** The array gets 'sent' or the name of the error for each record that is settled. */
+  /** Sends the records. As each one settles, 'sent' or the name of its error is added to the returned array. */
   function sendAll(producer: Producer, records: readonly OutgoingRecord[]): string[] {
     const results: string[] = []
     for (const [index, record] of records.entries()) {
@@ -63,7 +63,7 @@ describe('Producer and metadata', () => {
     return results
   }
 
-  it('learns of an added partition while it sends, with few requests', async () => {
+  it('discovers an added partition while sending, with few metadata requests', async () => {
     const producer = weir.producer({ partitioner: lastPartition })
     addPartition()
     const before = metadataRequests()
@@ -75,14 +75,14 @@ describe('Producer and metadata', () => {
     expect(metadataRequests() - before).to.be.within(1, 2)
   })
 
-  it('does not partition the first record after an idle time by old metadata', async () => {
+  it('does not use stale metadata to partition the first record after an idle period', async () => {
     const producer = weir.producer({ partitioner: lastPartition, metadataMaxAgeMs: 1_000 })
     addPartition()
     await time.advance(1_000)
     expect((await time.result(producer.send({ topic: TOPIC, value: 'x' }))).partition).to.equal(1)
   })
 
-  it('sends to a partition that was just added, although the brokers learn of it late', async () => {
+  it('sends to a newly added partition even if the brokers learn of it late', async () => {
     for (const broker of cluster.brokers) broker.stale = cluster.metadata([TOPIC])
     addPartition()
     const results = sendAll(
@@ -155,7 +155,7 @@ describe('Producer and metadata', () => {
     expect(producer.stats).to.include({ failed: 10, bufferedBytes: 0 })
   })
 
-  it('gives the memory of rejected records to the sends that wait for it', async () => {
+  it('releases the buffer space of rejected records to blocked sends', async () => {
     cluster.create('other', 1)
     const producer = weir.producer({ maxBufferedBytes: 4_096 })
     const results = sendAll(
@@ -166,7 +166,7 @@ describe('Producer and metadata', () => {
     expect(results.at(3)).to.equal('sent')
   })
 
-  it('rejects the sends that linger or wait for memory when it is discarded', async () => {
+  it('rejects lingering and blocked sends when it is discarded', async () => {
     const producer = weir.producer({ maxBufferedBytes: 4_096 }) as WeirProducer
     const results = sendAll(
       producer,

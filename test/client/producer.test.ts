@@ -1,4 +1,4 @@
-// The producer against a fake cluster in virtual time: batching, order, retries, new leaders, bounds and deadlines.
+// Tests the producer against a fake cluster in virtual time: batching, ordering, retries, limits and timeouts.
 
 import { expect } from 'chai'
 
@@ -43,13 +43,13 @@ describe('Producer', () => {
     return values.map((value) => producer.send({ topic: TOPIC, partition: 0, value, ...to }))
   }
 
-  /** Records one at a time, so that each is a batch of its own. */
+  /** Sends the records one at a time, so that each gets its own batch. */
   async function sendApart(producer: Producer, values: readonly string[]): Promise<Promise<Delivery>[]> {
     const sent: Promise<Delivery>[] = []
     for (const value of values) {
       sent.push(producer.send({ topic: TOPIC, partition: 0, value }))
       sent.at(-1)!.catch(() => {
-        /* looked at later */
+        /* the caller checks the result later */
       })
       await time.advance(1)
     }
@@ -74,7 +74,7 @@ describe('Producer', () => {
     return producer
   }
 
-  it('gives records of one partition their offsets in the order of the calls', async () => {
+  it('assigns offsets within a partition in the order of the calls', async () => {
     const producer = weir.producer()
     const deliveries = await time.result(Promise.all(sendAll(producer, numbered(0, 50))))
     expect(deliveries.map(({ offset }) => offset)).to.deep.equal(numbered(0, 50).map(Number))
@@ -82,7 +82,7 @@ describe('Producer', () => {
     expect(producer.stats).to.deep.equal({ sent: 50, acknowledged: 50, failed: 0, retries: 0, bufferedBytes: 0 })
   })
 
-  it('waits lingerMs for more records, not longer', async () => {
+  it('waits no longer than lingerMs for more records', async () => {
     const producer = await warm({ lingerMs: 20 })
     const before = partition().batches.length
     const first = sendAll(producer, ['a'])
@@ -94,7 +94,7 @@ describe('Producer', () => {
     expect(partition().batches.length).to.equal(before + 1)
   })
 
-  it('sends a full batch before lingerMs is over', async () => {
+  it('sends a full batch before lingerMs has elapsed', async () => {
     const producer = await warm({ lingerMs: 10_000, batchBytes: 1024 })
     const sent = sendAll(producer, numbered(0, 40), { headers: { filler: 'x'.repeat(100) } })
     await time.advance(20)
@@ -104,14 +104,14 @@ describe('Producer', () => {
     await time.result(Promise.all(sent))
   })
 
-  it('flush sends what lingers', async () => {
+  it('flush sends lingering batches', async () => {
     const producer = await warm({ lingerMs: 10_000 })
     const sent = sendAll(producer, ['a', 'b'])
     await time.result(producer.flush(), 50)
     expect((await time.result(Promise.all(sent))).length).to.equal(2)
   })
 
-  it('sends keyed records where Kafka does, and others to one partition per batch', async () => {
+  it('partitions keyed records like Kafka, and keyless records one partition per batch', async () => {
     const producer = weir.producer()
     const keyed = await time.result(producer.send({ topic: TOPIC, key: 'abc', value: '' }))
     expect(keyed.partition).to.equal(479470107 % 3)
@@ -121,14 +121,14 @@ describe('Producer', () => {
     expect(new Set(sticky.map((delivery) => delivery.partition)).size).to.equal(1)
   })
 
-  it('compresses', async () => {
+  it('compresses batches', async () => {
     const producer = weir.producer({ compression: 'gzip' })
     await time.result(Promise.all(sendAll(producer, new Array<string>(100).fill('y'.repeat(100)))))
     expect(partition().values().length).to.equal(100)
     expect(partition().batches.reduce((sum, { bytes }) => sum + bytes.length, 0)).to.be.lessThan(2_000)
   })
 
-  it('keeps at most maxInFlight batches of a partition unanswered, one before the first is acknowledged', async () => {
+  it('limits in-flight batches per partition to maxInFlight, and to one before the first acknowledgment', async () => {
     const producer = weir.producer({ lingerMs: 0 })
     const leader = cluster.broker(1)
     leader.isMute = true
@@ -148,7 +148,7 @@ describe('Producer', () => {
     await time.result(Promise.all([...first, ...second]))
   })
 
-  it('keeps the order when a batch in the middle is refused', async () => {
+  it('preserves order when a batch in the middle is rejected', async () => {
     const producer = await warm()
     cluster.broker(1).refusals.push('NOT_ENOUGH_REPLICAS')
     const sent = await sendApart(producer, numbered(0, 6))
@@ -158,14 +158,14 @@ describe('Producer', () => {
     expect(producer.stats.retries).to.be.greaterThan(0)
   })
 
-  it('keeps the order without idempotence, too', async () => {
+  it('preserves order without idempotence', async () => {
     const producer = await warm({ idempotent: false, acks: 1 })
     cluster.broker(1).refusals.push('NOT_ENOUGH_REPLICAS', 'NOT_ENOUGH_REPLICAS')
     await time.result(Promise.all(await sendApart(producer, numbered(0, 6))))
     expect(partition().values()).to.deep.equal(['warm', ...numbered(0, 6)])
   })
 
-  it('sends again after a broken stream, without duplicates and in order', async () => {
+  it('resends after a broken stream, in order and without duplicates', async () => {
     const producer = await warm()
     const leader = cluster.broker(1)
     leader.isMute = true
@@ -181,7 +181,7 @@ describe('Producer', () => {
     }
   })
 
-  it('finds the new leader at once when the old one dies', async () => {
+  it('finds the new leader immediately when the old one crashes', async () => {
     const producer = await warm()
     const leader = cluster.broker(1)
     leader.isMute = true
@@ -195,7 +195,7 @@ describe('Producer', () => {
     expect(partition().values()).to.deep.equal(['warm', '0', '1', '2'])
   })
 
-  it('notices a leader that is silent behind an open connection', async () => {
+  it('detects an unresponsive leader whose connection is still open', async () => {
     const producer = await warm()
     cluster.freeze(1)
     const sent = await sendApart(producer, numbered(0, 3))
@@ -206,7 +206,7 @@ describe('Producer', () => {
     expect(partition().values()).to.deep.equal(['warm', '0', '1', '2'])
   })
 
-  it('follows the leader that a refusal names, without waiting', async () => {
+  it('follows the leader hint in an error response without a backoff', async () => {
     const producer = await warm()
     cluster.moveLeader(TOPIC, 0, 2)
     const before = time.monotonicMs()
@@ -215,7 +215,7 @@ describe('Producer', () => {
     expect(partition().values()).to.deep.equal(['warm', 'x'])
   })
 
-  it('drops a batch that is refused for good, and goes on with a new producer id', async () => {
+  it('drops a batch after a non-retriable error, and continues with a new producer id', async () => {
     const producer = await warm()
     cluster.broker(1).refusals.push('MESSAGE_TOO_LARGE')
     const sent = await sendApart(producer, ['bad', 'a', 'b', 'c'])
@@ -226,7 +226,7 @@ describe('Producer', () => {
     expect(producer.stats).to.include({ sent: 5, acknowledged: 4, failed: 1, bufferedBytes: 0 })
   })
 
-  it('sends a group in one batch, or in parts when that is too large, and tells of each record', async () => {
+  it("sends a record group as one batch, splits it if too large, and reports every record's result", async () => {
     const producer = (await warm()) as WeirProducer
     const offsets: (number | string)[] = []
     const send = (sizes: readonly number[], more = { partition: 0 }) => {
@@ -263,13 +263,13 @@ describe('Producer', () => {
     expect(offsets[0]).to.equal('INVALID_REQUEST')
   })
 
-  it('splits a batch that is too large for the topic; only a record too large by itself fails', async () => {
+  it('splits a batch that is too large for the topic, and fails only a record that is itself too large', async () => {
     for (const options of [{}, { compression: 'gzip' }, { idempotent: false, acks: 1 }] as const) {
       const producer = await warm(options)
       const before = partition().values()
       cluster.broker(1).maxMessageBytes = 1_000
       const random = seeded(1)
-      // No codec makes it much smaller.
+      // This data is incompressible.
       const noise = (length: number) => Array.from({ length }, () => random().toString(36).at(-1)).join('')
       const values = numbered(0, 40).map((value) => `${value} ${noise(value === '17' ? 2_000 : 100)}`)
       const sent = sendAll(producer, values)
@@ -279,7 +279,7 @@ describe('Producer', () => {
       expect(partition().values()).to.deep.equal([...before, ...kept])
       expect(offsets.map(({ offset }) => offset)).to.deep.equal(kept.map((_value, index) => before.length + index))
       expect(producer.stats).to.include({ sent: 41, acknowledged: 40, failed: 1, bufferedBytes: 0 })
-      // It has learned how much a batch may hold.
+      // The producer has now learned the maximum batch size.
       const requests = cluster.broker(1).produced.length
       await time.result(Promise.all(sendAll(producer, kept)))
       expect(
@@ -293,7 +293,7 @@ describe('Producer', () => {
     }
   })
 
-  it('takes a new producer id when the leader lost its state and no batch can be in the log', async () => {
+  it('switches to a new producer id when the leader lost its state and no batch can be in the log', async () => {
     const producer = await warm()
     partition().producers.set([...partition().producers.keys()][0]!, [{ first: 500, last: 500, offset: 0 }])
     await time.result(producer.send({ topic: TOPIC, partition: 0, value: 'x' }))
@@ -315,7 +315,7 @@ describe('Producer', () => {
     expect(partition().values()).to.deep.equal(['warm', 'x', 'y'])
   })
 
-  it('gives up after deliveryTimeoutMs and says whether the records may be there', async () => {
+  it('fails after deliveryTimeoutMs and reports whether the records may have been written', async () => {
     const producer = await warm({ deliveryTimeoutMs: 3_000 })
     cluster.moveLeader(TOPIC, 0, -1)
     const before = time.monotonicMs()
@@ -328,13 +328,13 @@ describe('Producer', () => {
     expect(partition().values()).to.deep.equal(['warm', 'y'])
   })
 
-  it('limits the memory of waiting records: send blocks, then times out', async () => {
+  it('blocks send when the buffer is full, then times out', async () => {
     const producer = await warm({ maxBufferedBytes: 4_096, maxBlockMs: 1_000, deliveryTimeoutMs: 5_000 })
     cluster.broker(1).isMute = true
     const sent = sendAll(producer, numbered(0, 12), { headers: { filler: 'x'.repeat(500) } })
     for (const one of sent)
       one.catch(() => {
-        /* looked at later */
+        /* the result is checked later */
       })
     await time.advance(500)
     const { bufferedBytes } = producer.stats
@@ -348,13 +348,13 @@ describe('Producer', () => {
     expect(producer.stats.bufferedBytes).to.equal(0)
   })
 
-  it('keeps the order of records that waited for memory', async () => {
+  it('preserves the order of records that waited for buffer space', async () => {
     const producer = await warm({ maxBufferedBytes: 2_048 })
     await time.result(Promise.all(sendAll(producer, numbered(0, 100), { headers: { filler: 'x'.repeat(200) } })))
     expect(partition().values()).to.deep.equal(['warm', ...numbered(0, 100)])
   })
 
-  it('waits for a topic that was just made, and refuses one that is not there', async () => {
+  it('waits for a newly created topic, and rejects a nonexistent topic', async () => {
     const producer = weir.producer()
     const sent = producer.send({ topic: 'late', value: 'x' })
     await time.advance(500)
@@ -365,11 +365,13 @@ describe('Producer', () => {
     expect(error.message).to.contain('never')
   })
 
-  it('refuses a partition that is not there, and options out of range by name', async () => {
+  it('rejects a nonexistent partition, and names options that are out of range', async () => {
     const error = await failure(weir.producer().send({ topic: TOPIC, partition: 9, value: 'x' }))
     expect(error.message).to.contain('0 to 2').and.to.contain('9')
     expect(() => weir.producer({ maxInFlight: 6 })).to.throw('maxInFlight=6')
-    expect(() => weir.producer({ acks: 1, idempotent: true })).to.throw('idempotent=true with acks=1')
+    expect(() => weir.producer({ acks: 1, idempotent: true })).to.throw(
+      'idempotent=true cannot be combined with acks=1'
+    )
   })
 
   it('resolves with offset -1 for acks 0', async () => {
@@ -379,7 +381,7 @@ describe('Producer', () => {
     expect(partition().values()).to.deep.equal(['x'])
   })
 
-  it('close flushes, and send rejects from then on', async () => {
+  it('close flushes, and later sends are rejected', async () => {
     const producer = weir.producer({ lingerMs: 10_000 })
     const sent = sendAll(producer, ['a'])
     const closed = producer.close()

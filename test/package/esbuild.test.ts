@@ -1,5 +1,5 @@
-// The SDK inside a program's own esbuild bundle, which runs in a directory without node_modules, as a serverless
-// function does.
+// Tests the SDK inside an application's esbuild bundle, which runs in a directory without node_modules, like a
+// serverless function.
 
 import { expect } from 'chai'
 import { build, type BuildOptions } from 'esbuild'
@@ -16,7 +16,7 @@ import { PROCESS_TIMEOUT_MS } from '../support/timeouts.ts'
 const CODEC_NAMES = CODECS.map(({ name }) => name)
 const FILLER = ' flight'.repeat(20_000)
 
-/** Writes a record with each codec, then prints the first word of every record in the topic. */
+/** A program that writes a record with each codec, then prints the first word of every record in the topic. */
 const PROGRAM = `
   import { connect } from 'weir'
 
@@ -33,7 +33,7 @@ const PROGRAM = `
   }
   main(process.argv.slice(2))`
 
-/** What esbuild's users add to an ES module bundle that has CommonJS packages. */
+/** The banner that esbuild users add to an ES module bundle so that it can contain CommonJS packages. */
 const BANNER = "import { createRequire } from 'node:module'; const require = createRequire(import.meta.url);"
 
 const BUNDLES: Readonly<Record<string, BuildOptions>> = {

@@ -1,4 +1,4 @@
-// `startCluster`, as tests of other projects use it.
+// Tests `startCluster` as other projects use it in their tests.
 
 import { expect } from 'chai'
 import { spawn, type ChildProcessByStdio } from 'node:child_process'
@@ -14,7 +14,7 @@ import { builtPath, makeTempDir } from '../support/paths.ts'
 const SMALL = { controllers: 1, brokers: 1 }
 const FLIGHTS = { name: 'flights', partitions: 3 }
 
-/** Uses a cluster and leaves it open, with its client. */
+/** A program that uses a cluster and closes neither the cluster nor its client. */
 const FORGETFUL = `
 import { startCluster } from '${builtPath('src/testing/cluster.ts')}'
 const cluster = await startCluster({ controllers: 1, brokers: 1, topics: [{ name: 'a' }] })
@@ -26,7 +26,7 @@ await weir.consumer({ topics: ['a'], from: 'start' }).poll(5_000)
 describe('startCluster', () => {
   let forgetful: ChildProcessByStdio<null, null, Readable>
 
-  // It takes 10 s to speak, in which the other tests run.
+  // Start it early, so that the other tests run during the 10 s before it prints its warning.
   before(() => {
     forgetful = spawn(process.execPath, ['--input-type=module', '--eval', FORGETFUL], {
       stdio: ['ignore', 'ignore', 'pipe'],
@@ -37,7 +37,7 @@ describe('startCluster', () => {
     forgetful.kill('SIGKILL')
   })
 
-  it('makes topics, and goes on in a directory where it was closed', async () => {
+  it('creates topics, and resumes a closed cluster from its directory', async () => {
     const scratch = makeTempDir('cluster')
     try {
       for (const [run, offset] of [
@@ -58,7 +58,7 @@ describe('startCluster', () => {
     }
   })
 
-  it('lets leaderOf wait for a topic or partition that is added later, and names one that never is', async () => {
+  it('leaderOf waits for a topic or partition that is added later, and reports one that never appears', async () => {
     await using cluster = await startCluster({ ...SMALL, topics: [FLIGHTS] })
     const missing = Promise.all([failureOf(cluster.leaderOf('fligths', 0)), failureOf(cluster.leaderOf('flights', 4))])
     const leaders = Promise.all([cluster.leaderOf('later', 0), cluster.leaderOf('flights', 3)])
@@ -69,10 +69,10 @@ describe('startCluster', () => {
     expect(await leaders).to.deep.equal([1, 1])
     const [topic, partition] = await missing
     expect(topic).to.be.instanceOf(WeirError).with.property('message', 'topic "fligths" does not exist')
-    expect(partition).to.have.property('message', 'topic flights has partitions 0 to 3, not 4')
+    expect(partition).to.have.property('message', 'partition 4 does not exist: topic flights has partitions 0 to 3')
   })
 
-  it('names what keeps a process alive whose test forgot to close it', async () => {
+  it('warns when an unclosed cluster keeps the process alive', async () => {
     const [said] = (await once(forgetful.stderr.setEncoding('utf8'), 'data')) as [string]
     expect(said).to.match(/^weir: a test cluster is idle and keeps this process alive .* called at .*:3:\d+\)?\n$/)
     expect(forgetful.exitCode).to.equal(null)

@@ -1,4 +1,4 @@
-// A cluster inside the test's process applies `kafka.security` to its Kafka listeners.
+// Tests that an in-process cluster applies `kafka.security` to its Kafka listeners.
 
 import { expect } from 'chai'
 

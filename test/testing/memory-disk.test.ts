@@ -1,4 +1,4 @@
-// Tests of the disk in memory: what a power loss takes, planted faults, a full disk.
+// Tests the in-memory disk: data loss after a power loss, injected errors, and a full disk.
 
 import { expect } from 'chai'
 
@@ -14,7 +14,7 @@ function contentOf(file: DiskFile): string {
   return text(into)
 }
 
-/** A disk with the durable, empty directory /d. */
+/** Returns a disk with the durable, empty directory /d. */
 async function diskWithDir(): Promise<MemoryDisk> {
   const disk = new MemoryDisk()
   await disk.makeDir('/d')
@@ -30,7 +30,7 @@ async function durableFile(disk: MemoryDisk, path: string, content: string): Pro
   return file
 }
 
-describe('MemoryDisk as a disk', () => {
+describe('MemoryDisk operations', () => {
   it('writes parts in order, overwrites, and reads back', async () => {
     const disk = await diskWithDir()
     const file = disk.createNow('/d/f')
@@ -56,7 +56,7 @@ describe('MemoryDisk as a disk', () => {
     expect((await disk.open('/d/f', { create: false })).size()).to.equal(4)
   })
 
-  it("does not keep the caller's bytes", async () => {
+  it("copies the caller's bytes", async () => {
     const file = (await diskWithDir()).createNow('/d/f')
     const part = bytes('abc')
     file.writeNow([part], 0)
@@ -64,7 +64,7 @@ describe('MemoryDisk as a disk', () => {
     expect(contentOf(file)).to.equal('abc')
   })
 
-  it('refuses as a real disk does', async () => {
+  it('fails with the same error codes as a real disk', async () => {
     const disk = await diskWithDir()
     await (await disk.open('/d/f', { create: true })).close()
     expect(await failureOf(disk.open('/d/g', { create: false }))).to.include({ code: 'ENOENT', path: '/d/g' })
@@ -97,7 +97,7 @@ describe('MemoryDisk as a disk', () => {
     expect(await disk.exists('/d/b/below-a-file')).to.equal(false)
   })
 
-  it('locks once, until the holder lets go or the power fails', async () => {
+  it('holds a lock exclusively until it is released or power is lost', async () => {
     const disk = await diskWithDir()
     const lock = await disk.lock('/d/lock')
     expect(await failureOf(disk.lock('/d//lock'))).to.include({ code: 'EBUSY' })
@@ -110,7 +110,7 @@ describe('MemoryDisk as a disk', () => {
     expect(await failureOf(disk.lock('/no/lock'))).to.include({ code: 'ENOENT' })
   })
 
-  it('syncs in a later turn, when it is told to', async () => {
+  it('completes a sync asynchronously, when the scheduler runs it', async () => {
     const waiting: (() => void)[] = []
     const disk = new MemoryDisk({
       defer: (done) => {
@@ -135,7 +135,7 @@ describe('MemoryDisk as a disk', () => {
 })
 
 describe('MemoryDisk after a power loss', () => {
-  it('has what was synced, and nothing else of a file', async () => {
+  it('keeps only the synced content of a file', async () => {
     const disk = await diskWithDir()
     const file = await durableFile(disk, '/d/f', 'synced')
     file.writeNow([bytes('SY')], 0)
@@ -153,7 +153,7 @@ describe('MemoryDisk after a power loss', () => {
     expect(disk.view()).to.deep.equal([{ path: '/d/f', size: 6, durable: true }])
   })
 
-  it('has what was written before a sync was asked for, not what came while it ran', async () => {
+  it('keeps data written before a sync started, but not during it', async () => {
     const disk = await diskWithDir()
     const file = await durableFile(disk, '/d/f', '')
     file.writeNow([bytes('before')], 0)
@@ -164,7 +164,7 @@ describe('MemoryDisk after a power loss', () => {
     expect(text(disk.copyOf('/d/f'))).to.equal('before')
   })
 
-  it('lacks what a sync had not finished', async () => {
+  it('loses data whose sync had not completed', async () => {
     const disk = await diskWithDir()
     const file = await durableFile(disk, '/d/f', 'old')
     file.writeNow([bytes('new!')], 0)
@@ -174,7 +174,7 @@ describe('MemoryDisk after a power loss', () => {
     expect(text(disk.copyOf('/d/f'))).to.equal('old')
   })
 
-  it('has truncated bytes back, unless that was synced', async () => {
+  it('restores truncated bytes unless the truncation was synced', async () => {
     const disk = await diskWithDir()
     const file = await durableFile(disk, '/d/f', 'abcdef')
     await file.truncate(2)
@@ -188,7 +188,7 @@ describe('MemoryDisk after a power loss', () => {
     expect(text(disk.copyOf('/d/f'))).to.equal('ab')
   })
 
-  it('has only the directory entries that were synced', async () => {
+  it('keeps only the directory entries that were synced', async () => {
     const disk = await diskWithDir()
     await durableFile(disk, '/d/kept', 'k')
     const lost = disk.createNow('/d/lost')
@@ -211,7 +211,7 @@ describe('MemoryDisk after a power loss', () => {
     expect(await disk.list('/d')).to.deep.equal([])
   })
 
-  it('has an atomically replaced file old or new, never neither', async () => {
+  it('keeps either the old or the new version of an atomically replaced file', async () => {
     const disk = await diskWithDir()
     await durableFile(disk, '/d/state', 'old')
     const replace = async () => {
@@ -229,7 +229,7 @@ describe('MemoryDisk after a power loss', () => {
     expect(text(disk.copyOf('/d/state'))).to.equal('new')
   })
 
-  it('lacks everything under a directory whose own entry was not synced', async () => {
+  it('loses everything under a directory whose own entry was not synced', async () => {
     const disk = new MemoryDisk()
     await disk.makeDir('/a/b')
     await (await disk.open('/a/b/f', { create: true })).sync()
@@ -252,7 +252,7 @@ async function compareWithModel(seed: number): Promise<void> {
   let file = await disk.open('/f', { create: false })
   let live: number[] = []
   let durable: number[] = []
-  // Some files cross the border between chunks (64 KiB).
+  // Some files cross the 64 KiB chunk boundary.
   const scale = seed % 3 === 0 ? 40_000 : 300
   for (let step = 0; step < 40; step++) {
     const kind = random.below(10)
@@ -285,7 +285,7 @@ async function compareWithModel(seed: number): Promise<void> {
 }
 
 describe('MemoryDisk with faults', () => {
-  it('fails the next call that matches, once', async () => {
+  it('fails the next matching call once', async () => {
     const disk = await diskWithDir()
     const file = await durableFile(disk, '/d/0.log', 'ok')
     disk.failNext('sync', /[.]log$/, 'EIO')
@@ -307,7 +307,7 @@ describe('MemoryDisk with faults', () => {
     expect((await disk.open('/d/0.index', { create: true })).size()).to.equal(0)
   })
 
-  it('fills up: writes what fits, then ENOSPC, until something goes', async () => {
+  it('writes what fits when full, then fails with ENOSPC until space is freed', async () => {
     const disk = await diskWithDir()
     const file = await durableFile(disk, '/d/f', '12345')
     disk.put('/d/g', bytes('123'))
@@ -328,7 +328,7 @@ describe('MemoryDisk with faults', () => {
     ).to.include({ code: 'ENOSPC' })
   })
 
-  it('takes files as tests make them', async () => {
+  it('lets tests create files directly with put', async () => {
     const disk = new MemoryDisk()
     disk.put('/data/t-0/0.log', bytes('abcdef'))
     disk.losePower()

@@ -1,4 +1,4 @@
-// Tests of the stores in memory: as the real one, and what a power loss takes.
+// Tests the in-memory key-value stores: compatibility with the real store, and data loss after a power loss.
 
 import { expect } from 'chai'
 
@@ -20,7 +20,7 @@ describe('memoryStores', () => {
     })
   )
 
-  it('loses the lazy batches after the last sync, and no others', async () => {
+  it('loses only the lazy batches written after the last sync', async () => {
     const stores = memoryStores()
     const store = await stores.open('s')
     await store.write([put('a', '1'), put('b', '1'), put('c', '1')], 'lazy')
@@ -36,7 +36,7 @@ describe('memoryStores', () => {
     expect(await entries(await stores.open('s'), 'a', 'z')).to.deep.equal(['a=2', 'b=1', 'c=1', 'e=5'])
   })
 
-  it('loses a sync batch whose promise was still open', async () => {
+  it('loses a sync batch whose write had not completed', async () => {
     const stores = memoryStores()
     const store = await stores.open('s')
     await store.write([put('a', '1')], 'sync')
@@ -46,7 +46,7 @@ describe('memoryStores', () => {
     expect(await entries(await stores.open('s'), 'a', 'z')).to.deep.equal(['a=1'])
   })
 
-  it('a lazy batch behind a pending sync is not made durable by it', async () => {
+  it('does not make a lazy batch durable through an earlier pending sync', async () => {
     const stores = memoryStores()
     const store = await stores.open('s')
     const pending = store.write([put('a', '1')], 'sync')
@@ -56,7 +56,7 @@ describe('memoryStores', () => {
     expect(await entries(await stores.open('s'), 'a', 'z')).to.deep.equal(['a=1'])
   })
 
-  it('keeps everything when its owner is killed and only closes', async () => {
+  it('keeps all data when the store is only closed', async () => {
     const stores = memoryStores()
     const store = await stores.open('s')
     await store.write([put('a', '1')], 'lazy')
@@ -75,7 +75,7 @@ describe('memoryStores', () => {
     expect(await entries(await stores.open('t'), 'a', 'z')).to.deep.equal(['a=t'])
   })
 
-  it('fails one write on demand and keeps nothing of it', async () => {
+  it('fails one write on demand and stores no part of it', async () => {
     const stores = memoryStores()
     stores.failNextWrite('s', 'EIO')
     const store = await stores.open('s')

@@ -1,4 +1,4 @@
-// The admin calls about permissions and quotas.
+// The admin operations for ACLs and quotas.
 
 import type { Method } from '../../ports.ts'
 import { methods } from '../../rpc/protos.ts'
@@ -24,12 +24,12 @@ const EVERYTHING: Acl = {
   permission: ''
 }
 const BY_DEFAULT = { patternType: 'LITERAL', host: '*', permission: 'ALLOW' }
-/** Names of the parts on the wire. */
+/** Maps the fields of `QuotaEntity` to the entity types used on the wire. */
 const PARTS = { user: 'user', clientId: 'client-id', ip: 'ip' } as const
 
 export interface Calls {
   call<Req, Res>(method: Method<Req, Res>, request: Req): Promise<Res>
-  /** Adds the id by which a request that changes something is carried out once. */
+  /** Like `call`, but adds a request id so that the cluster applies the change only once despite retries. */
   change<Req extends { readonly requestId: string }, Res>(
     method: Method<Req, Res>,
     request: Omit<Req, 'requestId'>

@@ -1,44 +1,55 @@
-// Permissions and quotas, as the SDK shows them.
+// The public types of the SDK for ACLs and quotas.
 
-/** Names as in Kafka: TOPIC, GROUP, CLUSTER, TRANSACTIONAL_ID; LITERAL, PREFIXED; READ, WRITE, …; ALLOW, DENY. */
+/** An access control list (ACL) entry. The values are the same as in Kafka. */
 export interface Acl {
+  /** The resource type, such as `TOPIC`, `GROUP`, `CLUSTER` or `TRANSACTIONAL_ID`. */
   readonly resourceType: string
-  /** `*` = all of this type; `kafka-cluster` for CLUSTER. */
+  /** The resource name, or `*` for all resources of the type. The cluster's resource name is `kafka-cluster`. */
   readonly resourceName: string
-  /** PREFIXED: for all names that begin so. */
+  /** `LITERAL` matches the exact name. `PREFIXED` matches every name that starts with `resourceName`. */
   readonly patternType: string
-  /** `User:alice`, or `User:*` for everybody. */
+  /** The principal, such as `User:alice`, or `User:*` for all users. */
   readonly principal: string
-  /** Address from which it holds; `*` = everywhere. */
+  /** The client IP address to which the ACL applies, or `*` for all addresses. */
   readonly host: string
+  /** The operation, such as `READ`, `WRITE`, `CREATE`, `DESCRIBE` or `ALL`. */
   readonly operation: string
+  /** `ALLOW` or `DENY`. */
   readonly permission: string
 }
 
-/** Default: LITERAL, from everywhere, ALLOW. */
+/** An ACL to create. `patternType` defaults to `LITERAL`, `host` to `*` and `permission` to `ALLOW`. */
 export type NewAcl = Pick<Acl, 'resourceType' | 'resourceName' | 'principal' | 'operation'> & Partial<Acl>
 
-/** What is left out matches everything. With patternType MATCH: all that concern the name. */
+/**
+ * Selects ACLs. An omitted field matches any value. The `patternType` `MATCH` selects every ACL that applies to
+ * `resourceName`, including wildcard and prefixed ACLs.
+ */
 export type AclFilter = Partial<Acl>
 
+/** The operation to evaluate with `explainAccess`. */
 export interface AccessQuestion {
   readonly principal: string
   readonly operation: string
   readonly resourceType: string
   readonly resourceName: string
-  /** Default: an address that no ACL names. */
+  /** The client IP address. If omitted, only ACLs that apply to all addresses match. */
   readonly host?: string
 }
 
+/** The authorization decision returned by `explainAccess`. */
 export interface AccessAnswer {
   readonly allowed: boolean
-  /** `an ACL`, `super user`, or why there is none. */
+  /** The reason for the decision: `an ACL`, `super user`, or an explanation of why no ACL applies. */
   readonly reason: string
-  /** The one that decides. */
+  /** The ACL that determined the decision, if any. */
   readonly acl: Acl | undefined
 }
 
-/** Null: all names without a limit of their own. All parts that are given count together. */
+/**
+ * The clients to which a quota applies. A client must match every field that is set. A null field selects the default
+ * quota, which applies to each name that has no quota of its own.
+ */
 export interface QuotaEntity {
   readonly user?: string | null
   readonly clientId?: string | null
@@ -47,20 +58,22 @@ export interface QuotaEntity {
 
 export interface Quota {
   readonly entity: QuotaEntity
-  /** By Kafka's names: producer_byte_rate, consumer_byte_rate, request_percentage, … */
+  /** The limits by Kafka quota name, such as `producer_byte_rate`, `consumer_byte_rate` or `request_percentage`. */
   readonly limits: Readonly<Record<string, number>>
 }
 
+/** The admin methods for ACLs and quotas. */
 export interface AccessAdmin {
-  /** Default: all. */
+  /** Lists the ACLs that match `filter`, or all ACLs by default. */
   listAcls(filter?: AclFilter): Promise<readonly Acl[]>
-  /** One that exists already is no error. */
+  /** Creates ACLs. Creating an ACL that already exists has no effect. */
   addAcls(acls: readonly NewAcl[]): Promise<void>
-  /** Removes all that match, and returns them. */
+  /** Deletes all ACLs that match `filter` and resolves with the deleted ACLs. */
   removeAcls(filter: AclFilter): Promise<readonly Acl[]>
-  /** Whether somebody may do something, and what decides it. */
+  /** Returns whether a principal is authorized for an operation on a resource, and why. */
   explainAccess(question: AccessQuestion): Promise<AccessAnswer>
+  /** Lists all quotas. */
   listQuotas(): Promise<readonly Quota[]>
-  /** Null removes a limit. */
+  /** Sets the given limits of an entity. A null value removes the limit. */
   setQuota(entity: QuotaEntity, limits: Readonly<Record<string, number | null>>): Promise<void>
 }

@@ -1,4 +1,4 @@
-// Checks the arguments of the admin calls. A new call or parameter gets a line here: the compiler asks for it.
+// Validates the arguments of the admin methods. The compiler requires an entry here for every method and parameter.
 
 import { weirError } from '../../base/error-code.ts'
 import {
@@ -33,11 +33,14 @@ const NAME = required(STRING)
 const ID = required(INTEGER)
 const SETTINGS = dictionaryOf(required(STRING))
 
-/** For calls that would be carried out although the caller asks for a dry run. */
+/** Rejects dry-run options on methods that do not support them and would otherwise apply the change. */
 const NO_DRY_RUN = { validateOnly: { harmless: [false] }, dryRun: { harmless: [false] } } as const
 const DRY_RUN = { dryRun: { key: 'validateOnly', harmless: [false] } } as const
 
-/** NaN, which `Number` returns for an environment variable that is not set, is encoded as 0: the default. */
+/**
+ * Accepts an integer or NaN, which `Number` returns for an unset environment variable. NaN is encoded as 0, which
+ * selects the default.
+ */
 const COUNT: Rule = {
   check: (value, call, path) => {
     if (!Number.isNaN(value)) applyRule(INTEGER, value, call, path)
@@ -52,7 +55,7 @@ const TOPIC_FIELDS: Fields<NewTopic> = {
   assignment: listOf(listOf(INTEGER))
 }
 const TOPIC_OPTIONS = {
-  // Those of a topic that was listed or created.
+  // These keys appear in the results of `listTopics` and `createTopics`, which may be passed back in.
   ignored: ['topicId', 'internal', 'error'],
   aliases: {
     topic: 'name',
@@ -79,7 +82,7 @@ const NEW_TOPIC_WITH_OPTIONS = shape<NewTopic & CreateTopicOptions>(
   { ...TOPIC_OPTIONS, aliases: { ...TOPIC_OPTIONS.aliases, ...DRY_RUN } }
 )
 
-/** Many results name a partition, and can be passed on as they are. */
+/** Extra keys are ignored, so that any result with a `topic` and a `partition` can be passed as an argument. */
 const PARTITION_FIELDS: Fields<TopicPartition> = { topic: NAME, partition: ID }
 const PARTITION = required(shape<TopicPartition>(PARTITION_FIELDS, { unknownKeys: 'ignore' }))
 const MOVE = shape<Parameters<Admin['movePartitions']>[0][number]>(
@@ -87,7 +90,7 @@ const MOVE = shape<Parameters<Admin['movePartitions']>[0][number]>(
   { unknownKeys: 'ignore', aliases: { brokers: 'replicas', to: 'replicas' } }
 )
 
-/** Every scope but 'topic' is sent as 'broker', which without a name stands for the cluster. */
+/** Any scope other than 'topic' is sent as 'broker'. A broker scope without a name refers to the whole cluster. */
 const SCOPE: Rule = {
   check: (value, call, path) => {
     if (value === 'topic' || /^(?:brokers?|cluster)$/i.test(String(value))) return
@@ -105,7 +108,10 @@ function configResource(unknownKeys: 'warn' | 'reject'): Rule {
       fields.check(value, call, path)
       const { name, scope } = value as Partial<ConfigResource>
       if (String(scope).toLowerCase() !== 'cluster' || (name ?? '') === '') return
-      throw weirError('INVALID_REQUEST', `${call}: ${path}: the scope "cluster" takes no name; did you mean "broker"?`)
+      throw weirError(
+        'INVALID_REQUEST',
+        `${call}: ${path}: the scope "cluster" does not accept a name; did you mean "broker"?`
+      )
     }
   })
 }
@@ -171,7 +177,7 @@ const RESET_OPTIONS = shape<GroupResetOptions>(
   { aliases: { topic: 'partitions', topics: 'partitions', dryRun: { key: 'execute', harmless: [true] } } }
 )
 
-/** An object that follows the last parameter. */
+/** The rule for an unexpected options object after the last parameter. */
 const EXTRA_ARGUMENT = shape<object>({}, { aliases: NO_DRY_RUN })
 
 type Parameter = readonly [name: string, rule: Rule]
@@ -262,7 +268,7 @@ const PARAMETERS: { readonly [Call in keyof Admin]: ParametersOf<Parameters<Admi
   ]
 }
 
-/** An `Admin` whose calls check their arguments and then go to `admin`. */
+/** Returns an `Admin` that validates the arguments of each method and then delegates to `admin`. */
 export function withArgumentChecks(admin: Admin): Admin {
   const calls = Object.entries<readonly Parameter[]>(PARAMETERS).map(([call, parameters]) => [
     call,

@@ -1,5 +1,5 @@
-// The admin calls. Each request that changes something carries an id, by which the cluster recognises a retry after a
-// lost response.
+// Implements the admin API. Each mutating request carries an id, which lets the cluster recognize a retry after a lost
+// response.
 
 import { ErrorCode, weirError, WeirError } from '../../base/error-code.ts'
 import type { Method } from '../../ports.ts'
@@ -125,7 +125,7 @@ export class WeirAdmin implements Admin {
 
   async describeTopic(name: string): Promise<TopicDescription> {
     const { topic, configs } = only((await this.#call(methods.admin.describeTopics, { names: [name] })).topics)
-    if (topic === null) throw weirError('UNKNOWN_SERVER_ERROR', `no description of topic ${name} in the answer`)
+    if (topic === null) throw weirError('UNKNOWN_SERVER_ERROR', `the response contains no description of topic ${name}`)
     throwIf(errorOf(topic.status))
     return {
       name: topic.name,
@@ -222,7 +222,11 @@ export class WeirAdmin implements Admin {
     const deadlineMs = this.#deadlineMs
     const broker = (await this.describeCluster()).brokers.find(({ id }) => id === brokerId)
     if (broker === undefined) {
-      throw weirError('BROKER_ID_NOT_REGISTERED', `broker ${brokerId} is not registered`, '`weir node list`')
+      throw weirError(
+        'BROKER_ID_NOT_REGISTERED',
+        `broker ${brokerId} is not registered`,
+        'run `weir node list` to see the registered brokers'
+      )
     }
     return this.#cluster
       .callAt(broker.address, methods.data.describeLogDir, {}, deadlineMs - this.#cluster.nowMs)
@@ -316,7 +320,7 @@ export class WeirAdmin implements Admin {
   ): Promise<{ readonly logStartOffset: number }> {
     const deadlineMs = this.#deadlineMs
     const [place] = await resolvePositions(this.#cluster, [{ topic, partition, position: before }], deadlineMs)
-    // An offset that was looked up must not be applied to a later topic of the same name.
+    // Send the topic id, so that a resolved offset is not applied to a re-created topic with the same name.
     const topicId = typeof before === 'number' ? undefined : this.#cluster.topic(topic)?.topicId
     const { logStartOffset } = await callLeader(
       this.#cluster,
@@ -374,8 +378,10 @@ export class WeirAdmin implements Admin {
         throw weirError(
           'REQUEST_TIMED_OUT',
           `topic ${name} was not ready within ${timeoutMs} ms: ` +
-            (without === undefined ? 'no broker knows it' : `${without} partitions have no leader`),
-          '`weir partition list --unhealthy` shows them'
+            (without === undefined
+              ? 'the topic is not in the broker metadata'
+              : `${without} partitions have no leader`),
+          'run `weir partition list --unhealthy` to see the leaderless partitions'
         )
       }
       await cluster.lifetime.sleep(WAIT_POLL_MS)
@@ -390,7 +396,7 @@ export class WeirAdmin implements Admin {
     return this.#cluster.callAny(method, request, this.#deadlineMs)
   }
 
-  /** Every attempt carries the same id, so the cluster applies the change once. */
+  /** Sends a mutating request. Every attempt carries the same request id, so the cluster applies the change once. */
   #change<Req extends { readonly requestId: string }, Res>(
     method: Method<Req, Res>,
     request: Omit<Req, 'requestId'>
@@ -405,7 +411,7 @@ function throwIf(error: WeirError | undefined): void {
 
 function only<T>(items: readonly T[]): T {
   const [item] = items
-  if (item === undefined) throw weirError('UNKNOWN_SERVER_ERROR', 'the answer is empty')
+  if (item === undefined) throw weirError('UNKNOWN_SERVER_ERROR', 'the response contains no results')
   return item
 }
 

@@ -5,29 +5,31 @@ export interface BrokerDescription {
   readonly address: string
   readonly rack: string
   readonly brokerEpoch: number
-  /** starting, active, fenced or draining. */
+  /** The broker's state: `starting`, `active`, `fenced` or `draining`. */
   readonly state: string
+  /** The number of partitions that the broker leads. */
   readonly leads: number
+  /** The number of replicas that the broker hosts. */
   readonly replicas: number
   readonly metadataOffset: number
   readonly httpAddress: string
-  /** host:port for Kafka clients, empty = none. */
+  /** The `host:port` address of the Kafka listener, or an empty string if the broker has none. */
   readonly kafkaAddress: string
-  /** Its volume has less than `log.min.free.bytes` free: it takes no records. */
+  /** True if the broker's volume has less than `log.min.free.bytes` free, so the broker rejects produce requests. */
   readonly full: boolean
-  /** Replicas on it whose log has failed; each comes back by itself once its files can be used. */
+  /** The number of replicas whose log has failed. Each recovers automatically once its files are usable again. */
   readonly failedReplicas: number
-  /** The first 100, of the topics that the caller may see. */
+  /** The first 100 corrupt offset ranges on this broker, limited to topics that the caller is authorized to see. */
   readonly damaged?: readonly DamagedRange[]
 }
 
-/** Records that a broker cannot read from its disk. It fetches them from another replica by itself. */
+/** A range of corrupt records on a broker's disk. The broker repairs it automatically from another replica. */
 export interface DamagedRange {
   readonly topic: string
   readonly partition: number
   readonly firstOffset: number
   readonly lastOffset: number
-  /** No other replica could help so far: readers get CORRUPT_MESSAGE. */
+  /** True if no other replica has supplied an intact copy so far. Consumers of the range get CORRUPT_MESSAGE. */
   readonly noGoodCopy: boolean
 }
 
@@ -35,19 +37,22 @@ export interface ControllerDescription {
   readonly id: number
   readonly address: string
   readonly active: boolean
-  /** The volume of its data.dir is nearly full: once it is full, the controller takes no changes. */
+  /** True if the volume that holds `data.dir` is nearly full. Once it is full, the controller rejects changes. */
   readonly nearlyFull: boolean
 }
 
 export interface ClusterHealth {
-  /** Nodes listen beyond their machines, and everybody who reaches them may do everything. */
+  /** True if nodes listen on non-loopback addresses and any client that can connect has full access. */
   readonly open?: boolean
   readonly topics: number
   readonly partitions: number
+  /** The number of partitions without a leader. */
   readonly leaderless: number
+  /** The number of under-replicated partitions. */
   readonly underReplicated: number
+  /** The number of partitions with fewer in-sync replicas than `min.insync.replicas`. */
   readonly underMinIsr: number
-  /** Internal topics with a partition that has no leader or is below `min.insync.replicas`. */
+  /** The internal topics that have a leaderless partition or a partition below `min.insync.replicas`. */
   readonly unavailableInternalTopics?: readonly string[]
 }
 
@@ -64,12 +69,13 @@ export interface ClusterDescription {
 export interface QuorumVoter {
   readonly id: number
   readonly address: string
-  /** leader, follower, candidate or unknown. */
+  /** The controller's Raft role: `leader`, `follower`, `candidate` or `unknown`. */
   readonly role: string
+  /** The highest log index that the leader knows to be stored on this controller. */
   readonly matchIndex: number
-  /** -1 = unknown. */
+  /** The time since this controller last responded to the leader, in milliseconds, or -1 if unknown. */
   readonly lastContactMs: number
-  /** True for a follower that does not vote yet, as after a start with an empty data.dir. */
+  /** True for a follower that cannot vote yet, for example after it was started with an empty `data.dir`. */
   readonly nonVoting?: boolean | undefined
 }
 

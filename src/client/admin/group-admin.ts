@@ -1,4 +1,4 @@
-// The admin calls about consumer groups. Any broker passes them on to the coordinator of the group.
+// The admin operations for consumer groups. Any broker forwards them to the group coordinator.
 
 import { weirError, type WeirError } from '../../base/error-code.ts'
 import type { Method } from '../../ports.ts'
@@ -17,7 +17,7 @@ import type {
 
 const END = -1
 const START = -2
-/** Each partition of the topic. */
+/** The partition number that selects all partitions of a topic. */
 const ALL = -1
 
 export class GroupAdmin {
@@ -37,7 +37,7 @@ export class GroupAdmin {
     } = await this.#call(methods.groups.describeGroups, { groups: [group] })
     throwIf(errorOf(found?.status))
     if (found === undefined || found.listing === null) {
-      throw weirError('UNKNOWN_SERVER_ERROR', `no description of group ${group} in the answer`)
+      throw weirError('UNKNOWN_SERVER_ERROR', `the response contains no description of group ${group}`)
     }
     const { assignor, listing, members, partitions, rebalances } = found
     return {

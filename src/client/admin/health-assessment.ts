@@ -1,4 +1,5 @@
-// Judges the health of a cluster from what was observed of it. Pure: `health-observer.ts` makes the calls.
+// Derives a health report from an observation of the cluster. It performs no I/O; `health-observer.ts` collects the
+// data.
 
 import { OFFSETS_TOPIC } from '../../metadata/topic-name.ts'
 import type {
@@ -20,6 +21,7 @@ const NO_BROKERS: Problem = {
   message: 'no broker is registered: start the brokers, or check their logs'
 }
 
+/** Derives the problems and warnings of a cluster from an observation, as `admin.describeHealth` does. */
 export function assessHealth(observation: ClusterObservation): HealthReport {
   const { metadata, probes } = observation
   const problems =
@@ -51,7 +53,7 @@ function problemsWithoutQuorum(probes: readonly NodeProbe[]): Problem[] {
       : `: ${reachable} of ${controllers.length} controllers are reachable, ` +
         `and a quorum needs ${Math.floor(controllers.length / 2) + 1}`
   return [
-    { code: 'no-quorum', message: `no active controller responds${counts}` },
+    { code: 'no-quorum', message: `no active controller is responding${counts}` },
     ...probes.flatMap((probe) => (probe.error === undefined ? stallProblems(probe) : [unreachable(probe)]))
   ]
 }
@@ -60,7 +62,7 @@ function controllerProblems(cluster: ClusterDescription, quorum: QuorumDescripti
   return quorum.voters.flatMap(({ id, address, lastContactMs, matchIndex, nonVoting, role }): Problem[] => {
     const name = `controller ${id} (${address})`
     if (role === 'unknown') {
-      const since = lastContactMs < 0 ? 'since its own start' : `for ${lastContactMs} ms`
+      const since = lastContactMs < 0 ? 'since it started' : `for ${lastContactMs} ms`
       return [
         {
           code: 'controller-down',
@@ -73,7 +75,7 @@ function controllerProblems(cluster: ClusterDescription, quorum: QuorumDescripti
   })
 }
 
-/** Whether every controller is in contact, may vote, and has the metadata that `cluster` describes. */
+/** Returns true if every controller is reachable, can vote, and has replicated the metadata in `cluster`. */
 export function isQuorumInSync(cluster: ClusterDescription, quorum: QuorumDescription): boolean {
   return controllerProblems(cluster, quorum).length === 0
 }
@@ -84,7 +86,7 @@ function brokerProblems(broker: BrokerDescription, probes: readonly NodeProbe[])
   const { id, address, damaged = [], failedReplicas, full, state } = broker
   const probe = probes.find((one) => one.kind === 'broker' && one.id === id)
   const problems: Problem[] = []
-  // The broker itself notices some changes before the controller does, and the other way round.
+  // Either the broker or the controller may notice a state change first, so use the worse of the two states.
   const worstState = state === 'active' ? (probe?.node?.state ?? state) : state
   if (worstState !== 'active') {
     problems.push({ code: 'broker-inactive', message: `broker ${id} (${address}) is ${worstState}` })
@@ -92,11 +94,12 @@ function brokerProblems(broker: BrokerDescription, probes: readonly NodeProbe[])
     problems.push(unreachable(probe))
   }
   if (probe !== undefined) problems.push(...stallProblems(probe))
-  if (full) problems.push({ code: 'disk-full', message: `broker ${id} has a full volume and rejects records` })
+  if (full)
+    problems.push({ code: 'disk-full', message: `broker ${id} is low on disk space and is rejecting produce requests` })
   if (failedReplicas > 0) {
     problems.push({
       code: 'replicas-failed',
-      message: `broker ${id} cannot use the files of ${count(failedReplicas, 'replica', 'replicas')}: see its log`
+      message: `broker ${id} has ${count(failedReplicas, 'failed replica', 'failed replicas')}: see the broker log for the disk error`
     })
   }
   for (const { firstOffset, lastOffset, noGoodCopy, partition, topic } of damaged) {
@@ -123,16 +126,16 @@ function stallProblems({ id, node }: NodeProbe): Problem[] {
     problems.push({
       code: 'partitions-stalled',
       message:
-        `broker ${id} leads ${count(node.stalledPartitions, 'partition that commits', 'partitions that commit')}` +
-        ' no records: check the disks and connections of the replicas'
+        `broker ${id} leads ${count(node.stalledPartitions, 'stalled partition', 'stalled partitions')}` +
+        ' whose high watermark is not advancing: check the disks and connections of the replicas'
     })
   }
   if (node !== undefined && node.unavailableCoordinators > 0) {
     problems.push({
       code: 'coordinators-unavailable',
       message:
-        `broker ${id} has ${count(node.unavailableCoordinators, 'coordinator', 'coordinators')} of groups or ` +
-        'transactions that failed or did not finish loading: see its log'
+        `broker ${id} has ${count(node.unavailableCoordinators, 'coordinator', 'coordinators')} for groups or ` +
+        'transactions that failed or did not finish loading: see the broker log'
     })
   }
   if (node?.metadataStalled === true) {
@@ -144,7 +147,10 @@ function stallProblems({ id, node }: NodeProbe): Problem[] {
   return problems
 }
 
-/** A broker that is down is named by the others but names nobody, and is reported for itself. */
+/**
+ * Reports pairs of brokers that list each other as disconnected. A broker that is down lists no peers, so it is not
+ * part of any pair and is reported separately.
+ */
 function disconnectedPairs(probes: readonly NodeProbe[]): Problem[] {
   const lost = new Map(
     probes.filter(({ kind }) => kind === 'broker').map(({ id, node }) => [id, node?.disconnectedBrokers ?? []])
@@ -196,13 +202,13 @@ function warningsOf({
     .map(
       ({ id }): HealthFinding<HealthWarningCode> => ({
         code: 'controller-disk-low',
-        message: `the volume of controller ${id} is nearly full: free space there`
+        message: `the volume of controller ${id} is nearly full: free up disk space`
       })
     )
   if (cluster.health.open === true) {
     warnings.push({
       code: 'open-access',
-      message: 'everybody who reaches these nodes may do everything: set tls.mode=required'
+      message: 'any client that can reach these nodes has full access: set tls.mode=required'
     })
   }
   if (offsetsReplicas !== undefined) {
@@ -210,7 +216,7 @@ function warningsOf({
       code: 'few-offsets-replicas',
       message:
         `${OFFSETS_TOPIC} has ${offsetsReplicas.now} of ${offsetsReplicas.wanted} replicas ` +
-        '(offsets.topic.replication.factor): it gets the others when there are more brokers'
+        '(offsets.topic.replication.factor): the missing replicas will be added when more brokers are available'
     })
   }
   return warnings

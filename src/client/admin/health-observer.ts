@@ -1,5 +1,5 @@
-// Collects what `assessHealth` judges: the view of the active controller, and each node's own state. Nodes are asked
-// directly and in parallel, so that there is a result without a quorum and without brokers.
+// Collects the input of `assessHealth`: the cluster state from the active controller, and the status of each node.
+// Nodes are queried directly and in parallel, so a result is available even without a quorum or without brokers.
 
 import { ErrorCode, WeirError, weirError } from '../../base/error-code.ts'
 import { OFFSETS_TOPIC } from '../../metadata/topic-name.ts'
@@ -13,15 +13,15 @@ import { isQuorumInSync } from './health-assessment.ts'
 import { metadataRound } from '../cluster/metadata-round.ts'
 import type { ClusterDescription, ClusterObservation, NodeProbe } from '../types.ts'
 
-/** Longest wait for one node, or for an active controller, ms. */
+/** The maximum time to wait for one node or for an active controller. */
 const STEP_MS_MAX = 3_000
-/** How long one node may take to reach the active controller before the next one is asked as well, ms. */
+/** The time to wait for one node to reach the active controller before also querying the next node. */
 const HEDGE_MS = 200
-/** A healthy follower may miss a heartbeat, or lack the latest entry, for a moment. */
+/** The time allowed for the quorum to get in sync, because a healthy follower may briefly miss a heartbeat or lag. */
 const QUORUM_SETTLE_MS = 500
 const QUORUM_POLL_MS = 50
 const BROKER_SCOPE = 1
-/** These say nothing about a node's health: it runs an earlier release, or rejects the caller. */
+/** These errors mean that a node runs an earlier release or rejected the caller, not that it is unhealthy. */
 const NEUTRAL_ERRORS: ReadonlySet<number> = new Set([
   ErrorCode.UNSUPPORTED_VERSION,
   ErrorCode.CLUSTER_AUTHORIZATION_FAILED,
@@ -29,18 +29,18 @@ const NEUTRAL_ERRORS: ReadonlySet<number> = new Set([
 ])
 
 type Metadata = NonNullable<ClusterObservation['metadata']>
-/** Has neither `node` nor `error` after one of `NEUTRAL_ERRORS`. */
+/** The result of a DescribeNode call. After one of `NEUTRAL_ERRORS`, neither `node` nor `error` is set. */
 interface Reply {
   readonly responded: boolean
   readonly node?: DescribeNodeResponse
   readonly error?: string
 }
 
-/** One observation. */
+/** Collects a single observation. Responses are cached, so create a new instance for each observation. */
 export class HealthObserver {
   readonly #client: ClusterClient
   readonly #stepMs: number
-  /** By address. */
+  /** The DescribeNode results by node address. */
   readonly #replies = new Map<string, Promise<Reply>>()
 
   constructor(client: ClusterClient) {
@@ -48,14 +48,14 @@ export class HealthObserver {
     this.#stepMs = Math.min(client.timeoutMs / 2, STEP_MS_MAX)
   }
 
-  /** Rejects with REQUEST_TIMED_OUT when no node responds, and with the cluster's error when it rejects the caller. */
+  /** Rejects with REQUEST_TIMED_OUT if no node responds, or with the cluster's error if the caller is rejected. */
   async observe(): Promise<ClusterObservation> {
     const { address, node } = await this.#firstReply()
     const known = { controllers: node?.controllers ?? [], brokers: node?.brokers ?? [] }
     const addresses = [...known.controllers, ...known.brokers].map((one) => one.address)
     for (const other of addresses) void this.#ask(other)
     const metadata = await this.#readMetadata([address, ...addresses, ...this.#client.knownAddresses])
-    // With a quorum, the active controller is the judge of the other controllers: clients need not reach them.
+    // With a quorum, the active controller reports on the other controllers, which clients may not be able to reach.
     const { controllers, brokers } =
       metadata === undefined ? await this.#knownNodes(known) : { controllers: [], brokers: metadata.cluster.brokers }
     const probes = await Promise.all([
@@ -94,14 +94,14 @@ export class HealthObserver {
     }
   }
 
-  /** The first node to respond may be starting and have no metadata yet. */
+  /** Returns the known nodes. Falls back to other responses if the first node is still starting and has no metadata. */
   async #knownNodes(first: Record<'controllers' | 'brokers', readonly NodeEndpoint[]>): Promise<typeof first> {
     if (first.brokers.length > 0) return first
     const nodes = (await Promise.all(this.#replies.values())).flatMap(({ node }) => node ?? [])
     return nodes.find(({ brokers }) => brokers.length > 0) ?? nodes[0] ?? first
   }
 
-  /** Asks each address once. Never rejects. */
+  /** Calls DescribeNode at most once per address and caches the result. Never rejects. */
   #ask(address: string, timeoutMs = this.#stepMs): Promise<Reply> {
     let reply = this.#replies.get(address)
     if (reply === undefined) {
@@ -117,7 +117,8 @@ export class HealthObserver {
     const { error, node } = await this.#ask(address)
     const probe = { kind, id, address }
     if (node === undefined) return error === undefined ? probe : { ...probe, error }
-    if (node.kind !== kind || node.id !== id) return { ...probe, error: `${node.kind} ${node.id} responds there` }
+    if (node.kind !== kind || node.id !== id)
+      return { ...probe, error: `the address belongs to ${node.kind} ${node.id}` }
     const { state, ready, disconnectedBrokers, stalledPartitions, metadataStalled, unavailableCoordinators } = node
     return {
       ...probe,
@@ -125,7 +126,7 @@ export class HealthObserver {
     }
   }
 
-  /** Undefined when none of these nodes reaches an active controller in time. */
+  /** Returns undefined if none of these nodes reaches an active controller in time. */
   async #readMetadata(addresses: readonly string[]): Promise<Metadata | undefined> {
     const client = this.#client
     const deadlineMs = client.nowMs + this.#stepMs
@@ -159,7 +160,7 @@ export class HealthObserver {
       await this.#client.lifetime.sleep(QUORUM_POLL_MS)
       quorum = await this.#call(address, methods.admin.describeQuorum, {})
     }
-    // This is only a warning, so it must not fail the report, as it would for a user who may not read settings.
+    // This check only produces a warning. Ignore its errors, for example if the user may not describe configs.
     const offsetsReplicas = await this.#offsetsReplicas(address, cluster).catch((error: unknown) => {
       if (!(error instanceof WeirError || error instanceof NetworkError)) throw error
     })
@@ -189,7 +190,7 @@ function failedReply(error: unknown): Reply {
   return { responded: true, error: `${error.name}: ${error.message}` }
 }
 
-/** gRPC's messages are long, so the system's error code is used where there is one. */
+/** Returns a short reason for a failure. Prefers the system error code, because gRPC's messages are long. */
 function reasonOf(error: unknown): string {
   if (error instanceof NetworkError && error.code === 'TIMEOUT') return 'timed out'
   const { message } = error as Error

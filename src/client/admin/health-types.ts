@@ -2,45 +2,54 @@
 
 import type { ClusterDescription, QuorumDescription } from './cluster-types.ts'
 
-/** The result of asking one node directly. */
+/** The result of querying one node directly. */
 export interface NodeProbe {
   readonly kind: 'broker' | 'controller'
   readonly id: number
   readonly address: string
-  /** Why this client cannot reach the node at that address, or the error with which the node failed. */
+  /** The reason why the node is unreachable from this client, or the error that the node returned. */
   readonly error?: string
-  /** Missing when the node is unreachable, fails, runs an earlier release, or rejects the caller. */
+  /**
+   * The node's status. Absent if the node is unreachable, returns an error, runs an earlier release or rejects the
+   * caller.
+   */
   readonly node?: NodeStatus
 }
 
-/** What a node reports about itself. */
+/** The status that a node reports about itself. */
 export interface NodeStatus {
-  /** As in BrokerDescription, or standby for a controller; disconnected while it has no active controller. */
+  /**
+   * For a broker, one of the states in `BrokerDescription`. For a controller, `active` or `standby`. Either kind of
+   * node reports `disconnected` while it has no contact with an active controller.
+   */
   readonly state: string
+  /** The result of the node's readiness probe. */
   readonly ready: boolean
+  /** The ids of the brokers that this broker cannot exchange pings with. */
   readonly disconnectedBrokers: readonly number[]
-  /** Partitions led by it that have uncommitted records and have committed none for 3 s. */
+  /** The number of partitions led by this broker that have uncommitted records and have committed none for 3 s. */
   readonly stalledPartitions: number
-  /** It has been applying one metadata change for 3 s. */
+  /** True if the broker has been applying a single metadata change for at least 3 s. */
   readonly metadataStalled: boolean
-  /** Its group and transaction coordinators that have failed, or have been loading for 3 s. */
+  /** The number of group and transaction coordinators on this broker that have failed or have been loading for 3 s. */
   readonly unavailableCoordinators: number
 }
 
+/** The data collected from a cluster, from which `assessHealth` derives a `HealthReport`. */
 export interface ClusterObservation {
-  /** The view of the active controller; missing when none responded. */
+  /** The cluster state according to the active controller. Absent if no active controller responded. */
   readonly metadata?: {
     readonly cluster: ClusterDescription
-    /** Must not be older than `cluster`. */
+    /** The quorum state. It must have been read after `cluster`. */
     readonly quorum: QuorumDescription
     /** Present while `__consumer_offsets` has fewer replicas than `offsets.topic.replication.factor`. */
     readonly offsetsReplicas?: { readonly now: number; readonly wanted: number }
   }
-  /** Every known broker, and every controller when there is no `metadata`. */
+  /** One probe for each known broker. If `metadata` is absent, also one for each controller. */
   readonly probes: readonly NodeProbe[]
 }
 
-/** Later releases may add codes. */
+/** Identifies a health problem. Future releases may add codes. */
 export type HealthProblemCode =
   | 'no-quorum'
   | 'controller-down'
@@ -64,12 +73,12 @@ export type HealthWarningCode = 'controller-disk-low' | 'open-access' | 'few-off
 
 export interface HealthFinding<Code> {
   readonly code: Code
-  /** For people; its wording may change. */
+  /** A human-readable description. The wording may change between releases, so match on `code` instead. */
   readonly message: string
 }
 
 export interface HealthReport {
-  /** True when there are no problems. Warnings do not count. */
+  /** True if `problems` is empty. Warnings do not make a cluster unhealthy. */
   readonly healthy: boolean
   readonly problems: readonly HealthFinding<HealthProblemCode>[]
   readonly warnings: readonly HealthFinding<HealthWarningCode>[]

@@ -1,4 +1,4 @@
-// The admin calls about transactions. Any broker passes them on to the coordinator.
+// The admin operations for transactions. Any broker forwards them to the transaction coordinator.
 
 import { weirError } from '../../base/error-code.ts'
 import type { Method } from '../../ports.ts'
@@ -27,7 +27,10 @@ export class TransactionAdmin {
     const error = errorOf(found?.status)
     if (error !== undefined) throw error
     if (found === undefined || found.listing === null) {
-      throw weirError('UNKNOWN_SERVER_ERROR', `no description of ${transactionalId} in the answer`)
+      throw weirError(
+        'UNKNOWN_SERVER_ERROR',
+        `the response contains no description of transactional id ${transactionalId}`
+      )
     }
     const { listing, partitions, producerEpoch, timeoutMs } = found
     return { ...listing, producerEpoch, timeoutMs, partitions }

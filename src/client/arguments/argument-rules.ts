@@ -1,17 +1,20 @@
-// Rules for the arguments of public calls, which JavaScript programs pass without a compiler's check. A rule rejects
-// a value whose meaning would be lost, and accepts one that is outside of the types but is understood, such as '3' for
-// a number. Ranges are checked where the value is used. The rule for objects is in `argument-shape.ts`.
+// Validation rules for the arguments of the public API, which JavaScript callers pass without type checking. A rule
+// rejects a value that would be misinterpreted. It accepts a value of the wrong type if the meaning is clear, such as
+// '3' for a number. Ranges are checked where the value is used. The rule for objects is in `argument-shape.ts`.
 
 import { weirError, type WeirError } from '../../base/error-code.ts'
 
-/** Throws INVALID_REQUEST. `call` and `path` name the value in the error, as in `send` and `record.headers[0]`. */
+/**
+ * Throws INVALID_REQUEST if `value` is invalid. `call` (such as `send`) and `path` (such as `record.headers[0]`)
+ * identify the value in the error message.
+ */
 export type Check = (value: unknown, call: string, path: string) => void
 
 export interface Rule {
-  /** Not called for undefined or null, which stand for a value that was left out. */
+  /** Validates the value. It is not called for undefined or null, which mean that the value was omitted. */
   readonly check?: Check
   readonly isRequired?: boolean
-  /** The value affects speed or diagnostics only, so a call is correct without it. */
+  /** True if the value affects only performance or diagnostics, so the call is still correct without it. */
   readonly isTuning?: boolean
 }
 
@@ -28,10 +31,10 @@ export function tuning(rule: Rule): Rule {
   return { ...rule, isTuning: true }
 }
 
-/** For a value that is validated where it is used. */
+/** An empty rule, for values that are validated where they are used. */
 export const CHECKED_ON_USE: Rule = {}
 
-/** Protobuf would encode any other value as the empty string, which often means "all". */
+/** Accepts only strings. Protobuf would encode any other value as an empty string, which often means "all". */
 export const STRING: Rule = {
   check: (value, call, path) => {
     if (typeof value === 'string') return
@@ -43,7 +46,7 @@ export const STRING: Rule = {
 export const INTEGER = satisfying('an integer', (value) => Number.isSafeInteger(toNumber(value)))
 export const NUMBER = satisfying('a number', (value) => !Number.isNaN(toNumber(value)))
 export const FUNCTION = satisfying('a function', (value) => typeof value === 'function')
-/** The string 'false' is the dangerous case: it is truthy. */
+/** Accepts values whose truthiness matches their meaning. In particular, it rejects the truthy string 'false'. */
 export const BOOLEAN = satisfying(
   'true or false',
   (value) =>
@@ -54,7 +57,7 @@ export const ABORT_SIGNAL = satisfying(
   (value) => typeof (value as Partial<AbortSignal>).addEventListener === 'function'
 )
 
-/** An array or another iterable. A string is iterable too, and would be read letter by letter. */
+/** Accepts an array or another iterable. Rejects strings, which would be iterated character by character. */
 export function listOf(item: Rule): Rule {
   const itemRule = required(item)
   return {
@@ -68,14 +71,14 @@ export function listOf(item: Rule): Rule {
               : undefined
         throw wrongValue(call, path, 'an array', value, meant && JSON.stringify(meant))
       }
-      // Other iterables may be readable only once.
+      // Do not check the items of other iterables, which may be consumable only once.
       if (!Array.isArray(value)) return
       for (const [index, one] of value.entries()) applyRule(itemRule, one, call, `${path}[${index}]`)
     }
   }
 }
 
-/** An object with keys of the caller's choice. A falsy value, as from `condition && { … }`, is an empty one. */
+/** Accepts an object with arbitrary keys. A falsy value, as from `condition && { … }`, is treated as empty. */
 export function dictionaryOf(item: Rule): Rule {
   return {
     check: (value, call, path) => {
@@ -87,7 +90,7 @@ export function dictionaryOf(item: Rule): Rule {
   }
 }
 
-/** Rejects arrays, maps and promises too: their content is not in their properties. */
+/** Throws unless `value` is an object. Also rejects iterables and promises, whose content is not in properties. */
 export function checkObject(
   value: unknown,
   call: string,
@@ -123,7 +126,7 @@ function isIterable(value: unknown): boolean {
   return typeof value === 'object' && value !== null && Symbol.iterator in value
 }
 
-/** Leaves out the content of strings and objects, which may be secret. */
+/** Describes a value for an error message. Omits the content of strings and objects, which may contain secrets. */
 function describe(value: unknown): string {
   if (typeof value === 'number' || typeof value === 'boolean' || value === null) return String(value)
   if (Array.isArray(value)) return 'an array'

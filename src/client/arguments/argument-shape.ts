@@ -1,38 +1,40 @@
-// The rule for an object argument. An unknown key is rejected when the call would do something else than the caller
-// asked for: it is a misspelling, or another client's name, of a key that affects the result and is not given. Any
-// other unknown key is ignored, with one warning for each process.
+// The validation rule for object arguments. An unknown key is rejected if ignoring it would change the result of the
+// call. That is the case when it is a misspelling, or another client library's name, of an option that affects the
+// result and is not set. Any other unknown key is ignored, with one warning per process.
 
 import { weirError } from '../../base/error-code.ts'
 import { nearest } from '../../base/spelling.ts'
 import { emitWarning } from '../../os/warning.ts'
 import { applyRule, checkObject, type Check, type Rule } from './argument-rules.ts'
 
-/** Limits the memory and the warnings of one shape when its unknown keys are data, such as ids. */
+/** The maximum number of unknown keys that a shape remembers and warns about, in case the keys are data such as ids. */
 const UNKNOWN_KEYS_MAX = 100
 
-/** A rule for each key of `T`: the compiler reports a key that is missing here or in the type. */
+/** One rule for each key of `T`, so that the compiler reports any mismatch between the rules and the type. */
 export type Fields<T> = { readonly [Key in keyof T]-?: Rule }
 
 interface Alias<Key> {
-  /** Undefined: the call has no such option. */
+  /** The option that the alias refers to, or undefined if the call has no equivalent option. */
   readonly key?: Key
-  /** Values that ask for what happens by default. */
+  /** The values that request the default behavior, for which the alias can safely be ignored. */
   readonly harmless?: readonly unknown[]
-  /** True when the call does what the caller asks for without this key. */
+  /** Returns true if the other keys of `object` already have the effect that the alias requests. */
   readonly isRedundant?: (object: Readonly<Record<string, unknown>>) => boolean
 }
 
 export interface ShapeOptions<T> {
-  /** Names that other clients use. Case and the separators `.`, `_` and `-` do not matter. */
+  /** Option names used by other client libraries. Matching ignores case and the separators `.`, `_` and `-`. */
   readonly aliases?: Readonly<Record<string, (keyof T & string) | Alias<keyof T & string>>>
   /** Keys that are ignored without a warning, because the results of other calls have them. */
   readonly ignored?: readonly string[]
   /**
-   * What happens to an unknown key that resembles no known one. Default 'warn'. 'reject' is for objects in which a key
-   * that is left out widens the effect of the call; it only warns when every known key is given.
+   * The policy for unknown keys that resemble no known key. Use 'reject' for objects such as filters, where an omitted
+   * key widens the effect of the call. If every known key is set, 'reject' only warns. Default: 'warn'.
    */
   readonly unknownKeys?: 'ignore' | 'warn' | 'reject'
-  /** An object with none of these keys is empty, so any unknown key in it was meant to be one of them. */
+  /**
+   * The keys that carry the object's payload. If none of them is set, any unknown key is rejected as a likely mistake.
+   */
   readonly content?: readonly (keyof T & string)[]
 }
 
@@ -58,9 +60,9 @@ class UnknownKeys {
   readonly #rules: ReadonlyMap<string, Rule>
   readonly #policy: 'ignore' | 'warn' | 'reject'
   readonly #content: readonly string[] | undefined
-  /** By normalized name; includes the known keys themselves. */
+  /** The aliases and the known keys, by normalized name. */
   readonly #aliases = new Map<string, Alias<string>>()
-  /** The keys that were accepted before, with what they resemble: a record with such a key costs one lookup. */
+  /** Caches the alias of each unknown key accepted so far, so that a repeated key costs only one lookup. */
   readonly #seen = new Map<string, Alias<string> | undefined>()
 
   constructor(rules: ReadonlyMap<string, Rule>, options: ShapeOptions<Record<string, unknown>>) {
@@ -79,7 +81,9 @@ class UnknownKeys {
     const alias = isNew ? this.#findAlias(key) : this.#seen.get(key)
     if (this.#losesMeaning(object, key, alias)) {
       const keys =
-        this.#rules.size === 0 ? 'the call has no such argument' : `the keys are ${[...this.#rules.keys()].join(', ')}`
+        this.#rules.size === 0
+          ? 'the call has no such argument'
+          : `the valid keys are ${[...this.#rules.keys()].join(', ')}`
       throw weirError(
         'INVALID_REQUEST',
         `${call}: unknown key ${path}.${key}; ${alias?.key === undefined ? keys : `did you mean ${alias.key}?`}`
@@ -97,7 +101,7 @@ class UnknownKeys {
   #findAlias(key: string): Alias<string> | undefined {
     const name = normalize(key)
     const exact = this.#aliases.get(name)
-    // Short names differ in few letters by chance.
+    // Skip fuzzy matching for short names, which are often similar by coincidence.
     if (exact !== undefined || name.length < 4) return exact
     const near = nearest([...this.#rules.keys()].map(normalize), name, name.length < 10 ? 1 : 2)
     return near === undefined ? undefined : this.#aliases.get(near)

@@ -1,4 +1,4 @@
-// Checks the arguments of `connect`, producers and consumers. A new option gets a line here: the compiler asks for it.
+// Validates the arguments of `connect`, producers and consumers. The compiler requires an entry here for every option.
 
 import { types } from 'node:util'
 
@@ -48,7 +48,7 @@ const CONNECT = required(
   shape<ConnectOptions>(
     {
       bootstrap: required(listOf(STRING)),
-      // `tls: true` has the effect of `tls: {}`.
+      // `tls: true` is equivalent to `tls: {}`.
       tls: {
         check: (value, call, path) => {
           if (value !== true) TLS.check(value, call, path)
@@ -83,7 +83,7 @@ export function checkConnectOptions(options: ConnectOptions): void {
 
 // ---- producers --------------------------------------------------------------------------------------------
 
-/** Both kinds of producer, so that a misspelled `transactionalId` is recognized. */
+/** Covers the options of both producer types, so that a misspelled `transactionalId` is recognized. */
 const PRODUCER = shape<ProducerOptions & TransactionalProducerOptions>(
   {
     lingerMs: TUNING,
@@ -97,14 +97,14 @@ const PRODUCER = shape<ProducerOptions & TransactionalProducerOptions>(
     retryBackoffMs: TUNING,
     metadataMaxAgeMs: TUNING,
     partitioner: FUNCTION,
-    // The defaults of these two give the strongest guarantee.
+    // Ignoring these two is safe, because their defaults give the strongest guarantee.
     acks: TUNING,
     idempotent: tuning(BOOLEAN),
     transactionalId: CHECKED_ON_USE,
     transactionTimeoutMs: TUNING
   },
   {
-    // An option of a topic, which resembles `partitioner` by chance.
+    // `partitions` is a topic option that would otherwise be mistaken for a misspelling of `partitioner`.
     ignored: ['partitions'],
     aliases: {
       createPartitioner: 'partitioner',
@@ -126,7 +126,7 @@ const HEADER_LIST = listOf(
 )
 const HEADER_DICTIONARY = dictionaryOf(CHECKED_ON_USE)
 
-/** What a consumed record has in addition: it can be passed to `send` as it is. */
+/** The extra fields of a consumed record. They are ignored, so that the record can be passed to `send` unchanged. */
 const CONSUMED_ONLY: Fields<Omit<ConsumedRecord, keyof OutgoingRecord>> = { offset: CHECKED_ON_USE }
 
 const RECORD_FIELDS: Fields<OutgoingRecord> = {
@@ -156,7 +156,7 @@ const RECORD_OPTIONS = {
     val: 'value',
     msg: 'value',
     topicName: 'topic',
-    // An option of the topic, from an object that is used for both.
+    // Callers may reuse a topic definition as a record, so `partitions` only causes a warning.
     partitions: { key: 'partition', isRedundant: () => true }
   }
 } as const satisfies ShapeOptions<OutgoingRecord>
@@ -165,7 +165,7 @@ const RECORD = shape<OutgoingRecord>(RECORD_FIELDS, {
   ...RECORD_OPTIONS,
   aliases: { ...RECORD_OPTIONS.aliases, partitionKey: 'key' }
 })
-/** A partitioner gets the whole record, and may read keys of the caller's own, such as `partitionId`. */
+/** Allows unknown keys, because a custom partitioner may read application-defined keys such as `partitionId`. */
 const RECORD_FOR_PARTITIONER = shape<OutgoingRecord>(
   { ...RECORD_FIELDS, partition: TUNING },
   { ...RECORD_OPTIONS, unknownKeys: 'ignore' }
@@ -188,7 +188,7 @@ const POSITION_NAMES: ReadonlyMap<unknown, string> = new Map([
   ['latest', "'end'"]
 ])
 
-/** Checks the form only; `checkPosition` checks the number in it. */
+/** Validates only the form of a position. `checkPosition` validates its numeric value. */
 export const POSITION: Rule = {
   check: (value, call, path) => {
     if (value === 'start' || value === 'end' || typeof value === 'number') return
@@ -211,10 +211,15 @@ const PARTITION_FIELDS: Fields<AssignedPartition> = {
   partition: required(CHECKED_ON_USE),
   from: POSITION
 }
-/** Only warns about an `offset` that is no offset, such as -1 for "none stored": a `seek` may follow. */
+/**
+ * Warns about an invalid `offset`, such as -1 for "not stored", instead of rejecting it, because a `seek` may follow.
+ */
 const UNUSABLE_OFFSET = shape<Pick<AssignedPartition, 'from'>>({ from: TUNING }, { aliases: { offset: 'from' } })
 
-/** The `offset` of an entry of `partitions`. Databases often return a 64-bit integer as another type than number. */
+/**
+ * Returns the `offset` of a `partitions` entry as a number, or undefined if it is invalid. Also accepts strings and
+ * BigInts, which databases often return for 64-bit integers.
+ */
 export function savedOffset({ offset }: AssignedPartition & { readonly offset?: unknown }): number | undefined {
   const number = typeof offset !== 'object' && /^\d+$/.test(String(offset)) ? Number(offset) : NaN
   return Number.isSafeInteger(number) ? number : undefined
@@ -300,7 +305,7 @@ export function checkConsumerOptions(options: ConsumerOptions | undefined): void
   }
 }
 
-/** Returns it as a number. */
+/** Validates the `maxWaitMs` argument of `poll` and returns it as a number. */
 export function checkMaxWait(maxWaitMs: unknown): number {
   applyRule(required(NUMBER), maxWaitMs, 'poll', 'maxWaitMs')
   return Number(maxWaitMs)

@@ -1,4 +1,4 @@
-// Validates numeric options. The error names the option, its value and its range.
+// Validates numeric options. The error message includes the option's name, value and valid range.
 
 import { weirError } from '../../base/error-code.ts'
 
@@ -9,14 +9,14 @@ export interface IntegerRange {
   readonly byDefault: number
 }
 
-/** The value, or the default when it is missing. Throws INVALID_REQUEST when it is no integer within the range. */
+/** Returns `value`, or the default if it is undefined. Throws INVALID_REQUEST unless it is an integer in the range. */
 export function integerOption(value: number | undefined, range: IntegerRange): number {
   if (value === undefined) return range.byDefault
   if (Number.isSafeInteger(value) && value >= range.min && value <= range.max) return value
   throw weirError(
     'INVALID_REQUEST',
     `${range.name}=${value}: expected an integer from ${range.min} to ${range.max}`,
-    `leave it out for the default, ${range.byDefault}`
+    `omit it to use the default of ${range.byDefault}`
   )
 }
 

@@ -1,9 +1,9 @@
-// The client's view of one cluster: refreshes its metadata, finds leaders, and holds the connections for unary calls.
+// The client for one cluster. It refreshes metadata, finds leaders, and holds the connections for unary calls.
 //
-// - Every broker or controller can serve as bootstrap; a controller names the brokers.
-// - One refresh runs at a time. It asks a second node after 50 ms, and still accepts a late answer of the first.
-// - A new topic is looked up apart from the known ones, which may have thousands of partitions.
-// - A leader named in an error response is used at once.
+// - Any broker or controller can be a bootstrap node. A controller returns the list of brokers.
+// - Only one refresh runs at a time. It queries a second node after 50 ms, but still accepts the first one's response.
+// - A new topic is looked up separately from the known topics, which may have thousands of partitions.
+// - A leader hint in an error response is applied immediately.
 
 import { weirError, type LeaderHint, type WeirError } from '../../base/error-code.ts'
 import { backoffMs, noop } from '../../base/async.ts'
@@ -17,17 +17,17 @@ import { metadataRound } from './metadata-round.ts'
 import type { ClientPorts } from '../types.ts'
 
 const HEDGE_MS = 50
-/** How long one node may take to answer a metadata request. */
+/** The timeout of a metadata request to one node. */
 const ASK_TIMEOUT_MS = 2_000
-/** Limit of one attempt of a unary call, so that a silent node does not use up the whole deadline. */
+/** The timeout of one attempt of a unary call, so that an unresponsive node cannot consume the whole deadline. */
 const ATTEMPT_TIMEOUT_MS = 5_000
 const RETRY_FIRST_MS = 10
 const RETRY_MAX_MS = 500
-/** When a broker does not know a topic for this long, the active controller is asked whether it exists. */
+/** If a broker does not know a topic for this long, the client asks the active controller whether the topic exists. */
 const UNKNOWN_TOPIC_GRACE_MS = 3_000
-/** How long a known topic waits for newer metadata before it is used as it is. */
+/** The maximum time to wait for fresh metadata of a known topic before using the cached metadata. */
 const UPDATE_WAIT_MS = 500
-/** Most topics that one connection follows. */
+/** The maximum number of topics that one connection tracks. */
 const TOPICS_MAX = 100_000
 
 export class ClusterClient {
@@ -40,7 +40,7 @@ export class ClusterClient {
   readonly #topics = new Set<string>()
   readonly #watchers = new Set<(topic: string) => void>()
   readonly #controllers = new Set<string>()
-  /** Address -> when the node last failed to answer, monotonic ms. Such nodes are asked last. */
+  /** The monotonic time at which each address last failed to respond. Failed nodes are tried last. */
   readonly #failedMs = new Map<string, number>()
   #round: Promise<void> | undefined
   #lookup: Promise<void> | undefined
@@ -61,17 +61,17 @@ export class ClusterClient {
     return Math.max(this.#view.brokerCount, 1)
   }
 
-  /** Time since the last refresh ended, with or without success, ms. */
+  /** The time since the last refresh finished, whether or not it succeeded. */
   get metadataAgeMs(): number {
     return this.nowMs - this.#refreshedMs
   }
 
-  /** Address of the broker to ask when any will do; undefined while none is known. */
+  /** The address of the preferred broker for requests that any broker can serve, or undefined if none is known. */
   get healthiestBroker(): string | undefined {
     return this.#byHealth(this.#view.brokerAddresses())[0]
   }
 
-  /** Addresses of the known brokers and of `bootstrap`, those that failed last at the end. */
+  /** The addresses of the known brokers and the bootstrap nodes. The most recently failed nodes come last. */
   get knownAddresses(): readonly string[] {
     return this.#byHealth([...this.#view.brokerAddresses(), ...this.#bootstrap])
   }
@@ -83,7 +83,7 @@ export class ClusterClient {
     return this.#view.topic(topic)?.partitions[index]
   }
 
-  /** Calls `onChange` with the name of each topic whose partitions or leaders changed, until the result is called. */
+  /** Calls `onChange` for each topic whose partitions or leaders change. Returns a function that stops watching. */
   watch(onChange: (topic: string) => void): () => void {
     this.#watchers.add(onChange)
     return () => {
@@ -91,17 +91,17 @@ export class ClusterClient {
     }
   }
 
-  /** Applies the leader named in an error response. */
+  /** Applies the leader hint from an error response. */
   hint(topic: string, partition: number, leader: LeaderHint): void {
     if (this.#view.hint(topic, partition, leader)) this.#notify([topic])
   }
 
-  /** Notes that a node did not answer in time or broke its connection: others are asked first until it answers. */
+  /** Records that a node timed out or dropped its connection. Other nodes are preferred until it responds again. */
   suspect(address: string): void {
     this.#failedMs.set(address, this.nowMs)
   }
 
-  /** Joins the running refresh or starts one. Rejects when no node answered. */
+  /** Starts a metadata refresh, or joins the one in progress. Rejects if no node responds. */
   refresh(): Promise<void> {
     this.#round ??= this.#refresh(() => [...this.#topics]).finally(() => {
       this.#round = undefined
@@ -115,7 +115,7 @@ export class ClusterClient {
     if (this.#round === undefined) this.refresh().catch(noop)
   }
 
-  /** As `refresh`, for the brokers and the topics that are not known yet. */
+  /** Like `refresh`, but requests only the brokers and the tracked topics that are not cached yet. */
   #lookUp(): Promise<void> {
     const unknown = () => [...this.#topics].filter((name) => this.#view.topic(name) === undefined)
     this.#lookup ??= this.#refresh(unknown).finally(() => {
@@ -124,12 +124,12 @@ export class ClusterClient {
     return this.#lookup
   }
 
-  /** Resolves when a node has answered. */
+  /** Fetches the initial metadata, retrying until a node responds or the deadline passes. */
   async start(deadlineMs: number): Promise<void> {
     let failure: unknown
     for (let attempt = 0; ; attempt++) {
       try {
-        await this.#lookUpBefore(deadlineMs, 'connecting', failure)
+        await this.#lookUpBefore(deadlineMs, 'connecting to the cluster', failure)
         return
       } catch (error) {
         if (this.lifetime.over !== undefined || !worthRetrying(error)) throw asWeirError(error)
@@ -140,11 +140,16 @@ export class ClusterClient {
   }
 
   /**
-   * The topic with its partitions, which every refresh includes from now on. Waits for a topic that was just created.
+   * Returns the metadata of a topic and includes the topic in all future refreshes. Waits for a newly created topic to
+   * appear in the brokers' metadata.
    */
   async follow(name: string, deadlineMs: number): Promise<TopicView> {
     if (!this.#topics.has(name) && this.#topics.size >= TOPICS_MAX) {
-      throw weirError('POLICY_VIOLATION', `one connection follows at most ${TOPICS_MAX} topics`, 'open another one')
+      throw weirError(
+        'POLICY_VIOLATION',
+        `a connection can use at most ${TOPICS_MAX} topics`,
+        'open another connection'
+      )
     }
     this.#topics.add(name)
     let startMs = this.nowMs
@@ -153,17 +158,17 @@ export class ClusterClient {
       if (known !== undefined) return known
       let failure = weirError(
         'UNKNOWN_TOPIC_OR_PARTITION',
-        `there is no topic ${JSON.stringify(name)}`,
-        '`weir topic list` shows all; `weir topic create` makes one'
+        `topic ${JSON.stringify(name)} does not exist`,
+        'list topics with `weir topic list`, or create it with `weir topic create`'
       )
       try {
-        await this.#lookUpBefore(deadlineMs, 'metadata', failure)
+        await this.#lookUpBefore(deadlineMs, 'the metadata request', failure)
         if (this.#view.topic(name) !== undefined) continue
         const refused = this.#view.refusal(name)
         if (refused !== undefined) throw refused
         if (this.nowMs - startMs >= UNKNOWN_TOPIC_GRACE_MS) {
           if ((await this.#confirmedPartitions(name, deadlineMs)) === 0) throw failure
-          // The one that was asked has old metadata, as while it makes the logs of a large topic.
+          // The topic exists, so the broker's metadata is stale. This happens while it creates a large topic's logs.
           const asked = this.healthiestBroker
           if (asked !== undefined) this.suspect(asked)
           startMs = this.nowMs
@@ -177,8 +182,8 @@ export class ClusterClient {
   }
 
   /**
-   * As `follow`, but refreshes a known topic first, since partitions may have been added. Also waits until the brokers
-   * know `partition`, if the active controller does.
+   * Like `trackTopic`, but first refreshes a cached topic, because partitions may have been added. If the active
+   * controller knows `partition`, also waits until the brokers know it.
    */
   async followLatest(name: string, deadlineMs: number, partition = -1): Promise<TopicView> {
     if (this.#view.topic(name) !== undefined) await this.#refreshBriefly(deadlineMs)
@@ -189,7 +194,7 @@ export class ClusterClient {
       await this.pause(
         attempt,
         deadlineMs,
-        weirError('UNKNOWN_TOPIC_OR_PARTITION', `the brokers do not know ${name}-${count - 1} yet`)
+        weirError('UNKNOWN_TOPIC_OR_PARTITION', `partition ${name}-${count - 1} is not in the broker metadata yet`)
       )
       await this.#refreshBriefly(deadlineMs)
       topic = await this.follow(name, deadlineMs)
@@ -197,15 +202,15 @@ export class ClusterClient {
     return topic
   }
 
-  /** Never rejects: the known metadata remains usable while no node responds. */
+  /** Waits a short time for a refresh. Never rejects, because the cached metadata remains usable. */
   #refreshBriefly(deadlineMs: number): Promise<void> {
     const atMs = Math.min(deadlineMs, this.nowMs + UPDATE_WAIT_MS)
     return this.lifetime
-      .within(this.refresh(), { atMs, error: () => this.#timeoutError('metadata', undefined) })
+      .within(this.refresh(), { atMs, error: () => this.#timeoutError('the metadata request', undefined) })
       .catch(noop)
   }
 
-  /** The number of partitions that the active controller knows; 0 also when no controller answers. */
+  /** Returns the partition count according to the active controller, or 0 if the topic is unknown or the call fails. */
   #confirmedPartitions(name: string, deadlineMs: number): Promise<number> {
     const untilMs = Math.min(deadlineMs, this.nowMs + ASK_TIMEOUT_MS)
     return this.callAny(methods.admin.describeTopics, { names: [name] }, untilMs).then(
@@ -214,17 +219,17 @@ export class ClusterClient {
     )
   }
 
-  /** Calls a broker, and another one after a retriable failure. */
+  /** Calls any broker. After a retriable error, retries on the healthiest broker until the deadline. */
   callBroker<Req, Res>(method: Method<Req, Res>, request: Req, deadlineMs: number): Promise<Res> {
     return this.#call(method, request, deadlineMs, () => this.#view.brokerAddresses())
   }
 
-  /** As `callBroker`, but controllers may answer as well. */
+  /** Like `callBroker`, but may also call controllers. */
   callAny<Req, Res>(method: Method<Req, Res>, request: Req, deadlineMs: number): Promise<Res> {
     return this.#call(method, request, deadlineMs, () => this.knownAddresses)
   }
 
-  /** Makes one attempt at one node. Rejects with NetworkError or WeirError, as the port does. */
+  /** Calls one node without retrying. Rejects with NetworkError or WeirError. */
   async callAt<Req, Res>(address: string, method: Method<Req, Res>, request: Req, timeoutMs: number): Promise<Res> {
     this.lifetime.check()
     try {
@@ -237,7 +242,7 @@ export class ClusterClient {
     }
   }
 
-  /** The connection for unary calls; streams have their own. */
+  /** Returns the shared connection to `address`. Produce and fetch streams use separate connections. */
   peer(address: string): Peer {
     let peer = this.#peers.get(address)
     if (peer === undefined) {
@@ -247,7 +252,7 @@ export class ClusterClient {
     return peer
   }
 
-  /** Sleeps before the next attempt; rejects with the last failure when the deadline leaves no time for one. */
+  /** Sleeps before the next attempt. Rejects with an error describing `failure` if the deadline would pass first. */
   async pause(attempt: number, deadlineMs: number, failure: unknown): Promise<void> {
     const waitMs = backoffMs({
       attempt,
@@ -266,8 +271,8 @@ export class ClusterClient {
     return Object.assign(
       weirError(
         'REQUEST_TIMED_OUT',
-        `no success with ${what} before the deadline${reason}`,
-        'raise timeoutMs, or look why: `weir cluster health`'
+        `${what} timed out${reason}`,
+        'increase timeoutMs, or run `weir cluster health` to find the cause'
       ),
       { cause: known }
     )
@@ -291,7 +296,7 @@ export class ClusterClient {
       const address = this.#byHealth(nodes())[0]
       try {
         if (address === undefined) {
-          await this.#lookUpBefore(deadlineMs, 'metadata', failure)
+          await this.#lookUpBefore(deadlineMs, 'the metadata request', failure)
           if (nodes().length > 0) continue
         } else {
           const timeoutMs = Math.min(deadlineMs - this.nowMs, ATTEMPT_TIMEOUT_MS)
@@ -305,12 +310,12 @@ export class ClusterClient {
     }
   }
 
-  /** Sorts by the time of the last failure, oldest first; otherwise keeps the order. */
+  /** Sorts addresses by the time of their last failure, oldest first. The sort is stable. */
   #byHealth(addresses: readonly string[]): string[] {
     return [...new Set(addresses)].sort((a, b) => (this.#failedMs.get(a) ?? 0) - (this.#failedMs.get(b) ?? 0))
   }
 
-  /** `what` and `failure` explain a timeout. */
+  /** Runs `#lookUp` with a deadline. `operation` and `failure` are used in the timeout error. */
   #lookUpBefore(deadlineMs: number, what: string, failure: unknown): Promise<void> {
     return this.lifetime.within(this.#lookUp(), { atMs: deadlineMs, error: () => this.#timeoutError(what, failure) })
   }
@@ -344,7 +349,7 @@ export class ClusterClient {
     return this.#byHealth(this.#view.brokerAddresses())
   }
 
-  /** Undefined when the node answered but serves no metadata: it may be a controller. */
+  /** Requests metadata from one node. Returns undefined if the node does not serve it and so may be a controller. */
   async #metadataOf(address: string, wanted: readonly string[]): Promise<GetMetadataResponse | undefined> {
     const topics = wanted.length === 0 ? [NO_TOPIC] : wanted
     try {
@@ -358,8 +363,8 @@ export class ClusterClient {
   #wrongCluster(address: string, clusterId: string): WeirError {
     return weirError(
       'INCONSISTENT_CLUSTER_ID',
-      `${address} belongs to cluster ${clusterId}, this connection to ${this.#view.clusterId}`,
-      'give `bootstrap` addresses of one cluster'
+      `${address} belongs to cluster ${clusterId}, but this connection is to cluster ${this.#view.clusterId}`,
+      'make sure that all `bootstrap` addresses belong to the same cluster'
     )
   }
 
@@ -368,5 +373,5 @@ export class ClusterClient {
   }
 }
 
-/** An empty list would ask for every topic. No topic can have this name, so the answer has brokers only. */
+/** An invalid topic name, used to request only the brokers. An empty topic list would request every topic. */
 const NO_TOPIC = '.'

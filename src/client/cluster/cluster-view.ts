@@ -7,9 +7,9 @@ import { errorOf } from '../../rpc/status-codec.ts'
 
 export interface PartitionView {
   readonly partition: number
-  /** Broker id, -1 = none now. */
+  /** The broker id of the leader, or -1 if there is none. */
   readonly leader: number
-  /** host:port, empty when there is no leader or its address is unknown. */
+  /** The leader's host:port, or an empty string if there is no leader or its address is unknown. */
   readonly address: string
   readonly leaderEpoch: number
 }
@@ -17,7 +17,7 @@ export interface PartitionView {
 export interface TopicView {
   readonly name: string
   readonly topicId: string
-  /** Metadata offset of the response that this was taken from. */
+  /** The metadata offset of the response from which this view was built. */
   readonly metadataOffset: number
   /** Partition `n` is at index `n`. */
   readonly partitions: readonly PartitionView[]
@@ -34,7 +34,7 @@ export class ClusterView {
     return this.#clusterId
   }
 
-  /** Pins the first cluster id seen; any other is rejected. */
+  /** Returns true if `clusterId` matches the cluster of this view. The first call determines the expected id. */
   isOf(clusterId: string): boolean {
     if (this.#clusterId === '') this.#clusterId = clusterId
     return clusterId === this.#clusterId
@@ -44,12 +44,12 @@ export class ClusterView {
     return this.#topics.get(name)
   }
 
-  /** Why this client may not know of a topic, as it was told last; undefined when that is not so. */
+  /** Returns the authorization error from the latest metadata for the topic, if there was one. */
   refusal(name: string): WeirError | undefined {
     return this.#refusals.get(name)
   }
 
-  /** Addresses of all brokers, fenced ones last. */
+  /** Returns the addresses of all brokers, with fenced brokers last. */
   brokerAddresses(): readonly string[] {
     const all = [...this.#brokers.values()].filter(({ address }) => address !== '')
     return [...all.filter(({ fenced }) => !fenced), ...all.filter(({ fenced }) => fenced)].map(({ address }) => address)
@@ -59,7 +59,9 @@ export class ClusterView {
     return this.#brokers.size
   }
 
-  /** Returns the names of the topics that changed; undefined when the response is from another cluster. */
+  /**
+   * Applies a metadata response. Returns the names of the changed topics, or undefined if it is from another cluster.
+   */
   take(answer: GetMetadataResponse): readonly string[] | undefined {
     if (!this.isOf(answer.clusterId)) return undefined
     this.takeBrokers(answer.metadataOffset, answer.brokers)
@@ -73,7 +75,7 @@ export class ClusterView {
     for (const broker of brokers) this.#brokers.set(broker.id, broker)
   }
 
-  /** Applies the leader named in an error response. True when that changed something. */
+  /** Applies the leader hint from an error response. Returns true if the view changed. */
   hint(topic: string, partition: number, leader: LeaderHint): boolean {
     const view = this.#topics.get(topic)
     const known = view?.partitions[partition]

@@ -1,4 +1,4 @@
-// Makes a unary call to a partition's leader: finds the leader, and follows it when it moves.
+// Sends a unary call to the leader of a partition, and retries on the new leader if leadership changes.
 
 import { weirError } from '../../base/error-code.ts'
 import type { Method } from '../../ports.ts'
@@ -8,12 +8,12 @@ import { asWeirError, worthRetrying } from '../errors.ts'
 import type { ClusterClient } from './cluster-client.ts'
 import type { TopicPartition } from '../types.ts'
 
-/** Limit of one attempt, so that a silent leader does not use up the whole deadline. */
+/** The timeout of one attempt, so that an unresponsive leader cannot consume the whole deadline. */
 const ATTEMPT_TIMEOUT_MS = 5_000
 
 /**
- * Retries until `deadlineMs` after retriable failures, so the call must be idempotent. Rejects with WeirError, also
- * when the response carries an error status.
+ * Calls the partition leader. Retries after retriable errors until `deadlineMs`, so the call must be idempotent.
+ * Rejects with WeirError if the call fails or the response has an error status.
  */
 export async function callLeader<Req, Res extends { readonly status: Status | null }>(
   cluster: ClusterClient,
@@ -28,13 +28,13 @@ export async function callLeader<Req, Res extends { readonly status: Status | nu
     if (view === undefined) {
       throw weirError(
         'UNKNOWN_TOPIC_OR_PARTITION',
-        `topic ${topic} has partitions 0 to ${partitions.length - 1}, not ${partition}`
+        `partition ${partition} does not exist: topic ${topic} has partitions 0 to ${partitions.length - 1}`
       )
     }
     let failure: unknown = weirError(
       'LEADER_NOT_AVAILABLE',
       `${topic}-${partition} has no leader`,
-      '`weir partition list --unhealthy` shows which replicas are missing'
+      'run `weir partition list --unhealthy` to see which replicas are missing'
     )
     if (view.address !== '') {
       try {

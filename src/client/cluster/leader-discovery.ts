@@ -1,4 +1,4 @@
-// Refreshes the metadata until every needed leader is known: at once, then with growing pauses.
+// Refreshes the metadata, first immediately and then with exponential backoff, until every required leader is known.
 
 import type { WeirError } from '../../base/error-code.ts'
 import { isLoginRefusal } from '../errors.ts'
@@ -9,11 +9,11 @@ const FIRST_PAUSE_MS = 10
 const LONGEST_PAUSE_MS = 100
 
 export interface LeaderDiscoveryEvents {
-  /** True while a leader is unknown, silent or uncertain. */
+  /** Returns true while a leader is unknown, unresponsive or possibly outdated. */
   isNeeded(): boolean
-  /** Called after each successful refresh, and after the cluster's watchers learned what changed. */
+  /** Called after each refresh attempt, once the cluster's watchers have been notified of any changes. */
   refreshed(): void
-  /** The login of this client is over, so that no leader would serve it. */
+  /** Called when the cluster rejects this client's credentials, in which case no leader would serve it. */
   refused(error: WeirError): void
 }
 
@@ -30,12 +30,12 @@ export class LeaderDiscovery {
     this.#events = events
   }
 
-  /** Why the latest refresh failed; undefined when it succeeded. */
+  /** The error of the latest refresh, or undefined if it succeeded. */
   get failure(): unknown {
     return this.#failure
   }
 
-  /** Runs until it is no longer needed. Does nothing when it runs already. */
+  /** Starts refreshing until `isNeeded` returns false. Has no effect if discovery is already running. */
   start(): void {
     if (this.#running || this.#lifetime.over !== undefined) return
     this.#running = true
@@ -59,7 +59,7 @@ export class LeaderDiscovery {
       this.#events.refreshed()
       if (!this.#events.isNeeded()) return
       await this.#lifetime.sleep(pauseMs).catch(() => {
-        /* the check below sees that it ended */
+        /* the lifetime has ended, which is checked below */
       })
       if (this.#over) return
     }

@@ -1,4 +1,5 @@
-// Requests metadata from one node after another until one answers. When a node is slow, the next one is asked as well.
+// Requests metadata from one node after another until one responds. If a node is slow, the request is hedged by also
+// querying the next node.
 
 import { fault, WeirError } from '../../base/error-code.ts'
 import { deferred } from '../../base/async.ts'
@@ -6,13 +7,15 @@ import type { Lifetime } from '../lifetime.ts'
 
 export interface RoundDependencies {
   readonly lifetime: Lifetime
-  /** Resolves with undefined when the node gave metadata, or with the brokers to ask when it is a controller. */
+  /**
+   * Queries one node. Resolves with undefined if it returned metadata, or with broker addresses if it is a controller.
+   */
   ask(address: string): Promise<readonly string[] | undefined>
-  /** How long to wait for a node before the next one is asked as well, ms. A later response still counts. */
+  /** The time to wait for a node before also querying the next one. A late response is still accepted. */
   readonly hedgeMs: number
 }
 
-/** Resolves when one node gave metadata; rejects when every node failed. */
+/** Resolves when one node has returned metadata. Rejects if every node fails. */
 export async function metadataRound(needs: RoundDependencies, first: readonly string[]): Promise<void> {
   const queue = [...first]
   const asked = new Set<string>()
@@ -78,8 +81,8 @@ function allFailed(asked: readonly string[], failures: readonly unknown[]): Erro
   return new WeirError(
     fault(
       name,
-      `no broker gave metadata; asked ${asked.join(', ')}: ${reason}`,
-      'check `bootstrap`, that the nodes run, and that `tls` is given, with a valid certificate, if they want it'
+      `failed to fetch metadata from any node (tried ${asked.join(', ')}): ${reason}`,
+      'check the `bootstrap` addresses and that the nodes are running; if they require TLS, set `tls` with a valid certificate'
     ),
     last
   )

@@ -1,4 +1,4 @@
-// Fetched batches that wait to be handed out, in the order they arrived. Records are decoded one by one, on demand.
+// A queue of fetched batches awaiting delivery, in arrival order. Records are decoded lazily, one at a time.
 
 import { weirError, WeirError } from '../../base/error-code.ts'
 import { checkFrame, batchBytes, isControl } from '../../records/batch.ts'
@@ -6,7 +6,7 @@ import { batchesIn, RecordWalker } from '../../records/record.ts'
 import type { FetchedPartition } from './fetched-partition.ts'
 import type { Source } from './consumer-fetcher.ts'
 
-/** Whole batches of one partition, as one fetch response delivered them. */
+/** The complete record batches of one partition from one fetch response. */
 export interface Chunk {
   readonly partition: FetchedPartition
   readonly generation: number
@@ -15,16 +15,16 @@ export interface Chunk {
   readonly source: Source
 }
 
-/** The fields of `record` are valid until the next record is taken. */
+/** A record taken from the queue. The fields of `record` are valid only until the next record is taken. */
 export interface Taken {
   readonly partition: FetchedPartition
   readonly record: RecordWalker
 }
 
 export interface ChunkEvents {
-  /** Every record of the chunk is handed out, or was dropped. */
+  /** Called when every record of the chunk has been delivered or discarded. */
   released(chunk: Chunk): void
-  /** The partition has reached `until`. */
+  /** Called when the partition has reached `until`. */
   finished(partition: FetchedPartition): void
   failed(partition: FetchedPartition, error: WeirError): void
 }
@@ -47,7 +47,7 @@ export class ChunkQueue {
     this.#chunks.push(chunk)
   }
 
-  /** Takes the next record and moves the position of its partition behind it. */
+  /** Takes the next record and advances the position of its partition past it. */
   take(): Taken | undefined {
     for (let chunk = this.#chunks[this.#head]; chunk !== undefined; chunk = this.#chunks[this.#head]) {
       const { partition } = chunk
@@ -68,7 +68,7 @@ export class ChunkQueue {
     return undefined
   }
 
-  /** Drops the chunks of an earlier generation of their partition. */
+  /** Discards the chunks that were fetched in an earlier generation of their partition. */
   purge(): void {
     const kept: Chunk[] = []
     const head = this.#chunks[this.#head]
@@ -98,7 +98,7 @@ export class ChunkQueue {
     return undefined
   }
 
-  /** Hands out nothing more of this partition. */
+  /** Marks the partition as finished, so that no more of its records are delivered. */
   #end(partition: FetchedPartition): void {
     partition.position = Math.max(partition.position, partition.until)
     partition.generation++
@@ -116,7 +116,7 @@ export class ChunkQueue {
   }
 }
 
-/** The records of whole batches, one after the other. */
+/** Iterates over the records of consecutive batches. */
 class ChunkRecords {
   readonly #bytes: Uint8Array
   readonly #raw: boolean
@@ -129,7 +129,7 @@ class ChunkRecords {
     this.#batches = batchesIn(bytes)
   }
 
-  /** Throws WeirError CORRUPT_MESSAGE. */
+  /** Returns the next record, or undefined at the end. Throws CORRUPT_MESSAGE if a batch is corrupt. */
   next(): RecordWalker | undefined {
     while (this.#current?.next() !== true) {
       const { done, value: at } = this.#batches.next()

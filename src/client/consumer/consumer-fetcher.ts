@@ -1,5 +1,5 @@
-// Keeps every active partition of a consumer subscribed at its leader, over one fetch stream for each broker. It
-// subscribes again after errors and when the leader changes.
+// Keeps every active partition of a consumer subscribed at its leader, using one fetch stream per broker. Partitions
+// are resubscribed after errors and leader changes.
 
 import { backoffMs, noop } from '../../base/async.ts'
 import { ErrorCode, type WeirError } from '../../base/error-code.ts'
@@ -14,26 +14,26 @@ import type { ClusterClient } from '../cluster/cluster-client.ts'
 import type { ConsumerSettings } from './consumer-settings.ts'
 
 const TICK_MS = 250
-/** A stream that is silent for this long may be dead, so the metadata is refreshed more often. */
+/** A stream that receives nothing for this long may be dead, so the metadata is then refreshed more often. */
 const SILENT_MS = 500
 const SILENT_REFRESH_MS = 1_000
-/** How long a partition that was added to a topic may go unnoticed. */
+/** The normal metadata refresh interval, which bounds the time to discover added partitions. */
 const REFRESH_MS = 5_000
 const RETRY_FIRST_MS = 10
 const RETRY_MAX_MS = 1_000
-/** A partition that no broker knows for this long was deleted. */
+/** A partition that brokers report as unknown for this long is assumed to be deleted. */
 const UNKNOWN_GRACE_MS = 10_000
 
 export interface ConsumerFetcherEvents {
-  /** Delivers batches that continue where the last ones ended. Call `handedOut` with their size when done with them. */
+  /** Called with the next batches of a partition. Call `release` with their size once they have been consumed. */
   fetched(partition: FetchedPartition, bytes: Uint8Array, nextOffset: number, source: Source): void
-  /** Fetching stopped because of an error that no retry cures, for example an offset out of range. */
+  /** Called when fetching stops because of a non-retriable error, such as OFFSET_OUT_OF_RANGE. */
   stopped(partition: FetchedPartition, error: WeirError): void
-  /** The partitions or leaders of the topic changed. */
+  /** Called when the partitions or leaders of a topic have changed. */
   topicChanged(topic: string): void
 }
 
-/** The stream and the grant that some fetched bytes count towards. */
+/** The stream and the credit grant to which fetched bytes are charged. */
 export interface Source {
   readonly stream: FetchStream
   readonly grant: Grant
@@ -90,16 +90,17 @@ export class ConsumerFetcher {
     this.unsubscribe(partition)
   }
 
-  /** Subscribes or unsubscribes, as the state of the partition and its leader require. */
+  /** Subscribes or unsubscribes a partition according to its current state and leader. */
   update(partition: FetchedPartition): void {
-    // A retry may come after the partition has gone to another member.
+    // A retry timer may fire after the partition has been reassigned to another member.
     if (this.#lifetime.over !== undefined || !this.#partitions.has(partition)) return
-    // The metadata may describe another topic of the same name. The consumer replaces the partition if that is newer.
+    // The metadata may describe a different topic with the same name. If that topic is newer, the consumer replaces
+    // this partition.
     const topic = this.#cluster.topic(partition.topic)
     const view = topic?.topicId === partition.topicId ? topic.partitions[partition.partition] : undefined
     const { subscription } = partition
     if (subscription !== undefined) {
-      // Keep the subscription while no other leader is known: the stream itself notices a leader that is gone.
+      // Keep the subscription unless a different leader is known. The stream itself detects a dead leader.
       const stays =
         partition.active &&
         (view === undefined ||
@@ -168,7 +169,7 @@ export class ConsumerFetcher {
     partition.failures = 0
     partition.unknownSinceMs = undefined
     if (result.highWatermark >= 0) partition.highWatermark = result.highWatermark
-    // Everything may have been left out: the records of aborted transactions.
+    // An empty result can still advance the offset, if all its records belonged to aborted transactions.
     if (result.batches.length === 0 && result.nextOffset <= partition.fetchOffset) return
     partition.fetchOffset = result.nextOffset
     this.#events.fetched(partition, result.batches, result.nextOffset, source)
@@ -185,7 +186,7 @@ export class ConsumerFetcher {
         return this.#events.stopped(partition, error)
       }
     } else if (!error.retriable || error.code === ErrorCode.CORRUPT_MESSAGE) {
-      // A producer may send a corrupt batch again, but a stored one stays as it is.
+      // CORRUPT_MESSAGE is retriable for producers, but fetching a corrupt stored batch again does not help.
       return this.#events.stopped(partition, error)
     }
     const waitMs = backoffMs({
@@ -227,7 +228,7 @@ export class ConsumerFetcher {
     if (nowMs - this.#refreshedMs < (silent.length > 0 ? SILENT_REFRESH_MS : REFRESH_MS)) return
     if (![...this.#partitions].some(({ active }) => active)) return
     this.#refreshedMs = nowMs
-    // A failure does not matter: a later tick asks again.
+    // Ignore failures, because a later tick refreshes again.
     this.#cluster.refresh().catch(noop)
   }
 }

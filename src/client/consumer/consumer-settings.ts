@@ -13,7 +13,7 @@ export interface Assignment {
   readonly topic: string
   readonly partition: number
   readonly from: Position
-  /** Where to continue when the position no longer exists; undefined: fail with OFFSET_OUT_OF_RANGE. */
+  /** The position to reset to if the offset is out of range. If undefined, fail with OFFSET_OUT_OF_RANGE. */
   readonly resetTo: Position | undefined
 }
 
@@ -25,11 +25,11 @@ export interface ConsumerSettings {
   readonly until: Position | undefined
   readonly maxBufferedBytes: number
   readonly raw: boolean
-  /** As in a fetch request. */
+  /** The isolation level as encoded in fetch requests. */
   readonly isolation: WireIsolation
 }
 
-/** Throws INVALID_REQUEST. */
+/** Returns the settings of a standalone consumer. Throws INVALID_REQUEST if an option is invalid. */
 export function consumerSettings(options: ConsumerOptions): ConsumerSettings {
   const topics = [...new Set(options.topics ?? [])]
   const partitions = (options.partitions ?? []).map((wanted): Assignment => {
@@ -37,14 +37,18 @@ export function consumerSettings(options: ConsumerOptions): ConsumerSettings {
     return { topic: wanted.topic, partition: wanted.partition, from: from ?? 'end', resetTo: resetOf(from) }
   })
   if (topics.length + partitions.length === 0) {
-    throw weirError('INVALID_REQUEST', 'the consumer has neither topics nor partitions', 'name at least one')
+    throw weirError('INVALID_REQUEST', 'the consumer has neither topics nor partitions', 'set `topics` or `partitions`')
   }
   const named = new Set<string>()
   for (const { topic, partition, from } of partitions) {
     checkPosition(from)
     const name = `${topic}-${partition}`
     if (topics.includes(topic) || named.has(name)) {
-      throw weirError('INVALID_REQUEST', `${name} is named twice`, 'name it in `topics` or in `partitions`, once')
+      throw weirError(
+        'INVALID_REQUEST',
+        `partition ${name} is specified twice`,
+        'specify it once, in either `topics` or `partitions`'
+      )
     }
     named.add(name)
   }
@@ -85,16 +89,20 @@ export interface GroupSettings
   readonly atMostOnce: boolean
   readonly autoCommit: boolean
   readonly commitIntervalMs: number
-  /** What the coordinator is told. */
+  /** The fields of the join request that are the same for every attempt. */
   readonly join: Omit<JoinGroup, 'memberId' | 'partitions'>
 }
 
-/** Throws INVALID_REQUEST. */
+/** Returns the settings of a group consumer. Throws INVALID_REQUEST if an option is invalid. */
 export function groupSettings(options: GroupConsumerOptions & Pick<ConsumerOptions, 'partitions'>): GroupSettings {
   const { autoCommit = true, delivery = 'at-least-once', from = 'start', group, until } = options
   const topics = [...new Set(options.topics ?? [])]
   if (topics.length === 0 || (options.partitions ?? []).length > 0) {
-    throw weirError('INVALID_REQUEST', `group ${group} shares out whole topics`, 'name `topics`, and no `partitions`')
+    throw weirError(
+      'INVALID_REQUEST',
+      `a member of group ${group} must subscribe to whole topics`,
+      'set `topics` and omit `partitions`'
+    )
   }
   if (delivery !== 'at-least-once' && delivery !== 'at-most-once') {
     throw weirError('INVALID_REQUEST', `delivery=${String(delivery)}: expected 'at-least-once' or 'at-most-once'`)
@@ -143,7 +151,9 @@ export function groupSettings(options: GroupConsumerOptions & Pick<ConsumerOptio
   }
 }
 
-/** A deleted offset cannot come back; every other position can be resolved again. */
+/**
+ * Returns the position to reset to after OFFSET_OUT_OF_RANGE. Any position but a fixed offset can be resolved again.
+ */
 function resetOf(from: Position | undefined): Position | undefined {
   return typeof from === 'number' ? undefined : from
 }

@@ -1,90 +1,128 @@
-// The public types of the SDK for consumers, on their own and in groups.
+// The public types of the SDK for standalone consumers and group consumers.
 
 import type { WeirError } from '../../base/error-code.ts'
 import type { TopicPartition } from '../../base/topic-partition.ts'
 
 /**
- * A place in a partition: 'start' and 'end' of what is readable now, an offset, the first record with this or a
- * later timestamp (the end when there is none), or so many records before the end.
+ * A position in a partition:
+ * - `'start'`: the earliest available offset.
+ * - `'end'`: the end of the currently readable records.
+ * - A number: that offset.
+ * - `{ timestamp }`: the first record with this timestamp or a later one, or the end if there is none.
+ * - `{ fromEnd }`: that number of records before the end.
  */
 export type Position = 'start' | 'end' | number | { readonly timestamp: number } | { readonly fromEnd: number }
 
+/** The transaction isolation level of a consumer. */
 export type Isolation = 'read_committed' | 'read_uncommitted'
 
+/** Options for a standalone consumer, which reads the given partitions and does not commit offsets. */
 export interface ConsumerOptions {
-  /** Every partition of these topics. */
+  /** The topics to consume. The consumer reads all of their partitions. */
   readonly topics?: readonly string[]
-  /** An entry with an `offset` starts there, unless it or the consumer has a `from`. */
+  /**
+   * Individual partitions to consume. If an entry has an `offset` property, the consumer starts at that offset, unless
+   * `from` is set on the entry or on the consumer.
+   */
   readonly partitions?: readonly { readonly topic: string; readonly partition: number; readonly from?: Position }[]
-  /** Where to begin, for partitions without a `from` of their own. Default 'end'. */
+  /** The start position for partitions that do not specify their own `from`. Default: `'end'`. */
   readonly from?: Position
-  /** Iteration ends when every partition has been read up to here (exclusive; resolved once at the start). */
+  /**
+   * The exclusive end position, resolved once at startup. Iteration finishes when every partition has reached it. By
+   * default, the consumer reads indefinitely.
+   */
   readonly until?: Position
-  /** Bytes fetched ahead, and decompressed bytes at which a poll ends; 64 KiB to 1 GiB. Default 16 MiB. */
+  /**
+   * The maximum number of bytes to prefetch. A `poll` also stops collecting records once their decompressed size
+   * reaches this limit. Range: 64 KiB to 1 GiB. Default: 16 MiB.
+   */
   readonly maxBufferedBytes?: number
-  /** Control records of transactions, too. */
+  /** If true, transaction control records are delivered as well. Default: false. */
   readonly raw?: boolean
   /**
-   * 'read_committed' leaves out transactions that were aborted, and waits at those that are open. Default
-   * 'read_uncommitted', for members of a group 'read_committed'.
+   * With `'read_committed'`, the consumer skips records of aborted transactions and does not read past the start of an
+   * open transaction. Default: `'read_uncommitted'`, or `'read_committed'` if `group` is set.
    */
   readonly isolation?: Isolation
+  /** Aborting this signal closes the consumer and makes pending and future reads reject. */
   readonly signal?: AbortSignal
-  /** Shares `topics` with the other members of this group: see `GroupConsumerOptions`. */
+  /** The id of a consumer group to join. See `GroupConsumerOptions`. */
   readonly group?: string
 }
 
 /**
- * A member of a consumer group. Each partition is read by one member, which goes on where the group has committed.
+ * Options for a member of a consumer group. Each partition is assigned to one member, which resumes from the group's
+ * committed offset.
  *
- * A record is done when the next one is asked for, and only then committed: what was not done comes again after a
- * crash, a `throw` or a `break`. So each record is processed at least once, and seldom twice.
+ * A record is considered processed when the application requests the next one, and only processed records are
+ * committed. Unprocessed records are redelivered after a crash, a `throw` or a `break`. Delivery is therefore at least
+ * once by default, and duplicates are rare.
  */
 export interface GroupConsumerOptions {
+  /** The id of the consumer group. */
   readonly group: string
+  /** The topics to subscribe to. */
   readonly topics: readonly string[]
-  /** Where to begin in a partition of which the group has committed nothing. Default 'start'. */
+  /** The start position for partitions that have no committed offset. Default: `'start'`. */
   readonly from?: Position
-  /** As in `ConsumerOptions`, for the partitions of this member. */
+  /** The exclusive end position. Iteration finishes when every partition assigned to this member has reached it. */
   readonly until?: Position
   /**
-   * 'at-most-once' commits up to 500 records before it delivers them: none is delivered twice, and a crash loses those
-   * that were not processed yet. `close` and rebalances lose none. Default 'at-least-once'.
+   * The delivery guarantee. With `'at-most-once'`, the consumer commits up to 500 records before delivering them. No
+   * record is delivered twice, but a crash loses the committed records that were not yet processed. `close` and
+   * rebalances lose no records. Default: `'at-least-once'`.
    */
   readonly delivery?: 'at-least-once' | 'at-most-once'
-  /** Default true. With false only `commit` commits: for records that are processed many at a time. */
+  /**
+   * If false, offsets are committed only when the application calls `commit`, which is useful for processing records in
+   * batches. Default: true.
+   */
   readonly autoCommit?: boolean
-  /** Time between two automatic commits, ms, 10 to 3600000. Default 1000. */
+  /** The interval between automatic commits, in milliseconds. Range: 10 to 3600000. Default: 1000. */
   readonly commitIntervalMs?: number
-  /** Called between two records; the records of these partitions follow when it is done. */
+  /**
+   * Called when partitions are assigned, never while a record is being processed. Records of these partitions are
+   * delivered only after the callback has completed.
+   */
   readonly onAssigned?: (partitions: readonly TopicPartition[]) => void | Promise<void>
-  /** Called between two records, before others get these partitions: the last moment to `commit`. */
+  /**
+   * Called before partitions are reassigned to other members, never while a record is being processed. This is the last
+   * opportunity to `commit` their offsets.
+   */
   readonly onRevoked?: (partitions: readonly TopicPartition[]) => void | Promise<void>
   /**
-   * Called when an automatic commit fails. The next one tries again; if this throws, the consumer fails instead.
-   * Default: a process warning with code WEIR_COMMIT_FAILED, once until a commit succeeds.
+   * Called when an automatic commit fails. The next automatic commit retries the offsets. If the callback throws, the
+   * consumer fails instead. By default, a process warning with the code WEIR_COMMIT_FAILED is emitted once per series
+   * of failures.
    */
   readonly onCommitError?: (error: WeirError) => void | Promise<void>
   /**
-   * Called once for each outage in which the group has no coordinator for the connection's `timeoutMs`. `hasJoined`
-   * tells whether this member ever had one. It keeps trying; if this throws, the consumer fails instead. Default: a
-   * process warning with code WEIR_COORDINATOR_TIMEOUT.
+   * Called once per outage when the group coordinator has been unavailable for the connection's `timeoutMs`.
+   * `hasJoined` is true if this member has joined the group before. The consumer keeps retrying unless the callback
+   * throws, in which case the consumer fails. By default, a process warning with the code WEIR_COORDINATOR_TIMEOUT is
+   * emitted.
    */
   readonly onCoordinatorTimeout?: (error: WeirError, member: { readonly hasJoined: boolean }) => void | Promise<void>
-  /** How long one record may take while others wait for partitions, ms; then they get them. Default 60000. */
+  /**
+   * The maximum time that a rebalance waits for this member to finish processing a record, in milliseconds. After that,
+   * the member's partitions are reassigned. Default: 60000.
+   */
   readonly rebalanceTimeoutMs?: number
   /**
-   * How long this member may be silent, because its event loop is blocked or the network is down, before it loses its
-   * partitions, ms, 6000 to 1800000. A process that exits while responsive loses them at once. Default 60000.
+   * The time without heartbeats after which this member loses its partitions, in milliseconds. Heartbeats stop when the
+   * event loop is blocked or the network is down. If a responsive process exits, its partitions are reassigned
+   * immediately. Range: 6000 to 1800000. Default: 60000.
    */
   readonly sessionTimeoutMs?: number
-  /** A name that this member keeps when it restarts: it then finds its partitions as it left them. */
+  /** Enables static membership. A member that restarts with the same instance id keeps its partitions. */
   readonly instanceId?: string
-  /** Shown to people who look at the group. Default 'weir'. */
+  /** A label that identifies this client in group descriptions. Default: `'weir'`. */
   readonly clientId?: string
+  /** The maximum number of bytes to prefetch. Range: 64 KiB to 1 GiB. Default: 16 MiB. */
   readonly maxBufferedBytes?: number
-  /** As in `ConsumerOptions`. Default 'read_committed'. */
+  /** The transaction isolation level. See `ConsumerOptions.isolation`. Default: `'read_committed'`. */
   readonly isolation?: Isolation
+  /** Aborting this signal closes the consumer and makes pending and future reads reject. */
   readonly signal?: AbortSignal
 }
 
@@ -93,42 +131,53 @@ export interface ConsumedHeader {
   readonly value: Uint8Array | null
 }
 
-/** Key, value and headers are the reader's: nothing overwrites them. They may share memory with their neighbours. */
+/**
+ * A record read from a partition. The key, value and headers are never overwritten, so the application may keep them.
+ * They may share an underlying buffer with other records.
+ */
 export interface ConsumedRecord {
   readonly topic: string
   readonly partition: number
   readonly offset: number
+  /** The record's timestamp, in milliseconds since the Unix epoch. */
   readonly timestamp: number
   readonly key: Uint8Array | null
   readonly value: Uint8Array | null
   readonly headers: readonly ConsumedHeader[]
 }
 
+/** Reads records from partitions, either with `for await` or with `poll`. */
 export interface Consumer extends AsyncIterable<ConsumedRecord>, AsyncDisposable {
   /**
-   * The records at hand, at once when there are some, else what comes first within `maxWaitMs` (>= 0). Empty: nothing
-   * came, or `until` is reached, or the consumer is closed.
+   * Returns the buffered records immediately if there are any. Otherwise waits up to `maxWaitMs` (0 or more) for
+   * records to arrive. Resolves with an empty array if the wait times out, `until` has been reached, or the consumer is
+   * closed.
    */
   poll(maxWaitMs: number): Promise<readonly ConsumedRecord[]>
-  /** What was fetched ahead of this partition is dropped; the next record is the one at `position`. */
+  /** Moves to `position` in a partition and discards the partition's prefetched records. */
   seek(topic: string, partition: number, position: Position): Promise<void>
+  /** Stops fetching and delivering the records of a partition until `resume` is called. */
   pause(topic: string, partition: number): void
+  /** Resumes a paused partition from its current position. */
   resume(topic: string, partition: number): void
-  /** Offset of the next record to hand out; undefined for a partition not (yet) assigned. */
+  /** Returns the offset of the next record to be delivered, or undefined if the partition is not assigned. */
   position(topic: string, partition: number): number | undefined
-  /** As of the latest answer of the leader. */
+  /** Returns the high watermark from the latest fetch response, or undefined if there has been none. */
   highWatermark(topic: string, partition: number): number | undefined
-  /** True when `until` was given and every partition has reached it. */
+  /** True if `until` is set and every partition has reached it. */
   readonly finished: boolean
+  /** Closes the consumer. A group consumer also leaves its group. */
   close(): Promise<void>
 }
 
+/** A consumer that is a member of a consumer group. */
 export interface GroupConsumer extends Consumer {
   /**
-   * Says that all records handed out so far are done, and resolves when no change of brokers can take that back.
-   * Rejects with STALE_MEMBER_EPOCH when another member has got a partition meanwhile: its records come again there.
+   * Commits the offsets of all records delivered so far, and resolves once the commit is replicated and will survive a
+   * broker failover. Rejects with STALE_MEMBER_EPOCH if a partition has been reassigned in the meantime. Its
+   * uncommitted records are then redelivered to the new owner.
    */
   commit(): Promise<void>
-  /** The partitions that this member reads now. */
+  /** The partitions currently assigned to this member. */
   readonly assignment: readonly TopicPartition[]
 }

@@ -1,4 +1,4 @@
-// A consumer on its own: reads whole topics, or the partitions that it is given.
+// The standalone consumer, which reads whole topics or individual partitions without a consumer group.
 
 import { weirError, type WeirError } from '../../base/error-code.ts'
 import { checkMaxWait, checkSeekPosition } from '../arguments/arguments.ts'
@@ -10,7 +10,7 @@ import { RecordReader } from './record-reader.ts'
 import { StartLookup, type FoundStart } from './start-lookup.ts'
 import type { ConsumedRecord, Consumer, ConsumerOptions, Position } from '../types.ts'
 
-/** Most records that one `poll` returns. */
+/** The maximum number of records that one `poll` returns. */
 export const POLL_RECORDS_MAX = 10_000
 
 /** A partition whose start offset is not known yet. */
@@ -65,8 +65,8 @@ export class WeirConsumer implements Consumer {
   }
 
   /**
-   * As `poll`, but calls `visit` with each record, which is valid during the call only: for the command line, which
-   * prints very many. Ends early when `visit` returns false. Resolves with the number of calls.
+   * Like `poll`, but calls `visit` for each record without allocating a record object, for use by the CLI. A record is
+   * valid only during its call. Stops early if `visit` returns false. Resolves with the number of calls.
    */
   pollEach(maxWaitMs: number, visit: (record: ConsumedRecord) => boolean): Promise<number> {
     let goesOn = true
@@ -77,7 +77,10 @@ export class WeirConsumer implements Consumer {
     })
   }
 
-  /** Calls `take` until it returns false; when that was the first call, again once something has arrived. */
+  /**
+   * Calls `take` until it returns false or a limit is reached. If no record is available, waits up to `maxWaitMs` for
+   * one. Resolves with the number of records taken.
+   */
   async #atHand(maxWaitMs: number, take: () => boolean): Promise<number> {
     const deadlineMs = this.#cluster.nowMs + maxWaitMs
     for (;;) {
@@ -108,7 +111,7 @@ export class WeirConsumer implements Consumer {
         throw weirError(
           'REQUEST_TIMED_OUT',
           `no leader of ${topic}-${partition} responded within timeoutMs=${this.#cluster.timeoutMs}`,
-          '`weir partition list --unhealthy` shows which replicas are missing'
+          'run `weir partition list --unhealthy` to see which replicas are missing'
         )
       }
       await this.#reader.arrival(deadlineMs)
@@ -146,12 +149,12 @@ export class WeirConsumer implements Consumer {
     return this.close()
   }
 
-  /** Calls `run` once when it is closed, for whatever reason. */
+  /** Calls `run` once when the consumer is closed for any reason. */
   onEnd(run: () => void): void {
     this.#reader.lifetime.onEnd(run)
   }
 
-  /** True when no more records will come. Throws an error that no retry cures. */
+  /** Returns true if no more records will be delivered. Throws if a non-retriable error has occurred. */
   #over(): boolean {
     return this.#reader.isOver || this.finished
   }
@@ -162,7 +165,7 @@ export class WeirConsumer implements Consumer {
     throw weirError(
       'UNKNOWN_TOPIC_OR_PARTITION',
       `${topic}-${partition} is not assigned to this consumer`,
-      this.#started ? 'name it in `partitions`' : 'wait for the first `poll`'
+      this.#started ? 'add it to `partitions`' : 'wait for the first `poll`'
     )
   }
 
@@ -176,8 +179,8 @@ export class WeirConsumer implements Consumer {
     await lifetime.within(this.#checkNamedPartitions(deadlineMs))
     const views = await lifetime.within(Promise.all(topics.map((topic) => this.#cluster.follow(topic, deadlineMs))))
     this.#lookUp([...named, ...this.#assignmentsOf(views)], deadlineMs)
-    // Cached metadata may lack partitions. Refreshing it first would let a record that the program sends right after
-    // creating this consumer overtake the lookup of 'end'.
+    // Cached metadata may lack new partitions, so refresh it now. Refreshing before the lookup above would delay
+    // resolving 'end', and the consumer could miss a record sent right after it was created.
     const latest = await lifetime.within(
       Promise.all(cached.map((topic) => this.#cluster.followLatest(topic, deadlineMs)))
     )
@@ -205,7 +208,7 @@ export class WeirConsumer implements Consumer {
     )
   }
 
-  /** `until` refers to the time of the start, so only without it is a lookup retried past `deadlineMs`. */
+  /** Starts the offset lookup. With `until`, which must be resolved at startup, retries stop at `deadlineMs`. */
   #lookUp(assignments: readonly Assignment[], deadlineMs: number): void {
     this.#lookup.add(
       assignments.map((one) => ({ ...one, paused: false })),
@@ -228,7 +231,7 @@ export class WeirConsumer implements Consumer {
     this.#reader.wake()
   }
 
-  /** Follows a re-created topic, and assigns the new partitions of a topic that is consumed as a whole. */
+  /** Handles a re-created topic, and assigns any added partitions if the whole topic is being consumed. */
   #topicChanged(topic: string): void {
     const view = this.#cluster.topic(topic)
     if (!this.#started || view === undefined) return
@@ -247,7 +250,7 @@ export class WeirConsumer implements Consumer {
     }
   }
 
-  /** Replaces a partition of a deleted topic by that of the new topic `view`, which is read from its first record. */
+  /** Replaces a partition of a deleted topic with the same partition of the re-created topic, starting at offset 0. */
   #replace(deleted: FetchedPartition, view: TopicView): void {
     const { partition, topic } = deleted
     const { from, partitions, until } = this.#settings
@@ -267,7 +270,7 @@ export class WeirConsumer implements Consumer {
     if (missing !== undefined) return named === undefined ? undefined : this.#reader.fail(missing)
     const replacement = new FetchedPartition({ topic, topicId: view.topicId, partition }, 0, Infinity, 'start')
     replacement.paused = deleted.paused
-    // A program that starts at an offset stores its offsets itself, and has to learn that they are no longer valid.
+    // An application that starts at a fixed offset stores its own offsets, and must be told that they are now invalid.
     if (typeof (named?.from ?? from) === 'number') {
       replacement.error = weirError(
         'OFFSET_OUT_OF_RANGE',
@@ -283,5 +286,8 @@ export class WeirConsumer implements Consumer {
 function checkPartition({ name, partitions: { length } }: TopicView, partition: number): WeirError | undefined {
   return Number.isInteger(partition) && partition >= 0 && partition < length
     ? undefined
-    : weirError('UNKNOWN_TOPIC_OR_PARTITION', `topic ${name} has partitions 0 to ${length - 1}, not ${partition}`)
+    : weirError(
+        'UNKNOWN_TOPIC_OR_PARTITION',
+        `partition ${partition} does not exist: topic ${name} has partitions 0 to ${length - 1}`
+      )
 }

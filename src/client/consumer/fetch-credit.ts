@@ -1,13 +1,13 @@
-// Divides the `maxBufferedBytes` of a consumer among its fetch streams. Each byte is either free, granted to a stream,
-// or fetched and not handed out yet.
+// Divides a consumer's `maxBufferedBytes` among its fetch streams. Each byte is either free, granted to a stream, or
+// occupied by fetched data that has not been delivered yet.
 
-/** The range that a broker accepts for the first grant of a stream. */
+/** The range of initial credit that a broker accepts when a stream is opened. */
 const GRANT_BYTES_MIN = 1024
 const GRANT_BYTES_MAX = 64 * 1024 * 1024
 
 export class CreditPool {
   readonly #maxBytes: number
-  /** Answers how many streams may be open. */
+  /** Returns the number of streams that may be open at the same time. */
   readonly #streams: () => number
   readonly #waiting = new Set<() => void>()
   #freeBytes: number
@@ -22,14 +22,14 @@ export class CreditPool {
     return this.#freeBytes
   }
 
-  /** Most bytes that one stream should hold. */
+  /** The maximum number of bytes that one stream should hold. */
   get shareBytes(): number {
     const fair = Math.floor(this.#maxBytes / Math.max(this.#streams(), 1))
     return Math.min(Math.max(fair, GRANT_BYTES_MIN), GRANT_BYTES_MAX)
   }
 
   /**
-   * Takes the first grant of a stream. Returns 0 when too little is free; then `retry` is called once there is more.
+   * Takes the initial credit of a stream. If too little is free, returns 0 and calls `retry` once more is available.
    */
   take(retry: () => void): number {
     const bytes = Math.min(this.shareBytes, this.#freeBytes)
@@ -48,7 +48,10 @@ export class CreditPool {
     return taken
   }
 
-  /** `bytes` may be negative, since a broker sends a whole batch even when that exceeds the grant. */
+  /**
+   * Returns credit to the pool. `bytes` may be negative, because a broker sends a whole batch even if it exceeds the
+   * credit.
+   */
   giveBack(bytes: number): void {
     this.#freeBytes += bytes
     if (this.#waiting.size === 0 || this.#freeBytes < GRANT_BYTES_MIN) return

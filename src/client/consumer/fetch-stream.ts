@@ -1,5 +1,5 @@
-// The fetch stream from one broker, open while a partition is subscribed. The broker sends no more bytes than the
-// credit it was granted.
+// The fetch stream from one broker, which is open while at least one partition is subscribed. It uses credit-based flow
+// control: the broker stops sending when the granted bytes are used up.
 
 import { assert } from '../../base/assert.ts'
 import { weirError, type WeirError } from '../../base/error-code.ts'
@@ -12,21 +12,21 @@ import type { FetchedPartition } from './fetched-partition.ts'
 const FORM_BATCHES = 1
 const NEXT_SUBSCRIPTION_MAX = 2 ** 31 - 1
 
-/** The credit of one stream, in bytes. It outlives the stream until the consumer has handed out the last of them. */
+/** The credit accounting of one stream. It outlives the stream until all fetched bytes have been released. */
 export interface Grant {
-  /** The broker may still send these. */
+  /** The bytes that the broker may still send. */
   outstandingBytes: number
-  /** Handed out by the consumer and not yet granted again. */
+  /** The bytes that the consumer has released but that have not been granted to the broker again. */
   owedBytes: number
-  /** Fetched and not handed out yet. */
+  /** The bytes that have been fetched but not released yet. */
   bufferedBytes: number
   open: boolean
 }
 
 export interface FetchStreamEvents {
-  /** One result, possibly with an error status. Its bytes count towards the grant until `handedOut`. */
+  /** Called for each fetch result, including errors. Its bytes are charged to `grant` until `release` is called. */
   fetched(partition: FetchedPartition, result: FetchResult, grant: Grant): void
-  /** The broker ended the subscription, or the stream is gone. */
+  /** Called for each subscribed partition when the stream is lost. */
   ended(partition: FetchedPartition, error: WeirError): void
 }
 
@@ -39,7 +39,7 @@ export class FetchStream {
   readonly #clock: Clock
   readonly #pool: CreditPool
   readonly #events: FetchStreamEvents
-  /** The partitions to fetch from this broker, by subscription number. */
+  /** The partitions to fetch from this broker, by subscription id. */
   readonly #subscriptions = new Map<number, FetchedPartition>()
   readonly #retryOpen = () => {
     this.#openIfWanted()
@@ -70,14 +70,14 @@ export class FetchStream {
     return this.#subscriptions.size
   }
 
-  /** How long nothing has arrived, ms; 0 without subscriptions. */
+  /** The time since the last message was received, or 0 if there are no subscriptions. */
   get silentMs(): number {
     return this.#subscriptions.size === 0 ? 0 : this.#clock.monotonicMs() - this.#lastMessageMs
   }
 
-  /** Fetches from `partition.fetchOffset` on. Returns the number for `unsubscribe`. */
+  /** Starts fetching at `partition.fetchOffset`. Returns the subscription id to pass to `unsubscribe`. */
   subscribe(partition: FetchedPartition): number {
-    assert(this.#next < NEXT_SUBSCRIPTION_MAX, 'subscription numbers are left')
+    assert(this.#next < NEXT_SUBSCRIPTION_MAX, 'subscription ids are not exhausted')
     const id = this.#next++
     if (this.#subscriptions.size === 0) this.#lastMessageMs = this.#clock.monotonicMs()
     this.#subscriptions.set(id, partition)
@@ -89,10 +89,10 @@ export class FetchStream {
   unsubscribe(id: number): void {
     if (!this.#subscriptions.delete(id) || this.#stream === undefined) return
     if (this.#subscriptions.size > 0) this.#stream.send({ unsubscribe: id })
-    else this.#endStream('nothing to fetch here')
+    else this.#endStream('no partitions are subscribed')
   }
 
-  /** Reuses `bytes` of `grant`, which were handed out: as credit for this stream, or in the pool. */
+  /** Releases `bytes` of consumed data. They become new credit for this stream or are returned to the pool. */
   handedOut(grant: Grant, bytes: number): void {
     grant.bufferedBytes -= bytes
     const held = grant.outstandingBytes + grant.owedBytes + grant.bufferedBytes + bytes
@@ -113,7 +113,7 @@ export class FetchStream {
     if (grant === undefined) return
     const unusedBytes = grant.outstandingBytes + grant.owedBytes
     if (this.#subscriptions.size === 0 || unusedBytes > this.#pool.shareBytes) {
-      this.#endStream('its credit is needed for other streams')
+      this.#endStream('releasing credit for other streams')
       return this.#openIfWanted()
     }
     const addedBytes = this.#pool.takeMore(this.#pool.shareBytes - unusedBytes - grant.bufferedBytes)
@@ -122,7 +122,7 @@ export class FetchStream {
     this.#stream?.send({ creditBytes: addedBytes })
   }
 
-  /** Drops the stream, which ends every subscription. */
+  /** Destroys the stream, which cancels every subscription. */
   reset(why: string): void {
     this.#stream?.destroy(why)
   }
@@ -154,7 +154,7 @@ export class FetchStream {
         stream.end()
       },
       close: (error) => {
-        if (stream === this.#stream) this.#lost(error?.message ?? 'the broker ended it')
+        if (stream === this.#stream) this.#lost(error?.message ?? 'closed by the broker')
       }
     })
     stream.send({ open: { form: FORM_BATCHES, creditBytes, isolation: this.#isolation } })
@@ -189,7 +189,7 @@ export class FetchStream {
     }
   }
 
-  /** Drops a subscription that the broker has ended. */
+  /** Removes a subscription that the broker has terminated. */
   forget(id: number): void {
     this.#subscriptions.delete(id)
   }
@@ -198,7 +198,7 @@ export class FetchStream {
     this.#releaseGrant()
     const lost = [...this.#subscriptions.values()]
     this.#subscriptions.clear()
-    const error = weirError('NETWORK_EXCEPTION', `the fetch stream from ${this.address} ended: ${why}`)
+    const error = weirError('NETWORK_EXCEPTION', `the fetch stream from ${this.address} was closed: ${why}`)
     for (const partition of lost) this.#events.ended(partition, error)
   }
 

@@ -1,10 +1,12 @@
-// State of one partition of a consumer: what was handed out, what was fetched, and whether it is paused or failed.
+// The consumer's state for one partition: its delivery and fetch positions, and whether it is paused or has failed.
 
 import type { WeirError } from '../../base/error-code.ts'
 import type { TopicPartition } from '../../base/topic-partition.ts'
 import type { Position } from '../types.ts'
 
-/** A partition of one particular topic, as opposed to a deleted or later topic of the same name. */
+/**
+ * A partition with its topic id, which distinguishes it from that of a deleted or re-created topic of the same name.
+ */
 export interface TopicIdPartition extends TopicPartition {
   readonly topicId: string
 }
@@ -17,32 +19,34 @@ export interface Subscription {
 
 export class FetchedPartition {
   readonly topic: string
-  /** All offsets here belong to the topic with this id. */
+  /** The id of the topic to which all offsets in this object refer. */
   readonly topicId: string
   readonly partition: number
   /**
-   * Where to continue when the position no longer exists: `nearest` to it is the start or the end. Undefined: fail with
-   * OFFSET_OUT_OF_RANGE.
+   * The position to reset to if the offset is out of range. 'nearest' selects the start or the end, whichever is
+   * closer. If undefined, the partition fails with OFFSET_OUT_OF_RANGE.
    */
   readonly resetTo: Position | 'nearest' | undefined
-  /** Offset of the next record to hand out. */
+  /** The offset of the next record to deliver. */
   position: number
-  /** Where the next subscription begins. */
+  /** The offset of the next record to fetch. */
   fetchOffset: number
-  /** Exclusive end; Infinity without one. */
+  /** The exclusive end offset, or Infinity if there is none. */
   until: number
   highWatermark: number | undefined
   leaderEpoch = -1
   paused = false
-  /** Raised by seek, pause and the end. Records fetched in an earlier generation are not handed out. */
+  /**
+   * Incremented to invalidate prefetched records, as on seek or pause. Records of earlier generations are discarded.
+   */
   generation = 0
   subscription: Subscription | undefined
-  /** No attempt before this, monotonic ms. */
+  /** The monotonic time before which the partition must not be resubscribed (retry backoff). */
   notBeforeMs = 0
   failures = 0
-  /** When a broker first said that the partition is unknown, monotonic ms. */
+  /** The monotonic time at which a broker first reported the partition as unknown. */
   unknownSinceMs: number | undefined
-  /** An error that stops this partition until a seek. */
+  /** The error that stopped fetching for this partition. A seek clears it. */
   error: WeirError | undefined
 
   constructor(
@@ -60,17 +64,17 @@ export class FetchedPartition {
     this.resetTo = resetTo
   }
 
-  /** True when every record before `until` is handed out. */
+  /** True if every record before `until` has been delivered. */
   get finished(): boolean {
     return this.position >= this.until
   }
 
-  /** True when it should be fetched. */
+  /** True if the partition should be fetched. */
   get active(): boolean {
     return !this.paused && this.error === undefined && this.fetchOffset < this.until && !this.finished
   }
 
-  /** Drops the records fetched ahead and continues at `offset`. */
+  /** Invalidates the prefetched records and moves the position to `offset`. */
   moveTo(offset: number): void {
     this.generation++
     this.position = offset

@@ -1,4 +1,4 @@
-// Resolves positions (start, end, timestamp, distance from the end) to offsets, by asking the partition leaders.
+// Resolves positions (start, end, timestamp or distance from the end) to offsets by querying the partition leaders.
 
 import { weirError } from '../../base/error-code.ts'
 import type { Isolation, ListOffsetsResult } from '../../rpc/messages.ts'
@@ -9,16 +9,16 @@ import type { ClusterClient } from '../cluster/cluster-client.ts'
 import type { TopicIdPartition } from './fetched-partition.ts'
 import type { Position, TopicPartition } from '../types.ts'
 
-/** As in ListOffsetsPartition.timestamp. */
+/** The special values of `ListOffsetsPartition.timestamp`. */
 const END = -1
 const START = -2
 const CALL_TIMEOUT_MS = 2_000
 
 export interface PlaceWanted extends TopicPartition {
-  /** If given, the lookup fails with UNKNOWN_TOPIC_ID when the metadata has another topic of this name. */
+  /** If set, the lookup fails with UNKNOWN_TOPIC_ID when the topic of this name has a different id. */
   readonly topicId?: string | undefined
   readonly position: Position
-  /** As in a request, where all places have the same. Default: of all records. */
+  /** The isolation level, which must be the same for all queries of one lookup. Default: read uncommitted. */
   readonly isolation?: Isolation
 }
 export interface Place {
@@ -31,7 +31,7 @@ interface Query extends Omit<PlaceWanted, 'position'> {
   readonly isolation: Isolation
 }
 
-/** Returns one place for each of `wanted`, in the same order. Throws INVALID_REQUEST on a malformed position. */
+/** Returns one result per request, in the same order. Throws INVALID_REQUEST if a position is malformed. */
 export async function resolvePositions(
   cluster: ClusterClient,
   wanted: readonly PlaceWanted[],
@@ -43,8 +43,9 @@ export async function resolvePositions(
     wanted.map((place) => ({ ...place, timestamp: anchorOf(place.position) })),
     deadlineMs
   )
-  // A timestamp later than every record resolves to the end. The end is asked first: a record written between the two
-  // requests may have such a timestamp, and must not be skipped. A distance from the end is limited by the start.
+  // A timestamp later than every record resolves to the end. The end is requested first, so that a matching record
+  // written between the two requests is not skipped. For `fromEnd`, the second request returns the log start offset as
+  // a lower bound.
   const second = await listOffsets(
     cluster,
     wanted.map((place) => ({ ...place, timestamp: goalOf(place.position) })),
@@ -61,7 +62,7 @@ export async function resolvePositions(
   })
 }
 
-/** `offset`, or what is nearest to it of the offsets that exist. */
+/** Returns `offset` clamped to the range from the log start offset to the end of the partition. */
 export async function nearestOffset(
   cluster: ClusterClient,
   place: TopicIdPartition,
@@ -81,7 +82,8 @@ export async function nearestOffset(
   }
   const found = await nearest()
   if (found >= offset) return found
-  // A former leader that has not heard of its successor names an end that is too early. The controller knows who leads.
+  // A stale leader that does not know it was replaced reports too low an end offset. Ask the controller for the current
+  // leader and try again.
   cluster.suspect(cluster.partition(place.topic, place.partition)?.address ?? '')
   const { topics } = await cluster.callAny(methods.admin.describeTopics, { names: [place.topic] }, deadlineMs)
   const now = topics[0]?.topic?.partitions[place.partition]
@@ -98,25 +100,23 @@ export function checkPosition(position: Position): void {
   if (Number.isSafeInteger(number) && number >= 0) return
   throw weirError(
     'INVALID_REQUEST',
-    `position ${JSON.stringify(position)}`,
+    `invalid position ${JSON.stringify(position)}`,
     "use 'start', 'end', an offset >= 0, { timestamp } or { fromEnd }"
   )
 }
 
-/** The timestamp of the first request; undefined when none is needed. */
+/** Returns the timestamp for the first ListOffsets request, or undefined if the position does not need one. */
 function anchorOf(position: Position): number | undefined {
   return typeof position === 'number' ? undefined : position === 'start' ? START : END
 }
 
-/** The timestamp of the second request; undefined when none is needed. */
+/** Returns the timestamp for the second ListOffsets request, or undefined if the position does not need one. */
 function goalOf(position: Position): number | undefined {
   if (typeof position !== 'object') return undefined
   return 'timestamp' in position ? position.timestamp : START
 }
 
-/**
- * Returns one place per query, in the same order; queries without a timestamp are skipped. Retries retriable errors.
- */
+/** Returns one result per query, in the same order. Skips queries without a timestamp, and retries retriable errors. */
 async function listOffsets(
   cluster: ClusterClient,
   queries: readonly (Omit<PlaceWanted, 'position'> & { readonly timestamp: number | undefined })[],
@@ -146,7 +146,7 @@ async function listOffsets(
       weirError(
         'LEADER_NOT_AVAILABLE',
         `no leader for ${describe(open)}`,
-        '`weir partition list --unhealthy` shows which replicas are missing'
+        'run `weir partition list --unhealthy` to see which replicas are missing'
       )
   }
   return places
@@ -161,7 +161,10 @@ function byLeader(cluster: ClusterClient, open: ReadonlyMap<number, Query>): Map
     }
     const count = view?.partitions.length ?? Infinity
     if (partition < 0 || partition >= count) {
-      throw weirError('UNKNOWN_TOPIC_OR_PARTITION', `topic ${topic} has partitions 0 to ${count - 1}, not ${partition}`)
+      throw weirError(
+        'UNKNOWN_TOPIC_OR_PARTITION',
+        `partition ${partition} does not exist: topic ${topic} has partitions 0 to ${count - 1}`
+      )
     }
     const address = cluster.partition(topic, partition)?.address ?? ''
     if (address === '') continue
@@ -171,7 +174,10 @@ function byLeader(cluster: ClusterClient, open: ReadonlyMap<number, Query>): Map
   return groups
 }
 
-/** Removes answered queries from `open`. Resolves with a retriable failure, if any; rejects with any other. */
+/**
+ * Queries one leader and removes the completed queries from `open`. Resolves with a retriable error if one occurred,
+ * and rejects with any other error.
+ */
 async function askLeader(
   cluster: ClusterClient,
   address: string,

@@ -1,5 +1,5 @@
-// Reads the partitions that a consumer gives it, and hands out their records in the order they arrived. Knows how to
-// seek and pause. `ConsumerFetcher` fetches.
+// Delivers the records of a consumer's partitions in arrival order, and implements seek and pause. Fetching is
+// delegated to `ConsumerFetcher`.
 
 import { deferred } from '../../base/async.ts'
 import { ErrorCode, fault, weirError, WeirError } from '../../base/error-code.ts'
@@ -18,7 +18,7 @@ export interface Handed {
   readonly record: ConsumedRecord
 }
 
-/** Reads its fields from the fetched bytes when they are asked for. */
+/** A reusable record that reads its fields from the fetched bytes on access. */
 class CurrentRecord implements ConsumedRecord {
   taken!: Taken
   get topic(): string {
@@ -54,11 +54,11 @@ export class RecordReader {
   readonly #current = new CurrentRecord()
   readonly #partitions = new Map<string, Map<number, FetchedPartition>>()
   readonly #stopWatching: () => void
-  /** Resolved, and replaced, when there may be records to hand out or reading has ended. */
+  /** Resolved and replaced whenever records may be available or reading has stopped. */
   #wakeUp = deferred<void>()
-  /** Why the consumer cannot go on. */
+  /** The fatal error that stopped the consumer, if any. */
   #failure: WeirError | undefined
-  /** Decompressed size of all records that were taken so far. */
+  /** The total decompressed size of all records taken so far. */
   #takenBytes = 0
 
   constructor(
@@ -125,7 +125,7 @@ export class RecordReader {
     this.#fetcher.add(partition)
   }
 
-  /** Drops what was fetched of the partition. */
+  /** Removes a partition and discards its prefetched records. */
   unassign(partition: FetchedPartition): void {
     this.#partitions.get(partition.topic)?.delete(partition.partition)
     partition.generation++
@@ -169,7 +169,7 @@ export class RecordReader {
     this.wake()
   }
 
-  // ---- handing out ------------------------------------------------------------------------------------------
+  // ---- delivery ---------------------------------------------------------------------------------------------
 
   next(): Handed | undefined {
     const taken = this.#take()
@@ -192,7 +192,7 @@ export class RecordReader {
     }
   }
 
-  /** The next record, but valid only until the one after it is asked for: the same object stands for all. */
+  /** Returns the next record in a reused object, which is valid only until the following record is requested. */
   nextInPlace(): ConsumedRecord | undefined {
     const taken = this.#take()
     if (taken === undefined) return undefined
@@ -207,15 +207,15 @@ export class RecordReader {
   }
 
   /**
-   * For callers that collect records. The returned function is true until the records taken from now on reach
-   * `maxBufferedBytes`. Fetch credit does not bound them, because it counts compressed bytes.
+   * Returns a function that returns true until the records taken from now on total `maxBufferedBytes`. Callers that
+   * collect records need this limit, because fetch credit counts only compressed bytes.
    */
   limitDecodedBytes(): () => boolean {
     const endBytes = this.#takenBytes + this.#maxBufferedBytes
     return () => this.#takenBytes < endBytes
   }
 
-  /** True when no more records will come. Throws an error that no retry cures. */
+  /** True if no more records will be delivered. Throws if the consumer or a partition has a non-retriable error. */
   get isOver(): boolean {
     if (this.#failure !== undefined) throw this.#failure
     if (this.lifetime.over !== undefined) return true
@@ -223,7 +223,7 @@ export class RecordReader {
     return false
   }
 
-  /** Resolves when there may be something to hand out, or at the deadline. */
+  /** Resolves when records may be available, or at the deadline. */
   arrival(deadlineMs: number | undefined): Promise<void> {
     const { promise } = this.#wakeUp
     if (deadlineMs === undefined) return promise
@@ -242,9 +242,9 @@ export class RecordReader {
     waiting.resolve()
   }
 
-  // ---- end --------------------------------------------------------------------------------------------------
+  // ---- shutdown ---------------------------------------------------------------------------------------------
 
-  /** Whoever asks for records gets this error from now on. */
+  /** Fails the consumer. All further reads throw the first error passed to this method. */
   fail(error: unknown): void {
     this.#failure ??=
       error instanceof WeirError ? error : new WeirError(fault('UNKNOWN_SERVER_ERROR', String(error)), error)
@@ -270,8 +270,8 @@ export class RecordReader {
     const abort = () => {
       this.#failure = weirError(
         'INVALID_REQUEST',
-        `the consumer is aborted: ${String(signal.reason)}`,
-        'make a new one'
+        `the consumer was aborted: ${String(signal.reason)}`,
+        'create a new consumer'
       )
       this.end()
     }
@@ -282,20 +282,20 @@ export class RecordReader {
     })
   }
 
-  // ---- errors of partitions ---------------------------------------------------------------------------------
+  // ---- partition errors -------------------------------------------------------------------------------------
 
   async #stopped(partition: FetchedPartition, error: WeirError): Promise<void> {
     const { fetchOffset, generation, resetTo } = partition
     if (error.code !== ErrorCode.OFFSET_OUT_OF_RANGE || resetTo === undefined) {
       return this.#failPartition(partition, error)
     }
-    // Meanwhile it may be moved, or a new leader may serve it.
+    // During the lookup, the application may seek, or a new leader may resume serving the partition.
     const isAsItWas = () => partition.generation === generation && partition.fetchOffset === fetchOffset
     try {
       const offset = await this.lifetime.within(this.#offsetAfterReset(partition, resetTo))
       if (isAsItWas()) this.#continue(partition, offset)
     } catch (failure) {
-      // The consumer drops the partitions of a deleted topic.
+      // UNKNOWN_TOPIC_ID is ignored, because the consumer removes the partitions of a deleted topic itself.
       if (!isAsItWas() || (failure as Partial<WeirError>).code === ErrorCode.UNKNOWN_TOPIC_ID) return
       this.#failPartition(partition, failure instanceof WeirError ? failure : error)
     }
@@ -305,14 +305,16 @@ export class RecordReader {
     const { fetchOffset, partition, topic, topicId } = fetched
     const deadlineMs = this.#cluster.nowMs + this.#cluster.timeoutMs
     const nearest = await nearestOffset(this.#cluster, { topic, topicId, partition }, fetchOffset, deadlineMs)
-    // Only a former leader did not have it.
+    // The offset is in range after all, so the error came from a stale leader.
     if (nearest === fetchOffset) return nearest
     if (resetTo === 'nearest') return nearest > fetchOffset ? nearest : Math.min(nearest, fetched.position)
     const wanted = { topic, topicId, partition, position: resetTo, isolation: this.#isolation }
     return (await resolvePositions(this.#cluster, [wanted], deadlineMs))[0]!.offset
   }
 
-  /** Continues fetching at `offset`. Records fetched before it are still handed out first. */
+  /**
+   * Resumes fetching at `offset`. When skipping forward, records that were already fetched are still delivered first.
+   */
   #continue(partition: FetchedPartition, offset: number): void {
     if (offset < partition.fetchOffset || offset >= partition.until) return this.moveTo(partition, offset)
     partition.fetchOffset = offset

@@ -1,5 +1,5 @@
-// Looks up the offsets at which a consumer starts and stops reading its partitions. A partition without a leader stays
-// pending and is retried, without holding up the others.
+// Looks up the start and end offsets of a consumer's partitions. A leaderless partition stays pending and is retried
+// without blocking the others.
 
 import { noop } from '../../base/async.ts'
 import type { ClusterClient } from '../cluster/cluster-client.ts'
@@ -10,13 +10,13 @@ import { resolvePositions } from './offset-lookup.ts'
 import type { TopicPartition } from '../../base/topic-partition.ts'
 import type { Position } from '../types.ts'
 
-/** Limit of one lookup at one leader, ms. */
+/** The timeout of one lookup on one leader. */
 const ATTEMPT_TIMEOUT_MS = 5_000
-/** How long results wait for slower leaders, so that partitions are normally reported together, ms. */
+/** The time that results are held back for slower leaders, so that partitions are normally reported together. */
 const BATCH_MS = 1_000
 
 export interface StartRequest extends TopicPartition {
-  /** Undefined: the topic that has the name when the lookup succeeds. */
+  /** The expected topic id. If undefined, the id is taken from the metadata at the time of the lookup. */
   readonly topicId?: string | undefined
   readonly from: Position
 }
@@ -25,14 +25,14 @@ export interface FoundStart<R> {
   readonly request: R
   readonly topicId: string
   readonly start: number
-  /** Exclusive; Infinity without `until`. */
+  /** The exclusive end offset, or Infinity if `until` is not set. */
   readonly end: number
 }
 
 export interface StartLookupEvents<R> {
-  /** The requests stay pending until `remove` is called. Some may have been removed already. */
+  /** Called with resolved offsets. Each request stays pending until `remove` is called, and may already be removed. */
   found(starts: readonly FoundStart<R>[]): void
-  /** A lookup failed with an error that is not retriable, or its deadline has passed. */
+  /** Called when a lookup fails with a non-retriable error or its deadline passes. */
   failed(error: unknown): void
 }
 
@@ -67,7 +67,7 @@ export class StartLookup<R extends StartRequest> {
     return this.#pending.get(keyOf({ topic, partition }))
   }
 
-  /** Retries until `deadlineMs`, which may be Infinity, or until the requests are removed. */
+  /** Starts lookups, and retries them until `deadlineMs` (which may be Infinity) or until the requests are removed. */
   add(requests: readonly R[], deadlineMs: number): void {
     for (const request of requests) this.#pending.set(keyOf(request), request)
     this.#run(requests, deadlineMs).catch((error: unknown) => {
@@ -75,7 +75,7 @@ export class StartLookup<R extends StartRequest> {
     })
   }
 
-  /** Returns false when the request was no longer pending. */
+  /** Removes a request. Returns false if it was no longer pending. */
   remove(request: R): boolean {
     return this.#isPending(request) && this.#pending.delete(keyOf(request))
   }
@@ -94,7 +94,7 @@ export class StartLookup<R extends StartRequest> {
     }
   }
 
-  /** Asks all leaders at once. Resolves with the requests to retry, and with one of their errors. */
+  /** Queries all leaders in parallel. Resolves with the requests to retry and one of their errors. */
   async #attempt(
     requests: readonly R[],
     deadlineMs: number
@@ -126,7 +126,10 @@ export class StartLookup<R extends StartRequest> {
     return { failed, failure }
   }
 
-  /** A partition that the metadata lacks fails its whole lookup, so such partitions are grouped by topic. */
+  /**
+   * Groups requests by leader. Partitions missing from the metadata are grouped separately by topic, because one of
+   * them would fail the lookup of its whole group.
+   */
   #byLeader(requests: readonly R[]): readonly (readonly R[])[] {
     const groups = new Map<string, R[]>()
     for (const request of requests) {
@@ -160,9 +163,9 @@ export class StartLookup<R extends StartRequest> {
         })),
         attemptDeadlineMs()
       )
-    // An offset needs no lookup, but a topic id from cached metadata must be confirmed by the leader.
+    // A numeric offset needs no lookup, but the leader must still confirm a topic id taken from cached metadata.
     await resolve(({ from, topicId }) => (topicId === undefined && typeof from === 'number' ? 'start' : 0))
-    // Resolve the ends first: records written meanwhile can then move only the starts, never an end.
+    // Resolve the end offsets first, so that records written during the lookup can affect only the start offsets.
     const ends = until === undefined ? undefined : await resolve(() => until)
     const starts = await resolve(({ from }) => from)
     return requests.map((request, index) => ({

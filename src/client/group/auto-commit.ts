@@ -1,5 +1,5 @@
-// The automatic commits of a group member: on a timer, and before it gives up partitions. A failure is reported and
-// does not stop the member, since the next commit covers the same records.
+// Commits the offsets of a group member automatically, both periodically and before partitions are revoked. A failed
+// commit is reported but does not stop the member, because the next commit covers the same records.
 
 import { WeirError } from '../../base/error-code.ts'
 import { emitWarning } from '../../os/warning.ts'
@@ -8,7 +8,7 @@ import type { FetchedPartition } from '../consumer/fetched-partition.ts'
 import type { GroupOffsets } from './group-offsets.ts'
 import type { Lifetime } from '../lifetime.ts'
 
-/** Longest time for an automatic commit, for which a rebalance waits, ms. */
+/** The timeout of an automatic commit. It also bounds how long the commit can delay a rebalance. */
 const TIMEOUT_MS = 5_000
 
 export class AutoCommit {
@@ -18,7 +18,7 @@ export class AutoCommit {
   readonly #fail: (error: unknown) => void
   #isFailing = false
 
-  /** `fail` gets the errors that `onCommitError` throws. */
+  /** `fail` is called with any error that `onCommitError` throws. */
   constructor(lifetime: Lifetime, settings: GroupSettings, offsets: GroupOffsets, fail: (error: unknown) => void) {
     this.#lifetime = lifetime
     this.#settings = settings
@@ -27,14 +27,14 @@ export class AutoCommit {
     this.#commitLater()
   }
 
-  /** Commits the processed records of these partitions, or of all, unless the program commits itself. Never rejects. */
+  /** Commits the processed records of the given partitions (default: all), unless commits are manual. Never rejects. */
   async commit(only?: readonly FetchedPartition[]): Promise<void> {
     if (!this.#settings.autoCommit && !this.#settings.atMostOnce) return
     try {
       await this.#offsets.commit(only, TIMEOUT_MS)
       this.#isFailing = false
     } catch (error) {
-      // Not awaited: the callback may close the consumer, which waits for this commit.
+      // Do not await the callback. It may close the consumer, and `close` waits for this commit.
       if (this.#lifetime.over === undefined) this.#report(error).catch(this.#fail)
     }
   }

@@ -1,5 +1,5 @@
-// Reports that a group member has been without a coordinator for the connection's `timeoutMs`. The member keeps
-// trying, so that it outlasts an outage.
+// Reports when a group member has had no coordinator for the connection's `timeoutMs`. The member keeps retrying, so it
+// survives the outage.
 
 import { weirError } from '../../base/error-code.ts'
 import { emitWarning } from '../../os/warning.ts'
@@ -11,12 +11,12 @@ export class CoordinatorTimeout {
   readonly #settings: GroupSettings
   readonly #timeoutMs: number
   readonly #fail: (error: unknown) => void
-  /** Undefined while there is a coordinator. */
+  /** Cancels the timeout. Undefined while the member has a coordinator. */
   #cancel: (() => void) | undefined
   #reason = ''
   #hasJoined = false
 
-  /** Starts without a coordinator. `fail` gets the errors that `onCoordinatorTimeout` throws. */
+  /** Starts the timeout immediately. `fail` is called with any error that `onCoordinatorTimeout` throws. */
   constructor(lifetime: Lifetime, settings: GroupSettings, timeoutMs: number, fail: (error: unknown) => void) {
     this.#lifetime = lifetime
     this.#settings = settings
@@ -25,7 +25,7 @@ export class CoordinatorTimeout {
     this.lost('no response')
   }
 
-  /** The coordinator was lost, or another attempt to reach it failed. */
+  /** Records that the coordinator was lost or that another attempt to reach it failed. */
   lost(reason: string): void {
     this.#reason = reason
     this.#cancel ??= this.#lifetime.after(this.#timeoutMs, () => {
@@ -47,7 +47,7 @@ export class CoordinatorTimeout {
     const error = weirError(
       'REQUEST_TIMED_OUT',
       `no coordinator of group ${group} was available within ${this.#timeoutMs} ms: ${this.#reason}`,
-      '`weir cluster health` shows what is down'
+      'run `weir cluster health` to see which nodes are down'
     )
     if (onCoordinatorTimeout === undefined) emitWarning('WEIR_COORDINATOR_TIMEOUT', error.message)
     else await onCoordinatorTimeout(error, { hasJoined: this.#hasJoined })

@@ -1,4 +1,4 @@
-// A consumer that shares topics with the other members of its group.
+// The group consumer, which divides the partitions of its topics with the other members of a consumer group.
 //
 // A record counts as processed when the next one is requested, and only processed records are committed. Partitions are
 // revoked only while no record is being processed and no transaction includes the offsets of this member.
@@ -36,17 +36,19 @@ export class WeirGroupConsumer implements GroupConsumer {
   readonly #offsets: GroupOffsets
   readonly #autoCommit: AutoCommit
   readonly #transactions: MemberTransactions
-  /** Stays empty unless delivery is at most once. */
+  /** Records committed ahead of delivery. Used only for at-most-once delivery. */
   readonly #precommitted: PrecommittedRecords
-  /** A revocation that waits for the program. Once it is overdue, it no longer waits for transactions. */
+  /**
+   * A revocation that is waiting for the application to become idle. Once overdue, it stops waiting for transactions.
+   */
   #revocation: { isOverdue: boolean; start(): void } | undefined
-  /** Pending while partitions are revoked or assigned, which includes the callbacks. Polls wait for it. */
+  /** Pending while partitions are being revoked or assigned, including the callbacks. Polls wait for this promise. */
   #handover: Promise<void> | undefined
   /** True while the member renews its session after the event loop was blocked. */
   #isCatchingUp = false
-  /** The latest rejection of `commit` because this member had lost partitions. */
+  /** The latest error with which `commit` rejected because this member had lost partitions. */
   #staleCommit: WeirError | undefined
-  /** Set by `close`, and after a fatal error. */
+  /** Settles when the member has left the group. Set by `close` or after a fatal error. */
   #leaving: Promise<void> | undefined
   #isClosed = false
 
@@ -57,7 +59,7 @@ export class WeirGroupConsumer implements GroupConsumer {
     const failed = (error: unknown) => {
       this.#fail(error)
     }
-    // The coordinator reacts to changes of topics.
+    // Topic changes are ignored here, because the coordinator handles them with a rebalance.
     this.#reader = new RecordReader(cluster, this.#settings, options.signal, noop)
     const { lifetime } = this.#reader
     for (const topic of topics) lifetime.within(cluster.follow(topic, cluster.nowMs + cluster.timeoutMs)).catch(failed)
@@ -113,12 +115,12 @@ export class WeirGroupConsumer implements GroupConsumer {
     if (!this.#isCatchingUp && this.#membership.heartbeats.hasStalled) void this.#catchUp()
     for (;;) {
       while (this.#handover !== undefined) await this.#handover
-      // The last commit is under way: the next member would get any further record again.
+      // The final commit is in progress, so any record delivered now would be redelivered to the next owner.
       if (this.#isClosed) return []
       if (!this.#isCatchingUp) {
         const commit = this.#settings.atMostOnce ? this.#precommitted.prepare() : undefined
         if (commit !== undefined) {
-          // Partitions that this member has lost are about to be revoked.
+          // Ignore STALE_MEMBER_EPOCH, because the lost partitions are about to be revoked.
           await commit.catch((error: unknown) => {
             if (!this.#isClosed && !isStale(error)) throw error
           })
@@ -144,7 +146,7 @@ export class WeirGroupConsumer implements GroupConsumer {
     return records
   }
 
-  /** Renews the session and commits, before the next record blocks the event loop again. */
+  /** Renews the session and commits offsets after a stall, before the next record can block the event loop again. */
   async #catchUp(): Promise<void> {
     this.#isCatchingUp = true
     await this.#membership.heartbeats.catchUp().then(() => this.#autoCommit.commit(), noop)
@@ -157,7 +159,7 @@ export class WeirGroupConsumer implements GroupConsumer {
     this.#checkIdle()
   }
 
-  /** Starts whatever had to wait for the end of a record or transaction. */
+  /** Starts a pending revocation, or leaves the group after a fatal error, once the application is idle. */
   #checkIdle(): void {
     if (this.#offsets.isProcessing) return
     if (!this.#transactions.isOpen || this.#revocation?.isOverdue === true) this.#revocation?.start()
@@ -184,7 +186,7 @@ export class WeirGroupConsumer implements GroupConsumer {
     this.#reader.wake()
   }
 
-  /** Until the revocation starts, polls continue to deliver the records of these partitions. */
+  /** Revokes the partitions once the application is idle. Until then, polls continue to deliver their records. */
   #revokeWhenIdle(partitions: readonly FetchedPartition[]): Promise<void> {
     return new Promise((resolve) => {
       const revocation = {
@@ -204,7 +206,7 @@ export class WeirGroupConsumer implements GroupConsumer {
     })
   }
 
-  /** Blocks polls at once. A failure of `change` is fatal. */
+  /** Runs an assignment change and blocks polls until it completes. If `change` rejects, the consumer fails. */
   #runHandover(change: () => Promise<void>): Promise<void> {
     const changed = Promise.resolve().then(change)
     this.#handover = changed
@@ -220,17 +222,17 @@ export class WeirGroupConsumer implements GroupConsumer {
   }
 
   async #revoke(partitions: readonly FetchedPartition[]): Promise<void> {
-    // Let a transaction that has just ended return first: `onRevoked` may start the next one.
+    // Yield so that a transaction that has just completed can return, because `onRevoked` may start the next one.
     await new Promise<void>((resolve) => {
       this.#cluster.ports.timers.soon(resolve)
     })
-    // Leaving gives up all partitions.
+    // Leaving the group revokes all partitions anyway.
     if (this.#leaving !== undefined) return this.#leaving.catch(noop)
     this.#precommitted.putBack(partitions)
     try {
       await this.#settings.onRevoked?.(partitions.map(nameOf))
     } catch (error) {
-      // The callback cannot know that the partitions are already lost, so a `commit` that finds this out is not fatal.
+      // The callback cannot know that the partitions are already lost, so a stale `commit` inside it is not fatal.
       if (!isStale(error) || error !== this.#staleCommit) throw error
     }
     await this.#autoCommit.commit(partitions)
@@ -255,7 +257,7 @@ export class WeirGroupConsumer implements GroupConsumer {
   // ---- offsets ----------------------------------------------------------------------------------------------
 
   async commit(): Promise<void> {
-    // After a failure the positions may be past records that were to be redelivered.
+    // After a failure, the positions may be past records that must be redelivered.
     if (this.#reader.failure !== undefined) throw this.#reader.failure
     this.#markProcessed()
     try {
@@ -266,20 +268,20 @@ export class WeirGroupConsumer implements GroupConsumer {
     }
   }
 
-  /** The current positions, for a transaction that commits them. See `MemberTransactions.take`. */
+  /** Returns the current positions for a transaction to commit. See `MemberTransactions.take`. */
   offsetsForTransaction(earlier: TransactionOffsets | undefined): TransactionOffsets {
     if (this.#settings.autoCommit || this.#settings.atMostOnce) {
       throw weirError(
         'INVALID_REQUEST',
-        'this consumer commits by itself, not with a transaction',
-        'give it autoCommit: false, and no delivery'
+        'a consumer that commits automatically cannot be used in a transaction',
+        'create the consumer with autoCommit: false and without at-most-once delivery'
       )
     }
     if (this.#reader.failure !== undefined) throw this.#reader.failure
     return this.#transactions.take(earlier)
   }
 
-  // ---- the rest of a consumer -------------------------------------------------------------------------------
+  // ---- other consumer methods -------------------------------------------------------------------------------
 
   get finished(): boolean {
     if (this.#settings.until === undefined || this.#handover !== undefined) return false
@@ -329,7 +331,7 @@ export class WeirGroupConsumer implements GroupConsumer {
     return this.#leaving
   }
 
-  /** Polls reject from now on, and the member leaves its group as soon as the program is idle. */
+  /** Fails the consumer. Polls reject from now on, and the member leaves the group once the application is idle. */
   #fail(error: unknown): void {
     if (this.#reader.lifetime.over !== undefined) return
     this.#reader.fail(error)
@@ -343,19 +345,19 @@ export class WeirGroupConsumer implements GroupConsumer {
     this.#offsets.rewindUnprocessed()
     this.#precommitted.putBack(partitions)
     this.#reader.wake()
-    // Lets the caller set `#leaving` before the callback runs.
+    // Yield so that the caller sets `#leaving` before the callback runs.
     await Promise.resolve()
     try {
       if (partitions.length > 0) {
         await this.#settings.onRevoked?.(partitions.map(nameOf))
         await this.#autoCommit.commit()
       }
-      // A stall may have cost the stream, and the coordinator would keep the member until its session expires.
+      // A stall may have closed the stream. Reconnect first, or the member would stay until its session expires.
       const { heartbeats } = this.#membership
       if (this.#isCatchingUp || heartbeats.hasStalled) await heartbeats.catchUp().catch(noop)
       await this.#membership.leave()
     } catch (error) {
-      // The records that were put back are still committed, and would be lost.
+      // Undelivered records are still committed and would be lost, so commit the rewound positions.
       if (this.#settings.atMostOnce) await this.#autoCommit.commit()
       throw error
     } finally {
@@ -367,7 +369,7 @@ export class WeirGroupConsumer implements GroupConsumer {
     return this.close()
   }
 
-  /** Calls `run` once when it is closed, for whatever reason. */
+  /** Calls `run` once when the consumer is closed for any reason. */
   onEnd(run: () => void): void {
     this.#reader.lifetime.onEnd(run)
   }
@@ -378,7 +380,7 @@ export class WeirGroupConsumer implements GroupConsumer {
     throw weirError(
       'UNKNOWN_TOPIC_OR_PARTITION',
       `${topic}-${partition} is not assigned to this member`,
-      '`onAssigned` and `onRevoked` say what is'
+      'use `onAssigned` and `onRevoked` to track the current assignment'
     )
   }
 }

@@ -1,15 +1,16 @@
 // Sends the heartbeats of a group member, and detects when the event loop was blocked.
 //
-// Buffered records are delivered without a turn of the event loop, so synchronous handlers can block it for the sum of
-// their durations. After a stall the consumer therefore waits for the coordinator before it delivers the next record.
+// Buffered records are delivered without yielding to the event loop, so synchronous handlers can block it for their
+// combined duration. After such a stall, the consumer waits for a heartbeat response before it delivers the next
+// record.
 
 import { deferred, type Deferred } from '../../base/async.ts'
 import type { Lifetime } from '../lifetime.ts'
 
 const INTERVAL_MS = 1_000
-/** A longer gap between two heartbeats is a stall. */
+/** A gap between two heartbeats that exceeds this time is considered a stall. */
 const STALL_MS = 2_000
-/** Longest wait for the coordinator after a stall, ms. */
+/** The maximum time to wait for the coordinator after a stall. */
 const CATCH_UP_TIMEOUT_MS = 5_000
 
 export class GroupHeartbeats {
@@ -27,12 +28,12 @@ export class GroupHeartbeats {
     this.#beatLater()
   }
 
-  /** True when heartbeats were overdue since the last `catchUp`. */
+  /** True if a stall has occurred since the last `catchUp`. */
   get hasStalled(): boolean {
     return this.#hadGap || this.#lifetime.clock.monotonicMs() - this.#sentMs > STALL_MS
   }
 
-  /** Resolves when the coordinator has renewed the session, or has not responded in time. */
+  /** Sends a heartbeat immediately. Resolves when the coordinator has acknowledged it, or after a timeout. */
   async catchUp(): Promise<void> {
     const acknowledged = deferred<void>()
     this.#awaited = { number: this.#number + 1, acknowledged }
@@ -45,7 +46,7 @@ export class GroupHeartbeats {
     cancel()
   }
 
-  /** The coordinator has received the heartbeat with this number, or without a number has accepted a new stream. */
+  /** Records that the coordinator received heartbeat `number`. Omit `number` if it has accepted a new stream. */
   acknowledge(number = Infinity): void {
     if (this.#awaited === undefined || number < this.#awaited.number) return
     this.#awaited.acknowledged.resolve()

@@ -1,5 +1,5 @@
-// The client's side of Groups.Join: finds the coordinator of the group, keeps a stream to it, and tells the consumer
-// what to read and what to give up. After a lost stream it comes back as the same member.
+// The client side of Groups.Join. It finds the group coordinator, keeps a stream open to it, and passes assignments and
+// revocations to the consumer. If the stream is lost, it rejoins with the same member id.
 
 import { backoffMs, deferred, noop, SerialQueue } from '../../base/async.ts'
 import { ErrorCode, weirError, type WeirError } from '../../base/error-code.ts'
@@ -22,14 +22,14 @@ import { GroupHeartbeats } from './group-heartbeats.ts'
 import type { Lifetime } from '../lifetime.ts'
 
 const RETRY_FIRST_MS = 10
-/** Low, since a new coordinator is there within a fraction of a second. */
+/** The maximum backoff is short, because a coordinator failover takes only a fraction of a second. */
 const RETRY_MAX_MS = 100
-/** A broker that is still starting may not know the coordinator for long: then another one is asked. */
+/** The timeout after which another broker is tried. A broker that is starting may not know the coordinator yet. */
 const JOIN_TIMEOUT_MS = 5_000
-/** How long the coordinator may take to see this member off, ms. */
+/** The maximum time to wait for the coordinator to confirm that this member has left. */
 const LEAVE_TIMEOUT_MS = 1_000
 const COMMIT_TIMEOUT_MS = 5_000
-/** Errors by which the coordinator says that this client is no member any more. */
+/** The errors that mean that this client is no longer a member of the group. */
 const NO_MEMBER: ReadonlySet<number> = new Set([
   ErrorCode.UNKNOWN_MEMBER_ID,
   ErrorCode.FENCED_MEMBER_EPOCH,
@@ -43,20 +43,20 @@ interface CommitOptions {
 }
 
 export interface OffsetSource {
-  /** The offsets to commit now. */
+  /** Returns the offsets to commit now. */
   pending(): readonly OffsetToCommit[]
-  /** The coordinator has stored what `pending` returned last. */
+  /** Called when the coordinator has stored the offsets that `pending` last returned. */
   committed(): void
 }
 
 export interface GroupMembershipEvents {
-  /** `lost` is also called for each failed attempt to reach one. */
+  /** Tracks the coordinator's availability. `lost` is also called after each failed attempt to reach it. */
   readonly coordinator: { lost(reason: string): void; found(): void }
-  /** What this client reads, or is about to read. */
+  /** Returns the partitions that this client owns, including those whose start offset is still being looked up. */
   held(): readonly GroupPartition[]
-  /** Resolves when `revoked` is given up, and what `assigned` returns after that is held. */
+  /** Releases the `revoked` partitions, then takes ownership of the partitions that `assigned` returns. */
   rebalance(revoked: readonly GroupPartition[], assigned: () => readonly AssignedPartition[]): Promise<void>
-  /** The group will not have this client. */
+  /** Called after a fatal error, such as a non-retriable rejection by the coordinator. */
   failed(error: unknown): void
 }
 
@@ -67,16 +67,19 @@ export class GroupMembership {
   readonly #join: Omit<JoinGroup, 'memberId' | 'partitions'>
   readonly #events: GroupMembershipEvents
   readonly #steps = new SerialQueue()
-  /** One request at a time. One that was given up may still arrive: the coordinator tells by its sequence. */
+  /**
+   * Serializes commit requests. A timed-out request may still arrive late, which the coordinator detects by its
+   * sequence number.
+   */
   readonly #commits = new SerialQueue()
   readonly #left = deferred<void>()
   #memberId: string
   #stream: Stream | undefined
-  /** Address of the coordinator, once it has accepted this member. */
+  /** The coordinator's address, or an empty string until it has accepted this member. */
   #coordinator = ''
-  /** Resolved when there is a coordinator; replaced when it is lost. */
+  /** Resolved when a coordinator accepts this member, and replaced when the coordinator is lost. */
   #accepted = deferred<void>()
-  /** What is held was assigned to this member id. */
+  /** The member id to which the currently owned partitions were assigned. */
   #holder: string
   /** False until the coordinator has responded, and for earlier releases, which close the stream on a heartbeat. */
   #acceptsHeartbeats = false
@@ -106,22 +109,22 @@ export class GroupMembership {
     this.#connect(cluster.healthiestBroker ?? '')
   }
 
-  /** Changes when this client has lost its place in the group. */
+  /** The current member id. A new one is generated when this client is removed from the group. */
   get memberId(): string {
     return this.#memberId
   }
 
-  /** Throws when this client is no longer that member: others may have read and committed its partitions since. */
+  /** Throws if `memberId` is outdated, because other members may have consumed and committed its partitions since. */
   checkIsMember(memberId: string): void {
     if (memberId === this.#memberId) return
     throw weirError(
       'STALE_MEMBER_EPOCH',
-      `this consumer has lost its place in group ${this.#join.group}`,
-      'what was not committed comes again'
+      `this consumer was removed from group ${this.#join.group}`,
+      'its uncommitted records will be redelivered'
     )
   }
 
-  /** Resolves when others may have the partitions of this member. */
+  /** Leaves the group. Resolves when the coordinator has closed the stream, or after a timeout. */
   async leave(): Promise<void> {
     this.#leaving = true
     if (this.#stream === undefined) return
@@ -140,7 +143,7 @@ export class GroupMembership {
     const stream = this.#cluster.peer(address).open(methods.groups.join)
     this.#stream = stream
     const answered = this.#lifetime.after(JOIN_TIMEOUT_MS, () => {
-      if (stream === this.#stream) stream.destroy(`no answer within ${JOIN_TIMEOUT_MS} ms`)
+      if (stream === this.#stream) stream.destroy(`no response within ${JOIN_TIMEOUT_MS} ms`)
     })
     stream.handle({
       message: (response) => {
@@ -153,7 +156,8 @@ export class GroupMembership {
       close: (error) => {
         answered()
         if (stream !== this.#stream) return
-        // Only the connection may be lost. Asking another broker first could take longer than the grace period.
+        // Only the connection may have failed, so retry the same coordinator. Asking another broker first could take
+        // longer than the coordinator's grace period.
         const coordinator = this.#coordinator === '' ? undefined : this.#coordinator
         this.#lostCoordinator(error?.message ?? `${address} closed the stream`)
         this.#left.resolve()
@@ -205,15 +209,15 @@ export class GroupMembership {
     this.#accepted.resolve()
     this.#events.coordinator.found()
     this.runStep(async () => {
-      // After a lost stream the coordinator says all this again.
+      // Skip responses from a lost stream. The coordinator resends the assignment on the new stream.
       if (stream !== this.#stream) return
-      // The offsets of a lost stream may be out of date.
+      // Ignore the assignment if the stream is lost during the revocation, because its offsets may be outdated.
       await this.#events.rebalance(revoked, () => (stream === this.#stream ? assigned : []))
       if (revoked.length > 0) stream.send({ confirm: number })
     })
   }
 
-  /** Runs a change of the assignment after the earlier ones. The member fails when `step` rejects. */
+  /** Queues an assignment change to run after the earlier ones. If `step` rejects, the member fails. */
   runStep(step: () => Promise<void>): void {
     this.#steps.run(step).catch((error: unknown) => {
       if (this.#lifetime.over === undefined) this.#events.failed(asWeirError(error))
@@ -242,16 +246,16 @@ export class GroupMembership {
   // ---- offsets ----------------------------------------------------------------------------------------------
 
   /**
-   * Commits what `source` has pending at each attempt, until the coordinator has it. Rejects with the error of one of
-   * the partitions, after all others are committed.
+   * Commits the pending offsets of `source`, reading them again for each attempt. If a partition fails, rejects with
+   * its error after the other partitions are committed.
    */
   commit(source: OffsetSource, deadlineMs: number): Promise<void> {
     return this.#commit(source, deadlineMs, {})
   }
 
   /**
-   * As `commit`, in a transaction. Rejects when this client is no longer the member that it was when it got the
-   * partitions: another one may have read them since.
+   * Like `commit`, but as part of a transaction. Rejects if `memberId` is outdated, because another member may have
+   * consumed the partitions since.
    */
   commitIn(
     transaction: Transaction,
@@ -266,13 +270,16 @@ export class GroupMembership {
     return this.#commit({ pending, committed: noop }, deadlineMs, { transaction })
   }
 
-  /** Resolves when the commit requests that are in flight or queued have their responses. */
+  /** Resolves when all in-flight and queued commit requests have completed. */
   commitsSettled(): Promise<void> {
     return this.#commits.idle()
   }
 
   async #commit(source: OffsetSource, deadlineMs: number, options: CommitOptions): Promise<void> {
-    let failure: unknown = weirError('COORDINATOR_NOT_AVAILABLE', `no coordinator of group ${this.#join.group} answers`)
+    let failure: unknown = weirError(
+      'COORDINATOR_NOT_AVAILABLE',
+      `the coordinator of group ${this.#join.group} is not available`
+    )
     while (source.pending().length > 0) {
       this.#lifetime.check()
       if (this.#cluster.nowMs >= deadlineMs) throw asWeirError(failure)
@@ -320,12 +327,12 @@ export class GroupMembership {
   }
 }
 
-/** The coordinator has changed, and the new one has not heard of this client yet. */
+/** Returns true if the error indicates a new coordinator that this client has not rejoined yet. */
 function isComingBack(error: unknown): boolean {
   return (error as Partial<WeirError>).code === ErrorCode.UNKNOWN_MEMBER_ID
 }
 
-/** A deleted topic is no error: its offsets are deleted with it, and nobody can read its records again. */
+/** Throws the first partition error. Ignores deleted topics, whose offsets and records no longer exist. */
 function throwFirst({ partitions }: CommitOffsetsResponse): void {
   for (const { status } of partitions) {
     const error = errorOf(status)

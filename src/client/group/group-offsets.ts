@@ -1,4 +1,4 @@
-// The offsets of a group member: which records were delivered, which of them are processed, and which are committed.
+// Tracks the offsets of a group member: which records have been delivered, processed and committed.
 
 import { weirError } from '../../base/error-code.ts'
 import type { OffsetToCommit, Transaction } from '../../rpc/messages.ts'
@@ -9,13 +9,13 @@ import type { GroupMembership } from './group-membership.ts'
 import type { Handed, RecordReader } from '../consumer/record-reader.ts'
 
 interface Progress {
-  /** The member to which the partition was assigned. */
+  /** The member id to which the partition was assigned. */
   readonly memberId: string
-  /** Where that member began to read. */
+  /** The offset at which that member started reading. */
   readonly start: number
-  /** Undefined when nothing is committed, or when the outcome of a commit is unknown. */
+  /** The committed offset. Undefined if there is none, or if the outcome of a commit is unknown. */
   committed: number | undefined
-  /** The offset after the last record that was delivered; -1 before the first. */
+  /** The offset after the last delivered record, or -1 if none has been delivered. */
   deliveredEnd: number
 }
 
@@ -73,7 +73,7 @@ export class GroupOffsets {
     else this.#processing.delete(partition)
   }
 
-  /** Moves back to the first records that were not processed, so that they are redelivered. */
+  /** Rewinds each partition to its first unprocessed record, so that the records are redelivered. */
   rewindUnprocessed(): void {
     for (const [partition, offset] of this.#processing) {
       if (this.#reader.isAssigned(partition)) this.#reader.moveTo(partition, offset)
@@ -92,7 +92,7 @@ export class GroupOffsets {
     return new Map(this.#reader.partitions.map((partition) => [partition, partition.position]))
   }
 
-  /** Commits the processed records of these partitions, or of all. */
+  /** Commits the processed records of the given partitions (default: all). */
   commit(only?: readonly FetchedPartition[], timeoutMs = this.#cluster.timeoutMs): Promise<void> {
     let sent: Positions = new Map()
     return this.#membership.commit(
@@ -106,7 +106,8 @@ export class GroupOffsets {
               ])
             )
           )
-          // The coordinator would accept them if it has assigned the partitions to this client again.
+          // Check the member id here. The coordinator would accept stale offsets if it has since reassigned the
+          // partitions to this client.
           for (const partition of sent.keys()) this.#membership.checkIsMember(this.#of(partition).memberId)
           for (const partition of sent.keys()) this.#of(partition).committed = undefined
           return [...sent].map(offsetToCommit)
@@ -133,7 +134,7 @@ export class GroupOffsets {
     }
   }
 
-  /** Leaves out the partitions that are no longer assigned, and the offsets that are committed already. */
+  /** Filters out partitions that are no longer assigned and offsets that are already committed. */
   #uncommitted(positions: Positions): Positions {
     return new Map(
       [...positions].filter(
@@ -154,12 +155,15 @@ export class GroupOffsets {
     return pending.length > 0
   }
 
-  /** A transaction has committed these offsets. */
+  /** Records that a transaction has committed these offsets. */
   markCommitted(positions: Positions): void {
     for (const [partition, offset] of positions) this.#of(partition).committed = offset
   }
 
-  /** Moves back to the committed offsets. They are fetched, because a failed transaction may still have committed. */
+  /**
+   * Rewinds to the committed offsets. They are fetched from the coordinator, because a transaction that reported an
+   * error may still have committed.
+   */
   async rewindToCommitted(): Promise<void> {
     const { lifetime, partitions } = this.#reader
     if (partitions.length === 0 || lifetime.over !== undefined) return

@@ -5,81 +5,94 @@ import type { TopicPartition } from '../../base/topic-partition.ts'
 
 export interface GroupListing {
   readonly group: string
-  /** Empty, PreparingRebalance, CompletingRebalance, Assigning, Reconciling, Stable or Dead. */
+  /** The group state: Empty, PreparingRebalance, CompletingRebalance, Assigning, Reconciling, Stable or Dead. */
   readonly state: string
-  /** Which of Kafka's protocols its members speak: classic or consumer. */
+  /** The Kafka group protocol in use: `classic` or `consumer` (KIP-848). */
   readonly type: string
-  /** `consumer` for groups that read topics. */
+  /** The protocol type, which is `consumer` for groups that consume topics. */
   readonly protocolType: string
-  /** Id of the broker that keeps the group. */
+  /** The broker id of the group coordinator. */
   readonly coordinator: number
 }
 
 export interface GroupMember {
   readonly memberId: string
-  /** Empty = none: it gets a new place each time it starts. */
+  /** The instance id of a static member, or an empty string for a dynamic member. */
   readonly instanceId: string
   readonly clientId: string
-  /** Address of its machine. */
+  /** The address from which the member connected. */
   readonly host: string
   readonly topics: readonly string[]
   readonly partitions: readonly TopicPartition[]
 }
 
+/** The consumer lag of a group in one partition. */
 export interface GroupLag extends TopicPartition {
-  /** Committed, the next record to read; -1 = nothing is committed. */
+  /** The committed offset, which is the next record to read, or -1 if no offset is committed. */
   readonly offset: number
   readonly logStartOffset: number
   readonly highWatermark: number
-  /** Records that can be read and are not; without a committed offset, all. */
+  /** The lag in records. If no offset is committed, this is the number of all readable records. */
   readonly records: number
-  /** Age of the oldest of them, ms; 0 when there are none, -1 when it has no timestamp. */
+  /**
+   * The age of the oldest unread record, in milliseconds. The value is 0 if there is no lag, and -1 if that record has
+   * no timestamp.
+   */
   readonly behindMs: number
-  /** The member that reads the partition; empty = none. */
+  /** The member to which the partition is assigned, or an empty string if it is unassigned. */
   readonly memberId: string
-  /** Why the partition cannot be asked now. Then all numbers but `offset` are -1. */
+  /**
+   * Set if the lag could not be determined. In that case `logStartOffset`, `highWatermark`, `records` and `behindMs`
+   * are -1.
+   */
   readonly error: WeirError | undefined
 }
 
 export interface Rebalance {
-  /** Milliseconds since the Unix epoch. */
+  /** The start time, in milliseconds since the Unix epoch. */
   readonly started: number
-  /** -1 = under way. */
+  /** The duration in milliseconds, or -1 if the rebalance is still in progress. */
   readonly durationMs: number
-  /** joined, left, timed out, disconnected, subscription changed, topics changed or restarted. */
+  /**
+   * The trigger: `joined`, `left`, `timed out`, `disconnected`, `subscription changed`, `topics changed` or
+   * `restarted`.
+   */
   readonly cause: string
-  /** The member that caused it; empty = none. */
+  /** The member that triggered the rebalance, or an empty string if no member did. */
   readonly memberId: string
-  /** Members at its end. */
+  /** The number of members at the end of the rebalance. */
   readonly members: number
 }
 
 export interface GroupDescription extends GroupListing {
   readonly assignor: string
   readonly members: readonly GroupMember[]
-  /** All that the group has committed or reads. */
+  /** The lag of every partition that has a committed offset or is assigned to a member. */
   readonly partitions: readonly GroupLag[]
-  /** Oldest first; since the coordinator took over the group. */
+  /** The recent rebalances since the current coordinator took over the group, oldest first. */
   readonly rebalances: readonly Rebalance[]
 }
 
-/** A position, or so many records on from the committed offset (back, if negative). */
+/** The target of an offset reset: a position, or a `shift` relative to the committed offset (negative to rewind). */
 export type ResetTarget = 'start' | 'end' | number | { readonly timestamp: number } | { readonly shift: number }
 
 export interface GroupResetOptions {
-  /** Without `partition`: each of the topic. Default: all that the group has committed. */
+  /**
+   * The partitions to reset. An entry without `partition` selects all partitions of its topic. Default: every partition
+   * that has a committed offset.
+   */
   readonly partitions?: readonly { readonly topic: string; readonly partition?: number }[]
-  /** Default false: only say what would change. */
+  /** If true, the offsets are changed. Default: false, which is a dry run that only reports the new offsets. */
   readonly execute?: boolean
 }
 
 export interface GroupReset {
   readonly partitions: readonly (TopicPartition & {
-    /** -1 = nothing was committed. */
+    /** The previously committed offset, or -1 if there was none. */
     readonly oldOffset: number
     readonly newOffset: number
     readonly error: WeirError | undefined
   })[]
-  /** While there are any, nothing can be changed. */
+  /** The active members of the group. Offsets can be reset only if this list is empty. */
   readonly members: readonly GroupMember[]
 }

@@ -1,12 +1,12 @@
-// At-most-once delivery: commits a batch of records, then delivers them. Records that will not be delivered after all
-// are returned to their partition, so that the next commit moves the committed offset back to them.
+// Implements at-most-once delivery by committing a batch of records before delivering them. If records end up not being
+// delivered, their partition is rewound, so that the next commit moves the committed offset back to them.
 
 import type { ConsumedRecord } from '../consumer/consumer-types.ts'
 import type { FetchedPartition } from '../consumer/fetched-partition.ts'
 import type { GroupOffsets } from './group-offsets.ts'
 import type { Handed, RecordReader } from '../consumer/record-reader.ts'
 
-/** Most records that are committed before they are delivered. */
+/** The maximum number of records that are committed ahead of delivery. */
 const RECORDS_MAX = 500
 
 export class PrecommittedRecords {
@@ -25,12 +25,12 @@ export class PrecommittedRecords {
     return this.#records.length === 0
   }
 
-  /** The offset of the next record of this partition; undefined when there is none here. */
+  /** Returns the offset of the partition's next buffered record, or undefined if there is none. */
   nextOffset(partition: FetchedPartition | undefined): number | undefined {
     return this.#records.find((one) => one.partition === partition)?.record.offset
   }
 
-  /** Refills from the reader when empty. Returns the commit that `take` must wait for, if there is one. */
+  /** Refills the buffer from the reader if it is empty. Returns the commit to await before calling `take`, if any. */
   prepare(): Promise<void> | undefined {
     if (this.#commit !== undefined || !this.isEmpty) return this.#commit
     const hasSpace = this.#reader.limitDecodedBytes()
@@ -56,7 +56,7 @@ export class PrecommittedRecords {
     return this.#records.splice(0, max).map(({ record }) => record)
   }
 
-  /** Drops the records of these partitions, and moves each partition back to the first of them. */
+  /** Discards the buffered records of these partitions, and rewinds each partition to its first discarded record. */
   putBack(partitions: readonly FetchedPartition[]): void {
     const selected = new Set(partitions)
     const unmoved = new Set(partitions)

@@ -1,4 +1,4 @@
-// A batch of records for one partition, from the first record until its senders have their result.
+// A producer's batch of records for one partition, from the first append until the callers receive their results.
 
 import { assert } from '../../base/assert.ts'
 import type { Fault, WeirError } from '../../base/error-code.ts'
@@ -17,12 +17,10 @@ import type { Codec } from '../../records/compression.ts'
 import { recordsIn } from '../../records/record.ts'
 import type { Delivery, TopicPartition } from '../types.ts'
 
-/**
- * Estimated memory per record besides its bytes (promise, closures, array slots); counts towards `maxBufferedBytes`.
- */
+/** The estimated memory overhead per record (promise, closures, array slots). It counts toward `maxBufferedBytes`. */
 export const RECORD_OVERHEAD_BYTES = 128
 
-/** Sequence numbers of a partition count within one producer id and epoch. */
+/** A producer id and epoch. Each pair has its own sequence numbers in each partition. */
 export interface ProducerIdAndEpoch {
   readonly producerId: number
   readonly producerEpoch: number
@@ -33,18 +31,18 @@ export interface Waiter {
   reject(error: WeirError): void
 }
 
-/** Records that are sent together, without a waiter for each. */
+/** Records that are sent together and share one callback instead of having a promise each. */
 export interface RecordGroup {
-  /** At least one. */
+  /** The records. There must be at least one. */
   readonly records: BatchBuilder
   /**
-   * Tells what became of the records from number `first` (from 0) on: an error, or where the first of them is. Called
-   * once for all of them, or for each part when the broker takes less at a time. It must not throw.
+   * Reports the result for `count` records starting at index `first`: either an error or the location of the first of
+   * them. It is called once for the whole group, or once per part if the batch had to be split. It must not throw.
    */
   readonly settled: (first: number, count: number, result: WeirError | GroupPlace) => void
 }
 
-/** `offset` is -1 when unknown, as in `Delivery`. */
+/** The location of a written record. `offset` is -1 if unknown, as in `Delivery`. */
 export interface GroupPlace {
   readonly partition: number
   readonly offset: number
@@ -59,28 +57,28 @@ const NO_PRODUCER_STATE: ProducerState = { producerId: -1, producerEpoch: -1, ba
 export class Batch {
   readonly topic: string
   readonly partition: number
-  /** When its records fail with a timeout, monotonic ms. */
+  /** The monotonic time at which the batch fails with a delivery timeout. */
   readonly deadlineMs: number
-  /** open: accepts records; waiting: to be sent, for the first time or again; sent: a response is due. */
+  /** An 'open' batch accepts records, a 'waiting' batch is queued for an attempt, and a 'sent' batch is in flight. */
   state: 'open' | 'waiting' | 'sent' = 'open'
-  /** True when it may be sent although it has space for more records: its linger time is over. */
+  /** True if the linger time has elapsed, so the batch may be sent even though it is not full. */
   due = false
-  /** Number of the latest attempt; a response to an earlier one is stale. */
+  /** The number of the latest attempt. A response to an earlier attempt is stale. */
   attempt = 0
-  /** True when an attempt ended without a clear response: the records may be in the log. */
+  /** True if the outcome of an attempt is unknown, so the records may be in the log. */
   maybeWritten = false
   settled = false
-  /** Bytes that it takes of `maxBufferedBytes`. */
+  /** The number of bytes that the batch counts toward `maxBufferedBytes`. */
   bytes = 0
   lastFault: Fault | undefined
   cancelLinger: (() => void) | undefined
 
-  /** Its records by flush round, in order: [round, count]. */
+  /** The number of records per flush round, as ordered [round, count] pairs. */
   readonly flushRounds: [number, number][] = []
-  /** One for each record; none in a part of a group. */
+  /** One waiter per record. Empty if the records belong to a `RecordGroup`. */
   readonly #waiters: Waiter[] = []
   #group: RecordGroup['settled'] | undefined
-  /** Number of the first record within the group. */
+  /** The index of this batch's first record within its `RecordGroup`. */
   #firstOfGroup = 0
   #count = 0
   readonly #timestamps: number[] = []
@@ -95,7 +93,7 @@ export class Batch {
     this.#builder = new BatchBuilder()
   }
 
-  /** A batch with all records of a group, to be sent as it is. It takes `bytes` of `maxBufferedBytes`. */
+  /** Creates a closed batch with all records of a group. The batch counts `bytes` toward `maxBufferedBytes`. */
   static ofGroup(
     place: TopicPartition & { readonly deadlineMs: number },
     group: RecordGroup,
@@ -115,7 +113,7 @@ export class Batch {
   get count(): number {
     return this.#count
   }
-  /** Size before compression; once encoded, the encoded size. */
+  /** The uncompressed size, or the encoded size once the batch has been encoded. */
   get sizeBytes(): number {
     return this.#builder?.sizeBytes ?? this.#encoded?.length ?? 0
   }
@@ -123,7 +121,7 @@ export class Batch {
     return this.#producerState
   }
 
-  /** Key, value and headers are copied. Throws RangeError, with nothing appended, on a bad timestamp. */
+  /** Appends a copy of the record. Throws RangeError without appending if the timestamp is invalid. */
   append(record: NewRecord, bytes: number, flushRound: number, waiter: Waiter | undefined): void {
     this.#builder!.append(record)
     this.#count++
@@ -136,7 +134,7 @@ export class Batch {
     this.#waiters.push(waiter)
   }
 
-  /** The bytes to send. The first call closes the batch. `producerState` is used when the batch has none yet. */
+  /** Returns the encoded batch. The first call closes the batch. `producerState` is used only if it has none yet. */
   encode(codec: Codec, producerState: ProducerState = NO_PRODUCER_STATE, transactional = false): Uint8Array {
     if (this.#encoded === undefined) {
       this.#encoded = this.#builder!.build({ codec, transactional, ...(this.#producerState ?? producerState) })
@@ -148,18 +146,18 @@ export class Batch {
     return this.#encoded
   }
 
-  /** Lets the batch take another producer id. Call it only when no attempt can be in the log. */
+  /** Allows the batch to be assigned a new producer id. Call it only if no earlier attempt can have been written. */
   clearProducerState(): void {
     this.#producerState = undefined
     this.maybeWritten = false
   }
 
   /**
-   * Two batches with half of the records each, under the sequence numbers they had, to be sent in place of this one,
-   * which is settled. It must have been encoded and have at least two records.
+   * Splits the batch into two halves that keep the records' sequence numbers, and marks this batch as settled. The
+   * batch must be encoded and have at least two records.
    */
   split(): readonly [Batch, Batch] {
-    assert(this.#encoded !== undefined && this.count > 1, 'there is something to split')
+    assert(this.#encoded !== undefined && this.count > 1, 'a batch to split is encoded and has at least two records')
     const records = [...recordsIn(this.#encoded)]
     const half = Math.ceil(this.count / 2)
     const parts = [this.#part(records, 0, half), this.#part(records, half, this.count)] as const
@@ -171,7 +169,7 @@ export class Batch {
   #part(records: readonly NewRecord[], from: number, to: number): Batch {
     const part = new Batch(this.topic, this.partition, this.deadlineMs)
     const flushRounds = this.flushRounds.flatMap(([flushRound, count]) => new Array<number>(count).fill(flushRound))
-    // The two parts together take as many accounted bytes as the whole did.
+    // Divide the accounted bytes so that the two parts add up to exactly the original.
     const bytesBefore = (index: number) => Math.floor((this.bytes * index) / this.count)
     for (let index = from; index < to; index++) {
       const bytes = bytesBefore(index + 1) - bytesBefore(index)
@@ -190,7 +188,7 @@ export class Batch {
     return part
   }
 
-  /** `firstOffset` is -1 when unknown. */
+  /** Reports success for every record. `firstOffset` is -1 if unknown. */
   succeed(firstOffset: number, logAppendTimeMs: number): void {
     this.#group?.(this.#firstOfGroup, this.#count, { partition: this.partition, offset: firstOffset })
     this.#settle((waiter, index) => {
@@ -219,7 +217,7 @@ export class Batch {
   }
 }
 
-/** Copies the batch, since an earlier attempt may still be waiting in a socket's buffer. */
+/** Returns a copy of the batch with a new producer state. The original may still be queued in a socket buffer. */
 function withProducerState(bytes: Uint8Array, producerState: ProducerState): Uint8Array {
   const copy = Uint8Array.from(bytes)
   writeBatchHeader(copy, 0, {

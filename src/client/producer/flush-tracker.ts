@@ -1,13 +1,13 @@
-// Lets a flush wait for exactly the records that were sent before it: records are counted by flush round, and each
-// flush begins a new round.
+// Lets a flush wait for exactly the records that were sent before it. Records are counted per flush round, and each
+// flush starts a new round.
 
 export class FlushTracker {
   #current = 0
-  /** Flush round -> records without a result yet. A round without any is absent. */
+  /** The number of unsettled records per flush round. Rounds without unsettled records are removed. */
   readonly #open = new Map<number, number>()
   readonly #waiting: { readonly upTo: number; readonly done: () => void }[] = []
 
-  /** The round of records that are sent now. */
+  /** The flush round to which newly sent records belong. */
   get current(): number {
     return this.#current
   }
@@ -25,7 +25,7 @@ export class FlushTracker {
     }
   }
 
-  /** Begins a new round; resolves when every record of earlier rounds has left. */
+  /** Starts a new round. Resolves when every record of the earlier rounds has settled. */
   settled(): Promise<void> {
     const upTo = this.#current++
     return new Promise((resolve) => {

@@ -1,14 +1,15 @@
-// The batches of one partition, in order, until they are acknowledged. It decides which batch may be sent next and what
-// a response means for the batches behind it, and so guarantees order and idempotence. It does not send: see `Sender`.
+// The ordered queue of unacknowledged batches for one partition. It guarantees ordering and idempotence by deciding
+// which batch may be sent next and how a response affects the later batches. `Sender` does the actual sending.
 //
-// - The batches in flight are the first ones of the queue. After a failure nothing is sent until each of them has its
-//   response or is abandoned; then all are sent again, in order.
-// - With idempotence, only one batch is in flight until the leader has acknowledged a batch of this producer id in this
-//   leader epoch. A leader without state for a producer accepts any sequence number, so it would not notice a gap. A
-//   later leader may lack that state again: after an unclean election, or when the topic was deleted and created again.
-// - A new producer id starts at sequence 0. The queue takes one only when its first batch cannot be in the log: then no
-//   later one can be either, since the leader refuses a gap. A batch that may be in the log keeps its sequence number
-//   until the leader has answered.
+// - The in-flight batches are always at the head of the queue. After a failure, nothing is sent until each of them has
+//   a response or is abandoned. They are then resent in order.
+// - With idempotence, only one batch is in flight until the leader has acknowledged a batch with this producer id in
+//   the current leader epoch. A leader without state for a producer accepts any sequence number, so it would not detect
+//   a gap. A later leader may lack that state too, after an unclean election or if the topic was re-created.
+// - A new producer id starts at sequence 0. The queue switches to a new id only if its first batch cannot be in the
+// log.
+//   No later batch can be in the log then either, because the leader rejects sequence gaps. A batch that may be in the
+//   log keeps its sequence number until the leader has responded.
 
 import { assert } from '../../base/assert.ts'
 import { ErrorCode, isRetriable, type Fault } from '../../base/error-code.ts'
@@ -22,11 +23,11 @@ export interface QueueRules {
 
 export type AttemptResult =
   | { readonly kind: 'done' }
-  /** The batch left the queue; its records fail. */
+  /** The batch was removed from the queue, and its records must be failed. */
   | { readonly kind: 'failed'; readonly fault: Fault }
-  /** Two smaller batches took its place. */
+  /** The batch was replaced by two smaller batches. */
   | { readonly kind: 'split' }
-  /** The batch is sent again. `leaderUncertain`: refresh the metadata first. */
+  /** The batch will be resent. If `leaderUncertain` is true, the metadata must be refreshed first. */
   | { readonly kind: 'retry'; readonly leaderUncertain: boolean }
 
 /** Errors that prove that the attempt wrote nothing. */
@@ -40,7 +41,7 @@ const NOT_WRITTEN: ReadonlySet<number> = new Set([
   ErrorCode.INVALID_PRODUCER_ID_MAPPING,
   ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
 ])
-/** Errors by which the leader rejects the sequence number or the producer id. */
+/** Errors with which the leader rejects the sequence number or the producer id. */
 const SEQUENCE_MISMATCH: ReadonlySet<number> = new Set([
   ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER,
   ErrorCode.UNKNOWN_PRODUCER_ID,
@@ -62,14 +63,14 @@ const LEADER_UNCERTAIN: ReadonlySet<number> = new Set([
 export class PartitionQueue {
   readonly topic: string
   readonly partition: number
-  /** No attempt before this, monotonic ms. */
+  /** The monotonic time before which no batch may be sent (retry backoff). */
   notBeforeMs = 0
-  /** Failed attempts since the last success. */
+  /** The number of failed attempts since the last success. */
   failures = 0
   leaderUncertain = false
-  /** Largest batch before compression, lowered whenever the broker rejects one as too large. */
+  /** The maximum uncompressed batch size. It is lowered whenever the broker rejects a batch as too large. */
   batchBytesMax = Infinity
-  /** Cancels the timer that ends the backoff. */
+  /** Cancels the backoff timer. */
   cancelBackoff: (() => void) | undefined
   readonly #rules: QueueRules
   readonly #batches: Batch[] = []
@@ -77,13 +78,13 @@ export class PartitionQueue {
   #draining = false
   #idAndEpoch: ProducerIdAndEpoch | undefined
   #nextSequence = 0
-  /** Leader epoch in which a batch of this producer id was last acknowledged, -1 = none. */
+  /** The leader epoch in which a batch with the current producer id was last acknowledged, or -1 if none was. */
   #establishedEpoch = -1
   #needsReset = false
-  /** The broker of the latest attempt, or of the next one. */
+  /** The address of the broker used for the latest attempt, or of the new leader after a leader change. */
   #address = ''
   #leaderEpoch = -1
-  /** Leader epoch of the latest attempt. It is below `#leaderEpoch` when the topic was deleted and created again. */
+  /** The leader epoch of the latest attempt. It is lower than `#leaderEpoch` if the topic was re-created. */
   #sentEpoch = -1
 
   constructor(topic: string, partition: number, rules: QueueRules) {
@@ -105,7 +106,7 @@ export class PartitionQueue {
     return this.#idAndEpoch
   }
 
-  /** The batch that accepts records now. */
+  /** The batch that currently accepts records, if any. */
   get open(): Batch | undefined {
     const last = this.#batches.at(-1)
     return last?.state === 'open' ? last : undefined
@@ -115,7 +116,9 @@ export class PartitionQueue {
     this.#batches.push(batch)
   }
 
-  /** The batch to send now to the leader of `leaderEpoch`, if any. Call `sent` once it is sent. */
+  /**
+   * Returns the batch that may be sent now to the leader in `leaderEpoch`, if any. Call `markSent` after sending it.
+   */
   next(nowMs: number, leaderEpoch: number): Batch | undefined {
     if (nowMs < this.notBeforeMs) return undefined
     if (this.#draining && this.#sent > 0) return undefined
@@ -127,7 +130,7 @@ export class PartitionQueue {
     return batch
   }
 
-  /** True when `batch` needs a producer id and the queue has none: call `setProducerId` first. */
+  /** Returns true if `batch` needs a producer id and the queue has none. In that case, call `setProducerId` first. */
   needsProducerId(batch: Batch): boolean {
     return this.#rules.idempotent && batch.producerState === undefined && this.#idAndEpoch === undefined
   }
@@ -138,14 +141,14 @@ export class PartitionQueue {
     this.#establishedEpoch = -1
   }
 
-  /** The next batch begins a new sequence. Call it only when the queue is empty. */
+  /** Makes the next batch start a new sequence. The queue must be empty. */
   forgetProducerId(): void {
-    assert(this.empty, 'no batch has a place in the sequence')
+    assert(this.empty, 'the queue is empty when its producer id is cleared')
     this.#idAndEpoch = undefined
     this.#needsReset = false
   }
 
-  /** Assigns producer id and sequence number to a batch that has none yet. */
+  /** Allocates the producer id and base sequence number for a batch that has none yet. */
   producerStateFor(batch: Batch): (ProducerIdAndEpoch & { readonly baseSequence: number }) | undefined {
     const idAndEpoch = this.#idAndEpoch
     if (!this.#rules.idempotent || idAndEpoch === undefined || batch.producerState !== undefined) return undefined
@@ -155,7 +158,10 @@ export class PartitionQueue {
   }
 
   sent(batch: Batch, address: string, leaderEpoch: number): void {
-    assert(batch.state !== 'sent' && this.#batches[this.#sent] === batch, 'the sent batches are the first of the queue')
+    assert(
+      batch.state !== 'sent' && this.#batches[this.#sent] === batch,
+      'in-flight batches are at the head of the queue'
+    )
     batch.cancelLinger?.()
     batch.state = 'sent'
     batch.attempt++
@@ -165,12 +171,12 @@ export class PartitionQueue {
     this.#sentEpoch = leaderEpoch
   }
 
-  /** True when a batch is in flight to this broker. */
+  /** Returns true if a batch is in flight to this broker. */
   isAt(address: string): boolean {
     return this.#sent > 0 && this.#address === address
   }
 
-  /** Notes the leader. True when it changed: another broker, or the same one in a later leader epoch. */
+  /** Records the current leader. Returns true if the broker changed or the leader epoch increased. */
   movedTo(address: string, leaderEpoch: number): boolean {
     if (address === this.#address && leaderEpoch <= this.#leaderEpoch) return false
     this.#address = address
@@ -178,7 +184,7 @@ export class PartitionQueue {
     return true
   }
 
-  /** Takes the response to the latest attempt, or the success of an earlier one. */
+  /** Handles the response to the latest attempt, or a successful response to an earlier attempt. */
   answered(batch: Batch, fault: Fault | undefined): AttemptResult {
     if (fault === undefined || fault.code === ErrorCode.DUPLICATE_SEQUENCE_NUMBER) {
       this.#remove(batch)
@@ -196,7 +202,7 @@ export class PartitionQueue {
     return { kind: 'failed', fault }
   }
 
-  /** Replaces a batch that was too large by two halves. False when it has one record only. */
+  /** Replaces an oversized batch with its two halves. Returns false if the batch has only one record. */
   split(batch: Batch): boolean {
     const at = this.#batches.indexOf(batch)
     if (at < 0 || batch.count < 2) return false
@@ -208,14 +214,14 @@ export class PartitionQueue {
     return true
   }
 
-  /** Stops waiting for the response to a sent batch, which is then sent again. */
+  /** Stops waiting for the response to an in-flight batch, and queues the batch to be resent. */
   abandon(batch: Batch, fault: Fault): void {
     batch.lastFault = fault
     batch.maybeWritten = true
     this.#retry(batch, true)
   }
 
-  /** Removes a batch that failed for good. Its sequence numbers leave a gap, so the queue needs a new producer id. */
+  /** Removes a batch that failed permanently. This leaves a sequence gap, so the queue will need a new producer id. */
   drop(batch: Batch): void {
     if (batch.producerState !== undefined && this.#rules.idempotent) this.#needsReset = true
     this.#remove(batch)
@@ -230,7 +236,7 @@ export class PartitionQueue {
   }
 
   #sequenceMismatch(batch: Batch, fault: Fault): AttemptResult {
-    // Retry the batches before it first: after them its sequence number may be the expected one.
+    // Retry the earlier batches first. Once they are written, this batch may have the expected sequence number.
     if (this.#batches[0] !== batch) return this.#retry(batch, false)
     this.#needsReset = true
     if (!batch.maybeWritten) return this.#retry(batch, false)
@@ -239,8 +245,8 @@ export class PartitionQueue {
       kind: 'failed',
       fault: {
         ...fault,
-        message: `${fault.message}: an earlier attempt had no answer, so the records may be in the log`,
-        hint: 'look whether they are there before you send them again'
+        message: `${fault.message}: an earlier attempt received no response, so the records may be in the log`,
+        hint: 'check whether the records were written before resending them'
       }
     }
   }

@@ -1,4 +1,4 @@
-// Which partition a record goes to: Kafka's murmur2 of the key, or one partition per batch without a key.
+// The default partitioner. Like Kafka's, it hashes keys with murmur2 and uses a sticky partition for keyless records.
 
 import type { Random } from '../../ports.ts'
 
@@ -28,7 +28,7 @@ export function murmur2(bytes: Uint8Array, start = 0, end = bytes.length): numbe
   return (hash ^ (hash >>> 15)) | 0
 }
 
-/** The partition of the key in `bytes`, the same as every Kafka client with default settings chooses. */
+/** Returns the partition for the key in `bytes`. The result matches the default partitioner of Kafka's Java client. */
 export function partitionForKey(bytes: Uint8Array, partitionCount: number, start = 0, end = bytes.length): number {
   return (murmur2(bytes, start, end) & 0x7fffffff) % partitionCount
 }
@@ -36,11 +36,11 @@ export function partitionForKey(bytes: Uint8Array, partitionCount: number, start
 /** The current partitions of one topic, as a producer sees them. */
 export interface PartitionChooser {
   count(): number
-  /** The partition for records without a key. It changes when a batch of that partition is closed. */
+  /** Returns the partition for records without a key. It changes whenever that partition's batch is closed. */
   withoutKey(): number
 }
 
-/** For records without a key: stays with one partition until its batch is full or sent, then takes another. */
+/** Chooses the partition for records without a key. It keeps one partition until its batch is full or sent. */
 export class StickyPartition {
   readonly #random: Random
   #current = -1
@@ -49,13 +49,13 @@ export class StickyPartition {
     this.#random = random
   }
 
-  /** `usable` are the partitions that have a leader now; all are taken when none has. */
+  /** Returns the sticky partition. `usable` returns the partitions with a leader; if there are none, any is chosen. */
   choose(usable: () => readonly number[], partitionCount: number): number {
     if (this.#current < 0 || this.#current >= partitionCount) this.#current = this.#other(usable(), partitionCount)
     return this.#current
   }
 
-  /** The batch of `partition` is closed: the next record may go elsewhere. */
+  /** Switches to another partition if the closed batch belongs to the current sticky partition. */
   batchClosed(partition: number, usable: () => readonly number[], partitionCount: number): void {
     if (partition === this.#current) this.#current = this.#other(usable(), partitionCount)
   }

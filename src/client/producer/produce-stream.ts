@@ -1,5 +1,5 @@
-// The produce stream to one broker, opened when there is something to send. It matches responses to requests, which
-// come in the same order, and measures how long the broker has been silent.
+// The produce stream to one broker, opened on demand. It matches responses to requests by their order, and measures how
+// long the broker has been unresponsive.
 
 import { fault, type Fault } from '../../base/error-code.ts'
 import { Fifo } from '../../base/fifo.ts'
@@ -9,10 +9,10 @@ import { methods } from '../../rpc/protos.ts'
 import type { Batch } from './batches.ts'
 import type { PartitionQueue } from './partition-queue.ts'
 
-/** Most requests without a response; a broker ends a stream at 10 000. */
+/** The maximum number of in-flight requests. A broker closes the stream at 10,000. */
 const PENDING_MAX = 1_000
 
-/** One attempt of one batch. */
+/** One attempt to send a batch. */
 export interface InflightBatch {
   readonly queue: PartitionQueue
   readonly batch: Batch
@@ -21,9 +21,9 @@ export interface InflightBatch {
 
 export interface ProduceStreamEvents {
   answered(sentBatch: InflightBatch, result: ProduceResult): void
-  /** The stream ended before these had a response. */
+  /** Called with the batches that were still in flight when the stream closed. */
   lost(sentBatches: readonly InflightBatch[], why: Fault): void
-  /** It is no longer `blocked`. */
+  /** Called when the stream is no longer `blocked`. */
   ready(stream: ProduceStream): void
 }
 
@@ -58,31 +58,31 @@ export class ProduceStream {
     return this.#writeBlocked || this.#pending.full
   }
 
-  /** How long a response has been due without any arriving, ms; 0 when none is due. */
+  /** The time spent waiting without receiving any response, or 0 if no request is in flight. */
   get silentMs(): number {
     const oldest = this.#pending.peek()
     return oldest === undefined ? 0 : this.#clock.monotonicMs() - Math.max(oldest.sentMs, this.#lastAnswerMs)
   }
 
-  /** How long the oldest request has been waiting, ms. */
+  /** The age of the oldest in-flight request, or 0 if there is none. */
   get oldestMs(): number {
     const oldest = this.#pending.peek()
     return oldest === undefined ? 0 : this.#clock.monotonicMs() - oldest.sentMs
   }
 
-  /** Call it only when not `blocked`. `sentBatches` are those of `request.partitions`, in the same order. */
+  /** Sends a request. The stream must not be `blocked`. `sentBatches` must match `request.partitions` in order. */
   send(request: ProduceRequest, sentBatches: readonly InflightBatch[]): void {
     const stream = this.#stream ?? this.#open()
     this.#pending.push({ sentBatches, sentMs: this.#clock.monotonicMs() })
     if (!stream.send(request)) this.#writeBlocked = true
   }
 
-  /** Drops the stream and reports unanswered batches as lost. The next `send` opens another one. */
+  /** Destroys the stream and reports its in-flight batches as lost. The next `send` opens a new stream. */
   reset(why: string): void {
     this.#stream?.destroy(why)
   }
 
-  /** Resolves when no response is due. */
+  /** Resolves when no request is in flight. */
   idle(): Promise<void> {
     if (this.#pending.length === 0) return Promise.resolve()
     return new Promise((resolve) => {
@@ -123,9 +123,9 @@ export class ProduceStream {
     if (stream !== this.#stream) return
     const wasFull = this.#pending.full
     const pending = this.#pending.peek()
-    if (pending === undefined) return stream.destroy('an answer without a request')
+    if (pending === undefined) return stream.destroy('received a response with no request in flight')
     const { sentBatches } = pending
-    // With acks 0 a broker may leave the results out.
+    // With acks=0, the broker may omit the results.
     const agrees =
       response.partitions.length === 0 ||
       (response.partitions.length === sentBatches.length &&
@@ -134,7 +134,7 @@ export class ProduceStream {
             response.partitions[index]!.topic === batch.topic &&
             response.partitions[index]!.partition === batch.partition
         ))
-    if (!agrees) return stream.destroy('an answer that does not fit its request')
+    if (!agrees) return stream.destroy('the response does not match the partitions of its request')
     this.#pending.shift()
     this.#lastAnswerMs = this.#clock.monotonicMs()
     for (const [index, result] of response.partitions.entries()) this.#events.answered(sentBatches[index]!, result)
@@ -154,7 +154,7 @@ export class ProduceStream {
       lost,
       fault(
         error?.code === 'OVERSIZE' ? 'MESSAGE_TOO_LARGE' : 'NETWORK_EXCEPTION',
-        `the stream to ${this.address} ended: ${error?.message ?? 'the broker ended it'}`
+        `the stream to ${this.address} was closed: ${error?.message ?? 'closed by the broker'}`
       )
     )
     this.#events.ready(this)

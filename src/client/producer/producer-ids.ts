@@ -1,5 +1,5 @@
-// The producer ids of one idempotent producer. All partitions share one id; a partition whose sequence numbers must
-// restart at 0 gets a new id.
+// Obtains the producer ids of an idempotent producer. All partitions normally share one id, but a partition that must
+// restart its sequence numbers at 0 gets a new id.
 
 import type { Transaction } from '../../rpc/messages.ts'
 import { methods } from '../../rpc/protos.ts'
@@ -13,13 +13,13 @@ const RETRY_MAX_MS = 2_000
 
 const NO_TRANSACTIONS = { transactionalId: '', timeoutMs: 0 }
 
-/** Where a sender gets the producer ids of its queues from. */
+/** Supplies a sender with producer ids for its partition queues. */
 export interface ProducerIdSource {
-  /** Why the latest request for an id failed; undefined when it succeeded. */
+  /** The error of the latest request for an id, or undefined if it succeeded. */
   readonly failure: Error | undefined
-  /** To which everything belongs that is sent; undefined without one. */
+  /** The transaction to which all sent records belong, or undefined if the producer is not transactional. */
   readonly transaction: Transaction | undefined
-  /** An id that `queue` has not used before; undefined while there is none. */
+  /** Returns an id that `queue` has not used before, or undefined if none is available yet. */
   take(queue: PartitionQueue): ProducerIdAndEpoch | undefined
 }
 
@@ -27,7 +27,7 @@ export class ProducerIds implements ProducerIdSource {
   readonly transaction = undefined
   readonly #cluster: ClusterClient
   readonly #lifetime: Lifetime
-  /** Called for each queue that `take` left waiting, once an id has arrived. */
+  /** Called for each queue that was waiting for an id, once the id has arrived. */
   readonly #onArrival: (queue: PartitionQueue) => void
   readonly #used = new WeakMap<PartitionQueue, ProducerIdAndEpoch>()
   readonly #waiting = new Set<PartitionQueue>()
@@ -69,12 +69,12 @@ export class ProducerIds implements ProducerIdSource {
         this.#failure = undefined
         break
       } catch (error) {
-        // Records that wait for the id have their own deadline.
+        // Retry indefinitely. The records waiting for the id have their own delivery timeout.
         if (!(error instanceof Error)) throw error
         this.#failure = error
         const waitMs = Math.min(100 * 2 ** attempt, RETRY_MAX_MS)
         await this.#lifetime.sleep(waitMs).catch(() => {
-          /* the loop condition sees that the producer ended */
+          /* the producer was closed, which the loop condition checks */
         })
       }
     }

@@ -5,11 +5,11 @@ import { codecByName, type Codec } from '../../records/compression.ts'
 import { integerOption, TIMEOUT_MS } from '../arguments/numeric-options.ts'
 import type { Partitioner, ProducerOptions } from '../types.ts'
 
-/** A leader remembers the last 5 batches of a producer, so it could not recognise duplicates among more in flight. */
+/** A leader remembers a producer's last 5 batches, so it cannot detect duplicates if more are in flight. */
 const IDEMPOTENT_IN_FLIGHT_MAX = 5
 
 export interface ProducerSettings {
-  /** As in a produce request: -1 stands for all. */
+  /** The value sent in produce requests, where -1 means 'all'. */
   readonly acks: number
   readonly idempotent: boolean
   readonly lingerMs: number
@@ -25,18 +25,25 @@ export interface ProducerSettings {
   readonly partitioner: Partitioner | undefined
 }
 
-/** Throws INVALID_REQUEST, INVALID_REQUIRED_ACKS or UNSUPPORTED_COMPRESSION_TYPE. */
+/**
+ * Returns the settings of a producer. Throws INVALID_REQUEST, INVALID_REQUIRED_ACKS or UNSUPPORTED_COMPRESSION_TYPE if
+ * an option is invalid.
+ */
 export function producerSettings(options: ProducerOptions): ProducerSettings {
   const acks = acksOf(options.acks)
   const idempotent = options.idempotent ?? acks === -1
   if (idempotent && acks !== -1) {
-    throw weirError('INVALID_REQUEST', `idempotent=true with acks=${acks}`, "set acks: 'all', or idempotent: false")
+    throw weirError(
+      'INVALID_REQUEST',
+      `idempotent=true cannot be combined with acks=${acks}`,
+      "set acks: 'all', or idempotent: false"
+    )
   }
   const codec = codecByName(options.compression ?? 'none')
   if (codec === undefined) {
     throw weirError(
       'UNSUPPORTED_COMPRESSION_TYPE',
-      `compression ${JSON.stringify(options.compression)}`,
+      `unsupported compression type ${JSON.stringify(options.compression)}`,
       'use none, gzip, snappy, lz4 or zstd'
     )
   }

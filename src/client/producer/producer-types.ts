@@ -1,82 +1,120 @@
 // The public types of the SDK for producers.
 
+/** The name of a compression codec. */
 export type CodecName = 'none' | 'gzip' | 'snappy' | 'lz4' | 'zstd'
 
+/** Options for a producer. */
 export interface ProducerOptions {
-  /** 'all' (default): every in-sync replica has it; 1: the leader has it; 0: sent, nothing known. */
+  /**
+   * The acknowledgment to wait for: `'all'` waits for every in-sync replica, `1` waits for the leader only, and `0`
+   * does not wait for the broker. Default: `'all'`.
+   */
   readonly acks?: 'all' | 1 | 0
-  /** Retries make no duplicates. Default: true when acks is 'all', which it needs. */
+  /** If true, retries never write duplicates. Requires `acks: 'all'`. Default: true if `acks` is `'all'`. */
   readonly idempotent?: boolean
-  /** How long a record may wait for others to share its batch, ms, 0 to 60000. Default 2. */
+  /** The time to wait for more records before sending a batch, in milliseconds. Range: 0 to 60000. Default: 2. */
   readonly lingerMs?: number
-  /** A batch is sent when it has this many bytes, 1 KiB to 16 MiB. Default 64 KiB. A larger record goes alone. */
+  /**
+   * The size in bytes at which a batch is sent. A larger record is sent in a batch of its own. Range: 1 KiB to 16 MiB.
+   * Default: 64 KiB.
+   */
   readonly batchBytes?: number
+  /** The codec used to compress batches. Default: `'none'`. */
   readonly compression?: CodecName
-  /** Bytes of records not yet acknowledged; above it `send` waits. Default 32 MiB. */
+  /** The memory limit for unacknowledged records, in bytes. When it is reached, `send` waits. Default: 32 MiB. */
   readonly maxBufferedBytes?: number
-  /** How long `send` waits for room or for a topic's partitions before it rejects, ms. Default 60000. */
+  /**
+   * The maximum time that `send` waits for buffer space or topic metadata before it rejects, in milliseconds. Default:
+   * 60000.
+   */
   readonly maxBlockMs?: number
-  /** From a record's place in a batch to the answer, retries included, ms; then REQUEST_TIMED_OUT. Default 120000. */
+  /**
+   * The maximum time from adding a record to a batch until it is acknowledged, including retries, in milliseconds.
+   * After that, `send` rejects with REQUEST_TIMED_OUT. Default: 120000.
+   */
   readonly deliveryTimeoutMs?: number
-  /** How long the broker may wait for its replicas, ms. Default 30000. */
+  /** The maximum time that the leader waits for the in-sync replicas, in milliseconds. Default: 30000. */
   readonly requestTimeoutMs?: number
-  /** Unanswered batches per partition. Default 5, and at most 5 with idempotence. */
+  /**
+   * The maximum number of unacknowledged batches in flight per partition. At most 5 with idempotence, otherwise at most
+   * 100. Default: 5 with idempotence or `acks: 0`, otherwise 1.
+   */
   readonly maxInFlight?: number
-  /** Wait before the first retry, ms; doubles up to 1 s. Default 20. A known new leader is not waited for. */
+  /**
+   * The delay before the first retry, in milliseconds. The delay doubles with each retry, up to 1 s, and is skipped
+   * when a new leader is known. Default: 20.
+   */
   readonly retryBackoffMs?: number
   /**
-   * The producer learns of added partitions within this time, ms, 100 to 86400000. Default 10000. A record that names
-   * its `partition` can go to a new one at once.
+   * The maximum age of topic metadata, in milliseconds. The producer discovers added partitions within this time. A
+   * record with an explicit `partition` can be sent to a new partition immediately. Range: 100 to 86400000. Default:
+   * 10000.
    */
   readonly metadataMaxAgeMs?: number
-  /** Default: Kafka's — murmur2 of the key, and without a key one partition per batch. */
+  /**
+   * Chooses the partition of records that do not specify one. By default, the producer behaves like Kafka's: it hashes
+   * the key with murmur2, and sends records without a key to one partition per batch.
+   */
   readonly partitioner?: Partitioner
 }
 
-/** Answers a partition in [0, partitionCount). */
+/** Returns the partition for a record, from 0 to `partitionCount - 1`. The function must be synchronous. */
 export type Partitioner = (record: OutgoingRecord, partitionCount: number) => number
 
 export type HeaderValue = Uint8Array | string | null
 
+/** A record to send. Strings are encoded as UTF-8. */
 export interface OutgoingRecord {
   readonly topic: string
+  /** The target partition. Default: chosen by the partitioner. */
   readonly partition?: number
   readonly key?: Uint8Array | string | null
+  /** The record's value. In a compacted topic, a null or omitted value is a tombstone for the key. */
   readonly value?: Uint8Array | string | null
   readonly headers?:
     | Readonly<Record<string, HeaderValue>>
     | readonly { readonly key: string; readonly value: HeaderValue }[]
-  /** Milliseconds since the Unix epoch. Default: now. */
+  /** The record's timestamp, in milliseconds since the Unix epoch. Default: the current time. */
   readonly timestamp?: number
 }
 
+/** The result of a successful `send`. */
 export interface Delivery {
   readonly topic: string
   readonly partition: number
-  /** -1 with acks 0, and when the broker knew the batch already but not its offset any more. */
+  /**
+   * The record's offset. The value is -1 with `acks: 0`, or if the broker recognized the batch as a duplicate but no
+   * longer knows its offset.
+   */
   readonly offset: number
   readonly timestamp: number
 }
 
 export interface ProducerStats {
-  /** Records given to `send`. */
+  /** The number of records accepted by `send`. */
   readonly sent: number
+  /** The number of records that were acknowledged. */
   readonly acknowledged: number
+  /** The number of records that failed. */
   readonly failed: number
-  /** Batches sent again. */
+  /** The number of times that a batch was resent. */
   readonly retries: number
+  /** The number of bytes that currently count toward `maxBufferedBytes`. */
   readonly bufferedBytes: number
 }
 
+/** Writes records to topics in batches. */
 export interface Producer extends AsyncDisposable {
   /**
-   * Resolves when the record is as safe as `acks` says. Rejects with WeirError. Records of one partition are
-   * written in the order of the calls. The record's bytes must not change before that.
+   * Sends a record. Resolves when the record is acknowledged according to `acks`, and rejects with `WeirError`. Records
+   * for the same partition are written in the order of the calls. Do not modify the record's buffers until the promise
+   * has settled.
    */
   send(record: OutgoingRecord): Promise<Delivery>
-  /** Resolves when every record given to `send` before has been acknowledged or has failed. */
+  /** Resolves when every previously sent record has been acknowledged or has failed. */
   flush(): Promise<void>
-  /** Flushes, then ends the streams. `send` rejects from the call on. */
+  /** Flushes pending records and closes the producer. Once `close` has been called, `send` rejects. */
   close(): Promise<void>
+  /** A snapshot of the producer's counters. */
   readonly stats: ProducerStats
 }

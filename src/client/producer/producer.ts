@@ -17,13 +17,13 @@ import { copyRecord, toRecord } from './to-record.ts'
 import { Sender } from './sender.ts'
 import type { Delivery, OutgoingRecord, Producer, ProducerOptions, ProducerStats, TopicPartition } from '../types.ts'
 
-/** Most `send` calls that may wait for memory; further ones are refused at once. */
+/** The maximum number of `send` calls that may wait for buffer space. Further calls are rejected immediately. */
 const BLOCKED_MAX = 2_000_000
 const IDLE_TIMEOUT_MS = 5_000
 
 interface Pending {
   readonly topic: string
-  /** Undefined: chosen once the partitions of the topic are known. */
+  /** The target partition, or undefined if it is to be chosen once the topic's metadata is known. */
   readonly partition: number | undefined
   readonly count: number
   readonly bytes: number
@@ -46,7 +46,7 @@ interface TopicState {
   readonly name: string
   readonly queues: PartitionQueue[]
   readonly sticky: StickyPartition
-  /** Records that wait for the metadata of the topic, in order. `#placeWaiting` runs while there are any. */
+  /** The records waiting for the topic's metadata, in order. `#routeWaiting` runs while this list is not empty. */
   readonly waiting: PendingEntry[]
 }
 
@@ -106,7 +106,8 @@ export class WeirProducer implements Producer {
   }
 
   /**
-   * Sends records that belong together much faster than one by one. Throws as `send` rejects. For the command line.
+   * Sends a group of records as one batch, which is much faster than calling `send` for each. Used by the CLI. Throws
+   * if the group exceeds `maxBufferedBytes` or too many sends are blocked.
    */
   sendGroup({ topic, partition }: TopicPartition, group: RecordGroup): void {
     const { count, sizeBytes } = group.records
@@ -124,18 +125,18 @@ export class WeirProducer implements Producer {
     })
   }
 
-  /** Everything that is sent from now on belongs to the transaction of `ids`. Call it after a flush. */
+  /** Makes all further records part of the transaction of `ids`. The producer must have been flushed. */
   beginTransaction(ids: ProducerIdSource): void {
     for (const { queues } of this.#topics.values()) for (const queue of queues) queue.forgetProducerId()
     this.#sender.takeIdsFrom(ids)
   }
 
-  /** Gives up at once: what has no answer yet fails with `error`, and may be in the log. */
+  /** Closes the producer without flushing. Unacknowledged records fail with `error`, but may still be in the log. */
   discard(error: WeirError): void {
     this.#end(error)
   }
 
-  /** For a caller of `sendGroup`, which chooses the partitions itself. Waits for the topic as `send` does. */
+  /** Returns a partition chooser for callers of `sendGroup`. Like `send`, waits for the topic's metadata. */
   async partitionsOf(name: string): Promise<PartitionChooser> {
     const { partitions } = await this.#cluster.follow(name, this.#cluster.nowMs + this.#settings.maxBlockMs)
     const topic = this.#topicState(name)
@@ -162,7 +163,7 @@ export class WeirProducer implements Producer {
     return this.close()
   }
 
-  /** Calls `run` once when it is closed, for whatever reason. */
+  /** Calls `run` once when the producer is closed for any reason. */
   onEnd(run: () => void): void {
     this.#lifetime.onEnd(run)
   }
@@ -174,7 +175,7 @@ export class WeirProducer implements Producer {
         await this.#sender.idle(IDLE_TIMEOUT_MS)
       }
     } finally {
-      this.#end(weirError('INVALID_REQUEST', 'the producer is closed', 'make a new one'))
+      this.#end(weirError('INVALID_REQUEST', 'the producer is closed', 'create a new producer'))
     }
   }
 
@@ -182,11 +183,11 @@ export class WeirProducer implements Producer {
     if (this.#lifetime.over !== undefined) return
     this.#stopWatching()
     this.#lifetime.end('producer')
-    // The blocked records first: memory that becomes free would admit them.
+    // Reject the blocked records first. Otherwise the memory freed below would admit them.
     for (let entry = this.#blocked.shift(); entry !== undefined; entry = this.#blocked.shift()) {
       this.#refuse(entry, error)
     }
-    // The sender does not know a batch that still lingers.
+    // Close the lingering batches, so that the sender knows about them and fails them too.
     this.#closeAllOpen()
     this.#sender.close(error)
     for (const { waiting } of this.#topics.values()) {
@@ -197,7 +198,7 @@ export class WeirProducer implements Producer {
   #over(): WeirError | undefined {
     return this.#closing === undefined
       ? this.#lifetime.over
-      : (this.#lifetime.over ?? weirError('INVALID_REQUEST', 'the producer is closed', 'make a new one'))
+      : (this.#lifetime.over ?? weirError('INVALID_REQUEST', 'the producer is closed', 'create a new producer'))
   }
 
   // ---- memory limit -----------------------------------------------------------------------------------------
@@ -219,18 +220,22 @@ export class WeirProducer implements Producer {
     })
   }
 
-  /** Throws WeirError when it could never fit into the memory, or too many wait for it. */
+  /** Admits an entry or blocks it until there is buffer space. Throws if it can never fit or too many are blocked. */
   #enqueue(entry: PendingEntry): void {
     if (entry.bytes > this.#settings.maxBufferedBytes) {
       throw weirError(
         'MESSAGE_TOO_LARGE',
         `a record of about ${entry.bytes} bytes exceeds maxBufferedBytes=${this.#settings.maxBufferedBytes}`,
-        'send smaller records or raise maxBufferedBytes'
+        'send smaller records or increase maxBufferedBytes'
       )
     }
     if (this.#blocked.length > 0 || !this.#fits(entry.bytes)) {
       if (!this.#blocked.push(entry)) {
-        throw weirError('THROTTLING_QUOTA_EXCEEDED', `${BLOCKED_MAX} sends wait for room already`, 'await send')
+        throw weirError(
+          'THROTTLING_QUOTA_EXCEEDED',
+          `${BLOCKED_MAX} sends are already waiting for buffer space`,
+          'await earlier sends before sending more'
+        )
       }
       this.#watchBlocked()
     }
@@ -247,7 +252,7 @@ export class WeirProducer implements Producer {
     this.#counts.bufferedBytes += entry.bytes
     const topic = this.#topicState(entry.topic)
     if (topic.waiting.length === 0 && this.#hasMetadataFor(entry)) return this.#place(topic, entry)
-    // A batch would have copied the bytes by now, so the caller may be about to reuse its buffers.
+    // Copy the record. Appending it to a batch would normally have copied it, so the caller may reuse its buffers.
     const copy = entry.record === undefined ? entry : { ...entry, record: copyRecord(entry.record) }
     if (topic.waiting.push(copy) === 1) void this.#placeWaiting(topic)
   }
@@ -263,7 +268,7 @@ export class WeirProducer implements Producer {
     }
   }
 
-  /** Sets one timer, for the first blocked record: all others have later deadlines. */
+  /** Starts the `maxBlockMs` timer for the first blocked record. All later records have later deadlines. */
   #watchBlocked(): void {
     const head = this.#blocked.peek()
     if (head === undefined || this.#cancelBlockTimer !== undefined) return
@@ -277,9 +282,9 @@ export class WeirProducer implements Producer {
           late,
           weirError(
             'REQUEST_TIMED_OUT',
-            `no room within maxBlockMs=${this.#settings.maxBlockMs}: ${this.#counts.bufferedBytes} bytes of ` +
-              `maxBufferedBytes=${this.#settings.maxBufferedBytes} wait for acknowledgement`,
-            'send slower, raise maxBufferedBytes, or look at `weir cluster health`'
+            `no buffer space became available within maxBlockMs=${this.#settings.maxBlockMs}: ${this.#counts.bufferedBytes} bytes of ` +
+              `maxBufferedBytes=${this.#settings.maxBufferedBytes} are awaiting acknowledgment`,
+            'reduce the send rate, increase maxBufferedBytes, or run `weir cluster health`'
           )
         )
       }
@@ -307,7 +312,10 @@ export class WeirProducer implements Producer {
     return topic
   }
 
-  /** Refreshes metadata of half the maximum age in the background, so that only an idle producer has to wait. */
+  /**
+   * Returns true if the cached metadata is fresh and covers the entry. Starts a background refresh at half the maximum
+   * age, so that only a previously idle producer has to wait.
+   */
   #hasMetadataFor({ topic, partition }: PendingEntry): boolean {
     const count = this.#cluster.topic(topic)?.partitions.length
     if (count === undefined || (partition !== undefined && partition >= count)) return false
@@ -323,14 +331,14 @@ export class WeirProducer implements Producer {
       const { deadlineMs } = waiting[0]!
       try {
         const { partitions } = await this.#cluster.followLatest(name, deadlineMs, highest)
-        // A record that came meanwhile may name a partition that nobody has asked about.
+        // A record added during the refresh may target a higher partition, which needs another refresh.
         const next = waiting.findIndex(({ partition = -1 }) => partition > highest && partition >= partitions.length)
         for (const entry of waiting.splice(0, next < 0 ? waiting.length : next)) this.#place(topic, entry)
       } catch (error) {
         const why = error instanceof WeirError ? error : weirError('UNKNOWN_SERVER_ERROR', String(error))
         this.#refuseUnplaceable(topic, why, Math.max(deadlineMs, this.#cluster.nowMs))
       }
-      // A record that is admitted to an empty list starts this function again.
+      // Decide before unblocking, because admitting a record to an empty list starts another run of this method.
       const isDone = waiting.length === 0
       this.#unblock()
       if (isDone) return
@@ -338,8 +346,9 @@ export class WeirProducer implements Producer {
   }
 
   /**
-   * After a failed wait for metadata. Without the topic all waiting records fail. Otherwise only those fail that name
-   * an unknown partition and are due by `dueMs`; one that has time left keeps waiting, with the records after it.
+   * Handles a failed wait for metadata. If the topic is unknown, all waiting records fail. Otherwise only records for
+   * unknown partitions with a deadline up to `dueMs` fail. Such a record with a later deadline keeps waiting, as do all
+   * records after it.
    */
   #refuseUnplaceable(topic: TopicState, error: WeirError, dueMs: number): void {
     const count = this.#cluster.topic(topic.name)?.partitions.length ?? 0
@@ -378,8 +387,8 @@ export class WeirProducer implements Producer {
     if (Number.isInteger(partition) && partition >= 0 && partition < count) return partition
     throw weirError(
       'UNKNOWN_TOPIC_OR_PARTITION',
-      `topic ${topic.name} has partitions 0 to ${count - 1}, not ${partition}`,
-      '`weir topic add-partitions` adds some'
+      `partition ${partition} does not exist: topic ${topic.name} has partitions 0 to ${count - 1}`,
+      'use an existing partition, or add partitions with `weir topic add-partitions`'
     )
   }
 

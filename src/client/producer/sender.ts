@@ -1,9 +1,10 @@
-// Sends batches to the partition leaders, over one produce stream for each broker, and retries them.
+// Sends batches to the partition leaders over one produce stream per broker, and retries failed batches.
 //
-// - After a failure it refreshes the metadata until the leader is known, then sends at once.
-// - A leader that is silent for 300 ms may be dead although its connection is open, so other nodes are asked who leads.
-// - Batches in flight to a former leader are sent to the new one without waiting for responses. With idempotence the
-//   new leader recognises duplicates.
+// - After a failure, the sender refreshes the metadata until the leader is known, and then resends immediately.
+// - A leader that has not responded for 300 ms may be dead despite an open connection, so the sender asks other nodes
+//   for the current leader.
+// - Batches in flight to a former leader are resent to the new leader without waiting for responses. With idempotence,
+//   the new leader detects duplicates.
 
 import { backoffMs } from '../../base/async.ts'
 import { ErrorCode, fault, weirError, WeirError, type Fault } from '../../base/error-code.ts'
@@ -21,10 +22,10 @@ import type { ClusterClient } from '../cluster/cluster-client.ts'
 
 const TICK_MS = 100
 const SILENT_MS = 300
-/** A stream that is silent for this long is dropped when no batch waits for its broker. */
+/** A stream that is unresponsive for this long is destroyed if no partition is still waiting for its responses. */
 const ABANDON_MS = 1_000
 const RETRY_MAX_MS = 1_000
-/** How much longer than `requestTimeoutMs` a response may take before the stream counts as dead. */
+/** The extra time beyond `requestTimeoutMs` to wait for a response before the stream is considered dead. */
 const ANSWER_GRACE_MS = 2_000
 const REQUEST_BYTES = 1024 * 1024
 const REQUEST_PARTITIONS = 1_000
@@ -38,10 +39,10 @@ export interface SenderOptions {
 }
 
 export interface SenderEvents {
-  /** The batch has its result, and its memory is free. */
+  /** Called when a batch has succeeded or failed, so its buffer space can be released. */
   settled(batch: Batch, ok: boolean): void
   retried(): void
-  /** The batch accepts no more records. */
+  /** Called when a batch stops accepting records. */
   closed(batch: Batch): void
 }
 
@@ -88,12 +89,12 @@ export class Sender {
     })
   }
 
-  /** Call it only when no batch is left. */
+  /** Replaces the source of producer ids. All batches must have settled. */
   takeIdsFrom(producerIds: ProducerIdSource): void {
     this.#producerIds = producerIds
   }
 
-  /** Call it whenever the queue may have a batch to send. It is cheap when there is none. */
+  /** Schedules sending for a queue. Call it whenever the queue may have a batch ready; it is cheap if there is none. */
   schedule(queue: PartitionQueue): void {
     if (queue.empty) return
     this.#activate(queue)
@@ -104,7 +105,7 @@ export class Sender {
     this.#scheduleSend(stream)
   }
 
-  /** Resolves when no response is due, or after `timeoutMs`. */
+  /** Resolves when no request is in flight, or after `timeoutMs`. */
   async idle(timeoutMs: number): Promise<void> {
     const streams = [...this.#streams.values()]
     const atMs = this.#cluster.nowMs + timeoutMs
@@ -116,7 +117,7 @@ export class Sender {
     )
   }
 
-  /** Fails every batch without a result and closes the streams. */
+  /** Fails every unsettled batch and closes the streams. */
   close(error: WeirError): void {
     this.#unwatch()
     this.#failAll(error)
@@ -232,13 +233,13 @@ export class Sender {
     return { queue, batch, attempt: batch.attempt }
   }
 
-  // ---- answers --------------------------------------------------------------------------------------------
+  // ---- responses ------------------------------------------------------------------------------------------
 
   #answered({ queue, batch, attempt }: InflightBatch, result: ProduceResult): void {
     if (batch.settled) return
     const refused = faultOf(result.status)
     if (refused?.leader !== undefined) this.#cluster.hint(queue.topic, queue.partition, refused.leader)
-    // A stale response counts only when it reports success, and only with idempotence.
+    // A response to an earlier attempt is used only if it reports success and the producer is idempotent.
     if (attempt !== batch.attempt || batch.state !== 'sent') {
       if (refused !== undefined || this.#producerIds === undefined) return
     }
@@ -304,8 +305,8 @@ export class Sender {
     for (const { queue, batch, attempt } of sentBatches) {
       if (batch.settled || batch.attempt !== attempt || batch.state !== 'sent') continue
       queues.add(queue)
-      // A batch above REQUEST_BYTES is a request of its own. Only the largest is known to be too large: the others may
-      // even be in the log.
+      // A batch larger than REQUEST_BYTES is sent in a request of its own. Only the largest batch is known to be too
+      // large. The others may even have been written.
       const isLargest = batch.sizeBytes === largestBytes && largestBytes > REQUEST_BYTES
       if (why.code === ErrorCode.MESSAGE_TOO_LARGE && isLargest) {
         if (!queue.split(batch)) this.#fail(queue, batch, new WeirError(why))
@@ -314,7 +315,7 @@ export class Sender {
     for (const queue of queues) this.#retryLater(queue)
   }
 
-  /** Schedules the retry after a backoff, and looks for the leader meanwhile if it is uncertain. */
+  /** Schedules a retry after a backoff. If the leader is uncertain, refreshes the metadata in the meantime. */
   #retryLater(queue: PartitionQueue): void {
     if (queue.leaderUncertain) this.#discovery.start()
     if (queue.sentCount > 0) return
@@ -356,7 +357,7 @@ export class Sender {
     }
   }
 
-  /** Empty when the leader is unknown. */
+  /** Returns the leader's address, or an empty string if the leader is unknown. */
   #leaderAddress({ topic, partition }: PartitionQueue): string {
     return this.#cluster.partition(topic, partition)?.address ?? ''
   }
@@ -366,7 +367,7 @@ export class Sender {
     return [...this.#streams.values()].some(({ silentMs }) => silentMs >= SILENT_MS)
   }
 
-  // ---- time -----------------------------------------------------------------------------------------------
+  // ---- timeouts -------------------------------------------------------------------------------------------
 
   #activate(queue: PartitionQueue): void {
     if (this.#active.has(queue)) return
@@ -406,7 +407,7 @@ export class Sender {
     this.#discovery.start()
     const isAbandoned = silentMs >= ABANDON_MS && ![...this.#active].some((queue) => queue.isAt(stream.address))
     if (isAbandoned || oldestMs > this.#options.requestTimeoutMs + ANSWER_GRACE_MS) {
-      stream.reset(`no answer for ${Math.round(silentMs)} ms`)
+      stream.reset(`no response for ${Math.round(silentMs)} ms`)
     }
   }
 
@@ -423,12 +424,12 @@ export class Sender {
   #deliveryTimeout(queue: PartitionQueue, batch: Batch): WeirError {
     const state = batch.state === 'sent' || batch.maybeWritten ? 'they may be in the log' : 'they were not written'
     const last = batch.lastFault ?? this.#discovery.failure ?? this.#producerIds?.failure
-    const why = last === undefined ? '' : `; last: ${(last as { readonly message: string }).message}`
+    const why = last === undefined ? '' : `; last error: ${(last as { readonly message: string }).message}`
     return weirError(
       'REQUEST_TIMED_OUT',
       `records for ${queue.topic}-${queue.partition} were not acknowledged within deliveryTimeoutMs=` +
         `${this.#options.deliveryTimeoutMs}: ${state}${why}`,
-      '`weir partition list --unhealthy` shows partitions without a leader or with too few replicas'
+      'run `weir partition list --unhealthy` to see leaderless and under-replicated partitions'
     )
   }
 }

@@ -1,4 +1,4 @@
-// Checks the records that callers send and converts them to the form that batches take.
+// Validates the records passed to `send` and converts them to the format used by batches.
 
 import { weirError } from '../../base/error-code.ts'
 import type { NewRecord } from '../../records/builder.ts'
@@ -9,7 +9,7 @@ import type { HeaderValue, OutgoingRecord } from '../types.ts'
 const encoder = new TextEncoder()
 const NO_HEADERS: NewRecord['headers'] = []
 
-/** Throws INVALID_REQUEST or INVALID_TIMESTAMP. */
+/** Converts a record. Throws INVALID_REQUEST, INVALID_TOPIC_EXCEPTION or INVALID_TIMESTAMP if it is invalid. */
 export function toRecord(outgoing: OutgoingRecord, clock: Clock, hasPartitioner: boolean): NewRecord {
   checkRecord(outgoing, hasPartitioner)
   if (typeof outgoing.topic !== 'string' || outgoing.topic === '') {
@@ -19,8 +19,8 @@ export function toRecord(outgoing: OutgoingRecord, clock: Clock, hasPartitioner:
   if (!Number.isSafeInteger(timestamp) || timestamp < 0) {
     throw weirError(
       'INVALID_TIMESTAMP',
-      `timestamp ${timestamp}: expected whole milliseconds since 1970`,
-      'leave it out for now'
+      `invalid timestamp ${timestamp}: expected a non-negative integer number of milliseconds since the Unix epoch`,
+      'omit the timestamp to use the current time'
     )
   }
   return {
@@ -31,7 +31,7 @@ export function toRecord(outgoing: OutgoingRecord, clock: Clock, hasPartitioner:
   }
 }
 
-/** A record that shares no bytes with the caller's buffers. */
+/** Returns a deep copy of a record that shares no memory with the caller's buffers. */
 export function copyRecord({ headers, key, timestamp, value }: NewRecord): NewRecord {
   return {
     key: copyBytes(key),
@@ -61,5 +61,9 @@ function bytesOf(value: HeaderValue | undefined, what: string): Uint8Array | nul
   if (value === null || value === undefined) return null
   if (typeof value === 'string') return encoder.encode(value)
   if (value instanceof Uint8Array) return value
-  throw weirError('INVALID_REQUEST', `the ${what} is a ${typeof value}`, 'give a string, a Uint8Array or null')
+  throw weirError(
+    'INVALID_REQUEST',
+    `the record's ${what} has the unsupported type ${typeof value}`,
+    'use a string, a Uint8Array or null'
+  )
 }

@@ -1,7 +1,7 @@
 // Lets transactions commit the offsets of a group member.
 //
-// A transaction may contain the results of any record that was delivered and is not committed. It must therefore fail
-// when the partition of such a record was revoked: the next owner reads that record again.
+// A transaction may contain the results of any record that has been delivered but not committed. The transaction must
+// therefore fail if the partition of such a record was revoked, because the next owner will process the record again.
 
 import { weirError } from '../../base/error-code.ts'
 import { emitWarning } from '../../os/warning.ts'
@@ -11,18 +11,18 @@ import type { GroupOffsets } from '../group/group-offsets.ts'
 
 /** The offsets of one consumer in one transaction. */
 export interface TransactionOffsets {
-  /** True when they also cover uncommitted records from before the latest poll. */
+  /** True if the offsets also cover uncommitted records delivered before the latest poll. */
   readonly includesEarlierPolls: boolean
-  /** Resolves with false when there was nothing to commit. Rejects when they cannot be a part of the transaction. */
+  /** Adds the offsets to the transaction. Resolves with false if there are none, and rejects if they are stale. */
   commit(transaction: Transaction, deadlineMs: number): Promise<boolean>
-  /** Call it once when the transaction has ended. After an abort the records are redelivered. */
+  /** Must be called once when the transaction has completed. After an abort, the records are redelivered. */
   settle(isCommitted: boolean): Promise<void>
 }
 
 export interface MemberTransactionsEvents {
-  /** A transaction has ended. */
+  /** Called when a transaction has been committed or aborted. */
   ended(): void
-  /** The committed offsets could not be fetched after an abort, so the positions of the member are unknown. */
+  /** Called if the committed offsets could not be fetched after an abort, leaving the member's positions unknown. */
   failed(error: unknown): void
 }
 
@@ -47,14 +47,14 @@ export class MemberTransactions {
     return this.#open > 0
   }
 
-  /** Call it at the start of each poll. */
+  /** Must be called at the start of each poll. */
   notePoll(): void {
     this.#hasEarlierPolls ||= this.#offsets.isProcessing
   }
 
   /**
-   * A `for await` loop was left at a record, which is redelivered. Whether the program processed it cannot be known:
-   * a send in that iteration may be the record's result, or the result of the records before it.
+   * Records that a `for await` loop exited early, so its current record will be redelivered. It is unknown whether the
+   * application processed that record: a send in that iteration may belong to it or to earlier records.
    */
   noteLoopLeft(): void {
     this.#wasLoopLeft = true
@@ -65,27 +65,28 @@ export class MemberTransactions {
   }
 
   /**
-   * A transaction may contain the results of some, all or none of the records that are being processed. Committing
-   * their offsets could lose records and omitting them could duplicate records, so it has to fail.
+   * Records that the member is leaving the group. An open transaction may contain the results of some, all or none of
+   * the records being processed. Committing their offsets could lose records and omitting them could duplicate records,
+   * so the transaction must fail.
    */
   noteLeaving(): void {
     this.#isLeaving = true
     for (const partition of this.#offsets.processing) this.noteRevoked(partition)
   }
 
-  /** Takes the current positions for a transaction. The result replaces `earlier`, from the same transaction. */
+  /** Captures the current positions for a transaction. The result replaces `earlier` from the same transaction. */
   take(earlier: TransactionOffsets | undefined): TransactionOffsets {
     if (this.#wasLoopLeft && !this.#hasWarned) {
       this.#hasWarned = true
       emitWarning(
         'WEIR_UNCOMMITTED_RECORD',
-        'commitOffsets: the record at which a `for await` loop was left is ' +
+        'commitOffsets: the record at which a `for await` loop exited will be ' +
           'redelivered, so its results are duplicated if it was processed; call `commitOffsets` inside the loop, after ' +
           'processing the record and before `break`, or use `poll`'
       )
     }
     const { positions } = this.#offsets
-    // From here on the outcome of the transaction decides whether these records are redelivered.
+    // From here on, the outcome of the transaction determines whether these records are redelivered.
     this.#offsets.markProcessed()
     if (earlier === undefined) this.#open++
     const includesEarlierPolls = this.#hasEarlierPolls
@@ -98,7 +99,7 @@ export class MemberTransactions {
           'STALE_MEMBER_EPOCH',
           `${this.#revoked.topic}-${this.#revoked.partition} was revoked before its delivered records were committed`,
           this.#isLeaving
-            ? 'its next owner gets them; to avoid this, commit the last poll before `close`'
+            ? 'the records will be redelivered to the next owner; to avoid this, commit the last poll before `close`'
             : 'poll again to get all uncommitted records; call `commitOffsets` after each poll to avoid this'
         )
       },

@@ -4,57 +4,61 @@ import type { GroupConsumer } from '../consumer/consumer-types.ts'
 import type { Delivery, OutgoingRecord, ProducerOptions } from '../producer/producer-types.ts'
 import type { TopicPartition } from '../../base/topic-partition.ts'
 
+/** Options for a transactional producer, which is always idempotent and uses `acks: 'all'`. */
 export interface TransactionalProducerOptions extends Omit<ProducerOptions, 'acks' | 'idempotent'> {
   /**
-   * The name of this producer, which it keeps when it restarts. A new producer with the same name ends what the one
-   * before has left open, and nothing that the old one still sends counts.
+   * An id that identifies this producer across restarts. A new producer with the same id aborts the open transaction of
+   * the previous producer and fences it, so that its further writes are rejected.
    */
   readonly transactionalId: string
-  /** How long a transaction may take, ms; then the cluster aborts it. Default 60000. */
+  /** The time after which the cluster aborts an open transaction, in milliseconds. Default: 60000. */
   readonly transactionTimeoutMs?: number
 }
 
+/** An open transaction, as passed to the callback of `TransactionalProducer.transaction`. */
 export interface Transaction {
   /**
-   * As `send` of a producer; the record counts once the transaction is committed. A failed `send` makes the transaction
-   * fail, so it need not be awaited.
+   * Sends a record as part of the transaction. `read_committed` consumers see the record once the transaction commits.
+   * A failed `send` fails the whole transaction, so the promise does not need to be awaited.
    */
   send(record: OutgoingRecord): Promise<Delivery>
   /**
-   * Commits what `consumer` has handed out until now, together with the records. After a failure it comes again. The
-   * consumer needs `autoCommit: false`.
+   * Adds the offsets of all records that `consumer` has delivered so far to the transaction. If the transaction fails,
+   * those records are redelivered. The consumer must have `autoCommit: false`.
    *
-   * Call it after each poll: from the first call until the transaction ends, no partition is revoked. If a partition
-   * with uncommitted records was revoked earlier, the transaction fails with STALE_MEMBER_EPOCH.
+   * Call this method after each poll. From the first call until the transaction completes, no partition is revoked. If
+   * a partition with uncommitted records was revoked before that, the transaction fails with STALE_MEMBER_EPOCH.
    */
   commitOffsets(consumer: GroupConsumer): void
 }
 
+/** A producer that writes records and consumer offsets atomically. */
 export interface TransactionalProducer extends AsyncDisposable {
   /**
-   * Calls `run` and commits when it returns, aborts when it throws. Resolves with its result once the transaction is
-   * committed; rejects with its error, or with what made the transaction fail. One at a time.
+   * Runs `run` in a transaction, which is committed if `run` returns and aborted if it throws. Resolves with the result
+   * of `run` after the commit. Rejects with the error that `run` threw or that made the transaction fail. A producer
+   * can run only one transaction at a time.
    *
-   * After REQUEST_TIMED_OUT the transaction may have been committed. After PRODUCER_FENCED another producer has taken
-   * over the transactional id, and this one is of no further use.
+   * After REQUEST_TIMED_OUT, the transaction may have been committed. After PRODUCER_FENCED, another producer has taken
+   * over the transactional id, and this producer can no longer be used.
    */
   transaction<T>(run: (transaction: Transaction) => T | Promise<T>): Promise<T>
-  /** Aborts an open transaction. */
+  /** Closes the producer and aborts its open transaction, if any. */
   close(): Promise<void>
 }
 
 export interface TransactionListing {
   readonly transactionalId: string
-  /** Empty, Ongoing, PrepareCommit, PrepareAbort, CompleteCommit or CompleteAbort. */
+  /** The transaction state: Empty, Ongoing, PrepareCommit, PrepareAbort, CompleteCommit or CompleteAbort. */
   readonly state: string
   readonly producerId: number
-  /** Ms since the Unix epoch; -1 = none is open. */
+  /** The start time of the open transaction, in milliseconds since the Unix epoch, or -1 if none is open. */
   readonly startTime: number
 }
 
 export interface TransactionDescription extends TransactionListing {
   readonly producerEpoch: number
   readonly timeoutMs: number
-  /** Those in the open transaction. Offsets of groups count as records of `__consumer_offsets`. */
+  /** The partitions in the open transaction. Consumer offsets appear as partitions of `__consumer_offsets`. */
   readonly partitions: readonly TopicPartition[]
 }

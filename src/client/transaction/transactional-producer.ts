@@ -1,8 +1,8 @@
-// Transactions: each sends its records through a `WeirProducer` under an epoch of its own, so that nothing sent late
-// can get into the next one.
+// The transactional producer. Each transaction sends its records through a `WeirProducer` with its own producer epoch,
+// so that a delayed request cannot become part of the next transaction.
 //
-// The coordinator decides. Whatever goes wrong, this producer asks for its next epoch: that aborts what is open, waits
-// for what was decided, and tells whether another producer has taken over.
+// The coordinator determines the outcome. After any failure, the producer requests a new epoch. That request aborts the
+// open transaction, waits for a decided one to complete, and reveals whether the producer has been fenced.
 
 import { deferred } from '../../base/async.ts'
 import { ErrorCode, weirError, WeirError } from '../../base/error-code.ts'
@@ -32,14 +32,14 @@ const ID_LENGTH_MAX = 32_767
 const ABORT_TIMEOUT_MS = 10_000
 const CLOSE_TIMEOUT_MS = 15_000
 
-/** One transaction. Each partition begins with sequence 0, once. */
+/** Supplies the producer id for one transaction. Each partition may start at sequence 0 only once. */
 class TransactionIds implements ProducerIdSource {
   readonly failure = undefined
   readonly transaction: WireTransaction
   readonly #fail: (error: WeirError) => void
   readonly #queues = new WeakSet<PartitionQueue>()
 
-  /** `fail` is called when a partition would have to begin again: then its leader has refused records. */
+  /** `fail` is called if a partition needs to restart its sequence, which means that its leader rejected records. */
   constructor(transactionalId: string, producer: ProducerIdAndEpoch, fail: (error: WeirError) => void) {
     this.transaction = { transactionalId, ...producer }
     this.#fail = fail
@@ -61,8 +61,8 @@ class TransactionIds implements ProducerIdSource {
 function refusedError({ partition, topic }: PartitionQueue): WeirError {
   return weirError(
     'INVALID_TXN_STATE',
-    `${topic}-${partition} takes no records of this transaction any more`,
-    'it took too long, or another producer has begun: call `transaction` again'
+    `${topic}-${partition} no longer accepts records for this transaction`,
+    'the transaction timed out or the producer was fenced; call `transaction` again'
   )
 }
 
@@ -74,7 +74,10 @@ class OpenTransaction implements Transaction {
   hasSent = false
   #isOver = false
 
-  /** `isInDoubt`: an earlier transaction may have failed with records of this consumer, before it named it. */
+  /**
+   * `isInDoubt` returns true if an earlier transaction may have processed records of the consumer and failed before
+   * calling `commitOffsets`.
+   */
   constructor(producer: WeirProducer, isInDoubt: (consumer: WeirGroupConsumer) => boolean) {
     this.#isInDoubt = isInDoubt
     this.#producer = producer
@@ -93,7 +96,11 @@ class OpenTransaction implements Transaction {
   commitOffsets(consumer: GroupConsumer): void {
     if (this.#isOver) throw overError()
     if (!(consumer instanceof WeirGroupConsumer)) {
-      throw weirError('INVALID_REQUEST', 'offsets are committed for a group', 'give a consumer with `group`')
+      throw weirError(
+        'INVALID_REQUEST',
+        'commitOffsets requires a group consumer',
+        'create the consumer with the `group` option'
+      )
     }
     const earlier = this.offsets.get(consumer)
     const offsets = consumer.offsetsForTransaction(earlier)
@@ -102,8 +109,8 @@ class OpenTransaction implements Transaction {
     this.fail(
       weirError(
         'TRANSACTION_ABORTABLE',
-        'a transaction failed before its `commitOffsets`, and this one would commit its records as read',
-        'poll again: all records that are not committed come again'
+        'an earlier transaction failed before calling `commitOffsets`, and this one would commit the offsets of its records',
+        'poll again: all uncommitted records will be redelivered'
       )
     )
   }
@@ -112,7 +119,7 @@ class OpenTransaction implements Transaction {
     return !this.hasSent && this.offsets.size === 0
   }
 
-  /** Records that were sent already need no more attempts. */
+  /** Fails the transaction and discards its unacknowledged records, which no longer need to be retried. */
   fail(error: unknown): void {
     if (this.failure !== undefined) return
     this.failure = error instanceof WeirError ? error : weirError('UNKNOWN_SERVER_ERROR', String(error))
@@ -125,7 +132,11 @@ class OpenTransaction implements Transaction {
 }
 
 function overError(): WeirError {
-  return weirError('INVALID_TXN_STATE', 'the transaction is over', 'await everything in it')
+  return weirError(
+    'INVALID_TXN_STATE',
+    'the transaction has already ended',
+    'await all operations inside the transaction callback'
+  )
 }
 
 export class WeirTransactionalProducer implements TransactionalProducer {
@@ -133,13 +144,15 @@ export class WeirTransactionalProducer implements TransactionalProducer {
   readonly #lifetime: Lifetime
   readonly #options: TransactionalProducerOptions
   readonly #timeoutMs: number
-  /** With the epoch of the next transaction. Undefined: the coordinator has to be asked. */
+  /**
+   * The producer id and epoch for the next transaction, or undefined if they must be requested from the coordinator.
+   */
   #next: ProducerIdAndEpoch | undefined
-  /** The latest that this producer had. */
+  /** The most recent producer id and epoch that the coordinator assigned to this producer. */
   #former: ProducerIdAndEpoch | undefined
   #fenced: WeirError | undefined
   #producer: WeirProducer | undefined
-  /** The consumers that a transaction has named since the last one failed; undefined while none has failed. */
+  /** The consumers passed to `commitOffsets` since the last failed transaction, or undefined if none has failed. */
   #namedSinceFailure: WeakSet<WeirGroupConsumer> | undefined
   #open: OpenTransaction | undefined
   /** Resolved when no transaction is open. */
@@ -150,7 +163,7 @@ export class WeirTransactionalProducer implements TransactionalProducer {
   constructor(cluster: ClusterClient, options: TransactionalProducerOptions) {
     const { transactionalId } = options
     if (typeof transactionalId !== 'string' || transactionalId === '' || transactionalId.length > ID_LENGTH_MAX) {
-      throw weirError('INVALID_REQUEST', `transactionalId: expected a text of 1 to ${ID_LENGTH_MAX} characters`)
+      throw weirError('INVALID_REQUEST', `transactionalId: expected a string of 1 to ${ID_LENGTH_MAX} characters`)
     }
     this.#cluster = cluster
     this.#lifetime = new Lifetime(cluster.ports.clock, cluster.ports.timers)
@@ -185,12 +198,13 @@ export class WeirTransactionalProducer implements TransactionalProducer {
   }
 
   #refusal(): WeirError | undefined {
-    if (this.#closing !== undefined) return weirError('INVALID_REQUEST', 'the producer is closed', 'make a new one')
+    if (this.#closing !== undefined)
+      return weirError('INVALID_REQUEST', 'the producer is closed', 'create a new producer')
     if (this.#open !== undefined) {
       return weirError(
         'INVALID_TXN_STATE',
-        `${this.#options.transactionalId} has a transaction open already`,
-        'await it, or make another producer for others at the same time'
+        `producer ${this.#options.transactionalId} already has an open transaction`,
+        'await the open transaction, or use a separate producer for each concurrent transaction'
       )
     }
     return this.#lifetime.over ?? this.#fenced
@@ -222,7 +236,7 @@ export class WeirTransactionalProducer implements TransactionalProducer {
     }
   }
 
-  /** What cannot be aborted now is aborted by the next transaction, or when its time is up. */
+  /** Aborts the transaction. If that fails, it is aborted when the next transaction starts or when it times out. */
   async #abort(transaction: OpenTransaction, error: unknown): Promise<void> {
     transaction.fail(error)
     this.#producer = undefined
@@ -245,7 +259,7 @@ export class WeirTransactionalProducer implements TransactionalProducer {
       const hasCommitted = await offsets.commit(wire, deadlineMs)
       hasBegun ||= hasCommitted
     }
-    // The coordinator knows of no transaction, and the next one can have its epoch.
+    // The coordinator never saw this transaction, so the next transaction can reuse its epoch.
     if (!hasBegun) return
     this.#next = await this.#cluster.callBroker(
       methods.transactions.endTransaction,
@@ -255,7 +269,7 @@ export class WeirTransactionalProducer implements TransactionalProducer {
     this.#former = this.#next
   }
 
-  /** Ends what this producer, or one before it, has left open. */
+  /** Requests a new epoch, which completes any transaction left open by this producer or a predecessor. */
   async #initialize(timeoutMs: number): Promise<ProducerIdAndEpoch> {
     const { transactionalId } = this.#options
     try {
@@ -281,7 +295,7 @@ export class WeirTransactionalProducer implements TransactionalProducer {
     return this.close()
   }
 
-  /** Calls `run` once when it is closed, for whatever reason. */
+  /** Calls `run` once when the producer is closed for any reason. */
   onEnd(run: () => void): void {
     this.#lifetime.onEnd(run)
   }
@@ -290,7 +304,7 @@ export class WeirTransactionalProducer implements TransactionalProducer {
     if (this.#open !== undefined) {
       this.#idle = deferred<void>()
       this.#open.end()
-      this.#open.fail(weirError('INVALID_REQUEST', 'the producer is closed', 'make a new one'))
+      this.#open.fail(weirError('INVALID_REQUEST', 'the producer is closed', 'create a new producer'))
       const late = this.#lifetime.after(CLOSE_TIMEOUT_MS, () => {
         this.#idle.resolve()
       })
