@@ -27,7 +27,7 @@ import type {
 
 const TIMEOUT_MS_DEFAULT = 30_000
 
-class Connection implements Weir {
+class WeirConnection implements Weir {
   readonly admin: Admin
   readonly #cluster: ClusterClient
   readonly #open = new Set<Producer | TransactionalProducer | Consumer>()
@@ -41,9 +41,9 @@ class Connection implements Weir {
   producer(options: TransactionalProducerOptions): TransactionalProducer
   producer(options?: ProducerOptions): Producer
   producer(options: ProducerOptions | TransactionalProducerOptions = {}): Producer | TransactionalProducer {
-    this.#cluster.lifetime.check()
+    this.#cluster.lifetime.throwIfEnded()
     checkProducerOptions(options)
-    return this.#keep(
+    return this.#register(
       'transactionalId' in options
         ? new WeirTransactionalProducer(this.#cluster, options)
         : new WeirProducer(this.#cluster, options)
@@ -53,9 +53,9 @@ class Connection implements Weir {
   consumer(options: GroupConsumerOptions): GroupConsumer
   consumer(options: ConsumerOptions): Consumer
   consumer(options: ConsumerOptions | GroupConsumerOptions): Consumer {
-    this.#cluster.lifetime.check()
+    this.#cluster.lifetime.throwIfEnded()
     checkConsumerOptions(options)
-    return this.#keep(
+    return this.#register(
       options.group === undefined
         ? new WeirConsumer(this.#cluster, options)
         : new WeirGroupConsumer(this.#cluster, options as GroupConsumerOptions)
@@ -71,17 +71,17 @@ class Connection implements Weir {
     return this.close()
   }
 
-  #keep<T extends WeirProducer | WeirTransactionalProducer | WeirConsumer | WeirGroupConsumer>(one: T): T {
-    this.#open.add(one)
-    one.onEnd(() => {
-      this.#open.delete(one)
+  #register<T extends WeirProducer | WeirTransactionalProducer | WeirConsumer | WeirGroupConsumer>(client: T): T {
+    this.#open.add(client)
+    client.onEnd(() => {
+      this.#open.delete(client)
     })
-    return one
+    return client
   }
 
   async #close(): Promise<void> {
     try {
-      await Promise.allSettled([...this.#open].map((one) => one.close()))
+      await Promise.allSettled([...this.#open].map((client) => client.close()))
     } finally {
       this.#cluster.close()
     }
@@ -101,7 +101,7 @@ export async function openConnection(options: ConnectOptions, ports: ClientPorts
   const timeoutMs = integerOption(options.timeoutMs, {
     name: 'timeoutMs',
     ...TIMEOUT_MS,
-    byDefault: TIMEOUT_MS_DEFAULT
+    defaultValue: TIMEOUT_MS_DEFAULT
   })
   const cluster = new ClusterClient(ports, bootstrap, timeoutMs)
   const abort = () => {
@@ -113,9 +113,9 @@ export async function openConnection(options: ConnectOptions, ports: ClientPorts
     signal?.removeEventListener('abort', abort)
   })
   try {
-    if (options.lazy === true) cluster.lifetime.check()
+    if (options.lazy === true) cluster.lifetime.throwIfEnded()
     else await cluster.start(cluster.nowMs + timeoutMs)
-    return new Connection(cluster)
+    return new WeirConnection(cluster)
   } catch (error) {
     cluster.close()
     throw error

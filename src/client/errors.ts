@@ -30,12 +30,12 @@ export function asWeirError(error: unknown): unknown {
 }
 
 /** Returns true if the cluster rejected this client's password or token. */
-export function isLoginRefusal(error: unknown): error is WeirError {
+export function isAuthenticationError(error: unknown): error is WeirError {
   return error instanceof WeirError && error.code === ErrorCode.SASL_AUTHENTICATION_FAILED
 }
 
 /** Returns true if a retry, possibly on another node, may succeed. */
-export function worthRetrying(error: unknown): boolean {
+export function isRetriableError(error: unknown): boolean {
   if (error instanceof NetworkError) return error.code !== 'OVERSIZE' && error.code !== 'INVALID_ADDRESS'
   return error instanceof WeirError && error.retriable
 }

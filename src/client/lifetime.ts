@@ -7,8 +7,8 @@ import type { Clock, Timer, Timers } from '../ports.ts'
 export class Lifetime {
   readonly clock: Clock
   readonly #timers: Timers
-  readonly #ends = new Set<(error: WeirError) => void>()
-  #over: WeirError | undefined
+  readonly #endListeners = new Set<(error: WeirError) => void>()
+  #endError: WeirError | undefined
 
   constructor(clock: Clock, timers: Timers) {
     this.clock = clock
@@ -16,37 +16,37 @@ export class Lifetime {
   }
 
   /** The error that describes why the lifetime ended, or undefined if it has not ended. */
-  get over(): WeirError | undefined {
-    return this.#over
+  get endError(): WeirError | undefined {
+    return this.#endError
   }
 
-  check(): void {
-    if (this.#over !== undefined) throw this.#over
+  throwIfEnded(): void {
+    if (this.#endError !== undefined) throw this.#endError
   }
 
   /** Calls `fire` after `delayMs`. The timer is canceled when the lifetime ends or the returned function is called. */
   after(delayMs: number, fire: () => void): () => void {
-    if (this.#over !== undefined)
+    if (this.#endError !== undefined)
       return () => {
         /* nothing to cancel */
       }
     let timer: Timer | undefined = this.#timers.after(Math.max(delayMs, 0), () => {
       timer = undefined
-      this.#ends.delete(cancel)
+      this.#endListeners.delete(cancel)
       fire()
     })
     const cancel = () => {
-      this.#ends.delete(cancel)
+      this.#endListeners.delete(cancel)
       if (timer !== undefined) this.#timers.cancel(timer)
       timer = undefined
     }
-    this.#ends.add(cancel)
+    this.#endListeners.add(cancel)
     return cancel
   }
 
   soon(run: () => void): void {
     this.#timers.soon(() => {
-      if (this.#over === undefined) run()
+      if (this.#endError === undefined) run()
     })
   }
 
@@ -64,11 +64,11 @@ export class Lifetime {
    * `promise` is not canceled.
    */
   within<T>(promise: Promise<T>, deadline?: { readonly atMs: number; error(): Error }): Promise<T> {
-    if (this.#over !== undefined) {
+    if (this.#endError !== undefined) {
       promise.catch(() => {
         /* the caller receives `endError` instead */
       })
-      return Promise.reject(this.#over)
+      return Promise.reject(this.#endError)
     }
     return new Promise((resolve, reject) => {
       const cancel =
@@ -79,11 +79,11 @@ export class Lifetime {
           : this.after(deadline.atMs - this.clock.monotonicMs(), () => {
               reject(deadline.error())
             })
-      const forget = this.onEnd(reject)
-      const settle = (tell: () => void) => {
+      const unregister = this.onEnd(reject)
+      const settle = (complete: () => void) => {
         cancel()
-        forget()
-        tell()
+        unregister()
+        complete()
       }
       promise.then(
         (value) => {
@@ -102,25 +102,25 @@ export class Lifetime {
 
   /** Calls `run` when the lifetime ends, or immediately if it has ended. Returns a function that unregisters `run`. */
   onEnd(run: (error: WeirError) => void): () => void {
-    if (this.#over !== undefined) {
-      run(this.#over)
+    if (this.#endError !== undefined) {
+      run(this.#endError)
       return () => {
         /* the listener has already run */
       }
     }
-    this.#ends.add(run)
+    this.#endListeners.add(run)
     return () => {
-      this.#ends.delete(run)
+      this.#endListeners.delete(run)
     }
   }
 
   /** Ends the lifetime. Further calls have no effect. `objectName` is used in the error message. */
-  end(what: string, cause?: unknown): void {
-    if (this.#over !== undefined) return
-    const why = cause === undefined ? 'closed' : `aborted: ${cause instanceof Error ? cause.message : String(cause)}`
-    const over = weirError('INVALID_REQUEST', `the ${what} is ${why}`, `create a new ${what}`)
-    this.#over = over
-    for (const run of [...this.#ends]) run(over)
-    this.#ends.clear()
+  end(objectName: string, cause?: unknown): void {
+    if (this.#endError !== undefined) return
+    const reason = cause === undefined ? 'closed' : `aborted: ${cause instanceof Error ? cause.message : String(cause)}`
+    const error = weirError('INVALID_REQUEST', `the ${objectName} is ${reason}`, `create a new ${objectName}`)
+    this.#endError = error
+    for (const run of [...this.#endListeners]) run(error)
+    this.#endListeners.clear()
   }
 }

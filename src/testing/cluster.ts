@@ -8,9 +8,9 @@ import { connect, type NewTopic, type Weir } from '../client/index.ts'
 import { PortReservations } from '../os/port-reservations.ts'
 import { systemClock, systemRandom, systemTimers } from '../os/system.ts'
 import { checkClusterOptions, type ClusterOptions } from './cluster-options.ts'
-import { remindToClose } from './reminder.ts'
-import { storedClusterId } from './stored-cluster.ts'
-import { TestNode, type Shape } from './test-node.ts'
+import { warnWhenIdle } from './idle-warning.ts'
+import { storedClusterId } from './stored-cluster-id.ts'
+import { TestNode, type SharedClusterState } from './test-node.ts'
 
 export type { ClusterOptions } from './cluster-options.ts'
 export type { NodeState, TestNode } from './test-node.ts'
@@ -54,23 +54,23 @@ export interface Cluster extends AsyncDisposable {
 export async function startCluster(options: ClusterOptions = {}): Promise<Cluster> {
   checkClusterOptions(options)
   const stored = options.directory === undefined ? undefined : storedClusterId(options.directory)
-  const shape: Shape = {
+  const shared: SharedClusterState = {
     clusterId: stored ?? `test-${systemRandom().id().slice(0, 12)}`,
     options,
     nodes: [],
     used: true
   }
-  for (let id = 1; id <= (options.controllers ?? 3); id++) shape.nodes.push(new TestNode('controller', id, shape))
-  for (let id = 1; id <= (options.brokers ?? 3); id++) shape.nodes.push(new TestNode('broker', id, shape))
-  const forget = remindToClose(() => {
-    const { used } = shape
-    shape.used = false
+  for (let id = 1; id <= (options.controllers ?? 3); id++) shared.nodes.push(new TestNode('controller', id, shared))
+  for (let id = 1; id <= (options.brokers ?? 3); id++) shared.nodes.push(new TestNode('broker', id, shared))
+  const cancelIdleWarning = warnWhenIdle(() => {
+    const { used } = shared
+    shared.used = false
     return used
   })
-  const cluster = new RunningCluster(shape, forget)
+  const cluster = new RunningCluster(shared, cancelIdleWarning)
   try {
     await cluster.reservePorts()
-    await Promise.all(shape.nodes.map((node) => node.start()))
+    await Promise.all(shared.nodes.map((node) => node.start()))
     await cluster.ready()
     await cluster.createTopics(options.topics ?? [])
     return cluster
@@ -86,10 +86,10 @@ class RunningCluster implements Cluster {
   readonly #clients = new Set<Weir>()
   readonly #ports = new PortReservations()
   readonly #onClose: () => void
-  #own: Promise<Weir> | undefined
+  #internalClient: Promise<Weir> | undefined
   #closing: Promise<void> | undefined
 
-  constructor({ nodes }: Shape, onClose: () => void) {
+  constructor({ nodes }: SharedClusterState, onClose: () => void) {
     this.#onClose = onClose
     this.controllers = nodes.filter(({ kind }) => kind === 'controller')
     this.brokers = nodes.filter(({ kind }) => kind === 'broker')
@@ -104,10 +104,10 @@ class RunningCluster implements Cluster {
   }
 
   broker(id: number): TestNode {
-    return find(this.brokers, id)
+    return findNode(this.brokers, id)
   }
   controller(id: number): TestNode {
-    return find(this.controllers, id)
+    return findNode(this.controllers, id)
   }
 
   async connect(): Promise<Weir> {
@@ -120,7 +120,7 @@ class RunningCluster implements Cluster {
     applyRule(required(STRING), topic, 'leaderOf', 'topic')
     applyRule(required(INTEGER), partition, 'leaderOf', 'partition')
     let leader = -1
-    await this.#until(`${topic}-${partition} to have a leader`, async (weir) => {
+    await this.#waitUntil(`${topic}-${partition} to have a leader`, async (weir) => {
       const { partitions } = await weir.admin.describeTopic(topic)
       if (partitions[partition] === undefined) {
         throw weirError(
@@ -135,7 +135,7 @@ class RunningCluster implements Cluster {
   }
 
   ready(): Promise<void> {
-    return this.#until('every running broker to become active', async (weir) => {
+    return this.#waitUntil('every running broker to become active', async (weir) => {
       const running = this.brokers.filter(({ state }) => state === 'running')
       if (running.some((node) => !node.isActive)) return false
       const { brokers } = await weir.admin.describeCluster()
@@ -167,13 +167,13 @@ class RunningCluster implements Cluster {
   /**
    * Polls until `condition` returns true. Tolerates WeirErrors, because requests may fail while the cluster changes.
    */
-  async #until(what: string, holds: (weir: Weir) => Promise<boolean>): Promise<void> {
+  async #waitUntil(description: string, condition: (weir: Weir) => Promise<boolean>): Promise<void> {
     const clock = systemClock()
     const timers = systemTimers()
     const startedMs = clock.monotonicMs()
     for (;;) {
       try {
-        if (await holds(await this.#client())) return
+        if (await condition(await this.#client())) return
       } catch (error) {
         if (!(error instanceof WeirError)) throw error
         const isUnknown = error.name === 'UNKNOWN_TOPIC_OR_PARTITION'
@@ -183,7 +183,7 @@ class RunningCluster implements Cluster {
         const states = [...this.controllers, ...this.brokers].map((node) => `${node.kind} ${node.id} ${node.detail}`)
         throw weirError(
           'REQUEST_TIMED_OUT',
-          `timed out after ${READY_TIMEOUT_MS} ms waiting for ${what}: ` + states.join(', '),
+          `timed out after ${READY_TIMEOUT_MS} ms waiting for ${description}: ` + states.join(', '),
           "start the cluster with logLevel: 'info' to see why"
         )
       }
@@ -193,14 +193,14 @@ class RunningCluster implements Cluster {
 
   /** Returns the cluster's internal client. If connecting fails, the next call tries again. */
   #client(): Promise<Weir> {
-    this.#own ??= connect({
+    this.#internalClient ??= connect({
       bootstrap: [...this.controllers, ...this.brokers].map(({ address }) => address),
       timeoutMs: CALL_TIMEOUT_MS
     }).catch((error: unknown) => {
-      this.#own = undefined
+      this.#internalClient = undefined
       throw error
     })
-    return this.#own
+    return this.#internalClient
   }
 
   close(): Promise<void> {
@@ -210,8 +210,10 @@ class RunningCluster implements Cluster {
 
   async #close(): Promise<void> {
     this.#onClose()
-    const own = await this.#own?.catch(noop)
-    await Promise.all([...this.#clients, ...(own === undefined ? [] : [own])].map((weir) => weir.close()))
+    const internalClient = await this.#internalClient?.catch(noop)
+    await Promise.all(
+      [...this.#clients, ...(internalClient === undefined ? [] : [internalClient])].map((weir) => weir.close())
+    )
     await Promise.all([...this.brokers, ...this.controllers].map((node) => node.kill()))
     await this.#ports.release()
   }
@@ -221,7 +223,7 @@ class RunningCluster implements Cluster {
   }
 }
 
-function find(nodes: readonly TestNode[], id: number): TestNode {
+function findNode(nodes: readonly TestNode[], id: number): TestNode {
   const node = nodes.find((one) => one.id === id)
   if (node !== undefined) return node
   throw weirError('INVALID_REQUEST', `node ${id} does not exist`, `valid ids are 1 to ${nodes.length}`)

@@ -5,12 +5,12 @@ import { DiskError, type Disk, type DiskFile, type DiskLock, type DiskSpace } fr
 import { MemoryFile } from './memory-file.ts'
 import { promised } from './promised.ts'
 
-class Directory {
-  readonly live = new Map<string, Entry>()
+class MemoryDirectory {
+  readonly live = new Map<string, MemoryDiskEntry>()
   /** The entries as of the last `syncDir`, which survive a power loss. */
-  durable = new Map<string, Entry>()
+  durable = new Map<string, MemoryDiskEntry>()
 }
-type Entry = MemoryFile | Directory
+type MemoryDiskEntry = MemoryFile | MemoryDirectory
 
 export type DiskOperation =
   | 'open'
@@ -29,7 +29,7 @@ export type DiskOperation =
   | 'sync'
   | 'truncate'
 
-interface Fault {
+interface InjectedDiskError {
   readonly op: DiskOperation
   readonly path: RegExp
   readonly code: string
@@ -49,16 +49,16 @@ export interface MemoryDiskOptions {
 }
 
 export class MemoryDisk implements Disk {
-  readonly #root = new Directory()
+  readonly #root = new MemoryDirectory()
   readonly #locks = new Set<string>()
   readonly #defer: (done: () => void) => void
-  #faults: Fault[] = []
+  #faults: InjectedDiskError[] = []
   #capacity = Number.POSITIVE_INFINITY
   #openFilesMax = Number.POSITIVE_INFINITY
-  readonly #identities = new WeakMap<Entry, string>()
+  readonly #identities = new WeakMap<MemoryDiskEntry, string>()
   #lastIdentity = 0
   /** Incremented by a kill or a power loss, which invalidates all open handles. */
-  #life = 0
+  #generation = 0
 
   constructor(options: MemoryDiskOptions = {}) {
     this.#defer =
@@ -75,39 +75,39 @@ export class MemoryDisk implements Disk {
   }
 
   openNow(path: string, create = false): DiskFile {
-    this.#mayFail('open', path)
+    this.#throwIfInjected('open', path)
     const { parent, name } = this.#locate(path)
     const entry = parent.live.get(name)
-    if (entry instanceof Directory) throw fault('EISDIR', path, 'open')
+    if (entry instanceof MemoryDirectory) throw diskError('EISDIR', path, 'open')
     if (entry !== undefined) return this.#handle(entry, path)
-    if (!create) throw fault('ENOENT', path, 'open')
+    if (!create) throw diskError('ENOENT', path, 'open')
     return this.#create(parent, name, path)
   }
 
   createNow(path: string): DiskFile {
-    this.#mayFail('create', path)
+    this.#throwIfInjected('create', path)
     const { parent, name } = this.#locate(path)
-    if (parent.live.has(name)) throw fault('EEXIST', path, 'create')
+    if (parent.live.has(name)) throw diskError('EEXIST', path, 'create')
     return this.#create(parent, name, path)
   }
 
   list(dir: string): Promise<readonly string[]> {
     return promised(() => {
-      this.#mayFail('list', dir)
+      this.#throwIfInjected('list', dir)
       return [...this.#directory(dir, 'list').live.keys()].sort()
     })
   }
 
   exists(path: string): Promise<boolean> {
     return promised(() => {
-      this.#mayFail('exists', path)
+      this.#throwIfInjected('exists', path)
       return this.#find(path) !== undefined
     })
   }
 
   identityOf(path: string): Promise<string | undefined> {
     return promised(() => {
-      this.#mayFail('identityOf', path)
+      this.#throwIfInjected('identityOf', path)
       const entry = this.#find(path)
       if (entry === undefined) return undefined
       const known = this.#identities.get(entry) ?? String(++this.#lastIdentity)
@@ -118,23 +118,26 @@ export class MemoryDisk implements Disk {
 
   makeDir(dir: string): Promise<void> {
     return promised(() => {
-      this.#mayFail('makeDir', dir)
+      this.#throwIfInjected('makeDir', dir)
       this.#makeDirs(dir)
     })
   }
 
   rename(from: string, to: string): Promise<void> {
     return promised(() => {
-      this.#mayFail('rename', from)
+      this.#throwIfInjected('rename', from)
       const source = this.#locate(from)
       const target = this.#locate(to)
       const entry = source.parent.live.get(source.name)
       const replaced = target.parent.live.get(target.name)
-      if (entry === undefined) throw fault('ENOENT', from, `rename to ${to}`)
+      if (entry === undefined) throw diskError('ENOENT', from, `rename to ${to}`)
       if (entry === replaced) return
-      if (entry instanceof Directory && replaced instanceof MemoryFile) throw fault('ENOTDIR', from, `rename to ${to}`)
-      if (entry instanceof MemoryFile && replaced instanceof Directory) throw fault('EISDIR', from, `rename to ${to}`)
-      if (replaced instanceof Directory && replaced.live.size > 0) throw fault('ENOTEMPTY', from, `rename to ${to}`)
+      if (entry instanceof MemoryDirectory && replaced instanceof MemoryFile)
+        throw diskError('ENOTDIR', from, `rename to ${to}`)
+      if (entry instanceof MemoryFile && replaced instanceof MemoryDirectory)
+        throw diskError('EISDIR', from, `rename to ${to}`)
+      if (replaced instanceof MemoryDirectory && replaced.live.size > 0)
+        throw diskError('ENOTEMPTY', from, `rename to ${to}`)
       source.parent.live.delete(source.name)
       target.parent.live.set(target.name, entry)
     })
@@ -142,7 +145,7 @@ export class MemoryDisk implements Disk {
 
   remove(path: string): Promise<void> {
     return promised(() => {
-      this.#mayFail('remove', path)
+      this.#throwIfInjected('remove', path)
       if (this.#find(path) === undefined) return
       const { parent, name } = this.#locate(path)
       parent.live.delete(name)
@@ -150,18 +153,18 @@ export class MemoryDisk implements Disk {
   }
 
   async syncDir(dir: string): Promise<void> {
-    this.#mayFail('syncDir', dir)
+    this.#throwIfInjected('syncDir', dir)
     const directory = this.#directory(dir, 'sync directory')
     const entries = new Map(directory.live)
-    const life = this.#life
+    const generation = this.#generation
     await this.#later(() => {
-      if (life === this.#life) directory.durable = entries
+      if (generation === this.#generation) directory.durable = entries
     })
   }
 
   space(dir: string): Promise<DiskSpace> {
     return promised(() => {
-      this.#mayFail('space', dir)
+      this.#throwIfInjected('space', dir)
       const totalBytes = Math.min(this.#capacity, Number.MAX_SAFE_INTEGER)
       return { totalBytes, usableBytes: Math.max(totalBytes - this.#used(), 0) }
     })
@@ -173,17 +176,17 @@ export class MemoryDisk implements Disk {
 
   lock(path: string): Promise<DiskLock> {
     return promised(() => {
-      this.#mayFail('lock', path)
-      const key = parts(path).join('/')
+      this.#throwIfInjected('lock', path)
+      const key = splitPath(path).join('/')
       const { parent, name } = this.#locate(path)
-      if (this.#locks.has(key)) throw fault('EBUSY', path, 'acquire a lock that is already held')
+      if (this.#locks.has(key)) throw diskError('EBUSY', path, 'acquire a lock that is already held')
       if (!parent.live.has(name)) parent.live.set(name, new MemoryFile())
       this.#locks.add(key)
-      const life = this.#life
+      const generation = this.#generation
       let released = false
       return {
         release: () => {
-          if (!released && life === this.#life) this.#locks.delete(key)
+          if (!released && generation === this.#generation) this.#locks.delete(key)
           released = true
           return Promise.resolve()
         }
@@ -204,7 +207,7 @@ export class MemoryDisk implements Disk {
 
   /** Simulates a kill of the process: open handles fail with EBADF, locks are released, and all written data stays. */
   kill(): void {
-    this.#life++
+    this.#generation++
     this.#locks.clear()
   }
 
@@ -235,7 +238,7 @@ export class MemoryDisk implements Disk {
   /** Returns a copy of a file's current content. Throws a DiskError with ENOENT if the file does not exist. */
   copyOf(path: string): Uint8Array {
     const entry = this.#find(path)
-    if (!(entry instanceof MemoryFile)) throw fault('ENOENT', path, 'copy')
+    if (!(entry instanceof MemoryFile)) throw diskError('ENOENT', path, 'copy')
     return entry.copy()
   }
 
@@ -243,13 +246,13 @@ export class MemoryDisk implements Disk {
   put(path: string, bytes: Uint8Array): void {
     const file = new MemoryFile()
     file.write(bytes, 0)
-    file.settle(file.mark())
-    const names = parts(path)
+    file.markDurable(file.mark())
+    const names = splitPath(path)
     const name = names.pop() ?? ''
     let directory = this.#root
     for (const step of names) {
       const next = directory.live.get(step)
-      const child = next instanceof Directory ? next : new Directory()
+      const child = next instanceof MemoryDirectory ? next : new MemoryDirectory()
       directory.live.set(step, child)
       directory.durable.set(step, child)
       directory = child
@@ -260,18 +263,18 @@ export class MemoryDisk implements Disk {
 
   // ---- internals ----------------------------------------------------------------------------------------
 
-  #create(parent: Directory, name: string, path: string): DiskFile {
+  #create(parent: MemoryDirectory, name: string, path: string): DiskFile {
     const file = new MemoryFile()
     parent.live.set(name, file)
     return this.#handle(file, path)
   }
 
   #handle(file: MemoryFile, path: string): DiskFile {
-    const life = this.#life
+    const generation = this.#generation
     let closed = false
     const enter = (op: 'read' | 'write' | 'sync' | 'truncate') => {
-      if (closed || life !== this.#life) throw fault('EBADF', path, `${op}: the handle is closed`)
-      this.#mayFail(op, path)
+      if (closed || generation !== this.#generation) throw diskError('EBADF', path, `${op}: the handle is closed`)
+      this.#throwIfInjected(op, path)
     }
     const readNow = (into: Uint8Array, position: number) => {
       enter('read')
@@ -289,7 +292,7 @@ export class MemoryDisk implements Disk {
         enter('sync')
         const mark = file.mark()
         await this.#later(() => {
-          if (life === this.#life) file.settle(mark)
+          if (generation === this.#generation) file.markDurable(mark)
         })
       },
       truncate: (size) =>
@@ -311,7 +314,7 @@ export class MemoryDisk implements Disk {
       const grows = Math.max(0, at + piece.length - file.size)
       const fits = grows <= free ? piece.length : piece.length - (grows - free)
       file.write(piece.subarray(0, Math.max(0, fits)), at)
-      if (fits < piece.length) throw fault('ENOSPC', path, `write ${piece.length} bytes at ${at}`)
+      if (fits < piece.length) throw diskError('ENOSPC', path, `write ${piece.length} bytes at ${at}`)
       free -= grows
       at += piece.length
     }
@@ -334,59 +337,59 @@ export class MemoryDisk implements Disk {
     })
   }
 
-  #mayFail(op: DiskOperation, path: string): void {
-    const index = this.#faults.findIndex((planted) => planted.op === op && planted.path.test(path))
+  #throwIfInjected(op: DiskOperation, path: string): void {
+    const index = this.#faults.findIndex((injected) => injected.op === op && injected.path.test(path))
     if (index < 0) return
-    const [planted] = this.#faults.splice(index, 1)
-    throw fault(planted!.code, path, `${op} (injected error)`)
+    const [injected] = this.#faults.splice(index, 1)
+    throw diskError(injected!.code, path, `${op} (injected error)`)
   }
 
-  #find(path: string): Entry | undefined {
-    let entry: Entry | undefined = this.#root
-    for (const name of parts(path)) entry = entry instanceof Directory ? entry.live.get(name) : undefined
+  #find(path: string): MemoryDiskEntry | undefined {
+    let entry: MemoryDiskEntry | undefined = this.#root
+    for (const name of splitPath(path)) entry = entry instanceof MemoryDirectory ? entry.live.get(name) : undefined
     return entry
   }
 
-  #directory(path: string, tried: string): Directory {
+  #directory(path: string, operation: string): MemoryDirectory {
     const entry = this.#find(path)
-    if (entry instanceof Directory) return entry
-    throw fault(entry === undefined ? 'ENOENT' : 'ENOTDIR', path, tried)
+    if (entry instanceof MemoryDirectory) return entry
+    throw diskError(entry === undefined ? 'ENOENT' : 'ENOTDIR', path, operation)
   }
 
   /** Returns the parent directory of `path` and the last path component. The path itself need not exist. */
-  #locate(path: string): { readonly parent: Directory; readonly name: string } {
-    const names = parts(path)
+  #locate(path: string): { readonly parent: MemoryDirectory; readonly name: string } {
+    const names = splitPath(path)
     const name = names.pop()
-    if (name === undefined) throw fault('EINVAL', path, 'use the root as a file')
+    if (name === undefined) throw diskError('EINVAL', path, 'use the root as a file')
     return { parent: this.#directory(names.join('/'), 'look up'), name }
   }
 
   #makeDirs(path: string): void {
     let directory = this.#root
-    for (const name of parts(path)) {
-      const entry = directory.live.get(name) ?? new Directory()
-      if (!(entry instanceof Directory)) throw fault('ENOTDIR', path, 'create directory')
+    for (const name of splitPath(path)) {
+      const entry = directory.live.get(name) ?? new MemoryDirectory()
+      if (!(entry instanceof MemoryDirectory)) throw diskError('ENOTDIR', path, 'create directory')
       directory.live.set(name, entry)
       directory = entry
     }
   }
 }
 
-function parts(path: string): string[] {
+function splitPath(path: string): string[] {
   return path.split('/').filter((name) => name !== '' && name !== '.')
 }
 
-function losePowerIn(directory: Directory): void {
+function losePowerIn(directory: MemoryDirectory): void {
   directory.live.clear()
   for (const [name, entry] of directory.durable) {
     directory.live.set(name, entry)
-    if (entry instanceof Directory) losePowerIn(entry)
+    if (entry instanceof MemoryDirectory) losePowerIn(entry)
     else entry.losePower()
   }
 }
 
 function walk(
-  directory: Directory,
+  directory: MemoryDirectory,
   prefix: string,
   durable: boolean,
   visit: (path: string, file: MemoryFile, durable: boolean) => void
@@ -394,11 +397,11 @@ function walk(
   for (const [name, entry] of directory.live) {
     const path = `${prefix}/${name}`
     const kept = durable && directory.durable.get(name) === entry
-    if (entry instanceof Directory) walk(entry, path, kept, visit)
+    if (entry instanceof MemoryDirectory) walk(entry, path, kept, visit)
     else visit(path, entry, kept && entry.isDurable)
   }
 }
 
-function fault(code: string, path: string, tried: string): DiskError {
-  return new DiskError(code, path, `${path}: cannot ${tried}: ${code}`)
+function diskError(code: string, path: string, operation: string): DiskError {
+  return new DiskError(code, path, `${path}: cannot ${operation}: ${code}`)
 }

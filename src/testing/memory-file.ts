@@ -4,7 +4,7 @@ const CHUNK_BYTES = 64 * 1024
 const FIRST_BYTES = 1024
 
 /** The information needed to undo one change: the bytes that it overwrote or truncated, and the previous size. */
-interface Undo {
+interface FileUndoEntry {
   readonly position: number
   /** The previous bytes starting at `position`. Empty for a pure append. */
   readonly bytes: Uint8Array
@@ -15,9 +15,9 @@ export class MemoryFile {
   /** Every chunk has CHUNK_BYTES, except that the first starts smaller and grows while it is the only one. */
   readonly #chunks: Uint8Array[] = []
   #size = 0
-  #undo: Undo[] = []
+  #undo: FileUndoEntry[] = []
   /** The number of durable changes. Like marks, it counts from the creation of the file. */
-  #settled = 0
+  #durableChanges = 0
   #lastMark = 0
 
   get size(): number {
@@ -44,28 +44,28 @@ export class MemoryFile {
   /** Copies `bytes` to `position`. Any gap before `position` is filled with zeros. */
   write(bytes: Uint8Array, position: number): void {
     if (bytes.length === 0) return
-    this.#remember(position, position + bytes.length)
+    this.#saveUndo(position, position + bytes.length)
     this.#put(bytes, position)
   }
 
   /** Shortens the file, or extends it with zeros. */
   truncate(size: number): void {
     if (size === this.#size) return
-    this.#remember(size, this.#size)
+    this.#saveUndo(size, this.#size)
     this.#resize(size)
   }
 
   /** Returns a mark for the current content. Passing the mark to `markDurable` makes that content durable. */
   mark(): number {
-    this.#lastMark = this.#settled + this.#undo.length
+    this.#lastMark = this.#durableChanges + this.#undo.length
     return this.#lastMark
   }
 
-  settle(mark: number): void {
-    const changes = mark - this.#settled
+  markDurable(mark: number): void {
+    const changes = mark - this.#durableChanges
     if (changes <= 0) return
     this.#undo.splice(0, changes)
-    this.#settled = mark
+    this.#durableChanges = mark
   }
 
   /** Reverts the file to its last durable state. */
@@ -75,7 +75,7 @@ export class MemoryFile {
       this.#resize(oldSize)
     }
     this.#undo = []
-    this.#lastMark = this.#settled
+    this.#lastMark = this.#durableChanges
   }
 
   copy(): Uint8Array {
@@ -88,9 +88,9 @@ export class MemoryFile {
    * Saves undo information before the range [from, to) is changed. A pure append needs none if another change has been
    * saved since the last mark, because undoing that change restores the earlier size.
    */
-  #remember(from: number, to: number): void {
+  #saveUndo(from: number, to: number): void {
     const kept = Math.max(0, Math.min(to, this.#size) - from)
-    if (kept === 0 && this.#settled + this.#undo.length > this.#lastMark) return
+    if (kept === 0 && this.#durableChanges + this.#undo.length > this.#lastMark) return
     const bytes = new Uint8Array(kept)
     this.read(bytes, from)
     this.#undo.push({ position: from, bytes, oldSize: this.#size })
@@ -119,9 +119,9 @@ export class MemoryFile {
 
   #reserve(size: number): void {
     const first = this.#chunks[0]
-    const wanted = Math.min(CHUNK_BYTES, size)
-    if (first === undefined || first.length < wanted) {
-      const grown = new Uint8Array(Math.max(FIRST_BYTES, 2 ** Math.ceil(Math.log2(wanted))))
+    const required = Math.min(CHUNK_BYTES, size)
+    if (first === undefined || first.length < required) {
+      const grown = new Uint8Array(Math.max(FIRST_BYTES, 2 ** Math.ceil(Math.log2(required))))
       if (first !== undefined) grown.set(first)
       this.#chunks[0] = grown
     }

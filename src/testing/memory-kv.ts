@@ -32,14 +32,14 @@ export interface MemoryStoresOptions {
 }
 
 export function memoryStores({ defer = setImmediate }: MemoryStoresOptions = {}): MemoryStores {
-  const stores = new Map<string, Content>()
+  const stores = new Map<string, StoreContent>()
   return {
     open: (path) =>
       promised(() => {
-        const content = stores.get(path) ?? new Content()
+        const content = stores.get(path) ?? new StoreContent()
         stores.set(path, content)
-        if (content.handle !== undefined) throw failure('EBUSY', path, 'open a store that is already open')
-        if (content.isFull) throw failure('ENOSPC', path, 'open the store')
+        if (content.handle !== undefined) throw diskError('EBUSY', path, 'open a store that is already open')
+        if (content.isFull) throw diskError('ENOSPC', path, 'open the store')
         return new MemoryStore(content, path, defer)
       }),
     losePower: (path) => {
@@ -58,36 +58,36 @@ export function memoryStores({ defer = setImmediate }: MemoryStoresOptions = {})
     copy: (path) => {
       const entries = stores.get(path)?.copy() ?? []
       return () => {
-        stores.set(path, new Content(entries))
+        stores.set(path, new StoreContent(entries))
       }
     },
     failNextWrite: (path, code) => {
-      const content = stores.get(path) ?? new Content()
+      const content = stores.get(path) ?? new StoreContent()
       stores.set(path, content)
       content.fault = code
     },
     setFull: (path, isFull) => {
-      const content = stores.get(path) ?? new Content()
+      const content = stores.get(path) ?? new StoreContent()
       stores.set(path, content)
       content.isFull = isFull
     }
   }
 }
 
-interface Undo {
+interface KvUndoEntry {
   readonly key: Uint8Array
   readonly old: Uint8Array | undefined
 }
 
 /** The content of one store: its entries sorted by key, and an undo log of the changes that are not durable yet. */
-class Content {
+class StoreContent {
   handle: MemoryStore | undefined
   fault: string | undefined
   isFull = false
   readonly #entries: KvEntry[]
-  #undo: Undo[] = []
+  #undo: KvUndoEntry[] = []
   /** The number of changes that have become durable. */
-  #settled = 0
+  #durableChanges = 0
 
   constructor(entries: readonly KvEntry[] = []) {
     this.#entries = [...entries]
@@ -103,7 +103,7 @@ class Content {
   }
 
   get(key: Uint8Array): Uint8Array | undefined {
-    const at = this.#firstNotBelow(key)
+    const at = this.#lowerBound(key)
     const entry = this.#entries[at]
     return entry !== undefined && compare(entry.key, key) === 0 ? entry.value : undefined
   }
@@ -116,18 +116,18 @@ class Content {
   }
 
   range(from: Uint8Array, to: Uint8Array, limit: number): readonly KvEntry[] {
-    const first = this.#firstNotBelow(from)
-    return this.#entries.slice(first, Math.min(this.#firstNotBelow(to), first + limit))
+    const first = this.#lowerBound(from)
+    return this.#entries.slice(first, Math.min(this.#lowerBound(to), first + limit))
   }
 
   mark(): number {
-    return this.#settled + this.#undo.length
+    return this.#durableChanges + this.#undo.length
   }
 
-  settle(mark: number): void {
-    if (mark <= this.#settled) return
-    this.#undo.splice(0, mark - this.#settled)
-    this.#settled = mark
+  markDurable(mark: number): void {
+    if (mark <= this.#durableChanges) return
+    this.#undo.splice(0, mark - this.#durableChanges)
+    this.#durableChanges = mark
   }
 
   losePower(): void {
@@ -137,7 +137,7 @@ class Content {
   }
 
   #set(key: Uint8Array, value: Uint8Array | undefined): void {
-    const at = this.#firstNotBelow(key)
+    const at = this.#lowerBound(key)
     const found = this.#entries[at]
     const replaced = found !== undefined && compare(found.key, key) === 0 ? 1 : 0
     if (value === undefined) this.#entries.splice(at, replaced)
@@ -145,7 +145,7 @@ class Content {
     else this.#entries.splice(at, 0, { key, value })
   }
 
-  #firstNotBelow(key: Uint8Array): number {
+  #lowerBound(key: Uint8Array): number {
     let low = 0
     let high = this.#entries.length
     while (low < high) {
@@ -158,13 +158,13 @@ class Content {
 }
 
 class MemoryStore implements KeyValueStore {
-  readonly #content: Content
+  readonly #content: StoreContent
   readonly #path: string
   readonly #defer: (done: () => void) => void
   /** True once a write has failed because the disk was full. */
   #isStuck = false
 
-  constructor(content: Content, path: string, defer: (done: () => void) => void) {
+  constructor(content: StoreContent, path: string, defer: (done: () => void) => void) {
     this.#content = content
     this.#path = path
     this.#defer = defer
@@ -173,19 +173,19 @@ class MemoryStore implements KeyValueStore {
 
   get(key: Uint8Array): Promise<Uint8Array | undefined> {
     return promised(() => {
-      this.#enter('read')
+      this.#checkOpen('read')
       return this.#content.get(key)?.slice()
     })
   }
 
   async write(batch: readonly KvOp[], durability: 'sync' | 'lazy'): Promise<void> {
-    this.#enter('write')
+    this.#checkOpen('write')
     const content = this.#content
     this.#isStuck ||= content.isFull
     const code = this.#isStuck ? 'ENOSPC' : content.fault
     if (code !== undefined) {
       content.fault = undefined
-      throw failure(code, this.#path, 'write (injected error)')
+      throw diskError(code, this.#path, 'write (injected error)')
     }
     content.apply(batch)
     if (durability === 'lazy') return
@@ -194,12 +194,12 @@ class MemoryStore implements KeyValueStore {
       this.#defer(resolve)
     })
     // The batch must not become durable if a kill or a power loss occurred during the sync.
-    if (content.handle === this) content.settle(mark)
+    if (content.handle === this) content.markDurable(mark)
   }
 
   range(from: Uint8Array, to: Uint8Array, limit: number): Promise<readonly KvEntry[]> {
     return promised(() => {
-      this.#enter('read')
+      this.#checkOpen('read')
       assert(limit >= 0, () => `limit ${limit} >= 0`)
       return this.#content.range(from, to, limit).map(({ key, value }) => ({ key: key.slice(), value: value.slice() }))
     })
@@ -215,8 +215,8 @@ class MemoryStore implements KeyValueStore {
     return Promise.resolve()
   }
 
-  #enter(tried: string): void {
-    if (this.#content.handle !== this) throw failure('EBADF', this.#path, `${tried}: the store is closed`)
+  #checkOpen(operation: string): void {
+    if (this.#content.handle !== this) throw diskError('EBADF', this.#path, `${operation}: the store is closed`)
   }
 }
 
@@ -225,6 +225,6 @@ function compare(a: Uint8Array, b: Uint8Array): number {
   return Buffer.compare(a, b)
 }
 
-function failure(code: string, path: string, tried: string): DiskError {
-  return new DiskError(code, path, `${path}: cannot ${tried}: ${code}`)
+function diskError(code: string, path: string, operation: string): DiskError {
+  return new DiskError(code, path, `${path}: cannot ${operation}: ${code}`)
 }

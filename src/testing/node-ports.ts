@@ -64,7 +64,7 @@ class FaultState {
 /** Wraps `base` for fault injection. `onUse` is called for each client request that the node receives. */
 export function nodePorts(
   base: Ports,
-  onDeath: (reason: string, cause?: unknown) => void,
+  onFatalError: (reason: string, cause?: unknown) => void,
   onUse: () => void
 ): NodeControl {
   const faults = new FaultState(onUse)
@@ -95,7 +95,7 @@ export function nodePorts(
     network: guardedNetwork(base.network, faults),
     tcp: guardedTcp(base.tcp, faults),
     die: (reason, cause) => {
-      if (!faults.crashed) onDeath(reason, cause)
+      if (!faults.crashed) onFatalError(reason, cause)
     }
   }
   return {
@@ -301,9 +301,9 @@ function guardedPeer(peer: Peer, faults: FaultState): Peer {
   return {
     address: peer.address,
     call: async <Req, Res>(method: Method<Req, Res>, request: Req, timeoutMs: number, forwarded?: ForwardedCaller) => {
-      if (faults.isolated) return unanswered<Res>(faults, timeoutMs)
+      if (faults.isolated) return simulateNoResponse<Res>(faults, timeoutMs)
       const response = await faults.guard(peer.call(method, request, timeoutMs, forwarded))
-      return faults.isolated ? unanswered<Res>(faults, timeoutMs) : response
+      return faults.isolated ? simulateNoResponse<Res>(faults, timeoutMs) : response
     },
     open: (method) => guardedStream(peer.open(method), faults),
     close: () => {
@@ -316,7 +316,7 @@ function guardedPeer(peer: Peer, faults: FaultState): Peer {
 /**
  * Simulates a call during isolation. Rejects with a timeout, or with a connection reset if the isolation ends first.
  */
-function unanswered<T>(faults: FaultState, timeoutMs: number): Promise<T> {
+function simulateNoResponse<T>(faults: FaultState, timeoutMs: number): Promise<T> {
   return new Promise((_resolve, reject) => {
     const end = (code: 'TIMEOUT' | 'UNAVAILABLE') => {
       clearTimeout(timer)
@@ -361,7 +361,7 @@ function guardedHandler(handler: Handler, faults: FaultState): Handler {
 /** Drops the response of an isolated node. The caller gets a timeout, or a reset if the isolation ends first. */
 async function lostResponse(faults: FaultState, caller: Caller): Promise<never> {
   try {
-    return await unanswered<never>(faults, caller.timeoutMs)
+    return await simulateNoResponse<never>(faults, caller.timeoutMs)
   } catch (error) {
     throw weirError('NETWORK_EXCEPTION', String(error), 'retry')
   }

@@ -32,7 +32,7 @@ import type { ClusterOptions } from './cluster-options.ts'
 export type NodeState = 'running' | 'killed' | 'stopped'
 
 /** State shared by the nodes of one cluster. */
-export interface Shape {
+export interface SharedClusterState {
   readonly clusterId: string
   readonly options: ClusterOptions
   readonly nodes: TestNode[]
@@ -41,7 +41,7 @@ export interface Shape {
 }
 
 /** The storage of a node, which survives restarts. */
-interface Data {
+interface NodeStorage {
   readonly disk: Disk
   readonly openKeyValueStore: OpenKeyValueStore
   /** Simulates a power loss. Undefined if the node uses a real disk. */
@@ -49,7 +49,7 @@ interface Data {
 }
 
 /** One incarnation of a node, from its start until it is killed or stopped. */
-interface Run {
+interface NodeIncarnation {
   readonly control: NodeControl
   readonly server: RunningBroker | RunningController
 }
@@ -64,19 +64,19 @@ export class TestNode {
   address = ''
   /** The `host:port` address of the Kafka listener, or an empty string for a controller. It does not change either. */
   kafkaAddress = ''
-  readonly #shape: Shape
-  readonly #data: Data
+  readonly #shared: SharedClusterState
+  readonly #storage: NodeStorage
   #state: NodeState = 'stopped'
-  #run: Run | undefined
+  #incarnation: NodeIncarnation | undefined
   #failure: string | undefined
 
-  constructor(kind: TestNode['kind'], id: number, shape: Shape) {
+  constructor(kind: TestNode['kind'], id: number, shared: SharedClusterState) {
     this.kind = kind
     this.id = id
-    this.#shape = shape
-    const root = shape.options.directory
+    this.#shared = shared
+    const root = shared.options.directory
     this.directory = join(root ?? '/memory', `${kind}-${id}`)
-    this.#data = root === undefined ? memoryData(`${this.directory}/meta`) : DISK_DATA
+    this.#storage = root === undefined ? memoryStorage(`${this.directory}/meta`) : DISK_STORAGE
   }
 
   get state(): NodeState {
@@ -85,18 +85,18 @@ export class TestNode {
 
   /** The node's disk. Treat it as read-only while the node is running. */
   get disk(): Disk {
-    return this.#data.disk
+    return this.#storage.disk
   }
 
   /** True for a broker in the `active` state and for a running controller. */
   get isActive(): boolean {
-    const server = this.#run?.server
+    const server = this.#incarnation?.server
     return server !== undefined && (!('state' in server) || server.state() === 'active')
   }
 
   /** A description of the node's state or fatal error, for use in error messages. */
   get detail(): string {
-    const server = this.#run?.server
+    const server = this.#incarnation?.server
     if (this.#failure !== undefined) return `died: ${this.#failure}`
     return server !== undefined && 'state' in server ? server.state() : this.#state
   }
@@ -105,11 +105,11 @@ export class TestNode {
   async start(): Promise<void> {
     if (this.#state === 'running') return
     this.#failure = undefined
-    const program = this.#program()
-    if (this.#shape.options.directory !== undefined) mkdirSync(this.directory, { recursive: true })
+    const program = this.#loadProgram()
+    if (this.#shared.options.directory !== undefined) mkdirSync(this.directory, { recursive: true })
     this.#state = 'running'
     const logger = createLogger({
-      level: this.#shape.options.logLevel ?? 'silent',
+      level: this.#shared.options.logLevel ?? 'silent',
       destination: { write: writeError }
     })
     const clock = systemClock()
@@ -121,8 +121,8 @@ export class TestNode {
         clock,
         timers: systemTimers(),
         random: systemRandom(),
-        disk: this.#data.disk,
-        openKeyValueStore: this.#data.openKeyValueStore,
+        disk: this.#storage.disk,
+        openKeyValueStore: this.#storage.openKeyValueStore,
         metrics,
         onInternalError,
         network: grpcNetwork({ ...listenerLimits(program.config, { clock, logger }), tls, onInternalError }),
@@ -137,11 +137,11 @@ export class TestNode {
         void this.kill()
       },
       () => {
-        this.#shape.used = true
+        this.#shared.used = true
       }
     )
     try {
-      this.#run = { control, server: await program.start(control.ports) }
+      this.#incarnation = { control, server: await program.start(control.ports) }
     } catch (error) {
       this.#state = 'stopped'
       await control.crash()
@@ -150,11 +150,11 @@ export class TestNode {
   }
 
   /** Loads the node's configuration and returns it with a function that starts the server. Throws ConfigError. */
-  #program(): {
+  #loadProgram(): {
     readonly config: TlsConfig & ListenerLimitConfig
     start(ports: Ports): Promise<RunningBroker | RunningController>
   } {
-    const { clusterId, nodes, options } = this.#shape
+    const { clusterId, nodes, options } = this.#shared
     const controllers = nodes.filter(({ kind }) => kind === 'controller')
     const flags = {
       'node.id': String(this.id),
@@ -184,17 +184,17 @@ export class TestNode {
    * survives, as it would in the page cache.
    */
   async kill(): Promise<void> {
-    const run = this.#run
-    this.#run = undefined
+    const incarnation = this.#incarnation
+    this.#incarnation = undefined
     if (this.#state === 'running') this.#state = 'killed'
-    await run?.control.crash()
+    await incarnation?.control.crash()
   }
 
   /**
    * Simulates a power loss: kills the node and discards its unsynced data. Rejects if the cluster has a `directory`.
    */
   async powerLoss(): Promise<void> {
-    const { losePower } = this.#data
+    const { losePower } = this.#storage
     if (losePower === undefined) {
       throw weirError(
         'INVALID_REQUEST',
@@ -208,12 +208,12 @@ export class TestNode {
 
   /** Shuts the node down gracefully, as on SIGTERM. The node transfers leadership, flushes its data and closes. */
   async stop(): Promise<void> {
-    const run = this.#run
-    if (run === undefined) return
-    await run.server.close()
-    this.#run = undefined
+    const incarnation = this.#incarnation
+    if (incarnation === undefined) return
+    await incarnation.server.close()
+    this.#incarnation = undefined
     this.#state = 'stopped'
-    await run.control.crash()
+    await incarnation.control.crash()
   }
 
   /** Restarts the node with the same ports and data. A running node is killed first. */
@@ -224,15 +224,15 @@ export class TestNode {
 
   /** Simulates a network partition: silently drops all traffic to and from the node until `heal` is called. */
   isolate(): void {
-    this.#run?.control.isolate()
+    this.#incarnation?.control.isolate()
   }
   /** Ends the network partition that `isolate` started. */
   heal(): void {
-    this.#run?.control.heal()
+    this.#incarnation?.control.heal()
   }
 }
 
-function memoryData(storePath: string): Data {
+function memoryStorage(storePath: string): NodeStorage {
   const disk = new MemoryDisk()
   const stores = memoryStores()
   return {
@@ -245,4 +245,4 @@ function memoryData(storePath: string): Data {
   }
 }
 
-const DISK_DATA: Data = { disk: nodeDisk(), openKeyValueStore: levelStore, losePower: undefined }
+const DISK_STORAGE: NodeStorage = { disk: nodeDisk(), openKeyValueStore: levelStore, losePower: undefined }

@@ -53,7 +53,7 @@ describe('weir cluster health', () => {
     const ran = await health([failed])
     expect(ran.out)
       .to.match(/health +unhealthy/)
-      .and.contain('2 cannot use the files of 2 replicas')
+      .and.contain('2 has 2 failed replicas')
     const checked = await health([failed], '--check', '--format', 'json')
     expect(checked.json()).to.deep.include({ healthy: false, failed: [{ id: 2, replicas: 2 }] })
     expect([ran.code, checked.code]).to.deep.equal([0, 4])
@@ -63,7 +63,7 @@ describe('weir cluster health', () => {
     const ran = await health([silence, { probes: [] }, failed, observation()], '--wait', '1m', '--format', 'json')
     expect([ran.code, ran.nowMs]).to.deep.equal([0, 1_500])
     expect(ran.json()).to.include({ healthy: true })
-    expect(ran.err).to.contain('waiting: broker 2 cannot use')
+    expect(ran.err).to.contain('waiting: broker 2 has 2 failed')
   })
 
   it('--wait exits 4 at its deadline, or 3 when no node responds', async () => {

@@ -16,7 +16,7 @@ import type {
 } from '../../src/client/types.ts'
 import type { WeirConsumer } from '../../src/client/consumer/consumer.ts'
 import { weirError, type WeirError } from '../../src/base/error-code.ts'
-import type { RecordGroup } from '../../src/client/producer/batches.ts'
+import type { RecordGroup } from '../../src/client/producer/producer-batch.ts'
 import { recordsIn } from '../../src/records/record.ts'
 
 export interface CommandResult {

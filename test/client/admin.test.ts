@@ -39,8 +39,8 @@ describe('Admin', () => {
   function adminHandlers(id: number): readonly Handler[] {
     return [
       unary(methods.data.trimPartition, ({ topic, partition, leaderEpoch, beforeOffset }) => {
-        const refused = cluster.refusal(id, topic, partition, leaderEpoch ?? -1)
-        if (refused !== undefined) return Promise.resolve({ status: refused, logStartOffset: -1 })
+        const error = cluster.leaderError(id, topic, partition, leaderEpoch ?? -1)
+        if (error !== undefined) return Promise.resolve({ status: error, logStartOffset: -1 })
         cluster.topics.get(topic)![partition]!.startOffset = beforeOffset
         return Promise.resolve({ status: okStatus, logStartOffset: beforeOffset })
       }),
@@ -162,9 +162,9 @@ describe('Admin', () => {
     cluster.create('t', 1)
     const listOffset = cluster.listOffset.bind(cluster)
     cluster.listOffset = (...query) => {
-      const answer = listOffset(...query)
+      const response = listOffset(...query)
       cluster.append('t', 0, buildBatch([{ key: null, value: null, headers: [], timestamp: 99 }]))
-      return answer
+      return response
     }
     expect(await time.result(weir.admin.offsets('t', { timestamp: 99 }))).to.have.nested.property('[0].offset', 0)
   })

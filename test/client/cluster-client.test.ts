@@ -10,7 +10,7 @@ import type { GetMetadataResponse } from '../../src/rpc/messages.ts'
 import { FakeTime } from '../support/fake-time.ts'
 import { FakeCluster, addController, statusOf } from './fake-cluster.ts'
 
-function answer(metadataOffset: number, leader: number, leaderEpoch: number): GetMetadataResponse {
+function metadataResponse(metadataOffset: number, leader: number, leaderEpoch: number): GetMetadataResponse {
   return {
     clusterId: 'fake',
     metadataOffset,
@@ -33,53 +33,53 @@ describe('ClusterView', () => {
 
   it('keeps the response with the higher metadata offset', () => {
     const view = new ClusterView()
-    expect(view.take(answer(10, 1, 5))).to.deep.equal(['t'])
-    expect(view.take(answer(9, 2, 6))).to.deep.equal([])
+    expect(view.update(metadataResponse(10, 1, 5))).to.deep.equal(['t'])
+    expect(view.update(metadataResponse(9, 2, 6))).to.deep.equal([])
     expect(leaderOf(view)).to.deep.include({ leader: 1, leaderEpoch: 5 })
-    expect(view.take(answer(11, 2, 6))).to.deep.equal(['t'])
+    expect(view.update(metadataResponse(11, 2, 6))).to.deep.equal(['t'])
     expect(leaderOf(view)).to.deep.include({ leader: 2, leaderEpoch: 6, address: 'broker-2:7201' })
   })
 
   it('never lowers the leader epoch of a partition', () => {
     const view = new ClusterView()
-    view.take(answer(10, 1, 5))
-    expect(view.hint('t', 0, { id: 2, address: 'broker-2:7201', leaderEpoch: 6 })).to.equal(true)
-    expect(view.take(answer(11, 1, 5))).to.deep.equal([])
+    view.update(metadataResponse(10, 1, 5))
+    expect(view.applyLeaderHint('t', 0, { id: 2, address: 'broker-2:7201', leaderEpoch: 6 })).to.equal(true)
+    expect(view.update(metadataResponse(11, 1, 5))).to.deep.equal([])
     expect(leaderOf(view)).to.deep.include({ leader: 2, leaderEpoch: 6 })
-    expect(view.hint('t', 0, { id: 1, address: 'broker-1:7201', leaderEpoch: 5 })).to.equal(false)
-    expect(view.hint('t', 0, { id: 1, address: 'broker-1:7201', leaderEpoch: 6 })).to.equal(false)
+    expect(view.applyLeaderHint('t', 0, { id: 1, address: 'broker-1:7201', leaderEpoch: 5 })).to.equal(false)
+    expect(view.applyLeaderHint('t', 0, { id: 1, address: 'broker-1:7201', leaderEpoch: 6 })).to.equal(false)
   })
 
   it('resets the leader epochs when a topic is re-created', () => {
     const view = new ClusterView()
-    view.take(answer(10, 1, 5))
+    view.update(metadataResponse(10, 1, 5))
     const {
       topics: [topic],
       ...rest
-    } = answer(11, 2, 0)
-    view.take({ ...rest, topics: [{ ...topic!, topicId: 'b'.repeat(32) }] })
+    } = metadataResponse(11, 2, 0)
+    view.update({ ...rest, topics: [{ ...topic!, topicId: 'b'.repeat(32) }] })
     expect(leaderOf(view)).to.deep.include({ leader: 2, leaderEpoch: 0 })
   })
 
   it('removes a topic that is missing from a newer response, but not from an older one', () => {
     const view = new ClusterView()
-    view.take(answer(10, 1, 5))
+    view.update(metadataResponse(10, 1, 5))
     const without = (metadataOffset: number): GetMetadataResponse => ({
-      ...answer(metadataOffset, 1, 5),
+      ...metadataResponse(metadataOffset, 1, 5),
       topics: [
         { status: statusOf('UNKNOWN_TOPIC_OR_PARTITION'), name: 't', topicId: '', partitions: [], internal: false }
       ]
     })
-    view.take(without(9))
+    view.update(without(9))
     expect(view.topic('t')).to.not.equal(undefined)
-    expect(view.take(without(11))).to.deep.equal(['t'])
+    expect(view.update(without(11))).to.deep.equal(['t'])
     expect(view.topic('t')).to.equal(undefined)
   })
 
   it('rejects metadata of another cluster', () => {
     const view = new ClusterView()
-    view.take(answer(10, 1, 5))
-    expect(view.take({ ...answer(99, 2, 9), clusterId: 'other' })).to.equal(undefined)
+    view.update(metadataResponse(10, 1, 5))
+    expect(view.update({ ...metadataResponse(99, 2, 9), clusterId: 'other' })).to.equal(undefined)
     expect(leaderOf(view)).to.deep.include({ leader: 1 })
   })
 })
@@ -117,7 +117,7 @@ describe('ClusterClient', () => {
 
   it('finds brokers through a controller', async () => {
     make(addController(cluster))
-    const { partitions } = await time.result(client.follow('t', time.monotonicMs() + 1_000))
+    const { partitions } = await time.result(client.trackTopic('t', time.monotonicMs() + 1_000))
     expect(partitions.map(({ address }) => address)).to.deep.equal(cluster.addresses)
   })
 
@@ -147,14 +147,14 @@ describe('ClusterClient', () => {
   it('requests only the new topic in a lookup, and all topics in a refresh', async () => {
     cluster.create('u', 1)
     make(cluster.broker(1).address)
-    for (const topic of ['t', 'u']) await time.result(client.follow(topic, time.monotonicMs() + 1_000))
+    for (const topic of ['t', 'u']) await time.result(client.trackTopic(topic, time.monotonicMs() + 1_000))
     await time.result(client.refresh())
     expect(cluster.broker(1).metadataRequests).to.deep.equal([['t'], ['u'], ['t', 'u']])
   })
 
   it('ignores stale metadata from a lagging broker', async () => {
     make(...cluster.addresses)
-    await time.result(client.follow('t', time.monotonicMs() + 1_000))
+    await time.result(client.trackTopic('t', time.monotonicMs() + 1_000))
     const old = cluster.metadata(['t'])
     cluster.moveLeader('t', 0, 2)
     await time.result(client.refresh())
@@ -165,16 +165,16 @@ describe('ClusterClient', () => {
 
   it('notifies watchers only when a leader changed', async () => {
     make(...cluster.addresses)
-    await time.result(client.follow('t', time.monotonicMs() + 1_000))
-    const told: string[] = []
+    await time.result(client.trackTopic('t', time.monotonicMs() + 1_000))
+    const notified: string[] = []
     client.watch((topic) => {
-      told.push(topic)
+      notified.push(topic)
     })
     await time.result(client.refresh())
-    expect(told).to.deep.equal([])
+    expect(notified).to.deep.equal([])
     cluster.moveLeader('t', 1, 3)
     await time.result(client.refresh())
-    expect(told).to.deep.equal(['t'])
+    expect(notified).to.deep.equal(['t'])
   })
 
   it('connect rejects with the reason when no node responds in time', async () => {
@@ -196,10 +196,10 @@ describe('ClusterClient', () => {
 
   it('names the operation in a timeout, and distinguishes an unknown topic from a slow response', async () => {
     make(...cluster.addresses)
-    expect((await failure(client.follow('never', time.monotonicMs() + 10_000))).name).to.equal(
+    expect((await failure(client.trackTopic('never', time.monotonicMs() + 10_000))).name).to.equal(
       'UNKNOWN_TOPIC_OR_PARTITION'
     )
     for (const { id } of cluster.brokers) cluster.freeze(id)
-    expect((await failure(client.follow('other', time.monotonicMs() + 1_000))).name).to.equal('REQUEST_TIMED_OUT')
+    expect((await failure(client.trackTopic('other', time.monotonicMs() + 1_000))).name).to.equal('REQUEST_TIMED_OUT')
   })
 })

@@ -35,7 +35,7 @@ export interface StoredBatch {
   readonly lastOffset: number
 }
 
-interface Remembered {
+interface ProducerBatchMetadata {
   readonly first: number
   readonly last: number
   readonly offset: number
@@ -46,7 +46,7 @@ export class FakePartition {
   leaderEpoch = 0
   startOffset = 0
   readonly batches: StoredBatch[] = []
-  readonly producers = new Map<number, Remembered[]>()
+  readonly producers = new Map<number, ProducerBatchMetadata[]>()
 
   constructor(leader: number) {
     this.leader = leader
@@ -87,7 +87,7 @@ export class FakeBroker {
   readonly handlers: readonly Handler[]
   isDown = false
   /** Errors to return for the next produced batches, one per batch. A rejected batch is not written. */
-  readonly refusals: ErrorName[] = []
+  readonly injectedErrors: ErrorName[] = []
   /** The broker rejects batches larger than this. */
   maxMessageBytes = Infinity
   /** If true, produce requests are executed but get no response. */
@@ -166,10 +166,13 @@ export class FakeCluster {
 
   /** Creates a topic. Partition i is led by broker 1 + (i mod the number of brokers). */
   create(topic: string, partitions: number): FakePartition[] {
-    const made = Array.from({ length: partitions }, (_, index) => new FakePartition(1 + (index % this.brokers.length)))
-    this.topics.set(topic, made)
+    const created = Array.from(
+      { length: partitions },
+      (_, index) => new FakePartition(1 + (index % this.brokers.length))
+    )
+    this.topics.set(topic, created)
     this.metadataOffset++
-    return made
+    return created
   }
 
   kill(id: number): void {
@@ -241,7 +244,7 @@ export class FakeCluster {
   }
 
   /** Returns the error that broker `id` would return for the partition, or undefined if it can serve it. */
-  refusal(id: number, topic: string, partition: number, leaderEpoch: number): Status | undefined {
+  leaderError(id: number, topic: string, partition: number, leaderEpoch: number): Status | undefined {
     const found = this.topics.get(topic)?.[partition]
     if (found === undefined) return statusOf('UNKNOWN_TOPIC_OR_PARTITION')
     const address = found.leader < 0 ? '' : this.broker(found.leader).address
@@ -252,9 +255,9 @@ export class FakeCluster {
   }
 
   listOffset(id: number, topic: string, partition: number, timestamp: number): ListOffsetsResult {
-    const refused = this.refusal(id, topic, partition, -1)
+    const error = this.leaderError(id, topic, partition, -1)
     const base = { topic, partition, timestamp: -1, leaderEpoch: 0 }
-    if (refused !== undefined) return { ...base, status: refused, offset: -1 }
+    if (error !== undefined) return { ...base, status: error, offset: -1 }
     const found = this.topics.get(topic)![partition]!
     const at =
       timestamp === -1
@@ -269,7 +272,7 @@ export class FakeCluster {
     incoming.handle({
       message: (request) => {
         broker.produced.push(request)
-        const partitions = request.partitions.map((wanted) => this.#produce(broker, wanted))
+        const partitions = request.partitions.map((requested) => this.#produce(broker, requested))
         if (!broker.isMute) incoming.send({ partitions })
       },
       end: () => {
@@ -283,8 +286,9 @@ export class FakeCluster {
 
   #produce(broker: FakeBroker, { topic, partition, leaderEpoch, batch: bytes }: ProducePartition): ProduceResult {
     const base = { topic, partition, baseOffset: -1, logAppendTime: -1, logStartOffset: 0, recordErrors: [] }
-    const told = bytes!.length > broker.maxMessageBytes ? 'MESSAGE_TOO_LARGE' : broker.refusals.shift()
-    const status = told === undefined ? this.refusal(broker.id, topic, partition, leaderEpoch ?? -1) : statusOf(told)
+    const injected = bytes!.length > broker.maxMessageBytes ? 'MESSAGE_TOO_LARGE' : broker.injectedErrors.shift()
+    const status =
+      injected === undefined ? this.leaderError(broker.id, topic, partition, leaderEpoch ?? -1) : statusOf(injected)
     if (status !== undefined) return { ...base, status }
     const appended = this.topics.get(topic)![partition]!.append(bytes!)
     if (typeof appended === 'string') return { ...base, status: statusOf(appended) }
@@ -295,17 +299,17 @@ export class FakeCluster {
   }
 }
 
-type FetchEnd = MessageStream<FetchStreamResponse, FetchStreamRequest>
+type ServerFetchStream = MessageStream<FetchStreamResponse, FetchStreamRequest>
 
 /** Pushes one batch at a time while there is credit. As with a real broker, the last batch may exceed the credit. */
 export class FakeFetchStream {
   creditBytes = 0
   readonly #cluster: FakeCluster
   readonly #broker: FakeBroker
-  readonly #incoming: FetchEnd
+  readonly #incoming: ServerFetchStream
   readonly #subscriptions = new Map<number, FetchPartition & { at: number }>()
 
-  constructor(cluster: FakeCluster, broker: FakeBroker, incoming: FetchEnd) {
+  constructor(cluster: FakeCluster, broker: FakeBroker, incoming: ServerFetchStream) {
     this.#cluster = cluster
     this.#broker = broker
     this.#incoming = incoming
@@ -334,30 +338,32 @@ export class FakeFetchStream {
   }
 
   pump(): void {
-    for (const [id, wanted] of [...this.#subscriptions]) this.#push(id, wanted)
+    for (const [id, requested] of [...this.#subscriptions]) this.#push(id, requested)
   }
 
-  #push(subscription: number, wanted: FetchPartition & { at: number }): void {
-    const { topic, partition } = wanted
+  #push(subscription: number, requested: FetchPartition & { at: number }): void {
+    const { topic, partition } = requested
     const found = this.#cluster.topics.get(topic)?.[partition]
-    const refused =
-      this.#cluster.refusal(this.#broker.id, topic, partition, wanted.leaderEpoch ?? -1) ??
-      (wanted.at < found!.startOffset || wanted.at > found!.endOffset ? statusOf('OFFSET_OUT_OF_RANGE') : undefined)
+    const error =
+      this.#cluster.leaderError(this.#broker.id, topic, partition, requested.leaderEpoch ?? -1) ??
+      (requested.at < found!.startOffset || requested.at > found!.endOffset
+        ? statusOf('OFFSET_OUT_OF_RANGE')
+        : undefined)
     const highWatermark = found?.endOffset ?? -1
     const base = { topic, partition, subscription, highWatermark, logStartOffset: 0, records: [] }
-    if (refused !== undefined) {
+    if (error !== undefined) {
       this.#subscriptions.delete(subscription)
       this.#incoming.send({
-        partitions: [{ ...base, status: refused, batches: new Uint8Array(0), nextOffset: wanted.at }]
+        partitions: [{ ...base, status: error, batches: new Uint8Array(0), nextOffset: requested.at }]
       })
       return
     }
     for (const { bytes, lastOffset } of found!.batches) {
-      if (lastOffset < wanted.at) continue
+      if (lastOffset < requested.at) continue
       if (this.creditBytes <= 0) return
       this.creditBytes -= bytes.length
-      wanted.at = lastOffset + 1
-      this.#incoming.send({ partitions: [{ ...base, status: okStatus, batches: bytes, nextOffset: wanted.at }] })
+      requested.at = lastOffset + 1
+      this.#incoming.send({ partitions: [{ ...base, status: okStatus, batches: bytes, nextOffset: requested.at }] })
     }
   }
 }

@@ -4,31 +4,32 @@ import { expect } from 'chai'
 
 import { assessHealth, type HealthProblemCode } from '../../src/client/index.ts'
 import { read } from '../docs/pages.ts'
-import { observation, type Changes } from './observations.ts'
+import { observation, type ObservationOverrides } from './observations.ts'
 
 const RANGE = { topic: 't', partition: 0, firstOffset: 1, lastOffset: 2, noGoodCopy: true }
 
-const CASES: Readonly<Record<Exclude<HealthProblemCode, 'no-quorum' | 'no-brokers'>, readonly Changes[]>> = {
-  'controller-down': [{ voter: { role: 'unknown', lastContactMs: 900 } }],
-  'controller-behind': [{ voter: { matchIndex: 8 } }, { voter: { nonVoting: true } }],
-  'broker-inactive': [
-    { broker: { state: 'fenced' }, probe: { error: 'timed out' } },
-    { node: { state: 'disconnected' } },
-    { broker: { state: 'fenced' }, otherNode: { disconnectedBrokers: [2] } }
-  ],
-  'broker-unreachable': [{ probe: { error: 'timed out' } }],
-  'brokers-disconnected': [{ node: { disconnectedBrokers: [1] }, otherNode: { disconnectedBrokers: [2] } }],
-  'metadata-stalled': [{ node: { metadataStalled: true } }],
-  'disk-full': [{ broker: { full: true } }],
-  'replicas-failed': [{ broker: { failedReplicas: 1 } }],
-  'records-corrupt': [{ broker: { damaged: [RANGE] } }],
-  leaderless: [{ health: { leaderless: 1 } }],
-  'under-min-isr': [{ health: { underMinIsr: 1 } }],
-  'under-replicated': [{ health: { underReplicated: 1 } }],
-  'partitions-stalled': [{ node: { stalledPartitions: 1 } }],
-  'coordinators-unavailable': [{ node: { unavailableCoordinators: 1 } }],
-  'internal-topic-unavailable': [{ health: { unavailableInternalTopics: ['__transaction_state'] } }]
-}
+const CASES: Readonly<Record<Exclude<HealthProblemCode, 'no-quorum' | 'no-brokers'>, readonly ObservationOverrides[]>> =
+  {
+    'controller-down': [{ voter: { role: 'unknown', lastContactMs: 900 } }],
+    'controller-behind': [{ voter: { matchIndex: 8 } }, { voter: { nonVoting: true } }],
+    'broker-inactive': [
+      { broker: { state: 'fenced' }, probe: { error: 'timed out' } },
+      { node: { state: 'disconnected' } },
+      { broker: { state: 'fenced' }, otherNode: { disconnectedBrokers: [2] } }
+    ],
+    'broker-unreachable': [{ probe: { error: 'timed out' } }],
+    'brokers-disconnected': [{ node: { disconnectedBrokers: [1] }, otherNode: { disconnectedBrokers: [2] } }],
+    'metadata-stalled': [{ node: { metadataStalled: true } }],
+    'disk-full': [{ broker: { full: true } }],
+    'replicas-failed': [{ broker: { failedReplicas: 1 } }],
+    'records-corrupt': [{ broker: { damaged: [RANGE] } }],
+    leaderless: [{ health: { leaderless: 1 } }],
+    'under-min-isr': [{ health: { underMinIsr: 1 } }],
+    'under-replicated': [{ health: { underReplicated: 1 } }],
+    'partitions-stalled': [{ node: { stalledPartitions: 1 } }],
+    'coordinators-unavailable': [{ node: { unavailableCoordinators: 1 } }],
+    'internal-topic-unavailable': [{ health: { unavailableInternalTopics: ['__transaction_state'] } }]
+  }
 
 describe('assessHealth', () => {
   it('reports no problems for a healthy cluster, even when followers lack the latest entry', () => {

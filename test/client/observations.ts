@@ -11,7 +11,7 @@ import type {
 } from '../../src/client/types.ts'
 
 /** Deviations from a healthy cluster. By default, they apply to broker 2 and controller 2. */
-export interface Changes {
+export interface ObservationOverrides {
   readonly broker?: Partial<BrokerDescription>
   readonly probe?: Partial<NodeProbe>
   readonly node?: Partial<NodeStatus>
@@ -23,7 +23,7 @@ export interface Changes {
   readonly offsetsReplicas?: { readonly now: number; readonly wanted: number }
 }
 
-export function observation(changes: Changes = {}): ClusterObservation {
+export function observation(changes: ObservationOverrides = {}): ClusterObservation {
   const { broker, controller, health, node, offsetsReplicas, otherNode, probe, voter } = changes
   const brokers = [1, 2].map((id) => ({
     id,

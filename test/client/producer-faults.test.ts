@@ -11,7 +11,7 @@ import { FakeCluster } from './fake-cluster.ts'
 
 const ROUNDS = 12
 const STEPS = 100
-const REFUSALS: readonly ErrorName[] = [
+const RETRIABLE_ERRORS: readonly ErrorName[] = [
   'NOT_ENOUGH_REPLICAS',
   'LEADER_NOT_AVAILABLE',
   'REQUEST_TIMED_OUT',
@@ -20,7 +20,7 @@ const REFUSALS: readonly ErrorName[] = [
 ]
 
 /** Injects or heals one random fault. */
-function disturb(cluster: FakeCluster, random: () => number): void {
+function injectFault(cluster: FakeCluster, random: () => number): void {
   const below = (bound: number) => Math.floor(random() * bound)
   const broker = cluster.brokers[below(cluster.brokers.length)]!
   switch (below(7)) {
@@ -40,7 +40,7 @@ function disturb(cluster: FakeCluster, random: () => number): void {
       cluster.freeze(broker.id)
       break
     case 5:
-      broker.refusals.push(REFUSALS[below(REFUSALS.length)]!)
+      broker.injectedErrors.push(RETRIABLE_ERRORS[below(RETRIABLE_ERRORS.length)]!)
       break
     default:
       heal(cluster, broker.id)
@@ -54,7 +54,7 @@ function heal(cluster: FakeCluster, id: number): void {
   if (broker.isMute) cluster.resetConnections(id)
   broker.isMute = false
   cluster.restart(id)
-  broker.refusals.length = 0
+  broker.injectedErrors.length = 0
 }
 
 describe('Producer under faults', () => {
@@ -76,7 +76,7 @@ describe('Producer under faults', () => {
           sent.push(producer.send({ topic: 't', partition, value }))
         }
         await time.advance(random() < 0.7 ? random() * 0.4 : random() * 30)
-        if (random() < 0.3) disturb(cluster, random)
+        if (random() < 0.3) injectFault(cluster, random)
       }
       for (const { id } of cluster.brokers) heal(cluster, id)
       for (const partition of [0, 1]) cluster.moveLeader('t', partition, 2)

@@ -150,7 +150,7 @@ describe('Producer', () => {
 
   it('preserves order when a batch in the middle is rejected', async () => {
     const producer = await warm()
-    cluster.broker(1).refusals.push('NOT_ENOUGH_REPLICAS')
+    cluster.broker(1).injectedErrors.push('NOT_ENOUGH_REPLICAS')
     const sent = await sendApart(producer, numbered(0, 6))
     const offsets = (await time.result(Promise.all(sent))).map(({ offset }) => offset)
     expect(partition().values()).to.deep.equal(['warm', ...numbered(0, 6)])
@@ -160,7 +160,7 @@ describe('Producer', () => {
 
   it('preserves order without idempotence', async () => {
     const producer = await warm({ idempotent: false, acks: 1 })
-    cluster.broker(1).refusals.push('NOT_ENOUGH_REPLICAS', 'NOT_ENOUGH_REPLICAS')
+    cluster.broker(1).injectedErrors.push('NOT_ENOUGH_REPLICAS', 'NOT_ENOUGH_REPLICAS')
     await time.result(Promise.all(await sendApart(producer, numbered(0, 6))))
     expect(partition().values()).to.deep.equal(['warm', ...numbered(0, 6)])
   })
@@ -217,7 +217,7 @@ describe('Producer', () => {
 
   it('drops a batch after a non-retriable error, and continues with a new producer id', async () => {
     const producer = await warm()
-    cluster.broker(1).refusals.push('MESSAGE_TOO_LARGE')
+    cluster.broker(1).injectedErrors.push('MESSAGE_TOO_LARGE')
     const sent = await sendApart(producer, ['bad', 'a', 'b', 'c'])
     expect((await failure(sent[0]!)).name).to.equal('MESSAGE_TOO_LARGE')
     await time.result(Promise.all(sent.slice(1)))

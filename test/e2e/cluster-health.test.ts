@@ -141,7 +141,7 @@ describe('the command line during an outage', () => {
       await untilProblem('broker-unreachable', `broker 1 (${proxy.address})`)
       proxy.target = cluster.controller(1).address
       proxy.isDown = false
-      await untilProblem('broker-unreachable', 'controller 1 responds there')
+      await untilProblem('broker-unreachable', 'the address belongs to controller 1')
       proxy.target = cluster.broker(1).address
       expect((await weir('cluster', 'health', '--wait', '20s')).code).to.equal(0)
     } finally {

@@ -7,7 +7,7 @@ import { dirname, join } from 'node:path'
 
 import type { Weir } from '../../src/client/types.ts'
 import { startCluster, type Cluster, type TestNode } from '../../src/testing/cluster.ts'
-import { storedClusterId } from '../../src/testing/stored-cluster.ts'
+import { storedClusterId } from '../../src/testing/stored-cluster-id.ts'
 import { contentsOf } from '../support/directory-contents.ts'
 import { failureOf } from '../support/failures.ts'
 import { until } from '../support/ledger.ts'

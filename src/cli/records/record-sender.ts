@@ -3,7 +3,7 @@
 
 import { deferred, type Deferred } from '../../base/async.ts'
 import { partitionForKey, type PartitionChooser } from '../../client/producer/partitioner.ts'
-import type { GroupPlace, RecordGroup } from '../../client/producer/batches.ts'
+import type { RecordLocation, RecordGroup } from '../../client/producer/producer-batch.ts'
 import type { Producer, TopicPartition } from '../../client/types.ts'
 import { BatchBuilder, type RecordParts } from '../../records/builder.ts'
 import type { RecordSink } from './record-input.ts'
@@ -231,7 +231,7 @@ export class RecordSender implements RecordSink {
     for (const line of lines.slice(first, first + count)) this.#failures.push({ line, error })
   }
 
-  #onAcknowledged({ bytes }: OpenGroup, first: number, count: number, { offset, partition }: GroupPlace): void {
+  #onAcknowledged({ bytes }: OpenGroup, first: number, count: number, { offset, partition }: RecordLocation): void {
     this.#records += count
     this.#bytes += bytes[first + count - 1]! - (first === 0 ? 0 : bytes[first - 1]!)
     // The offset is -1 when it is unknown (acks 0).

@@ -14,7 +14,7 @@ import type {
   QuotaEntity
 } from './access-types.ts'
 
-const EVERYTHING: Acl = {
+const MATCH_ALL: Acl = {
   resourceType: '',
   resourceName: '',
   patternType: '',
@@ -23,42 +23,42 @@ const EVERYTHING: Acl = {
   operation: '',
   permission: ''
 }
-const BY_DEFAULT = { patternType: 'LITERAL', host: '*', permission: 'ALLOW' }
+const ACL_DEFAULTS = { patternType: 'LITERAL', host: '*', permission: 'ALLOW' }
 /** Maps the fields of `QuotaEntity` to the entity types used on the wire. */
-const PARTS = { user: 'user', clientId: 'client-id', ip: 'ip' } as const
+const QUOTA_ENTITY_TYPES = { user: 'user', clientId: 'client-id', ip: 'ip' } as const
 
-export interface Calls {
+export interface AdminCalls {
   call<Req, Res>(method: Method<Req, Res>, request: Req): Promise<Res>
   /** Like `call`, but adds a request id so that the cluster applies the change only once despite retries. */
-  change<Req extends { readonly requestId: string }, Res>(
+  mutate<Req extends { readonly requestId: string }, Res>(
     method: Method<Req, Res>,
     request: Omit<Req, 'requestId'>
   ): Promise<Res>
 }
 
 export class WeirAccessAdmin implements AccessAdmin {
-  readonly #calls: Calls
+  readonly #calls: AdminCalls
 
-  constructor(calls: Calls) {
+  constructor(calls: AdminCalls) {
     this.#calls = calls
   }
 
   async listAcls(filter: AclFilter = {}): Promise<readonly Acl[]> {
-    return (await this.#calls.call(methods.admin.describeAcls, { filter: { ...EVERYTHING, ...filter } })).acls
+    return (await this.#calls.call(methods.admin.describeAcls, { filter: { ...MATCH_ALL, ...filter } })).acls
   }
 
   async addAcls(acls: readonly NewAcl[]): Promise<void> {
-    const added = await this.#calls.change(methods.admin.createAcls, {
-      acls: acls.map((acl) => ({ ...BY_DEFAULT, ...acl }))
+    const added = await this.#calls.mutate(methods.admin.createAcls, {
+      acls: acls.map((acl) => ({ ...ACL_DEFAULTS, ...acl }))
     })
-    throwFirst(added.acls)
+    throwFirstError(added.acls)
   }
 
   async removeAcls(filter: AclFilter): Promise<readonly Acl[]> {
-    const { filters } = await this.#calls.change(methods.admin.deleteAcls, {
-      filters: [{ ...EVERYTHING, ...filter }]
+    const { filters } = await this.#calls.mutate(methods.admin.deleteAcls, {
+      filters: [{ ...MATCH_ALL, ...filter }]
     })
-    throwFirst(filters.map(({ status }) => status))
+    throwFirstError(filters.map(({ status }) => status))
     return filters.flatMap(({ acls }) => acls)
   }
 
@@ -72,7 +72,7 @@ export class WeirAccessAdmin implements AccessAdmin {
     return quotas.map(({ entity, limits }) => ({
       entity: Object.fromEntries(
         entity.map(({ name, type }) => [
-          Object.entries(PARTS).find(([, wire]) => wire === type)?.[0] ?? type,
+          Object.entries(QUOTA_ENTITY_TYPES).find(([, wire]) => wire === type)?.[0] ?? type,
           name ?? null
         ])
       ),
@@ -81,11 +81,11 @@ export class WeirAccessAdmin implements AccessAdmin {
   }
 
   async setQuota(entity: QuotaEntity, limits: Readonly<Record<string, number | null>>): Promise<void> {
-    const parts = Object.entries(PARTS).flatMap(([part, type]) => {
+    const parts = Object.entries(QUOTA_ENTITY_TYPES).flatMap(([part, type]) => {
       const name = entity[part as keyof QuotaEntity]
       return name === undefined ? [] : [name === null ? { type } : { type, name }]
     })
-    const altered = await this.#calls.change(methods.admin.alterQuotas, {
+    const altered = await this.#calls.mutate(methods.admin.alterQuotas, {
       validateOnly: false,
       quotas: [
         {
@@ -95,11 +95,11 @@ export class WeirAccessAdmin implements AccessAdmin {
         }
       ]
     })
-    throwFirst(altered.quotas)
+    throwFirstError(altered.quotas)
   }
 }
 
-function throwFirst(statuses: readonly Parameters<typeof errorOf>[0][]): void {
-  const error = statuses.map(errorOf).find((one) => one !== undefined)
+function throwFirstError(statuses: readonly Parameters<typeof errorOf>[0][]): void {
+  const error = statuses.map(errorOf).find((item) => item !== undefined)
   if (error !== undefined) throw error
 }

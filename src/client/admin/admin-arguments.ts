@@ -11,10 +11,10 @@ import {
   NUMBER,
   required,
   STRING,
-  wrongValue,
-  type Rule
+  invalidArgumentError,
+  type ArgumentRule
 } from '../arguments/argument-rules.ts'
-import { shape, type Fields, type ShapeOptions } from '../arguments/argument-shape.ts'
+import { shape, type FieldRules, type ShapeOptions } from '../arguments/argument-shape.ts'
 import { POSITION } from '../arguments/arguments.ts'
 import type {
   AccessQuestion,
@@ -41,13 +41,13 @@ const DRY_RUN = { dryRun: { key: 'validateOnly', harmless: [false] } } as const
  * Accepts an integer or NaN, which `Number` returns for an unset environment variable. NaN is encoded as 0, which
  * selects the default.
  */
-const COUNT: Rule = {
+const COUNT: ArgumentRule = {
   check: (value, call, path) => {
     if (!Number.isNaN(value)) applyRule(INTEGER, value, call, path)
   }
 }
 
-const TOPIC_FIELDS: Fields<NewTopic> = {
+const TOPIC_FIELDS: FieldRules<NewTopic> = {
   name: NAME,
   partitions: COUNT,
   replicationFactor: COUNT,
@@ -83,7 +83,7 @@ const NEW_TOPIC_WITH_OPTIONS = shape<NewTopic & CreateTopicOptions>(
 )
 
 /** Extra keys are ignored, so that any result with a `topic` and a `partition` can be passed as an argument. */
-const PARTITION_FIELDS: Fields<TopicPartition> = { topic: NAME, partition: ID }
+const PARTITION_FIELDS: FieldRules<TopicPartition> = { topic: NAME, partition: ID }
 const PARTITION = required(shape<TopicPartition>(PARTITION_FIELDS, { unknownKeys: 'ignore' }))
 const MOVE = shape<Parameters<Admin['movePartitions']>[0][number]>(
   { ...PARTITION_FIELDS, replicas: listOf(INTEGER) },
@@ -91,14 +91,14 @@ const MOVE = shape<Parameters<Admin['movePartitions']>[0][number]>(
 )
 
 /** Any scope other than 'topic' is sent as 'broker'. A broker scope without a name refers to the whole cluster. */
-const SCOPE: Rule = {
+const SCOPE: ArgumentRule = {
   check: (value, call, path) => {
     if (value === 'topic' || /^(?:brokers?|cluster)$/i.test(String(value))) return
-    throw wrongValue(call, path, '"topic" or "broker"', value)
+    throw invalidArgumentError(call, path, '"topic" or "broker"', value)
   }
 }
 
-function configResource(unknownKeys: 'warn' | 'reject'): Rule {
+function configResource(unknownKeys: 'warn' | 'reject'): ArgumentRule {
   const fields = shape<ConfigResource>(
     { scope: required(SCOPE), name: STRING },
     { unknownKeys, aliases: { type: 'scope', id: 'name', brokerId: 'name' } }
@@ -126,7 +126,7 @@ const CHANGE = required(
   )
 )
 
-const ACL_FIELDS: Fields<Acl> = {
+const ACL_FIELDS: FieldRules<Acl> = {
   resourceType: STRING,
   resourceName: STRING,
   patternType: STRING,
@@ -180,10 +180,10 @@ const RESET_OPTIONS = shape<GroupResetOptions>(
 /** The rule for an unexpected options object after the last parameter. */
 const EXTRA_ARGUMENT = shape<object>({}, { aliases: NO_DRY_RUN })
 
-type Parameter = readonly [name: string, rule: Rule]
-type ParametersOf<Arguments> = { readonly [Index in keyof Arguments]-?: Parameter }
+type ParameterRule = readonly [name: string, rule: ArgumentRule]
+type ParameterRules<Arguments> = { readonly [Index in keyof Arguments]-?: ParameterRule }
 
-const PARAMETERS: { readonly [Call in keyof Admin]: ParametersOf<Parameters<Admin[Call]>> } = {
+const PARAMETERS: { readonly [Call in keyof Admin]: ParameterRules<Parameters<Admin[Call]>> } = {
   createTopic: [['topic', required(NEW_TOPIC_WITH_OPTIONS)]],
   createTopics: [
     ['topics', required(listOf(NEW_TOPIC))],
@@ -270,7 +270,7 @@ const PARAMETERS: { readonly [Call in keyof Admin]: ParametersOf<Parameters<Admi
 
 /** Returns an `Admin` that validates the arguments of each method and then delegates to `admin`. */
 export function withArgumentChecks(admin: Admin): Admin {
-  const calls = Object.entries<readonly Parameter[]>(PARAMETERS).map(([call, parameters]) => [
+  const calls = Object.entries<readonly ParameterRule[]>(PARAMETERS).map(([call, parameters]) => [
     call,
     async (...values: unknown[]): Promise<unknown> => {
       checkArguments(call, parameters, values)
@@ -280,7 +280,7 @@ export function withArgumentChecks(admin: Admin): Admin {
   return Object.fromEntries(calls) as Admin
 }
 
-function checkArguments(call: string, parameters: readonly Parameter[], values: readonly unknown[]): void {
+function checkArguments(call: string, parameters: readonly ParameterRule[], values: readonly unknown[]): void {
   for (const [index, [name, rule]] of parameters.entries()) applyRule(rule, values[index], call, name)
   const extra = values[parameters.length]
   if (Object.prototype.toString.call(extra) === '[object Object]') {

@@ -8,7 +8,7 @@ import { methods } from '../../rpc/protos.ts'
 import { newCredential } from '../../os/scram.ts'
 import { errorOf } from '../../rpc/status-codec.ts'
 import { WeirAccessAdmin } from './access-admin.ts'
-import { clusterDescription } from './cluster-description.ts'
+import { toClusterDescription } from './cluster-description.ts'
 import { asWeirError } from '../errors.ts'
 import { GroupAdmin } from './group-admin.ts'
 import { assessHealth } from './health-assessment.ts'
@@ -74,7 +74,7 @@ export class WeirAdmin implements Admin {
     this.#transactions = new TransactionAdmin(cluster)
     this.#access = new WeirAccessAdmin({
       call: (method, request) => this.#call(method, request),
-      change: (method, request) => this.#change(method, request)
+      mutate: (method, request) => this.#mutate(method, request)
     })
   }
 
@@ -92,8 +92,8 @@ export class WeirAdmin implements Admin {
     topics: readonly NewTopic[],
     options: { readonly validateOnly?: boolean } = {}
   ): Promise<readonly Outcome<CreatedTopic>[]> {
-    const response = await this.#change(methods.admin.createTopics, {
-      topics: topics.map(wireTopic),
+    const response = await this.#mutate(methods.admin.createTopics, {
+      topics: topics.map(toWireTopic),
       validateOnly: options.validateOnly ?? false
     })
     return response.topics.map(({ name, status, topicId, partitions, replicationFactor }) => ({
@@ -106,8 +106,8 @@ export class WeirAdmin implements Admin {
   }
 
   async deleteTopic(name: string): Promise<void> {
-    const response = await this.#change(methods.admin.deleteTopics, { names: [name] })
-    throwIf(errorOf(only(response.topics).status))
+    const response = await this.#mutate(methods.admin.deleteTopics, { names: [name] })
+    throwIf(errorOf(singleResult(response.topics).status))
   }
 
   async listTopics(): Promise<readonly TopicListing[]> {
@@ -124,7 +124,7 @@ export class WeirAdmin implements Admin {
   }
 
   async describeTopic(name: string): Promise<TopicDescription> {
-    const { topic, configs } = only((await this.#call(methods.admin.describeTopics, { names: [name] })).topics)
+    const { topic, configs } = singleResult((await this.#call(methods.admin.describeTopics, { names: [name] })).topics)
     if (topic === null) throw weirError('UNKNOWN_SERVER_ERROR', `the response contains no description of topic ${name}`)
     throwIf(errorOf(topic.status))
     return {
@@ -137,30 +137,32 @@ export class WeirAdmin implements Admin {
   }
 
   async addPartitions(name: string, total: number): Promise<void> {
-    const response = await this.#change(methods.admin.addPartitions, {
+    const response = await this.#mutate(methods.admin.addPartitions, {
       topics: [{ name, total, assignment: [] }],
       validateOnly: false
     })
-    throwIf(errorOf(only(response.topics).status))
+    throwIf(errorOf(singleResult(response.topics).status))
   }
 
   async describeConfigs(resource: ConfigResource): Promise<readonly ConfigValue[]> {
-    const response = await this.#call(methods.admin.describeConfigs, { resources: [wireResource(resource)] })
-    const { status, values } = only(response.resources)
+    const response = await this.#call(methods.admin.describeConfigs, { resources: [toWireResource(resource)] })
+    const { status, values } = singleResult(response.resources)
     throwIf(errorOf(status))
     return values
   }
 
   async alterConfigs(resource: ConfigResource, change: ConfigChange): Promise<void> {
-    const response = await this.#change(methods.admin.alterConfigs, {
+    const response = await this.#mutate(methods.admin.alterConfigs, {
       validateOnly: change.validateOnly ?? false,
-      resources: [{ resource: wireResource(resource), set: entries(change.set), unset: [...(change.unset ?? [])] }]
+      resources: [
+        { resource: toWireResource(resource), set: toConfigEntries(change.set), unset: [...(change.unset ?? [])] }
+      ]
     })
-    throwIf(errorOf(only(response.resources).status))
+    throwIf(errorOf(singleResult(response.resources).status))
   }
 
   async describeCluster(): Promise<ClusterDescription> {
-    return clusterDescription(await this.#call(methods.admin.describeCluster, {}))
+    return toClusterDescription(await this.#call(methods.admin.describeCluster, {}))
   }
 
   async describeHealth(): Promise<HealthReport> {
@@ -178,7 +180,7 @@ export class WeirAdmin implements Admin {
     partitions: readonly TopicPartition[],
     options: { readonly unclean?: boolean } = {}
   ): Promise<readonly Outcome<TopicPartition>[]> {
-    const response = await this.#change(methods.admin.electLeaders, {
+    const response = await this.#mutate(methods.admin.electLeaders, {
       partitions: partitions.map(({ topic, partition }) => ({ topic, partition })),
       unclean: options.unclean ?? false
     })
@@ -188,7 +190,7 @@ export class WeirAdmin implements Admin {
   async movePartitions(
     moves: readonly (TopicPartition & { readonly replicas: readonly number[] })[]
   ): Promise<readonly Outcome<TopicPartition>[]> {
-    const response = await this.#change(methods.admin.movePartitions, {
+    const response = await this.#mutate(methods.admin.movePartitions, {
       partitions: moves.map(({ topic, partition, replicas }) => ({ topic, partition, replicas }))
     })
     return response.partitions.map(({ topic, partition, status }) => ({ topic, partition, error: errorOf(status) }))
@@ -199,16 +201,16 @@ export class WeirAdmin implements Admin {
   }
 
   async drainBroker(id: number): Promise<{ readonly moved: number; readonly remaining: number }> {
-    const { moved, remaining } = await this.#change(methods.admin.drainBroker, { id })
+    const { moved, remaining } = await this.#mutate(methods.admin.drainBroker, { id })
     return { moved, remaining }
   }
 
   async resumeBroker(id: number): Promise<void> {
-    await this.#change(methods.admin.resumeBroker, { id })
+    await this.#mutate(methods.admin.resumeBroker, { id })
   }
 
   async decommissionBroker(id: number): Promise<Decommission> {
-    const reply = await this.#change(methods.admin.decommissionBroker, { id })
+    const reply = await this.#mutate(methods.admin.decommissionBroker, { id })
     const { remaining, forgotten, leaderless } = reply
     return {
       remaining,
@@ -253,16 +255,16 @@ export class WeirAdmin implements Admin {
 
   async setUser(name: string, password: string): Promise<void> {
     const set = await Promise.all(MECHANISMS.map((mechanism) => newCredential(mechanism, password)))
-    const response = await this.#change(methods.admin.alterUsers, { users: [{ user: name, set, remove: [] }] })
-    throwIf(errorOf(only(response.users).status))
+    const response = await this.#mutate(methods.admin.alterUsers, { users: [{ user: name, set, remove: [] }] })
+    throwIf(errorOf(singleResult(response.users).status))
   }
 
   async removeUser(name: string): Promise<void> {
     const remove = (await this.listUsers()).find((user) => user.name === name)?.mechanisms ?? [MECHANISMS[0]]
-    const response = await this.#change(methods.admin.alterUsers, {
+    const response = await this.#mutate(methods.admin.alterUsers, {
       users: [{ user: name, set: [], remove: [...remove] }]
     })
-    throwIf(errorOf(only(response.users).status))
+    throwIf(errorOf(singleResult(response.users).status))
   }
 
   listAcls(filter?: AclFilter): Promise<readonly Acl[]> {
@@ -304,14 +306,14 @@ export class WeirAdmin implements Admin {
     partitions?: readonly number[]
   ): Promise<readonly PartitionOffset[]> {
     const deadlineMs = this.#deadlineMs
-    const { length } = (await this.#cluster.followLatest(topic, deadlineMs)).partitions
-    const wanted = partitions ?? Array.from({ length }, (_, index) => index)
-    const places = await resolvePositions(
+    const { length } = (await this.#cluster.refreshTopic(topic, deadlineMs)).partitions
+    const requested = partitions ?? Array.from({ length }, (_, index) => index)
+    const resolved = await resolvePositions(
       this.#cluster,
-      wanted.map((partition) => ({ topic, partition, position })),
+      requested.map((partition) => ({ topic, partition, position })),
       deadlineMs
     )
-    return places.map(({ offset, timestamp }, index) => ({ partition: wanted[index]!, offset, timestamp }))
+    return resolved.map(({ offset, timestamp }, index) => ({ partition: requested[index]!, offset, timestamp }))
   }
 
   async trimPartition(
@@ -319,14 +321,14 @@ export class WeirAdmin implements Admin {
     before: Position
   ): Promise<{ readonly logStartOffset: number }> {
     const deadlineMs = this.#deadlineMs
-    const [place] = await resolvePositions(this.#cluster, [{ topic, partition, position: before }], deadlineMs)
+    const [resolved] = await resolvePositions(this.#cluster, [{ topic, partition, position: before }], deadlineMs)
     // Send the topic id, so that a resolved offset is not applied to a re-created topic with the same name.
     const topicId = typeof before === 'number' ? undefined : this.#cluster.topic(topic)?.topicId
     const { logStartOffset } = await callLeader(
       this.#cluster,
       { topic, partition },
       methods.data.trimPartition,
-      (leaderEpoch) => ({ topic, topicId, partition, leaderEpoch, beforeOffset: place!.offset }),
+      (leaderEpoch) => ({ topic, topicId, partition, leaderEpoch, beforeOffset: resolved!.offset }),
       deadlineMs
     )
     return { logStartOffset }
@@ -368,19 +370,19 @@ export class WeirAdmin implements Admin {
     const cluster = this.#cluster
     const deadlineMs = cluster.nowMs + Number(timeoutMs)
     for (;;) {
-      const known = await cluster.followLatest(name, deadlineMs).catch((error: unknown) => {
+      const known = await cluster.refreshTopic(name, deadlineMs).catch((error: unknown) => {
         if (error instanceof WeirError && error.code === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) return undefined
         throw error
       })
       if (known?.partitions.every(({ address }) => address !== '') === true) return this.describeTopic(name)
       if (cluster.nowMs >= deadlineMs) {
-        const without = known?.partitions.filter(({ address }) => address === '').length
+        const leaderless = known?.partitions.filter(({ address }) => address === '').length
         throw weirError(
           'REQUEST_TIMED_OUT',
           `topic ${name} was not ready within ${timeoutMs} ms: ` +
-            (without === undefined
+            (leaderless === undefined
               ? 'the topic is not in the broker metadata'
-              : `${without} partitions have no leader`),
+              : `${leaderless} partitions have no leader`),
           'run `weir partition list --unhealthy` to see the leaderless partitions'
         )
       }
@@ -397,7 +399,7 @@ export class WeirAdmin implements Admin {
   }
 
   /** Sends a mutating request. Every attempt carries the same request id, so the cluster applies the change once. */
-  #change<Req extends { readonly requestId: string }, Res>(
+  #mutate<Req extends { readonly requestId: string }, Res>(
     method: Method<Req, Res>,
     request: Omit<Req, 'requestId'>
   ): Promise<Res> {
@@ -409,27 +411,27 @@ function throwIf(error: WeirError | undefined): void {
   if (error !== undefined) throw error
 }
 
-function only<T>(items: readonly T[]): T {
+function singleResult<T>(items: readonly T[]): T {
   const [item] = items
   if (item === undefined) throw weirError('UNKNOWN_SERVER_ERROR', 'the response contains no results')
   return item
 }
 
-function wireTopic(topic: NewTopic): WireTopic {
+function toWireTopic(topic: NewTopic): WireTopic {
   return {
     name: topic.name,
     partitions: topic.partitions ?? 0,
     replicationFactor: topic.replicationFactor ?? 0,
-    configs: entries(topic.configs),
+    configs: toConfigEntries(topic.configs),
     assignment: (topic.assignment ?? []).map((brokers) => ({ brokers: [...brokers] }))
   }
 }
 
-function entries(configs: Readonly<Record<string, string>> | undefined): { key: string; value: string }[] {
+function toConfigEntries(configs: Readonly<Record<string, string>> | undefined): { key: string; value: string }[] {
   return Object.entries(configs ?? {}).map(([key, value]) => ({ key, value }))
 }
 
-function wireResource({ scope, name }: ConfigResource): { scope: 0 | 1; name: string } {
+function toWireResource({ scope, name }: ConfigResource): { scope: 0 | 1; name: string } {
   return { scope: scope === 'topic' ? TOPIC_SCOPE : BROKER_SCOPE, name }
 }
 

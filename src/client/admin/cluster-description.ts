@@ -3,7 +3,7 @@
 import type { DescribeClusterResponse } from '../../rpc/messages.ts'
 import type { ClusterDescription } from '../types.ts'
 
-export function clusterDescription({ health, ...cluster }: DescribeClusterResponse): ClusterDescription {
+export function toClusterDescription({ health, ...cluster }: DescribeClusterResponse): ClusterDescription {
   return {
     ...cluster,
     health: health ?? { topics: 0, partitions: 0, leaderless: 0, underReplicated: 0, underMinIsr: 0 }

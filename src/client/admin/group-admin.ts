@@ -33,13 +33,13 @@ export class GroupAdmin {
 
   async describe(group: string): Promise<GroupDescription> {
     const {
-      groups: [found]
+      groups: [description]
     } = await this.#call(methods.groups.describeGroups, { groups: [group] })
-    throwIf(errorOf(found?.status))
-    if (found === undefined || found.listing === null) {
+    throwIf(errorOf(description?.status))
+    if (description === undefined || description.listing === null) {
       throw weirError('UNKNOWN_SERVER_ERROR', `the response contains no description of group ${group}`)
     }
-    const { assignor, listing, members, partitions, rebalances } = found
+    const { assignor, listing, members, partitions, rebalances } = description
     return {
       ...listing,
       assignor,
@@ -50,15 +50,15 @@ export class GroupAdmin {
   }
 
   async reset(group: string, to: ResetTarget, { execute, partitions }: GroupResetOptions = {}): Promise<GroupReset> {
-    const answer = await this.#call(methods.groups.resetOffsets, {
+    const response = await this.#call(methods.groups.resetOffsets, {
       group,
       execute: execute ?? false,
-      ...target(to),
+      ...toWireTarget(to),
       partitions: (partitions ?? []).map(({ partition, topic }) => ({ topic, partition: partition ?? ALL }))
     })
     return {
-      members: answer.members,
-      partitions: answer.partitions.map(({ status, ...moved }) => ({ ...moved, error: errorOf(status) }))
+      members: response.members,
+      partitions: response.partitions.map(({ status, ...moved }) => ({ ...moved, error: errorOf(status) }))
     }
   }
 
@@ -78,7 +78,7 @@ function throwIf(error: WeirError | undefined): void {
   if (error !== undefined) throw error
 }
 
-function target(to: ResetTarget): Pick<ResetOffsetsRequest, 'timestamp' | 'offset' | 'shift'> {
+function toWireTarget(to: ResetTarget): Pick<ResetOffsetsRequest, 'timestamp' | 'offset' | 'shift'> {
   if (typeof to === 'object' && 'shift' in to) {
     if (Number.isSafeInteger(to.shift)) return { shift: to.shift }
     throw weirError('INVALID_REQUEST', `shift=${to.shift}: expected an integer`)

@@ -14,9 +14,9 @@ import type {
   QuorumDescription
 } from '../types.ts'
 
-type Problem = HealthFinding<HealthProblemCode>
+type HealthProblem = HealthFinding<HealthProblemCode>
 
-const NO_BROKERS: Problem = {
+const NO_BROKERS: HealthProblem = {
   code: 'no-brokers',
   message: 'no broker is registered: start the brokers, or check their logs'
 }
@@ -44,7 +44,7 @@ export function assessHealth(observation: ClusterObservation): HealthReport {
 
 // ---- controllers --------------------------------------------------------------------------------------------
 
-function problemsWithoutQuorum(probes: readonly NodeProbe[]): Problem[] {
+function problemsWithoutQuorum(probes: readonly NodeProbe[]): HealthProblem[] {
   const controllers = probes.filter(({ kind }) => kind === 'controller')
   const reachable = controllers.filter(({ error }) => error === undefined).length
   const counts =
@@ -58,8 +58,8 @@ function problemsWithoutQuorum(probes: readonly NodeProbe[]): Problem[] {
   ]
 }
 
-function controllerProblems(cluster: ClusterDescription, quorum: QuorumDescription): Problem[] {
-  return quorum.voters.flatMap(({ id, address, lastContactMs, matchIndex, nonVoting, role }): Problem[] => {
+function controllerProblems(cluster: ClusterDescription, quorum: QuorumDescription): HealthProblem[] {
+  return quorum.voters.flatMap(({ id, address, lastContactMs, matchIndex, nonVoting, role }): HealthProblem[] => {
     const name = `controller ${id} (${address})`
     if (role === 'unknown') {
       const since = lastContactMs < 0 ? 'since it started' : `for ${lastContactMs} ms`
@@ -82,10 +82,10 @@ export function isQuorumInSync(cluster: ClusterDescription, quorum: QuorumDescri
 
 // ---- brokers ------------------------------------------------------------------------------------------------
 
-function brokerProblems(broker: BrokerDescription, probes: readonly NodeProbe[]): Problem[] {
+function brokerProblems(broker: BrokerDescription, probes: readonly NodeProbe[]): HealthProblem[] {
   const { id, address, damaged = [], failedReplicas, full, state } = broker
   const probe = probes.find((one) => one.kind === 'broker' && one.id === id)
-  const problems: Problem[] = []
+  const problems: HealthProblem[] = []
   // Either the broker or the controller may notice a state change first, so use the worse of the two states.
   const worstState = state === 'active' ? (probe?.node?.state ?? state) : state
   if (worstState !== 'active') {
@@ -99,7 +99,7 @@ function brokerProblems(broker: BrokerDescription, probes: readonly NodeProbe[])
   if (failedReplicas > 0) {
     problems.push({
       code: 'replicas-failed',
-      message: `broker ${id} has ${count(failedReplicas, 'failed replica', 'failed replicas')}: see the broker log for the disk error`
+      message: `broker ${id} has ${pluralize(failedReplicas, 'failed replica', 'failed replicas')}: see the broker log for the disk error`
     })
   }
   for (const { firstOffset, lastOffset, noGoodCopy, partition, topic } of damaged) {
@@ -113,20 +113,20 @@ function brokerProblems(broker: BrokerDescription, probes: readonly NodeProbe[])
   return problems
 }
 
-function unreachable({ kind, id, address, error }: NodeProbe): Problem {
+function unreachable({ kind, id, address, error }: NodeProbe): HealthProblem {
   return {
     code: kind === 'broker' ? 'broker-unreachable' : 'controller-down',
     message: `${kind} ${id} (${address}) is unreachable from this client: ${error}`
   }
 }
 
-function stallProblems({ id, node }: NodeProbe): Problem[] {
-  const problems: Problem[] = []
+function stallProblems({ id, node }: NodeProbe): HealthProblem[] {
+  const problems: HealthProblem[] = []
   if (node !== undefined && node.stalledPartitions > 0) {
     problems.push({
       code: 'partitions-stalled',
       message:
-        `broker ${id} leads ${count(node.stalledPartitions, 'stalled partition', 'stalled partitions')}` +
+        `broker ${id} leads ${pluralize(node.stalledPartitions, 'stalled partition', 'stalled partitions')}` +
         ' whose high watermark is not advancing: check the disks and connections of the replicas'
     })
   }
@@ -134,7 +134,7 @@ function stallProblems({ id, node }: NodeProbe): Problem[] {
     problems.push({
       code: 'coordinators-unavailable',
       message:
-        `broker ${id} has ${count(node.unavailableCoordinators, 'coordinator', 'coordinators')} for groups or ` +
+        `broker ${id} has ${pluralize(node.unavailableCoordinators, 'coordinator', 'coordinators')} for groups or ` +
         'transactions that failed or did not finish loading: see the broker log'
     })
   }
@@ -151,7 +151,7 @@ function stallProblems({ id, node }: NodeProbe): Problem[] {
  * Reports pairs of brokers that list each other as disconnected. A broker that is down lists no peers, so it is not
  * part of any pair and is reported separately.
  */
-function disconnectedPairs(probes: readonly NodeProbe[]): Problem[] {
+function disconnectedPairs(probes: readonly NodeProbe[]): HealthProblem[] {
   const lost = new Map(
     probes.filter(({ kind }) => kind === 'broker').map(({ id, node }) => [id, node?.disconnectedBrokers ?? []])
   )
@@ -159,7 +159,7 @@ function disconnectedPairs(probes: readonly NodeProbe[]): Problem[] {
     others
       .filter((other) => id < other && lost.get(other)?.includes(id) === true)
       .map(
-        (other): Problem => ({
+        (other): HealthProblem => ({
           code: 'brokers-disconnected',
           message: `brokers ${id} and ${other} cannot reach each other`
         })
@@ -169,7 +169,7 @@ function disconnectedPairs(probes: readonly NodeProbe[]): Problem[] {
 
 // ---- partitions ---------------------------------------------------------------------------------------------
 
-function partitionProblems({ health }: ClusterDescription): Problem[] {
+function partitionProblems({ health }: ClusterDescription): HealthProblem[] {
   const counts = [
     ['leaderless', health.leaderless, 'has no leader', 'have no leader'],
     ['under-min-isr', health.underMinIsr, 'is below min.insync.replicas', 'are below min.insync.replicas'],
@@ -180,10 +180,10 @@ function partitionProblems({ health }: ClusterDescription): Problem[] {
       .filter(([, partitions]) => partitions > 0)
       .map(([code, partitions, one, many]) => ({
         code,
-        message: count(partitions, `partition ${one}`, `partitions ${many}`)
+        message: pluralize(partitions, `partition ${one}`, `partitions ${many}`)
       })),
     ...(health.unavailableInternalTopics ?? []).map(
-      (topic): Problem => ({
+      (topic): HealthProblem => ({
         code: 'internal-topic-unavailable',
         message:
           `${topic} has partitions that reject writes: some ` +
@@ -222,6 +222,6 @@ function warningsOf({
   return warnings
 }
 
-function count(number: number, one: string, many: string): string {
+function pluralize(number: number, one: string, many: string): string {
   return `${number} ${number === 1 ? one : many}`
 }

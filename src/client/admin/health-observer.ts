@@ -7,14 +7,14 @@ import { NetworkError, type Method } from '../../ports.ts'
 import type { DescribeNodeResponse, NodeEndpoint } from '../../rpc/messages.ts'
 import { methods } from '../../rpc/protos.ts'
 import type { ClusterClient } from '../cluster/cluster-client.ts'
-import { clusterDescription } from './cluster-description.ts'
-import { worthRetrying } from '../errors.ts'
+import { toClusterDescription } from './cluster-description.ts'
+import { isRetriableError } from '../errors.ts'
 import { isQuorumInSync } from './health-assessment.ts'
-import { metadataRound } from '../cluster/metadata-round.ts'
+import { runMetadataRound } from '../cluster/metadata-round.ts'
 import type { ClusterDescription, ClusterObservation, NodeProbe } from '../types.ts'
 
 /** The maximum time to wait for one node or for an active controller. */
-const STEP_MS_MAX = 3_000
+const STEP_TIMEOUT_MS_MAX = 3_000
 /** The time to wait for one node to reach the active controller before also querying the next node. */
 const HEDGE_MS = 200
 /** The time allowed for the quorum to get in sync, because a healthy follower may briefly miss a heartbeat or lag. */
@@ -28,9 +28,9 @@ const NEUTRAL_ERRORS: ReadonlySet<number> = new Set([
   ErrorCode.SASL_AUTHENTICATION_FAILED
 ])
 
-type Metadata = NonNullable<ClusterObservation['metadata']>
+type ObservedMetadata = NonNullable<ClusterObservation['metadata']>
 /** The result of a DescribeNode call. After one of `NEUTRAL_ERRORS`, neither `node` nor `error` is set. */
-interface Reply {
+interface NodeReply {
   readonly responded: boolean
   readonly node?: DescribeNodeResponse
   readonly error?: string
@@ -39,13 +39,13 @@ interface Reply {
 /** Collects a single observation. Responses are cached, so create a new instance for each observation. */
 export class HealthObserver {
   readonly #client: ClusterClient
-  readonly #stepMs: number
+  readonly #stepTimeoutMs: number
   /** The DescribeNode results by node address. */
-  readonly #replies = new Map<string, Promise<Reply>>()
+  readonly #replies = new Map<string, Promise<NodeReply>>()
 
   constructor(client: ClusterClient) {
     this.#client = client
-    this.#stepMs = Math.min(client.timeoutMs / 2, STEP_MS_MAX)
+    this.#stepTimeoutMs = Math.min(client.timeoutMs / 2, STEP_TIMEOUT_MS_MAX)
   }
 
   /** Rejects with REQUEST_TIMED_OUT if no node responds, or with the cluster's error if the caller is rejected. */
@@ -53,7 +53,7 @@ export class HealthObserver {
     const { address, node } = await this.#firstReply()
     const known = { controllers: node?.controllers ?? [], brokers: node?.brokers ?? [] }
     const addresses = [...known.controllers, ...known.brokers].map((one) => one.address)
-    for (const other of addresses) void this.#ask(other)
+    for (const other of addresses) void this.#describeNode(other)
     const metadata = await this.#readMetadata([address, ...addresses, ...this.#client.knownAddresses])
     // With a quorum, the active controller reports on the other controllers, which clients may not be able to reach.
     const { controllers, brokers } =
@@ -62,18 +62,18 @@ export class HealthObserver {
       ...controllers.map((one) => this.#probe('controller', one)),
       ...brokers.map((one) => this.#probe('broker', one))
     ])
-    this.#client.lifetime.check()
+    this.#client.lifetime.throwIfEnded()
     return metadata === undefined ? { probes } : { metadata, probes }
   }
 
-  async #firstReply(): Promise<Reply & { readonly address: string }> {
+  async #firstReply(): Promise<NodeReply & { readonly address: string }> {
     const client = this.#client
     const deadlineMs = client.nowMs + client.timeoutMs
     for (let attempt = 0; ; attempt++) {
       try {
         return await Promise.any(
           client.knownAddresses.map(async (address) => {
-            const reply = await this.#ask(address, Math.min(this.#stepMs, deadlineMs - client.nowMs))
+            const reply = await this.#describeNode(address, Math.min(this.#stepTimeoutMs, deadlineMs - client.nowMs))
             if (!reply.responded) throw new Error(`${address}: ${reply.error}`)
             return { ...reply, address }
           })
@@ -82,8 +82,8 @@ export class HealthObserver {
         if (!(error instanceof AggregateError)) throw error
         this.#replies.clear()
         const reasons = (error.errors as Error[]).map(({ message }) => message).join('; ')
-        await client.pause(attempt, deadlineMs, undefined).catch(() => {
-          client.lifetime.check()
+        await client.backOff(attempt, deadlineMs, undefined).catch(() => {
+          client.lifetime.throwIfEnded()
           throw weirError(
             'REQUEST_TIMED_OUT',
             `no node responded within ${client.timeoutMs} ms (${reasons})`,
@@ -102,7 +102,7 @@ export class HealthObserver {
   }
 
   /** Calls DescribeNode at most once per address and caches the result. Never rejects. */
-  #ask(address: string, timeoutMs = this.#stepMs): Promise<Reply> {
+  #describeNode(address: string, timeoutMs = this.#stepTimeoutMs): Promise<NodeReply> {
     let reply = this.#replies.get(address)
     if (reply === undefined) {
       reply = this.#client
@@ -114,7 +114,7 @@ export class HealthObserver {
   }
 
   async #probe(kind: NodeProbe['kind'], { id, address }: NodeEndpoint): Promise<NodeProbe> {
-    const { error, node } = await this.#ask(address)
+    const { error, node } = await this.#describeNode(address)
     const probe = { kind, id, address }
     if (node === undefined) return error === undefined ? probe : { ...probe, error }
     if (node.kind !== kind || node.id !== id)
@@ -127,33 +127,33 @@ export class HealthObserver {
   }
 
   /** Returns undefined if none of these nodes reaches an active controller in time. */
-  async #readMetadata(addresses: readonly string[]): Promise<Metadata | undefined> {
+  async #readMetadata(addresses: readonly string[]): Promise<ObservedMetadata | undefined> {
     const client = this.#client
-    const deadlineMs = client.nowMs + this.#stepMs
+    const deadlineMs = client.nowMs + this.#stepTimeoutMs
     let found: { readonly address: string; readonly cluster: ClusterDescription } | undefined
-    let refusal: WeirError | undefined
-    const ask = async (address: string) => {
+    let rejection: WeirError | undefined
+    const query = async (address: string) => {
       try {
         const response = await client.callAt(address, methods.admin.describeCluster, {}, deadlineMs - client.nowMs)
-        found ??= { address, cluster: clusterDescription(response) }
+        found ??= { address, cluster: toClusterDescription(response) }
         return undefined
       } catch (error) {
-        if (error instanceof WeirError && !error.retriable) refusal = error
+        if (error instanceof WeirError && !error.retriable) rejection = error
         throw error
       }
     }
     try {
-      await metadataRound({ lifetime: client.lifetime, hedgeMs: HEDGE_MS, ask }, addresses)
+      await runMetadataRound({ lifetime: client.lifetime, hedgeMs: HEDGE_MS, query }, addresses)
       return await this.#completeMetadata(found!.address, found!.cluster)
     } catch (error) {
-      client.lifetime.check()
-      if (found === undefined && refusal !== undefined) throw refusal
-      if (error instanceof NetworkError || worthRetrying(error)) return undefined
+      client.lifetime.throwIfEnded()
+      if (found === undefined && rejection !== undefined) throw rejection
+      if (error instanceof NetworkError || isRetriableError(error)) return undefined
       throw error
     }
   }
 
-  async #completeMetadata(address: string, cluster: ClusterDescription): Promise<Metadata> {
+  async #completeMetadata(address: string, cluster: ClusterDescription): Promise<ObservedMetadata> {
     const settledMs = this.#client.nowMs + QUORUM_SETTLE_MS
     let quorum = await this.#call(address, methods.admin.describeQuorum, {})
     while (!isQuorumInSync(cluster, quorum) && this.#client.nowMs < settledMs) {
@@ -167,7 +167,10 @@ export class HealthObserver {
     return offsetsReplicas === undefined ? { cluster, quorum } : { cluster, quorum, offsetsReplicas }
   }
 
-  async #offsetsReplicas(address: string, { brokers }: ClusterDescription): Promise<Metadata['offsetsReplicas']> {
+  async #offsetsReplicas(
+    address: string,
+    { brokers }: ClusterDescription
+  ): Promise<ObservedMetadata['offsetsReplicas']> {
     const { topics } = await this.#call(address, methods.admin.listTopics, {})
     const now = topics.find(({ name }) => name === OFFSETS_TOPIC)?.replicationFactor
     const broker = brokers.find(({ state }) => state === 'active')
@@ -180,11 +183,11 @@ export class HealthObserver {
   }
 
   #call<Req, Res>(address: string, method: Method<Req, Res>, request: Req): Promise<Res> {
-    return this.#client.callAt(address, method, request, this.#stepMs)
+    return this.#client.callAt(address, method, request, this.#stepTimeoutMs)
   }
 }
 
-function failedReply(error: unknown): Reply {
+function failedReply(error: unknown): NodeReply {
   if (!(error instanceof WeirError)) return { responded: false, error: reasonOf(error) }
   if (NEUTRAL_ERRORS.has(error.code)) return { responded: true }
   return { responded: true, error: `${error.name}: ${error.message}` }

@@ -22,17 +22,17 @@ export class TransactionAdmin {
 
   async describe(transactionalId: string): Promise<TransactionDescription> {
     const {
-      transactions: [found]
+      transactions: [description]
     } = await this.#call(methods.transactions.describeTransactions, { transactionalIds: [transactionalId] })
-    const error = errorOf(found?.status)
+    const error = errorOf(description?.status)
     if (error !== undefined) throw error
-    if (found === undefined || found.listing === null) {
+    if (description === undefined || description.listing === null) {
       throw weirError(
         'UNKNOWN_SERVER_ERROR',
         `the response contains no description of transactional id ${transactionalId}`
       )
     }
-    const { listing, partitions, producerEpoch, timeoutMs } = found
+    const { listing, partitions, producerEpoch, timeoutMs } = description
     return { ...listing, producerEpoch, timeoutMs, partitions }
   }
 

@@ -8,38 +8,38 @@ import { weirError, type WeirError } from '../../base/error-code.ts'
  * Throws INVALID_REQUEST if `value` is invalid. `call` (such as `send`) and `path` (such as `record.headers[0]`)
  * identify the value in the error message.
  */
-export type Check = (value: unknown, call: string, path: string) => void
+export type ArgumentCheck = (value: unknown, call: string, path: string) => void
 
-export interface Rule {
+export interface ArgumentRule {
   /** Validates the value. It is not called for undefined or null, which mean that the value was omitted. */
-  readonly check?: Check
+  readonly check?: ArgumentCheck
   readonly isRequired?: boolean
   /** True if the value affects only performance or diagnostics, so the call is still correct without it. */
   readonly isTuning?: boolean
 }
 
-export function applyRule({ check, isRequired }: Rule, value: unknown, call: string, path: string): void {
+export function applyRule({ check, isRequired }: ArgumentRule, value: unknown, call: string, path: string): void {
   if (value !== undefined && value !== null) check?.(value, call, path)
   else if (isRequired === true) throw weirError('INVALID_REQUEST', `${call}: ${path} is missing`)
 }
 
-export function required(rule: Rule): Rule {
+export function required(rule: ArgumentRule): ArgumentRule {
   return { ...rule, isRequired: true }
 }
 
-export function tuning(rule: Rule): Rule {
+export function tuning(rule: ArgumentRule): ArgumentRule {
   return { ...rule, isTuning: true }
 }
 
 /** An empty rule, for values that are validated where they are used. */
-export const CHECKED_ON_USE: Rule = {}
+export const CHECKED_ON_USE: ArgumentRule = {}
 
 /** Accepts only strings. Protobuf would encode any other value as an empty string, which often means "all". */
-export const STRING: Rule = {
+export const STRING: ArgumentRule = {
   check: (value, call, path) => {
     if (typeof value === 'string') return
     const isScalar = typeof value === 'number' || typeof value === 'boolean'
-    throw wrongValue(call, path, 'a string', value, isScalar ? `"${value}"` : undefined)
+    throw invalidArgumentError(call, path, 'a string', value, isScalar ? `"${value}"` : undefined)
   }
 }
 
@@ -58,18 +58,18 @@ export const ABORT_SIGNAL = satisfying(
 )
 
 /** Accepts an array or another iterable. Rejects strings, which would be iterated character by character. */
-export function listOf(item: Rule): Rule {
+export function listOf(item: ArgumentRule): ArgumentRule {
   const itemRule = required(item)
   return {
     check: (value, call, path) => {
       if (!isIterable(value)) {
-        const meant =
+        const suggestion =
           typeof value === 'string'
             ? value.split(',').map((part) => part.trim())
             : typeof value === 'number'
               ? [value]
               : undefined
-        throw wrongValue(call, path, 'an array', value, meant && JSON.stringify(meant))
+        throw invalidArgumentError(call, path, 'an array', value, suggestion && JSON.stringify(suggestion))
       }
       // Do not check the items of other iterables, which may be consumable only once.
       if (!Array.isArray(value)) return
@@ -79,7 +79,7 @@ export function listOf(item: Rule): Rule {
 }
 
 /** Accepts an object with arbitrary keys. A falsy value, as from `condition && { … }`, is treated as empty. */
-export function dictionaryOf(item: Rule): Rule {
+export function dictionaryOf(item: ArgumentRule): ArgumentRule {
   return {
     check: (value, call, path) => {
       if (value === false || value === '' || value === 0) return
@@ -97,23 +97,29 @@ export function checkObject(
   path: string
 ): asserts value is Readonly<Record<string, unknown>> {
   if (typeof value !== 'object' || value === null || isIterable(value) || value instanceof Promise) {
-    throw wrongValue(call, path, 'an object', value)
+    throw invalidArgumentError(call, path, 'an object', value)
   }
 }
 
-export function wrongValue(call: string, path: string, expected: string, value: unknown, meant?: string): WeirError {
+export function invalidArgumentError(
+  call: string,
+  path: string,
+  expected: string,
+  value: unknown,
+  suggestion?: string
+): WeirError {
   return weirError(
     'INVALID_REQUEST',
-    `${call}: ${path}: expected ${expected}, got ${describe(value)}${
-      meant === undefined ? '' : `; did you mean ${meant}?`
+    `${call}: ${path}: expected ${expected}, got ${describeValue(value)}${
+      suggestion === undefined ? '' : `; did you mean ${suggestion}?`
     }`
   )
 }
 
-function satisfying(expected: string, isValid: (value: unknown) => boolean): Rule {
+function satisfying(expected: string, isValid: (value: unknown) => boolean): ArgumentRule {
   return {
     check: (value, call, path) => {
-      if (!isValid(value)) throw wrongValue(call, path, expected, value)
+      if (!isValid(value)) throw invalidArgumentError(call, path, expected, value)
     }
   }
 }
@@ -127,7 +133,7 @@ function isIterable(value: unknown): boolean {
 }
 
 /** Describes a value for an error message. Omits the content of strings and objects, which may contain secrets. */
-function describe(value: unknown): string {
+function describeValue(value: unknown): string {
   if (typeof value === 'number' || typeof value === 'boolean' || value === null) return String(value)
   if (Array.isArray(value)) return 'an array'
   if (typeof value !== 'object') return `a ${typeof value}`

@@ -5,15 +5,15 @@
 import { weirError } from '../../base/error-code.ts'
 import { nearest } from '../../base/spelling.ts'
 import { emitWarning } from '../../os/warning.ts'
-import { applyRule, checkObject, type Check, type Rule } from './argument-rules.ts'
+import { applyRule, checkObject, type ArgumentCheck, type ArgumentRule } from './argument-rules.ts'
 
 /** The maximum number of unknown keys that a shape remembers and warns about, in case the keys are data such as ids. */
 const UNKNOWN_KEYS_MAX = 100
 
 /** One rule for each key of `T`, so that the compiler reports any mismatch between the rules and the type. */
-export type Fields<T> = { readonly [Key in keyof T]-?: Rule }
+export type FieldRules<T> = { readonly [Key in keyof T]-?: ArgumentRule }
 
-interface Alias<Key> {
+interface KeyAlias<Key> {
   /** The option that the alias refers to, or undefined if the call has no equivalent option. */
   readonly key?: Key
   /** The values that request the default behavior, for which the alias can safely be ignored. */
@@ -24,7 +24,7 @@ interface Alias<Key> {
 
 export interface ShapeOptions<T> {
   /** Option names used by other client libraries. Matching ignores case and the separators `.`, `_` and `-`. */
-  readonly aliases?: Readonly<Record<string, (keyof T & string) | Alias<keyof T & string>>>
+  readonly aliases?: Readonly<Record<string, (keyof T & string) | KeyAlias<keyof T & string>>>
   /** Keys that are ignored without a warning, because the results of other calls have them. */
   readonly ignored?: readonly string[]
   /**
@@ -38,8 +38,11 @@ export interface ShapeOptions<T> {
   readonly content?: readonly (keyof T & string)[]
 }
 
-export function shape<T>(fields: Fields<T>, options: ShapeOptions<T> = {}): Rule & { readonly check: Check } {
-  const rules = new Map<string, Rule>(Object.entries(fields))
+export function shape<T>(
+  fields: FieldRules<T>,
+  options: ShapeOptions<T> = {}
+): ArgumentRule & { readonly check: ArgumentCheck } {
+  const rules = new Map<string, ArgumentRule>(Object.entries(fields))
   const known = new Set([...rules.keys(), ...(options.ignored ?? [])])
   const checked = [...rules].filter(([, { check, isRequired }]) => check !== undefined || isRequired === true)
   const unknownKeys = new UnknownKeys(rules, options)
@@ -57,15 +60,15 @@ export function shape<T>(fields: Fields<T>, options: ShapeOptions<T> = {}): Rule
 }
 
 class UnknownKeys {
-  readonly #rules: ReadonlyMap<string, Rule>
+  readonly #rules: ReadonlyMap<string, ArgumentRule>
   readonly #policy: 'ignore' | 'warn' | 'reject'
   readonly #content: readonly string[] | undefined
   /** The aliases and the known keys, by normalized name. */
-  readonly #aliases = new Map<string, Alias<string>>()
+  readonly #aliases = new Map<string, KeyAlias<string>>()
   /** Caches the alias of each unknown key accepted so far, so that a repeated key costs only one lookup. */
-  readonly #seen = new Map<string, Alias<string> | undefined>()
+  readonly #seen = new Map<string, KeyAlias<string> | undefined>()
 
-  constructor(rules: ReadonlyMap<string, Rule>, options: ShapeOptions<Record<string, unknown>>) {
+  constructor(rules: ReadonlyMap<string, ArgumentRule>, options: ShapeOptions<Record<string, unknown>>) {
     const { aliases = {}, content, unknownKeys } = options
     this.#rules = rules
     this.#content = content
@@ -79,7 +82,7 @@ class UnknownKeys {
   handle(object: Readonly<Record<string, unknown>>, key: string, call: string, path: string): void {
     const isNew = !this.#seen.has(key)
     const alias = isNew ? this.#findAlias(key) : this.#seen.get(key)
-    if (this.#losesMeaning(object, key, alias)) {
+    if (this.#mustReject(object, key, alias)) {
       const keys =
         this.#rules.size === 0
           ? 'the call has no such argument'
@@ -98,7 +101,7 @@ class UnknownKeys {
     )
   }
 
-  #findAlias(key: string): Alias<string> | undefined {
+  #findAlias(key: string): KeyAlias<string> | undefined {
     const name = normalize(key)
     const exact = this.#aliases.get(name)
     // Skip fuzzy matching for short names, which are often similar by coincidence.
@@ -107,7 +110,7 @@ class UnknownKeys {
     return near === undefined ? undefined : this.#aliases.get(near)
   }
 
-  #losesMeaning(object: Readonly<Record<string, unknown>>, key: string, alias: Alias<string> | undefined): boolean {
+  #mustReject(object: Readonly<Record<string, unknown>>, key: string, alias: KeyAlias<string> | undefined): boolean {
     if (alias === undefined) {
       if (this.#content?.every((known) => object[known] === undefined) === true) return true
       return this.#policy === 'reject' && [...this.#rules].some(([known]) => this.#isMissing(object, known))

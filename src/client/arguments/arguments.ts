@@ -15,10 +15,10 @@ import {
   required,
   STRING,
   tuning,
-  wrongValue,
-  type Rule
+  invalidArgumentError,
+  type ArgumentRule
 } from './argument-rules.ts'
-import { shape, type Fields, type ShapeOptions } from './argument-shape.ts'
+import { shape, type FieldRules, type ShapeOptions } from './argument-shape.ts'
 import type {
   ClientTls,
   ConnectOptions,
@@ -35,7 +35,7 @@ const TUNING = tuning(CHECKED_ON_USE)
 
 // ---- connection -------------------------------------------------------------------------------------------
 
-const PEM_PATH: Rule = {
+const PEM_PATH: ArgumentRule = {
   check: (value, call, path) => {
     if (!String(value).includes('-----BEGIN')) return
     throw weirError('INVALID_REQUEST', `${call}: ${path}: expected the path of a PEM file, got its content`)
@@ -127,9 +127,9 @@ const HEADER_LIST = listOf(
 const HEADER_DICTIONARY = dictionaryOf(CHECKED_ON_USE)
 
 /** The extra fields of a consumed record. They are ignored, so that the record can be passed to `send` unchanged. */
-const CONSUMED_ONLY: Fields<Omit<ConsumedRecord, keyof OutgoingRecord>> = { offset: CHECKED_ON_USE }
+const CONSUMED_ONLY: FieldRules<Omit<ConsumedRecord, keyof OutgoingRecord>> = { offset: CHECKED_ON_USE }
 
-const RECORD_FIELDS: Fields<OutgoingRecord> = {
+const RECORD_FIELDS: FieldRules<OutgoingRecord> = {
   topic: CHECKED_ON_USE,
   partition: CHECKED_ON_USE,
   key: CHECKED_ON_USE,
@@ -189,12 +189,12 @@ const POSITION_NAMES: ReadonlyMap<unknown, string> = new Map([
 ])
 
 /** Validates only the form of a position. `checkPosition` validates its numeric value. */
-export const POSITION: Rule = {
+export const POSITION: ArgumentRule = {
   check: (value, call, path) => {
     if (value === 'start' || value === 'end' || typeof value === 'number') return
     const isDate = types.isDate(value)
     if (typeof value === 'object' && !isDate) return
-    throw wrongValue(
+    throw invalidArgumentError(
       call,
       path,
       "'start', 'end', an offset or an object such as { timestamp }",
@@ -206,7 +206,7 @@ export const POSITION: Rule = {
 
 type AssignedPartition = NonNullable<ConsumerOptions['partitions']>[number]
 
-const PARTITION_FIELDS: Fields<AssignedPartition> = {
+const PARTITION_FIELDS: FieldRules<AssignedPartition> = {
   topic: required(STRING),
   partition: required(CHECKED_ON_USE),
   from: POSITION
@@ -225,11 +225,11 @@ export function savedOffset({ offset }: AssignedPartition & { readonly offset?: 
   return Number.isSafeInteger(number) ? number : undefined
 }
 
-function namesTopicInPartitions({ partitions, topic }: Readonly<Record<string, unknown>>): boolean {
+function hasTopicInPartitions({ partitions, topic }: Readonly<Record<string, unknown>>): boolean {
   return Array.isArray(partitions) && partitions.some((one?: Partial<AssignedPartition>) => one?.topic === topic)
 }
 
-const COMMON_CONSUMER_FIELDS: Fields<Omit<ConsumerOptions, 'raw'>> = {
+const COMMON_CONSUMER_FIELDS: FieldRules<Omit<ConsumerOptions, 'raw'>> = {
   topics: listOf(STRING),
   partitions: listOf(shape<AssignedPartition>(PARTITION_FIELDS, { unknownKeys: 'ignore' })),
   from: POSITION,
@@ -253,7 +253,7 @@ const CONSUMER = shape<ConsumerOptions>(
   {
     aliases: {
       ...COMMON_CONSUMER_ALIASES,
-      topic: { key: 'topics', isRedundant: namesTopicInPartitions },
+      topic: { key: 'topics', isRedundant: hasTopicInPartitions },
       fromBeginning: { key: 'from', harmless: [false] },
       autoOffsetReset: { key: 'from', harmless: ['latest'] },
       isolationLevel: { key: 'isolation', harmless: ['read_uncommitted'] },

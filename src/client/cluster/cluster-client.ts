@@ -11,14 +11,14 @@ import { NetworkError, type Method, type Peer } from '../../ports.ts'
 import type { GetMetadataResponse } from '../../rpc/messages.ts'
 import { methods } from '../../rpc/protos.ts'
 import { ClusterView, type PartitionView, type TopicView } from './cluster-view.ts'
-import { asWeirError, worthRetrying } from '../errors.ts'
+import { asWeirError, isRetriableError } from '../errors.ts'
 import { Lifetime } from '../lifetime.ts'
-import { metadataRound } from './metadata-round.ts'
+import { runMetadataRound } from './metadata-round.ts'
 import type { ClientPorts } from '../types.ts'
 
 const HEDGE_MS = 50
 /** The timeout of a metadata request to one node. */
-const ASK_TIMEOUT_MS = 2_000
+const METADATA_TIMEOUT_MS = 2_000
 /** The timeout of one attempt of a unary call, so that an unresponsive node cannot consume the whole deadline. */
 const ATTEMPT_TIMEOUT_MS = 5_000
 const RETRY_FIRST_MS = 10
@@ -68,12 +68,12 @@ export class ClusterClient {
 
   /** The address of the preferred broker for requests that any broker can serve, or undefined if none is known. */
   get healthiestBroker(): string | undefined {
-    return this.#byHealth(this.#view.brokerAddresses())[0]
+    return this.#sortByHealth(this.#view.brokerAddresses())[0]
   }
 
   /** The addresses of the known brokers and the bootstrap nodes. The most recently failed nodes come last. */
   get knownAddresses(): readonly string[] {
-    return this.#byHealth([...this.#view.brokerAddresses(), ...this.#bootstrap])
+    return this.#sortByHealth([...this.#view.brokerAddresses(), ...this.#bootstrap])
   }
 
   topic(name: string): TopicView | undefined {
@@ -92,12 +92,12 @@ export class ClusterClient {
   }
 
   /** Applies the leader hint from an error response. */
-  hint(topic: string, partition: number, leader: LeaderHint): void {
-    if (this.#view.hint(topic, partition, leader)) this.#notify([topic])
+  applyLeaderHint(topic: string, partition: number, leader: LeaderHint): void {
+    if (this.#view.applyLeaderHint(topic, partition, leader)) this.#notify([topic])
   }
 
   /** Records that a node timed out or dropped its connection. Other nodes are preferred until it responds again. */
-  suspect(address: string): void {
+  markSuspect(address: string): void {
     this.#failedMs.set(address, this.nowMs)
   }
 
@@ -132,10 +132,10 @@ export class ClusterClient {
         await this.#lookUpBefore(deadlineMs, 'connecting to the cluster', failure)
         return
       } catch (error) {
-        if (this.lifetime.over !== undefined || !worthRetrying(error)) throw asWeirError(error)
+        if (this.lifetime.endError !== undefined || !isRetriableError(error)) throw asWeirError(error)
         failure = error
       }
-      await this.pause(attempt, deadlineMs, failure)
+      await this.backOff(attempt, deadlineMs, failure)
     }
   }
 
@@ -143,7 +143,7 @@ export class ClusterClient {
    * Returns the metadata of a topic and includes the topic in all future refreshes. Waits for a newly created topic to
    * appear in the brokers' metadata.
    */
-  async follow(name: string, deadlineMs: number): Promise<TopicView> {
+  async trackTopic(name: string, deadlineMs: number): Promise<TopicView> {
     if (!this.#topics.has(name) && this.#topics.size >= TOPICS_MAX) {
       throw weirError(
         'POLICY_VIOLATION',
@@ -164,20 +164,20 @@ export class ClusterClient {
       try {
         await this.#lookUpBefore(deadlineMs, 'the metadata request', failure)
         if (this.#view.topic(name) !== undefined) continue
-        const refused = this.#view.refusal(name)
-        if (refused !== undefined) throw refused
+        const denied = this.#view.authorizationError(name)
+        if (denied !== undefined) throw denied
         if (this.nowMs - startMs >= UNKNOWN_TOPIC_GRACE_MS) {
           if ((await this.#confirmedPartitions(name, deadlineMs)) === 0) throw failure
           // The topic exists, so the broker's metadata is stale. This happens while it creates a large topic's logs.
-          const asked = this.healthiestBroker
-          if (asked !== undefined) this.suspect(asked)
+          const staleBroker = this.healthiestBroker
+          if (staleBroker !== undefined) this.markSuspect(staleBroker)
           startMs = this.nowMs
         }
       } catch (error) {
-        if (error === failure || !worthRetrying(error)) throw error
+        if (error === failure || !isRetriableError(error)) throw error
         if (error instanceof Error) failure = error as WeirError
       }
-      await this.pause(attempt, deadlineMs, failure)
+      await this.backOff(attempt, deadlineMs, failure)
     }
   }
 
@@ -185,19 +185,19 @@ export class ClusterClient {
    * Like `trackTopic`, but first refreshes a cached topic, because partitions may have been added. If the active
    * controller knows `partition`, also waits until the brokers know it.
    */
-  async followLatest(name: string, deadlineMs: number, partition = -1): Promise<TopicView> {
+  async refreshTopic(name: string, deadlineMs: number, partition = -1): Promise<TopicView> {
     if (this.#view.topic(name) !== undefined) await this.#refreshBriefly(deadlineMs)
-    let topic = await this.follow(name, deadlineMs)
+    let topic = await this.trackTopic(name, deadlineMs)
     if (partition < topic.partitions.length) return topic
     const count = Math.min(await this.#confirmedPartitions(name, deadlineMs), partition + 1)
     for (let attempt = 0; topic.partitions.length < count; attempt++) {
-      await this.pause(
+      await this.backOff(
         attempt,
         deadlineMs,
         weirError('UNKNOWN_TOPIC_OR_PARTITION', `partition ${name}-${count - 1} is not in the broker metadata yet`)
       )
       await this.#refreshBriefly(deadlineMs)
-      topic = await this.follow(name, deadlineMs)
+      topic = await this.trackTopic(name, deadlineMs)
     }
     return topic
   }
@@ -212,7 +212,7 @@ export class ClusterClient {
 
   /** Returns the partition count according to the active controller, or 0 if the topic is unknown or the call fails. */
   #confirmedPartitions(name: string, deadlineMs: number): Promise<number> {
-    const untilMs = Math.min(deadlineMs, this.nowMs + ASK_TIMEOUT_MS)
+    const untilMs = Math.min(deadlineMs, this.nowMs + METADATA_TIMEOUT_MS)
     return this.callAny(methods.admin.describeTopics, { names: [name] }, untilMs).then(
       ({ topics }) => topics[0]?.topic?.partitions.length ?? 0,
       () => 0
@@ -231,13 +231,13 @@ export class ClusterClient {
 
   /** Calls one node without retrying. Rejects with NetworkError or WeirError. */
   async callAt<Req, Res>(address: string, method: Method<Req, Res>, request: Req, timeoutMs: number): Promise<Res> {
-    this.lifetime.check()
+    this.lifetime.throwIfEnded()
     try {
       const response = await this.lifetime.within(this.peer(address).call(method, request, Math.max(timeoutMs, 1)))
       this.#failedMs.delete(address)
       return response
     } catch (error) {
-      if (error instanceof NetworkError) this.suspect(address)
+      if (error instanceof NetworkError) this.markSuspect(address)
       throw error
     }
   }
@@ -253,7 +253,7 @@ export class ClusterClient {
   }
 
   /** Sleeps before the next attempt. Rejects with an error describing `failure` if the deadline would pass first. */
-  async pause(attempt: number, deadlineMs: number, failure: unknown): Promise<void> {
+  async backOff(attempt: number, deadlineMs: number, failure: unknown): Promise<void> {
     const waitMs = backoffMs({
       attempt,
       firstMs: RETRY_FIRST_MS,
@@ -264,14 +264,14 @@ export class ClusterClient {
     await this.lifetime.sleep(waitMs)
   }
 
-  #timeoutError(what: string, failure: unknown): Error {
+  #timeoutError(operation: string, failure: unknown): Error {
     const known = asWeirError(failure)
-    if (known instanceof Error && !worthRetrying(known)) return known
+    if (known instanceof Error && !isRetriableError(known)) return known
     const reason = known instanceof Error ? `: ${known.message}` : ''
     return Object.assign(
       weirError(
         'REQUEST_TIMED_OUT',
-        `${what} timed out${reason}`,
+        `${operation} timed out${reason}`,
         'increase timeoutMs, or run `weir cluster health` to find the cause'
       ),
       { cause: known }
@@ -293,7 +293,7 @@ export class ClusterClient {
   ): Promise<Res> {
     let failure: unknown
     for (let attempt = 0; ; attempt++) {
-      const address = this.#byHealth(nodes())[0]
+      const address = this.#sortByHealth(nodes())[0]
       try {
         if (address === undefined) {
           await this.#lookUpBefore(deadlineMs, 'the metadata request', failure)
@@ -303,41 +303,44 @@ export class ClusterClient {
           return await this.callAt(address, method, request, timeoutMs)
         }
       } catch (error) {
-        if (!worthRetrying(error)) throw asWeirError(error)
+        if (!isRetriableError(error)) throw asWeirError(error)
         failure = error
       }
-      await this.pause(attempt, deadlineMs, failure)
+      await this.backOff(attempt, deadlineMs, failure)
     }
   }
 
   /** Sorts addresses by the time of their last failure, oldest first. The sort is stable. */
-  #byHealth(addresses: readonly string[]): string[] {
+  #sortByHealth(addresses: readonly string[]): string[] {
     return [...new Set(addresses)].sort((a, b) => (this.#failedMs.get(a) ?? 0) - (this.#failedMs.get(b) ?? 0))
   }
 
   /** Runs `#lookUp` with a deadline. `operation` and `failure` are used in the timeout error. */
-  #lookUpBefore(deadlineMs: number, what: string, failure: unknown): Promise<void> {
-    return this.lifetime.within(this.#lookUp(), { atMs: deadlineMs, error: () => this.#timeoutError(what, failure) })
+  #lookUpBefore(deadlineMs: number, operation: string, failure: unknown): Promise<void> {
+    return this.lifetime.within(this.#lookUp(), {
+      atMs: deadlineMs,
+      error: () => this.#timeoutError(operation, failure)
+    })
   }
 
   async #refresh(topics: () => readonly string[]): Promise<void> {
-    this.lifetime.check()
-    const ask = (address: string) => this.#ask(address, topics())
-    await metadataRound({ lifetime: this.lifetime, hedgeMs: HEDGE_MS, ask }, this.knownAddresses)
+    this.lifetime.throwIfEnded()
+    const query = (address: string) => this.#queryNode(address, topics())
+    await runMetadataRound({ lifetime: this.lifetime, hedgeMs: HEDGE_MS, query }, this.knownAddresses)
   }
 
-  async #ask(address: string, topics: readonly string[]): Promise<readonly string[] | undefined> {
-    const answer = this.#controllers.has(address) ? undefined : await this.#metadataOf(address, topics)
-    if (answer !== undefined) {
-      const changed = this.#view.take(answer)
-      if (changed === undefined) throw this.#wrongCluster(address, answer.clusterId)
+  async #queryNode(address: string, topics: readonly string[]): Promise<readonly string[] | undefined> {
+    const response = this.#controllers.has(address) ? undefined : await this.#fetchMetadata(address, topics)
+    if (response !== undefined) {
+      const changed = this.#view.update(response)
+      if (changed === undefined) throw this.#wrongClusterError(address, response.clusterId)
       this.#notify(changed)
       return undefined
     }
-    const cluster = await this.callAt(address, methods.admin.describeCluster, {}, ASK_TIMEOUT_MS)
-    if (!this.#view.isOf(cluster.clusterId)) throw this.#wrongCluster(address, cluster.clusterId)
+    const cluster = await this.callAt(address, methods.admin.describeCluster, {}, METADATA_TIMEOUT_MS)
+    if (!this.#view.matchesCluster(cluster.clusterId)) throw this.#wrongClusterError(address, cluster.clusterId)
     this.#controllers.add(address)
-    this.#view.takeBrokers(
+    this.#view.updateBrokers(
       cluster.metadataOffset,
       cluster.brokers.map((broker) => ({
         id: broker.id,
@@ -346,21 +349,21 @@ export class ClusterClient {
         fenced: broker.state === 'fenced'
       }))
     )
-    return this.#byHealth(this.#view.brokerAddresses())
+    return this.#sortByHealth(this.#view.brokerAddresses())
   }
 
   /** Requests metadata from one node. Returns undefined if the node does not serve it and so may be a controller. */
-  async #metadataOf(address: string, wanted: readonly string[]): Promise<GetMetadataResponse | undefined> {
-    const topics = wanted.length === 0 ? [NO_TOPIC] : wanted
+  async #fetchMetadata(address: string, requested: readonly string[]): Promise<GetMetadataResponse | undefined> {
+    const topics = requested.length === 0 ? [NO_TOPIC] : requested
     try {
-      return await this.callAt(address, methods.data.getMetadata, { topics }, ASK_TIMEOUT_MS)
+      return await this.callAt(address, methods.data.getMetadata, { topics }, METADATA_TIMEOUT_MS)
     } catch (error) {
-      if (worthRetrying(error) || this.#view.brokerAddresses().includes(address)) throw error
+      if (isRetriableError(error) || this.#view.brokerAddresses().includes(address)) throw error
       return undefined
     }
   }
 
-  #wrongCluster(address: string, clusterId: string): WeirError {
+  #wrongClusterError(address: string, clusterId: string): WeirError {
     return weirError(
       'INCONSISTENT_CLUSTER_ID',
       `${address} belongs to cluster ${clusterId}, but this connection is to cluster ${this.#view.clusterId}`,

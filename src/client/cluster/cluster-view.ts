@@ -26,8 +26,8 @@ export interface TopicView {
 export class ClusterView {
   readonly #brokers = new Map<number, BrokerAddress>()
   readonly #topics = new Map<string, TopicView>()
-  readonly #refusals = new Map<string, WeirError>()
-  #brokersAt = -1
+  readonly #authorizationErrors = new Map<string, WeirError>()
+  #brokersOffset = -1
   #clusterId = ''
 
   get clusterId(): string {
@@ -35,7 +35,7 @@ export class ClusterView {
   }
 
   /** Returns true if `clusterId` matches the cluster of this view. The first call determines the expected id. */
-  isOf(clusterId: string): boolean {
+  matchesCluster(clusterId: string): boolean {
     if (this.#clusterId === '') this.#clusterId = clusterId
     return clusterId === this.#clusterId
   }
@@ -45,8 +45,8 @@ export class ClusterView {
   }
 
   /** Returns the authorization error from the latest metadata for the topic, if there was one. */
-  refusal(name: string): WeirError | undefined {
-    return this.#refusals.get(name)
+  authorizationError(name: string): WeirError | undefined {
+    return this.#authorizationErrors.get(name)
   }
 
   /** Returns the addresses of all brokers, with fenced brokers last. */
@@ -62,21 +62,21 @@ export class ClusterView {
   /**
    * Applies a metadata response. Returns the names of the changed topics, or undefined if it is from another cluster.
    */
-  take(answer: GetMetadataResponse): readonly string[] | undefined {
-    if (!this.isOf(answer.clusterId)) return undefined
-    this.takeBrokers(answer.metadataOffset, answer.brokers)
-    return answer.topics.filter((topic) => this.#takeTopic(answer.metadataOffset, topic)).map(({ name }) => name)
+  update(response: GetMetadataResponse): readonly string[] | undefined {
+    if (!this.matchesCluster(response.clusterId)) return undefined
+    this.updateBrokers(response.metadataOffset, response.brokers)
+    return response.topics.filter((topic) => this.#updateTopic(response.metadataOffset, topic)).map(({ name }) => name)
   }
 
-  takeBrokers(metadataOffset: number, brokers: readonly BrokerAddress[]): void {
-    if (metadataOffset < this.#brokersAt) return
-    this.#brokersAt = metadataOffset
+  updateBrokers(metadataOffset: number, brokers: readonly BrokerAddress[]): void {
+    if (metadataOffset < this.#brokersOffset) return
+    this.#brokersOffset = metadataOffset
     this.#brokers.clear()
     for (const broker of brokers) this.#brokers.set(broker.id, broker)
   }
 
   /** Applies the leader hint from an error response. Returns true if the view changed. */
-  hint(topic: string, partition: number, leader: LeaderHint): boolean {
+  applyLeaderHint(topic: string, partition: number, leader: LeaderHint): boolean {
     const view = this.#topics.get(topic)
     const known = view?.partitions[partition]
     if (view === undefined || known === undefined || leader.leaderEpoch < known.leaderEpoch) return false
@@ -92,12 +92,12 @@ export class ClusterView {
     return this.#brokers.get(broker)?.address ?? ''
   }
 
-  #takeTopic(metadataOffset: number, topic: TopicMetadata): boolean {
+  #updateTopic(metadataOffset: number, topic: TopicMetadata): boolean {
     const known = this.#topics.get(topic.name)
     if (known !== undefined && metadataOffset < known.metadataOffset) return false
     const error = errorOf(topic.status)
-    if (error?.code === ErrorCode.TOPIC_AUTHORIZATION_FAILED) this.#refusals.set(topic.name, error)
-    else this.#refusals.delete(topic.name)
+    if (error?.code === ErrorCode.TOPIC_AUTHORIZATION_FAILED) this.#authorizationErrors.set(topic.name, error)
+    else this.#authorizationErrors.delete(topic.name)
     if (error !== undefined) return this.#topics.delete(topic.name)
     const before = known?.topicId === topic.topicId ? known.partitions : []
     const partitions = topic.partitions.map(({ partition, leader, leaderEpoch }): PartitionView => {

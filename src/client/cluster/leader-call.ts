@@ -4,7 +4,7 @@ import { weirError } from '../../base/error-code.ts'
 import type { Method } from '../../ports.ts'
 import type { Status } from '../../rpc/messages.ts'
 import { errorOf } from '../../rpc/status-codec.ts'
-import { asWeirError, worthRetrying } from '../errors.ts'
+import { asWeirError, isRetriableError } from '../errors.ts'
 import type { ClusterClient } from './cluster-client.ts'
 import type { TopicPartition } from '../types.ts'
 
@@ -19,11 +19,11 @@ export async function callLeader<Req, Res extends { readonly status: Status | nu
   cluster: ClusterClient,
   { topic, partition }: TopicPartition,
   method: Method<Req, Res>,
-  requestIn: (leaderEpoch: number) => Req,
+  buildRequest: (leaderEpoch: number) => Req,
   deadlineMs: number
 ): Promise<Res> {
   for (let attempt = 0; ; attempt++) {
-    const { partitions } = await cluster.follow(topic, deadlineMs)
+    const { partitions } = await cluster.trackTopic(topic, deadlineMs)
     const view = partitions[partition]
     if (view === undefined) {
       throw weirError(
@@ -41,19 +41,19 @@ export async function callLeader<Req, Res extends { readonly status: Status | nu
         const response = await cluster.callAt(
           view.address,
           method,
-          requestIn(view.leaderEpoch),
+          buildRequest(view.leaderEpoch),
           Math.min(deadlineMs - cluster.nowMs, ATTEMPT_TIMEOUT_MS)
         )
         const error = errorOf(response.status)
         if (error === undefined) return response
-        if (error.leader !== undefined) cluster.hint(topic, partition, error.leader)
+        if (error.leader !== undefined) cluster.applyLeaderHint(topic, partition, error.leader)
         failure = error
       } catch (error) {
         failure = error
       }
-      if (!worthRetrying(failure)) throw asWeirError(failure)
+      if (!isRetriableError(failure)) throw asWeirError(failure)
     }
-    await cluster.pause(attempt, deadlineMs, failure)
+    await cluster.backOff(attempt, deadlineMs, failure)
     await cluster.refresh().catch((error: unknown) => {
       failure ??= error
     })

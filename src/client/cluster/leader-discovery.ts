@@ -1,12 +1,12 @@
 // Refreshes the metadata, first immediately and then with exponential backoff, until every required leader is known.
 
 import type { WeirError } from '../../base/error-code.ts'
-import { isLoginRefusal } from '../errors.ts'
+import { isAuthenticationError } from '../errors.ts'
 import type { Lifetime } from '../lifetime.ts'
 import type { ClusterClient } from './cluster-client.ts'
 
-const FIRST_PAUSE_MS = 10
-const LONGEST_PAUSE_MS = 100
+const RETRY_FIRST_MS = 10
+const RETRY_MAX_MS = 100
 
 export interface LeaderDiscoveryEvents {
   /** Returns true while a leader is unknown, unresponsive or possibly outdated. */
@@ -14,7 +14,7 @@ export interface LeaderDiscoveryEvents {
   /** Called after each refresh attempt, once the cluster's watchers have been notified of any changes. */
   refreshed(): void
   /** Called when the cluster rejects this client's credentials, in which case no leader would serve it. */
-  refused(error: WeirError): void
+  authenticationFailed(error: WeirError): void
 }
 
 export class LeaderDiscovery {
@@ -37,7 +37,7 @@ export class LeaderDiscovery {
 
   /** Starts refreshing until `isNeeded` returns false. Has no effect if discovery is already running. */
   start(): void {
-    if (this.#running || this.#lifetime.over !== undefined) return
+    if (this.#running || this.#lifetime.endError !== undefined) return
     this.#running = true
     void this.#run().finally(() => {
       this.#running = false
@@ -45,7 +45,7 @@ export class LeaderDiscovery {
   }
 
   async #run(): Promise<void> {
-    for (let pauseMs = FIRST_PAUSE_MS; ; pauseMs = Math.min(pauseMs * 2, LONGEST_PAUSE_MS)) {
+    for (let backoffMs = RETRY_FIRST_MS; ; backoffMs = Math.min(backoffMs * 2, RETRY_MAX_MS)) {
       await this.#cluster.refresh().then(
         () => {
           this.#failure = undefined
@@ -54,18 +54,18 @@ export class LeaderDiscovery {
           this.#failure = error
         }
       )
-      if (this.#over) return
-      if (isLoginRefusal(this.#failure)) return this.#events.refused(this.#failure)
+      if (this.#hasEnded) return
+      if (isAuthenticationError(this.#failure)) return this.#events.authenticationFailed(this.#failure)
       this.#events.refreshed()
       if (!this.#events.isNeeded()) return
-      await this.#lifetime.sleep(pauseMs).catch(() => {
+      await this.#lifetime.sleep(backoffMs).catch(() => {
         /* the lifetime has ended, which is checked below */
       })
-      if (this.#over) return
+      if (this.#hasEnded) return
     }
   }
 
-  get #over(): boolean {
-    return this.#lifetime.over !== undefined || this.#cluster.lifetime.over !== undefined
+  get #hasEnded(): boolean {
+    return this.#lifetime.endError !== undefined || this.#cluster.lifetime.endError !== undefined
   }
 }

@@ -5,57 +5,57 @@ import { fault, WeirError } from '../../base/error-code.ts'
 import { deferred } from '../../base/async.ts'
 import type { Lifetime } from '../lifetime.ts'
 
-export interface RoundDependencies {
+export interface MetadataRoundDependencies {
   readonly lifetime: Lifetime
   /**
    * Queries one node. Resolves with undefined if it returned metadata, or with broker addresses if it is a controller.
    */
-  ask(address: string): Promise<readonly string[] | undefined>
+  query(address: string): Promise<readonly string[] | undefined>
   /** The time to wait for a node before also querying the next one. A late response is still accepted. */
   readonly hedgeMs: number
 }
 
 /** Resolves when one node has returned metadata. Rejects if every node fails. */
-export async function metadataRound(needs: RoundDependencies, first: readonly string[]): Promise<void> {
-  const queue = [...first]
-  const asked = new Set<string>()
-  const taken = deferred<void>()
+export async function runMetadataRound(deps: MetadataRoundDependencies, addresses: readonly string[]): Promise<void> {
+  const queue = [...addresses]
+  const queried = new Set<string>()
+  const result = deferred<void>()
   const failures: unknown[] = []
   let running = 0
-  let over = false
+  let isFinished = false
   let cancelHedge = () => {
     /* no timer yet */
   }
   const finish = (settle: () => void) => {
-    over = true
+    isFinished = true
     cancelHedge()
     settle()
   }
   const next = () => {
     cancelHedge()
-    if (over) return
+    if (isFinished) return
     let address = queue.shift()
-    while (address !== undefined && asked.has(address)) address = queue.shift()
+    while (address !== undefined && queried.has(address)) address = queue.shift()
     if (address === undefined) {
       if (running === 0)
         finish(() => {
-          taken.reject(allFailed([...asked], failures))
+          result.reject(allFailedError([...queried], failures))
         })
       return
     }
-    asked.add(address)
+    queried.add(address)
     running++
-    void ask(address)
-    cancelHedge = needs.lifetime.after(needs.hedgeMs, next)
+    void query(address)
+    cancelHedge = deps.lifetime.after(deps.hedgeMs, next)
   }
-  const ask = async (address: string) => {
+  const query = async (address: string) => {
     try {
-      const more = await needs.ask(address)
+      const more = await deps.query(address)
       running--
-      if (over) return
+      if (isFinished) return
       if (more === undefined)
         return finish(() => {
-          taken.resolve()
+          result.resolve()
         })
       queue.unshift(...more)
     } catch (error) {
@@ -66,22 +66,23 @@ export async function metadataRound(needs: RoundDependencies, first: readonly st
   }
   next()
   try {
-    await needs.lifetime.within(taken.promise)
+    await deps.lifetime.within(result.promise)
   } finally {
-    over = true
+    isFinished = true
     cancelHedge()
   }
 }
 
-function allFailed(asked: readonly string[], failures: readonly unknown[]): Error {
+function allFailedError(queried: readonly string[], failures: readonly unknown[]): Error {
   const last = failures.at(-1)
-  const told = failures.find((failure) => failure instanceof WeirError)
-  const name = told === undefined ? 'NETWORK_EXCEPTION' : told.name
-  const reason = (told ?? last) instanceof Error ? (told ?? (last as Error)).message : 'no broker is known'
+  const serverError = failures.find((failure) => failure instanceof WeirError)
+  const name = serverError === undefined ? 'NETWORK_EXCEPTION' : serverError.name
+  const reason =
+    (serverError ?? last) instanceof Error ? (serverError ?? (last as Error)).message : 'no broker is known'
   return new WeirError(
     fault(
       name,
-      `failed to fetch metadata from any node (tried ${asked.join(', ')}): ${reason}`,
+      `failed to fetch metadata from any node (tried ${queried.join(', ')}): ${reason}`,
       'check the `bootstrap` addresses and that the nodes are running; if they require TLS, set `tls` with a valid certificate'
     ),
     last

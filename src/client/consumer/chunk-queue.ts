@@ -4,26 +4,26 @@ import { weirError, WeirError } from '../../base/error-code.ts'
 import { checkFrame, batchBytes, isControl } from '../../records/batch.ts'
 import { batchesIn, RecordWalker } from '../../records/record.ts'
 import type { FetchedPartition } from './fetched-partition.ts'
-import type { Source } from './consumer-fetcher.ts'
+import type { FetchSource } from './consumer-fetcher.ts'
 
 /** The complete record batches of one partition from one fetch response. */
-export interface Chunk {
+export interface FetchedChunk {
   readonly partition: FetchedPartition
   readonly generation: number
   readonly bytes: Uint8Array
   readonly nextOffset: number
-  readonly source: Source
+  readonly source: FetchSource
 }
 
 /** A record taken from the queue. The fields of `record` are valid only until the next record is taken. */
-export interface Taken {
+export interface DequeuedRecord {
   readonly partition: FetchedPartition
   readonly record: RecordWalker
 }
 
 export interface ChunkEvents {
   /** Called when every record of the chunk has been delivered or discarded. */
-  released(chunk: Chunk): void
+  released(chunk: FetchedChunk): void
   /** Called when the partition has reached `until`. */
   finished(partition: FetchedPartition): void
   failed(partition: FetchedPartition, error: WeirError): void
@@ -34,7 +34,7 @@ const COMPACT_ABOVE = 1_000
 export class ChunkQueue {
   readonly #raw: boolean
   readonly #events: ChunkEvents
-  #chunks: Chunk[] = []
+  #chunks: FetchedChunk[] = []
   #head = 0
   #records: ChunkRecords | undefined
 
@@ -43,12 +43,12 @@ export class ChunkQueue {
     this.#events = events
   }
 
-  push(chunk: Chunk): void {
+  push(chunk: FetchedChunk): void {
     this.#chunks.push(chunk)
   }
 
   /** Takes the next record and advances the position of its partition past it. */
-  take(): Taken | undefined {
+  take(): DequeuedRecord | undefined {
     for (let chunk = this.#chunks[this.#head]; chunk !== undefined; chunk = this.#chunks[this.#head]) {
       const { partition } = chunk
       const record = chunk.generation === partition.generation ? this.#decode(chunk) : undefined
@@ -58,11 +58,11 @@ export class ChunkQueue {
       }
       if (record.offset < partition.position) continue
       if (record.offset >= partition.until) {
-        this.#end(partition)
+        this.#finish(partition)
         continue
       }
       partition.position = record.offset + 1
-      if (partition.finished) this.#end(partition)
+      if (partition.finished) this.#finish(partition)
       return { partition, record }
     }
     return undefined
@@ -70,7 +70,7 @@ export class ChunkQueue {
 
   /** Discards the chunks that were fetched in an earlier generation of their partition. */
   purge(): void {
-    const kept: Chunk[] = []
+    const kept: FetchedChunk[] = []
     const head = this.#chunks[this.#head]
     for (const chunk of this.#chunks.slice(this.#head)) {
       if (chunk.generation === chunk.partition.generation) kept.push(chunk)
@@ -81,31 +81,31 @@ export class ChunkQueue {
     this.#head = 0
   }
 
-  #decode(chunk: Chunk): RecordWalker | undefined {
+  #decode(chunk: FetchedChunk): RecordWalker | undefined {
     const { partition } = chunk
     try {
       this.#records ??= new ChunkRecords(chunk.bytes, this.#raw)
       const next = this.#records.next()
       if (next !== undefined) return next
     } catch (error) {
-      const why = error instanceof WeirError ? error : weirError('CORRUPT_MESSAGE', String(error))
+      const failure = error instanceof WeirError ? error : weirError('CORRUPT_MESSAGE', String(error))
       partition.generation++
-      this.#events.failed(partition, why)
+      this.#events.failed(partition, failure)
       return undefined
     }
     if (chunk.nextOffset > partition.position) partition.position = chunk.nextOffset
-    if (partition.finished) this.#end(partition)
+    if (partition.finished) this.#finish(partition)
     return undefined
   }
 
   /** Marks the partition as finished, so that no more of its records are delivered. */
-  #end(partition: FetchedPartition): void {
+  #finish(partition: FetchedPartition): void {
     partition.position = Math.max(partition.position, partition.until)
     partition.generation++
     this.#events.finished(partition)
   }
 
-  #drop(chunk: Chunk): void {
+  #drop(chunk: FetchedChunk): void {
     this.#records = undefined
     this.#head++
     if (this.#head > COMPACT_ABOVE) {
@@ -141,8 +141,8 @@ class ChunkRecords {
 
   #open(at: number): RecordWalker | undefined {
     const bytes = this.#bytes
-    const wrong = checkFrame(bytes, at, at + batchBytes(bytes, at))
-    if (wrong !== undefined) throw weirError('CORRUPT_MESSAGE', `a fetched batch is corrupt: ${wrong}`)
+    const problem = checkFrame(bytes, at, at + batchBytes(bytes, at))
+    if (problem !== undefined) throw weirError('CORRUPT_MESSAGE', `a fetched batch is corrupt: ${problem}`)
     return this.#raw || !isControl(bytes, at) ? new RecordWalker(bytes, at) : undefined
   }
 }

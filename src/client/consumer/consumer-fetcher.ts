@@ -6,7 +6,7 @@ import { ErrorCode, type WeirError } from '../../base/error-code.ts'
 import type { FetchResult, Isolation } from '../../rpc/messages.ts'
 import { errorOf } from '../../rpc/status-codec.ts'
 import { CreditPool } from './fetch-credit.ts'
-import { FetchStream, type Grant } from './fetch-stream.ts'
+import { FetchStream, type CreditGrant } from './fetch-stream.ts'
 import type { FetchedPartition } from './fetched-partition.ts'
 import { LeaderDiscovery } from '../cluster/leader-discovery.ts'
 import type { Lifetime } from '../lifetime.ts'
@@ -26,7 +26,7 @@ const UNKNOWN_GRACE_MS = 10_000
 
 export interface ConsumerFetcherEvents {
   /** Called with the next batches of a partition. Call `release` with their size once they have been consumed. */
-  fetched(partition: FetchedPartition, bytes: Uint8Array, nextOffset: number, source: Source): void
+  fetched(partition: FetchedPartition, bytes: Uint8Array, nextOffset: number, source: FetchSource): void
   /** Called when fetching stops because of a non-retriable error, such as OFFSET_OUT_OF_RANGE. */
   stopped(partition: FetchedPartition, error: WeirError): void
   /** Called when the partitions or leaders of a topic have changed. */
@@ -34,9 +34,9 @@ export interface ConsumerFetcherEvents {
 }
 
 /** The stream and the credit grant to which fetched bytes are charged. */
-export interface Source {
+export interface FetchSource {
   readonly stream: FetchStream
-  readonly grant: Grant
+  readonly grant: CreditGrant
 }
 
 export class ConsumerFetcher {
@@ -64,7 +64,7 @@ export class ConsumerFetcher {
     this.#pool = new CreditPool(maxBufferedBytes, () => cluster.brokerCount)
     this.#discovery = new LeaderDiscovery(cluster, lifetime, {
       isNeeded: () => [...this.#partitions].some(({ active, subscription }) => active && subscription === undefined),
-      refused: (error) => {
+      authenticationFailed: (error) => {
         for (const partition of this.#partitions) {
           if (partition.active && partition.subscription === undefined) events.stopped(partition, error)
         }
@@ -74,10 +74,10 @@ export class ConsumerFetcher {
       }
     })
     this.#unwatch = cluster.watch((topic) => {
-      this.#topicChanged(topic)
+      this.#onTopicChanged(topic)
     })
     this.#refreshedMs = cluster.nowMs
-    this.#tickLater()
+    this.#scheduleTick()
   }
 
   add(partition: FetchedPartition): void {
@@ -93,7 +93,7 @@ export class ConsumerFetcher {
   /** Subscribes or unsubscribes a partition according to its current state and leader. */
   update(partition: FetchedPartition): void {
     // A retry timer may fire after the partition has been reassigned to another member.
-    if (this.#lifetime.over !== undefined || !this.#partitions.has(partition)) return
+    if (this.#lifetime.endError !== undefined || !this.#partitions.has(partition)) return
     // The metadata may describe a different topic with the same name. If that topic is newer, the consumer replaces
     // this partition.
     const topic = this.#cluster.topic(partition.topic)
@@ -101,12 +101,12 @@ export class ConsumerFetcher {
     const { subscription } = partition
     if (subscription !== undefined) {
       // Keep the subscription unless a different leader is known. The stream itself detects a dead leader.
-      const stays =
+      const isCurrent =
         partition.active &&
         (view === undefined ||
           view.address === '' ||
           (view.address === subscription.address && view.leaderEpoch === partition.leaderEpoch))
-      if (stays) return
+      if (isCurrent) return
       this.unsubscribe(partition)
     }
     if (!partition.active) return
@@ -129,8 +129,8 @@ export class ConsumerFetcher {
     subscription?.unsubscribe()
   }
 
-  handedOut(source: Source, bytes: number): void {
-    source.stream.handedOut(source.grant, bytes)
+  release(source: FetchSource, bytes: number): void {
+    source.stream.release(source.grant, bytes)
   }
 
   close(): void {
@@ -144,26 +144,32 @@ export class ConsumerFetcher {
     let stream = this.#streams.get(address)
     if (stream === undefined) {
       const { network, clock } = this.#cluster.ports
-      const made: FetchStream = new FetchStream({ address, isolation: this.#isolation }, network, clock, this.#pool, {
-        fetched: (partition, result, grant) => {
-          this.#fetched(partition, result, { stream: made, grant })
-        },
-        ended: (partition, error) => {
-          this.#cluster.suspect(address)
-          this.#ended(partition, error)
+      const created: FetchStream = new FetchStream(
+        { address, isolation: this.#isolation },
+        network,
+        clock,
+        this.#pool,
+        {
+          fetched: (partition, result, grant) => {
+            this.#onFetched(partition, result, { stream: created, grant })
+          },
+          ended: (partition, error) => {
+            this.#cluster.markSuspect(address)
+            this.#onSubscriptionEnded(partition, error)
+          }
         }
-      })
-      stream = made
+      )
+      stream = created
       this.#streams.set(address, stream)
     }
     return stream
   }
 
-  #fetched(partition: FetchedPartition, result: FetchResult, source: Source): void {
+  #onFetched(partition: FetchedPartition, result: FetchResult, source: FetchSource): void {
     const error = errorOf(result.status)
     if (error !== undefined) {
-      source.stream.forget(result.subscription)
-      this.#ended(partition, error)
+      source.stream.removeSubscription(result.subscription)
+      this.#onSubscriptionEnded(partition, error)
       return
     }
     partition.failures = 0
@@ -176,9 +182,9 @@ export class ConsumerFetcher {
     if (!partition.active) this.unsubscribe(partition)
   }
 
-  #ended(partition: FetchedPartition, error: WeirError): void {
+  #onSubscriptionEnded(partition: FetchedPartition, error: WeirError): void {
     partition.subscription = undefined
-    if (error.leader !== undefined) this.#cluster.hint(partition.topic, partition.partition, error.leader)
+    if (error.leader !== undefined) this.#cluster.applyLeaderHint(partition.topic, partition.partition, error.leader)
     if (partition.subscription !== undefined) return
     if (error.code === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION) {
       partition.unknownSinceMs ??= this.#cluster.nowMs
@@ -203,7 +209,7 @@ export class ConsumerFetcher {
     this.#discovery.start()
   }
 
-  #topicChanged(topic: string): void {
+  #onTopicChanged(topic: string): void {
     for (const partition of this.#partitions) {
       if (partition.topic !== topic) continue
       const view = this.#cluster.partition(topic, partition.partition)
@@ -213,10 +219,10 @@ export class ConsumerFetcher {
     this.#events.topicChanged(topic)
   }
 
-  #tickLater(): void {
+  #scheduleTick(): void {
     this.#lifetime.after(TICK_MS, () => {
       this.#tick()
-      this.#tickLater()
+      this.#scheduleTick()
     })
   }
 
@@ -224,7 +230,7 @@ export class ConsumerFetcher {
     for (const stream of this.#streams.values()) stream.adjustCredit()
     const nowMs = this.#cluster.nowMs
     const silent = [...this.#streams.values()].filter(({ silentMs }) => silentMs >= SILENT_MS)
-    for (const { address } of silent) this.#cluster.suspect(address)
+    for (const { address } of silent) this.#cluster.markSuspect(address)
     if (nowMs - this.#refreshedMs < (silent.length > 0 ? SILENT_REFRESH_MS : REFRESH_MS)) return
     if (![...this.#partitions].some(({ active }) => active)) return
     this.#refreshedMs = nowMs

@@ -9,7 +9,7 @@ import type { ConsumerOptions, GroupConsumerOptions, Isolation, Position } from 
 
 const ISOLATIONS: Readonly<Record<Isolation, WireIsolation>> = { read_uncommitted: 0, read_committed: 1 }
 
-export interface Assignment {
+export interface PartitionAssignment {
   readonly topic: string
   readonly partition: number
   readonly from: Position
@@ -19,7 +19,7 @@ export interface Assignment {
 
 export interface ConsumerSettings {
   readonly topics: readonly string[]
-  readonly partitions: readonly Assignment[]
+  readonly partitions: readonly PartitionAssignment[]
   readonly from: Position
   readonly resetTo: Position | undefined
   readonly until: Position | undefined
@@ -32,25 +32,25 @@ export interface ConsumerSettings {
 /** Returns the settings of a standalone consumer. Throws INVALID_REQUEST if an option is invalid. */
 export function consumerSettings(options: ConsumerOptions): ConsumerSettings {
   const topics = [...new Set(options.topics ?? [])]
-  const partitions = (options.partitions ?? []).map((wanted): Assignment => {
-    const from = wanted.from ?? options.from ?? savedOffset(wanted)
-    return { topic: wanted.topic, partition: wanted.partition, from: from ?? 'end', resetTo: resetOf(from) }
+  const partitions = (options.partitions ?? []).map((entry): PartitionAssignment => {
+    const from = entry.from ?? options.from ?? savedOffset(entry)
+    return { topic: entry.topic, partition: entry.partition, from: from ?? 'end', resetTo: resetPositionFor(from) }
   })
   if (topics.length + partitions.length === 0) {
     throw weirError('INVALID_REQUEST', 'the consumer has neither topics nor partitions', 'set `topics` or `partitions`')
   }
-  const named = new Set<string>()
+  const seen = new Set<string>()
   for (const { topic, partition, from } of partitions) {
     checkPosition(from)
     const name = `${topic}-${partition}`
-    if (topics.includes(topic) || named.has(name)) {
+    if (topics.includes(topic) || seen.has(name)) {
       throw weirError(
         'INVALID_REQUEST',
         `partition ${name} is specified twice`,
         'specify it once, in either `topics` or `partitions`'
       )
     }
-    named.add(name)
+    seen.add(name)
   }
   if (options.from !== undefined) checkPosition(options.from)
   if (options.until !== undefined) checkPosition(options.until)
@@ -58,7 +58,7 @@ export function consumerSettings(options: ConsumerOptions): ConsumerSettings {
     topics,
     partitions,
     from: options.from ?? 'end',
-    resetTo: resetOf(options.from),
+    resetTo: resetPositionFor(options.from),
     until: options.until,
     raw: options.raw ?? false,
     isolation: isolationOf(options.isolation ?? 'read_uncommitted'),
@@ -79,11 +79,11 @@ function bufferedBytes({ maxBufferedBytes }: Pick<ConsumerOptions, 'maxBufferedB
     name: 'maxBufferedBytes',
     min: 64 * 1024,
     max: 2 ** 30,
-    byDefault: 16 * 2 ** 20
+    defaultValue: 16 * 2 ** 20
   })
 }
 
-export interface GroupSettings
+export interface GroupConsumerSettings
   extends Omit<ConsumerSettings, 'partitions' | 'resetTo'>,
     Pick<GroupConsumerOptions, 'onAssigned' | 'onCommitError' | 'onCoordinatorTimeout' | 'onRevoked'> {
   readonly atMostOnce: boolean
@@ -94,7 +94,9 @@ export interface GroupSettings
 }
 
 /** Returns the settings of a group consumer. Throws INVALID_REQUEST if an option is invalid. */
-export function groupSettings(options: GroupConsumerOptions & Pick<ConsumerOptions, 'partitions'>): GroupSettings {
+export function groupSettings(
+  options: GroupConsumerOptions & Pick<ConsumerOptions, 'partitions'>
+): GroupConsumerSettings {
   const { autoCommit = true, delivery = 'at-least-once', from = 'start', group, until } = options
   const topics = [...new Set(options.topics ?? [])]
   if (topics.length === 0 || (options.partitions ?? []).length > 0) {
@@ -122,7 +124,7 @@ export function groupSettings(options: GroupConsumerOptions & Pick<ConsumerOptio
       name: 'commitIntervalMs',
       min: 10,
       max: 3_600_000,
-      byDefault: 1_000
+      defaultValue: 1_000
     }),
     ...(options.onAssigned === undefined ? {} : { onAssigned: options.onAssigned }),
     ...(options.onRevoked === undefined ? {} : { onRevoked: options.onRevoked }),
@@ -139,13 +141,13 @@ export function groupSettings(options: GroupConsumerOptions & Pick<ConsumerOptio
         name: 'rebalanceTimeoutMs',
         min: 1,
         max: 86_400_000,
-        byDefault: 60_000
+        defaultValue: 60_000
       }),
       sessionTimeoutMs: integerOption(options.sessionTimeoutMs, {
         name: 'sessionTimeoutMs',
         min: 6_000,
         max: 1_800_000,
-        byDefault: 60_000
+        defaultValue: 60_000
       })
     }
   }
@@ -154,6 +156,6 @@ export function groupSettings(options: GroupConsumerOptions & Pick<ConsumerOptio
 /**
  * Returns the position to reset to after OFFSET_OUT_OF_RANGE. Any position but a fixed offset can be resolved again.
  */
-function resetOf(from: Position | undefined): Position | undefined {
+function resetPositionFor(from: Position | undefined): Position | undefined {
   return typeof from === 'number' ? undefined : from
 }

@@ -2,19 +2,19 @@
 
 import { weirError, type WeirError } from '../../base/error-code.ts'
 import { checkMaxWait, checkSeekPosition } from '../arguments/arguments.ts'
-import { consumerSettings, type Assignment, type ConsumerSettings } from './consumer-settings.ts'
+import { consumerSettings, type PartitionAssignment, type ConsumerSettings } from './consumer-settings.ts'
 import { FetchedPartition } from './fetched-partition.ts'
 import type { ClusterClient } from '../cluster/cluster-client.ts'
 import type { TopicView } from '../cluster/cluster-view.ts'
 import { RecordReader } from './record-reader.ts'
-import { StartLookup, type FoundStart } from './start-lookup.ts'
+import { StartLookup, type ResolvedStart } from './start-lookup.ts'
 import type { ConsumedRecord, Consumer, ConsumerOptions, Position } from '../types.ts'
 
 /** The maximum number of records that one `poll` returns. */
 export const POLL_RECORDS_MAX = 10_000
 
 /** A partition whose start offset is not known yet. */
-interface PendingPartition extends Assignment {
+interface PendingPartition extends PartitionAssignment {
   paused: boolean
 }
 
@@ -30,11 +30,11 @@ export class WeirConsumer implements Consumer {
     this.#cluster = cluster
     this.#settings = consumerSettings(options)
     this.#reader = new RecordReader(cluster, this.#settings, options.signal, (topic) => {
-      this.#topicChanged(topic)
+      this.#onTopicChanged(topic)
     })
     this.#lookup = new StartLookup(cluster, this.#reader.lifetime, this.#settings, {
       found: (starts) => {
-        this.#begin(starts)
+        this.#assignResolved(starts)
       },
       failed: (error) => {
         this.#reader.fail(error)
@@ -56,7 +56,7 @@ export class WeirConsumer implements Consumer {
 
   async poll(maxWaitMs: number): Promise<readonly ConsumedRecord[]> {
     const records: ConsumedRecord[] = []
-    await this.#atHand(checkMaxWait(maxWaitMs), () => {
+    await this.#drainAvailable(checkMaxWait(maxWaitMs), () => {
       const next = this.#reader.next()
       if (next !== undefined) records.push(next.record)
       return next !== undefined
@@ -69,10 +69,10 @@ export class WeirConsumer implements Consumer {
    * valid only during its call. Stops early if `visit` returns false. Resolves with the number of calls.
    */
   pollEach(maxWaitMs: number, visit: (record: ConsumedRecord) => boolean): Promise<number> {
-    let goesOn = true
-    return this.#atHand(maxWaitMs, () => {
-      const next = goesOn ? this.#reader.nextInPlace() : undefined
-      if (next !== undefined) goesOn = visit(next)
+    let shouldContinue = true
+    return this.#drainAvailable(maxWaitMs, () => {
+      const next = shouldContinue ? this.#reader.nextInPlace() : undefined
+      if (next !== undefined) shouldContinue = visit(next)
       return next !== undefined
     })
   }
@@ -81,14 +81,14 @@ export class WeirConsumer implements Consumer {
    * Calls `take` until it returns false or a limit is reached. If no record is available, waits up to `maxWaitMs` for
    * one. Resolves with the number of records taken.
    */
-  async #atHand(maxWaitMs: number, take: () => boolean): Promise<number> {
+  async #drainAvailable(maxWaitMs: number, take: () => boolean): Promise<number> {
     const deadlineMs = this.#cluster.nowMs + maxWaitMs
     for (;;) {
       let count = 0
       const hasSpace = this.#reader.limitDecodedBytes()
       while (count < POLL_RECORDS_MAX && hasSpace() && take()) count++
-      if (count > 0 || this.#over() || this.#cluster.nowMs >= deadlineMs) return count
-      await this.#reader.arrival(deadlineMs)
+      if (count > 0 || this.#isDone() || this.#cluster.nowMs >= deadlineMs) return count
+      await this.#reader.waitForRecords(deadlineMs)
     }
   }
 
@@ -96,8 +96,8 @@ export class WeirConsumer implements Consumer {
     for (;;) {
       const next = this.#reader.next()
       if (next !== undefined) yield next.record
-      else if (this.#over()) return
-      else await this.#reader.arrival(undefined)
+      else if (this.#isDone()) return
+      else await this.#reader.waitForRecords(undefined)
     }
   }
 
@@ -106,7 +106,7 @@ export class WeirConsumer implements Consumer {
     await this.#reader.lifetime.within(this.#ready)
     const deadlineMs = this.#cluster.nowMs + this.#cluster.timeoutMs
     while (this.#reader.failure === undefined && this.#lookup.find(topic, partition) !== undefined) {
-      this.#reader.lifetime.check()
+      this.#reader.lifetime.throwIfEnded()
       if (this.#cluster.nowMs >= deadlineMs) {
         throw weirError(
           'REQUEST_TIMED_OUT',
@@ -114,21 +114,21 @@ export class WeirConsumer implements Consumer {
           'run `weir partition list --unhealthy` to see which replicas are missing'
         )
       }
-      await this.#reader.arrival(deadlineMs)
+      await this.#reader.waitForRecords(deadlineMs)
     }
     if (this.#reader.failure !== undefined) throw this.#reader.failure
-    await this.#reader.seek(this.#known(topic, partition), position)
+    await this.#reader.seek(this.#getAssigned(topic, partition), position)
   }
 
   pause(topic: string, partition: number): void {
     const pending = this.#lookup.find(topic, partition)
-    if (pending === undefined) this.#reader.pause(this.#known(topic, partition))
+    if (pending === undefined) this.#reader.pause(this.#getAssigned(topic, partition))
     else pending.paused = true
   }
 
   resume(topic: string, partition: number): void {
     const pending = this.#lookup.find(topic, partition)
-    if (pending === undefined) this.#reader.resume(this.#known(topic, partition))
+    if (pending === undefined) this.#reader.resume(this.#getAssigned(topic, partition))
     else pending.paused = false
   }
 
@@ -155,11 +155,11 @@ export class WeirConsumer implements Consumer {
   }
 
   /** Returns true if no more records will be delivered. Throws if a non-retriable error has occurred. */
-  #over(): boolean {
-    return this.#reader.isOver || this.finished
+  #isDone(): boolean {
+    return this.#reader.isClosed || this.finished
   }
 
-  #known(topic: string, partition: number): FetchedPartition {
+  #getAssigned(topic: string, partition: number): FetchedPartition {
     const found = this.#reader.find(topic, partition)
     if (found !== undefined) return found
     throw weirError(
@@ -173,35 +173,35 @@ export class WeirConsumer implements Consumer {
 
   async #start(): Promise<void> {
     const { lifetime } = this.#reader
-    const { partitions: named, topics } = this.#settings
+    const { partitions: explicit, topics } = this.#settings
     const deadlineMs = this.#cluster.nowMs + this.#cluster.timeoutMs
     const cached = topics.filter((topic) => this.#cluster.topic(topic) !== undefined)
-    await lifetime.within(this.#checkNamedPartitions(deadlineMs))
-    const views = await lifetime.within(Promise.all(topics.map((topic) => this.#cluster.follow(topic, deadlineMs))))
-    this.#lookUp([...named, ...this.#assignmentsOf(views)], deadlineMs)
+    await lifetime.within(this.#checkExplicitPartitions(deadlineMs))
+    const views = await lifetime.within(Promise.all(topics.map((topic) => this.#cluster.trackTopic(topic, deadlineMs))))
+    this.#lookUp([...explicit, ...this.#assignmentsOf(views)], deadlineMs)
     // Cached metadata may lack new partitions, so refresh it now. Refreshing before the lookup above would delay
     // resolving 'end', and the consumer could miss a record sent right after it was created.
     const latest = await lifetime.within(
-      Promise.all(cached.map((topic) => this.#cluster.followLatest(topic, deadlineMs)))
+      Promise.all(cached.map((topic) => this.#cluster.refreshTopic(topic, deadlineMs)))
     )
     this.#lookUp(
       this.#assignmentsOf(latest).filter(({ partition, topic }) => !this.#has(topic, partition)),
       deadlineMs
     )
     this.#started = true
-    for (const topic of new Set([...topics, ...named.map((one) => one.topic)])) this.#topicChanged(topic)
+    for (const topic of new Set([...topics, ...explicit.map((one) => one.topic)])) this.#onTopicChanged(topic)
     this.#reader.wake()
   }
 
-  async #checkNamedPartitions(deadlineMs: number): Promise<void> {
+  async #checkExplicitPartitions(deadlineMs: number): Promise<void> {
     for (const { partition, topic } of this.#settings.partitions) {
       if (this.#cluster.partition(topic, partition) !== undefined && Number.isInteger(partition)) continue
-      const missing = checkPartition(await this.#cluster.followLatest(topic, deadlineMs, partition), partition)
+      const missing = checkPartition(await this.#cluster.refreshTopic(topic, deadlineMs, partition), partition)
       if (missing !== undefined) throw missing
     }
   }
 
-  #assignmentsOf(views: readonly TopicView[]): readonly Assignment[] {
+  #assignmentsOf(views: readonly TopicView[]): readonly PartitionAssignment[] {
     const { from, resetTo } = this.#settings
     return views.flatMap(({ name: topic, partitions }) =>
       partitions.map(({ partition }) => ({ topic, partition, from, resetTo }))
@@ -209,7 +209,7 @@ export class WeirConsumer implements Consumer {
   }
 
   /** Starts the offset lookup. With `until`, which must be resolved at startup, retries stop at `deadlineMs`. */
-  #lookUp(assignments: readonly Assignment[], deadlineMs: number): void {
+  #lookUp(assignments: readonly PartitionAssignment[], deadlineMs: number): void {
     this.#lookup.add(
       assignments.map((one) => ({ ...one, paused: false })),
       this.#settings.until === undefined ? Infinity : deadlineMs
@@ -220,19 +220,19 @@ export class WeirConsumer implements Consumer {
     return (this.#reader.find(topic, partition) ?? this.#lookup.find(topic, partition)) !== undefined
   }
 
-  #begin(starts: readonly FoundStart<PendingPartition>[]): void {
+  #assignResolved(starts: readonly ResolvedStart<PendingPartition>[]): void {
     for (const { end, request, start, topicId } of starts) {
       if (!this.#lookup.remove(request)) continue
       const partition = new FetchedPartition({ ...request, topicId }, start, end, request.resetTo)
       partition.paused = request.paused
       this.#reader.assign(partition)
     }
-    for (const topic of new Set(starts.map(({ request }) => request.topic))) this.#topicChanged(topic)
+    for (const topic of new Set(starts.map(({ request }) => request.topic))) this.#onTopicChanged(topic)
     this.#reader.wake()
   }
 
   /** Handles a re-created topic, and assigns any added partitions if the whole topic is being consumed. */
-  #topicChanged(topic: string): void {
+  #onTopicChanged(topic: string): void {
     const view = this.#cluster.topic(topic)
     if (!this.#started || view === undefined) return
     for (const partition of this.#reader.partitionsOf(topic)) {
@@ -265,13 +265,13 @@ export class WeirConsumer implements Consumer {
       )
     }
     this.#reader.unassign(deleted)
-    const named = partitions.find((one) => one.topic === topic && one.partition === partition)
+    const explicit = partitions.find((one) => one.topic === topic && one.partition === partition)
     const missing = checkPartition(view, partition)
-    if (missing !== undefined) return named === undefined ? undefined : this.#reader.fail(missing)
+    if (missing !== undefined) return explicit === undefined ? undefined : this.#reader.fail(missing)
     const replacement = new FetchedPartition({ topic, topicId: view.topicId, partition }, 0, Infinity, 'start')
     replacement.paused = deleted.paused
     // An application that starts at a fixed offset stores its own offsets, and must be told that they are now invalid.
-    if (typeof (named?.from ?? from) === 'number') {
+    if (typeof (explicit?.from ?? from) === 'number') {
       replacement.error = weirError(
         'OFFSET_OUT_OF_RANGE',
         `topic ${topic} was deleted and re-created, so offset ` +

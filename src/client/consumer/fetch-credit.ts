@@ -52,7 +52,7 @@ export class CreditPool {
    * Returns credit to the pool. `bytes` may be negative, because a broker sends a whole batch even if it exceeds the
    * credit.
    */
-  giveBack(bytes: number): void {
+  release(bytes: number): void {
     this.#freeBytes += bytes
     if (this.#waiting.size === 0 || this.#freeBytes < GRANT_BYTES_MIN) return
     const waiting = [...this.#waiting]
@@ -60,7 +60,7 @@ export class CreditPool {
     for (const retry of waiting) retry()
   }
 
-  forget(retry: () => void): void {
+  cancelWait(retry: () => void): void {
     this.#waiting.delete(retry)
   }
 }

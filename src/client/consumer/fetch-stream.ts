@@ -13,7 +13,7 @@ const FORM_BATCHES = 1
 const NEXT_SUBSCRIPTION_MAX = 2 ** 31 - 1
 
 /** The credit accounting of one stream. It outlives the stream until all fetched bytes have been released. */
-export interface Grant {
+export interface CreditGrant {
   /** The bytes that the broker may still send. */
   outstandingBytes: number
   /** The bytes that the consumer has released but that have not been granted to the broker again. */
@@ -25,12 +25,12 @@ export interface Grant {
 
 export interface FetchStreamEvents {
   /** Called for each fetch result, including errors. Its bytes are charged to `grant` until `release` is called. */
-  fetched(partition: FetchedPartition, result: FetchResult, grant: Grant): void
+  fetched(partition: FetchedPartition, result: FetchResult, grant: CreditGrant): void
   /** Called for each subscribed partition when the stream is lost. */
   ended(partition: FetchedPartition, error: WeirError): void
 }
 
-type Stream = MessageStream<FetchStreamRequest, FetchStreamResponse>
+type FetchMessageStream = MessageStream<FetchStreamRequest, FetchStreamResponse>
 
 export class FetchStream {
   readonly address: string
@@ -42,12 +42,12 @@ export class FetchStream {
   /** The partitions to fetch from this broker, by subscription id. */
   readonly #subscriptions = new Map<number, FetchedPartition>()
   readonly #retryOpen = () => {
-    this.#openIfWanted()
+    this.#openIfNeeded()
   }
   #peer: Peer | undefined
-  #stream: Stream | undefined
-  #grant: Grant | undefined
-  #next = 1
+  #stream: FetchMessageStream | undefined
+  #grant: CreditGrant | undefined
+  #nextSubscriptionId = 1
   #lastMessageMs = 0
   #closed = false
 
@@ -77,11 +77,11 @@ export class FetchStream {
 
   /** Starts fetching at `partition.fetchOffset`. Returns the subscription id to pass to `unsubscribe`. */
   subscribe(partition: FetchedPartition): number {
-    assert(this.#next < NEXT_SUBSCRIPTION_MAX, 'subscription ids are not exhausted')
-    const id = this.#next++
+    assert(this.#nextSubscriptionId < NEXT_SUBSCRIPTION_MAX, 'subscription ids are not exhausted')
+    const id = this.#nextSubscriptionId++
     if (this.#subscriptions.size === 0) this.#lastMessageMs = this.#clock.monotonicMs()
     this.#subscriptions.set(id, partition)
-    if (this.#stream === undefined) this.#openIfWanted()
+    if (this.#stream === undefined) this.#openIfNeeded()
     else this.#sendSubscribe(this.#stream, id, partition)
     return id
   }
@@ -93,10 +93,10 @@ export class FetchStream {
   }
 
   /** Releases `bytes` of consumed data. They become new credit for this stream or are returned to the pool. */
-  handedOut(grant: Grant, bytes: number): void {
+  release(grant: CreditGrant, bytes: number): void {
     grant.bufferedBytes -= bytes
     const held = grant.outstandingBytes + grant.owedBytes + grant.bufferedBytes + bytes
-    if (!grant.open || held > this.#pool.shareBytes) return this.#pool.giveBack(bytes)
+    if (!grant.open || held > this.#pool.shareBytes) return this.#pool.release(bytes)
     grant.owedBytes += bytes
     if (grant.owedBytes < this.#pool.shareBytes / 4 && grant.outstandingBytes > 0) return
     grant.outstandingBytes += grant.owedBytes
@@ -114,7 +114,7 @@ export class FetchStream {
     const unusedBytes = grant.outstandingBytes + grant.owedBytes
     if (this.#subscriptions.size === 0 || unusedBytes > this.#pool.shareBytes) {
       this.#endStream('releasing credit for other streams')
-      return this.#openIfWanted()
+      return this.#openIfNeeded()
     }
     const addedBytes = this.#pool.takeMore(this.#pool.shareBytes - unusedBytes - grant.bufferedBytes)
     if (addedBytes === 0) return
@@ -123,45 +123,45 @@ export class FetchStream {
   }
 
   /** Destroys the stream, which cancels every subscription. */
-  reset(why: string): void {
-    this.#stream?.destroy(why)
+  reset(reason: string): void {
+    this.#stream?.destroy(reason)
   }
 
   close(): void {
     this.#closed = true
     this.#subscriptions.clear()
-    this.#pool.forget(this.#retryOpen)
+    this.#pool.cancelWait(this.#retryOpen)
     this.#endStream('the consumer is closed')
     this.#peer?.close()
     this.#peer = undefined
   }
 
-  #openIfWanted(): void {
+  #openIfNeeded(): void {
     if (this.#closed || this.#stream !== undefined || this.#subscriptions.size === 0) return
     const creditBytes = this.#pool.take(this.#retryOpen)
     if (creditBytes === 0) return
     this.#peer ??= this.#network.dial(this.address)
     const stream = this.#peer.open(methods.data.fetchStream)
-    const grant: Grant = { outstandingBytes: creditBytes, owedBytes: 0, bufferedBytes: 0, open: true }
+    const grant: CreditGrant = { outstandingBytes: creditBytes, owedBytes: 0, bufferedBytes: 0, open: true }
     this.#stream = stream
     this.#grant = grant
     this.#lastMessageMs = this.#clock.monotonicMs()
     stream.handle({
       message: (response) => {
-        if (stream === this.#stream) this.#take(response, grant)
+        if (stream === this.#stream) this.#onResponse(response, grant)
       },
       end: () => {
         stream.end()
       },
       close: (error) => {
-        if (stream === this.#stream) this.#lost(error?.message ?? 'closed by the broker')
+        if (stream === this.#stream) this.#onStreamLost(error?.message ?? 'closed by the broker')
       }
     })
     stream.send({ open: { form: FORM_BATCHES, creditBytes, isolation: this.#isolation } })
     for (const [id, partition] of this.#subscriptions) this.#sendSubscribe(stream, id, partition)
   }
 
-  #sendSubscribe(stream: Stream, subscription: number, partition: FetchedPartition): void {
+  #sendSubscribe(stream: FetchMessageStream, subscription: number, partition: FetchedPartition): void {
     stream.send({
       subscribe: {
         subscription,
@@ -177,35 +177,35 @@ export class FetchStream {
     })
   }
 
-  #take(response: FetchStreamResponse, grant: Grant): void {
+  #onResponse(response: FetchStreamResponse, grant: CreditGrant): void {
     this.#lastMessageMs = this.#clock.monotonicMs()
     for (const result of response.partitions) {
       const size = result.batches.length
       grant.outstandingBytes -= size
       grant.bufferedBytes += size
       const partition = this.#subscriptions.get(result.subscription)
-      if (partition === undefined) this.handedOut(grant, size)
+      if (partition === undefined) this.release(grant, size)
       else this.#events.fetched(partition, result, grant)
     }
   }
 
   /** Removes a subscription that the broker has terminated. */
-  forget(id: number): void {
+  removeSubscription(id: number): void {
     this.#subscriptions.delete(id)
   }
 
-  #lost(why: string): void {
+  #onStreamLost(reason: string): void {
     this.#releaseGrant()
     const lost = [...this.#subscriptions.values()]
     this.#subscriptions.clear()
-    const error = weirError('NETWORK_EXCEPTION', `the fetch stream from ${this.address} was closed: ${why}`)
+    const error = weirError('NETWORK_EXCEPTION', `the fetch stream from ${this.address} was closed: ${reason}`)
     for (const partition of lost) this.#events.ended(partition, error)
   }
 
-  #endStream(why: string): void {
+  #endStream(reason: string): void {
     const stream = this.#stream
     this.#releaseGrant()
-    stream?.destroy(why)
+    stream?.destroy(reason)
   }
 
   #releaseGrant(): void {
@@ -214,6 +214,6 @@ export class FetchStream {
     this.#grant = undefined
     if (grant === undefined) return
     grant.open = false
-    this.#pool.giveBack(grant.outstandingBytes + grant.owedBytes)
+    this.#pool.release(grant.outstandingBytes + grant.owedBytes)
   }
 }

@@ -12,7 +12,7 @@ export interface TopicIdPartition extends TopicPartition {
 }
 
 /** A subscription at one broker. */
-export interface Subscription {
+export interface FetchSubscription {
   readonly address: string
   unsubscribe(): void
 }
@@ -40,7 +40,7 @@ export class FetchedPartition {
    * Incremented to invalidate prefetched records, as on seek or pause. Records of earlier generations are discarded.
    */
   generation = 0
-  subscription: Subscription | undefined
+  subscription: FetchSubscription | undefined
   /** The monotonic time before which the partition must not be resubscribed (retry backoff). */
   notBeforeMs = 0
   failures = 0

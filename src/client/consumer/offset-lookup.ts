@@ -4,7 +4,7 @@ import { weirError } from '../../base/error-code.ts'
 import type { Isolation, ListOffsetsResult } from '../../rpc/messages.ts'
 import { methods } from '../../rpc/protos.ts'
 import { errorOf } from '../../rpc/status-codec.ts'
-import { asWeirError, worthRetrying } from '../errors.ts'
+import { asWeirError, isRetriableError } from '../errors.ts'
 import type { ClusterClient } from '../cluster/cluster-client.ts'
 import type { TopicIdPartition } from './fetched-partition.ts'
 import type { Position, TopicPartition } from '../types.ts'
@@ -14,19 +14,19 @@ const END = -1
 const START = -2
 const CALL_TIMEOUT_MS = 2_000
 
-export interface PlaceWanted extends TopicPartition {
+export interface PositionQuery extends TopicPartition {
   /** If set, the lookup fails with UNKNOWN_TOPIC_ID when the topic of this name has a different id. */
   readonly topicId?: string | undefined
   readonly position: Position
   /** The isolation level, which must be the same for all queries of one lookup. Default: read uncommitted. */
   readonly isolation?: Isolation
 }
-export interface Place {
+export interface ResolvedOffset {
   readonly offset: number
   readonly timestamp: number
 }
 
-interface Query extends Omit<PlaceWanted, 'position'> {
+interface ListOffsetsQuery extends Omit<PositionQuery, 'position'> {
   readonly timestamp: number
   readonly isolation: Isolation
 }
@@ -34,13 +34,13 @@ interface Query extends Omit<PlaceWanted, 'position'> {
 /** Returns one result per request, in the same order. Throws INVALID_REQUEST if a position is malformed. */
 export async function resolvePositions(
   cluster: ClusterClient,
-  wanted: readonly PlaceWanted[],
+  requests: readonly PositionQuery[],
   deadlineMs: number
-): Promise<readonly Place[]> {
-  for (const { position } of wanted) checkPosition(position)
+): Promise<readonly ResolvedOffset[]> {
+  for (const { position } of requests) checkPosition(position)
   const first = await listOffsets(
     cluster,
-    wanted.map((place) => ({ ...place, timestamp: anchorOf(place.position) })),
+    requests.map((request) => ({ ...request, timestamp: firstTimestampOf(request.position) })),
     deadlineMs
   )
   // A timestamp later than every record resolves to the end. The end is requested first, so that a matching record
@@ -48,10 +48,10 @@ export async function resolvePositions(
   // a lower bound.
   const second = await listOffsets(
     cluster,
-    wanted.map((place) => ({ ...place, timestamp: goalOf(place.position) })),
+    requests.map((request) => ({ ...request, timestamp: secondTimestampOf(request.position) })),
     deadlineMs
   )
-  return wanted.map(({ position }, index) => {
+  return requests.map(({ position }, index) => {
     const [anchor, goal] = [first[index]!, second[index]!]
     if (typeof position === 'number') return { offset: position, timestamp: -1 }
     if (typeof position === 'string') return anchor
@@ -65,7 +65,7 @@ export async function resolvePositions(
 /** Returns `offset` clamped to the range from the log start offset to the end of the partition. */
 export async function nearestOffset(
   cluster: ClusterClient,
-  place: TopicIdPartition,
+  request: TopicIdPartition,
   offset: number,
   deadlineMs: number
 ): Promise<number> {
@@ -73,8 +73,8 @@ export async function nearestOffset(
     const [start, end] = await resolvePositions(
       cluster,
       [
-        { ...place, position: 'start' },
-        { ...place, position: 'end' }
+        { ...request, position: 'start' },
+        { ...request, position: 'end' }
       ],
       deadlineMs
     )
@@ -84,11 +84,15 @@ export async function nearestOffset(
   if (found >= offset) return found
   // A stale leader that does not know it was replaced reports too low an end offset. Ask the controller for the current
   // leader and try again.
-  cluster.suspect(cluster.partition(place.topic, place.partition)?.address ?? '')
-  const { topics } = await cluster.callAny(methods.admin.describeTopics, { names: [place.topic] }, deadlineMs)
-  const now = topics[0]?.topic?.partitions[place.partition]
+  cluster.markSuspect(cluster.partition(request.topic, request.partition)?.address ?? '')
+  const { topics } = await cluster.callAny(methods.admin.describeTopics, { names: [request.topic] }, deadlineMs)
+  const now = topics[0]?.topic?.partitions[request.partition]
   if (now !== undefined) {
-    cluster.hint(place.topic, place.partition, { id: now.leader, address: '', leaderEpoch: now.leaderEpoch })
+    cluster.applyLeaderHint(request.topic, request.partition, {
+      id: now.leader,
+      address: '',
+      leaderEpoch: now.leaderEpoch
+    })
   }
   return nearest()
 }
@@ -106,12 +110,12 @@ export function checkPosition(position: Position): void {
 }
 
 /** Returns the timestamp for the first ListOffsets request, or undefined if the position does not need one. */
-function anchorOf(position: Position): number | undefined {
+function firstTimestampOf(position: Position): number | undefined {
   return typeof position === 'number' ? undefined : position === 'start' ? START : END
 }
 
 /** Returns the timestamp for the second ListOffsets request, or undefined if the position does not need one. */
-function goalOf(position: Position): number | undefined {
+function secondTimestampOf(position: Position): number | undefined {
   if (typeof position !== 'object') return undefined
   return 'timestamp' in position ? position.timestamp : START
 }
@@ -119,40 +123,41 @@ function goalOf(position: Position): number | undefined {
 /** Returns one result per query, in the same order. Skips queries without a timestamp, and retries retriable errors. */
 async function listOffsets(
   cluster: ClusterClient,
-  queries: readonly (Omit<PlaceWanted, 'position'> & { readonly timestamp: number | undefined })[],
+  queries: readonly (Omit<PositionQuery, 'position'> & { readonly timestamp: number | undefined })[],
   deadlineMs: number
-): Promise<readonly Place[]> {
-  const places = queries.map((): Place => ({ offset: -1, timestamp: -1 }))
-  const open = new Map<number, Query>()
+): Promise<readonly ResolvedOffset[]> {
+  const resolved = queries.map((): ResolvedOffset => ({ offset: -1, timestamp: -1 }))
+  const open = new Map<number, ListOffsetsQuery>()
   for (const [index, { topic, topicId, partition, timestamp, isolation = 0 }] of queries.entries()) {
     if (timestamp !== undefined) open.set(index, { topic, topicId, partition, timestamp, isolation })
   }
   let failure: unknown
   for (let attempt = 0; open.size > 0; attempt++) {
     if (attempt > 0) {
-      await cluster.pause(attempt - 1, deadlineMs, failure)
+      await cluster.backOff(attempt - 1, deadlineMs, failure)
       await cluster.refresh().catch((error: unknown) => {
         failure ??= error
       })
     }
-    for (const topic of new Set([...open.values()].map((query) => query.topic))) await cluster.follow(topic, deadlineMs)
+    for (const topic of new Set([...open.values()].map((query) => query.topic)))
+      await cluster.trackTopic(topic, deadlineMs)
     const failures = await Promise.all(
-      [...byLeader(cluster, open)].map(([address, indices]) =>
-        askLeader(cluster, address, indices, open, places, deadlineMs)
+      [...groupByLeader(cluster, open)].map(([address, indices]) =>
+        queryLeader(cluster, address, indices, open, resolved, deadlineMs)
       )
     )
     failure =
       failures.find((failed) => failed !== undefined) ??
       weirError(
         'LEADER_NOT_AVAILABLE',
-        `no leader for ${describe(open)}`,
+        `no leader for ${formatPartitions(open)}`,
         'run `weir partition list --unhealthy` to see which replicas are missing'
       )
   }
-  return places
+  return resolved
 }
 
-function byLeader(cluster: ClusterClient, open: ReadonlyMap<number, Query>): Map<string, number[]> {
+function groupByLeader(cluster: ClusterClient, open: ReadonlyMap<number, ListOffsetsQuery>): Map<string, number[]> {
   const groups = new Map<string, number[]>()
   for (const [index, { topic, topicId, partition }] of open) {
     const view = cluster.topic(topic)
@@ -178,12 +183,12 @@ function byLeader(cluster: ClusterClient, open: ReadonlyMap<number, Query>): Map
  * Queries one leader and removes the completed queries from `open`. Resolves with a retriable error if one occurred,
  * and rejects with any other error.
  */
-async function askLeader(
+async function queryLeader(
   cluster: ClusterClient,
   address: string,
   indices: readonly number[],
-  open: Map<number, Query>,
-  places: Place[],
+  open: Map<number, ListOffsetsQuery>,
+  resolved: ResolvedOffset[],
   deadlineMs: number
 ): Promise<unknown> {
   const partitions = indices.map((index) => {
@@ -196,7 +201,7 @@ async function askLeader(
     const timeoutMs = Math.min(deadlineMs - cluster.nowMs, CALL_TIMEOUT_MS)
     results = (await cluster.callAt(address, methods.data.listOffsets, { partitions, isolation }, timeoutMs)).partitions
   } catch (error) {
-    if (worthRetrying(error)) return error
+    if (isRetriableError(error)) return error
     throw asWeirError(error)
   }
   let failure: unknown
@@ -204,18 +209,18 @@ async function askLeader(
     const error = errorOf(result.status)
     const index = indices[at]!
     if (error === undefined) {
-      places[index] = { offset: result.offset, timestamp: result.timestamp }
+      resolved[index] = { offset: result.offset, timestamp: result.timestamp }
       open.delete(index)
       continue
     }
     if (!error.retriable) throw error
-    if (error.leader !== undefined) cluster.hint(result.topic, result.partition, error.leader)
+    if (error.leader !== undefined) cluster.applyLeaderHint(result.topic, result.partition, error.leader)
     failure = error
   }
   return failure
 }
 
-function describe(open: ReadonlyMap<number, Query>): string {
+function formatPartitions(open: ReadonlyMap<number, ListOffsetsQuery>): string {
   const names = [...open.values()].map(({ topic, partition }) => `${topic}-${partition}`)
   return names.length > 5 ? `${names.slice(0, 5).join(', ')} and ${names.length - 5} more` : names.join(', ')
 }

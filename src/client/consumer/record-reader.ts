@@ -3,7 +3,7 @@
 
 import { deferred } from '../../base/async.ts'
 import { ErrorCode, fault, weirError, WeirError } from '../../base/error-code.ts'
-import { ChunkQueue, type Taken } from './chunk-queue.ts'
+import { ChunkQueue, type DequeuedRecord } from './chunk-queue.ts'
 import { ConsumerFetcher } from './consumer-fetcher.ts'
 import type { ClusterClient } from '../cluster/cluster-client.ts'
 import type { ConsumerSettings } from './consumer-settings.ts'
@@ -13,14 +13,14 @@ import { nearestOffset, resolvePositions } from './offset-lookup.ts'
 import type { Isolation } from '../../rpc/messages.ts'
 import type { ConsumedRecord, Position } from '../types.ts'
 
-export interface Handed {
+export interface DeliveredRecord {
   readonly partition: FetchedPartition
   readonly record: ConsumedRecord
 }
 
 /** A reusable record that reads its fields from the fetched bytes on access. */
 class CurrentRecord implements ConsumedRecord {
-  taken!: Taken
+  taken!: DequeuedRecord
   get topic(): string {
     return this.taken.partition.topic
   }
@@ -77,13 +77,13 @@ export class RecordReader {
         this.wake()
       },
       stopped: (partition, error) => {
-        void this.#stopped(partition, error)
+        void this.#onFetchStopped(partition, error)
       },
       topicChanged
     })
     this.#chunks = new ChunkQueue(settings.raw, {
       released: ({ source, bytes }) => {
-        this.#fetcher.handedOut(source, bytes.length)
+        this.#fetcher.release(source, bytes.length)
       },
       finished: (partition) => {
         this.#fetcher.update(partition)
@@ -96,7 +96,7 @@ export class RecordReader {
       this.#failure = error
       this.end()
     })
-    this.#followSignal(signal)
+    this.#watchSignal(signal)
   }
 
   // ---- partitions -------------------------------------------------------------------------------------------
@@ -151,14 +151,14 @@ export class RecordReader {
   async seek(partition: FetchedPartition, position: Position): Promise<void> {
     const { topic, topicId, partition: index } = partition
     const deadlineMs = this.#cluster.nowMs + this.#cluster.timeoutMs
-    const [place] = await this.lifetime.within(
+    const [resolved] = await this.lifetime.within(
       resolvePositions(
         this.#cluster,
         [{ topic, topicId, partition: index, position, isolation: this.#isolation }],
         deadlineMs
       )
     )
-    this.moveTo(partition, place!.offset)
+    this.moveTo(partition, resolved!.offset)
   }
 
   moveTo(partition: FetchedPartition, offset: number): void {
@@ -171,7 +171,7 @@ export class RecordReader {
 
   // ---- delivery ---------------------------------------------------------------------------------------------
 
-  next(): Handed | undefined {
+  next(): DeliveredRecord | undefined {
     const taken = this.#take()
     if (taken === undefined) return undefined
     const {
@@ -200,8 +200,8 @@ export class RecordReader {
     return this.#current
   }
 
-  #take(): Taken | undefined {
-    const taken = this.lifetime.over === undefined && this.#failure === undefined ? this.#chunks.take() : undefined
+  #take(): DequeuedRecord | undefined {
+    const taken = this.lifetime.endError === undefined && this.#failure === undefined ? this.#chunks.take() : undefined
     if (taken !== undefined) this.#takenBytes += taken.record.sizeBytes
     return taken
   }
@@ -216,15 +216,15 @@ export class RecordReader {
   }
 
   /** True if no more records will be delivered. Throws if the consumer or a partition has a non-retriable error. */
-  get isOver(): boolean {
+  get isClosed(): boolean {
     if (this.#failure !== undefined) throw this.#failure
-    if (this.lifetime.over !== undefined) return true
+    if (this.lifetime.endError !== undefined) return true
     for (const { error } of this.partitions) if (error !== undefined) throw error
     return false
   }
 
   /** Resolves when records may be available, or at the deadline. */
-  arrival(deadlineMs: number | undefined): Promise<void> {
+  waitForRecords(deadlineMs: number | undefined): Promise<void> {
     const { promise } = this.#wakeUp
     if (deadlineMs === undefined) return promise
     return new Promise((resolve) => {
@@ -256,7 +256,7 @@ export class RecordReader {
   }
 
   end(): void {
-    if (this.lifetime.over !== undefined) return
+    if (this.lifetime.endError !== undefined) return
     this.#stopWatching()
     this.lifetime.end('consumer')
     this.#fetcher.close()
@@ -265,7 +265,7 @@ export class RecordReader {
     this.wake()
   }
 
-  #followSignal(signal: AbortSignal | undefined): void {
+  #watchSignal(signal: AbortSignal | undefined): void {
     if (signal === undefined) return
     const abort = () => {
       this.#failure = weirError(
@@ -284,19 +284,19 @@ export class RecordReader {
 
   // ---- partition errors -------------------------------------------------------------------------------------
 
-  async #stopped(partition: FetchedPartition, error: WeirError): Promise<void> {
+  async #onFetchStopped(partition: FetchedPartition, error: WeirError): Promise<void> {
     const { fetchOffset, generation, resetTo } = partition
     if (error.code !== ErrorCode.OFFSET_OUT_OF_RANGE || resetTo === undefined) {
       return this.#failPartition(partition, error)
     }
     // During the lookup, the application may seek, or a new leader may resume serving the partition.
-    const isAsItWas = () => partition.generation === generation && partition.fetchOffset === fetchOffset
+    const isUnchanged = () => partition.generation === generation && partition.fetchOffset === fetchOffset
     try {
       const offset = await this.lifetime.within(this.#offsetAfterReset(partition, resetTo))
-      if (isAsItWas()) this.#continue(partition, offset)
+      if (isUnchanged()) this.#resumeAt(partition, offset)
     } catch (failure) {
       // UNKNOWN_TOPIC_ID is ignored, because the consumer removes the partitions of a deleted topic itself.
-      if (!isAsItWas() || (failure as Partial<WeirError>).code === ErrorCode.UNKNOWN_TOPIC_ID) return
+      if (!isUnchanged() || (failure as Partial<WeirError>).code === ErrorCode.UNKNOWN_TOPIC_ID) return
       this.#failPartition(partition, failure instanceof WeirError ? failure : error)
     }
   }
@@ -308,14 +308,14 @@ export class RecordReader {
     // The offset is in range after all, so the error came from a stale leader.
     if (nearest === fetchOffset) return nearest
     if (resetTo === 'nearest') return nearest > fetchOffset ? nearest : Math.min(nearest, fetched.position)
-    const wanted = { topic, topicId, partition, position: resetTo, isolation: this.#isolation }
-    return (await resolvePositions(this.#cluster, [wanted], deadlineMs))[0]!.offset
+    const query = { topic, topicId, partition, position: resetTo, isolation: this.#isolation }
+    return (await resolvePositions(this.#cluster, [query], deadlineMs))[0]!.offset
   }
 
   /**
    * Resumes fetching at `offset`. When skipping forward, records that were already fetched are still delivered first.
    */
-  #continue(partition: FetchedPartition, offset: number): void {
+  #resumeAt(partition: FetchedPartition, offset: number): void {
     if (offset < partition.fetchOffset || offset >= partition.until) return this.moveTo(partition, offset)
     partition.fetchOffset = offset
     this.#fetcher.update(partition)

@@ -4,7 +4,7 @@
 import { noop } from '../../base/async.ts'
 import type { ClusterClient } from '../cluster/cluster-client.ts'
 import type { ConsumerSettings } from './consumer-settings.ts'
-import { asWeirError, worthRetrying } from '../errors.ts'
+import { asWeirError, isRetriableError } from '../errors.ts'
 import type { Lifetime } from '../lifetime.ts'
 import { resolvePositions } from './offset-lookup.ts'
 import type { TopicPartition } from '../../base/topic-partition.ts'
@@ -21,7 +21,7 @@ export interface StartRequest extends TopicPartition {
   readonly from: Position
 }
 
-export interface FoundStart<R> {
+export interface ResolvedStart<R> {
   readonly request: R
   readonly topicId: string
   readonly start: number
@@ -31,7 +31,7 @@ export interface FoundStart<R> {
 
 export interface StartLookupEvents<R> {
   /** Called with resolved offsets. Each request stays pending until `remove` is called, and may already be removed. */
-  found(starts: readonly FoundStart<R>[]): void
+  found(starts: readonly ResolvedStart<R>[]): void
   /** Called when a lookup fails with a non-retriable error or its deadline passes. */
   failed(error: unknown): void
 }
@@ -71,7 +71,7 @@ export class StartLookup<R extends StartRequest> {
   add(requests: readonly R[], deadlineMs: number): void {
     for (const request of requests) this.#pending.set(keyOf(request), request)
     this.#run(requests, deadlineMs).catch((error: unknown) => {
-      if (this.#lifetime.over === undefined) this.#events.failed(asWeirError(error))
+      if (this.#lifetime.endError === undefined) this.#events.failed(asWeirError(error))
     })
   }
 
@@ -85,12 +85,12 @@ export class StartLookup<R extends StartRequest> {
   }
 
   async #run(requests: readonly R[], deadlineMs: number): Promise<void> {
-    for (let attempt = 0, left = requests; left.length > 0; attempt++) {
-      const { failed, failure } = await this.#attempt(left, deadlineMs)
+    for (let attempt = 0, remaining = requests; remaining.length > 0; attempt++) {
+      const { failed, failure } = await this.#attempt(remaining, deadlineMs)
       if (failed.length === 0) return
-      await this.#lifetime.within(this.#cluster.pause(attempt, deadlineMs, failure))
+      await this.#lifetime.within(this.#cluster.backOff(attempt, deadlineMs, failure))
       await this.#lifetime.within(this.#cluster.refresh().catch(noop))
-      left = failed.filter((request) => this.#isPending(request))
+      remaining = failed.filter((request) => this.#isPending(request))
     }
   }
 
@@ -99,7 +99,7 @@ export class StartLookup<R extends StartRequest> {
     requests: readonly R[],
     deadlineMs: number
   ): Promise<{ readonly failed: readonly R[]; readonly failure: unknown }> {
-    let found: readonly FoundStart<R>[] = []
+    let found: readonly ResolvedStart<R>[] = []
     let failed: readonly R[] = []
     let failure: unknown
     let isLate = false
@@ -110,12 +110,12 @@ export class StartLookup<R extends StartRequest> {
     }
     const cancel = this.#lifetime.after(BATCH_MS, report)
     await Promise.all(
-      this.#byLeader(requests).map(async (group) => {
+      this.#groupByLeader(requests).map(async (group) => {
         try {
           const starts = await this.#lifetime.within(this.#lookUp(group, deadlineMs))
           found = [...found, ...starts]
         } catch (error) {
-          if (!worthRetrying(error)) throw error
+          if (!isRetriableError(error)) throw error
           failed = [...failed, ...group]
           failure = error
         }
@@ -130,7 +130,7 @@ export class StartLookup<R extends StartRequest> {
    * Groups requests by leader. Partitions missing from the metadata are grouped separately by topic, because one of
    * them would fail the lookup of its whole group.
    */
-  #byLeader(requests: readonly R[]): readonly (readonly R[])[] {
+  #groupByLeader(requests: readonly R[]): readonly (readonly R[])[] {
     const groups = new Map<string, R[]>()
     for (const request of requests) {
       const view = this.#cluster.topic(request.topic)
@@ -143,12 +143,12 @@ export class StartLookup<R extends StartRequest> {
     return [...groups.values()]
   }
 
-  async #lookUp(requests: readonly R[], deadlineMs: number): Promise<readonly FoundStart<R>[]> {
+  async #lookUp(requests: readonly R[], deadlineMs: number): Promise<readonly ResolvedStart<R>[]> {
     const { isolation, until } = this.#settings
     const attemptDeadlineMs = () => Math.min(deadlineMs, this.#cluster.nowMs + ATTEMPT_TIMEOUT_MS)
     const topicIds: string[] = []
     for (const { topic, topicId } of requests) {
-      const view = await this.#cluster.follow(topic, attemptDeadlineMs())
+      const view = await this.#cluster.trackTopic(topic, attemptDeadlineMs())
       topicIds.push(topicId ?? view.topicId)
     }
     const resolve = (position: (request: R) => Position) =>

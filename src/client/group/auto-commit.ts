@@ -3,7 +3,7 @@
 
 import { WeirError } from '../../base/error-code.ts'
 import { emitWarning } from '../../os/warning.ts'
-import type { GroupSettings } from '../consumer/consumer-settings.ts'
+import type { GroupConsumerSettings } from '../consumer/consumer-settings.ts'
 import type { FetchedPartition } from '../consumer/fetched-partition.ts'
 import type { GroupOffsets } from './group-offsets.ts'
 import type { Lifetime } from '../lifetime.ts'
@@ -13,18 +13,23 @@ const TIMEOUT_MS = 5_000
 
 export class AutoCommit {
   readonly #lifetime: Lifetime
-  readonly #settings: GroupSettings
+  readonly #settings: GroupConsumerSettings
   readonly #offsets: GroupOffsets
   readonly #fail: (error: unknown) => void
   #isFailing = false
 
   /** `fail` is called with any error that `onCommitError` throws. */
-  constructor(lifetime: Lifetime, settings: GroupSettings, offsets: GroupOffsets, fail: (error: unknown) => void) {
+  constructor(
+    lifetime: Lifetime,
+    settings: GroupConsumerSettings,
+    offsets: GroupOffsets,
+    fail: (error: unknown) => void
+  ) {
     this.#lifetime = lifetime
     this.#settings = settings
     this.#offsets = offsets
     this.#fail = fail
-    this.#commitLater()
+    this.#scheduleCommit()
   }
 
   /** Commits the processed records of the given partitions (default: all), unless commits are manual. Never rejects. */
@@ -35,7 +40,7 @@ export class AutoCommit {
       this.#isFailing = false
     } catch (error) {
       // Do not await the callback. It may close the consumer, and `close` waits for this commit.
-      if (this.#lifetime.over === undefined) this.#report(error).catch(this.#fail)
+      if (this.#lifetime.endError === undefined) this.#report(error).catch(this.#fail)
     }
   }
 
@@ -55,10 +60,10 @@ export class AutoCommit {
     this.#isFailing = true
   }
 
-  #commitLater(): void {
+  #scheduleCommit(): void {
     this.#lifetime.after(this.#settings.commitIntervalMs, () => {
       void this.commit().finally(() => {
-        this.#commitLater()
+        this.#scheduleCommit()
       })
     })
   }

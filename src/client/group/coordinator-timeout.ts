@@ -3,12 +3,12 @@
 
 import { weirError } from '../../base/error-code.ts'
 import { emitWarning } from '../../os/warning.ts'
-import type { GroupSettings } from '../consumer/consumer-settings.ts'
+import type { GroupConsumerSettings } from '../consumer/consumer-settings.ts'
 import type { Lifetime } from '../lifetime.ts'
 
 export class CoordinatorTimeout {
   readonly #lifetime: Lifetime
-  readonly #settings: GroupSettings
+  readonly #settings: GroupConsumerSettings
   readonly #timeoutMs: number
   readonly #fail: (error: unknown) => void
   /** Cancels the timeout. Undefined while the member has a coordinator. */
@@ -17,7 +17,7 @@ export class CoordinatorTimeout {
   #hasJoined = false
 
   /** Starts the timeout immediately. `fail` is called with any error that `onCoordinatorTimeout` throws. */
-  constructor(lifetime: Lifetime, settings: GroupSettings, timeoutMs: number, fail: (error: unknown) => void) {
+  constructor(lifetime: Lifetime, settings: GroupConsumerSettings, timeoutMs: number, fail: (error: unknown) => void) {
     this.#lifetime = lifetime
     this.#settings = settings
     this.#timeoutMs = timeoutMs

@@ -10,14 +10,14 @@ import { checkMaxWait, checkSeekPosition } from '../arguments/arguments.ts'
 import { AutoCommit } from './auto-commit.ts'
 import type { ClusterClient } from '../cluster/cluster-client.ts'
 import { POLL_RECORDS_MAX } from '../consumer/consumer.ts'
-import { groupSettings, type GroupSettings } from '../consumer/consumer-settings.ts'
+import { groupSettings, type GroupConsumerSettings } from '../consumer/consumer-settings.ts'
 import { CoordinatorTimeout } from './coordinator-timeout.ts'
 import { FetchedPartition } from '../consumer/fetched-partition.ts'
 import { GroupMembership } from './group-membership.ts'
 import { GroupOffsets } from './group-offsets.ts'
 import { PrecommittedRecords } from './precommitted-records.ts'
 import { RecordReader } from '../consumer/record-reader.ts'
-import { StartLookup, type FoundStart, type StartRequest } from '../consumer/start-lookup.ts'
+import { StartLookup, type ResolvedStart, type StartRequest } from '../consumer/start-lookup.ts'
 import type { TopicPartition } from '../../base/topic-partition.ts'
 import { MemberTransactions, type TransactionOffsets } from '../transaction/transaction-offsets.ts'
 import type { ConsumedRecord, GroupConsumer, GroupConsumerOptions, Position } from '../consumer/consumer-types.ts'
@@ -29,7 +29,7 @@ interface PendingPartition extends AssignedPartition, StartRequest {
 
 export class WeirGroupConsumer implements GroupConsumer {
   readonly #cluster: ClusterClient
-  readonly #settings: GroupSettings
+  readonly #settings: GroupConsumerSettings
   readonly #reader: RecordReader
   readonly #lookup: StartLookup<PendingPartition>
   readonly #membership: GroupMembership
@@ -62,7 +62,8 @@ export class WeirGroupConsumer implements GroupConsumer {
     // Topic changes are ignored here, because the coordinator handles them with a rebalance.
     this.#reader = new RecordReader(cluster, this.#settings, options.signal, noop)
     const { lifetime } = this.#reader
-    for (const topic of topics) lifetime.within(cluster.follow(topic, cluster.nowMs + cluster.timeoutMs)).catch(failed)
+    for (const topic of topics)
+      lifetime.within(cluster.trackTopic(topic, cluster.nowMs + cluster.timeoutMs)).catch(failed)
     this.#lookup = new StartLookup(cluster, lifetime, this.#settings, {
       found: (starts) => {
         this.#membership.runStep(() => this.#runHandover(() => this.#assign(starts)))
@@ -71,7 +72,7 @@ export class WeirGroupConsumer implements GroupConsumer {
     })
     this.#membership = new GroupMembership(cluster, lifetime, join, {
       coordinator: new CoordinatorTimeout(lifetime, this.#settings, cluster.timeoutMs, failed),
-      held: () => [...this.#reader.partitions, ...this.#lookup.pending],
+      owned: () => [...this.#reader.partitions, ...this.#lookup.pending],
       rebalance: (revoked, assigned) => this.#rebalance(revoked, assigned),
       failed
     })
@@ -103,7 +104,7 @@ export class WeirGroupConsumer implements GroupConsumer {
         yield record
       }
     } finally {
-      if (this.#offsets.isProcessing) this.#transactions.noteLoopLeft()
+      if (this.#offsets.isProcessing) this.#transactions.noteLoopExit()
       this.#offsets.rewindUnprocessed()
       this.#checkIdle()
     }
@@ -129,8 +130,8 @@ export class WeirGroupConsumer implements GroupConsumer {
         const records = this.#settings.atMostOnce ? this.#precommitted.take(max) : this.#takeFetched(max)
         if (records.length > 0) return records
       }
-      if (this.#reader.isOver || this.finished || this.#cluster.nowMs >= (deadlineMs ?? Infinity)) return []
-      await this.#reader.arrival(deadlineMs)
+      if (this.#reader.isClosed || this.finished || this.#cluster.nowMs >= (deadlineMs ?? Infinity)) return []
+      await this.#reader.waitForRecords(deadlineMs)
     }
   }
 
@@ -170,12 +171,12 @@ export class WeirGroupConsumer implements GroupConsumer {
   // ---- partitions -------------------------------------------------------------------------------------------
 
   async #rebalance(revoked: readonly GroupPartition[], assigned: () => readonly AssignedPartition[]): Promise<void> {
-    const held = revoked.flatMap(({ partition, topic }) => {
+    const owned = revoked.flatMap(({ partition, topic }) => {
       const pending = this.#lookup.find(topic, partition)
       if (pending !== undefined) this.#lookup.remove(pending)
       return this.#reader.find(topic, partition) ?? []
     })
-    if (held.length > 0) await this.#revokeWhenIdle(held)
+    if (owned.length > 0) await this.#revokeWhenIdle(owned)
     const { memberId } = this.#membership
     this.#lookup.add(
       assigned()
@@ -228,9 +229,9 @@ export class WeirGroupConsumer implements GroupConsumer {
     })
     // Leaving the group revokes all partitions anyway.
     if (this.#leaving !== undefined) return this.#leaving.catch(noop)
-    this.#precommitted.putBack(partitions)
+    this.#precommitted.rewind(partitions)
     try {
-      await this.#settings.onRevoked?.(partitions.map(nameOf))
+      await this.#settings.onRevoked?.(partitions.map(toTopicPartition))
     } catch (error) {
       // The callback cannot know that the partitions are already lost, so a stale `commit` inside it is not fatal.
       if (!isStale(error) || error !== this.#staleCommit) throw error
@@ -243,7 +244,7 @@ export class WeirGroupConsumer implements GroupConsumer {
     }
   }
 
-  async #assign(starts: readonly FoundStart<PendingPartition>[]): Promise<void> {
+  async #assign(starts: readonly ResolvedStart<PendingPartition>[]): Promise<void> {
     if (this.#leaving !== undefined) return
     const added = starts.filter(({ request }) => this.#lookup.remove(request))
     for (const { end, request, start, topicId } of added) {
@@ -251,7 +252,7 @@ export class WeirGroupConsumer implements GroupConsumer {
       this.#offsets.track(partition, request.memberId, request.offset)
       this.#reader.assign(partition)
     }
-    if (added.length > 0) await this.#settings.onAssigned?.(added.map(({ request }) => nameOf(request)))
+    if (added.length > 0) await this.#settings.onAssigned?.(added.map(({ request }) => toTopicPartition(request)))
   }
 
   // ---- offsets ----------------------------------------------------------------------------------------------
@@ -296,20 +297,20 @@ export class WeirGroupConsumer implements GroupConsumer {
 
   async seek(topic: string, partition: number, position: Position): Promise<void> {
     checkSeekPosition(position)
-    const found = this.#known(topic, partition)
+    const found = this.#getAssigned(topic, partition)
     this.#offsets.markProcessed(found)
-    this.#precommitted.putBack([found])
+    this.#precommitted.rewind([found])
     await this.#reader.seek(found, position)
   }
 
   pause(topic: string, partition: number): void {
-    const found = this.#known(topic, partition)
+    const found = this.#getAssigned(topic, partition)
     this.#reader.pause(found)
-    this.#precommitted.putBack([found])
+    this.#precommitted.rewind([found])
   }
 
   resume(topic: string, partition: number): void {
-    this.#reader.resume(this.#known(topic, partition))
+    this.#reader.resume(this.#getAssigned(topic, partition))
   }
 
   position(topic: string, partition: number): number | undefined {
@@ -322,7 +323,7 @@ export class WeirGroupConsumer implements GroupConsumer {
   }
 
   get assignment(): readonly TopicPartition[] {
-    return this.#reader.partitions.map(nameOf)
+    return this.#reader.partitions.map(toTopicPartition)
   }
 
   close(): Promise<void> {
@@ -333,23 +334,23 @@ export class WeirGroupConsumer implements GroupConsumer {
 
   /** Fails the consumer. Polls reject from now on, and the member leaves the group once the application is idle. */
   #fail(error: unknown): void {
-    if (this.#reader.lifetime.over !== undefined) return
+    if (this.#reader.lifetime.endError !== undefined) return
     this.#reader.fail(error)
     this.#checkIdle()
   }
 
   async #leave(): Promise<void> {
-    if (this.#reader.lifetime.over !== undefined) return
+    if (this.#reader.lifetime.endError !== undefined) return
     const { partitions } = this.#reader
     this.#transactions.noteLeaving()
     this.#offsets.rewindUnprocessed()
-    this.#precommitted.putBack(partitions)
+    this.#precommitted.rewind(partitions)
     this.#reader.wake()
     // Yield so that the caller sets `#leaving` before the callback runs.
     await Promise.resolve()
     try {
       if (partitions.length > 0) {
-        await this.#settings.onRevoked?.(partitions.map(nameOf))
+        await this.#settings.onRevoked?.(partitions.map(toTopicPartition))
         await this.#autoCommit.commit()
       }
       // A stall may have closed the stream. Reconnect first, or the member would stay until its session expires.
@@ -374,7 +375,7 @@ export class WeirGroupConsumer implements GroupConsumer {
     this.#reader.lifetime.onEnd(run)
   }
 
-  #known(topic: string, partition: number): FetchedPartition {
+  #getAssigned(topic: string, partition: number): FetchedPartition {
     const found = this.#reader.find(topic, partition)
     if (found !== undefined) return found
     throw weirError(
@@ -389,6 +390,6 @@ function isStale(error: unknown): error is WeirError {
   return error instanceof WeirError && error.code === ErrorCode.STALE_MEMBER_EPOCH
 }
 
-function nameOf({ partition, topic }: TopicPartition): TopicPartition {
+function toTopicPartition({ partition, topic }: TopicPartition): TopicPartition {
   return { topic, partition }
 }

@@ -25,7 +25,7 @@ export class GroupHeartbeats {
     this.#lifetime = lifetime
     this.#send = send
     this.#sentMs = lifetime.clock.monotonicMs()
-    this.#beatLater()
+    this.#scheduleHeartbeat()
   }
 
   /** True if a stall has occurred since the last `catchUp`. */
@@ -40,7 +40,7 @@ export class GroupHeartbeats {
     const cancel = this.#lifetime.after(CATCH_UP_TIMEOUT_MS, () => {
       acknowledged.resolve()
     })
-    this.#beat()
+    this.#sendHeartbeat()
     this.#hadGap = false
     await this.#lifetime.within(acknowledged.promise)
     cancel()
@@ -53,16 +53,16 @@ export class GroupHeartbeats {
     this.#awaited = undefined
   }
 
-  #beat(): void {
+  #sendHeartbeat(): void {
     this.#hadGap = this.hasStalled
     this.#sentMs = this.#lifetime.clock.monotonicMs()
     this.#send(++this.#number)
   }
 
-  #beatLater(): void {
+  #scheduleHeartbeat(): void {
     this.#lifetime.after(INTERVAL_MS, () => {
-      this.#beat()
-      this.#beatLater()
+      this.#sendHeartbeat()
+      this.#scheduleHeartbeat()
     })
   }
 }

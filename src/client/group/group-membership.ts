@@ -16,7 +16,7 @@ import type {
 } from '../../rpc/messages.ts'
 import { methods } from '../../rpc/protos.ts'
 import { errorOf } from '../../rpc/status-codec.ts'
-import { asWeirError, worthRetrying } from '../errors.ts'
+import { asWeirError, isRetriableError } from '../errors.ts'
 import type { ClusterClient } from '../cluster/cluster-client.ts'
 import { GroupHeartbeats } from './group-heartbeats.ts'
 import type { Lifetime } from '../lifetime.ts'
@@ -30,15 +30,15 @@ const JOIN_TIMEOUT_MS = 5_000
 const LEAVE_TIMEOUT_MS = 1_000
 const COMMIT_TIMEOUT_MS = 5_000
 /** The errors that mean that this client is no longer a member of the group. */
-const NO_MEMBER: ReadonlySet<number> = new Set([
+const MEMBERSHIP_LOST_ERRORS: ReadonlySet<number> = new Set([
   ErrorCode.UNKNOWN_MEMBER_ID,
   ErrorCode.FENCED_MEMBER_EPOCH,
   ErrorCode.STALE_MEMBER_EPOCH
 ])
 
-type Stream = MessageStream<JoinRequest, JoinResponse>
+type JoinStream = MessageStream<JoinRequest, JoinResponse>
 
-interface CommitOptions {
+interface CommitRequestOptions {
   readonly transaction?: Transaction
 }
 
@@ -53,7 +53,7 @@ export interface GroupMembershipEvents {
   /** Tracks the coordinator's availability. `lost` is also called after each failed attempt to reach it. */
   readonly coordinator: { lost(reason: string): void; found(): void }
   /** Returns the partitions that this client owns, including those whose start offset is still being looked up. */
-  held(): readonly GroupPartition[]
+  owned(): readonly GroupPartition[]
   /** Releases the `revoked` partitions, then takes ownership of the partitions that `assigned` returns. */
   rebalance(revoked: readonly GroupPartition[], assigned: () => readonly AssignedPartition[]): Promise<void>
   /** Called after a fatal error, such as a non-retriable rejection by the coordinator. */
@@ -74,13 +74,13 @@ export class GroupMembership {
   readonly #commits = new SerialQueue()
   readonly #left = deferred<void>()
   #memberId: string
-  #stream: Stream | undefined
+  #stream: JoinStream | undefined
   /** The coordinator's address, or an empty string until it has accepted this member. */
   #coordinator = ''
   /** Resolved when a coordinator accepts this member, and replaced when the coordinator is lost. */
   #accepted = deferred<void>()
   /** The member id to which the currently owned partitions were assigned. */
-  #holder: string
+  #ownerMemberId: string
   /** False until the coordinator has responded, and for earlier releases, which close the stream on a heartbeat. */
   #acceptsHeartbeats = false
   #nextCommitSequence = 0
@@ -98,7 +98,7 @@ export class GroupMembership {
     this.#join = join
     this.#events = events
     this.#memberId = cluster.ports.random.id()
-    this.#holder = this.#memberId
+    this.#ownerMemberId = this.#memberId
     this.heartbeats = new GroupHeartbeats(lifetime, (heartbeat) => {
       if (this.#acceptsHeartbeats) this.#stream?.send({ heartbeat })
       else if (this.#coordinator !== '') this.heartbeats.acknowledge()
@@ -138,45 +138,45 @@ export class GroupMembership {
   // ---- stream -----------------------------------------------------------------------------------------------
 
   #connect(address: string): void {
-    if (this.#leaving || this.#lifetime.over !== undefined) return
-    if (address === '') return this.#connectLater()
+    if (this.#leaving || this.#lifetime.endError !== undefined) return
+    if (address === '') return this.#scheduleConnect()
     const stream = this.#cluster.peer(address).open(methods.groups.join)
     this.#stream = stream
-    const answered = this.#lifetime.after(JOIN_TIMEOUT_MS, () => {
+    const cancelTimeout = this.#lifetime.after(JOIN_TIMEOUT_MS, () => {
       if (stream === this.#stream) stream.destroy(`no response within ${JOIN_TIMEOUT_MS} ms`)
     })
     stream.handle({
       message: (response) => {
-        answered()
-        if (stream === this.#stream) this.#take(stream, address, response)
+        cancelTimeout()
+        if (stream === this.#stream) this.#onResponse(stream, address, response)
       },
       end: () => {
         stream.end()
       },
       close: (error) => {
-        answered()
+        cancelTimeout()
         if (stream !== this.#stream) return
         // Only the connection may have failed, so retry the same coordinator. Asking another broker first could take
         // longer than the coordinator's grace period.
         const coordinator = this.#coordinator === '' ? undefined : this.#coordinator
-        this.#lostCoordinator(error?.message ?? `${address} closed the stream`)
+        this.#onCoordinatorLost(error?.message ?? `${address} closed the stream`)
         this.#left.resolve()
-        if (error !== undefined) this.#cluster.suspect(address)
-        this.#connectLater(coordinator)
+        if (error !== undefined) this.#cluster.markSuspect(address)
+        this.#scheduleConnect(coordinator)
       }
     })
-    const held = this.#holder === this.#memberId ? this.#events.held() : []
+    const owned = this.#ownerMemberId === this.#memberId ? this.#events.owned() : []
     stream.send({
       join: {
         ...this.#join,
         memberId: this.#memberId,
         nextCommitSequence: this.#nextCommitSequence,
-        partitions: held.map(({ partition, topic, topicId }) => ({ topic, topicId, partition }))
+        partitions: owned.map(({ partition, topic, topicId }) => ({ topic, topicId, partition }))
       }
     })
   }
 
-  #connectLater(address?: string): void {
+  #scheduleConnect(address?: string): void {
     const waitMs = backoffMs({
       attempt: this.#failures++,
       firstMs: RETRY_FIRST_MS,
@@ -188,7 +188,7 @@ export class GroupMembership {
     })
   }
 
-  #lostCoordinator(reason: string): void {
+  #onCoordinatorLost(reason: string): void {
     if (!this.#leaving) this.#events.coordinator.lost(reason)
     this.#stream = undefined
     this.#acceptsHeartbeats = false
@@ -197,9 +197,9 @@ export class GroupMembership {
     this.#accepted = deferred<void>()
   }
 
-  #take(stream: Stream, address: string, response: JoinResponse): void {
+  #onResponse(stream: JoinStream, address: string, response: JoinResponse): void {
     const error = errorOf(response.status)
-    if (error !== undefined) return this.#refused(stream, error)
+    if (error !== undefined) return this.#onJoinError(stream, error)
     const { assigned, heartbeat, number, revoked } = response
     if (number === 0) return this.heartbeats.acknowledge(heartbeat)
     if (this.#coordinator === '') this.heartbeats.acknowledge()
@@ -220,26 +220,26 @@ export class GroupMembership {
   /** Queues an assignment change to run after the earlier ones. If `step` rejects, the member fails. */
   runStep(step: () => Promise<void>): void {
     this.#steps.run(step).catch((error: unknown) => {
-      if (this.#lifetime.over === undefined) this.#events.failed(asWeirError(error))
+      if (this.#lifetime.endError === undefined) this.#events.failed(asWeirError(error))
     })
   }
 
-  #refused(stream: Stream, error: WeirError): void {
-    this.#lostCoordinator(error.message)
+  #onJoinError(stream: JoinStream, error: WeirError): void {
+    this.#onCoordinatorLost(error.message)
     stream.end()
     if (error.code === ErrorCode.NOT_COORDINATOR && error.leader !== undefined && error.leader.address !== '') {
       return this.#connect(error.leader.address)
     }
-    if (NO_MEMBER.has(error.code)) {
+    if (MEMBERSHIP_LOST_ERRORS.has(error.code)) {
       const memberId = this.#cluster.ports.random.id()
       this.#memberId = memberId
       this.runStep(async () => {
-        await this.#events.rebalance(this.#events.held(), () => [])
-        this.#holder = memberId
+        await this.#events.rebalance(this.#events.owned(), () => [])
+        this.#ownerMemberId = memberId
       })
       return this.#connect(this.#cluster.healthiestBroker ?? '')
     }
-    if (error.retriable) this.#connectLater()
+    if (error.retriable) this.#scheduleConnect()
     else this.#events.failed(error)
   }
 
@@ -275,13 +275,13 @@ export class GroupMembership {
     return this.#commits.idle()
   }
 
-  async #commit(source: OffsetSource, deadlineMs: number, options: CommitOptions): Promise<void> {
+  async #commit(source: OffsetSource, deadlineMs: number, options: CommitRequestOptions): Promise<void> {
     let failure: unknown = weirError(
       'COORDINATOR_NOT_AVAILABLE',
       `the coordinator of group ${this.#join.group} is not available`
     )
     while (source.pending().length > 0) {
-      this.#lifetime.check()
+      this.#lifetime.throwIfEnded()
       if (this.#cluster.nowMs >= deadlineMs) throw asWeirError(failure)
       const coordinator = this.#coordinator
       if (coordinator === '') {
@@ -295,7 +295,7 @@ export class GroupMembership {
         return await this.#commits.run(() => this.#sendCommit(coordinator, source, deadlineMs, options))
       } catch (error) {
         failure = error
-        if (!worthRetrying(error) && !isComingBack(error)) throw asWeirError(error)
+        if (!isRetriableError(error) && !isRejoinPending(error)) throw asWeirError(error)
       }
       await this.#lifetime.sleep(RETRY_FIRST_MS)
     }
@@ -305,11 +305,11 @@ export class GroupMembership {
     coordinator: string,
     source: OffsetSource,
     deadlineMs: number,
-    options: CommitOptions
+    options: CommitRequestOptions
   ): Promise<void> {
     const partitions = source.pending()
     if (partitions.length === 0) return
-    throwFirst(
+    throwFirstError(
       await this.#cluster.callAt(
         coordinator,
         methods.groups.commitOffsets,
@@ -328,12 +328,12 @@ export class GroupMembership {
 }
 
 /** Returns true if the error indicates a new coordinator that this client has not rejoined yet. */
-function isComingBack(error: unknown): boolean {
+function isRejoinPending(error: unknown): boolean {
   return (error as Partial<WeirError>).code === ErrorCode.UNKNOWN_MEMBER_ID
 }
 
 /** Throws the first partition error. Ignores deleted topics, whose offsets and records no longer exist. */
-function throwFirst({ partitions }: CommitOffsetsResponse): void {
+function throwFirstError({ partitions }: CommitOffsetsResponse): void {
   for (const { status } of partitions) {
     const error = errorOf(status)
     if (error !== undefined && error.code !== ErrorCode.UNKNOWN_TOPIC_ID) throw error

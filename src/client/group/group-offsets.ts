@@ -6,9 +6,9 @@ import { methods } from '../../rpc/protos.ts'
 import type { ClusterClient } from '../cluster/cluster-client.ts'
 import type { FetchedPartition } from '../consumer/fetched-partition.ts'
 import type { GroupMembership } from './group-membership.ts'
-import type { Handed, RecordReader } from '../consumer/record-reader.ts'
+import type { DeliveredRecord, RecordReader } from '../consumer/record-reader.ts'
 
-interface Progress {
+interface PartitionProgress {
   /** The member id to which the partition was assigned. */
   readonly memberId: string
   /** The offset at which that member started reading. */
@@ -19,14 +19,14 @@ interface Progress {
   deliveredEnd: number
 }
 
-export type Positions = ReadonlyMap<FetchedPartition, number>
+export type PartitionPositions = ReadonlyMap<FetchedPartition, number>
 
 export class GroupOffsets {
   readonly #cluster: ClusterClient
   readonly #group: string
   readonly #reader: RecordReader
   readonly #membership: GroupMembership
-  readonly #progress = new WeakMap<FetchedPartition, Progress>()
+  readonly #progress = new WeakMap<FetchedPartition, PartitionProgress>()
   /** For each partition, the offset of the first record that was delivered and is still being processed. */
   readonly #processing = new Map<FetchedPartition, number>()
 
@@ -47,7 +47,7 @@ export class GroupOffsets {
     })
   }
 
-  #of(partition: FetchedPartition): Progress {
+  #progressOf(partition: FetchedPartition): PartitionProgress {
     return this.#progress.get(partition)!
   }
 
@@ -62,9 +62,9 @@ export class GroupOffsets {
     return [...this.#processing.keys()]
   }
 
-  markDelivered({ partition, record: { offset } }: Handed): void {
+  markDelivered({ partition, record: { offset } }: DeliveredRecord): void {
     if (!this.#processing.has(partition)) this.#processing.set(partition, offset)
-    this.#of(partition).deliveredEnd = offset + 1
+    this.#progressOf(partition).deliveredEnd = offset + 1
   }
 
   /** Marks the delivered records of one partition, or of all, as processed. */
@@ -82,19 +82,19 @@ export class GroupOffsets {
   }
 
   hasUncommittedRecords(partition: FetchedPartition): boolean {
-    const { committed, deliveredEnd, start } = this.#of(partition)
+    const { committed, deliveredEnd, start } = this.#progressOf(partition)
     return Math.min(deliveredEnd, partition.position) > (committed ?? start)
   }
 
   // ---- commits ----------------------------------------------------------------------------------------------
 
-  get positions(): Positions {
+  get positions(): PartitionPositions {
     return new Map(this.#reader.partitions.map((partition) => [partition, partition.position]))
   }
 
   /** Commits the processed records of the given partitions (default: all). */
   commit(only?: readonly FetchedPartition[], timeoutMs = this.#cluster.timeoutMs): Promise<void> {
-    let sent: Positions = new Map()
+    let sent: PartitionPositions = new Map()
     return this.#membership.commit(
       {
         pending: () => {
@@ -108,12 +108,12 @@ export class GroupOffsets {
           )
           // Check the member id here. The coordinator would accept stale offsets if it has since reassigned the
           // partitions to this client.
-          for (const partition of sent.keys()) this.#membership.checkIsMember(this.#of(partition).memberId)
-          for (const partition of sent.keys()) this.#of(partition).committed = undefined
+          for (const partition of sent.keys()) this.#membership.checkIsMember(this.#progressOf(partition).memberId)
+          for (const partition of sent.keys()) this.#progressOf(partition).committed = undefined
           return [...sent].map(offsetToCommit)
         },
         committed: () => {
-          for (const [partition, offset] of sent) this.#of(partition).committed = offset
+          for (const [partition, offset] of sent) this.#progressOf(partition).committed = offset
         }
       },
       this.#cluster.nowMs + timeoutMs
@@ -125,7 +125,7 @@ export class GroupOffsets {
     const { positions } = this
     await this.commit()
     for (const [partition, offset] of positions) {
-      if (this.#reader.isAssigned(partition) || (this.#of(partition).committed ?? -1) >= offset) continue
+      if (this.#reader.isAssigned(partition) || (this.#progressOf(partition).committed ?? -1) >= offset) continue
       throw weirError(
         'STALE_MEMBER_EPOCH',
         `${partition.topic}-${partition.partition} was revoked before its offset was committed`,
@@ -135,10 +135,10 @@ export class GroupOffsets {
   }
 
   /** Filters out partitions that are no longer assigned and offsets that are already committed. */
-  #uncommitted(positions: Positions): Positions {
+  #uncommitted(positions: PartitionPositions): PartitionPositions {
     return new Map(
       [...positions].filter(
-        ([partition, offset]) => this.#reader.isAssigned(partition) && this.#of(partition).committed !== offset
+        ([partition, offset]) => this.#reader.isAssigned(partition) && this.#progressOf(partition).committed !== offset
       )
     )
   }
@@ -146,18 +146,20 @@ export class GroupOffsets {
   // ---- transactions -----------------------------------------------------------------------------------------
 
   /** Adds the offsets to a transaction. Resolves with false when there was nothing to add. */
-  async commitIn(transaction: Transaction, positions: Positions, deadlineMs: number): Promise<boolean> {
+  async commitIn(transaction: Transaction, positions: PartitionPositions, deadlineMs: number): Promise<boolean> {
     const pending = [...this.#uncommitted(positions)]
-    for (const memberId of new Set(pending.map(([partition]) => this.#of(partition).memberId))) {
-      const offsets = pending.filter(([partition]) => this.#of(partition).memberId === memberId).map(offsetToCommit)
+    for (const memberId of new Set(pending.map(([partition]) => this.#progressOf(partition).memberId))) {
+      const offsets = pending
+        .filter(([partition]) => this.#progressOf(partition).memberId === memberId)
+        .map(offsetToCommit)
       await this.#membership.commitIn(transaction, memberId, offsets, deadlineMs)
     }
     return pending.length > 0
   }
 
   /** Records that a transaction has committed these offsets. */
-  markCommitted(positions: Positions): void {
-    for (const [partition, offset] of positions) this.#of(partition).committed = offset
+  markCommitted(positions: PartitionPositions): void {
+    for (const [partition, offset] of positions) this.#progressOf(partition).committed = offset
   }
 
   /**
@@ -166,7 +168,7 @@ export class GroupOffsets {
    */
   async rewindToCommitted(): Promise<void> {
     const { lifetime, partitions } = this.#reader
-    if (partitions.length === 0 || lifetime.over !== undefined) return
+    if (partitions.length === 0 || lifetime.endError !== undefined) return
     const found = await lifetime.within(
       this.#cluster.callBroker(
         methods.groups.fetchOffsets,
@@ -176,7 +178,7 @@ export class GroupOffsets {
     )
     for (const [index, { offset }] of found.partitions.entries()) {
       const partition = partitions[index]!
-      const progress = this.#of(partition)
+      const progress = this.#progressOf(partition)
       progress.committed = offset < 0 ? undefined : offset
       progress.deliveredEnd = -1
       this.#processing.delete(partition)

@@ -4,7 +4,7 @@
 import type { ConsumedRecord } from '../consumer/consumer-types.ts'
 import type { FetchedPartition } from '../consumer/fetched-partition.ts'
 import type { GroupOffsets } from './group-offsets.ts'
-import type { Handed, RecordReader } from '../consumer/record-reader.ts'
+import type { DeliveredRecord, RecordReader } from '../consumer/record-reader.ts'
 
 /** The maximum number of records that are committed ahead of delivery. */
 const RECORDS_MAX = 500
@@ -12,7 +12,7 @@ const RECORDS_MAX = 500
 export class PrecommittedRecords {
   readonly #reader: RecordReader
   readonly #offsets: GroupOffsets
-  #records: Handed[] = []
+  #records: DeliveredRecord[] = []
   /** The commit of `#records`, while it is in flight. */
   #commit: Promise<void> | undefined
 
@@ -43,7 +43,7 @@ export class PrecommittedRecords {
     this.#commit = this.#offsets
       .commit()
       .catch((error: unknown) => {
-        this.putBack(this.#reader.partitions)
+        this.rewind(this.#reader.partitions)
         throw error
       })
       .finally(() => {
@@ -57,7 +57,7 @@ export class PrecommittedRecords {
   }
 
   /** Discards the buffered records of these partitions, and rewinds each partition to its first discarded record. */
-  putBack(partitions: readonly FetchedPartition[]): void {
+  rewind(partitions: readonly FetchedPartition[]): void {
     const selected = new Set(partitions)
     const unmoved = new Set(partitions)
     for (const { partition, record } of this.#records) {

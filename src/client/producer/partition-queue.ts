@@ -13,10 +13,11 @@
 
 import { assert } from '../../base/assert.ts'
 import { ErrorCode, isRetriable, type Fault } from '../../base/error-code.ts'
+import type { ProducerIdAndEpoch } from '../../base/producer-id-and-epoch.ts'
 import { sequenceAfter } from '../../records/batch.ts'
-import type { Batch, ProducerIdAndEpoch } from './batches.ts'
+import type { ProducerBatch } from './producer-batch.ts'
 
-export interface QueueRules {
+export interface PartitionQueueOptions {
   readonly idempotent: boolean
   readonly maxInFlight: number
 }
@@ -72,9 +73,9 @@ export class PartitionQueue {
   batchBytesMax = Infinity
   /** Cancels the backoff timer. */
   cancelBackoff: (() => void) | undefined
-  readonly #rules: QueueRules
-  readonly #batches: Batch[] = []
-  #sent = 0
+  readonly #options: PartitionQueueOptions
+  readonly #batches: ProducerBatch[] = []
+  #inFlight = 0
   #draining = false
   #idAndEpoch: ProducerIdAndEpoch | undefined
   #nextSequence = 0
@@ -87,19 +88,19 @@ export class PartitionQueue {
   /** The leader epoch of the latest attempt. It is lower than `#leaderEpoch` if the topic was re-created. */
   #sentEpoch = -1
 
-  constructor(topic: string, partition: number, rules: QueueRules) {
+  constructor(topic: string, partition: number, options: PartitionQueueOptions) {
     this.topic = topic
     this.partition = partition
-    this.#rules = rules
+    this.#options = options
   }
 
   get empty(): boolean {
     return this.#batches.length === 0
   }
   get sentCount(): number {
-    return this.#sent
+    return this.#inFlight
   }
-  get batches(): readonly Batch[] {
+  get batches(): readonly ProducerBatch[] {
     return this.#batches
   }
   get idAndEpoch(): ProducerIdAndEpoch | undefined {
@@ -107,32 +108,32 @@ export class PartitionQueue {
   }
 
   /** The batch that currently accepts records, if any. */
-  get open(): Batch | undefined {
+  get open(): ProducerBatch | undefined {
     const last = this.#batches.at(-1)
     return last?.state === 'open' ? last : undefined
   }
 
-  add(batch: Batch): void {
+  add(batch: ProducerBatch): void {
     this.#batches.push(batch)
   }
 
   /**
    * Returns the batch that may be sent now to the leader in `leaderEpoch`, if any. Call `markSent` after sending it.
    */
-  next(nowMs: number, leaderEpoch: number): Batch | undefined {
+  next(nowMs: number, leaderEpoch: number): ProducerBatch | undefined {
     if (nowMs < this.notBeforeMs) return undefined
-    if (this.#draining && this.#sent > 0) return undefined
+    if (this.#draining && this.#inFlight > 0) return undefined
     this.#draining = false
-    if (this.#needsReset && this.#sent === 0) this.#reset()
-    if (this.#sent >= this.#limit(leaderEpoch)) return undefined
-    const batch = this.#batches[this.#sent]
+    if (this.#needsReset && this.#inFlight === 0) this.#reset()
+    if (this.#inFlight >= this.#limit(leaderEpoch)) return undefined
+    const batch = this.#batches[this.#inFlight]
     if (batch === undefined || (batch.state === 'open' && !batch.due)) return undefined
     return batch
   }
 
   /** Returns true if `batch` needs a producer id and the queue has none. In that case, call `setProducerId` first. */
-  needsProducerId(batch: Batch): boolean {
-    return this.#rules.idempotent && batch.producerState === undefined && this.#idAndEpoch === undefined
+  needsProducerId(batch: ProducerBatch): boolean {
+    return this.#options.idempotent && batch.producerState === undefined && this.#idAndEpoch === undefined
   }
 
   setProducerId(idAndEpoch: ProducerIdAndEpoch): void {
@@ -142,42 +143,42 @@ export class PartitionQueue {
   }
 
   /** Makes the next batch start a new sequence. The queue must be empty. */
-  forgetProducerId(): void {
+  clearProducerId(): void {
     assert(this.empty, 'the queue is empty when its producer id is cleared')
     this.#idAndEpoch = undefined
     this.#needsReset = false
   }
 
   /** Allocates the producer id and base sequence number for a batch that has none yet. */
-  producerStateFor(batch: Batch): (ProducerIdAndEpoch & { readonly baseSequence: number }) | undefined {
+  producerStateFor(batch: ProducerBatch): (ProducerIdAndEpoch & { readonly baseSequence: number }) | undefined {
     const idAndEpoch = this.#idAndEpoch
-    if (!this.#rules.idempotent || idAndEpoch === undefined || batch.producerState !== undefined) return undefined
+    if (!this.#options.idempotent || idAndEpoch === undefined || batch.producerState !== undefined) return undefined
     const baseSequence = this.#nextSequence
     this.#nextSequence = sequenceAfter(baseSequence, batch.count)
     return { ...idAndEpoch, baseSequence }
   }
 
-  sent(batch: Batch, address: string, leaderEpoch: number): void {
+  markSent(batch: ProducerBatch, address: string, leaderEpoch: number): void {
     assert(
-      batch.state !== 'sent' && this.#batches[this.#sent] === batch,
+      batch.state !== 'sent' && this.#batches[this.#inFlight] === batch,
       'in-flight batches are at the head of the queue'
     )
     batch.cancelLinger?.()
     batch.state = 'sent'
     batch.attempt++
-    this.#sent++
+    this.#inFlight++
     this.#address = address
     this.#leaderEpoch = Math.max(this.#leaderEpoch, leaderEpoch)
     this.#sentEpoch = leaderEpoch
   }
 
   /** Returns true if a batch is in flight to this broker. */
-  isAt(address: string): boolean {
-    return this.#sent > 0 && this.#address === address
+  hasInFlightTo(address: string): boolean {
+    return this.#inFlight > 0 && this.#address === address
   }
 
   /** Records the current leader. Returns true if the broker changed or the leader epoch increased. */
-  movedTo(address: string, leaderEpoch: number): boolean {
+  updateLeader(address: string, leaderEpoch: number): boolean {
     if (address === this.#address && leaderEpoch <= this.#leaderEpoch) return false
     this.#address = address
     this.#leaderEpoch = Math.max(this.#leaderEpoch, leaderEpoch)
@@ -185,7 +186,7 @@ export class PartitionQueue {
   }
 
   /** Handles the response to the latest attempt, or a successful response to an earlier attempt. */
-  answered(batch: Batch, fault: Fault | undefined): AttemptResult {
+  handleResponse(batch: ProducerBatch, fault: Fault | undefined): AttemptResult {
     if (fault === undefined || fault.code === ErrorCode.DUPLICATE_SEQUENCE_NUMBER) {
       this.#remove(batch)
       if (batch.producerState?.producerId === this.#idAndEpoch?.producerId) this.#establishedEpoch = this.#sentEpoch
@@ -195,7 +196,7 @@ export class PartitionQueue {
     }
     batch.lastFault = fault
     if (!NOT_WRITTEN.has(fault.code) && isRetriable(fault.code)) batch.maybeWritten = true
-    if (this.#rules.idempotent && SEQUENCE_MISMATCH.has(fault.code)) return this.#sequenceMismatch(batch, fault)
+    if (this.#options.idempotent && SEQUENCE_MISMATCH.has(fault.code)) return this.#sequenceMismatch(batch, fault)
     if (isRetriable(fault.code)) return this.#retry(batch, LEADER_UNCERTAIN.has(fault.code))
     if (fault.code === ErrorCode.MESSAGE_TOO_LARGE && this.split(batch)) return { kind: 'split' }
     this.drop(batch)
@@ -203,10 +204,10 @@ export class PartitionQueue {
   }
 
   /** Replaces an oversized batch with its two halves. Returns false if the batch has only one record. */
-  split(batch: Batch): boolean {
+  split(batch: ProducerBatch): boolean {
     const at = this.#batches.indexOf(batch)
     if (at < 0 || batch.count < 2) return false
-    if (batch.state === 'sent') this.#sent--
+    if (batch.state === 'sent') this.#inFlight--
     const parts = batch.split()
     this.#batches.splice(at, 1, ...parts)
     this.#draining = true
@@ -215,27 +216,27 @@ export class PartitionQueue {
   }
 
   /** Stops waiting for the response to an in-flight batch, and queues the batch to be resent. */
-  abandon(batch: Batch, fault: Fault): void {
+  abandon(batch: ProducerBatch, fault: Fault): void {
     batch.lastFault = fault
     batch.maybeWritten = true
     this.#retry(batch, true)
   }
 
   /** Removes a batch that failed permanently. This leaves a sequence gap, so the queue will need a new producer id. */
-  drop(batch: Batch): void {
-    if (batch.producerState !== undefined && this.#rules.idempotent) this.#needsReset = true
+  drop(batch: ProducerBatch): void {
+    if (batch.producerState !== undefined && this.#options.idempotent) this.#needsReset = true
     this.#remove(batch)
   }
 
-  #retry(batch: Batch, leaderUncertain: boolean): AttemptResult {
-    if (batch.state === 'sent') this.#sent--
+  #retry(batch: ProducerBatch, leaderUncertain: boolean): AttemptResult {
+    if (batch.state === 'sent') this.#inFlight--
     batch.state = 'waiting'
     this.#draining = true
     this.leaderUncertain ||= leaderUncertain
     return { kind: 'retry', leaderUncertain }
   }
 
-  #sequenceMismatch(batch: Batch, fault: Fault): AttemptResult {
+  #sequenceMismatch(batch: ProducerBatch, fault: Fault): AttemptResult {
     // Retry the earlier batches first. Once they are written, this batch may have the expected sequence number.
     if (this.#batches[0] !== batch) return this.#retry(batch, false)
     this.#needsReset = true
@@ -253,7 +254,7 @@ export class PartitionQueue {
 
   #limit(leaderEpoch: number): number {
     const isEstablished = this.#establishedEpoch === leaderEpoch && !this.#needsReset
-    return this.#rules.idempotent && !isEstablished ? 1 : this.#rules.maxInFlight
+    return this.#options.idempotent && !isEstablished ? 1 : this.#options.maxInFlight
   }
 
   #reset(): void {
@@ -263,10 +264,10 @@ export class PartitionQueue {
     this.#idAndEpoch = undefined
   }
 
-  #remove(batch: Batch): void {
+  #remove(batch: ProducerBatch): void {
     const at = this.#batches.indexOf(batch)
     if (at < 0) return
     this.#batches.splice(at, 1)
-    if (batch.state === 'sent') this.#sent--
+    if (batch.state === 'sent') this.#inFlight--
   }
 }

@@ -6,7 +6,7 @@ import { Fifo } from '../../base/fifo.ts'
 import type { Clock, MessageStream, Network, NetworkError, Peer } from '../../ports.ts'
 import type { ProduceRequest, ProduceResponse, ProduceResult } from '../../rpc/messages.ts'
 import { methods } from '../../rpc/protos.ts'
-import type { Batch } from './batches.ts'
+import type { ProducerBatch } from './producer-batch.ts'
 import type { PartitionQueue } from './partition-queue.ts'
 
 /** The maximum number of in-flight requests. A broker closes the stream at 10,000. */
@@ -15,19 +15,19 @@ const PENDING_MAX = 1_000
 /** One attempt to send a batch. */
 export interface InflightBatch {
   readonly queue: PartitionQueue
-  readonly batch: Batch
+  readonly batch: ProducerBatch
   readonly attempt: number
 }
 
 export interface ProduceStreamEvents {
-  answered(sentBatch: InflightBatch, result: ProduceResult): void
+  response(sentBatch: InflightBatch, result: ProduceResult): void
   /** Called with the batches that were still in flight when the stream closed. */
-  lost(sentBatches: readonly InflightBatch[], why: Fault): void
+  lost(sentBatches: readonly InflightBatch[], reason: Fault): void
   /** Called when the stream is no longer `blocked`. */
   ready(stream: ProduceStream): void
 }
 
-interface Pending {
+interface PendingProduceRequest {
   readonly sentBatches: readonly InflightBatch[]
   readonly sentMs: number
 }
@@ -40,11 +40,11 @@ export class ProduceStream {
   readonly #network: Network
   readonly #clock: Clock
   readonly #events: ProduceStreamEvents
-  readonly #pending = new Fifo<Pending>(PENDING_MAX)
+  readonly #pending = new Fifo<PendingProduceRequest>(PENDING_MAX)
   #peer: Peer | undefined
   #stream: MessageStream<ProduceRequest, ProduceResponse> | undefined
   #writeBlocked = false
-  #lastAnswerMs = 0
+  #lastResponseMs = 0
   #idle: (() => void) | undefined
 
   constructor(address: string, network: Network, clock: Clock, events: ProduceStreamEvents) {
@@ -61,7 +61,7 @@ export class ProduceStream {
   /** The time spent waiting without receiving any response, or 0 if no request is in flight. */
   get silentMs(): number {
     const oldest = this.#pending.peek()
-    return oldest === undefined ? 0 : this.#clock.monotonicMs() - Math.max(oldest.sentMs, this.#lastAnswerMs)
+    return oldest === undefined ? 0 : this.#clock.monotonicMs() - Math.max(oldest.sentMs, this.#lastResponseMs)
   }
 
   /** The age of the oldest in-flight request, or 0 if there is none. */
@@ -78,8 +78,8 @@ export class ProduceStream {
   }
 
   /** Destroys the stream and reports its in-flight batches as lost. The next `send` opens a new stream. */
-  reset(why: string): void {
-    this.#stream?.destroy(why)
+  reset(reason: string): void {
+    this.#stream?.destroy(reason)
   }
 
   /** Resolves when no request is in flight. */
@@ -102,7 +102,7 @@ export class ProduceStream {
     this.#writeBlocked = false
     stream.handle({
       message: (response) => {
-        this.#answer(stream, response)
+        this.#onResponse(stream, response)
       },
       drain: () => {
         if (stream !== this.#stream) return
@@ -113,20 +113,20 @@ export class ProduceStream {
         stream.end()
       },
       close: (error) => {
-        if (stream === this.#stream) this.#lost(error)
+        if (stream === this.#stream) this.#onStreamLost(error)
       }
     })
     return stream
   }
 
-  #answer(stream: MessageStream<ProduceRequest, ProduceResponse>, response: ProduceResponse): void {
+  #onResponse(stream: MessageStream<ProduceRequest, ProduceResponse>, response: ProduceResponse): void {
     if (stream !== this.#stream) return
     const wasFull = this.#pending.full
     const pending = this.#pending.peek()
     if (pending === undefined) return stream.destroy('received a response with no request in flight')
     const { sentBatches } = pending
     // With acks=0, the broker may omit the results.
-    const agrees =
+    const matches =
       response.partitions.length === 0 ||
       (response.partitions.length === sentBatches.length &&
         sentBatches.every(
@@ -134,15 +134,15 @@ export class ProduceStream {
             response.partitions[index]!.topic === batch.topic &&
             response.partitions[index]!.partition === batch.partition
         ))
-    if (!agrees) return stream.destroy('the response does not match the partitions of its request')
+    if (!matches) return stream.destroy('the response does not match the partitions of its request')
     this.#pending.shift()
-    this.#lastAnswerMs = this.#clock.monotonicMs()
-    for (const [index, result] of response.partitions.entries()) this.#events.answered(sentBatches[index]!, result)
+    this.#lastResponseMs = this.#clock.monotonicMs()
+    for (const [index, result] of response.partitions.entries()) this.#events.response(sentBatches[index]!, result)
     if (this.#pending.length === 0) this.#wakeIdle()
     if (wasFull) this.#events.ready(this)
   }
 
-  #lost(error: NetworkError | undefined): void {
+  #onStreamLost(error: NetworkError | undefined): void {
     const lost: InflightBatch[] = []
     for (let pending = this.#pending.shift(); pending !== undefined; pending = this.#pending.shift()) {
       lost.push(...pending.sentBatches)

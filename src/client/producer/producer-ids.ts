@@ -1,9 +1,9 @@
 // Obtains the producer ids of an idempotent producer. All partitions normally share one id, but a partition that must
 // restart its sequence numbers at 0 gets a new id.
 
+import type { ProducerIdAndEpoch } from '../../base/producer-id-and-epoch.ts'
 import type { Transaction } from '../../rpc/messages.ts'
 import { methods } from '../../rpc/protos.ts'
-import type { ProducerIdAndEpoch } from './batches.ts'
 import type { Lifetime } from '../lifetime.ts'
 import type { PartitionQueue } from './partition-queue.ts'
 import type { ClusterClient } from '../cluster/cluster-client.ts'
@@ -32,7 +32,7 @@ export class ProducerIds implements ProducerIdSource {
   readonly #used = new WeakMap<PartitionQueue, ProducerIdAndEpoch>()
   readonly #waiting = new Set<PartitionQueue>()
   #current: ProducerIdAndEpoch | undefined
-  #asking = false
+  #isRequesting = false
   #failure: Error | undefined
 
   constructor(cluster: ClusterClient, lifetime: Lifetime, onArrival: (queue: PartitionQueue) => void) {
@@ -51,13 +51,13 @@ export class ProducerIds implements ProducerIdSource {
       return this.#current
     }
     this.#waiting.add(queue)
-    if (!this.#asking) void this.#ask()
+    if (!this.#isRequesting) void this.#requestId()
     return undefined
   }
 
-  async #ask(): Promise<void> {
-    this.#asking = true
-    for (let attempt = 0; this.#lifetime.over === undefined; attempt++) {
+  async #requestId(): Promise<void> {
+    this.#isRequesting = true
+    for (let attempt = 0; this.#lifetime.endError === undefined; attempt++) {
       const deadlineMs = this.#cluster.nowMs + CALL_TIMEOUT_MS
       try {
         const response = await this.#cluster.callBroker(
@@ -78,7 +78,7 @@ export class ProducerIds implements ProducerIdSource {
         })
       }
     }
-    this.#asking = false
+    this.#isRequesting = false
     const waiting = [...this.#waiting]
     this.#waiting.clear()
     for (const queue of waiting) this.#onArrival(queue)

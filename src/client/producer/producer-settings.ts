@@ -66,48 +66,48 @@ function acksOf(acks: ProducerOptions['acks']): number {
 function numbersOf(options: ProducerOptions, idempotent: boolean, acks: number) {
   const inFlightDefault = idempotent || acks === 0 ? IDEMPOTENT_IN_FLIGHT_MAX : 1
   return {
-    lingerMs: integerOption(options.lingerMs, { name: 'lingerMs', min: 0, max: 60_000, byDefault: 2 }),
+    lingerMs: integerOption(options.lingerMs, { name: 'lingerMs', min: 0, max: 60_000, defaultValue: 2 }),
     batchBytes: integerOption(options.batchBytes, {
       name: 'batchBytes',
       min: 1024,
       max: 16 * 2 ** 20,
-      byDefault: 64 * 1024
+      defaultValue: 64 * 1024
     }),
     maxBufferedBytes: integerOption(options.maxBufferedBytes, {
       name: 'maxBufferedBytes',
       min: 1024,
       max: 4 * 2 ** 30,
-      byDefault: 32 * 2 ** 20
+      defaultValue: 32 * 2 ** 20
     }),
-    maxBlockMs: integerOption(options.maxBlockMs, { name: 'maxBlockMs', ...TIMEOUT_MS, min: 0, byDefault: 60_000 }),
+    maxBlockMs: integerOption(options.maxBlockMs, { name: 'maxBlockMs', ...TIMEOUT_MS, min: 0, defaultValue: 60_000 }),
     deliveryTimeoutMs: integerOption(options.deliveryTimeoutMs, {
       name: 'deliveryTimeoutMs',
       ...TIMEOUT_MS,
-      byDefault: 120_000
+      defaultValue: 120_000
     }),
     requestTimeoutMs: integerOption(options.requestTimeoutMs, {
       name: 'requestTimeoutMs',
       min: 1,
       max: 300_000,
-      byDefault: 30_000
+      defaultValue: 30_000
     }),
     maxInFlight: integerOption(options.maxInFlight, {
       name: 'maxInFlight',
       min: 1,
       max: idempotent ? IDEMPOTENT_IN_FLIGHT_MAX : 100,
-      byDefault: inFlightDefault
+      defaultValue: inFlightDefault
     }),
     retryBackoffMs: integerOption(options.retryBackoffMs, {
       name: 'retryBackoffMs',
       min: 1,
       max: 60_000,
-      byDefault: 20
+      defaultValue: 20
     }),
     metadataMaxAgeMs: integerOption(options.metadataMaxAgeMs, {
       name: 'metadataMaxAgeMs',
       ...TIMEOUT_MS,
       min: 100,
-      byDefault: 10_000
+      defaultValue: 10_000
     })
   }
 }

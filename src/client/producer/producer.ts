@@ -4,7 +4,7 @@
 import { Fifo } from '../../base/fifo.ts'
 import { weirError, WeirError } from '../../base/error-code.ts'
 import { recordSizeUpperBound, type NewRecord } from '../../records/builder.ts'
-import { Batch, RECORD_OVERHEAD_BYTES, type RecordGroup, type Waiter } from './batches.ts'
+import { ProducerBatch, RECORD_OVERHEAD_BYTES, type RecordGroup, type DeliveryWaiter } from './producer-batch.ts'
 import { callUserFunction } from '../callbacks.ts'
 import { FlushTracker } from './flush-tracker.ts'
 import { ProducerIds, type ProducerIdSource } from './producer-ids.ts'
@@ -21,7 +21,7 @@ import type { Delivery, OutgoingRecord, Producer, ProducerOptions, ProducerStats
 const BLOCKED_MAX = 2_000_000
 const IDLE_TIMEOUT_MS = 5_000
 
-interface Pending {
+interface PendingSend {
   readonly topic: string
   /** The target partition, or undefined if it is to be chosen once the topic's metadata is known. */
   readonly partition: number | undefined
@@ -30,19 +30,19 @@ interface Pending {
   readonly flushRound: number
   readonly deadlineMs: number
 }
-interface PendingRecord extends Pending {
+interface PendingRecord extends PendingSend {
   readonly outgoing: OutgoingRecord
   readonly record: NewRecord
-  readonly waiter: Waiter
+  readonly waiter: DeliveryWaiter
 }
-interface PendingGroup extends Pending {
+interface PendingGroup extends PendingSend {
   readonly partition: number
   readonly record: undefined
   readonly group: RecordGroup
 }
 type PendingEntry = PendingRecord | PendingGroup
 
-interface TopicState {
+interface ProducerTopicState {
   readonly name: string
   readonly queues: PartitionQueue[]
   readonly sticky: StickyPartition
@@ -55,7 +55,7 @@ export class WeirProducer implements Producer {
   readonly #lifetime: Lifetime
   readonly #settings: ProducerSettings
   readonly #sender: Sender
-  readonly #topics = new Map<string, TopicState>()
+  readonly #topics = new Map<string, ProducerTopicState>()
   readonly #blocked = new Fifo<PendingEntry>(BLOCKED_MAX)
   readonly #flushes = new FlushTracker()
   readonly #counts = { sent: 0, acknowledged: 0, failed: 0, retries: 0, bufferedBytes: 0 }
@@ -75,13 +75,13 @@ export class WeirProducer implements Producer {
       : undefined
     this.#sender = new Sender(cluster, this.#lifetime, this.#settings, producerIds, {
       settled: (batch, ok) => {
-        this.#settled(batch, ok)
+        this.#onBatchSettled(batch, ok)
       },
       retried: () => {
         this.#counts.retries++
       },
       closed: (batch) => {
-        this.#batchClosed(batch)
+        this.#onBatchClosed(batch)
       }
     })
     this.#stopWatching = cluster.lifetime.onEnd((error) => {
@@ -95,10 +95,10 @@ export class WeirProducer implements Producer {
 
   send(outgoing: OutgoingRecord): Promise<Delivery> {
     return new Promise((resolve, reject) => {
-      const over = this.#over()
-      if (over !== undefined) return reject(over)
+      const closedError = this.#closedError()
+      if (closedError !== undefined) return reject(closedError)
       try {
-        this.#take(outgoing, { resolve, reject })
+        this.#accept(outgoing, { resolve, reject })
       } catch (error) {
         reject(error)
       }
@@ -111,8 +111,8 @@ export class WeirProducer implements Producer {
    */
   sendGroup({ topic, partition }: TopicPartition, group: RecordGroup): void {
     const { count, sizeBytes } = group.records
-    const over = this.#over()
-    if (over !== undefined) return group.settled(0, count, over)
+    const closedError = this.#closedError()
+    if (closedError !== undefined) return group.settled(0, count, closedError)
     this.#enqueue({
       topic,
       partition,
@@ -127,8 +127,8 @@ export class WeirProducer implements Producer {
 
   /** Makes all further records part of the transaction of `ids`. The producer must have been flushed. */
   beginTransaction(ids: ProducerIdSource): void {
-    for (const { queues } of this.#topics.values()) for (const queue of queues) queue.forgetProducerId()
-    this.#sender.takeIdsFrom(ids)
+    for (const { queues } of this.#topics.values()) for (const queue of queues) queue.clearProducerId()
+    this.#sender.setProducerIdSource(ids)
   }
 
   /** Closes the producer without flushing. Unacknowledged records fail with `error`, but may still be in the log. */
@@ -138,7 +138,7 @@ export class WeirProducer implements Producer {
 
   /** Returns a partition chooser for callers of `sendGroup`. Like `send`, waits for the topic's metadata. */
   async partitionsOf(name: string): Promise<PartitionChooser> {
-    const { partitions } = await this.#cluster.follow(name, this.#cluster.nowMs + this.#settings.maxBlockMs)
+    const { partitions } = await this.#cluster.trackTopic(name, this.#cluster.nowMs + this.#settings.maxBlockMs)
     const topic = this.#topicState(name)
     const count = () => (this.#cluster.topic(name)?.partitions ?? partitions).length
     return { count, withoutKey: () => topic.sticky.choose(() => this.#usable(topic), count()) }
@@ -170,7 +170,7 @@ export class WeirProducer implements Producer {
 
   async #close(): Promise<void> {
     try {
-      if (this.#lifetime.over === undefined) {
+      if (this.#lifetime.endError === undefined) {
         await this.flush()
         await this.#sender.idle(IDLE_TIMEOUT_MS)
       }
@@ -180,30 +180,30 @@ export class WeirProducer implements Producer {
   }
 
   #end(error: WeirError): void {
-    if (this.#lifetime.over !== undefined) return
+    if (this.#lifetime.endError !== undefined) return
     this.#stopWatching()
     this.#lifetime.end('producer')
     // Reject the blocked records first. Otherwise the memory freed below would admit them.
     for (let entry = this.#blocked.shift(); entry !== undefined; entry = this.#blocked.shift()) {
-      this.#refuse(entry, error)
+      this.#reject(entry, error)
     }
     // Close the lingering batches, so that the sender knows about them and fails them too.
     this.#closeAllOpen()
     this.#sender.close(error)
     for (const { waiting } of this.#topics.values()) {
-      for (const entry of waiting.splice(0)) this.#refuseAdmitted(entry, error)
+      for (const entry of waiting.splice(0)) this.#rejectAdmitted(entry, error)
     }
   }
 
-  #over(): WeirError | undefined {
+  #closedError(): WeirError | undefined {
     return this.#closing === undefined
-      ? this.#lifetime.over
-      : (this.#lifetime.over ?? weirError('INVALID_REQUEST', 'the producer is closed', 'create a new producer'))
+      ? this.#lifetime.endError
+      : (this.#lifetime.endError ?? weirError('INVALID_REQUEST', 'the producer is closed', 'create a new producer'))
   }
 
   // ---- memory limit -----------------------------------------------------------------------------------------
 
-  #take(outgoing: OutgoingRecord, waiter: Waiter): void {
+  #accept(outgoing: OutgoingRecord, waiter: DeliveryWaiter): void {
     const record = toRecord(outgoing, this.#cluster.ports.clock, this.#settings.partitioner !== undefined)
     const bytes = recordSizeUpperBound(record.key, record.value, record.headers) + RECORD_OVERHEAD_BYTES
     const deadlineMs = this.#cluster.nowMs + this.#settings.maxBlockMs
@@ -251,10 +251,10 @@ export class WeirProducer implements Producer {
   #admit(entry: PendingEntry): void {
     this.#counts.bufferedBytes += entry.bytes
     const topic = this.#topicState(entry.topic)
-    if (topic.waiting.length === 0 && this.#hasMetadataFor(entry)) return this.#place(topic, entry)
+    if (topic.waiting.length === 0 && this.#hasMetadataFor(entry)) return this.#route(topic, entry)
     // Copy the record. Appending it to a batch would normally have copied it, so the caller may reuse its buffers.
     const copy = entry.record === undefined ? entry : { ...entry, record: copyRecord(entry.record) }
-    if (topic.waiting.push(copy) === 1) void this.#placeWaiting(topic)
+    if (topic.waiting.push(copy) === 1) void this.#routeWaiting(topic)
   }
 
   #unblock(): void {
@@ -275,11 +275,11 @@ export class WeirProducer implements Producer {
     this.#cancelBlockTimer = this.#lifetime.after(head.deadlineMs - this.#cluster.nowMs, () => {
       this.#cancelBlockTimer = undefined
       const nowMs = this.#cluster.nowMs
-      let late = this.#blocked.peek()
-      for (; late !== undefined && late.deadlineMs <= nowMs; late = this.#blocked.peek()) {
+      let expired = this.#blocked.peek()
+      for (; expired !== undefined && expired.deadlineMs <= nowMs; expired = this.#blocked.peek()) {
         this.#blocked.shift()
-        this.#refuse(
-          late,
+        this.#reject(
+          expired,
           weirError(
             'REQUEST_TIMED_OUT',
             `no buffer space became available within maxBlockMs=${this.#settings.maxBlockMs}: ${this.#counts.bufferedBytes} bytes of ` +
@@ -293,7 +293,7 @@ export class WeirProducer implements Producer {
     })
   }
 
-  #refuse(entry: PendingEntry, error: WeirError): void {
+  #reject(entry: PendingEntry, error: WeirError): void {
     this.#counts.failed += entry.count
     if (entry.record === undefined) entry.group.settled(0, entry.count, error)
     else entry.waiter.reject(error)
@@ -302,7 +302,7 @@ export class WeirProducer implements Producer {
 
   // ---- topics and partitions --------------------------------------------------------------------------------
 
-  #topicState(name: string): TopicState {
+  #topicState(name: string): ProducerTopicState {
     let topic = this.#topics.get(name)
     if (topic === undefined) {
       const sticky = new StickyPartition(this.#cluster.ports.random)
@@ -324,19 +324,19 @@ export class WeirProducer implements Producer {
     return ageMs < this.#settings.metadataMaxAgeMs
   }
 
-  async #placeWaiting(topic: TopicState): Promise<void> {
+  async #routeWaiting(topic: ProducerTopicState): Promise<void> {
     const { name, waiting } = topic
     while (waiting.length > 0) {
       const highest = waiting.reduce((max, { partition = -1 }) => (partition > max ? partition : max), -1)
       const { deadlineMs } = waiting[0]!
       try {
-        const { partitions } = await this.#cluster.followLatest(name, deadlineMs, highest)
+        const { partitions } = await this.#cluster.refreshTopic(name, deadlineMs, highest)
         // A record added during the refresh may target a higher partition, which needs another refresh.
         const next = waiting.findIndex(({ partition = -1 }) => partition > highest && partition >= partitions.length)
-        for (const entry of waiting.splice(0, next < 0 ? waiting.length : next)) this.#place(topic, entry)
+        for (const entry of waiting.splice(0, next < 0 ? waiting.length : next)) this.#route(topic, entry)
       } catch (error) {
-        const why = error instanceof WeirError ? error : weirError('UNKNOWN_SERVER_ERROR', String(error))
-        this.#refuseUnplaceable(topic, why, Math.max(deadlineMs, this.#cluster.nowMs))
+        const failure = error instanceof WeirError ? error : weirError('UNKNOWN_SERVER_ERROR', String(error))
+        this.#rejectUnroutable(topic, failure, Math.max(deadlineMs, this.#cluster.nowMs))
       }
       // Decide before unblocking, because admitting a record to an empty list starts another run of this method.
       const isDone = waiting.length === 0
@@ -350,37 +350,37 @@ export class WeirProducer implements Producer {
    * unknown partitions with a deadline up to `dueMs` fail. Such a record with a later deadline keeps waiting, as do all
    * records after it.
    */
-  #refuseUnplaceable(topic: TopicState, error: WeirError, dueMs: number): void {
+  #rejectUnroutable(topic: ProducerTopicState, error: WeirError, dueMs: number): void {
     const count = this.#cluster.topic(topic.name)?.partitions.length ?? 0
-    const isPlaceable = ({ partition = 0 }: PendingEntry) => count > 0 && partition < count
-    const next = count === 0 ? -1 : topic.waiting.findIndex((entry) => !isPlaceable(entry) && entry.deadlineMs > dueMs)
+    const isRoutable = ({ partition = 0 }: PendingEntry) => count > 0 && partition < count
+    const next = count === 0 ? -1 : topic.waiting.findIndex((entry) => !isRoutable(entry) && entry.deadlineMs > dueMs)
     for (const entry of topic.waiting.splice(0, next < 0 ? Infinity : next)) {
-      if (isPlaceable(entry)) this.#place(topic, entry)
-      else this.#refuseAdmitted(entry, error)
+      if (isRoutable(entry)) this.#route(topic, entry)
+      else this.#rejectAdmitted(entry, error)
     }
   }
 
-  #refuseAdmitted(entry: PendingEntry, error: WeirError): void {
+  #rejectAdmitted(entry: PendingEntry, error: WeirError): void {
     this.#counts.bufferedBytes -= entry.bytes
-    this.#refuse(entry, error)
+    this.#reject(entry, error)
   }
 
-  #place(topic: TopicState, entry: PendingEntry): void {
+  #route(topic: ProducerTopicState, entry: PendingEntry): void {
     let queue: PartitionQueue
     try {
       queue = this.#queueOf(topic, this.#partitionFor(topic, entry))
       if (entry.record === undefined) this.#addGroup(queue, entry)
       else this.#append(queue, entry)
     } catch (error) {
-      const why =
+      const failure =
         error instanceof WeirError
           ? error
           : weirError('INVALID_REQUEST', error instanceof Error ? error.message : String(error))
-      this.#refuseAdmitted(entry, why)
+      this.#rejectAdmitted(entry, failure)
     }
   }
 
-  #partitionFor(topic: TopicState, entry: PendingEntry): number {
+  #partitionFor(topic: ProducerTopicState, entry: PendingEntry): number {
     const count = this.#cluster.topic(topic.name)?.partitions.length ?? topic.queues.length
     const partition =
       entry.record === undefined ? entry.partition : (entry.partition ?? this.#choose(topic, entry, count))
@@ -392,19 +392,19 @@ export class WeirProducer implements Producer {
     )
   }
 
-  #choose(topic: TopicState, { outgoing, record }: PendingRecord, count: number): number {
+  #choose(topic: ProducerTopicState, { outgoing, record }: PendingRecord, count: number): number {
     const { partitioner } = this.#settings
     if (partitioner !== undefined) return callUserFunction('partitioner', () => partitioner(outgoing, count))
     if (record.key !== null) return partitionForKey(record.key, count)
     return topic.sticky.choose(() => this.#usable(topic), count)
   }
 
-  #usable(topic: TopicState): readonly number[] {
+  #usable(topic: ProducerTopicState): readonly number[] {
     const partitions = this.#cluster.topic(topic.name)?.partitions ?? []
     return partitions.filter(({ address }) => address !== '').map(({ partition }) => partition)
   }
 
-  #queueOf(topic: TopicState, partition: number): PartitionQueue {
+  #queueOf(topic: ProducerTopicState, partition: number): PartitionQueue {
     while (topic.queues.length <= partition) {
       topic.queues.push(new PartitionQueue(topic.name, topic.queues.length, this.#settings))
     }
@@ -421,7 +421,7 @@ export class WeirProducer implements Producer {
       batch = undefined
     }
     const fresh = batch === undefined
-    batch ??= new Batch(queue.topic, queue.partition, this.#cluster.nowMs + this.#settings.deliveryTimeoutMs)
+    batch ??= new ProducerBatch(queue.topic, queue.partition, this.#cluster.nowMs + this.#settings.deliveryTimeoutMs)
     batch.append(entry.record, entry.bytes, entry.flushRound, entry.waiter)
     if (fresh) {
       queue.add(batch)
@@ -434,13 +434,13 @@ export class WeirProducer implements Producer {
     this.#closeOpen(queue)
     const { partition, topic } = queue
     const deadlineMs = this.#cluster.nowMs + this.#settings.deliveryTimeoutMs
-    const batch = Batch.ofGroup({ topic, partition, deadlineMs }, group, bytes, flushRound)
+    const batch = ProducerBatch.ofGroup({ topic, partition, deadlineMs }, group, bytes, flushRound)
     queue.add(batch)
-    this.#batchClosed(batch)
+    this.#onBatchClosed(batch)
     this.#sender.schedule(queue)
   }
 
-  #linger(queue: PartitionQueue, batch: Batch): void {
+  #linger(queue: PartitionQueue, batch: ProducerBatch): void {
     const due = () => {
       batch.due = true
       this.#sender.schedule(queue)
@@ -458,17 +458,17 @@ export class WeirProducer implements Producer {
     if (batch === undefined) return
     batch.cancelLinger?.()
     batch.state = 'waiting'
-    this.#batchClosed(batch)
+    this.#onBatchClosed(batch)
     this.#sender.schedule(queue)
   }
 
-  #batchClosed({ topic: name, partition }: Batch): void {
+  #onBatchClosed({ topic: name, partition }: ProducerBatch): void {
     const topic = this.#topicState(name)
     const count = this.#cluster.topic(name)?.partitions.length ?? topic.queues.length
     topic.sticky.batchClosed(partition, () => this.#usable(topic), count)
   }
 
-  #settled(batch: Batch, ok: boolean): void {
+  #onBatchSettled(batch: ProducerBatch, ok: boolean): void {
     if (ok) this.#counts.acknowledged += batch.count
     else this.#counts.failed += batch.count
     this.#counts.bufferedBytes -= batch.bytes

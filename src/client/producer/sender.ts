@@ -11,8 +11,8 @@ import { ErrorCode, fault, weirError, WeirError, type Fault } from '../../base/e
 import type { Codec } from '../../records/compression.ts'
 import type { ProducePartition, ProduceResult } from '../../rpc/messages.ts'
 import { faultOf } from '../../rpc/status-codec.ts'
-import type { Batch } from './batches.ts'
-import { isLoginRefusal } from '../errors.ts'
+import type { ProducerBatch } from './producer-batch.ts'
+import { isAuthenticationError } from '../errors.ts'
 import type { ProducerIdSource } from './producer-ids.ts'
 import { LeaderDiscovery } from '../cluster/leader-discovery.ts'
 import type { Lifetime } from '../lifetime.ts'
@@ -26,7 +26,7 @@ const SILENT_MS = 300
 const ABANDON_MS = 1_000
 const RETRY_MAX_MS = 1_000
 /** The extra time beyond `requestTimeoutMs` to wait for a response before the stream is considered dead. */
-const ANSWER_GRACE_MS = 2_000
+const RESPONSE_GRACE_MS = 2_000
 const REQUEST_BYTES = 1024 * 1024
 const REQUEST_PARTITIONS = 1_000
 
@@ -40,10 +40,10 @@ export interface SenderOptions {
 
 export interface SenderEvents {
   /** Called when a batch has succeeded or failed, so its buffer space can be released. */
-  settled(batch: Batch, ok: boolean): void
+  settled(batch: ProducerBatch, ok: boolean): void
   retried(): void
   /** Called when a batch stops accepting records. */
-  closed(batch: Batch): void
+  closed(batch: ProducerBatch): void
 }
 
 class IdleTimeout extends Error {}
@@ -75,7 +75,7 @@ export class Sender {
     this.#events = events
     this.#discovery = new LeaderDiscovery(cluster, lifetime, {
       isNeeded: () => this.#isLeaderMissing(),
-      refused: (error) => {
+      authenticationFailed: (error) => {
         this.#failAll(error)
       },
       refreshed: () => {
@@ -85,12 +85,12 @@ export class Sender {
       }
     })
     this.#unwatch = cluster.watch((topic) => {
-      this.#leadersChanged(topic)
+      this.#onLeadersChanged(topic)
     })
   }
 
   /** Replaces the source of producer ids. All batches must have settled. */
-  takeIdsFrom(producerIds: ProducerIdSource): void {
+  setProducerIdSource(producerIds: ProducerIdSource): void {
     this.#producerIds = producerIds
   }
 
@@ -136,11 +136,11 @@ export class Sender {
     if (stream === undefined) {
       const { network, clock } = this.#cluster.ports
       stream = new ProduceStream(address, network, clock, {
-        answered: (sentBatch, result) => {
-          this.#answered(sentBatch, result)
+        response: (sentBatch, result) => {
+          this.#onResponse(sentBatch, result)
         },
-        lost: (sentBatches, why) => {
-          this.#lost(address, sentBatches, why)
+        lost: (sentBatches, reason) => {
+          this.#onStreamLost(address, sentBatches, reason)
         },
         ready: (freed) => {
           this.#scheduleSend(freed)
@@ -199,7 +199,7 @@ export class Sender {
     }
   }
 
-  #pick(queue: PartitionQueue, stream: ProduceStream): Batch | undefined {
+  #pick(queue: PartitionQueue, stream: ProduceStream): ProducerBatch | undefined {
     const leader = this.#cluster.partition(queue.topic, queue.partition)
     if (leader?.address !== stream.address) {
       this.schedule(queue)
@@ -215,7 +215,7 @@ export class Sender {
     return batch
   }
 
-  #encode(queue: PartitionQueue, batch: Batch): Uint8Array | undefined {
+  #encode(queue: PartitionQueue, batch: ProducerBatch): Uint8Array | undefined {
     if (batch.state === 'open') {
       batch.state = 'waiting'
       this.#events.closed(batch)
@@ -227,24 +227,24 @@ export class Sender {
     )
   }
 
-  #markSent(queue: PartitionQueue, batch: Batch, address: string, leaderEpoch: number): InflightBatch {
+  #markSent(queue: PartitionQueue, batch: ProducerBatch, address: string, leaderEpoch: number): InflightBatch {
     if (batch.attempt > 0) this.#events.retried()
-    queue.sent(batch, address, leaderEpoch)
+    queue.markSent(batch, address, leaderEpoch)
     return { queue, batch, attempt: batch.attempt }
   }
 
   // ---- responses ------------------------------------------------------------------------------------------
 
-  #answered({ queue, batch, attempt }: InflightBatch, result: ProduceResult): void {
+  #onResponse({ queue, batch, attempt }: InflightBatch, result: ProduceResult): void {
     if (batch.settled) return
-    const refused = faultOf(result.status)
-    if (refused?.leader !== undefined) this.#cluster.hint(queue.topic, queue.partition, refused.leader)
+    const rejection = faultOf(result.status)
+    if (rejection?.leader !== undefined) this.#cluster.applyLeaderHint(queue.topic, queue.partition, rejection.leader)
     // A response to an earlier attempt is used only if it reports success and the producer is idempotent.
     if (attempt !== batch.attempt || batch.state !== 'sent') {
-      if (refused !== undefined || this.#producerIds === undefined) return
+      if (rejection !== undefined || this.#producerIds === undefined) return
     }
-    if (refused === undefined) return this.#succeed(queue, batch, result.baseOffset, result.logAppendTime)
-    const attemptResult = queue.answered(batch, refused)
+    if (rejection === undefined) return this.#succeed(queue, batch, result.baseOffset, result.logAppendTime)
+    const attemptResult = queue.handleResponse(batch, rejection)
     if (attemptResult.kind === 'done')
       this.#settle(
         queue,
@@ -263,12 +263,12 @@ export class Sender {
         },
         false
       )
-    } else if (attemptResult.kind === 'retry') this.#retryLater(queue)
+    } else if (attemptResult.kind === 'retry') this.#scheduleRetry(queue)
     if (attemptResult.kind !== 'retry') this.schedule(queue)
   }
 
-  #succeed(queue: PartitionQueue, batch: Batch, baseOffset: number, logAppendTimeMs: number): void {
-    queue.answered(batch, undefined)
+  #succeed(queue: PartitionQueue, batch: ProducerBatch, baseOffset: number, logAppendTimeMs: number): void {
+    queue.handleResponse(batch, undefined)
     this.#settle(
       queue,
       batch,
@@ -280,7 +280,7 @@ export class Sender {
     this.schedule(queue)
   }
 
-  #fail(queue: PartitionQueue, batch: Batch, error: WeirError): void {
+  #fail(queue: PartitionQueue, batch: ProducerBatch, error: WeirError): void {
     queue.drop(batch)
     this.#settle(
       queue,
@@ -292,14 +292,14 @@ export class Sender {
     )
   }
 
-  #settle(queue: PartitionQueue, batch: Batch, tell: () => void, ok: boolean): void {
+  #settle(queue: PartitionQueue, batch: ProducerBatch, notify: () => void, ok: boolean): void {
     if (queue.empty) this.#deactivate(queue)
-    tell()
+    notify()
     this.#events.settled(batch, ok)
   }
 
-  #lost(address: string, sentBatches: readonly InflightBatch[], why: Fault): void {
-    this.#cluster.suspect(address)
+  #onStreamLost(address: string, sentBatches: readonly InflightBatch[], reason: Fault): void {
+    this.#cluster.markSuspect(address)
     const queues = new Set<PartitionQueue>()
     const largestBytes = sentBatches.reduce((most, { batch }) => Math.max(most, batch.sizeBytes), 0)
     for (const { queue, batch, attempt } of sentBatches) {
@@ -308,15 +308,15 @@ export class Sender {
       // A batch larger than REQUEST_BYTES is sent in a request of its own. Only the largest batch is known to be too
       // large. The others may even have been written.
       const isLargest = batch.sizeBytes === largestBytes && largestBytes > REQUEST_BYTES
-      if (why.code === ErrorCode.MESSAGE_TOO_LARGE && isLargest) {
-        if (!queue.split(batch)) this.#fail(queue, batch, new WeirError(why))
-      } else queue.abandon(batch, { ...why, code: ErrorCode.NETWORK_EXCEPTION })
+      if (reason.code === ErrorCode.MESSAGE_TOO_LARGE && isLargest) {
+        if (!queue.split(batch)) this.#fail(queue, batch, new WeirError(reason))
+      } else queue.abandon(batch, { ...reason, code: ErrorCode.NETWORK_EXCEPTION })
     }
-    for (const queue of queues) this.#retryLater(queue)
+    for (const queue of queues) this.#scheduleRetry(queue)
   }
 
   /** Schedules a retry after a backoff. If the leader is uncertain, refreshes the metadata in the meantime. */
-  #retryLater(queue: PartitionQueue): void {
+  #scheduleRetry(queue: PartitionQueue): void {
     if (queue.leaderUncertain) this.#discovery.start()
     if (queue.sentCount > 0) return
     const waitMs = backoffMs({
@@ -336,10 +336,10 @@ export class Sender {
 
   // ---- leaders --------------------------------------------------------------------------------------------
 
-  #leadersChanged(topic: string): void {
+  #onLeadersChanged(topic: string): void {
     for (const queue of [...(this.#queuesOf.get(topic) ?? [])]) {
       const view = this.#cluster.partition(queue.topic, queue.partition)
-      if (view === undefined || view.address === '' || !queue.movedTo(view.address, view.leaderEpoch)) continue
+      if (view === undefined || view.address === '' || !queue.updateLeader(view.address, view.leaderEpoch)) continue
       for (const batch of queue.batches.filter(({ state }) => state === 'sent')) {
         queue.abandon(
           batch,
@@ -392,7 +392,7 @@ export class Sender {
     const nowMs = this.#cluster.nowMs
     for (const queue of [...this.#active]) this.#expire(queue, nowMs)
     for (const stream of this.#streams.values()) this.#watchSilence(stream)
-    if (isLoginRefusal(this.#producerIds?.failure)) this.#discovery.start()
+    if (isAuthenticationError(this.#producerIds?.failure)) this.#discovery.start()
     this.#ticking = this.#active.size > 0
     if (this.#ticking)
       this.#lifetime.after(TICK_MS, () => {
@@ -403,10 +403,11 @@ export class Sender {
   #watchSilence(stream: ProduceStream): void {
     const { silentMs, oldestMs } = stream
     if (silentMs < SILENT_MS) return
-    this.#cluster.suspect(stream.address)
+    this.#cluster.markSuspect(stream.address)
     this.#discovery.start()
-    const isAbandoned = silentMs >= ABANDON_MS && ![...this.#active].some((queue) => queue.isAt(stream.address))
-    if (isAbandoned || oldestMs > this.#options.requestTimeoutMs + ANSWER_GRACE_MS) {
+    const isAbandoned =
+      silentMs >= ABANDON_MS && ![...this.#active].some((queue) => queue.hasInFlightTo(stream.address))
+    if (isAbandoned || oldestMs > this.#options.requestTimeoutMs + RESPONSE_GRACE_MS) {
       stream.reset(`no response for ${Math.round(silentMs)} ms`)
     }
   }
@@ -421,14 +422,14 @@ export class Sender {
     if (expired) this.schedule(queue)
   }
 
-  #deliveryTimeout(queue: PartitionQueue, batch: Batch): WeirError {
+  #deliveryTimeout(queue: PartitionQueue, batch: ProducerBatch): WeirError {
     const state = batch.state === 'sent' || batch.maybeWritten ? 'they may be in the log' : 'they were not written'
     const last = batch.lastFault ?? this.#discovery.failure ?? this.#producerIds?.failure
-    const why = last === undefined ? '' : `; last error: ${(last as { readonly message: string }).message}`
+    const reason = last === undefined ? '' : `; last error: ${(last as { readonly message: string }).message}`
     return weirError(
       'REQUEST_TIMED_OUT',
       `records for ${queue.topic}-${queue.partition} were not acknowledged within deliveryTimeoutMs=` +
-        `${this.#options.deliveryTimeoutMs}: ${state}${why}`,
+        `${this.#options.deliveryTimeoutMs}: ${state}${reason}`,
       'run `weir partition list --unhealthy` to see leaderless and under-replicated partitions'
     )
   }

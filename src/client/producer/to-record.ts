@@ -57,13 +57,13 @@ function isList(
   return Array.isArray(headers)
 }
 
-function bytesOf(value: HeaderValue | undefined, what: string): Uint8Array | null {
+function bytesOf(value: HeaderValue | undefined, field: string): Uint8Array | null {
   if (value === null || value === undefined) return null
   if (typeof value === 'string') return encoder.encode(value)
   if (value instanceof Uint8Array) return value
   throw weirError(
     'INVALID_REQUEST',
-    `the record's ${what} has the unsupported type ${typeof value}`,
+    `the record's ${field} has the unsupported type ${typeof value}`,
     'use a string, a Uint8Array or null'
   )
 }

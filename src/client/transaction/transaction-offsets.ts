@@ -31,7 +31,7 @@ export class MemberTransactions {
   readonly #events: MemberTransactionsEvents
   #open = 0
   #hasEarlierPolls = false
-  #wasLoopLeft = false
+  #hasExitedLoop = false
   #hasWarned = false
   #isLeaving = false
   /** A partition that was revoked with uncommitted records since the last abort. */
@@ -56,8 +56,8 @@ export class MemberTransactions {
    * Records that a `for await` loop exited early, so its current record will be redelivered. It is unknown whether the
    * application processed that record: a send in that iteration may belong to it or to earlier records.
    */
-  noteLoopLeft(): void {
-    this.#wasLoopLeft = true
+  noteLoopExit(): void {
+    this.#hasExitedLoop = true
   }
 
   noteRevoked(partition: FetchedPartition): void {
@@ -76,7 +76,7 @@ export class MemberTransactions {
 
   /** Captures the current positions for a transaction. The result replaces `earlier` from the same transaction. */
   take(earlier: TransactionOffsets | undefined): TransactionOffsets {
-    if (this.#wasLoopLeft && !this.#hasWarned) {
+    if (this.#hasExitedLoop && !this.#hasWarned) {
       this.#hasWarned = true
       emitWarning(
         'WEIR_UNCOMMITTED_RECORD',

@@ -6,10 +6,10 @@
 
 import { deferred } from '../../base/async.ts'
 import { ErrorCode, weirError, WeirError } from '../../base/error-code.ts'
+import type { ProducerIdAndEpoch } from '../../base/producer-id-and-epoch.ts'
 import type { Transaction as WireTransaction } from '../../rpc/messages.ts'
 import { methods } from '../../rpc/protos.ts'
 import { checkTransactionFunction } from '../arguments/arguments.ts'
-import type { ProducerIdAndEpoch } from '../producer/batches.ts'
 import type { ClusterClient } from '../cluster/cluster-client.ts'
 import { asWeirError } from '../errors.ts'
 import { WeirGroupConsumer } from '../group/group-consumer.ts'
@@ -48,7 +48,7 @@ class TransactionIds implements ProducerIdSource {
   take(queue: PartitionQueue): ProducerIdAndEpoch | undefined {
     if (this.#queues.has(queue)) {
       queueMicrotask(() => {
-        this.#fail(refusedError(queue))
+        this.#fail(partitionRejectedError(queue))
       })
       return undefined
     }
@@ -58,7 +58,7 @@ class TransactionIds implements ProducerIdSource {
   }
 }
 
-function refusedError({ partition, topic }: PartitionQueue): WeirError {
+function partitionRejectedError({ partition, topic }: PartitionQueue): WeirError {
   return weirError(
     'INVALID_TXN_STATE',
     `${topic}-${partition} no longer accepts records for this transaction`,
@@ -72,7 +72,7 @@ class OpenTransaction implements Transaction {
   readonly offsets = new Map<WeirGroupConsumer, TransactionOffsets>()
   failure: WeirError | undefined
   hasSent = false
-  #isOver = false
+  #hasEnded = false
 
   /**
    * `isInDoubt` returns true if an earlier transaction may have processed records of the consumer and failed before
@@ -84,7 +84,7 @@ class OpenTransaction implements Transaction {
   }
 
   send(record: OutgoingRecord): Promise<Delivery> {
-    if (this.#isOver) return Promise.reject(overError())
+    if (this.#hasEnded) return Promise.reject(transactionEndedError())
     this.hasSent = true
     const delivery = this.#producer.send(record)
     delivery.catch((error: unknown) => {
@@ -94,7 +94,7 @@ class OpenTransaction implements Transaction {
   }
 
   commitOffsets(consumer: GroupConsumer): void {
-    if (this.#isOver) throw overError()
+    if (this.#hasEnded) throw transactionEndedError()
     if (!(consumer instanceof WeirGroupConsumer)) {
       throw weirError(
         'INVALID_REQUEST',
@@ -127,11 +127,11 @@ class OpenTransaction implements Transaction {
   }
 
   end(): void {
-    this.#isOver = true
+    this.#hasEnded = true
   }
 }
 
-function overError(): WeirError {
+function transactionEndedError(): WeirError {
   return weirError(
     'INVALID_TXN_STATE',
     'the transaction has already ended',
@@ -149,11 +149,11 @@ export class WeirTransactionalProducer implements TransactionalProducer {
    */
   #next: ProducerIdAndEpoch | undefined
   /** The most recent producer id and epoch that the coordinator assigned to this producer. */
-  #former: ProducerIdAndEpoch | undefined
+  #latest: ProducerIdAndEpoch | undefined
   #fenced: WeirError | undefined
   #producer: WeirProducer | undefined
   /** The consumers passed to `commitOffsets` since the last failed transaction, or undefined if none has failed. */
-  #namedSinceFailure: WeakSet<WeirGroupConsumer> | undefined
+  #consumersSinceFailure: WeakSet<WeirGroupConsumer> | undefined
   #open: OpenTransaction | undefined
   /** Resolved when no transaction is open. */
   #idle = deferred<void>()
@@ -172,7 +172,7 @@ export class WeirTransactionalProducer implements TransactionalProducer {
       name: 'transactionTimeoutMs',
       min: 1,
       max: 2 ** 31 - 1,
-      byDefault: 60_000
+      defaultValue: 60_000
     })
     this.#producer = this.#newProducer()
     this.#stopWatching = cluster.lifetime.onEnd(() => {
@@ -186,10 +186,10 @@ export class WeirTransactionalProducer implements TransactionalProducer {
 
   async transaction<T>(run: (transaction: Transaction) => T | Promise<T>): Promise<T> {
     checkTransactionFunction(run)
-    const refused = this.#refusal()
-    if (refused !== undefined) throw refused
+    const rejection = this.#checkCanBegin()
+    if (rejection !== undefined) throw rejection
     this.#producer ??= this.#newProducer()
-    const transaction = new OpenTransaction(this.#producer, (one) => this.#namedSinceFailure?.has(one) === false)
+    const transaction = new OpenTransaction(this.#producer, (one) => this.#consumersSinceFailure?.has(one) === false)
     this.#open = transaction
     return this.#run(transaction, run).finally(() => {
       this.#open = undefined
@@ -197,7 +197,7 @@ export class WeirTransactionalProducer implements TransactionalProducer {
     })
   }
 
-  #refusal(): WeirError | undefined {
+  #checkCanBegin(): WeirError | undefined {
     if (this.#closing !== undefined)
       return weirError('INVALID_REQUEST', 'the producer is closed', 'create a new producer')
     if (this.#open !== undefined) {
@@ -207,7 +207,7 @@ export class WeirTransactionalProducer implements TransactionalProducer {
         'await the open transaction, or use a separate producer for each concurrent transaction'
       )
     }
-    return this.#lifetime.over ?? this.#fenced
+    return this.#lifetime.endError ?? this.#fenced
   }
 
   async #run<T>(transaction: OpenTransaction, run: (transaction: Transaction) => T | Promise<T>): Promise<T> {
@@ -225,13 +225,13 @@ export class WeirTransactionalProducer implements TransactionalProducer {
       return result
     } catch (error) {
       transaction.end()
-      this.#namedSinceFailure = new WeakSet()
+      this.#consumersSinceFailure = new WeakSet()
       if (!transaction.isEmpty) await this.#abort(transaction, error)
       throw this.#fenced ?? asWeirError(error)
     } finally {
       for (const [consumer, offsets] of transaction.offsets) {
         await offsets.settle(isCommitted)
-        this.#namedSinceFailure?.add(consumer)
+        this.#consumersSinceFailure?.add(consumer)
       }
     }
   }
@@ -266,7 +266,7 @@ export class WeirTransactionalProducer implements TransactionalProducer {
       { transaction: wire, commit: true },
       deadlineMs
     )
-    this.#former = this.#next
+    this.#latest = this.#next
   }
 
   /** Requests a new epoch, which completes any transaction left open by this producer or a predecessor. */
@@ -275,14 +275,14 @@ export class WeirTransactionalProducer implements TransactionalProducer {
     try {
       this.#next = await this.#cluster.callBroker(
         methods.transactions.initProducerId,
-        { transactionalId, timeoutMs: this.#timeoutMs, ...this.#former },
+        { transactionalId, timeoutMs: this.#timeoutMs, ...this.#latest },
         this.#cluster.nowMs + timeoutMs
       )
     } catch (error) {
       if (error instanceof WeirError && error.code === ErrorCode.PRODUCER_FENCED) this.#fenced = error
       throw error
     }
-    this.#former = this.#next
+    this.#latest = this.#next
     return this.#next
   }
 
@@ -305,18 +305,18 @@ export class WeirTransactionalProducer implements TransactionalProducer {
       this.#idle = deferred<void>()
       this.#open.end()
       this.#open.fail(weirError('INVALID_REQUEST', 'the producer is closed', 'create a new producer'))
-      const late = this.#lifetime.after(CLOSE_TIMEOUT_MS, () => {
+      const cancelTimeout = this.#lifetime.after(CLOSE_TIMEOUT_MS, () => {
         this.#idle.resolve()
       })
       await this.#idle.promise
-      late()
+      cancelTimeout()
     }
     await this.#producer?.close()
     this.#end()
   }
 
   #end(): void {
-    if (this.#lifetime.over !== undefined) return
+    if (this.#lifetime.endError !== undefined) return
     this.#stopWatching()
     this.#lifetime.end('producer')
     this.#idle.resolve()

@@ -2,6 +2,7 @@
 
 import { assert } from '../../base/assert.ts'
 import type { Fault, WeirError } from '../../base/error-code.ts'
+import type { ProducerIdAndEpoch } from '../../base/producer-id-and-epoch.ts'
 import {
   attributes,
   baseOffset,
@@ -20,13 +21,7 @@ import type { Delivery, TopicPartition } from '../types.ts'
 /** The estimated memory overhead per record (promise, closures, array slots). It counts toward `maxBufferedBytes`. */
 export const RECORD_OVERHEAD_BYTES = 128
 
-/** A producer id and epoch. Each pair has its own sequence numbers in each partition. */
-export interface ProducerIdAndEpoch {
-  readonly producerId: number
-  readonly producerEpoch: number
-}
-
-export interface Waiter {
+export interface DeliveryWaiter {
   resolve(delivery: Delivery): void
   reject(error: WeirError): void
 }
@@ -39,22 +34,22 @@ export interface RecordGroup {
    * Reports the result for `count` records starting at index `first`: either an error or the location of the first of
    * them. It is called once for the whole group, or once per part if the batch had to be split. It must not throw.
    */
-  readonly settled: (first: number, count: number, result: WeirError | GroupPlace) => void
+  readonly settled: (first: number, count: number, result: WeirError | RecordLocation) => void
 }
 
 /** The location of a written record. `offset` is -1 if unknown, as in `Delivery`. */
-export interface GroupPlace {
+export interface RecordLocation {
   readonly partition: number
   readonly offset: number
 }
 
-interface ProducerState extends ProducerIdAndEpoch {
+interface BatchProducerState extends ProducerIdAndEpoch {
   readonly baseSequence: number
 }
 
-const NO_PRODUCER_STATE: ProducerState = { producerId: -1, producerEpoch: -1, baseSequence: -1 }
+const NO_PRODUCER_STATE: BatchProducerState = { producerId: -1, producerEpoch: -1, baseSequence: -1 }
 
-export class Batch {
+export class ProducerBatch {
   readonly topic: string
   readonly partition: number
   /** The monotonic time at which the batch fails with a delivery timeout. */
@@ -76,7 +71,7 @@ export class Batch {
   /** The number of records per flush round, as ordered [round, count] pairs. */
   readonly flushRounds: [number, number][] = []
   /** One waiter per record. Empty if the records belong to a `RecordGroup`. */
-  readonly #waiters: Waiter[] = []
+  readonly #waiters: DeliveryWaiter[] = []
   #group: RecordGroup['settled'] | undefined
   /** The index of this batch's first record within its `RecordGroup`. */
   #firstOfGroup = 0
@@ -84,7 +79,7 @@ export class Batch {
   readonly #timestamps: number[] = []
   #builder: BatchBuilder | undefined
   #encoded: Uint8Array | undefined
-  #producerState: ProducerState | undefined
+  #producerState: BatchProducerState | undefined
 
   constructor(topic: string, partition: number, deadlineMs: number) {
     this.topic = topic
@@ -95,12 +90,12 @@ export class Batch {
 
   /** Creates a closed batch with all records of a group. The batch counts `bytes` toward `maxBufferedBytes`. */
   static ofGroup(
-    place: TopicPartition & { readonly deadlineMs: number },
+    target: TopicPartition & { readonly deadlineMs: number },
     group: RecordGroup,
     bytes: number,
     flushRound: number
-  ): Batch {
-    const batch = new Batch(place.topic, place.partition, place.deadlineMs)
+  ): ProducerBatch {
+    const batch = new ProducerBatch(target.topic, target.partition, target.deadlineMs)
     batch.#builder = group.records
     batch.#count = group.records.count
     batch.#group = group.settled
@@ -117,12 +112,12 @@ export class Batch {
   get sizeBytes(): number {
     return this.#builder?.sizeBytes ?? this.#encoded?.length ?? 0
   }
-  get producerState(): ProducerState | undefined {
+  get producerState(): BatchProducerState | undefined {
     return this.#producerState
   }
 
   /** Appends a copy of the record. Throws RangeError without appending if the timestamp is invalid. */
-  append(record: NewRecord, bytes: number, flushRound: number, waiter: Waiter | undefined): void {
+  append(record: NewRecord, bytes: number, flushRound: number, waiter: DeliveryWaiter | undefined): void {
     this.#builder!.append(record)
     this.#count++
     this.bytes += bytes
@@ -135,7 +130,7 @@ export class Batch {
   }
 
   /** Returns the encoded batch. The first call closes the batch. `producerState` is used only if it has none yet. */
-  encode(codec: Codec, producerState: ProducerState = NO_PRODUCER_STATE, transactional = false): Uint8Array {
+  encode(codec: Codec, producerState: BatchProducerState = NO_PRODUCER_STATE, transactional = false): Uint8Array {
     if (this.#encoded === undefined) {
       this.#encoded = this.#builder!.build({ codec, transactional, ...(this.#producerState ?? producerState) })
       this.#builder = undefined
@@ -156,7 +151,7 @@ export class Batch {
    * Splits the batch into two halves that keep the records' sequence numbers, and marks this batch as settled. The
    * batch must be encoded and have at least two records.
    */
-  split(): readonly [Batch, Batch] {
+  split(): readonly [ProducerBatch, ProducerBatch] {
     assert(this.#encoded !== undefined && this.count > 1, 'a batch to split is encoded and has at least two records')
     const records = [...recordsIn(this.#encoded)]
     const half = Math.ceil(this.count / 2)
@@ -166,8 +161,8 @@ export class Batch {
     return parts
   }
 
-  #part(records: readonly NewRecord[], from: number, to: number): Batch {
-    const part = new Batch(this.topic, this.partition, this.deadlineMs)
+  #part(records: readonly NewRecord[], from: number, to: number): ProducerBatch {
+    const part = new ProducerBatch(this.topic, this.partition, this.deadlineMs)
     const flushRounds = this.flushRounds.flatMap(([flushRound, count]) => new Array<number>(count).fill(flushRound))
     // Divide the accounted bytes so that the two parts add up to exactly the original.
     const bytesBefore = (index: number) => Math.floor((this.bytes * index) / this.count)
@@ -208,17 +203,17 @@ export class Batch {
     })
   }
 
-  #settle(tell: (waiter: Waiter, index: number) => void): void {
+  #settle(notify: (waiter: DeliveryWaiter, index: number) => void): void {
     this.settled = true
     this.cancelLinger?.()
     this.#builder = undefined
     this.#encoded = undefined
-    for (let index = 0; index < this.#waiters.length; index++) tell(this.#waiters[index]!, index)
+    for (let index = 0; index < this.#waiters.length; index++) notify(this.#waiters[index]!, index)
   }
 }
 
 /** Returns a copy of the batch with a new producer state. The original may still be queued in a socket buffer. */
-function withProducerState(bytes: Uint8Array, producerState: ProducerState): Uint8Array {
+function withProducerState(bytes: Uint8Array, producerState: BatchProducerState): Uint8Array {
   const copy = Uint8Array.from(bytes)
   writeBatchHeader(copy, 0, {
     baseOffset: baseOffset(bytes),

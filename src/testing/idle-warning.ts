@@ -10,7 +10,7 @@ const IDLE_MS = 10_000
  * since its previous call. Call this function directly from `startCluster`, because the warning names that function's
  * caller. Returns a function that cancels the warning.
  */
-export function remindToClose(takeUse: () => boolean, idleMs = IDLE_MS): () => void {
+export function warnWhenIdle(takeUse: () => boolean, idleMs = IDLE_MS): () => void {
   const frames = (new Error().stack ?? '').split('\n')
   const caller = frames[frames.findIndex((frame) => frame.includes('startCluster')) + 1]?.trim() ?? ''
   const timer = setInterval(() => {
