@@ -224,7 +224,7 @@ class RunningCluster implements Cluster {
 }
 
 function findNode(nodes: readonly TestNode[], id: number): TestNode {
-  const node = nodes.find((one) => one.id === id)
+  const node = nodes.find((candidate) => candidate.id === id)
   if (node !== undefined) return node
   throw weirError('INVALID_REQUEST', `node ${id} does not exist`, `valid ids are 1 to ${nodes.length}`)
 }

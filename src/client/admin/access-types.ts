@@ -14,7 +14,7 @@ export interface Acl {
   readonly host: string
   /** The operation, such as `READ`, `WRITE`, `CREATE`, `DESCRIBE` or `ALL`. */
   readonly operation: string
-  /** `ALLOW` or `DENY`. */
+  /** The permission type: `ALLOW` or `DENY`. */
   readonly permission: string
 }
 

@@ -71,7 +71,7 @@ function controllerProblems(cluster: ClusterDescription, quorum: QuorumDescripti
       ]
     }
     if (nonVoting !== true && matchIndex >= Math.min(cluster.metadataOffset, quorum.commitIndex)) return []
-    return [{ code: 'controller-behind', message: `${name} is catching up and cannot replace another controller yet` }]
+    return [{ code: 'controller-behind', message: `${name} is catching up and does not provide fault tolerance yet` }]
   })
 }
 
@@ -84,7 +84,7 @@ export function isQuorumInSync(cluster: ClusterDescription, quorum: QuorumDescri
 
 function brokerProblems(broker: BrokerDescription, probes: readonly NodeProbe[]): HealthProblem[] {
   const { id, address, damaged = [], failedReplicas, full, state } = broker
-  const probe = probes.find((one) => one.kind === 'broker' && one.id === id)
+  const probe = probes.find((candidate) => candidate.kind === 'broker' && candidate.id === id)
   const problems: HealthProblem[] = []
   // Either the broker or the controller may notice a state change first, so use the worse of the two states.
   const worstState = state === 'active' ? (probe?.node?.state ?? state) : state
@@ -99,7 +99,7 @@ function brokerProblems(broker: BrokerDescription, probes: readonly NodeProbe[])
   if (failedReplicas > 0) {
     problems.push({
       code: 'replicas-failed',
-      message: `broker ${id} has ${pluralize(failedReplicas, 'failed replica', 'failed replicas')}: see the broker log for the disk error`
+      message: `broker ${id} has ${pluralize(failedReplicas, 'failed replica', 'failed replicas')}: see the broker log`
     })
   }
   for (const { firstOffset, lastOffset, noGoodCopy, partition, topic } of damaged) {

@@ -52,15 +52,15 @@ export class HealthObserver {
   async observe(): Promise<ClusterObservation> {
     const { address, node } = await this.#firstReply()
     const known = { controllers: node?.controllers ?? [], brokers: node?.brokers ?? [] }
-    const addresses = [...known.controllers, ...known.brokers].map((one) => one.address)
+    const addresses = [...known.controllers, ...known.brokers].map((endpoint) => endpoint.address)
     for (const other of addresses) void this.#describeNode(other)
     const metadata = await this.#readMetadata([address, ...addresses, ...this.#client.knownAddresses])
     // With a quorum, the active controller reports on the other controllers, which clients may not be able to reach.
     const { controllers, brokers } =
       metadata === undefined ? await this.#knownNodes(known) : { controllers: [], brokers: metadata.cluster.brokers }
     const probes = await Promise.all([
-      ...controllers.map((one) => this.#probe('controller', one)),
-      ...brokers.map((one) => this.#probe('broker', one))
+      ...controllers.map((endpoint) => this.#probe('controller', endpoint)),
+      ...brokers.map((endpoint) => this.#probe('broker', endpoint))
     ])
     this.#client.lifetime.throwIfEnded()
     return metadata === undefined ? { probes } : { metadata, probes }

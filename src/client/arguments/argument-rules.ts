@@ -73,7 +73,7 @@ export function listOf(item: ArgumentRule): ArgumentRule {
       }
       // Do not check the items of other iterables, which may be consumable only once.
       if (!Array.isArray(value)) return
-      for (const [index, one] of value.entries()) applyRule(itemRule, one, call, `${path}[${index}]`)
+      for (const [index, element] of value.entries()) applyRule(itemRule, element, call, `${path}[${index}]`)
     }
   }
 }
@@ -85,7 +85,8 @@ export function dictionaryOf(item: ArgumentRule): ArgumentRule {
       if (value === false || value === '' || value === 0) return
       checkObject(value, call, path)
       if (item === CHECKED_ON_USE) return
-      for (const [key, one] of Object.entries(value)) applyRule(item, one, call, `${path}[${JSON.stringify(key)}]`)
+      for (const [key, element] of Object.entries(value))
+        applyRule(item, element, call, `${path}[${JSON.stringify(key)}]`)
     }
   }
 }

@@ -25,7 +25,7 @@ interface KeyAlias<Key> {
 export interface ShapeOptions<T> {
   /** Option names used by other client libraries. Matching ignores case and the separators `.`, `_` and `-`. */
   readonly aliases?: Readonly<Record<string, (keyof T & string) | KeyAlias<keyof T & string>>>
-  /** Keys that are ignored without a warning, because the results of other calls have them. */
+  /** Keys that are ignored without a warning, because they appear in results that callers pass back in. */
   readonly ignored?: readonly string[]
   /**
    * The policy for unknown keys that resemble no known key. Use 'reject' for objects such as filters, where an omitted

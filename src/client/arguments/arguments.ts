@@ -226,7 +226,7 @@ export function savedOffset({ offset }: AssignedPartition & { readonly offset?: 
 }
 
 function hasTopicInPartitions({ partitions, topic }: Readonly<Record<string, unknown>>): boolean {
-  return Array.isArray(partitions) && partitions.some((one?: Partial<AssignedPartition>) => one?.topic === topic)
+  return Array.isArray(partitions) && partitions.some((entry?: Partial<AssignedPartition>) => entry?.topic === topic)
 }
 
 const COMMON_CONSUMER_FIELDS: FieldRules<Omit<ConsumerOptions, 'raw'>> = {

@@ -19,7 +19,7 @@ export interface TopicView {
   readonly topicId: string
   /** The metadata offset of the response from which this view was built. */
   readonly metadataOffset: number
-  /** Partition `n` is at index `n`. */
+  /** The partitions, indexed by partition number. */
   readonly partitions: readonly PartitionView[]
 }
 

@@ -83,7 +83,8 @@ function allFailedError(queried: readonly string[], failures: readonly unknown[]
     fault(
       name,
       `failed to fetch metadata from any node (tried ${queried.join(', ')}): ${reason}`,
-      'check the `bootstrap` addresses and that the nodes are running; if they require TLS, set `tls` with a valid certificate'
+      'check the `bootstrap` addresses and that the nodes are running; ' +
+        'if they require TLS, set `tls` with a valid certificate'
     ),
     last
   )

@@ -189,7 +189,7 @@ export class WeirConsumer implements Consumer {
       deadlineMs
     )
     this.#started = true
-    for (const topic of new Set([...topics, ...explicit.map((one) => one.topic)])) this.#onTopicChanged(topic)
+    for (const topic of new Set([...topics, ...explicit.map((entry) => entry.topic)])) this.#onTopicChanged(topic)
     this.#reader.wake()
   }
 
@@ -211,7 +211,7 @@ export class WeirConsumer implements Consumer {
   /** Starts the offset lookup. With `until`, which must be resolved at startup, retries stop at `deadlineMs`. */
   #lookUp(assignments: readonly PartitionAssignment[], deadlineMs: number): void {
     this.#lookup.add(
-      assignments.map((one) => ({ ...one, paused: false })),
+      assignments.map((entry) => ({ ...entry, paused: false })),
       this.#settings.until === undefined ? Infinity : deadlineMs
     )
   }
@@ -265,7 +265,7 @@ export class WeirConsumer implements Consumer {
       )
     }
     this.#reader.unassign(deleted)
-    const explicit = partitions.find((one) => one.topic === topic && one.partition === partition)
+    const explicit = partitions.find((entry) => entry.topic === topic && entry.partition === partition)
     const missing = checkPartition(view, partition)
     if (missing !== undefined) return explicit === undefined ? undefined : this.#reader.fail(missing)
     const replacement = new FetchedPartition({ topic, topicId: view.topicId, partition }, 0, Infinity, 'start')

@@ -181,7 +181,7 @@ export class WeirGroupConsumer implements GroupConsumer {
     this.#lookup.add(
       assigned()
         .filter(({ partition, topic }) => !(this.#reader.find(topic, partition) ?? this.#lookup.find(topic, partition)))
-        .map((one) => ({ ...one, memberId, from: one.offset < 0 ? this.#settings.from : one.offset })),
+        .map((entry) => ({ ...entry, memberId, from: entry.offset < 0 ? this.#settings.from : entry.offset })),
       Infinity
     )
     this.#reader.wake()

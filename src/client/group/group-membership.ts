@@ -81,7 +81,7 @@ export class GroupMembership {
   #accepted = deferred<void>()
   /** The member id to which the currently owned partitions were assigned. */
   #ownerMemberId: string
-  /** False until the coordinator has responded, and for earlier releases, which close the stream on a heartbeat. */
+  /** True once the coordinator has shown that it supports heartbeats. Earlier releases close the stream on one. */
   #acceptsHeartbeats = false
   #nextCommitSequence = 0
   #failures = 0

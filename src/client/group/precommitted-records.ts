@@ -27,7 +27,7 @@ export class PrecommittedRecords {
 
   /** Returns the offset of the partition's next buffered record, or undefined if there is none. */
   nextOffset(partition: FetchedPartition | undefined): number | undefined {
-    return this.#records.find((one) => one.partition === partition)?.record.offset
+    return this.#records.find((buffered) => buffered.partition === partition)?.record.offset
   }
 
   /** Refills the buffer from the reader if it is empty. Returns the commit to await before calling `take`, if any. */

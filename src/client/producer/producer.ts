@@ -282,7 +282,8 @@ export class WeirProducer implements Producer {
           expired,
           weirError(
             'REQUEST_TIMED_OUT',
-            `no buffer space became available within maxBlockMs=${this.#settings.maxBlockMs}: ${this.#counts.bufferedBytes} bytes of ` +
+            `no buffer space became available within maxBlockMs=${this.#settings.maxBlockMs}: ` +
+              `${this.#counts.bufferedBytes} bytes of ` +
               `maxBufferedBytes=${this.#settings.maxBufferedBytes} are awaiting acknowledgment`,
             'reduce the send rate, increase maxBufferedBytes, or run `weir cluster health`'
           )

@@ -81,8 +81,8 @@ export class MemberTransactions {
       emitWarning(
         'WEIR_UNCOMMITTED_RECORD',
         'commitOffsets: the record at which a `for await` loop exited will be ' +
-          'redelivered, so its results are duplicated if it was processed; call `commitOffsets` inside the loop, after ' +
-          'processing the record and before `break`, or use `poll`'
+          'redelivered, so its results are duplicated if it was processed; call `commitOffsets` inside the loop, ' +
+          'after processing the record and before `break`, or use `poll`'
       )
     }
     const { positions } = this.#offsets

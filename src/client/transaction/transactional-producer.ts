@@ -109,7 +109,8 @@ class OpenTransaction implements Transaction {
     this.fail(
       weirError(
         'TRANSACTION_ABORTABLE',
-        'an earlier transaction failed before calling `commitOffsets`, and this one would commit the offsets of its records',
+        'an earlier transaction failed before calling `commitOffsets`, ' +
+          'and this one would commit the offsets of its records',
         'poll again: all uncommitted records will be redelivered'
       )
     )
@@ -189,7 +190,10 @@ export class WeirTransactionalProducer implements TransactionalProducer {
     const rejection = this.#checkCanBegin()
     if (rejection !== undefined) throw rejection
     this.#producer ??= this.#newProducer()
-    const transaction = new OpenTransaction(this.#producer, (one) => this.#consumersSinceFailure?.has(one) === false)
+    const transaction = new OpenTransaction(
+      this.#producer,
+      (consumer) => this.#consumersSinceFailure?.has(consumer) === false
+    )
     this.#open = transaction
     return this.#run(transaction, run).finally(() => {
       this.#open = undefined
