@@ -75,7 +75,7 @@ export class Ledger {
       records,
       this.#sent.map((one) => ({
         ...one,
-        place: one.location === undefined ? undefined : { ...one.location, offset: -1 }
+        location: one.location === undefined ? undefined : { ...one.location, offset: -1 }
       }))
     )
   }

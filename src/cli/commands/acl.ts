@@ -40,7 +40,7 @@ export function addAcl(program: Command, cli: CommandLine): void {
       .option('--deny', 'deny instead of allow; a deny rule overrides all allow rules')
       .option('--host <address>', 'apply the rule only to clients at this address')
       .option('--literal', 'treat a trailing * as part of the name instead of a prefix match')
-  rule(acl.command('add')).description('allow or deny a user operations on resources').action(cli.action(add))
+  rule(acl.command('add')).description('add ACLs that allow or deny operations on resources').action(cli.action(add))
   rule(acl.command('remove'))
     .description('remove ACLs; takes the same arguments as `acl add`')
     .action(cli.action(remove))

@@ -81,9 +81,10 @@ async function reset(run: CommandRun, name: string, { execute = false, to, topic
   if (execute) return
   run.note('dry run, no offsets were changed; add --execute to apply them')
   if (done.members.length > 0) {
-    run.note(
-      `the group must be inactive for a reset; stop these members first: ${done.members.map(({ clientId, host, memberId }) => `${clientId === '' ? memberId : clientId} at ${host}`).join(', ')}`
+    const members = done.members.map(
+      ({ clientId, host, memberId }) => `${clientId === '' ? memberId : clientId} at ${host}`
     )
+    run.note(`the group must be inactive for a reset; stop these members first: ${members.join(', ')}`)
   }
 }
 
