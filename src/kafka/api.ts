@@ -1,4 +1,5 @@
-// One API of Kafka: its key, the versions served, and its messages; and the frames that carry them.
+// Defines a Kafka API by its key, supported versions and message schemas, and encodes and decodes its request and
+// response frames.
 
 import { ByteReader } from '../base/bytes.ts'
 import { compile, startDecoding, TOO_LARGE_FOR_ONE_TURN, type Codec, type DecodeState } from './message-codec.ts'
@@ -7,15 +8,15 @@ import type { Received, Sent, Shape } from './schema.ts'
 import { readSliced, writeSliced, type Sliced } from './sliced-codec.ts'
 
 export interface ApiDescription<Req extends Shape, Res extends Shape> {
-  /** As Kafka names and numbers it. */
+  /** The API's name and key in the Kafka protocol. */
   readonly name: string
   readonly key: number
-  /** Versions served, both inclusive. */
+  /** The range of supported versions, inclusive. */
   readonly first: number
   readonly last: number
-  /** First version that ApiVersions lists. Default: `first`. */
+  /** The lowest version advertised in ApiVersions responses. Defaults to `first`. */
   readonly listedFrom?: number
-  /** First flexible version: lengths are varints, and structs end with tagged fields. */
+  /** The first flexible version (KIP-482), in which lengths are varints and structs end with tagged fields. */
   readonly flexibleFrom: number
   readonly request: Req
   readonly response: Res
@@ -23,7 +24,7 @@ export interface ApiDescription<Req extends Shape, Res extends Shape> {
 
 export interface Api<Req extends Shape = Shape, Res extends Shape = Shape> extends ApiDescription<Req, Res> {
   readonly listedFrom: number
-  /** The codec of one direction for a version within `first` and `last`. */
+  /** Returns the request or response codec for a supported version. */
   codec(direction: 'request' | 'response', version: number): Codec
 }
 
@@ -64,7 +65,7 @@ export interface RequestHeader {
 const API_VERSIONS = 18
 const LENGTH_BYTES = 4
 
-/** Reads the part of the header that is the same in every version. `readRequest` reads the rest. */
+/** Reads the header fields that are common to all versions. `readRequest` reads the rest of the header. */
 export function readRequestHeader(reader: ByteReader): RequestHeader {
   const apiKey = reader.int16()
   const version = reader.int16()
@@ -74,14 +75,17 @@ export function readRequestHeader(reader: ByteReader): RequestHeader {
 }
 
 /**
- * Reads a request after its header. Check `reader.fault` first: after a fault the result is meaningless. Bytes in the
- * result are views of the frame. As in Kafka, bytes after the last field are ignored.
+ * Reads the request that follows the header. The caller must check `reader.fault` before using the result. Byte fields
+ * in the result are views of the frame. As in Kafka, trailing bytes after the last field are ignored.
  */
 export function readRequest<Req extends Shape>(of: Api<Req>, version: number, reader: ByteReader): Received<Req> {
   return of.codec('request', version).read(startRequest(of, version, reader, false)) as Received<Req>
 }
 
-/** As `readRequest`, but undefined for a request that needs `readLargeRequest` and a new reader. */
+/**
+ * Like `readRequest`, but returns undefined if the request is too large to decode in one event loop iteration. The
+ * caller must then call `readLargeRequest` with a new reader.
+ */
 export function readSmallRequest(of: Api, version: number, reader: ByteReader): Received<Shape> | undefined {
   const request = of.codec('request', version).read(startRequest(of, version, reader, true)) as Received<Shape>
   return reader.fault?.startsWith(TOO_LARGE_FOR_ONE_TURN) === true ? undefined : request
@@ -97,7 +101,10 @@ function startRequest({ flexibleFrom }: Api, version: number, reader: ByteReader
   return source
 }
 
-/** A frame with its length prefix. Long bytes are not copied, so they must not change until it is sent. */
+/**
+ * Encodes a response as a length-prefixed frame. Large byte fields are not copied, so they must not be modified until
+ * the frame has been sent.
+ */
 export function writeResponse<Res extends Shape>(
   of: Api<Shape, Res>,
   version: number,
@@ -109,7 +116,7 @@ export function writeResponse<Res extends Shape>(
   return framed(to)
 }
 
-/** As `writeResponse`. The response must not change until it is written. */
+/** Like `writeResponse`, but yields between slices. The response must not be modified until encoding completes. */
 export function* writeLargeResponse(
   of: Api,
   version: number,
@@ -129,7 +136,7 @@ function startResponse(of: Api, version: number, correlationId: number): PartsWr
   return to
 }
 
-/** The client's side: a request as a frame with its length prefix. */
+/** Encodes a request as a length-prefixed frame. For use by clients. */
 export function writeRequest<Req extends Shape>(
   of: Api<Req>,
   header: Omit<RequestHeader, 'apiKey'>,
@@ -147,7 +154,7 @@ export function writeRequest<Req extends Shape>(
   return framed(to)
 }
 
-/** The client's side: reads a response from a frame without its length prefix. Throws RangeError if malformed. */
+/** Decodes a response frame, without its length prefix. For use by clients. Throws RangeError if it is malformed. */
 export function readResponse<Res extends Shape>(
   of: Api<Shape, Res>,
   version: number,
@@ -161,15 +168,18 @@ export function readResponse<Res extends Shape>(
   const correlationId = reader.int32()
   if (hasFlexibleResponseHeader(of, version)) NO_FIELDS.read(source)
   const response = of.codec('response', version).read(source) as Received<Res>
-  if (reader.fault === undefined && reader.remaining > 0) reader.fail(`${reader.remaining} bytes too many`)
+  if (reader.fault === undefined && reader.remaining > 0) reader.fail(`${reader.remaining} unexpected trailing bytes`)
   if (reader.fault !== undefined) throw new RangeError(`${of.name} response v${version}: ${reader.fault}`)
   return { correlationId, response }
 }
 
-/** Skips the tagged fields of a header: we use none. */
+/** A codec that skips the tagged fields of a header, none of which Weir uses. */
 const NO_FIELDS = compile({}, { version: 0, flexible: true })
 
-/** ApiVersions responses have the old header in every version: the client does not know our versions yet (KIP-511). */
+/**
+ * ApiVersions responses always use the non-flexible header, because the client does not yet know which versions the
+ * broker supports (KIP-511).
+ */
 function hasFlexibleResponseHeader(of: Api, version: number): boolean {
   return version >= of.flexibleFrom && of.key !== API_VERSIONS
 }

@@ -1,5 +1,6 @@
-// What members of type `consumer` tell each other in JoinGroup and SyncGroup: subscriptions and assignments. Brokers
-// pass these bytes on, and read them only to know which topics a group reads.
+// Encodes and decodes the subscriptions and assignments that members with protocol type `consumer` exchange in
+// JoinGroup and SyncGroup. Brokers forward these bytes unchanged, but also parse them, for example to find a group's
+// topics.
 
 import { ByteReader } from '../base/bytes.ts'
 import { ok, refuse, type Result } from '../base/error-code.ts'
@@ -29,7 +30,10 @@ export function readConsumerSubscription(from: Uint8Array): Result<ConsumerSubsc
   return read(SUBSCRIPTION, from)
 }
 
-/** Reads only the fields of version 0: some clients claim a later version and omit its fields. */
+/**
+ * Returns the subscribed topics, or undefined if the subscription is malformed. Only the version 0 fields are read,
+ * because some clients declare a later version but omit its fields.
+ */
 export function readSubscribedTopics(from: Uint8Array): readonly string[] | undefined {
   const subscription = read(SUBSCRIPTION, from, 0)
   return subscription.ok ? subscription.value.topics : undefined
@@ -47,18 +51,18 @@ export function writeConsumerAssignment(value: Sent<typeof ASSIGNMENT>, version 
   return write(ASSIGNMENT, value, version)
 }
 
-/** Later versions only add fields at the end, so they read as the latest that we know. */
+/** Newer versions only append fields, so an unknown version is decoded as the latest known version. */
 function read<S extends Shape>(shape: S, from: Uint8Array, latest = LATEST): Result<Received<S>> {
   const reader = new ByteReader(from)
   const version = reader.int16()
-  if (version < 0) reader.fail(`version ${version}`)
+  if (version < 0) reader.fail(`invalid version ${version}`)
   const value =
     reader.fault === undefined
       ? codecFor(shape, { version: Math.min(version, latest), flexible: false }).read(startDecoding(reader))
       : undefined
   return reader.fault === undefined
     ? ok(value as Received<S>)
-    : refuse('INVALID_REQUEST', `the bytes of the consumer protocol are malformed: ${reader.fault}`)
+    : refuse('INVALID_REQUEST', `malformed consumer subscription or assignment: ${reader.fault}`)
 }
 
 function write(shape: Shape, value: unknown, version: number): Uint8Array {

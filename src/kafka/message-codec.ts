@@ -1,23 +1,29 @@
-// Compiles the description of a message (schema.ts) into the reader and writer of one version.
+// Compiles a message schema (see schema.ts) into a reader and a writer for one version.
 //
-// A length or a count alone allocates nothing: counts are checked against the bytes left, and all lists and unknown
-// tagged fields of a message share one limit of elements.
+// A declared length or count never causes an allocation by itself. Counts are checked against the remaining bytes, and
+// all lists and unknown tagged fields of a message share one element limit.
 
 import { assert } from '../base/assert.ts'
 import type { ByteReader } from '../base/bytes.ts'
 import { PartsWriter } from './parts-writer.ts'
 import { NO_UUID, type AnyField, type Shape, type Type } from './schema.ts'
 
-/** Most elements in all lists of one message: an element takes two bytes of a message, and about 100 of memory. */
+/**
+ * The maximum total number of list elements in one message. An element can take as little as two bytes on the wire, but
+ * about 100 bytes in memory.
+ */
 export const ELEMENTS_MAX = 200_000
 export const TAGGED_FIELDS_MAX = 64
 const STRING_BYTES_MAX = 32_767
-/** Longest text that a field remembers. */
+/** The maximum length of the last decoded string that a field caches for reuse. */
 const REMEMBERED_BYTES_MAX = 255
-/** Fields of requests with the name of a topic, user or setting. One above `NAME_LENGTH_MAX` is rarely valid. */
+/**
+ * Matches request fields that hold the name of a topic, user or setting. Such names are rarely valid if they are longer
+ * than `NAME_LENGTH_MAX`.
+ */
 const NAME_FIELD = /^(name|topic|(topic|subscribedTopic|resource|entity)Names?|entityType|key)$/
 const NAME_LENGTH_MAX = 255
-/** A longer name counts as one element for each so many characters. */
+/** A name longer than `NAME_LENGTH_MAX` counts toward `ELEMENTS_MAX` at one element per this many characters. */
 const NAME_LENGTH_PER_ELEMENT = 8
 const SHORT_TEXT_LENGTH = 16
 const UUID_BYTES = 16
@@ -28,27 +34,30 @@ const encodedString = new Uint8Array(STRING_BYTES_MAX)
 export interface DecodeState {
   readonly reader: ByteReader
   elementsLeft: number
-  /** What the items of the next list cost beyond one element each. */
+  /** The number of extra elements charged for each item of the next list. */
   itemSurcharge: number
-  /** Of the strings read so far. */
+  /** The total size of the strings decoded so far. */
   stringBytes: number
-  /** Whether to fail with TOO_LARGE_FOR_ONE_TURN instead of reading more than one slice. */
+  /** If true, decoding fails with EXCEEDS_ONE_SLICE instead of reading more than one slice. */
   readonly isOneSlice: boolean
 }
 
-/** What one turn of the event loop reads or writes of a large message: a few milliseconds of work. */
+/**
+ * The limits of a slice, which is the part of a large message that is decoded or encoded in one event loop iteration. A
+ * slice takes a few milliseconds.
+ */
 export const SLICE_ELEMENTS = 5_000
 export const SLICE_BYTES = 256 * 1024
-export const TOO_LARGE_FOR_ONE_TURN = 'too large for one turn'
+export const TOO_LARGE_FOR_ONE_TURN = 'message exceeds one slice'
 
 export interface Codec {
-  /** Size of the shortest value, bytes. */
+  /** The encoded size of the smallest possible value. */
   readonly minBytes: number
-  /** After a fault (`reader.fault`) the value is meaningless. */
+  /** The result is meaningless if `reader.fault` is set afterwards. */
   read(from: DecodeState): unknown
   /** Throws RangeError when the value is out of range for its type. */
   write(to: PartsWriter, value: unknown): void
-  /** The parts of a list, or of a struct that contains one, for sliced-codec.ts. */
+  /** The internal structure of a list, or of a struct that contains a list. Used by sliced-codec.ts. */
   readonly list?: { readonly element: Codec; readCount(from: DecodeState): number; readonly length: LengthCodec }
   readonly struct?: StructParts | undefined
 }
@@ -72,20 +81,23 @@ export function startDecoding(reader: ByteReader, isOneSlice = false): DecodeSta
 
 function chargeElements(from: DecodeState, count: number): void {
   from.elementsLeft -= count
-  if (from.elementsLeft < 0) from.reader.fail(`more than ${ELEMENTS_MAX} elements in one message`)
+  if (from.elementsLeft < 0) from.reader.fail(`the message has more than ${ELEMENTS_MAX} elements`)
   if (from.isOneSlice && ELEMENTS_MAX - from.elementsLeft > SLICE_ELEMENTS) from.reader.fail(TOO_LARGE_FOR_ONE_TURN)
 }
 
 const compiled = new WeakMap<Shape, Codec[]>()
 
-/** The codec of `shape` for one version, made at its first use. A version is flexible always or never. */
+/**
+ * Returns the cached codec of `shape` for a version, compiling it on first use. The cache is keyed by version only, so
+ * `at.flexible` must always be the same for a given shape and version.
+ */
 export function codecFor(shape: Shape, at: Version): Codec {
   let versions = compiled.get(shape)
   if (versions === undefined) compiled.set(shape, (versions = []))
   return (versions[at.version] ??= compile(shape, at))
 }
 
-/** Makes the codec of a struct: a whole message, or an element of a list. */
+/** Compiles the codec of a struct, which is either a whole message or a nested value. */
 export function compile(shape: Shape, at: Version): Codec {
   const fields = Object.entries(shape).filter(
     ([, { traits }]) => traits.first <= at.version && at.version <= traits.last
@@ -98,7 +110,7 @@ export function compile(shape: Shape, at: Version): Codec {
     .filter(([, { traits }]) => traits.tag >= 0)
     .map(([name, field]) => ({ ...memberOf(name, field, at), tag: field.traits.tag }))
     .sort((a, b) => a.tag - b.tag)
-  assert(tagged.length === 0 || at.flexible, 'tagged fields in flexible versions only')
+  assert(tagged.length === 0 || at.flexible, 'tagged fields require a flexible version')
   const blank = Object.fromEntries(Object.entries(shape).map(([name, { traits }]) => [name, traits.absent]))
   const hasList = untagged.some(({ codec }) => (codec.list ?? codec.struct) !== undefined)
   return {
@@ -133,7 +145,7 @@ export interface Member {
   readonly name: string
   readonly codec: Codec
   readonly nullable: boolean
-  /** Written in place of undefined, and of null where the version has none. */
+  /** The default, which is written if the value is undefined, or is null in a version that does not allow null. */
   readonly absent: unknown
 }
 interface TaggedMember extends Member {
@@ -156,7 +168,10 @@ function memberOf(name: string, { traits }: AnyField, at: Version, precedesList 
   return { name, codec: codecOf(traits.type, nullable, at, onLong), nullable, absent }
 }
 
-/** Handlers hash a name, and copy it into keys and error messages: a topic's name once for each of its partitions. */
+/**
+ * Charges long names against the element limit. Handlers hash names and copy them into keys and error messages, and do
+ * so once per partition for a topic name.
+ */
 function chargeName(precedesList: boolean): OnLongString {
   return (from, length) => {
     const elements = Math.ceil(length / NAME_LENGTH_PER_ELEMENT)
@@ -172,7 +187,7 @@ function emptyOf(type: Type): unknown {
 function readTagged(from: DecodeState, tagged: readonly TaggedMember[], value: Record<string, unknown>): void {
   const { reader } = from
   const count = reader.uvarint()
-  if (count > TAGGED_FIELDS_MAX) return reader.fail(`${count} tagged fields, at most ${TAGGED_FIELDS_MAX} are read`)
+  if (count > TAGGED_FIELDS_MAX) return reader.fail(`too many tagged fields: ${count} (limit ${TAGGED_FIELDS_MAX})`)
   for (let index = 0; index < count; index++) {
     const tag = reader.uvarint()
     const size = reader.uvarint()
@@ -184,7 +199,7 @@ function readTagged(from: DecodeState, tagged: readonly TaggedMember[], value: R
       continue
     }
     value[member.name] = member.codec.read(from)
-    if (reader.position !== end) return reader.fail(`tagged field ${tag} does not fill its ${size} bytes`)
+    if (reader.position !== end) return reader.fail(`tagged field ${tag} does not match its declared size of ${size} bytes`)
   }
 }
 
@@ -283,7 +298,7 @@ function writeFloat64({ small }: PartsWriter, value: unknown): void {
 
 // ---- lengths ----------------------------------------------------------------------------------------------
 
-/** A length, or -1 for null. */
+/** Reads and writes a length prefix. A length of -1 means null. */
 export interface LengthCodec {
   readonly minBytes: number
   read(from: DecodeState): number
@@ -293,7 +308,7 @@ export interface LengthCodec {
 function lengthCodec(flexible: boolean, width: 2 | 4, nullable: boolean): LengthCodec {
   const checked = (reader: ByteReader, length: number): number => {
     if (length >= 0 || (length === -1 && nullable)) return length
-    reader.fail(length === -1 ? 'null where a value must stand' : `length ${length}`)
+    reader.fail(length === -1 ? 'null in a non-nullable field' : `invalid length ${length}`)
     return 0
   }
   if (flexible) {
@@ -330,8 +345,8 @@ function lengthOf(value: { readonly length: number } | null): number {
 }
 
 /**
- * A field often has the same text many times in a row, such as the topic of the records that a coordinator reads. Then
- * all share one string: comparing is faster than decoding, and it saves memory.
+ * Creates a string codec that reuses the previously decoded string if the bytes are the same. Fields often repeat a
+ * value, such as the topic name in a coordinator's records. Comparing is faster than decoding and saves memory.
  */
 function stringCodec(length: LengthCodec, onLong?: OnLongString): Codec {
   let last = ''
@@ -340,7 +355,7 @@ function stringCodec(length: LengthCodec, onLong?: OnLongString): Codec {
     read: (from) => {
       const { reader } = from
       const size = length.read(from)
-      if (size > STRING_BYTES_MAX) reader.fail(`a string of ${size} bytes`)
+      if (size > STRING_BYTES_MAX) reader.fail(`string of ${size} bytes exceeds the limit of ${STRING_BYTES_MAX}`)
       if (size < 0) return null
       from.stringBytes += size
       if (from.isOneSlice && from.stringBytes > SLICE_BYTES) reader.fail(TOO_LARGE_FOR_ONE_TURN)
@@ -349,7 +364,7 @@ function stringCodec(length: LengthCodec, onLong?: OnLongString): Codec {
         return last
       }
       const text = reader.lenientUtf8(size)
-      // Only ASCII has as many characters as bytes.
+      // Cache only ASCII strings, which are the strings whose length equals their size in bytes.
       if (text.length === size && size <= REMEMBERED_BYTES_MAX) last = text
       else if (text.length > NAME_LENGTH_MAX) onLong?.(from, text.length)
       return text
@@ -365,7 +380,7 @@ function stringCodec(length: LengthCodec, onLong?: OnLongString): Codec {
       const { read, written } = encoder.encodeInto(value as string, encodedString)
       if (read < (value as string).length) {
         const bytes = encoder.encode(value as string).length
-        throw new RangeError(`a string of ${bytes} bytes, at most ${STRING_BYTES_MAX} can be sent`)
+        throw new RangeError(`string of ${bytes} bytes exceeds the limit of ${STRING_BYTES_MAX}`)
       }
       length.write(to, written)
       to.small.bytes(encodedString.subarray(0, written))
@@ -373,7 +388,7 @@ function stringCodec(length: LengthCodec, onLong?: OnLongString): Codec {
   }
 }
 
-/** Such a text is copied faster than the encoder is called. */
+/** Copying a short ASCII string character by character is faster than calling TextEncoder. */
 function isShortAscii(text: string): boolean {
   if (text.length > SHORT_TEXT_LENGTH) return false
   for (let at = 0; at < text.length; at++) if (text.charCodeAt(at) > 0x7f) return false
@@ -400,7 +415,7 @@ function bytesCodec(length: LengthCodec): Codec {
 }
 
 function listCodec(element: Codec, length: LengthCodec): Codec {
-  /** -1 for null. */
+  /** Returns the number of elements, or -1 for a null list. */
   const readCount = (from: DecodeState) => {
     const declared = length.read(from)
     const { itemSurcharge } = from
@@ -428,7 +443,7 @@ function listCodec(element: Codec, length: LengthCodec): Codec {
   }
 }
 
-/** A byte precedes the struct: 1, or -1 for null. */
+/** A nullable struct is preceded by one byte, which is 1 if the struct is present and -1 if it is null. */
 function nullableStruct(struct: Codec): Codec {
   return {
     minBytes: 1,
@@ -444,7 +459,7 @@ function nullableStruct(struct: Codec): Codec {
 
 const HEX = Array.from({ length: 256 }, (_, byte) => byte.toString(16).padStart(2, '0'))
 
-/** Remembers the last one, as `stringCodec` does. */
+/** Creates a UUID reader that reuses the previously decoded string if the bytes are the same. */
 function uuidReader(): Codec['read'] {
   const last = new Uint8Array(UUID_BYTES)
   let text = NO_UUID

@@ -1,12 +1,13 @@
-// Collects a message as a list of buffers: small fields are gathered in one, record batches are not copied.
+// Builds a message as a list of buffers. Small fields are copied into one buffer, and large byte fields such as record
+// batches are referenced without copying.
 
 import { ByteWriter } from '../base/bytes.ts'
 
-/** Size from which bytes are not copied. Shorter ones are cheaper to copy than to send as a part of their own. */
+/** Byte fields of at least this size are not copied. Smaller fields are cheaper to copy than to send separately. */
 const VIEW_BYTES_MIN = 1024
 
 export class PartsWriter {
-  /** Writes everything but long bytes. */
+  /** The writer for everything except large byte fields. */
   readonly small = new ByteWriter()
   readonly #views: { readonly at: number; readonly bytes: Uint8Array }[] = []
   #viewBytes = 0
@@ -15,7 +16,7 @@ export class PartsWriter {
     return this.small.length + this.#viewBytes
   }
 
-  /** Long bytes are not copied: they must not change until the parts are sent. */
+  /** Appends bytes. Large arrays are not copied, so they must not be modified until the message has been sent. */
   bytes(bytes: Uint8Array): void {
     if (bytes.length < VIEW_BYTES_MIN) {
       this.small.bytes(bytes)
@@ -25,7 +26,7 @@ export class PartsWriter {
     this.#viewBytes += bytes.length
   }
 
-  /** The parts of the message, in order. The writer must not be used afterwards. */
+  /** Returns the parts of the message in order. The writer must not be used afterwards. */
   finish(): readonly Uint8Array[] {
     const gathered = this.small.finish()
     const parts: Uint8Array[] = []

@@ -1,29 +1,29 @@
-// Describes Kafka's messages: their fields in wire order, each with the versions that have it. The TypeScript types,
-// readers and writers (message-codec.ts), documentation and fuzz tests of a message all come from its description.
+// A schema language for Kafka messages. A schema lists the fields in wire order, with the versions in which each field
+// is present. TypeScript types, codecs (message-codec.ts), documentation and fuzz tests are derived from it. Example:
 //
 //   { maxBytes: int32.from(3).or(2 ** 31 - 1), topics: list({ name: string, partitions: list(int32) }) }
 
-/** The type of a field, as data: codec, documentation and fuzz tests switch over `kind`. */
+/** The runtime description of a field's type, used by the codec, the documentation generator and the fuzz tests. */
 export type Type =
   | { readonly kind: 'int8' | 'int16' | 'uint16' | 'int32' | 'int64' | 'float64' | 'bool' | 'uuid' }
   | { readonly kind: 'string' | 'bytes' }
   | { readonly kind: 'list'; readonly of: Type }
   | { readonly kind: 'struct'; readonly shape: Shape }
 
-/** The fields of a struct in wire order, named as in Kafka's own descriptions. */
+/** The fields of a struct in wire order, named as in Kafka's message definitions. */
 export type Shape = Readonly<Record<string, AnyField>>
 export type AnyField = Field<unknown, unknown, 'needed' | 'optional'>
 
-/** A message as read: it has every field, absent ones with their default. */
+/** A decoded message. Fields that are absent in the decoded version have their default value. */
 export type Received<S extends Shape> = { readonly [Name in keyof S]: S[Name]['received'] }
 
-/** A message to write: fields with a default may be left out. */
+/** A message to be encoded. Fields that have a default may be omitted. */
 export type Sent<S extends Shape> = {
   readonly [Name in keyof S as S[Name]['given'] extends 'optional' ? never : Name]: S[Name]['sent']
 } & { readonly [Name in keyof S as S[Name]['given'] extends 'optional' ? Name : never]?: S[Name]['sent'] | undefined }
 
 export const VERSION_MAX = 32_767
-/** In place of a topic id: none. */
+/** The all-zero UUID, which means "no topic id". */
 export const NO_UUID = '0'.repeat(32)
 const NO_BYTES = new Uint8Array(0)
 
@@ -31,17 +31,17 @@ interface Traits {
   readonly type: Type
   readonly first: number
   readonly last: number
-  /** First version in which the field may be null. */
+  /** The first version in which the field may be null. */
   readonly nullableFrom: number
-  /** Tag of a tagged field, -1 for any other. */
+  /** The tag of a tagged field, or -1 for a regular field. */
   readonly tag: number
-  /** The default, for readers and writers. */
+  /** The default value, used for both decoding and encoding. */
   readonly absent: unknown
 }
 
-/** Immutable: each method returns a new field. */
+/** An immutable field definition. Each method returns a modified copy. */
 export class Field<In, Out = In, Given extends 'needed' | 'optional' = 'needed'> {
-  /** These three exist only as types. */
+  /** `received`, `sent` and `given` exist only for type inference and have no runtime value. */
   declare readonly received: In
   declare readonly sent: Out
   declare readonly given: Given
@@ -51,27 +51,30 @@ export class Field<In, Out = In, Given extends 'needed' | 'optional' = 'needed'>
     this.traits = traits
   }
 
-  /** First version that has the field. In earlier ones it reads as zero, as empty, or as the default given by `or`. */
+  /** Sets the first version that has the field. In earlier versions, the field decodes to its default value. */
   from(first: number): Field<In, Out, 'optional'> {
     return new Field({ ...this.traits, first })
   }
 
-  /** Last version that has the field. */
+  /** Sets the last version that has the field. */
   to(last: number): Field<In, Out, 'optional'> {
     return new Field({ ...this.traits, last })
   }
 
-  /** Sets the default. */
+  /** Sets the default value, which is otherwise zero or empty. */
   or(absent: In): Field<In, Out, 'optional'> {
     return new Field({ ...this.traits, absent })
   }
 
-  /** The field may be null from version `nullableFrom` on, and null is its default. */
+  /** Makes the field nullable starting with version `nullableFrom`, and makes null its default. */
   nullable(nullableFrom = 0): Field<In | null, Out | null, 'optional'> {
     return new Field({ ...this.traits, nullableFrom, absent: null })
   }
 
-  /** A tagged field, at the end of its struct. It is left out when undefined. Only flexible versions have them. */
+  /**
+   * Makes this a tagged field, which is encoded at the end of its struct and omitted if undefined. Tagged fields exist
+   * only in flexible versions.
+   */
   tagged(tag: number): Field<In | undefined, Out | undefined, 'optional'> {
     return new Field({ ...this.traits, tag, absent: undefined })
   }
@@ -85,15 +88,15 @@ export const int8 = field<number>({ kind: 'int8' }, 0)
 export const int16 = field<number>({ kind: 'int16' }, 0)
 export const uint16 = field<number>({ kind: 'uint16' }, 0)
 export const int32 = field<number>({ kind: 'int32' }, 0)
-/** A value beyond ±(2^53−1) reads as the nearer of these limits: no log has such offsets or timestamps. */
+/** Values outside ±(2^53−1) are clamped to that range when decoded. No real offset or timestamp is that large. */
 export const int64 = field<number>({ kind: 'int64' }, 0)
 export const float64 = field<number>({ kind: 'float64' }, 0)
 export const bool = field<boolean>({ kind: 'bool' }, false)
-/** 32 lower-case hex digits. */
+/** A UUID, represented as 32 lower-case hex digits. */
 export const uuid = field<string>({ kind: 'uuid' }, NO_UUID)
-/** Invalid UTF-8 reads as question marks. */
+/** A UTF-8 string. Invalid byte sequences are decoded as question marks. */
 export const string = field<string>({ kind: 'string' }, '')
-/** Reads as a view of the frame. Writes one buffer or several, without a copy (see PartsWriter). */
+/** A byte array. It is decoded as a view of the frame, and encoded from one or more buffers (see PartsWriter). */
 export const bytes = field<Uint8Array, Uint8Array | readonly Uint8Array[]>({ kind: 'bytes' }, NO_BYTES)
 
 export function struct<const S extends Shape>(shape: S): Field<Received<S>, Sent<S>> {

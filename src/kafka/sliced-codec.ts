@@ -1,4 +1,4 @@
-// Reads and writes a large message in slices, between which the caller lets the event loop turn.
+// Decodes and encodes large messages in slices, so that the caller can yield to the event loop between slices.
 
 import { SLICE_BYTES, SLICE_ELEMENTS, valueToWrite, type Codec, type DecodeState } from './message-codec.ts'
 import type { PartsWriter } from './parts-writer.ts'
@@ -10,7 +10,7 @@ class SliceCounter {
   #elements = 0
   #startBytes = 0
 
-  /** Counts one element, which ends at `bytes`. Returns true if it completes a slice. */
+  /** Counts one element that ends at byte position `bytes`. Returns true if the element completes a slice. */
   completesSlice(bytes: number): boolean {
     if (++this.#elements < SLICE_ELEMENTS && bytes - this.#startBytes < SLICE_BYTES) return false
     this.#elements = 0
@@ -19,7 +19,7 @@ class SliceCounter {
   }
 }
 
-/** Has the result of `codec.read`. */
+/** Like `codec.read`, but yields after each slice. */
 export function* readSliced(codec: Codec, from: DecodeState, counter = new SliceCounter()): Sliced<unknown> {
   const { list, struct } = codec
   if (struct !== undefined) {
@@ -42,7 +42,7 @@ export function* readSliced(codec: Codec, from: DecodeState, counter = new Slice
   return values
 }
 
-/** Has the effect of `codec.write`. */
+/** Like `codec.write`, but yields after each slice. */
 export function* writeSliced(
   codec: Codec,
   to: PartsWriter,

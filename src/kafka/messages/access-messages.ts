@@ -1,4 +1,4 @@
-// APIs for access control lists, passwords and quotas.
+// Schemas of the Kafka APIs for ACLs, SCRAM credentials and client quotas.
 
 import { api } from '../api.ts'
 import { bool, bytes, float64, int16, int32, int8, list, string } from '../schema.ts'

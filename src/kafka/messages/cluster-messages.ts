@@ -1,4 +1,4 @@
-// APIs that describe the cluster: versions, brokers, partition leaders, log directories, the controller quorum.
+// Schemas of the Kafka APIs for version negotiation, SASL, cluster metadata, log directories and the controller quorum.
 
 import { api } from '../api.ts'
 import { bool, bytes, int16, int32, int64, int8, list, string, struct, uint16, uuid } from '../schema.ts'

@@ -1,4 +1,4 @@
-// APIs for the configuration of topics and brokers.
+// Schemas of the Kafka APIs for topic and broker configuration.
 
 import { api } from '../api.ts'
 import { bool, int16, int32, int8, list, string } from '../schema.ts'

@@ -1,11 +1,12 @@
-// APIs for consumer groups: the coordinator, both membership protocols, committed offsets, and their administration.
+// Schemas of the Kafka APIs for consumer groups: coordinator lookup, the classic and consumer protocols, committed
+// offsets and group administration.
 //
-// Bytes in requests are views of the frame: copy what a group keeps.
+// Byte fields in requests are views of the frame, so a group must copy any bytes that it retains.
 
 import { api } from '../api.ts'
 import { bool, bytes, int16, int32, int64, int8, list, string, struct, uuid } from '../schema.ts'
 
-/** Listed from version 0 on: otherwise librdkafka up to 2.11 does not compress with LZ4. */
+/** Version 0 must be advertised, or librdkafka 2.11 and earlier disables LZ4 compression. */
 export const findCoordinator = api({
   name: 'FindCoordinator',
   key: 10,
@@ -46,7 +47,7 @@ export const joinGroup = api({
   request: {
     groupId: string,
     sessionTimeoutMs: int32,
-    // Version 0 has none: the session time-out stands for it.
+    // Version 0 has no rebalance timeout and uses the session timeout instead.
     rebalanceTimeoutMs: int32.from(1).or(-1),
     memberId: string,
     groupInstanceId: string.from(5).nullable(),
@@ -131,9 +132,9 @@ export const leaveGroup = api({
   }
 })
 
-// ---- the new protocol (KIP-848) ---------------------------------------------------------------------------
+// ---- the consumer protocol (KIP-848) ----------------------------------------------------------------------
 
-/** In requests null, and -1 for the time-out, mean that nothing changed since the last heartbeat. */
+/** In a request, a null field or a rebalance timeout of -1 means "unchanged since the last heartbeat". */
 export const consumerGroupHeartbeat = api({
   name: 'ConsumerGroupHeartbeat',
   key: 68,
@@ -207,7 +208,7 @@ export const consumerGroupDescribe = api({
 
 // ---- offsets ----------------------------------------------------------------------------------------------
 
-/** Versions 9 and later are also for members of the new protocol. Versions 10 and later have ids in place of names. */
+/** Version 9 adds support for consumer protocol members. Version 10 identifies topics by id instead of by name. */
 export const offsetCommit = api({
   name: 'OffsetCommit',
   key: 8,
@@ -249,7 +250,7 @@ const committedOffset = {
   errorCode: int16
 }
 
-/** Up to version 7 for one group, later for several. Null topics mean all. */
+/** A request covers one group up to version 7, and multiple groups from version 8. Null `topics` means all topics. */
 export const offsetFetch = api({
   name: 'OffsetFetch',
   key: 9,

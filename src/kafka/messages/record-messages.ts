@@ -1,9 +1,9 @@
-// APIs for records: Produce, Fetch, offsets, deletion, and producer ids.
+// Schemas of the Kafka APIs for producing, fetching and deleting records, offset lookup and producer ids.
 
 import { api } from '../api.ts'
 import { bytes, int16, int32, int64, int8, list, string, struct, uuid } from '../schema.ts'
 
-/** Listed from version 0 on: otherwise librdkafka up to 2.11 does not compress (KAFKA-18659). */
+/** Version 0 must be advertised, or librdkafka 2.11 and earlier disables compression (KAFKA-18659). */
 export const produce = api({
   name: 'Produce',
   key: 0,

@@ -1,4 +1,4 @@
-// APIs that change topics, partitions and their replicas.
+// Schemas of the Kafka APIs for managing topics, partitions, leader elections and reassignments.
 
 import { api } from '../api.ts'
 import { bool, int16, int32, int8, list, string, uuid } from '../schema.ts'

@@ -1,9 +1,9 @@
-// APIs of transactions: partitions and offsets that join one, its end, its markers, and administration.
+// Schemas of the Kafka APIs for running and administering transactions.
 
 import { api } from '../api.ts'
 import { bool, int16, int32, int64, int8, list, string } from '../schema.ts'
 
-/** From version 4 on it is for brokers among themselves. Ours have a way of their own. */
+/** Versions 4 and later are only used between Kafka brokers. Weir brokers use gRPC instead. */
 export const addPartitionsToTxn = api({
   name: 'AddPartitionsToTxn',
   key: 24,
