@@ -1,5 +1,5 @@
-// CreateAcls, DescribeAcls and DeleteAcls, forwarded to the active controller. Kafka's messages have numbers where ours
-// have names.
+// Handlers for CreateAcls, DescribeAcls and DeleteAcls. They convert between Kafka's numeric codes and Weir's enum
+// names, and forward the request to the active controller.
 
 import { createAcls, deleteAcls, describeAcls } from '../../../src/kafka/messages/access-messages.ts'
 import type { Received } from '../../../src/kafka/schema.ts'
@@ -21,9 +21,12 @@ type WireAcl = Awaited<ReturnType<AdminCalls['describeAcls']>>['acls'][number]
 type Filter = Received<typeof describeAcls.request>
 
 const TIMEOUT_MS = 10_000
-/** In a filter. */
+/** The code that matches any value in a filter. */
 const ANY = 1
-/** In Kafka's filters only null matches everything. For the controller the empty text does, so it gets this instead. */
+/**
+ * Replaces an empty string in a filter, so that it matches nothing. In Kafka only null is a wildcard, but the
+ * controller treats the empty string as a wildcard.
+ */
 const NO_NAME = '\0'
 const PATTERN_FILTERS = { ...PATTERN_TYPES, MATCH: 2 }
 
@@ -71,7 +74,7 @@ export function aclHandlers({ calls, random }: AdminDependencies): readonly Hand
   ]
 }
 
-/** The number itself when it has no name: the controller refuses that. */
+/** Returns the name of a numeric code. An unknown code is returned as a string, which the controller rejects. */
 function nameOf(names: Readonly<Record<string, number>>, number: number): string {
   return Object.keys(names).find((name) => names[name] === number) ?? String(number)
 }

@@ -1,4 +1,4 @@
-// Shared by the handlers of admin requests: the wait for the controller, and errors in the fields of Kafka's responses.
+// Helpers shared by the admin request handlers, for controller timeouts and for the error fields of Kafka responses.
 
 import type { Access } from '../../../src/access/authorizer.ts'
 import { ok, refuseWith, WeirError, type Fault, type Result } from '../../../src/base/error-code.ts'
@@ -15,17 +15,19 @@ export interface AdminDependencies {
 
 const TIMEOUT_MS_MIN = 1_000
 
-/** How long to wait for the controller, ms. Some clients send 0 and still expect the request to be carried out. */
+/**
+ * Returns how long to wait for the controller. Some clients send a timeout of 0 and still expect the request to run.
+ */
 export function adminTimeoutMs(timeoutMs: number): number {
   return Math.max(timeoutMs, TIMEOUT_MS_MIN)
 }
 
-/** For whom a request is forwarded, with the time-out that the request names. */
+/** Returns the principal and timeout with which a request is forwarded to the controller. */
 export function adminCaller({ principal }: Pick<AdminCaller, 'principal'>, timeoutMs: number): AdminCaller {
   return { principal, timeoutMs: adminTimeoutMs(timeoutMs) }
 }
 
-/** The response, or the fault that refused the whole call. Kafka's responses repeat that fault for each item. */
+/** Awaits a call and converts a WeirError into a failed Result. Any other error is rethrown. */
 export async function resultOf<T>(call: Promise<T>): Promise<Result<T>> {
   try {
     return ok(await call)
@@ -41,12 +43,12 @@ interface Status {
   readonly hint: string
 }
 
-/** The message and the hint in one text. */
+/** Joins an error's message and hint into one string. */
 export function messageOf({ message, hint }: Fault): string {
   return hint === undefined || hint === '' ? message : `${message}; ${hint}`
 }
 
-/** The error fields of one item of a response. */
+/** Converts an error, or its absence, into the `errorCode` and `errorMessage` fields of a Kafka response. */
 export function errorFields(of: Fault | Status | null | undefined): {
   readonly errorCode: number
   readonly errorMessage: string | null
@@ -55,7 +57,7 @@ export function errorFields(of: Fault | Status | null | undefined): {
   return { errorCode: of.code, errorMessage: messageOf(of) }
 }
 
-/** Groups responses about partitions by topic, as Kafka's messages do. */
+/** Maps each partition to a result and groups the results by topic, as Kafka responses require. */
 export function byTopic<T extends { readonly topic: string }, Out>(
   partitions: readonly T[],
   answer: (partition: T) => Out

@@ -1,4 +1,4 @@
-// Creates topics that clients merely name (auto.create.topics.enable).
+// Creates a missing topic when a Kafka client first requests its metadata (auto.create.topics.enable).
 
 import type { Access } from '../../../src/access/authorizer.ts'
 import type { Fault } from '../../../src/base/error-code.ts'
@@ -21,7 +21,7 @@ export class AutoCreation {
     this.#deps = deps
   }
 
-  /** Why a missing topic was not made for `who`. */
+  /** Returns an authorization error if the topic is missing and `principal` is not allowed to auto-create it. */
   fault(name: string, who: Principal): Fault | undefined {
     const { access, enabled } = this.#deps
     return enabled && !this.#deps.image().topicIdByName.has(name)
@@ -30,9 +30,11 @@ export class AutoCreation {
   }
 
   /**
-   * Creates the missing topics among the distinct `names`, with default partitions and replicas. Kafka does not wait
-   * for them and answers "unknown", which some clients report to the application. Internal topics are left to their
-   * coordinators.
+   * Creates the topics in `names` that do not exist, with the default partition count and replication factor. `names`
+   * must not contain duplicates. Internal topics are skipped, because their coordinators create them.
+   *
+   * Unlike Kafka, this waits for the new topics. Kafka responds with UNKNOWN_TOPIC_OR_PARTITION in the meantime, which
+   * some clients report to the application.
    */
   async createMissing(names: readonly string[], principal: Principal, mapPaced: MapPaced): Promise<void> {
     const isMissing = await mapPaced(

@@ -1,4 +1,4 @@
-// Metadata, DescribeCluster and DescribeTopicPartitions, answered from this broker's metadata image; and SaslHandshake.
+// Handlers for Metadata, DescribeCluster and DescribeTopicPartitions, which are served from the local metadata image.
 
 import { sortedNames } from '../../../src/base/pacer.ts'
 import type { Access } from '../../../src/access/authorizer.ts'
@@ -26,11 +26,11 @@ export interface ClusterDependencies {
   image(): MetadataImage
 }
 
-/** In place of the operations that a client may do, when it did not ask for them. */
+/** The value of an authorized operations field when the client did not request it. */
 const NOT_ASKED = -(2 ** 31)
 const BROKER_ENDPOINTS = 1
 const CONTROLLER_ENDPOINTS = 2
-/** First version in which Metadata finds topics by id. */
+/** The first Metadata version that supports looking up topics by id. */
 const IDS_FROM = 12
 
 export function clusterHandlers(deps: ClusterDependencies): readonly Handler[] {
@@ -41,7 +41,7 @@ export function clusterHandlers(deps: ClusterDependencies): readonly Handler[] {
       return {
         brokers: brokerEndpoints(image, client),
         clusterId: image.clusterId,
-        // Clients send admin requests there. Every broker forwards them, and the client can reach this one.
+        // Clients send admin requests to the controller id. Report this broker, which is reachable and forwards them.
         controllerId: deps.brokerId,
         topics,
         clusterAuthorizedOperations: request.includeClusterAuthorizedOperations
@@ -76,8 +76,8 @@ export function clusterHandlers(deps: ClusterDependencies): readonly Handler[] {
 function endpointTypeFault(endpointType: number): Fault | undefined {
   if (endpointType === BROKER_ENDPOINTS) return undefined
   return endpointType === CONTROLLER_ENDPOINTS
-    ? fault('MISMATCHED_ENDPOINT_TYPE', 'controllers do not speak Kafka here', 'ask for brokers')
-    : fault('UNSUPPORTED_ENDPOINT_TYPE', `endpoint type ${endpointType}: there are brokers (1) and controllers (2)`)
+    ? fault('MISMATCHED_ENDPOINT_TYPE', 'controllers do not serve the Kafka protocol', 'request broker endpoints')
+    : fault('UNSUPPORTED_ENDPOINT_TYPE', `unsupported endpoint type ${endpointType}: expected 1 (broker)`)
 }
 
 // ---- Metadata ---------------------------------------------------------------------------------------------
@@ -109,7 +109,7 @@ async function topicsOf(
     const nameOfId = image.topics.get(topicId)?.name
     const found = findTopic(access, principal, image, name ?? nameOfId ?? '')
     if (found.ok) return topicMetadata(image, found.value, operationsOn(found.value.name))
-    // An id tells nobody that there is such a topic.
+    // Use the same error for unknown and unauthorized topic ids, so as not to reveal whether the topic exists.
     if (name === null) return { name, topicId, partitions: [], errorCode: ErrorCode.UNKNOWN_TOPIC_ID }
     const hidden = topicNameFault(name) === undefined ? found.fault : access.authorize(principal, 'describeTopic', name)
     if (hidden?.code === ErrorCode.TOPIC_AUTHORIZATION_FAILED) {
@@ -143,7 +143,7 @@ async function distinctLookups(topics: readonly Wanted[], version: number, mapPa
   return distinct
 }
 
-/** By id if the request has one, otherwise by name. Versions 10 and 11 carry an id that Kafka ignores. */
+/** Looks up a topic by id if the request has one, and otherwise by name. Like Kafka, ignores the id before v12. */
 function toLookup({ name, topicId }: Wanted, version: number): Wanted {
   return version >= IDS_FROM && topicId !== NO_UUID ? { name: null, topicId } : { name: name ?? '', topicId: NO_UUID }
 }
@@ -179,10 +179,12 @@ function partitionMetadata(image: MetadataImage, partition: PartitionImage, part
 type Page = Sent<typeof describeTopicPartitions.response>
 
 const PARTITIONS_MAX = 2_000
-/** There are no eligible leaders outside the ISR (KIP-966). Clients fail on null. */
+/**
+ * Eligible leader replicas (KIP-966) are not supported. The lists are empty rather than null, which clients fail on.
+ */
 const NO_ELIGIBLE_LEADERS = { eligibleLeaderReplicas: [], lastKnownElr: [] }
 
-/** The topics in order of their names, from the cursor on, up to the limit of partitions in one response. */
+/** Returns one page of topics, sorted by name, starting at the cursor and limited by the number of partitions. */
 async function topicPartitions(
   deps: ClusterDependencies,
   who: Principal,
@@ -203,13 +205,13 @@ async function topicPartitions(
   ) {
     throw weirError(
       'INVALID_REQUEST',
-      `the cursor ${cursor.topicName}-${cursor.partitionIndex} is not among the topics`
+      `invalid cursor ${cursor.topicName}-${cursor.partitionIndex}: expected a requested topic and a partition >= 0`
     )
   }
   let left = Math.min(Math.max(request.responsePartitionLimit, 1), PARTITIONS_MAX)
   const topics: Page['topics'][number][] = []
   const visible: string[] = []
-  // Every page names all of the topics that the caller may not describe.
+  // Every page includes an error for each remaining topic that the caller is not authorized to describe.
   await mapPaced(wanted, (name) => {
     const refused = access.authorize(who, 'describeTopic', name)
     if (refused === undefined) visible.push(name)

@@ -1,5 +1,5 @@
-// The error code of each partition in OffsetCommit and TxnOffsetCommit. As in Kafka, a partition that is forbidden or
-// unknown keeps its own error whatever the group says.
+// Computes the per-partition error codes of OffsetCommit and TxnOffsetCommit. As in Kafka, the error for an
+// unauthorized or unknown partition takes precedence over a group-level error.
 
 import type { ActionName } from '../../../src/access/actions.ts'
 import type { Access } from '../../../src/access/authorizer.ts'
@@ -25,7 +25,7 @@ export function partitionError(
     : ErrorCode.TOPIC_AUTHORIZATION_FAILED
 }
 
-/** One code for each offset. `who` must be allowed to commit for the group. */
+/** Returns one error code per offset. The caller must already have authorized `principal` to commit for the group. */
 export function commitErrors(
   deps: CommitErrorDependencies,
   who: Principal,

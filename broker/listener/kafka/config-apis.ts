@@ -1,4 +1,4 @@
-// DescribeConfigs, AlterConfigs and IncrementalAlterConfigs, forwarded to the active controller.
+// Handlers for DescribeConfigs, AlterConfigs and IncrementalAlterConfigs, which are forwarded to the active controller.
 
 import { ErrorCode, fault, weirError, type Fault } from '../../../src/base/error-code.ts'
 import { ADMIN_KEYS } from '../../../src/config/admin-keys.ts'
@@ -18,19 +18,22 @@ type Described = Awaited<ReturnType<AdminCalls['describeConfigs']>>['resources']
 type ConfigValue = Described['values'][number]
 type Alteration = Parameters<AdminCalls['alterConfigs']>[0]['resources'][number]
 
-/** Kafka's resource types -> scopes of the controller. */
+/** Kafka's resource type code for topics. `SCOPES` maps resource types to the controller's configuration scopes. */
 const TOPIC_RESOURCE = 2
 const SCOPES = new Map<number, 0 | 1>([
   [TOPIC_RESOURCE, 0],
   [4, 1]
 ])
 const TIMEOUT_MS = 10_000
-/** A resource with its settings takes as long as so many other items. */
+/** The pacing weight of one resource with its settings, relative to an ordinary list item. */
 const RESOURCE_WEIGHT = 20
-/** The controller describes every setting of a resource, with its documentation, and all of a call in one turn. */
+/**
+ * The number of resources per call to the controller. The controller describes all settings of these resources, with
+ * their documentation, in a single event loop iteration.
+ */
 const DESCRIPTIONS_PER_CALL = 50
 
-/** Kafka's numbers for the source and the type of a value. */
+/** Kafka's numeric codes for configuration sources and, in `TYPES`, for value types. */
 const SOURCES: Readonly<Record<string, number>> = { topic: 1, broker: 2, cluster: 3, static: 4, default: 5 }
 const TYPES: Readonly<Record<string, number>> = {
   bool: 1,
@@ -42,7 +45,7 @@ const TYPES: Readonly<Record<string, number>> = {
   list: 7,
   nodes: 7
 }
-/** "No limit" here, and in Kafka's tools. */
+/** The value that means "unlimited" in Weir. Kafka's tools use `KAFKA_UNLIMITED` instead. */
 const FOREVER = String(Number.MAX_SAFE_INTEGER)
 const KAFKA_FOREVER = '9223372036854775807'
 
@@ -86,7 +89,10 @@ function toConfigResource({ resourceType, resourceName }: Resource) {
   return { scope: SCOPES.get(resourceType)!, name: resourceName }
 }
 
-/** Asks the controller, in one call, for the resources that can exist, and answers for all, in order. */
+/**
+ * Validates each resource with `check`, passes the valid ones to `execute` in a single call, and returns one result per
+ * resource in request order.
+ */
 async function forEachResource<R extends Resource, A, Out>(
   resources: readonly R[],
   mapPaced: MapPaced,
@@ -119,7 +125,7 @@ function descriptionFault({ access }: AdminDependencies, { principal }: Client, 
 function typeFault({ resourceType }: Resource): Fault | undefined {
   return SCOPES.has(resourceType)
     ? undefined
-    : fault('INVALID_REQUEST', `resource type ${resourceType}: there are topics (2) and brokers (4)`)
+    : fault('INVALID_REQUEST', `unsupported resource type ${resourceType}: expected 2 (topic) or 4 (broker)`)
 }
 
 // ---- describe ---------------------------------------------------------------------------------------------
@@ -142,7 +148,7 @@ function wantedValues(
   { configurationKeys, resourceName }: Resource & { readonly configurationKeys: readonly string[] | null },
   values: readonly ConfigValue[]
 ): readonly ConfigValue[] {
-  // For all brokers together Kafka lists only what was set.
+  // For the cluster-wide broker defaults (an empty name), Kafka lists only the values that were set explicitly.
   const listed = values.filter(({ source }) => resourceName !== '' || source === 'cluster')
   if (configurationKeys === null || configurationKeys.length === 0) return listed
   const unwanted = new Set(listed.map(({ key }) => key))
@@ -150,7 +156,7 @@ function wantedValues(
   return listed.filter(({ key }) => !unwanted.has(key))
 }
 
-/** Configuration values in the form of Kafka's responses. */
+/** Converts configuration values to the entries of a Kafka response. */
 export function configEntries(
   values: readonly ConfigValue[],
   wants: { readonly documentation?: boolean; readonly synonyms?: boolean; readonly isTopic?: boolean } = {}
@@ -173,7 +179,7 @@ export function configEntries(
   })
 }
 
-/** Kafka prints the parsed value, so that tools which compare settings find no change where there is none. */
+/** Normalizes a value to Kafka's format, so that tools that compare configurations report no false differences. */
 function asKafka(value: string, type: string): string {
   if (type === 'list') return itemsOf(value).join()
   if (type === 'double' && value !== '') {
@@ -209,13 +215,13 @@ async function alter<R extends Alterable>(
     },
     (resource, altered, refused) => {
       const { errorCode, errorMessage } = errorFields(refused ?? altered?.status)
-      // Kafka has INVALID_CONFIG only for topics.
+      // Kafka returns INVALID_CONFIG only for topics, and INVALID_REQUEST for brokers.
       const isOfBroker = errorCode === ErrorCode.INVALID_CONFIG && resource.resourceType !== TOPIC_RESOURCE
       return { ...named(resource), errorCode: isOfBroker ? ErrorCode.INVALID_REQUEST : errorCode, errorMessage }
     },
     (resource) =>
       repeated.has(keyOf(resource))
-        ? fault('INVALID_REQUEST', `${resource.resourceName} is named twice`)
+        ? fault('INVALID_REQUEST', `duplicate resource ${resource.resourceName} in request`)
         : alterationFault(deps, client, resource)
   )
 }
@@ -230,23 +236,23 @@ interface Alterable extends Resource {
 
 function alterationFault(deps: AdminDependencies, client: Client, resource: Alterable): Fault | undefined {
   const [twice] = repeatedIn(resource.configs.map(({ name }) => name))
-  if (twice !== undefined) return fault('INVALID_REQUEST', `${twice} is named twice`)
+  if (twice !== undefined) return fault('INVALID_REQUEST', `duplicate setting ${twice} in request`)
   // kafka-go sends an empty list as null.
   const missing = resource.configs.find(
     ({ configOperation, name, value }) => value === null && configOperation !== DELETE && !mayBeEmpty(resource, name)
   )
-  if (missing !== undefined) return fault('INVALID_REQUEST', `${missing.name} is null: give it a value, or delete it`)
+  if (missing !== undefined) return fault('INVALID_REQUEST', `${missing.name} must not be null: set a value or delete the setting`)
   if (resource.resourceType !== TOPIC_RESOURCE) return typeFault(resource)
   const noList = resource.configs.find(
     ({ configOperation, name }) => (configOperation === APPEND || configOperation === SUBTRACT) && !isList(name)
   )
-  // An empty name means all brokers. Kafka refuses it for topics with this code.
+  // An empty name is valid only for brokers, where it means all brokers. For topics, Kafka returns INVALID_REQUEST.
   const invalid =
     resource.resourceName === ''
-      ? fault('INVALID_REQUEST', 'there is no configuration for all topics', 'name a topic')
+      ? fault('INVALID_REQUEST', 'default configuration for all topics is not supported', 'specify a topic name')
       : topicNameFault(resource.resourceName)
   const wrong =
-    noList === undefined ? invalid : fault('INVALID_CONFIG', `${noList.name} is not a list`, 'set it instead')
+    noList === undefined ? invalid : fault('INVALID_CONFIG', `cannot append to or subtract from ${noList.name}: it is not a list`, 'use the SET operation')
   return wrong && (deps.access.authorize(client.principal, 'alterTopicConfigs', resource.resourceName) ?? wrong)
 }
 
@@ -259,14 +265,14 @@ function isList(name: string): boolean {
   return key !== undefined && 'list' in key
 }
 
-/** The values that are set for a resource, without defaults. */
+/** Returns the values that are explicitly set on a resource, excluding defaults. */
 function setFor(image: MetadataImage, { resourceType, resourceName }: Resource): ConfigEntries {
   const { topics, brokers, cluster } = image.configs
   if (resourceType === TOPIC_RESOURCE) return topics.get(image.topicIdByName.get(resourceName) ?? '') ?? NO_CONFIGS
   return resourceName === '' ? cluster : (brokers.get(Number(resourceName)) ?? NO_CONFIGS)
 }
 
-/** AlterConfigs unsets every value that it does not name. */
+/** AlterConfigs replaces the whole configuration, so every setting that is missing from the request is unset. */
 function replacement(image: MetadataImage, resource: Alterable): Alteration {
   const set = resource.configs.map(({ name, value }) => ({ key: name, value: value ?? '' }))
   const kept = new Set(set.map(({ key }) => key))
@@ -293,7 +299,7 @@ function defaultOf(name: string): string {
   return key === undefined ? '' : formatValue(key.default)
 }
 
-/** In Kafka, to delete a setting that cannot be set does nothing. The controller would refuse it. */
+/** In Kafka, deleting an unknown or read-only setting is a no-op, whereas the controller would reject it. */
 function canBeSet({ resourceType }: Resource, name: string): boolean {
   const key = lookup(resourceType === TOPIC_RESOURCE ? ADMIN_KEYS.topic : ADMIN_KEYS.broker, name)
   return key !== undefined && (resourceType === TOPIC_RESOURCE || key.dynamic === true)
@@ -306,7 +312,10 @@ function itemsOf(list: string): string[] {
     .filter((item) => item !== '')
 }
 
-/** Appends to lists, and subtracts from them, as this broker knows them: its image may be a moment old. */
+/**
+ * Converts incremental operations to set and unset operations. APPEND and SUBTRACT are applied to the value in this
+ * broker's metadata image, which may be slightly stale.
+ */
 function increments(image: MetadataImage, resource: Increments): Alteration {
   const before = setFor(image, resource)
   const set: { key: string; value: string }[] = []
@@ -316,7 +325,7 @@ function increments(image: MetadataImage, resource: Increments): Alteration {
       if (canBeSet(resource, name)) unset.push(name)
     } else if (configOperation === SET) set.push({ key: name, value: value ?? '' })
     else if (configOperation !== APPEND && configOperation !== SUBTRACT) {
-      throw weirError('INVALID_REQUEST', `operation ${configOperation} on ${name}: there are 0 to ${SUBTRACT}`)
+      throw weirError('INVALID_REQUEST', `invalid operation ${configOperation} for ${name}: expected 0 to ${SUBTRACT}`)
     } else {
       const items = itemsOf(value ?? '')
       const given = new Set(items)

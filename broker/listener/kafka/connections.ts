@@ -1,8 +1,8 @@
-// The Kafka listener: accepts connections, reads their requests, and sends the responses in the order of the requests.
+// The Kafka protocol listener. It accepts connections, reads requests, and sends responses in request order.
 //
-// As in Kafka, a connection has one request in progress at a time. Only Produce requests may overlap each other, so
-// that the next batch is written while the one before waits for replicas and disks. While no request may start, nothing
-// is read, so that TCP slows the client down.
+// As in Kafka, a connection processes one request at a time. The exception is Produce requests, which are pipelined so
+// that the next batch can be appended while the previous one waits for replication and fsync. While no request can
+// start, the listener stops reading from the socket, and TCP backpressure slows the client down.
 
 import type { Quotas } from '../../../src/access/quotas.ts'
 import { Fifo } from '../../../src/base/fifo.ts'
@@ -27,31 +27,32 @@ import { Frames } from './frames.ts'
 import { detectProtocol } from './protocol-sniffer.ts'
 
 /**
- * Produce requests in progress on one connection. The Java client has 5 in flight. librdkafka sends small ones without
- * waiting, unless it is idempotent: each would otherwise wait here for several flushes of those before it.
+ * The maximum number of Produce requests in progress on one connection. The Java client keeps 5 in flight, but a
+ * non-idempotent librdkafka producer sends many small requests without waiting. With a lower limit, each of those would
+ * queue behind several flushes.
  */
 const PIPELINE_MAX = 64
-/** This many may have any size. More of them must fit in `PIPELINE_BYTES`, all together. */
+/** Up to this many requests are pipelined regardless of size. Beyond that, all must fit in `PIPELINE_BYTES`. */
 const PIPELINE_OF_ANY_SIZE = 5
 const PIPELINE_BYTES = 1024 * 1024
-/** Size of the shortest valid request header. */
+/** The size of the shortest valid request header. */
 const FRAME_BYTES_MIN = 10
-/** A new connection is closed when its address is so far above its quota already, ms. */
+/** A new connection is closed if the connection rate quota of its address would delay it by at least this long. */
 const CONNECT_DELAY_MS_MAX = 1_000
 const TIMEOUT_CHECK_MS = 1_000
-/** Minimum time between two log lines about aborted connections, ms. */
+/** The minimum interval between log lines about closed connections. */
 const LOG_INTERVAL_MS = 1_000
-/** How long a client that has to log in may take to do so, ms. */
+/** The time within which a new connection must complete SASL authentication. */
 const LOGIN_MS = 10_000
-/** A request that takes longer to arrive, ms, must arrive at `FRAME_BYTES_PER_MS_MIN`. */
+/** After this grace period, a partially received request must average at least `FRAME_BYTES_PER_MS_MIN`. */
 const FRAME_GRACE_MS = 30_000
 const FRAME_BYTES_PER_MS_MIN = 1
-/** How long a disconnected client may take to read its last responses and close its side, ms. */
+/** How long to wait, after closing our side of a connection, for the client to read the last responses and close. */
 const LINGER_MS = 10_000
 
 export interface KafkaLimits {
   readonly requestBytes: number
-  /** Largest frame before and during authentication. */
+  /** The maximum frame size before and during authentication. */
   readonly saslBytes: number
   readonly connections: number
   readonly connectionsPerAddress: number
@@ -66,17 +67,17 @@ export interface KafkaListenerDependencies extends BoundaryDependencies {
   readonly limits: KafkaLimits
   readonly dispatch: Dispatch
   readonly quotas: Quotas
-  /** Whether the credentials behind a login were changed or removed. */
+  /** Returns true if the credentials of the session have been changed or deleted. */
   isRevoked(session: AuthenticatedSession): boolean
 }
 
-/** One of the addresses at which a broker listens. */
+/** The configuration of one Kafka listener. A broker can have several. */
 export interface ListenerConfig {
-  /** Clients are told the addresses of the same name at other brokers. */
+  /** The listener name. Metadata responses contain each broker's address for the listener with the same name. */
   readonly name: string
-  /** Of its connections; undefined: as all of the node. */
+  /** The TLS mode of this listener. Defaults to the node's `tls.mode`. */
   readonly tlsMode?: TlsMode
-  /** Whether clients without a certificate have to log in. */
+  /** True if clients without a certificate must authenticate with SASL. */
   readonly requiresSasl: boolean
 }
 
@@ -96,8 +97,8 @@ export class KafkaListener {
   }
 
   /**
-   * Accepts connections, and reads from them once `serve` was called. Resolves with the bound host:port. Rejects with
-   * NetworkError.
+   * Starts accepting connections, but does not read requests until `serve` is called. Resolves with the bound
+   * host:port, or rejects with NetworkError.
    */
   async listen(address: string, place: ListenerConfig = ANYWHERE): Promise<string> {
     const { tlsMode } = place
@@ -114,7 +115,7 @@ export class KafkaListener {
     return this.deps.clock.monotonicMs()
   }
 
-  /** Starts to read and answer requests: this broker is active. */
+  /** Starts processing requests. Call this when the broker becomes active. */
   serve(): void {
     if (this.#serving) return
     this.#serving = true
@@ -124,7 +125,7 @@ export class KafkaListener {
       })
   }
 
-  /** Starts no more requests. Those in progress are answered within `graceMs`, or their connections are destroyed. */
+  /** Stops starting new requests, waits up to `graceMs` for requests in progress, and then closes all connections. */
   async close(graceMs: number): Promise<void> {
     if (this.#listeners.length === 0) return
     if (this.#timeoutCheck !== undefined) this.deps.timers.cancel(this.#timeoutCheck)
@@ -165,7 +166,7 @@ export class KafkaListener {
     const { limits, metrics, quotas } = this.deps
     const reason =
       this.#closing !== undefined
-        ? 'this broker stops'
+        ? 'broker is shutting down'
         : this.#clients.size >= limits.connections
           ? `max.connections=${limits.connections} reached`
           : this.#connectionsFrom(client.peer) >= limits.connectionsPerAddress
@@ -179,16 +180,16 @@ export class KafkaListener {
       quotas.record(client, 'connection_creation_rate', 1)
       client.throttle(quotas.delayMs(client, 'connection_creation_rate'))
     } else {
-      client.abort('too many connections, or too late', { reason })
+      client.abort(reason)
     }
   }
 
-  /** Logs why a connection was closed, once in `LOG_INTERVAL_MS`: a flood of connections must not fill the disk. */
+  /** Counts and logs a closed connection. Logging is rate-limited, so that a connection flood cannot fill the disk. */
   reportClosed(reason: string, fields: LogFields): void {
     this.deps.metrics.count('weir_kafka_cut_connections_total')
     if (this.nowMs - this.#reportedMs < LOG_INTERVAL_MS) return
     this.#reportedMs = this.nowMs
-    this.deps.logger.warn('cuts a connection of the Kafka listener', { reason, ...fields })
+    this.deps.logger.warn('closing Kafka connection', { reason, ...fields })
   }
 
   #connectionsFrom(peer: string): number {
@@ -197,7 +198,7 @@ export class KafkaListener {
     return count
   }
 
-  /** A client is known by its address and client id. */
+  /** Returns true if a connection with the same address and client id was opened after `client` was closed. */
   hasReturned(client: ClientConnection): boolean {
     for (const { clientId, openedMs, peer } of this.#clients) {
       if (clientId === client.clientId && peer === client.peer && openedMs >= client.closedMs) return true
@@ -228,7 +229,7 @@ interface Slot {
 }
 
 class ClientConnection implements ConnectionHandlers, Client {
-  /** An error in it closes this connection. */
+  /** Catches internal errors in this connection's callbacks, and closes the connection when one occurs. */
   readonly boundary: ErrorBoundary
   clientId = ''
   readonly listener: string
@@ -243,34 +244,34 @@ class ClientConnection implements ConnectionHandlers, Client {
   readonly #listener: KafkaListener
   readonly #connection: Connection
   readonly #frames = new Frames()
-  /** Requests in progress, oldest first. */
+  /** The requests in progress, oldest first. */
   readonly #slots = new Fifo<Slot>(PIPELINE_MAX)
   #slotBytes = 0
-  /** True while only Produce requests are in progress, so that more of them may start. */
+  /** True while all requests in progress are Produce requests, so that another Produce request may start. */
   #overlapping = false
-  /** A complete request that may not start yet. */
+  /** A fully received request that cannot start yet. */
   #waiting: Uint8Array | undefined
-  /** When a quota first held that request back. */
+  /** The time at which the waiting request was first delayed by a quota. */
   #heldSinceMs: number | undefined
   readonly #gone = new AbortController()
   #paused = false
-  /** True while the client does not read its responses. */
+  /** True while the send buffer is full because the client is not reading its responses. */
   #writeBlocked = false
   #finishing = false
   #closed = false
-  /** The client has disconnected, but a quota or an earlier request still holds back what it sent with acks=0. */
+  /** True if the client has disconnected while its acks=0 requests still wait for a quota or for an earlier request. */
   #isDraining = false
-  /** Until then the client is above a quota. */
+  /** The time until which the connection is muted because the client exceeded a quota. */
   #throttledUntilMs = 0
   #idleSinceMs: number
   #frameSinceMs: number
 
-  constructor(listener: KafkaListener, connection: Connection, { name, requiresSasl: needsLogin }: ListenerConfig) {
+  constructor(listener: KafkaListener, connection: Connection, { name, requiresSasl }: ListenerConfig) {
     this.boundary = new ErrorBoundary(listener.deps, { peer: connection.peer }, () => {
       this.abort('internal error')
     })
     this.listener = name
-    this.requiresSasl = needsLogin
+    this.requiresSasl = requiresSasl
     this.#listener = listener
     this.#connection = connection
     this.#principal = connection.principal
@@ -305,7 +306,7 @@ class ClientConnection implements ConnectionHandlers, Client {
     return this.#listener.hasReturned(this)
   }
 
-  // ---- events of the connection -----------------------------------------------------------------------------
+  // ---- connection events ------------------------------------------------------------------------------------
 
   data(bytes: Uint8Array): void {
     if (this.#closed) return
@@ -319,7 +320,10 @@ class ClientConnection implements ConnectionHandlers, Client {
     this.processPending()
   }
 
-  /** A client with acks=0 considers its records written, so the connection keeps its place until they are. */
+  /**
+   * Handles a disconnect. A producer with acks=0 considers its records written once they are sent, so the connection
+   * stays registered until those requests have been processed.
+   */
   close(): void {
     const isHeldBack = this.#isDraining || this.#throttledUntilMs > 0 || this.#slots.length > 0
     this.#isDraining = isHeldBack && !this.#closed && !this.#finishing && this.#skipToAcksZero()
@@ -332,7 +336,7 @@ class ClientConnection implements ConnectionHandlers, Client {
 
   // ---- requests ---------------------------------------------------------------------------------------------
 
-  /** Starts every request that may start. Stops reading while one has to wait. */
+  /** Starts as many pending requests as possible, and pauses reading while a request has to wait. */
   processPending(): void {
     while (this.#open) {
       this.#waiting ??= this.#takeFrame()
@@ -357,7 +361,7 @@ class ClientConnection implements ConnectionHandlers, Client {
     else this.#connection.resume()
   }
 
-  /** Drops the requests before the next Produce request with acks=0. False when there is none. */
+  /** Discards requests up to the next Produce request with acks=0. Returns false if there is no such request. */
   #skipToAcksZero(): boolean {
     const { dispatch } = this.#listener.deps
     this.#waiting ??= this.#takeFrame()
@@ -382,7 +386,7 @@ class ClientConnection implements ConnectionHandlers, Client {
     if (delayMs === 0 || untilMs <= this.#throttledUntilMs) return
     this.#throttledUntilMs = untilMs
     this.boundary.after(delayMs, () => {
-      // A timer may fire a little before the clock has reached its time.
+      // A timer can fire slightly early relative to the clock, so clear the deadline explicitly.
       if (this.#throttledUntilMs === untilMs) this.#throttledUntilMs = 0
       this.processPending()
     })
@@ -392,7 +396,7 @@ class ClientConnection implements ConnectionHandlers, Client {
     return this.requiresSasl && !this.hasClientCertificate && this.saslSession === undefined
   }
 
-  /** Whether the next frame is too large for a client that has yet to authenticate, or is re-authenticating. */
+  /** True if the client is unauthenticated or re-authenticating, and its next frame exceeds the SASL size limit. */
   get #exceedsSaslLimit(): boolean {
     return (
       (this.exchange !== undefined || this.#mustAuthenticate) &&
@@ -408,14 +412,14 @@ class ClientConnection implements ConnectionHandlers, Client {
     const isValid = length >= lengthMin && length <= requestBytes
     if (isValid && !this.#exceedsSaslLimit) return this.#frames.next()
     if (isValid) {
-      // A request in progress may complete the authentication.
+      // Wait for the request in progress, which may complete authentication and lift the limit.
       if (this.#slots.length > 0) return undefined
       this.abort('request exceeds sasl.server.max.receive.size before authentication', { length, limit: saslBytes })
       return undefined
     }
     const protocol = detectProtocol(length)
-    if (protocol === undefined) this.abort('a request of a length beyond max.request.bytes, or of none', { length })
-    else this.abort('something that does not speak Kafka: wrong port?', { speaks: protocol })
+    if (protocol === undefined) this.abort('request size is too small or exceeds max.request.bytes', { length })
+    else this.abort('client is using a different protocol on the Kafka port', { speaks: protocol })
     return undefined
   }
 
@@ -468,7 +472,7 @@ class ClientConnection implements ConnectionHandlers, Client {
 
   // ---- closing ----------------------------------------------------------------------------------------------
 
-  /** Closes the connection once the requests in progress are answered. */
+  /** Closes the connection after responding to the requests in progress. */
   finish(): void {
     this.#finishing = true
     if (this.#isDraining) this.close()
@@ -488,7 +492,7 @@ class ClientConnection implements ConnectionHandlers, Client {
     this.#closed = true
     this.#idleSinceMs = this.#listener.nowMs
     this.#connection.end()
-    // Keep reading, and drop the data: without reads we would not see the client close its side.
+    // Keep reading and discard the data. Otherwise the client's close would never be detected.
     this.#connection.resume()
   }
 
@@ -498,7 +502,7 @@ class ClientConnection implements ConnectionHandlers, Client {
     this.#listener.reportClosed(reason, { peer: this.peer, ...fields })
   }
 
-  /** Aborts the connection if it is idle, or if a request arrives too slowly. */
+  /** Closes the connection if it is idle, is too slow to authenticate or send a request, or has revoked credentials. */
   enforceTimeouts(nowMs: number): void {
     if (this.#closed) {
       if (this.#isDraining) this.close()
@@ -509,14 +513,14 @@ class ClientConnection implements ConnectionHandlers, Client {
       this.#idleSinceMs = nowMs
       return
     }
-    // As in Kafka, an expired session may re-authenticate: only another request closes its connection.
+    // As in Kafka, an expired session stays open so that it can re-authenticate. Any other request closes it.
     if (this.saslSession !== undefined && this.#listener.deps.isRevoked(this.saslSession)) {
       this.endAuthentication()
       return this.abort('credentials changed or removed', { user: this.saslSession.user })
     }
     if (this.#slots.length > 0) return
     if (this.#mustAuthenticate && nowMs - this.openedMs > LOGIN_MS) {
-      return this.abort('no login in time', { afterMs: LOGIN_MS })
+      return this.abort('authentication timed out', { afterMs: LOGIN_MS })
     }
     const frameMs = nowMs - this.#frameSinceMs
     if (
@@ -525,7 +529,7 @@ class ClientConnection implements ConnectionHandlers, Client {
       frameMs > FRAME_GRACE_MS &&
       this.#frames.bytes < frameMs * FRAME_BYTES_PER_MS_MIN
     ) {
-      this.abort('a request that comes too slowly', { bytes: this.#frames.bytes, afterMs: Math.round(frameMs) })
+      this.abort('timed out receiving a request', { bytes: this.#frames.bytes, afterMs: Math.round(frameMs) })
     } else if (nowMs - this.#idleSinceMs > this.#listener.deps.limits.idleMs) {
       this.#closed = true
       this.#connection.destroy()

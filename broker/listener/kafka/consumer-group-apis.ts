@@ -1,5 +1,5 @@
-// The APIs of consumer groups with the new protocol (KIP-848). Offsets and the other APIs of groups are the same for
-// both protocols: group-apis.ts.
+// Handlers for the consumer protocol (KIP-848). The APIs that it shares with the classic protocol are in group-apis.ts
+// and offset-apis.ts.
 
 import { sortedNames } from '../../../src/base/pacer.ts'
 import type { Access } from '../../../src/access/authorizer.ts'
@@ -21,21 +21,21 @@ export interface ConsumerGroupDependencies {
   image(): MetadataImage
 }
 
-/** First version in which the client chooses its member id. */
+/** The first ConsumerGroupHeartbeat version in which the client generates its own member id. */
 const OWN_IDS_FROM = 1
 
 export function consumerGroupHandlers(deps: ConsumerGroupDependencies): readonly Handler[] {
   const { access, groups } = deps
   return [
     pacedHandler(consumerGroupHeartbeat, async (received, call, mapPaced) => {
-      // The coordinator sorts the names in one turn, which is fast if they are in order.
+      // The coordinator sorts the topic names without yielding. Pre-sorting a large list here makes that fast.
       const request =
         !call.isLarge || received.subscribedTopicNames === null
           ? received
           : { ...received, subscribedTopicNames: await sortedNames(received.subscribedTopicNames, mapPaced) }
       const answered =
         request.memberId === '' && call.version >= OWN_IDS_FROM
-          ? refuseWith(fault('INVALID_REQUEST', 'memberId is empty: from version 1 on the client chooses it'))
+          ? refuseWith(fault('INVALID_REQUEST', 'memberId must not be empty in version 1 and later'))
           : await groups.consumerHeartbeat(request, groupClient(call))
       if (!answered.ok) {
         return {
@@ -73,13 +73,13 @@ export function consumerGroupHandlers(deps: ConsumerGroupDependencies): readonly
 const NOTHING = { groupState: '', groupEpoch: 0, assignmentEpoch: 0, assignorName: '', members: [] }
 const HIDDEN_TOPICS = fault(
   'TOPIC_AUTHORIZATION_FAILED',
-  'the group is assigned topics that this user may not describe'
+  'not authorized to describe all topics assigned to the group'
 )
 
 function describe(found: Result<VisibleDescription>, groupId: string, image: MetadataImage) {
   if (!found.ok) return { ...errorFields(found.fault), ...NOTHING }
   if (found.value.groupType !== 'consumer') {
-    return { ...errorFields(fault('GROUP_ID_NOT_FOUND', `group ${groupId} has the classic protocol`)), ...NOTHING }
+    return { ...errorFields(fault('GROUP_ID_NOT_FOUND', `group ${groupId} uses the classic protocol`)), ...NOTHING }
   }
   if (found.value.hasHiddenAssignments) return { ...errorFields(HIDDEN_TOPICS), ...NOTHING }
   const { assignmentEpoch, assignor, epoch, groupState, members } = found.value

@@ -1,4 +1,4 @@
-// DescribeUserScramCredentials and AlterUserScramCredentials: the passwords of users, forwarded to the active
+// Handlers for DescribeUserScramCredentials and AlterUserScramCredentials, which are forwarded to the active
 // controller.
 
 import { fault } from '../../../src/base/error-code.ts'
@@ -14,11 +14,14 @@ import { pacedHandler } from './paced-handler.ts'
 type UserAlteration = Parameters<AdminCalls['alterUsers']>[0]['users'][number]
 
 const TIMEOUT_MS = 10_000
-/** Both mechanisms for as many users as the controller accepts. Each is hashed here, before authorization. */
+/**
+ * The maximum number of credentials per request: two mechanisms for each user, up to the controller's user limit. The
+ * limit is enforced here because credentials are hashed before the request is authorized.
+ */
 const CREDENTIALS_MAX = 2_000
-/** Hashing a credential takes as long as so many other items. */
+/** The pacing weight of hashing one credential, relative to an ordinary list item. */
 const HASH_WEIGHT = 10
-/** By Kafka's number. */
+/** The SCRAM mechanism names, indexed by Kafka's mechanism code. */
 const MECHANISMS = ['UNKNOWN', 'SCRAM-SHA-256', 'SCRAM-SHA-512']
 
 export function credentialHandlers({ calls, random }: AdminDependencies): readonly Handler[] {
@@ -35,10 +38,10 @@ export function credentialHandlers({ calls, random }: AdminDependencies): readon
         errorMessage: null,
         results: await mapPaced(isRepeated, ([user, repeated]) => {
           const wrong = repeated
-            ? fault('DUPLICATE_RESOURCE', `user ${user} is named twice`)
+            ? fault('DUPLICATE_RESOURCE', `duplicate user ${user} in request`)
             : known.has(user)
               ? undefined
-              : fault('RESOURCE_NOT_FOUND', `there is no user ${user} with a password`)
+              : fault('RESOURCE_NOT_FOUND', `no SCRAM credential found for user ${user}`)
           return {
             user,
             ...errorFields(wrong),
@@ -56,7 +59,7 @@ export function credentialHandlers({ calls, random }: AdminDependencies): readon
       const count = deletions.length + upsertions.length
       if (count > CREDENTIALS_MAX) {
         const error = errorFields(
-          fault('INVALID_REQUEST', `${count} credentials: at most ${CREDENTIALS_MAX}`, 'split it')
+          fault('INVALID_REQUEST', `too many credentials in one request: ${count} (limit ${CREDENTIALS_MAX})`, 'split the request')
         )
         const names = await distinctNames(
           [...deletions, ...upsertions].map(({ name }) => name),

@@ -1,4 +1,4 @@
-// Decodes a request, runs the handler of its API and encodes the response. Knows no sockets.
+// Decodes a Kafka request, runs the handler for its API and encodes the response. This module performs no socket I/O.
 
 import type { Quotas } from '../../../src/access/quotas.ts'
 import { nextTurn } from '../../../src/base/async.ts'
@@ -28,51 +28,54 @@ import { translateErrors } from './error-codes.ts'
 import { errorResponse } from './error-responses.ts'
 import { MS_PER_PERCENT, RequestMeter } from './request-meter.ts'
 
-/** The client that sent a request. */
+/** The state of the client connection on which a request arrived. */
 export interface Client {
   readonly principal: Principal
   readonly peer: string
-  /** The local address to which the client connected, without port. */
+  /** The local address that the client connected to, without the port. */
   readonly dialled: string
-  /** Name of the listener at which it came; empty = it has none. */
+  /** The name of the listener that accepted the connection, or empty for an unnamed listener. */
   readonly listener: string
-  /** Whether it has to log in unless it has a certificate. */
+  /** True if the client must authenticate with SASL unless it has presented a certificate. */
   readonly requiresSasl: boolean
   /** Aborted when the connection is closed. */
   readonly signal: AbortSignal
-  /** As the last request named it; empty = it has none. */
+  /** The client id from the most recent request header, or empty if the header had none. */
   clientId: string
-  /** Whether it has shown a certificate of a trusted authority. */
+  /** True if the client has presented a certificate signed by a trusted CA. */
   readonly hasClientCertificate: boolean
-  /** The login under way, and the last one that succeeded. */
+  /** The SASL exchange in progress, if any. */
   exchange: SaslExchange | undefined
+  /** The session from the most recent successful SASL authentication. */
   saslSession: AuthenticatedSession | undefined
-  /** Set after SaslHandshake v0 until authentication ends. Meanwhile frames are SASL tokens, not requests. */
+  /** Set from SaslHandshake v0 until authentication completes. While it is set, frames are raw SASL tokens. */
   onSaslToken: ((token: Uint8Array) => Promise<DispatchResult>) | undefined
-  /** Since when its fetches have had no records while it was above its quota, monotonic ms. */
+  /** The monotonic time since which fetches have returned no records because the client exceeded its quota. */
   throttledSinceMs?: number | undefined
-  /** Closes the connection once the requests in progress are answered. */
+  /** Closes the connection after responding to the requests in progress. */
   finish(): void
-  /** Starts no further request until those in progress are answered, so that no Produce overtakes them. */
+  /** Suspends pipelining until the requests in progress complete, so that no later Produce request overtakes them. */
   preventOverlap(): void
-  /** Aborts `signal` with AUTHENTICATION_ENDED. The connection is about to be closed for that reason. */
+  /**
+   * Aborts `signal` with AUTHENTICATION_ENDED. Called before closing a connection with an expired or revoked session.
+   */
   endAuthentication(): void
-  /** Starts no request for so long, because the client is above a quota. */
+  /** Mutes the connection for `delayMs`, because the client has exceeded a quota. */
   throttle(delayMs: number): void
-  /** Whether the client has connected again after this connection was closed. */
+  /** Returns true if the same client has reconnected since this connection was closed. */
   hasReturned(): boolean
 }
 
 export interface Call {
   readonly version: number
   readonly client: Client
-  /** The bytes in the request are views of it. */
+  /** The raw request. Byte fields of the decoded request are views of this buffer. */
   readonly frame: Uint8Array
-  /** The request took several turns to decode. Its handler should not process it in one turn either. */
+  /** True if decoding took several event loop iterations. The handler should then also yield while it works. */
   readonly isLarge: boolean
-  /** For the further turns that the request takes, so that they count for the client's quota. */
+  /** Use these timers to yield, so that the resumed work is charged to the client's request quota. */
   readonly timers: Timers
-  /** Set by a handler to be called once the response was sent. Never called if the connection breaks before. */
+  /** A callback that the handler may set. It runs after the response is sent, or never if the connection breaks. */
   whenSent?: () => void
 }
 
@@ -102,8 +105,9 @@ export interface Handler {
 }
 
 /**
- * `run` is called in the order of the connection: for Produce in the turn in which it arrived, unless it is large. When
- * it throws, the response has that error for the whole request: the code of a WeirError, or UNKNOWN_SERVER_ERROR.
+ * Defines the handler for an API. `run` is called in request order, and for a Produce request that is not large, in the
+ * same event loop iteration in which the request starts. If `run` throws, the whole request fails with the code of the
+ * WeirError, or with UNKNOWN_SERVER_ERROR for any other error.
  */
 export function handler<Req extends Shape, Res extends Shape>(
   api: Api<Req, Res>,
@@ -117,17 +121,17 @@ export interface DispatchDependencies {
   readonly clock: Clock
   readonly timers: Timers
   readonly quotas: Quotas
-  /** Why a client may not send a request to `api`; undefined when it may. */
+  /** Returns the reason for closing the connection if the client is not authenticated to use `api`. */
   readonly faultOf?: (api: Api, client: Client) => string | undefined
-  /** Why a large request is rejected without running its handler. */
+  /** Returns an error if a large request exceeds a size limit. Its handler is then not run. */
   readonly checkLimits?: (api: Api, request: unknown) => Fault | undefined
 }
 
-/** Longest wait of a client whose requests take too much time, ms: it must not miss its heartbeats. */
+/** The maximum throttle delay for the request_percentage quota. It is short so that clients do not miss heartbeats. */
 const REQUEST_DELAY_MS_MAX = 1_000
 /**
- * Longest time for which a connection is muted, ms: clients give up on requests that take longer. After it a consumer
- * that is still above its quota gets empty responses, and a producer's requests are held back.
+ * The maximum time for which a connection is muted, chosen to stay below client request timeouts. If the client still
+ * exceeds its quota afterwards, its fetches return no records and its produce requests are delayed.
  */
 const MUTE_MS_MAX = 10_000
 const INT32_MAX = 2 ** 31 - 1
@@ -141,14 +145,15 @@ export class Dispatch {
     this.#handlers = new Map([...handlers, versionsHandler(handlers)].map((one) => [one.api.key, one]))
   }
 
-  /** True for Produce, which may start while other Produce requests are in progress. `frame` has a whole header. */
+  /** Returns true for Produce requests, which may be pipelined. `frame` must contain a complete header. */
   mayOverlap(frame: Uint8Array): boolean {
     return frame[0] === 0 && frame[1] === produce.key
   }
 
   /**
-   * How long to hold a request back before asking again, ms. A Produce waits while its client is above the quota,
-   * whichever connection has used it up. `frame` has a whole header, and was first held back at `sinceMs`.
+   * Returns how long to delay a request before checking again, or 0 if it may start. A Produce request is delayed while
+   * its client exceeds the byte rate quota, even if another connection used up the quota. `frame` must contain a
+   * complete header. `sinceMs` is the time at which the request was first delayed.
    */
   pauseMs(frame: Uint8Array, { onSaslToken, principal }: Client, sinceMs: number | undefined): number {
     const { quotas } = this.#deps
@@ -157,7 +162,7 @@ export class Dispatch {
     return quotas.pauseMs({ principal, clientId }, 'producer_byte_rate', sinceMs)
   }
 
-  /** True for a Produce request with acks=0. `frame` has a whole header. */
+  /** Returns true for a Produce request with acks=0. `frame` must contain a complete header. */
   expectsNoResponse(frame: Uint8Array, { onSaslToken }: Client): boolean {
     if (onSaslToken !== undefined || !this.mayOverlap(frame)) return false
     const reader = new ByteReader(frame)
@@ -165,19 +170,19 @@ export class Dispatch {
     return serves(produce, version) && readRequest(produce, version, reader).acks === 0 && reader.fault === undefined
   }
 
-  /** `frame` comes without its length prefix, and belongs to the handler from then on. */
+  /** Processes one request. `frame` excludes the length prefix, and its ownership passes to the handler. */
   async serve(frame: Uint8Array, client: Client): Promise<DispatchResult> {
     if (client.onSaslToken !== undefined) return client.onSaslToken(frame)
     const reader = new ByteReader(frame)
     const header = readRequestHeader(reader)
     const headerFault = reader.fault
-    if (headerFault !== undefined) return new CloseConnection(`a request without a whole header: ${headerFault}`)
+    if (headerFault !== undefined) return new CloseConnection(`malformed request header: ${headerFault}`)
     const found = this.#handlers.get(header.apiKey)
-    if (found === undefined) return closeAfter(header, 'no such API here')
+    if (found === undefined) return closeAfter(header, 'unsupported API key')
     const { api } = found
     if (!serves(api, header.version)) {
       if (api.key === apiVersions.key) return unsupportedApiVersions(header)
-      return closeAfter(header, `${api.name} is served in versions ${api.first} to ${api.last}`)
+      return closeAfter(header, `unsupported version, ${api.name} supports versions ${api.first} to ${api.last}`)
     }
     const wrong = this.#deps.faultOf?.(api, client)
     if (wrong !== undefined) return closeAfter(header, wrong)
@@ -233,11 +238,11 @@ export class Dispatch {
     }
   }
 
-  /** Tells a client that is above a quota how long it has to wait, and sees to it. */
+  /** If the client exceeds a quota, mutes its connection and sets `throttleTimeMs` in the response. */
   #throttled(api: Api, client: Client, result: HandlerResult<Shape>): HandlerResult<Shape> {
     const { quotas } = this.#deps
     if (quotas.isEmpty) return result
-    // A producer that knows the whole delay sends nothing that would time out meanwhile.
+    // Report the full delay to producers, so that they do not send requests that would time out while throttled.
     const bytes =
       api.key === produce.key
         ? Math.min(quotas.delayMs(client, 'producer_byte_rate'), INT32_MAX)
@@ -258,7 +263,10 @@ export class Dispatch {
   }
 }
 
-/** Small requests of these APIs are the hot path: they take no extra turn, and their responses are not sliced. */
+/**
+ * Returns true for Produce and Fetch. Small requests of these APIs are the hot path, so they never yield to the event
+ * loop before the handler runs or while the response is encoded.
+ */
 function carriesRecords({ key }: Api): boolean {
   return key === produce.key || key === fetch.key
 }
@@ -273,7 +281,7 @@ function encode(
   if (result === NO_RESPONSE || result instanceof CloseConnection) return result
   translateErrors(api, version, result)
   if (!isLarge && carriesRecords(api)) return { parts: writeResponse(api, version, correlationId, result), whenSent }
-  // A small request may have a large response, too.
+  // Even a small request can have a large response.
   const slices = writeLargeResponse(api, version, correlationId, result)
   const first = isLarge ? undefined : slices.next()
   return first?.done === true
@@ -281,7 +289,7 @@ function encode(
     : inTurns(timers, slices).then((parts) => ({ parts, whenSent }))
 }
 
-/** Runs each slice in a turn of its own, and resolves in yet another one. */
+/** Runs each slice of `work` in a separate event loop iteration, and yields once more before resolving. */
 async function inTurns<T>(timers: Timers, work: Sliced<T>): Promise<T> {
   await nextTurn(timers)
   for (;;) {
@@ -291,14 +299,17 @@ async function inTurns<T>(timers: Timers, work: Sliced<T>): Promise<T> {
   }
 }
 
-/** Kafka, too, closes the connection after a request that it cannot decode. */
+/** Closes the connection because of an invalid request. Kafka also does this if it cannot decode a request. */
 function closeAfter({ apiKey, version, clientId }: RequestHeader, reason: string): CloseConnection {
-  return new CloseConnection(`request of API ${apiKey} v${version} from client ${JSON.stringify(clientId)}: ${reason}`)
+  return new CloseConnection(`request for API key ${apiKey} v${version} from client ${JSON.stringify(clientId)}: ${reason}`)
 }
 
 // ---- ApiVersions ------------------------------------------------------------------------------------------
 
-/** KIP-890: a producer gets a new epoch for each transaction. Java clients from 4.0 on look for it. */
+/**
+ * Advertises transaction version 2 (KIP-890), in which the producer epoch is bumped after every transaction. Java
+ * clients 4.0 and later check for this feature.
+ */
 const FEATURES = {
   finalizedFeaturesEpoch: 0,
   supportedFeatures: [{ name: 'transaction.version', minVersion: 0, maxVersion: 2 }],
@@ -311,7 +322,7 @@ const FEATURES_WITHOUT_ZERO_MINIMUM = {
   supportedFeatures: FEATURES.supportedFeatures.filter(({ minVersion }) => minVersion > 0)
 }
 
-/** ApiVersions lists exactly the APIs that have a handler. */
+/** Creates the ApiVersions handler, which advertises exactly the APIs that have a handler. */
 function versionsHandler(handlers: readonly Handler[]): Handler {
   const apiKeys = [...handlers.map(({ api }) => api), apiVersions as unknown as Api]
     .sort((a, b) => a.key - b.key)
@@ -323,7 +334,10 @@ function versionsHandler(handlers: readonly Handler[]): Handler {
   }))
 }
 
-/** KIP-511: answers an unknown version in the oldest layout, which every client reads, with the versions served. */
+/**
+ * Responds to an unsupported ApiVersions version with the supported range. The response is encoded as version 0, which
+ * every client can read (KIP-511).
+ */
 function unsupportedApiVersions({ correlationId }: RequestHeader): Frame {
   const { key, first, last } = apiVersions
   const parts = writeResponse(apiVersions as unknown as Api, 0, correlationId, {

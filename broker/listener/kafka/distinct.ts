@@ -1,10 +1,10 @@
-// Removes repetitions from a request. Otherwise a few bytes that name a large topic or group many times could ask for a
-// response of gigabytes. Clients look up the entries of these responses by name, not by position.
+// Removes duplicates from requests. Otherwise a small request that repeats a large topic or group could produce a
+// response of several gigabytes. This is safe because clients look up response entries by name, not by position.
 
 import { getOrCreate } from '../../../src/base/maps.ts'
 import type { MapPaced } from './paced-handler.ts'
 
-/** The partitions that a request names, by topic, however many entries a topic has. */
+/** Collects the distinct partitions of a request by topic, merging repeated entries for the same topic. */
 export async function partitionsByTopic<T>(
   entries: readonly T[],
   split: (entry: T) => readonly [topic: string, partitions: readonly number[]],
@@ -19,7 +19,7 @@ export async function partitionsByTopic<T>(
   return topics
 }
 
-/** The values that occur more than once. */
+/** Returns the values that occur more than once. */
 export function repeatedIn<T>(values: readonly T[]): ReadonlySet<T> {
   const seen = new Set<T>()
   return new Set(values.filter((value) => seen.size === seen.add(value).size))

@@ -1,4 +1,4 @@
-// The addresses at which Kafka clients reach the brokers.
+// Computes the broker addresses that are advertised to Kafka clients.
 
 import { bareHost, isLoopback, isWildcard, parseAddress } from '../../../src/base/address.ts'
 import { readListeners } from '../../../src/base/listeners.ts'
@@ -14,13 +14,15 @@ export interface Endpoint {
   readonly isFenced: boolean
 }
 
-/** Where a client has connected. */
+/** The listener and local address through which a client connected. */
 export type ClientPlace = Pick<Client, 'dialled' | 'listener'>
 
 /**
- * The active brokers that have a listener of the same name; with `includeFenced` also the fenced ones. A wildcard is
- * replaced by the gRPC host of its broker. When all brokers are on one machine, it is replaced by the host at which the
- * client reached this broker (`dialled`): the client may be on a network that has no route to the gRPC host.
+ * Returns the endpoints of the active brokers that have a listener with the same name as the client's. With
+ * `includeFenced`, fenced brokers are included too.
+ *
+ * A wildcard address is replaced by that broker's gRPC host. If all brokers run on one machine, it is replaced by the
+ * address that the client connected to (`dialled`) instead, because the client may have no route to the gRPC host.
  */
 export function brokerEndpoints(
   image: MetadataImage,
@@ -47,20 +49,23 @@ export function brokerEndpoints(
   return endpoints
 }
 
-/** The gRPC host. Undefined when it names no machine: loopback, or a wildcard, which earlier releases registered. */
+/**
+ * Returns the broker's gRPC host, or undefined if it is a loopback or wildcard address and so identifies no machine.
+ * Only brokers of older releases register a wildcard address.
+ */
 function machineOf({ address }: BrokerImage): string | undefined {
   const host = parseAddress(address)?.host
   return host === undefined || isLoopback(address) || isWildcard(address) ? undefined : bareHost(host)
 }
 
-/** The leader to name in a response. A client whose epoch is newer than this broker's must keep its own. */
+/** Returns the leader hint for an error response, or undefined if the client has a newer epoch than this broker. */
 export function newLeaderOf(fault: Fault | undefined): Fault['leader'] {
   return fault?.code === ErrorCode.UNKNOWN_LEADER_EPOCH ? undefined : fault?.leader
 }
 
 /**
- * The endpoints of the leaders that a response names in its faults, so that clients need not ask for metadata first
- * (KIP-951). Undefined when it names none.
+ * Returns the endpoints of the leaders named in a response's errors, or undefined if there are none. They let clients
+ * redirect without a metadata request (KIP-951).
  */
 export function leaderEndpoints(
   outcomes: readonly { readonly fault: Fault | undefined }[],

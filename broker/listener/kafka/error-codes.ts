@@ -1,5 +1,5 @@
-// Translates this broker's error codes to those that Kafka's brokers send. Clients expect certain codes for each API
-// and version; any other makes them give up, throw, or report records as lost that are not.
+// Translates Weir's error codes to the codes that a Kafka broker would send. Clients expect specific codes for each API
+// and version. An unexpected code can make them stop retrying, throw, or wrongly report records as lost.
 
 import { ErrorCode, type ErrorName } from '../../../src/base/error-code.ts'
 import type { Api } from '../../../src/kafka/api.ts'
@@ -52,13 +52,13 @@ interface Rule {
   readonly apis: readonly { readonly key: number }[]
   readonly errors: readonly ErrorName[]
   readonly told: ErrorName
-  /** First version to which the rule applies; default: every version. */
+  /** The first version that the rule applies to. By default there is no lower bound. */
   readonly from?: number
-  /** Last version to which the rule applies; default: every version. */
+  /** The last version that the rule applies to. By default there is no upper bound. */
   readonly upTo?: number
 }
 
-/** APIs that are forwarded to the active controller. */
+/** The APIs that are forwarded to the active controller, except those that create or delete topics and partitions. */
 const BY_CONTROLLER = [
   electLeaders,
   alterPartitionReassignments,
@@ -76,27 +76,29 @@ const BY_CONTROLLER = [
   alterClientQuotas
 ]
 
-/** An error without a rule is sent as it is. No two rules may name the same error of one version. */
+/** Errors without a rule are sent unchanged. At most one rule may match a given API, version and error. */
 const RULES: readonly Rule[] = [
-  // In Kafka only Metadata answers LEADER_NOT_AVAILABLE. Java's DescribeProducers retries NOT_LEADER_OR_FOLLOWER alone.
+  // Kafka does not return LEADER_NOT_AVAILABLE for these APIs, and the Java client retries DescribeProducers only after
+  // NOT_LEADER_OR_FOLLOWER.
   {
     apis: [produce, fetch, listOffsets, offsetForLeaderEpoch, deleteRecords, describeProducers],
     errors: ['LEADER_NOT_AVAILABLE'],
     told: 'NOT_LEADER_OR_FOLLOWER'
   },
-  // Clients of these versions may not know KAFKA_STORAGE_ERROR, and do not retry after an unknown code.
+  // Clients that use these versions may not know KAFKA_STORAGE_ERROR, and they do not retry unknown error codes.
   { apis: [produce], upTo: 3, errors: ['KAFKA_STORAGE_ERROR'], told: 'NOT_LEADER_OR_FOLLOWER' },
   { apis: [fetch], upTo: 5, errors: ['KAFKA_STORAGE_ERROR'], told: 'NOT_LEADER_OR_FOLLOWER' },
-  // After UNKNOWN_SERVER_ERROR librdkafka fails the application's call, and Java retries without a pause.
+  // On UNKNOWN_SERVER_ERROR, librdkafka reports an error to the application, and Java retries without backoff.
   { apis: [fetch], errors: ['UNKNOWN_SERVER_ERROR'], told: 'NOT_LEADER_OR_FOLLOWER' },
   { apis: [listOffsets], upTo: 4, errors: ['OFFSET_NOT_AVAILABLE'], told: 'LEADER_NOT_AVAILABLE' },
-  // Means that nothing was written and the client should retry. Clients keep their metadata after this code.
+  // NOT_ENOUGH_REPLICAS tells the client that nothing was written and that it can retry without refreshing metadata.
   { apis: [produce], errors: ['THROTTLING_QUOTA_EXCEEDED'], told: 'NOT_ENOUGH_REPLICAS' },
-  // After an unexpected error the batch may have been written. Only this code makes every client assume so, and retry.
+  // After an internal error, the batch may or may not have been written. REQUEST_TIMED_OUT is the only code that every
+  // client treats as an unknown outcome and retries.
   { apis: [produce], errors: ['UNKNOWN_SERVER_ERROR'], told: 'REQUEST_TIMED_OUT' },
-  // After UNKNOWN_SERVER_ERROR librdkafka would reset the offset as auto.offset.reset says.
+  // On UNKNOWN_SERVER_ERROR, librdkafka would reset the consumer's offset according to auto.offset.reset.
   { apis: [listOffsets], errors: ['UNKNOWN_SERVER_ERROR'], told: 'LEADER_NOT_AVAILABLE' },
-  // Java 2.8 to 3.3.1 and kafkajs do not retry after any other code.
+  // Java clients 2.8 to 3.3.1 and kafkajs do not retry InitProducerId after the errors listed here.
   {
     apis: [initProducerId],
     told: 'COORDINATOR_LOAD_IN_PROGRESS',
@@ -108,7 +110,7 @@ const RULES: readonly Rule[] = [
       'UNKNOWN_SERVER_ERROR'
     ]
   },
-  // Clients of these versions know no other code for a producer that was replaced.
+  // These versions predate PRODUCER_FENCED, and report a fenced producer as INVALID_PRODUCER_EPOCH.
   { apis: [initProducerId], upTo: 3, errors: ['PRODUCER_FENCED'], told: 'INVALID_PRODUCER_EPOCH' },
   {
     apis: [addPartitionsToTxn, addOffsetsToTxn, endTxn],
@@ -116,20 +118,20 @@ const RULES: readonly Rule[] = [
     errors: ['PRODUCER_FENCED'],
     told: 'INVALID_PRODUCER_EPOCH'
   },
-  // The partition is not in the transaction. Clients of these versions recover by aborting it.
+  // The partition was not added to the transaction. Clients that use these versions recover by aborting.
   { apis: [produce], from: 11, upTo: 11, errors: ['INVALID_TXN_STATE'], told: 'TRANSACTION_ABORTABLE' },
   { apis: [txnOffsetCommit], from: 4, upTo: 4, errors: ['INVALID_TXN_STATE'], told: 'TRANSACTION_ABORTABLE' },
-  // Producers older than Kafka 2.3 fail at the other code.
+  // Producers older than Kafka 2.3 treat COORDINATOR_LOAD_IN_PROGRESS as fatal.
   { apis: [txnOffsetCommit], upTo: 1, errors: ['COORDINATOR_LOAD_IN_PROGRESS'], told: 'COORDINATOR_NOT_AVAILABLE' },
-  // In these versions commits are for groups of the classic protocol alone.
+  // These versions support only the classic protocol, which reports an unknown group as ILLEGAL_GENERATION.
   { apis: [offsetCommit], upTo: 8, errors: ['GROUP_ID_NOT_FOUND'], told: 'ILLEGAL_GENERATION' },
-  // Producers abort the transaction after ILLEGAL_GENERATION, and fail for good after the other two.
+  // Producers abort the transaction on ILLEGAL_GENERATION, but treat the other two errors as fatal.
   { apis: [txnOffsetCommit], errors: ['GROUP_ID_NOT_FOUND', 'STALE_MEMBER_EPOCH'], told: 'ILLEGAL_GENERATION' },
-  // Java consumers throw after COORDINATOR_LOAD_IN_PROGRESS in these two. The next heartbeat finds the group loaded,
-  // but a rebalance that was in progress has to start again.
+  // Java consumers throw if Heartbeat or SyncGroup returns COORDINATOR_LOAD_IN_PROGRESS. A heartbeat can simply
+  // succeed, since a later one will find the group loaded. A rebalance that was in progress has to restart.
   { apis: [heartbeat], errors: ['COORDINATOR_LOAD_IN_PROGRESS'], told: 'NONE' },
   { apis: [syncGroup], errors: ['COORDINATOR_LOAD_IN_PROGRESS'], told: 'REBALANCE_IN_PROGRESS' },
-  // Clients expect these only after Produce.
+  // Clients expect these size errors only in Produce responses.
   {
     apis: [
       joinGroup,
@@ -153,8 +155,8 @@ const RULES: readonly Rule[] = [
     errors: ['BROKER_ID_NOT_REGISTERED'],
     told: 'INVALID_REQUEST'
   },
-  // Clients expect NETWORK_EXCEPTION only from themselves, and THROTTLING_QUOTA_EXCEEDED only after changes of topics,
-  // in versions that tell them how long to wait (KIP-599).
+  // Clients expect NETWORK_EXCEPTION only as a local error. They expect THROTTLING_QUOTA_EXCEEDED only from the topic
+  // mutation APIs, in the versions that support it (KIP-599).
   {
     apis: [...BY_CONTROLLER, deleteRecords],
     errors: ['THROTTLING_QUOTA_EXCEEDED', 'NETWORK_EXCEPTION'],
@@ -168,7 +170,7 @@ const RULES: readonly Rule[] = [
 
 type Codes = ReadonlyMap<number, number>
 
-/** Translations by API key and version, both in one number. */
+/** A cache of translation tables, keyed by `(apiKey << 16) | version`. */
 const known = new Map<number, Codes>()
 
 function translationsOf({ key }: Api, version: number): Codes {
@@ -184,7 +186,7 @@ function translationsOf({ key }: Api, version: number): Codes {
   return codes
 }
 
-/** The code to send in `version` of `api` in place of `errorCode`. */
+/** Returns the code to send to the client instead of `errorCode` for the given API and version. */
 export function clientErrorCode(api: Api, version: number, errorCode: number): number {
   return translationsOf(api, version).get(errorCode) ?? errorCode
 }
@@ -205,7 +207,7 @@ export function translateErrors(api: Api, version: number, response: unknown): v
   visitor(response as Struct, codes)
 }
 
-/** Made once for each API: it visits only the lists that can hold error codes. */
+/** Builds a function that translates the error codes in a response. It skips lists that cannot contain any. */
 function visitorOf(shape: Shape): Visitor {
   const code = codeField(shape)
   const lists = Object.entries(shape).flatMap(

@@ -1,4 +1,4 @@
-// Builds the response to a request that failed as a whole: the error code stands wherever the client looks for one.
+// Builds the response to a request that failed as a whole, with the error code in every field that clients check.
 
 import { ErrorCode, type Fault } from '../../../src/base/error-code.ts'
 import type { Api } from '../../../src/kafka/api.ts'
@@ -184,7 +184,7 @@ const RESPONSES: ReadonlyMap<number, Row[1]> = new Map<number, Row[1]>([
     nextCursor: null
   })),
   row(describeQuorum, (_request, errorCode) => ({ errorCode, topics: [], nodes: [] })),
-  // Versions below 3 have an error code for each directory only, and clients read an empty list as missing permission.
+  // Before version 3, only directories have an error code, and clients treat an empty list as an authorization failure.
   row(describeLogDirs, (_request, errorCode) => ({
     errorCode,
     results: errorCode === ErrorCode.CLUSTER_AUTHORIZATION_FAILED ? [] : [{ errorCode, logDir: '', topics: [] }]
@@ -220,7 +220,7 @@ const RESPONSES: ReadonlyMap<number, Row[1]> = new Map<number, Row[1]>([
       partitions: partitions.map(({ partitionIndex }) => ({ partitionIndex, errorCode }))
     }))
   })),
-  // Version 1 has an error code for each partition only.
+  // Version 1 has no top-level error code, so the error is repeated for each partition.
   row(offsetFetch, ({ groups, topics }, errorCode) => ({
     errorCode,
     topics: (topics ?? []).map(({ name, partitionIndexes }) => ({
@@ -321,7 +321,7 @@ const RESPONSES: ReadonlyMap<number, Row[1]> = new Map<number, Row[1]>([
   }))
 ])
 
-/** Undefined when the response of this API has no place for an error. */
+/** Returns the error response for a request, or undefined if no response can be sent, as for Produce with acks=0. */
 export function errorResponse(
   api: Api,
   request: unknown,
@@ -331,7 +331,7 @@ export function errorResponse(
   return RESPONSES.get(api.key)?.(request as never, errorCode, errorMessage)
 }
 
-/** As `errorResponse`, with the message, for an API whose response has an error of its own. */
+/** Like `errorResponse`, but also sets the top-level error message. The API must have top-level error fields. */
 export function faultResponse<Req extends Shape, Res extends Shape>(
   api: Api<Req, Res>,
   request: Received<Req>,

@@ -1,4 +1,5 @@
-// Fetch, for consumers. Our own replicas use the Replica service; a Kafka follower would be answered like a consumer.
+// The Fetch handler for consumers. Weir replicas use the gRPC Replica service, so a Kafka follower is treated as a
+// consumer.
 
 import { nextTurn } from '../../../src/base/async.ts'
 import { getOrCreate } from '../../../src/base/maps.ts'
@@ -29,22 +30,22 @@ type FetchRequest = Received<typeof fetchApi.request>
 type FetchResponse = Sent<typeof fetchApi.response>
 type TopicResponse = FetchResponse['responses'][number]
 
-/** First version that names topics by id. */
+/** The first Fetch version that identifies topics by id. */
 const IDS_FROM = 13
-/** First version in which a broker can send a consumer to another replica: it may read from followers then. */
+/** The first Fetch version that supports fetching from followers (KIP-392). */
 const REPLICAS_FROM = 11
-/** Replica id of Kafka's tool that compares replicas. */
+/** The replica id used by Kafka's replica verification tool. */
 const DEBUG_CONSUMER = -2
-/** As `maxBytes`: read nothing, not even the first batch. */
+/** A `maxBytes` value that reads nothing, not even the first batch. */
 const NO_BATCHES = -1
-/** A request with more partitions is searched for repeated ones, which are read once, as in Kafka. */
+/** Requests with more partitions than this are deduplicated, so that each partition is read once, as in Kafka. */
 const UNCHECKED_PARTITIONS_MAX = 10_000
 
 export interface KafkaFetchDependencies extends FetchDependencies {
   readonly brokerId: number
   readonly sessions: FetchSessions
   readonly random: Random
-  /** Largest size of the records in one response, bytes. */
+  /** The maximum total size of the records in one response. */
   readonly fetchBytesMax: number
   readonly fetchWaitMsMax: number
 }
@@ -70,7 +71,8 @@ export function fetchHandler(deps: KafkaFetchDependencies): Handler {
     if (isLarge) await nextTurn(timers)
     const reads = isLarge ? await pacer(timers)(partitions, readOf) : partitions.map(readOf)
     const isolation = isolationOf(request.isolationLevel)
-    // librdkafka rotates its partitions with every request. Those whose turn fell on an empty response would starve.
+    // librdkafka rotates its partition order with every request. Under throttling, the partitions that happen to come
+    // first only in empty responses would starve, so start at a random partition.
     const first =
       session === undefined && client.throttledSinceMs !== undefined && reads.length > 1
         ? deps.random.below(reads.length)
@@ -100,7 +102,7 @@ export function fetchHandler(deps: KafkaFetchDependencies): Handler {
       if (isFull || betterReplica !== undefined || hasChanged(partition, outcome)) {
         builder.add(partition, outcome, betterReplica)
       }
-      // After an error the next response has the partition again, even if it is unchanged.
+      // After an error, the next response must include the partition again, even if it has not changed.
       partition.sentHighWatermark = outcome.fault === undefined ? outcome.highWatermark : NOT_SENT
       partition.sentLogStartOffset = outcome.fault === undefined ? outcome.logStartOffset : NOT_SENT
       partition.previousFault = outcome.fault?.code ?? 0
@@ -118,7 +120,7 @@ export function fetchHandler(deps: KafkaFetchDependencies): Handler {
   })
 }
 
-/** Starts the list at index `first`; a negative index counts from the end. */
+/** Rotates the list so that it starts at index `first`. A negative index counts from the end. */
 function rotated<T>(list: readonly T[], first: number): readonly T[] {
   return first === 0 ? list : [...list.slice(first), ...list.slice(0, first)]
 }
@@ -129,7 +131,7 @@ function scopeOf({ replicaId, replicaState }: FetchRequest, version: number): Re
 }
 
 interface Read extends FetchPartition {
-  /** Id of a broker with a closer replica. The consumer is sent there, and nothing is read here. */
+  /** The id of the broker to which the consumer is redirected. If it is set, no records are read from this broker. */
   readonly betterReplica: number | undefined
 }
 
@@ -150,7 +152,7 @@ function toRead(
   return betterReplica === undefined ? wanted : { ...wanted, maxBytes: NO_BATCHES, betterReplica }
 }
 
-/** A request does not wait when it names no partitions, or when another replica is better for one of them. */
+/** Returns the fetch limits. A request does not wait if it has no partitions or if a partition is redirected. */
 function limitsOf(deps: KafkaFetchDependencies, request: FetchRequest, reads: readonly Read[]) {
   const mayWait =
     request.minBytes > 0 && reads.length > 0 && reads.every(({ betterReplica }) => betterReplica === undefined)
@@ -217,7 +219,7 @@ function hasChanged(
   )
 }
 
-/** Collects the partitions in the order read. Consecutive ones of the same topic share an entry. */
+/** Builds a Fetch response in read order. Consecutive partitions of the same topic share one topic entry. */
 class FetchResponseBuilder {
   readonly responses: TopicResponse[] = []
   readonly #version: number
@@ -240,7 +242,7 @@ class FetchResponseBuilder {
       })
     }
     const { fault, parts } = outcome
-    // As in Kafka, no offsets go with an error: clients would use them.
+    // As in Kafka, offsets are -1 when there is an error. Otherwise clients would use them.
     const { highWatermark, lastStableOffset, logStartOffset } =
       fault === undefined ? outcome : { highWatermark: -1, lastStableOffset: -1, logStartOffset: -1 }
     const leader = newLeaderOf(fault)

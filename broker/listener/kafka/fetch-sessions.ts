@@ -1,21 +1,21 @@
-// Fetch sessions (KIP-227): a consumer names its partitions once, and later only changes. Responses leave out the
-// partitions without news.
+// Incremental fetch sessions (KIP-227). A consumer sends its full partition list once and then sends only changes.
+// Responses omit the partitions that have not changed.
 
 import { ok, refuse, type Result } from '../../../src/base/error-code.ts'
 import type { Clock, Random } from '../../../src/ports.ts'
 import type { MapPaced } from './paced-handler.ts'
 
 export interface SessionPartition {
-  /** Name of the topic up to v12, id from v13 on. */
+  /** The topic name up to Fetch v12, and the topic id from v13. */
   readonly topic: string
   readonly partition: number
   offset: number
   leaderEpoch: number
   maxBytes: number
-  /** The values in the last response; -1 = none yet. */
+  /** The offsets sent in the previous response, or NOT_SENT. */
   sentHighWatermark: number
   sentLogStartOffset: number
-  /** Error code in the last response since the client named the partition; 0 = none. */
+  /** The error code in the previous response, or 0. It is reset whenever a request lists the partition again. */
   previousFault: number
 }
 
@@ -23,7 +23,7 @@ export const NOT_SENT = -1
 
 export type WantedPartition = Omit<SessionPartition, 'sentHighWatermark' | 'sentLogStartOffset' | 'previousFault'>
 
-/** Lists the fields, because spreading them takes microseconds for each partition of a request. */
+/** Copies the fields one by one, because an object spread costs microseconds per partition. */
 export function neverSent({ leaderEpoch, maxBytes, offset, partition, topic }: WantedPartition): SessionPartition {
   return {
     topic,
@@ -46,13 +46,14 @@ export interface SessionRequest {
   readonly forgotten: readonly { readonly topic: string; readonly partitions: readonly number[] }[]
 }
 
-/** Kafka's defaults. A session that was used within `KEPT_MS` is not evicted for a new one. */
+/** The maximum number of cached sessions, which is Kafka's default. */
 const SESSIONS_MAX = 1_000
-/** Of one session, and of all together. */
+/** The maximum number of partitions in one session. `ALL_PARTITIONS_MAX` is the limit across all sessions. */
 const PARTITIONS_MAX = 100_000
 const ALL_PARTITIONS_MAX = 1_000_000
-/** A session keeps the names of unknown topics too, but none that is longer than a topic's name can be. */
+/** The maximum length of a topic name. Sessions also store unknown topics, so longer names are not cached. */
 const NAME_LENGTH_MAX = 249
+/** A session must be idle for this long before it can be evicted. This is Kafka's default. */
 const KEPT_MS = 120_000
 const NONE = 0
 const FIRST_EPOCH = 0
@@ -62,11 +63,11 @@ const EPOCH_MAX = 2 ** 31 - 1
 export class FetchSession {
   readonly id: number
   readonly byId: boolean
-  /** Epoch that the next request must have. */
+  /** The epoch expected in the next request. */
   epoch = 1
   usedMs: number
   readonly #byTopic = new Map<string, Map<number, SessionPartition>>()
-  /** In the order of reading. A partition that returned records moves to the end, so that none starves. */
+  /** The partitions in read order. A partition that returns records moves to the end, so that no partition starves. */
   readonly #order = new Set<SessionPartition>()
 
   constructor(id: number, byId: boolean, usedMs: number) {
@@ -109,7 +110,7 @@ export class FetchSession {
   }
 }
 
-/** Whether the request names, and gets back, all its partitions: it begins a session or is outside of any. */
+/** Returns true for a full (non-incremental) fetch, which either creates a session or does not use one. */
 export function isFullRequest({ sessionEpoch }: Pick<SessionRequest, 'sessionEpoch'>): boolean {
   return sessionEpoch === FINAL_EPOCH || sessionEpoch === FIRST_EPOCH
 }
@@ -117,7 +118,7 @@ export function isFullRequest({ sessionEpoch }: Pick<SessionRequest, 'sessionEpo
 export class FetchSessions {
   readonly #clock: Clock
   readonly #random: Random
-  /** In order of their last use, oldest first. */
+  /** The sessions, least recently used first. */
   readonly #sessions = new Map<number, FetchSession>()
 
   constructor(clock: Clock, random: Random) {
@@ -129,7 +130,7 @@ export class FetchSessions {
     return this.#sessions.size
   }
 
-  /** Undefined for a request outside of any session. */
+  /** Creates or updates the request's session. The value is undefined if the request proceeds without a session. */
   open(request: SessionRequest): Result<FetchSession | undefined> {
     const begun = this.#begin(request)
     if (!begun.ok || begun.value === undefined) return begun
@@ -142,7 +143,7 @@ export class FetchSessions {
     return this.#finish(session, request, sizeBefore)
   }
 
-  /** As `open`, over several turns of the event loop. */
+  /** Like `open`, but yields to the event loop while it processes a large request. */
   async openPaced(request: SessionRequest, mapPaced: MapPaced): Promise<Result<FetchSession | undefined>> {
     const begun = this.#begin(request)
     if (!begun.ok || begun.value === undefined) return begun
@@ -166,12 +167,12 @@ export class FetchSessions {
       return ok(sessionEpoch === FIRST_EPOCH ? this.#create(request) : undefined)
     }
     const session = this.#sessions.get(sessionId)
-    if (session === undefined) return refuse('FETCH_SESSION_ID_NOT_FOUND', `there is no fetch session ${sessionId}`)
+    if (session === undefined) return refuse('FETCH_SESSION_ID_NOT_FOUND', `fetch session ${sessionId} not found`)
     if (session.epoch !== sessionEpoch) {
-      return refuse('INVALID_FETCH_SESSION_EPOCH', `epoch ${sessionEpoch} of a session: expected ${session.epoch}`)
+      return refuse('INVALID_FETCH_SESSION_EPOCH', `invalid fetch session epoch ${sessionEpoch}: expected ${session.epoch}`)
     }
     if (session.byId !== byId) {
-      return refuse('FETCH_SESSION_TOPIC_ID_ERROR', 'a session names all its topics by id, or all by name')
+      return refuse('FETCH_SESSION_TOPIC_ID_ERROR', 'a fetch session cannot mix topic ids and topic names')
     }
     session.epoch = sessionEpoch === EPOCH_MAX ? 1 : sessionEpoch + 1
     session.usedMs = this.#clock.monotonicMs()
@@ -183,7 +184,7 @@ export class FetchSessions {
   #finish(session: FetchSession, request: SessionRequest, sizeBefore: number): Result<FetchSession | undefined> {
     const { id: sessionId } = session
     const isNew = isFullRequest(request)
-    // As in Kafka, a session ends with its last partition.
+    // As in Kafka, a session is closed when its last partition is removed.
     if (session.size === 0 && !isNew) {
       this.#sessions.delete(sessionId)
       return ok(undefined)
@@ -192,15 +193,15 @@ export class FetchSessions {
     if (hasSamePartitions || this.#fits(session, request)) return ok(session)
     this.#sessions.delete(sessionId)
     if (isNew) return ok(undefined)
-    // Clients then send a full request, which needs no session.
+    // Clients react to this error by sending a full fetch request, which works without a session.
     return refuse(
       'FETCH_SESSION_ID_NOT_FOUND',
-      `fetch session ${sessionId} was closed at ${session.size} partitions: ` +
-        `at most ${PARTITIONS_MAX}, and ${ALL_PARTITIONS_MAX} in all sessions`
+      `fetch session ${sessionId} with ${session.size} partitions was closed ` +
+        `(limits: ${PARTITIONS_MAX} partitions per session, ${ALL_PARTITIONS_MAX} in total)`
     )
   }
 
-  /** Whether `session` may be kept after `request`. Removes unused sessions to make room. */
+  /** Returns true if the updated session is within the cache limits, evicting idle sessions if necessary. */
   #fits(session: FetchSession, { wanted }: SessionRequest): boolean {
     if (session.size > PARTITIONS_MAX || wanted.some(({ topic }) => topic.length > NAME_LENGTH_MAX)) return false
     let total = 0
@@ -213,7 +214,9 @@ export class FetchSessions {
     return total <= ALL_PARTITIONS_MAX
   }
 
-  /** Undefined when there are too many sessions or partitions. As with Kafka, the consumer continues without one. */
+  /**
+   * Returns undefined if there are too many sessions or partitions. As in Kafka, the fetch proceeds without a session.
+   */
   #create(request: SessionRequest): FetchSession | undefined {
     if (request.wanted.length > PARTITIONS_MAX) return undefined
     const nowMs = this.#clock.monotonicMs()
@@ -230,7 +233,7 @@ export class FetchSessions {
   }
 }
 
-/** As in Kafka, a full request has nothing to forget. */
+/** Returns the partitions to remove from the session. As in Kafka, the list is ignored in a full request. */
 function forgottenBy(request: SessionRequest): SessionRequest['forgotten'] {
   return isFullRequest(request) ? [] : request.forgotten
 }

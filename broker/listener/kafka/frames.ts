@@ -1,41 +1,42 @@
-// Splits a stream of bytes into Kafka's frames: four bytes of length, then as many bytes.
+// Splits a byte stream into Kafka frames, each of which is a four-byte length followed by that many bytes.
 //
-// Received bytes are kept as they are, and joined once a frame is complete: a length alone allocates nothing.
+// Received chunks are kept as they are and joined only when a frame is complete, so a length prefix alone allocates no
+// memory.
 
 import { free, isFreeable } from '../../../src/base/free.ts'
 
 const LENGTH_BYTES = 4
-/** Pieces are joined when there are more: a peer that sends single bytes must not cost an object for each. */
+/** Chunks are merged when more than this many accumulate. This bounds the overhead if a peer sends tiny packets. */
 const PIECES_MAX = 512
 
 export class Frames {
   #pieces: Uint8Array[] = []
   #bytes = 0
-  /** Pieces received since the last join. */
+  /** The number of chunks received since the last merge. */
   #loose = 0
-  /** Length of the next frame, once its prefix was taken. */
+  /** The length of the next frame, once its prefix has been consumed. */
   #length: number | undefined
-  /** Large buffers of which no frame is a view. They are freed once their last byte is copied. */
+  /** Large buffers that no returned frame refers to. Each is freed as soon as its last byte has been copied. */
   readonly #unshared = new WeakSet<ArrayBufferLike>()
 
-  /** Owns `piece` from now on. */
+  /** Appends received bytes and takes ownership of them. */
   push(piece: Uint8Array): void {
     if (piece.length === 0) return
     if (isFreeable(piece)) this.#unshared.add(piece.buffer)
     this.#pieces.push(piece)
     this.#bytes += piece.length
     if (++this.#loose <= PIECES_MAX) return
-    // Join only the pieces since the last join, so that every byte is copied once here, however long the frame.
+    // Merge only the chunks received since the last merge, so that each byte is copied at most once here.
     this.#pieces.push(Buffer.concat(this.#pieces.splice(-this.#loose)))
     this.#loose = 0
   }
 
-  /** Bytes kept here, without the length prefix of the next frame. */
+  /** The number of buffered bytes, excluding a length prefix that has already been consumed. */
   get bytes(): number {
     return this.#bytes
   }
 
-  /** The length that the next frame claims: any int32, unchecked. Undefined until its four bytes arrived. */
+  /** The declared length of the next frame, or undefined if the prefix is incomplete. It is not validated. */
   get length(): number | undefined {
     if (this.#length === undefined && this.#bytes >= LENGTH_BYTES) {
       const [a, b, c, d] = this.#take(LENGTH_BYTES) as unknown as readonly [number, number, number, number]
@@ -44,7 +45,10 @@ export class Frames {
     return this.#length
   }
 
-  /** The next frame without its length prefix, once it is complete. A view, unless it arrived in several pieces. */
+  /**
+   * Returns the next frame without its length prefix, or undefined if it is incomplete. The frame is a view of the
+   * received chunk, or a copy if it spans several chunks.
+   */
   next(): Uint8Array | undefined {
     const { length } = this
     if (length === undefined || this.#bytes < length) return undefined
@@ -54,7 +58,7 @@ export class Frames {
     return frame
   }
 
-  /** Takes `count` bytes; as many must be here. */
+  /** Removes and returns `count` bytes. At least that many bytes must be buffered. */
   #take(count: number): Uint8Array {
     const first = this.#pieces[0]
     this.#bytes -= count
@@ -70,7 +74,7 @@ export class Frames {
     return this.#joined(count)
   }
 
-  /** Takes `count` bytes out of several pieces. */
+  /** Removes `count` bytes that span several chunks, and returns them as one buffer. */
   #joined(count: number): Uint8Array {
     const whole = Buffer.allocUnsafeSlow(count)
     let at = 0

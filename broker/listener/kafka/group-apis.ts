@@ -1,5 +1,5 @@
-// The APIs of consumer groups with the classic protocol, and of group administration; and FindCoordinator, which makes
-// `__consumer_offsets` when the first group appears.
+// Handlers for the classic group protocol, group administration and FindCoordinator. FindCoordinator also creates the
+// coordinator's internal topic on first use.
 
 import type { ActionName } from '../../../src/access/actions.ts'
 import type { Access } from '../../../src/access/authorizer.ts'
@@ -36,20 +36,21 @@ export interface GroupDependencies {
   image(): MetadataImage
 }
 
-/** What FindCoordinator looks for, by its key type. */
+/** The internal topic and required permission for each FindCoordinator key type. */
 const KINDS: ReadonlyMap<number, { readonly topic: string; readonly action: ActionName }> = new Map([
   [0, { topic: OFFSETS_TOPIC, action: 'describeGroup' }],
   [1, { topic: TRANSACTIONS_TOPIC, action: 'describeTransaction' }]
 ])
-/** First version of JoinGroup in which new members get an id first, and of which a static member may skip assigning. */
+/** The first JoinGroup version in which a new member must obtain a member id before it joins (KIP-394). */
 const KNOWN_IDS_FROM = 4
+/** The first JoinGroup version in which a static leader can be told to skip assignment (KIP-814). */
 const SKIPPING_FROM = 9
-/** First version of SyncGroup that must name the protocol. */
+/** The first SyncGroup version that must include the protocol type and name. */
 const NAMED_PROTOCOL_FROM = 5
-/** First version of FindCoordinator that asks for several at once. */
+/** The first FindCoordinator version that supports multiple keys. */
 const MANY_COORDINATORS_FROM = 4
 
-/** The client as its group keeps it. */
+/** Returns the client details that the group coordinator needs. */
 export function groupClient({ client }: Call): GroupClient {
   const { clientId, peer, principal, signal } = client
   return { protocol: 'kafka', principal, clientId, host: peer, signal, hasReconnected: () => client.hasReturned() }
@@ -70,7 +71,7 @@ function findCoordinatorHandler(deps: GroupDependencies): Handler {
     const find = (id: string) => {
       const found =
         kind === undefined
-          ? fault('INVALID_REQUEST', `key type ${keyType}: groups are 0, transactions 1`)
+          ? fault('INVALID_REQUEST', `unsupported key type ${keyType}: expected 0 (group) or 1 (transaction)`)
           : (deps.access.authorize(client.principal, kind.action, id) ??
             coordinatorOf(deps.image(), id, kind.topic, endpoints))
       return 'nodeId' in found
@@ -91,7 +92,7 @@ function coordinatorOf(
 ): Fault | { readonly nodeId: number; readonly host: string; readonly port: number } {
   const place = coordinatorPartition(image, topic, id)
   const endpoint = endpoints.get(place?.leader ?? -1)
-  return endpoint ?? fault('COORDINATOR_NOT_AVAILABLE', `${topic} has no leader for ${id} now`, 'retry')
+  return endpoint ?? fault('COORDINATOR_NOT_AVAILABLE', `no coordinator is available for ${id}: its ${topic} partition has no leader`, 'retry')
 }
 
 // ---- members ----------------------------------------------------------------------------------------------
@@ -147,19 +148,19 @@ function memberHandlers({ access, groups }: GroupDependencies): readonly Handler
   ]
 }
 
-/** A copy, for as long as the group wants it. `bytes` is a view, and would hold all that came with it. */
+/** Copies bytes that the group retains. A view would keep the whole request buffer in memory. */
 function kept(bytes: Uint8Array): Uint8Array {
   return new Uint8Array(bytes)
 }
 
 const NO_BYTES = new Uint8Array(0)
 const LEAVING_PER_TURN = 500
-/** First version of LeaveGroup in which several members leave at once. */
+/** The first LeaveGroup version that supports multiple members. */
 const MANY_MEMBERS_FROM = 3
 
 // ---- administration ---------------------------------------------------------------------------------------
 
-/** In place of the operations that a client may do, when it did not ask for them. */
+/** The value of an authorized operations field when the client did not request it. */
 export const NOT_ASKED = -(2 ** 31)
 
 function adminHandlers({ access, groups }: GroupDependencies): readonly Handler[] {
@@ -195,14 +196,14 @@ function adminHandlers({ access, groups }: GroupDependencies): readonly Handler[
   ]
 }
 
-/** Ignores case. An empty filter matches everything. */
+/** Returns a case-insensitive matcher for the values in `filter`. An empty filter matches everything. */
 async function matcherOf(filter: readonly string[], mapPaced: MapPaced): Promise<(value: string) => boolean> {
   const wanted = new StringMap<true>()
   await mapPaced(filter, (one) => wanted.set(one.toLowerCase(), true))
   return (value) => wanted.size === 0 || wanted.has(value.toLowerCase())
 }
 
-/** First version of DescribeGroups that says when a group does not exist; before, it is called dead. */
+/** The first DescribeGroups version that returns an error for an unknown group, rather than only the state Dead. */
 const UNKNOWN_GROUPS_FROM = 6
 
 function describeGroup(found: Result<GroupDescription>, version: number) {
@@ -215,7 +216,7 @@ function describeGroup(found: Result<GroupDescription>, version: number) {
     return { errorCode: found.fault.code, groupState: '', protocolType: '', protocolData: '', members: [] }
   }
   const { assignor, groupState, members, protocolType } = found.value
-  // Until then the members have not agreed on a protocol.
+  // The protocol and member metadata are reported only when the group is stable.
   const isAgreed = groupState === 'Stable'
   return {
     errorCode: 0,

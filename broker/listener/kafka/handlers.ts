@@ -1,4 +1,4 @@
-// Builds the Kafka listener: its limits, its fetch sessions, and a handler for each API served.
+// Creates the Kafka listener with its limits, its fetch session cache and a handler for each supported API.
 
 import type { Access } from '../../../src/access/authorizer.ts'
 import type { Quotas } from '../../../src/access/quotas.ts'
@@ -51,7 +51,7 @@ export interface HandlerDependencies {
   readonly internalTopics: InternalTopics
   readonly calls: AdminCalls
   readonly image: () => MetadataImage
-  /** Undefined when nobody needs to log in. */
+  /** Undefined if no SASL mechanism is enabled. */
   readonly authenticator: Authenticator | undefined
 }
 

@@ -1,4 +1,4 @@
-// ListOffsets: finds offsets by time, on the leader.
+// The ListOffsets handler, which looks up offsets by timestamp on the partition leader.
 
 import { ok, refuse, refuseWith, type Result } from '../../../src/base/error-code.ts'
 import { getOrCreate } from '../../../src/base/maps.ts'
@@ -10,7 +10,7 @@ import { isolationOf } from '../../replica/partition-read.ts'
 import type { Handler } from './dispatch.ts'
 import { pacedHandler, type MapPaced } from './paced-handler.ts'
 
-/** Special timestamps, each with the first version that knows it. */
+/** Special timestamp values. `FIRST_VERSION_OF` gives the first ListOffsets version that supports each value. */
 const EARLIEST_LOCAL = -4
 const LATEST_TIERED = -5
 const FIRST_VERSION_OF = new Map([
@@ -31,7 +31,7 @@ export function listOffsetsHandler(deps: LookupDependencies): Handler {
           refused !== undefined
             ? refuseWith(refused)
             : wanted === undefined
-              ? refuse('INVALID_REQUEST', `${name}-${partitionIndex} is named twice`)
+              ? refuse('INVALID_REQUEST', `duplicate partition ${name}-${partitionIndex} in request`)
               : await find(
                   deps,
                   client.principal,
@@ -51,7 +51,7 @@ export function listOffsetsHandler(deps: LookupDependencies): Handler {
   }))
 }
 
-/** The partitions by topic and index; undefined for one that is named more than once. */
+/** Indexes the requested partitions by topic and partition. A partition that appears twice maps to undefined. */
 async function merged<T extends { readonly partitionIndex: number }>(
   topics: readonly { readonly name: string; readonly partitions: readonly T[] }[],
   mapPaced: MapPaced
@@ -64,7 +64,7 @@ async function merged<T extends { readonly partitionIndex: number }>(
   return byTopic
 }
 
-/** Undefined when no offset fits. */
+/** Looks up the offset for a timestamp. The value is undefined if no offset matches. */
 async function find(
   deps: LookupDependencies,
   who: Principal,
@@ -73,11 +73,11 @@ async function find(
   wanted: Wanted
 ): Promise<Result<OffsetAnswer | undefined>> {
   if (timestamp < 0 && (FIRST_VERSION_OF.get(timestamp) ?? Infinity) > version) {
-    return refuse('UNSUPPORTED_VERSION', `timestamp ${timestamp} in ListOffsets v${version}`)
+    return refuse('UNSUPPORTED_VERSION', `timestamp ${timestamp} is not supported in ListOffsets v${version}`)
   }
   const found = authorizeAndFindLeader(deps, who, 'findOffsets', wanted)
   if (!found.ok) return found
-  // There is no tiered storage.
+  // Weir has no tiered storage, so there is never a tiered offset.
   if (timestamp === LATEST_TIERED) return ok(undefined)
   const answer = await offsetFor(
     found.value,

@@ -1,4 +1,4 @@
-// DescribeLogDirs and DescribeProducers: about the replicas on this broker.
+// Handlers for DescribeLogDirs and DescribeProducers, which describe the replicas on this broker.
 
 import { describeLogDirs } from '../../../src/kafka/messages/cluster-messages.ts'
 import { describeProducers } from '../../../src/kafka/messages/record-messages.ts'
@@ -47,7 +47,7 @@ export function logHandlers(deps: LookupDependencies & LogDirDependencies): read
               topic: name,
               partition: partitionIndex
             })
-            // Java retries an unknown topic for ever, but not an invalid name.
+            // Report an invalid name as such, because the Java client retries an unknown topic indefinitely.
             const wrong = found.ok ? undefined : (topicNameFault(name) ?? found.fault)
             if (!found.ok) return { partitionIndex, ...errorFields(wrong), activeProducers: [] }
             return { partitionIndex, errorCode: 0, activeProducers: found.value.log.activeProducers }

@@ -1,4 +1,4 @@
-// The APIs of committed offsets.
+// Handlers for OffsetCommit, OffsetFetch and OffsetDelete.
 
 import type { Access } from '../../../src/access/authorizer.ts'
 import { ErrorCode, fault } from '../../../src/base/error-code.ts'
@@ -24,19 +24,22 @@ export interface OffsetDependencies {
   image(): MetadataImage
 }
 
-/** First version of OffsetCommit and OffsetFetch that names topics by their ids only. */
+/** The first version of OffsetCommit and OffsetFetch that identifies topics by id. */
 const TOPIC_IDS_FROM = 10
-/** First version of OffsetCommit that members of the new group protocol may use. */
+/** The first OffsetCommit version that consumer protocol (KIP-848) members can use. */
 const MEMBER_EPOCHS_FROM = 9
-/** First version of OffsetFetch that asks for several groups at once. */
+/** The first OffsetFetch version that supports multiple groups. */
 const MANY_GROUPS_FROM = 8
-/** First version of OffsetFetch whose response has an error code for the whole group. */
+/** The first OffsetFetch version with a group-level error code. */
 const GROUP_ERROR_FROM = 2
-/** Kafka answers as often as OffsetFetch names a partition, each time with up to 4 KiB of metadata. */
+/**
+ * How often a partition can be repeated in an OffsetFetch response. Kafka has no limit, but each entry can carry 4 KiB
+ * of metadata.
+ */
 const PARTITION_REPEATS_MAX = 2
-/** A group in OffsetFetch takes as long as so many partitions. */
+/** The pacing weight of one group in OffsetFetch, relative to one partition. */
 const GROUP_WEIGHT = 5
-const DENIED = fault('TOPIC_AUTHORIZATION_FAILED', 'the user may not describe the topic')
+const DENIED = fault('TOPIC_AUTHORIZATION_FAILED', 'not authorized to describe the topic')
 
 export function offsetHandlers(deps: OffsetDependencies): readonly Handler[] {
   const { groups } = deps
@@ -123,7 +126,7 @@ interface RequestedTopic {
   readonly topicId: string
 }
 
-/** `known` is undefined when there is no topic with the id. */
+/** Adds `resolvedName` to a requested topic. It is undefined if the request has an unknown topic id. */
 function withName<T extends RequestedTopic>(
   image: MetadataImage,
   topic: T,
@@ -142,7 +145,7 @@ function groupWeight({ groupId }: RequestedGroup): number {
   return GROUP_WEIGHT + weightOf(groupId)
 }
 
-/** One entry for each group, with the topics of all its entries. Null stands for all committed offsets. */
+/** Merges repeated entries for the same group by combining their topics. Null topics mean all committed offsets. */
 async function mergeGroups(entries: readonly RequestedGroup[], mapPaced: MapPaced): Promise<RequestedGroup[]> {
   const byId = new StringMap<RequestedGroup[]>()
   await mapPaced(entries, (entry) => getOrCreate(byId, entry.groupId, () => []).push(entry), groupWeight)
@@ -171,7 +174,7 @@ async function fetchOffsets(
     (one) => partitionError(deps, principal, one, 'describeTopic'),
     mapPaced
   )
-  // Many groups may get here in one turn, and a long id is expensive to look up.
+  // Pace even this single call, because a request can have many groups and a long group id is slow to look up.
   const found = (
     await mapPaced([groupId], () =>
       deps.groups.fetchOffsets({ ...group, requireStable, partitions: topics && reduced.partitions }, principal)
@@ -179,11 +182,11 @@ async function fetchOffsets(
   )[0]!
   if (!found.ok) {
     const errorCode = found.fault.code
-    // Without an error on each partition, a client of version 1 would conclude that nothing is committed.
+    // Version 1 needs the error on each partition, or the client would conclude that no offsets are committed.
     const failed = version >= GROUP_ERROR_FROM ? [] : requested
     return { groupId, errorCode, topics: await mapPaced(failed, (topic) => failedTopic(topic, errorCode)) }
   }
-  // A topic may have been deleted, or replaced by another one of its name, while the request waited.
+  // A topic may have been deleted or re-created while this request was yielding.
   const image = deps.image()
   const missing: (typeof requested)[number][] = []
   const answered = new Set<string>()
@@ -191,7 +194,8 @@ async function fetchOffsets(
     if (topic.known === undefined || nameOf(image, topic, version) === undefined) missing.push(topic)
     else answered.add(topic.known)
   })
-  // If the permission was granted meanwhile, the coordinator's "nothing is committed" is not true of these partitions.
+  // Keep authorization errors even if permission was granted in the meantime. The coordinator was given a placeholder
+  // for these partitions, so it would wrongly report that no offset is committed.
   const offsets = found.value.map((one, index) =>
     reduced.errors?.get(index) === DENIED.code ? { ...one, fault: DENIED } : one
   )
@@ -209,7 +213,10 @@ async function fetchOffsets(
   return { groupId, errorCode: 0, topics: [...results.filter((topic) => topic !== undefined), ...failed] }
 }
 
-/** Limits the repeats of a partition, except in unknown topics: their answers are short. */
+/**
+ * Lists the requested partitions, dropping repeats beyond `PARTITION_REPEATS_MAX`. Repeats in unknown topics are kept,
+ * because their response entries are small.
+ */
 async function namedPartitions(
   deps: OffsetDependencies,
   topics: readonly { readonly known: string | undefined; readonly partitionIndexes: readonly number[] }[],

@@ -1,12 +1,12 @@
-// Tells offset resets from ordinary commits, for the audit log. Kafka's admin client resets a group with the same
-// OffsetCommit that a consumer outside a group sends, but such a consumer keeps its connection and moves forward.
+// Distinguishes offset resets from regular commits for the audit log. Kafka's admin client resets offsets with the same
+// OffsetCommit request that a standalone consumer sends, but a consumer reuses its connection and its offsets increase.
 
 import type { Result } from '../../../src/base/error-code.ts'
 import type { GroupCoordinator } from '../../group/group-coordinator.ts'
 import type { PartitionCommitResult, CommitRequest } from '../../group/requests.ts'
 import type { Client } from './dispatch.ts'
 
-/** Partitions that are remembered for one connection, and the longest key that is. */
+/** The maximum number of partitions tracked per connection. Keys longer than `KEY_CHARS_MAX` are not tracked. */
 const PARTITIONS_MAX = 10_000
 const KEY_CHARS_MAX = 1_000
 
@@ -14,7 +14,7 @@ type Committed = Result<readonly PartitionCommitResult[]>
 
 export class OffsetResets {
   readonly #groups: GroupCoordinator
-  /** The partitions for which each connection has committed without a member, and whether it ever succeeded. */
+  /** For each connection, the partitions of its non-member commits, and whether a commit has succeeded for each. */
   readonly #succeeded = new WeakMap<Client, Map<string, boolean>>()
 
   constructor(groups: GroupCoordinator) {
@@ -22,7 +22,7 @@ export class OffsetResets {
   }
 
   /**
-   * A commit without a member is logged as a reset if it moves an offset of the group back, or if it is its
+   * Commits offsets. A commit from a non-member is audited as a reset if it moves an offset backwards, or if it is the
    * connection's first attempt or first success for a partition.
    */
   commit(client: Client, request: CommitRequest): Promise<Committed> {
@@ -35,12 +35,12 @@ export class OffsetResets {
     )
   }
 
-  /** Returns whether the request was the first attempt or the first success for a partition. */
+  /** Records the outcome. Returns true if this was the first attempt or the first success for any partition. */
   #remember(client: Client, { groupId, offsets }: CommitRequest, committed: Committed): boolean {
     let succeeded = this.#succeeded.get(client)
     if (succeeded === undefined) this.#succeeded.set(client, (succeeded = new Map<string, boolean>()))
     let isFirst = false
-    // Too many to remember: each would push out another.
+    // Treat a request with too many partitions to track as a reset.
     if (offsets.length > PARTITIONS_MAX) return true
     for (const [index, { partition, topic }] of offsets.entries()) {
       const key = `${partition} ${topic} ${groupId}`

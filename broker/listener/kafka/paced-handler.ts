@@ -1,4 +1,4 @@
-// Handlers that spread the items of a large request over several turns of the event loop.
+// Defines handlers that process the items of a large request across several event loop iterations.
 
 import { pacer, type MapPaced } from '../../../src/base/pacer.ts'
 import type { Api } from '../../../src/kafka/api.ts'

@@ -1,10 +1,10 @@
-// Operations on the lists of a request that may take several turns of the event loop.
+// List operations for large requests. They yield to the event loop periodically.
 
 import { getOrCreate } from '../../../src/base/maps.ts'
 import { StringMap } from '../../../src/base/string-map.ts'
 import type { MapPaced } from './paced-handler.ts'
 
-/** One result for each partition of each topic, in order. */
+/** Maps every partition of every topic to a result, and returns the results as one list in request order. */
 export function mapPartitions<T, P, Out>(
   topics: readonly T[],
   partitionsOf: (topic: T) => readonly P[],
@@ -17,7 +17,7 @@ export function mapPartitions<T, P, Out>(
   return mapPaced(all(), (shown) => shown)
 }
 
-/** Groups the results by topic, as Kafka's messages do. */
+/** Maps each item to a result and groups the results by topic, as Kafka responses require. */
 export async function groupByTopic<T extends { readonly topic: string }, Out>(
   items: readonly T[],
   show: (item: T, index: number) => Out,

@@ -1,4 +1,4 @@
-// ElectLeaders, DeleteRecords and OffsetForLeaderEpoch.
+// Handlers for ElectLeaders, DeleteRecords and OffsetForLeaderEpoch.
 
 import { ok, weirError, type Result } from '../../../src/base/error-code.ts'
 import type { TopicPartition } from '../../../src/base/topic-partition.ts'
@@ -17,7 +17,7 @@ import { pacedHandler } from './paced-handler.ts'
 
 const PREFERRED = 0
 const UNCLEAN = 1
-/** The controller decides each call in one turn of its event loop. */
+/** The number of elections per call to the controller, which processes each call in one event loop iteration. */
 const ELECTIONS_PER_CALL = 1_000
 
 export function partitionHandlers(deps: AdminDependencies & DeleteRecordsDependencies): readonly Handler[] {
@@ -25,7 +25,7 @@ export function partitionHandlers(deps: AdminDependencies & DeleteRecordsDepende
     pacedHandler(electLeaders, async (request, { client }, mapPaced) => {
       const { electionType, topicPartitions, timeoutMs } = request
       if (electionType !== PREFERRED && electionType !== UNCLEAN) {
-        throw weirError('INVALID_REQUEST', `election type ${electionType}: there are preferred (0) and unclean (1)`)
+        throw weirError('INVALID_REQUEST', `invalid election type ${electionType}: expected 0 (preferred) or 1 (unclean)`)
       }
       const unclean = electionType === UNCLEAN
       const partitions =
@@ -85,7 +85,10 @@ interface Election extends TopicPartition {
   readonly status: Parameters<typeof errorFields>[0]
 }
 
-/** Elections are independent of each other. When a later call fails, the partitions that are left get its error. */
+/**
+ * Runs the elections in batches. If a batch other than the first fails, the earlier results are kept and all remaining
+ * partitions get the error.
+ */
 async function elect(
   { calls, random }: AdminDependencies,
   partitions: readonly TopicPartition[],
@@ -114,7 +117,10 @@ async function elect(
   return ok(elections)
 }
 
-/** The partitions whose leader an election would change. */
+/**
+ * Returns the partitions that need an election: those without a leader if `unclean`, and otherwise those that are not
+ * led by their preferred replica.
+ */
 function electable(image: MetadataImage, unclean: boolean) {
   const found: { topic: string; partition: number }[] = []
   for (const { name, partitions } of image.topics.values()) {

@@ -1,4 +1,4 @@
-// Produce and InitProducerId.
+// Handlers for Produce and InitProducerId.
 
 import { nextTurn, noop } from '../../../src/base/async.ts'
 import { ErrorCode, fault, valueOf, weirError, WeirError, type Fault } from '../../../src/base/error-code.ts'
@@ -28,16 +28,16 @@ import { pacer } from './paced-handler.ts'
 type ProduceRequest = Received<typeof produceApi.request>
 
 const TIMEOUT_MS_MAX = 300_000
-/** Short, since no other request of the connection is served meanwhile. Clients retry. */
+/** This timeout is short because the connection serves no other request while it waits, and clients retry anyway. */
 const PRODUCER_ID_TIMEOUT_MS = 2_000
 const ZSTD = 4
-/** First version in which the leader adds the partition to the transaction (KIP-890). */
+/** The first Produce version in which the leader adds the partition to the transaction (KIP-890). */
 const JOINING_FROM = 12
-/** First version of Produce that may carry zstd: consumers of that age cannot read it. */
+/** The first Produce version that allows zstd compression (KIP-110). */
 const ZSTD_FROM = 7
 const PARTITIONS_PER_TURN = 1_000
 const NO_BYTES = new Uint8Array(0)
-/** Kafka reports no log start offset with these. */
+/** The errors for which Kafka does not report the log start offset. */
 const WITHOUT_LOG_START: ReadonlySet<number> = new Set([
   ErrorCode.MESSAGE_TOO_LARGE,
   ErrorCode.CORRUPT_MESSAGE,
@@ -77,7 +77,8 @@ export function produceHandler(deps: ProduceDependencies): Handler {
       })
     const outcomes = await (isLarge ? appendInTurns(timers, all, append) : append(all))
     const failed = outcomes.find((outcome) => outcome.fault !== undefined)
-    // After a timeout a batch may still wait for its compression or its transaction.
+    // Do not free the frame after an error. A batch that timed out may still be waiting for recompression or for the
+    // transaction coordinator.
     if (failed === undefined) free(frame)
     if (request.acks !== 0) {
       const respond = (outcome: ProduceOutcome, index: number) =>
@@ -95,11 +96,11 @@ export function produceHandler(deps: ProduceDependencies): Handler {
       }
     }
     // With acks=0 there is no response: closing the connection is the only way to report an error.
-    return failed === undefined ? NO_RESPONSE : new CloseConnection(`produce with acks=0: ${failed.fault!.message}`)
+    return failed === undefined ? NO_RESPONSE : new CloseConnection(`produce request with acks=0 failed: ${failed.fault!.message}`)
   })
 }
 
-/** The parts are appended in order, and wait for their replicas together. */
+/** Appends the partitions in order, one chunk per event loop iteration. All chunks await replication concurrently. */
 async function appendInTurns(
   timers: Timers,
   partitions: readonly ProducePartition[],
@@ -109,7 +110,7 @@ async function appendInTurns(
   for (let at = 0; at < partitions.length; at += PARTITIONS_PER_TURN) {
     await nextTurn(timers)
     const part = append(partitions.slice(at, at + PARTITIONS_PER_TURN))
-    // A rejection is rethrown below.
+    // Avoid an unhandled rejection. `Promise.all` below rethrows the error.
     part.catch(noop)
     parts.push(part)
   }
@@ -132,21 +133,24 @@ function toPartition(
   return { topic, partition: index, leaderEpoch: -1, batch: envelopeFault(records ?? NO_BYTES, version) ?? records! }
 }
 
-/** What Kafka rejects before it looks at the log, or at `acks`. */
+/** Performs the batch checks that Kafka runs before it accesses the log or validates `acks`. */
 function envelopeFault(records: Uint8Array, version: number): Fault | undefined {
   if (records.length < BATCH_HEADER_BYTES) {
     return fault(
       'INVALID_RECORD',
-      `${records.length} bytes are no record batch: its header alone has ${BATCH_HEADER_BYTES}`
+      `record batch of ${records.length} bytes is shorter than the ${BATCH_HEADER_BYTES}-byte batch header`
     )
   }
   if (version < ZSTD_FROM && codecOf(records) === ZSTD) {
-    return fault('UNSUPPORTED_COMPRESSION_TYPE', `zstd in Produce v${version}: it is taken from v${ZSTD_FROM} on`)
+    return fault('UNSUPPORTED_COMPRESSION_TYPE', `zstd requires Produce v${ZSTD_FROM} or later, got v${version}`)
   }
   return checkSingleBatch(records)
 }
 
-/** Kafka rejects the whole request if it has a transactional batch that its sender may not write. */
+/**
+ * Throws if the request has a transactional batch without an authorized transactional id. As in Kafka, this fails the
+ * whole request.
+ */
 function checkTransactionalId(
   { access }: ProduceDependencies,
   who: Principal,
@@ -177,7 +181,7 @@ function partitionResponse(
   return { index, logStartOffset: hasStart ? startOf(deps, who, topic, index) : -1, ...refusal(failed) }
 }
 
-/** After an unknown producer id, a Java producer retries until a response has the log start offset. */
+/** Returns the log start offset. After UNKNOWN_PRODUCER_ID, a Java producer retries until a response includes it. */
 function startOf(deps: ProduceDependencies, who: Principal, topic: string, partition: number): number {
   const found = authorizeAndFindLeader(deps, who, 'produce', { topic, partition, leaderEpoch: -1 })
   return found.ok ? found.value.log.logStartOffset : -1
@@ -200,10 +204,10 @@ function refusal(failed: Fault) {
 export function initProducerIdHandler(producerIds: ProducerIdManager, transactions: TransactionCoordinator): Handler {
   return handler(initProducerId, async (request, { client }) => {
     const { producerEpoch, producerId: before, transactionalId, transactionTimeoutMs } = request
-    // A missing permission is reported before an invalid request.
+    // Allocate the id before validating, so that an authorization error takes precedence over INVALID_REQUEST.
     const producerId = transactionalId === null ? await producerIds.next(client.principal, PRODUCER_ID_TIMEOUT_MS) : -1
     if ((before === -1) !== (producerEpoch === -1)) {
-      throw weirError('INVALID_REQUEST', `producer id ${before} with epoch ${producerEpoch}: give both, or neither`)
+      throw weirError('INVALID_REQUEST', `producer id (${before}) and epoch (${producerEpoch}) must both be set or both be -1`)
     }
     if (transactionalId !== null) {
       const former = before === -1 ? undefined : { producerId: before, producerEpoch }

@@ -1,4 +1,4 @@
-// DescribeQuorum: the controllers are the voters of the metadata log, and the brokers its observers.
+// The DescribeQuorum handler. It reports controllers as the voters of the metadata log, and brokers as its observers.
 
 import { ErrorCode } from '../../../src/base/error-code.ts'
 import { bareHost, parseAddress } from '../../../src/base/address.ts'
@@ -57,7 +57,7 @@ export function quorumHandler({ calls, clock }: AdminDependencies & { readonly c
 type Quorum = Awaited<ReturnType<AdminCalls['describeQuorum']>>
 type Seen = ReturnType<typeof seen>
 
-/** Kafka's log end offsets are exclusive. */
+/** Describes one replica of the metadata log. Kafka's log end offset is exclusive, so it is the last index plus one. */
 function seen(replicaId: number, lastIndex: number, heardMs: number) {
   return {
     replicaId,

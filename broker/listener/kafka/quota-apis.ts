@@ -1,4 +1,4 @@
-// DescribeClientQuotas and AlterClientQuotas, forwarded to the active controller.
+// Handlers for DescribeClientQuotas and AlterClientQuotas, which are forwarded to the active controller.
 
 import { fault, type Fault } from '../../../src/base/error-code.ts'
 import { alterClientQuotas, describeClientQuotas } from '../../../src/kafka/messages/access-messages.ts'
@@ -14,11 +14,11 @@ type Filter = Received<typeof describeClientQuotas.request>
 type Alteration = Received<typeof alterClientQuotas.request>['entries'][number]
 
 const TIMEOUT_MS = 10_000
-/** How a filter matches the name of a part. */
+/** The match types of a filter component. */
 const EXACT = 0
 const DEFAULT = 1
 const ANY = 2
-const REPEATED_ENTITY = fault('INVALID_REQUEST', 'the entity is named twice: all but its first entry were ignored')
+const REPEATED_ENTITY = fault('INVALID_REQUEST', 'duplicate entity in request: all but its first entry were ignored')
 
 export function quotaHandlers({ calls, random }: AdminDependencies): readonly Handler[] {
   return [
@@ -39,12 +39,12 @@ export function quotaHandlers({ calls, random }: AdminDependencies): readonly Ha
       }
     }),
     handler(alterClientQuotas, async ({ entries: given, validateOnly }, { client }) => {
-      // Kafka reads an entity as a map, in which the last name of a type counts.
+      // Kafka treats an entity as a map, so if an entity type is repeated, the last name wins.
       const entries = given.map(({ entity, ops }) => ({
         ops,
         entity: [...new Map(entity.map((part) => [part.entityType, part])).values()]
       }))
-      // As in Kafka, only the first entry of an entity is applied, and a repeat is reported in its place.
+      // As in Kafka, only the first entry for an entity is applied, but the result for a repeated entity is an error.
       const keys = entries.map(({ entity }) =>
         entity
           .map((part) => JSON.stringify(part))
@@ -76,7 +76,7 @@ export function quotaHandlers({ calls, random }: AdminDependencies): readonly Ha
   ]
 }
 
-/** Kafka ignores the removal of a key that the entity cannot have, unless the entry names it twice. */
+/** Returns the keys to remove. Like Kafka, ignores a key that is invalid for the entity, unless the key is repeated. */
 function removedKeys({ entity, ops }: Alteration): string[] {
   const valid = quotaKeysFor(entity.some(({ entityType }) => entityType === 'ip'))
   const repeated = repeatedIn(ops.map(({ key }) => key))
@@ -86,27 +86,27 @@ function removedKeys({ entity, ops }: Alteration): string[] {
 function filterFault({ components }: Filter): Fault | undefined {
   const types = new Set<string>()
   for (const { entityType, match, matchType } of components) {
-    if (types.has(entityType)) return fault('INVALID_REQUEST', 'the filter names an entity type twice')
+    if (types.has(entityType)) return fault('INVALID_REQUEST', 'duplicate entity type in filter')
     types.add(entityType)
     if (!quotaEntityOf([{ type: entityType }]).ok) {
       return fault(
         entityType === '' ? 'INVALID_REQUEST' : 'UNSUPPORTED_VERSION',
-        `entity type ${JSON.stringify(entityType.slice(0, 100))}: there are user, client-id and ip`
+        `unsupported entity type ${JSON.stringify(entityType.slice(0, 100))}: expected user, client-id or ip`
       )
     }
     if (matchType < EXACT || matchType > ANY) {
-      return fault('INVALID_REQUEST', `match type: there are ${EXACT} (exact), ${DEFAULT} (default) and ${ANY} (any)`)
+      return fault('INVALID_REQUEST', `invalid match type: expected ${EXACT} (exact), ${DEFAULT} (default) or ${ANY} (any)`)
     }
     if ((matchType === EXACT) === (match === null)) {
-      return fault('INVALID_REQUEST', 'an exact match needs a name, and the other match types must have none')
+      return fault('INVALID_REQUEST', 'a name is required for an exact match and not allowed for other match types')
     }
   }
   return types.has('ip') && types.size > 1
-    ? fault('INVALID_REQUEST', 'the filter combines ip with another entity type')
+    ? fault('INVALID_REQUEST', 'a filter cannot combine ip with another entity type')
     : undefined
 }
 
-/** `strict`: the quota has no other parts than those of the filter. */
+/** Returns true if the quota matches the filter. A `strict` filter excludes quotas with additional entity types. */
 function matches({ components, strict }: Filter, { entity }: Quota): boolean {
   if (strict && entity.length !== components.length) return false
   return components.every(({ entityType, match, matchType }) => {

@@ -1,4 +1,4 @@
-// AlterPartitionReassignments and ListPartitionReassignments.
+// Handlers for AlterPartitionReassignments and ListPartitionReassignments.
 
 import { alterPartitionReassignments, listPartitionReassignments } from '../../../src/kafka/messages/topic-messages.ts'
 import { adminCaller, byTopic, errorFields, resultOf, type AdminDependencies } from './admin-requests.ts'
@@ -7,14 +7,14 @@ import { partitionsByTopic } from './distinct.ts'
 import { faultResponse } from './error-responses.ts'
 import { pacedHandler } from './paced-handler.ts'
 
-/** No broker has this id, so the controller refuses the assignment. */
+/** A broker id that never exists, used to make the controller reject an assignment. */
 const NOBODY = -1
 
 export function reassignmentHandlers({ calls, random, image }: AdminDependencies): readonly Handler[] {
   return [
     handler(alterPartitionReassignments, async (request, { client }) => {
       const { topics, timeoutMs } = request
-      // Null cancels a reassignment. The controller expects an empty list for that, which from a client is invalid.
+      // In Kafka, null cancels a reassignment and an empty list is invalid. The controller cancels on an empty list.
       const moves = topics.flatMap(({ name: topic, partitions }) =>
         partitions.map(({ partitionIndex, replicas }) => ({
           topic,
@@ -39,7 +39,7 @@ export function reassignmentHandlers({ calls, random, image }: AdminDependencies
     pacedHandler(listPartitionReassignments, async (request, { client }, mapPaced) => {
       const { topics, timeoutMs } = request
       const wanted = await partitionsByTopic(topics ?? [], (one) => [one.name, one.partitionIndexes], mapPaced)
-      // The controller would refuse topics that do not exist. They have no reassignments.
+      // Omit unknown topics. They have no reassignments, and the controller would reject them.
       const names = [...wanted.keys()].filter((name) => image().topicIdByName.has(name))
       const listed = await resultOf(calls.listMoves({ topics: names }, adminCaller(client, timeoutMs)))
       if (!listed.ok) return faultResponse(listPartitionReassignments, request, listed.fault)

@@ -1,28 +1,34 @@
-// A coordinator processes a request in one turn of the event loop, so that it is atomic. Before that, a long list of
-// partitions is reduced to those that can have different outcomes: at most the partitions that exist.
+// Shrinks a long partition list before it is passed to a coordinator, which processes each request atomically in one
+// event loop iteration. Only entries that can have different outcomes are kept, so the list is bounded by the number of
+// existing partitions rather than by the size of the request.
 
 import { getOrCreate } from '../../../src/base/maps.ts'
 import type { MapPaced } from './paced-handler.ts'
 
 const UNREDUCED_MAX = 1_000
-/** Unknown or forbidden topics that the coordinator gets by name: more than the audit log has lines for. */
+/** The maximum number of unknown or unauthorized topics passed on by name. It exceeds the audit log's rate limit. */
 const FAILED_TOPICS_MAX = 1_000
-/** No topic has a name this long. Comparing whole names of 32 KiB for each partition would hold the event loop. */
+/**
+ * Longer than any valid topic name. Names are truncated to this length, because comparing 32 KiB names for every
+ * partition would block the event loop.
+ */
 const NAME_CHARACTERS_MAX = 250
 
 export interface Reduced<T> {
-  /** What the coordinator gets. */
+  /** The reduced list to pass to the coordinator. */
   readonly partitions: readonly T[]
-  /** The index in `partitions` of the entry whose outcome holds for an entry of the request. */
+  /** Maps the index of a request entry to the index of the entry in `partitions` that represents it. */
   indexOf(index: number): number
-  /** By index in `partitions`, the code of each entry that stands for unknown or forbidden ones. */
+  /** The error code of each placeholder for unknown or unauthorized partitions, by its index in `partitions`. */
   readonly errors?: ReadonlyMap<number, number>
 }
 
 /**
- * The last entry of a partition stands for its earlier ones. `errorOf` returns a code for a partition that is unknown
- * or forbidden. One entry stands for all of a topic with the same code, and one for all further topics: it has an index
- * that no partition can have, so that it fails even if its topic is created or permitted in the meantime.
+ * Reduces a long partition list. For a repeated partition, only the last entry is kept.
+ *
+ * `errorOf` returns an error code for an unknown or unauthorized partition. Such partitions are replaced by one
+ * placeholder per topic and error code, or per error code beyond `FAILED_TOPICS_MAX` topics. A placeholder has
+ * partition -1, so it still fails if the topic is created or authorized in the meantime.
  */
 export async function reducePartitions<T extends { readonly topic: string; readonly partition: number }>(
   all: readonly T[],

@@ -1,7 +1,8 @@
-// Rejects a request whose lists are too long for it to succeed, before any work is done for their items.
+// Rejects requests whose lists are too long to succeed, before any per-item work is done.
 //
-// The limits leave room above those of the controller and the coordinators, which reject the smaller of such requests
-// themselves, after authorization and with an audit line. A request that is decoded in one turn is below all of them.
+// These limits are higher than those of the controller and the coordinators, which reject moderately oversized requests
+// themselves, after authorization and with an audit log entry. A request that fits in one decoding slice never reaches
+// these limits.
 
 import { fault, type ErrorName, type Fault } from '../../../src/base/error-code.ts'
 import type { Api } from '../../../src/kafka/api.ts'
@@ -19,15 +20,18 @@ import {
 } from '../../../src/kafka/messages/topic-messages.ts'
 import type { Received, Shape } from '../../../src/kafka/schema.ts'
 
-/** The controller accepts 1,000 topics, resources, ACLs or quotas in a request, and a topic has fewer settings. */
+/**
+ * The general limit for a list. It is above the controller's limit of 1,000 topics, resources, ACLs or quotas per
+ * request, and above the number of settings of a topic.
+ */
 const ITEMS_MAX = SLICE_ELEMENTS
-/** Every setting of 1,000 topics. */
+/** Large enough for every setting of 1,000 topics. */
 const SETTINGS_MAX = 50_000
-/** The controller creates or reassigns 10,000 partitions in a request. */
+/** Above the controller's limit of 10,000 partitions created or reassigned per request. */
 const PARTITIONS_MAX = 15_000
 const REPLICAS_MAX = 100_000
 const ELECTIONS_MAX = 100_000
-/** A group may be larger than a group.max.size that was lowered. */
+/** The minimum for the member limit, because an existing group can exceed group.max.size after it is lowered. */
 const MEMBERS_MAX_FLOOR = 10_000
 
 type Limit = readonly [what: string, count: number, max: number, error?: ErrorName]
@@ -43,7 +47,7 @@ const longest = (lists: Lists) => lists.reduce((max, list) => Math.max(max, list
 function* settingLimits(resources: readonly { readonly configs: readonly unknown[] }[]): Iterable<Limit> {
   yield ['resources', resources.length, ITEMS_MAX]
   const settings = resources.map(({ configs }) => configs)
-  yield ['settings of one resource', longest(settings), ITEMS_MAX]
+  yield ['settings for one resource', longest(settings), ITEMS_MAX]
   yield ['settings', total(settings), SETTINGS_MAX]
 }
 
@@ -54,11 +58,11 @@ function* assignmentLimits<P>(
   yield ['topics', topics.length, PARTITIONS_MAX]
   yield ['partitions', total(topics), PARTITIONS_MAX]
   const replicas = topics.flatMap((partitions) => partitions?.map(replicasOf) ?? [])
-  yield ['replicas of one partition', longest(replicas), ITEMS_MAX]
+  yield ['replicas for one partition', longest(replicas), ITEMS_MAX]
   yield ['replicas', total(replicas), REPLICAS_MAX]
 }
 
-/** Returns why a request is too long, if it is. */
+/** Returns a function that checks a request against the limits and returns an error if one is exceeded. */
 export function requestLimits(groupMaxSize: number): (api: Api, request: unknown) => Fault | undefined {
   const membersMax = Math.max(groupMaxSize, MEMBERS_MAX_FLOOR)
   const limitsByKey = new Map([
@@ -93,8 +97,8 @@ export function requestLimits(groupMaxSize: number): (api: Api, request: unknown
     row(deleteAcls, ({ filters }) => [['filters', filters.length, ITEMS_MAX]]),
     row(alterClientQuotas, ({ entries }) => [
       ['entities', entries.length, ITEMS_MAX],
-      ['parts of entities', total(entries.map(({ entity }) => entity)), ITEMS_MAX],
-      ['limits', total(entries.map(({ ops }) => ops)), ITEMS_MAX]
+      ['entity components', total(entries.map(({ entity }) => entity)), ITEMS_MAX],
+      ['quota values', total(entries.map(({ ops }) => ops)), ITEMS_MAX]
     ]),
     row(describeQuorum, ({ topics }) => [
       ['topics and partitions', topics.length + total(topics.map(({ partitions }) => partitions)), ITEMS_MAX]
@@ -105,7 +109,7 @@ export function requestLimits(groupMaxSize: number): (api: Api, request: unknown
   ])
   return ({ key }, request) => {
     for (const [what, count, max, error = 'INVALID_REQUEST'] of limitsByKey.get(key)?.(request) ?? []) {
-      if (count > max) return fault(error, `${count} ${what} in one request: at most ${max}`, 'split it')
+      if (count > max) return fault(error, `too many ${what} in one request: ${count} (limit ${max})`, 'split the request')
     }
     return undefined
   }

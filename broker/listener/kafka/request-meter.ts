@@ -1,4 +1,4 @@
-// Charges the turns of the event loop that a request takes to its client's request_percentage quota.
+// Charges the event loop time that a request uses to its client's request_percentage quota.
 
 import type { Quotas, QuotaClient } from '../../../src/access/quotas.ts'
 import type { Clock, Timer, Timers } from '../../../src/ports.ts'
@@ -12,11 +12,14 @@ interface MeterDependencies {
   readonly timers: Timers
 }
 
-/** The timers of one request. What `soon` runs is charged, including the promise callbacks that follow from it. */
+/**
+ * Timers that measure one request. The time spent in `soon` callbacks is charged to the client, including the promise
+ * callbacks that they trigger.
+ */
 export class RequestMeter implements Timers {
   readonly #deps: MeterDependencies
   readonly #client: QuotaClient
-  /** Undefined between the turns of the request. */
+  /** The time up to which work has been charged, or undefined while the request is not running. */
   #chargedUntilMs: number | undefined
 
   constructor(deps: MeterDependencies, client: QuotaClient) {
@@ -37,14 +40,14 @@ export class RequestMeter implements Timers {
       this.#chargedUntilMs = clock.monotonicMs()
       run()
     })
-    // Node.js runs the promise callbacks, and nothing else, between two consecutive immediates.
+    // Node.js runs only promise callbacks between two consecutive immediates, so this measures just this request.
     timers.soon(() => {
       this.charge()
       this.#chargedUntilMs = undefined
     })
   }
 
-  /** Charges what the current turn has taken so far. */
+  /** Charges the time used so far in the current event loop iteration. */
   charge(): void {
     if (this.#chargedUntilMs === undefined) return
     const nowMs = this.#deps.clock.monotonicMs()

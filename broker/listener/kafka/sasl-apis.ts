@@ -1,4 +1,4 @@
-// SaslHandshake and SaslAuthenticate: a client logs in before it may send anything else.
+// Handlers for SaslHandshake and SaslAuthenticate, and the check that blocks other APIs until a client authenticates.
 
 import { ErrorCode, WeirError } from '../../../src/base/error-code.ts'
 import type { Api } from '../../../src/kafka/api.ts'
@@ -18,7 +18,7 @@ export interface SaslDependencies {
 }
 
 export function saslHandlers(deps: SaslDependencies | undefined): readonly Handler[] {
-  // This answer tells a client that nobody logs in here; a closed connection would not.
+  // With SASL disabled, respond with an error. Closing the connection would not tell the client what is wrong.
   if (deps === undefined) {
     return [handler(saslHandshake, () => ({ errorCode: ErrorCode.ILLEGAL_SASL_STATE, mechanisms: [] }))]
   }
@@ -42,39 +42,45 @@ export function saslHandlers(deps: SaslDependencies | undefined): readonly Handl
   ]
 }
 
-/** Passes one token of the client to its SASL exchange. */
+/** Passes one token from the client to its SASL exchange, and returns the SaslAuthenticate response. */
 async function authenticate(authenticator: Authenticator, client: Client, token: Uint8Array) {
   const { exchange } = client
-  if (exchange === undefined) return refused(client, ErrorCode.ILLEGAL_SASL_STATE, 'SaslHandshake comes first')
+  if (exchange === undefined) return refused(client, ErrorCode.ILLEGAL_SASL_STATE, 'SaslAuthenticate must be preceded by SaslHandshake')
   const step = await exchange.next(Buffer.from(token).toString()).catch(closeIfRetriable)
   if (step instanceof CloseConnection) return step
   if ('failure' in step) {
     authenticator.reportFailure(step.user, client.peer, step.failure)
     return refused(client, ErrorCode.SASL_AUTHENTICATION_FAILED, step.failure)
   }
-  const { response: answer, session } = step
-  if (session === undefined) return { errorCode: 0, errorMessage: null, authBytes: Buffer.from(answer) }
+  const { response, session } = step
+  if (session === undefined) return { errorCode: 0, errorMessage: null, authBytes: Buffer.from(response) }
   client.exchange = undefined
-  // A login may be renewed, but not passed on to somebody else.
+  // A client may re-authenticate, but only as the same user.
   if (client.saslSession !== undefined && client.saslSession.user !== session.user) {
-    return refused(client, ErrorCode.SASL_AUTHENTICATION_FAILED, 'a connection keeps its user')
+    return refused(client, ErrorCode.SASL_AUTHENTICATION_FAILED, 'cannot change user during re-authentication')
   }
   client.saslSession = session
   return {
     errorCode: 0,
     errorMessage: null,
-    authBytes: Buffer.from(answer),
+    authBytes: Buffer.from(response),
     sessionLifetimeMs: authenticator.remainingMs(session)
   }
 }
 
-/** Clients treat every error code of SaslAuthenticate as final, but connect again after a closed connection. */
+/**
+ * Closes the connection on a retriable error. Clients treat every SaslAuthenticate error code as fatal, but they
+ * reconnect after a disconnect.
+ */
 function closeIfRetriable(error: unknown): CloseConnection {
   if (error instanceof WeirError && error.retriable) return new CloseConnection(error.message)
   throw error
 }
 
-/** After SaslHandshake v0 a token has only a length prefix. There is no error code: a failure closes the connection. */
+/**
+ * Handles a raw, length-prefixed token after SaslHandshake v0. There is no error code, so a failure closes the
+ * connection.
+ */
 async function authenticateWithBareToken(
   authenticator: Authenticator,
   client: Client,
@@ -95,7 +101,10 @@ function refused(client: Client, errorCode: number, errorMessage: string) {
   return { errorCode, errorMessage, authBytes: NOTHING }
 }
 
-/** Why `client` may not send this request, and has its connection closed; undefined when it may. */
+/**
+ * Returns the reason for closing the connection if the request requires authentication and the client is not
+ * authenticated. Otherwise returns undefined.
+ */
 export function loginFault(
   authenticator: Authenticator | undefined,
   { key, name }: Api,
@@ -105,7 +114,7 @@ export function loginFault(
   if (client.saslSession === undefined) {
     return !client.requiresSasl || client.hasClientCertificate
       ? undefined
-      : `${name} before a login: set sasl.mechanism, and security.protocol=SASL_SSL`
+      : `received ${name} before authentication: set sasl.mechanism and security.protocol=SASL_SSL on the client`
   }
   if (authenticator.isValid(client.saslSession)) return undefined
   client.endAuthentication()

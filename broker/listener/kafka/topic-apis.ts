@@ -1,4 +1,4 @@
-// CreateTopics, DeleteTopics and CreatePartitions, forwarded to the active controller.
+// Handlers for CreateTopics, DeleteTopics and CreatePartitions, which are forwarded to the active controller.
 
 import { hiddenTopicIdFault } from '../../../src/access/visible-topics.ts'
 import { ErrorCode, fault, ok, refuse, refuseWith, type Result } from '../../../src/base/error-code.ts'
@@ -17,9 +17,9 @@ type NewTopic = Received<typeof createTopics.request>['topics'][number]
 type Created = Sent<typeof createTopics.response>['topics'][number]
 type ControllerNewTopic = Parameters<AdminCalls['createTopics']>[0]['topics'][number]
 
-/** In a request: use the cluster's default. */
+/** The partition count or replication factor that selects the cluster default. */
 const BY_DEFAULT = -1
-/** A topic with its settings takes as long as so many other items. */
+/** The pacing weight of one topic with its settings, relative to an ordinary list item. */
 const TOPIC_WEIGHT = 20
 
 export function topicHandlers(deps: AdminDependencies): readonly Handler[] {
@@ -40,7 +40,7 @@ export function topicHandlers(deps: AdminDependencies): readonly Handler[] {
   ]
 }
 
-/** How long clients wait before they try again what a quota did not allow, ms. */
+/** The throttle time reported to clients after THROTTLING_QUOTA_EXCEEDED. */
 const THROTTLED_MS = 1_000
 
 function waitAfter(results: readonly { readonly errorCode: number }[]): number {
@@ -64,7 +64,7 @@ async function create(
       byName.set(
         topic.name,
         byName.has(topic.name)
-          ? refuse('INVALID_REQUEST', `topic ${topic.name} is named twice`)
+          ? refuse('INVALID_REQUEST', `duplicate topic ${topic.name} in request`)
           : checked(deps, caller, topic, existing)
       )
     },
@@ -81,7 +81,7 @@ async function create(
       if (!topic.ok) return { name, configs: [], ...errorFields(topic.fault) }
       const showsConfigs = deps.access.isAuthorized(caller.principal, 'describeTopicConfigs', name)
       const created = createdAs(made, indexes.get(name)!, topic.value, showsConfigs)
-      // Kafka returns the id that the topic would have had.
+      // With validateOnly, Kafka still returns a topic id, although no topic is created.
       const hasId = validateOnly && created.errorCode === 0
       return { name, configs: [], ...created, ...(hasId ? { topicId: deps.random.id() } : {}) }
     },
@@ -104,7 +104,7 @@ function createdAs(
     : { ...outcome, topicConfigErrorCode: ErrorCode.TOPIC_AUTHORIZATION_FAILED }
 }
 
-/** The whole configuration of a topic that has the values `set`, which are returned as they were spelt. */
+/** Returns the full configuration of a new topic. The values in `set` are returned exactly as the client sent them. */
 function configsOf(set: ControllerNewTopic['configs']): Created['configs'] {
   const entries = new Map(set.map(({ key, value }) => [key, value]))
   return configEntries(describeValues(ADMIN_KEYS.topic, [['topic', entries]])).map((entry) => ({
@@ -113,7 +113,7 @@ function configsOf(set: ControllerNewTopic['configs']): Created['configs'] {
   }))
 }
 
-/** Kafka reports a missing permission, a wrong name and wrong settings before any other mistake. */
+/** Validates and converts a topic. As in Kafka, authorization, name and configuration errors take precedence. */
 function checked(
   { access, image }: AdminDependencies,
   { principal }: AdminCaller,
@@ -126,7 +126,7 @@ function checked(
   return refuseWith(
     access.authorize(principal, 'createTopic', name) ??
       topicNameFault(name) ??
-      (image().topicIdByName.has(name) ? fault('TOPIC_ALREADY_EXISTS', `topic ${name} exists`) : undefined) ??
+      (image().topicIdByName.has(name) ? fault('TOPIC_ALREADY_EXISTS', `topic ${name} already exists`) : undefined) ??
       existing.check(name) ??
       checkTopicConfigs(
         new Map(configs.flatMap(({ name: key, value }) => (value === null ? [] : [[key, plainTopicValue(key, value)]])))
@@ -143,7 +143,7 @@ function toNewTopic({
   configs
 }: NewTopic): Result<ControllerNewTopic> {
   const unset = configs.find(({ value }) => value === null)
-  if (unset !== undefined) return refuse('INVALID_CONFIG', `${unset.name} is null: leave it out for the default`)
+  if (unset !== undefined) return refuse('INVALID_CONFIG', `${unset.name} must not be null: omit the setting to use its default`)
   if (
     assignments.some(
       ({ brokerIds }) =>
@@ -153,22 +153,22 @@ function toNewTopic({
   ) {
     return refuse(
       'INVALID_REQUEST',
-      `${numPartitions} partitions and replication factor ${replicationFactor} contradict the assignment`,
-      'give -1'
+      `partition count ${numPartitions} and replication factor ${replicationFactor} do not match the replica assignment`,
+      'set both to -1 when specifying an assignment'
     )
   }
   if (replicationFactor === 0 || replicationFactor < BY_DEFAULT) {
     return refuse(
       'INVALID_REPLICATION_FACTOR',
-      `replication factor ${replicationFactor}: at least 1, or -1 for the default`
+      `invalid replication factor ${replicationFactor}: must be at least 1, or -1 for the default`
     )
   }
   if (numPartitions === 0 || numPartitions < BY_DEFAULT) {
-    return refuse('INVALID_PARTITIONS', `${numPartitions} partitions: at least 1, or -1 for the default`)
+    return refuse('INVALID_PARTITIONS', `invalid partition count ${numPartitions}: must be at least 1, or -1 for the default`)
   }
   const inOrder = [...assignments].sort((a, b) => a.partitionIndex - b.partitionIndex)
   if (inOrder.some(({ partitionIndex }, index) => partitionIndex !== index)) {
-    return refuse('INVALID_REPLICA_ASSIGNMENT', 'an assignment names each partition from 0 on once')
+    return refuse('INVALID_REPLICA_ASSIGNMENT', 'partitions in a replica assignment must be numbered consecutively from 0')
   }
   return ok({
     name,
@@ -203,7 +203,7 @@ async function grow(
       caller
     )
   )
-  const twice = (name: string) => ({ name, ...errorFields(fault('INVALID_REQUEST', `topic ${name} is named twice`)) })
+  const twice = (name: string) => ({ name, ...errorFields(fault('INVALID_REQUEST', `duplicate topic ${name} in request`)) })
   return [
     ...[...repeated].map(twice),
     ...single.map(({ name }, index) => ({
@@ -215,7 +215,7 @@ async function grow(
 
 // ---- delete -----------------------------------------------------------------------------------------------
 
-/** A topic by name, by id (`name` null), or by both when a request names it in both ways. */
+/** A topic identified by name, by id (with a null `name`), or by both if the request lists it once each way. */
 interface NamedTopic {
   readonly name: string | null
   readonly topicId: string
@@ -232,7 +232,7 @@ async function remove(
   const repeated = new Set<string>()
   for (const { name, topicId } of wanted) {
     if ((name === null) === (topicId === NO_UUID)) {
-      const wrong = fault('INVALID_REQUEST', 'give either the name or the id of a topic')
+      const wrong = fault('INVALID_REQUEST', 'specify either a topic name or a topic id, but not both')
       refused.push({ name, topicId, ...errorFields(wrong) })
       continue
     }
@@ -250,7 +250,7 @@ async function remove(
     })
   }
   for (const key of repeated) {
-    refused.push({ ...toDelete.get(key)!, ...errorFields(fault('INVALID_REQUEST', `topic ${key} is named twice`)) })
+    refused.push({ ...toDelete.get(key)!, ...errorFields(fault('INVALID_REQUEST', `duplicate topic ${key} in request`)) })
     toDelete.delete(key)
   }
   const names = [...toDelete].flatMap(([key, { topicId }]) => (topicId === NO_UUID || topics.has(topicId) ? key : []))
@@ -262,13 +262,13 @@ async function remove(
       const index = indexes.get(key)
       if (index === undefined) return { name: null, topicId, errorCode: ErrorCode.UNKNOWN_TOPIC_ID }
       const outcome = errorFields(deleted.ok ? deleted.value.topics[index]?.status : deleted.fault)
-      // Whoever may describe a topic learns that it does not exist, even without the right to delete it.
+      // A caller with DESCRIBE permission may learn that the topic does not exist, even without DELETE permission.
       if (
         outcome.errorCode === ErrorCode.TOPIC_AUTHORIZATION_FAILED &&
         !topicIdByName.has(key) &&
         access.isAuthorized(caller.principal, 'describeTopic', key)
       ) {
-        return { name: key, topicId, ...errorFields(fault('UNKNOWN_TOPIC_OR_PARTITION', `there is no topic ${key}`)) }
+        return { name: key, topicId, ...errorFields(fault('UNKNOWN_TOPIC_OR_PARTITION', `topic ${key} does not exist`)) }
       }
       return { name: key, topicId: outcome.errorCode === 0 ? (topicIdByName.get(key) ?? topicId) : topicId, ...outcome }
     })

@@ -1,4 +1,5 @@
-// Administration of transactions: lists, descriptions, and markers that end one by hand.
+// Handlers for transaction administration: ListTransactions, DescribeTransactions, and WriteTxnMarkers, which operators
+// use to abort a hanging transaction.
 
 import {
   describeTransactions,

@@ -1,4 +1,4 @@
-// What a producer sends about its transactions, but for Produce and InitProducerId.
+// Handlers for the transactional producer APIs: AddPartitionsToTxn, AddOffsetsToTxn, EndTxn and TxnOffsetCommit.
 
 import type { Access } from '../../../src/access/authorizer.ts'
 import { fault, refuse, type Fault } from '../../../src/base/error-code.ts'
@@ -28,7 +28,10 @@ export interface TransactionApiDependencies {
   readonly image: () => MetadataImage
 }
 
-/** First version of EndTxn that raises the epoch, and of TxnOffsetCommit that adds its partition (KIP-890). */
+/**
+ * The first version of EndTxn and TxnOffsetCommit with KIP-890 behavior: EndTxn bumps the producer epoch, and
+ * TxnOffsetCommit adds the offsets partition to the transaction.
+ */
 const RAISING_FROM = 5
 
 export function transactionHandlers(deps: TransactionApiDependencies): readonly Handler[] {
@@ -108,7 +111,7 @@ export function transactionHandlers(deps: TransactionApiDependencies): readonly 
       const denied =
         deps.access.authorize(who, 'commitInTransaction', transactionalId) ??
         deps.access.authorize(who, 'commitOffsets', request.groupId)
-      // Without a valid partition the request must not begin a transaction.
+      // A request without any valid partition must not start a transaction.
       const ownErrors = commit.offsets.map((offset) => partitionError(deps, who, offset))
       const transaction = { transactionalId, verifyOnly: version < RAISING_FROM, producerId, producerEpoch }
       const codes =
@@ -117,7 +120,7 @@ export function transactionHandlers(deps: TransactionApiDependencies): readonly 
           : !ownErrors.includes(undefined)
             ? commit.offsets.map(
                 ({ topic }, index) =>
-                  // Unlike `partitionError`, this logs a denial.
+                  // Unlike `partitionError`, `authorize` writes a denial to the audit log.
                   deps.access.authorize(who, 'fetch', topic)?.code ?? ownErrors[index]
               )
             : commitErrors(
@@ -140,4 +143,4 @@ export function transactionHandlers(deps: TransactionApiDependencies): readonly 
   ]
 }
 
-const NO_GROUPS: Fault = fault('COORDINATOR_NOT_AVAILABLE', 'there are no groups yet', 'retry')
+const NO_GROUPS: Fault = fault('COORDINATOR_NOT_AVAILABLE', 'the offsets topic is not available yet', 'retry')
