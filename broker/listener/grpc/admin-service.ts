@@ -1,4 +1,4 @@
-// The Admin service of a broker, which forwards its calls to the active controller.
+// The broker's gRPC Admin service, which forwards every call to the active controller.
 
 import { unary, type Caller, type Handler, type Method } from '../../../src/ports.ts'
 import { methods } from '../../../src/rpc/protos.ts'

@@ -1,9 +1,9 @@
-// The Data service, v1: Produce, ProduceStream, Fetch, FetchStream, ListOffsets, GetMetadata.
+// The gRPC Data service: Produce, ProduceStream, Fetch, FetchStream, ListOffsets and GetMetadata.
 //
-// Translates between gRPC messages and the use cases in broker/replica.
-// - Produce accepts structured records or one batch; Fetch returns the form that the request asks for.
-// - ProduceStream responds in the order of the requests, even if replicas confirm them in another order.
-// - An error of one partition is in the status of that partition; only an invalid request fails the whole call.
+// These handlers translate between gRPC messages and the operations in broker/replica.
+// - Produce accepts structured records or an encoded batch. Fetch returns whichever form the request specifies.
+// - ProduceStream responds in request order, even if replication completes in a different order.
+// - A partition error is reported in that partition's status. Only an invalid request fails the whole call.
 
 import { nextTurn, noop } from '../../../src/base/async.ts'
 import { fault, WeirError, weirError, type Fault } from '../../../src/base/error-code.ts'
@@ -45,10 +45,10 @@ import { okStatus, statusOf } from '../../../src/rpc/status-codec.ts'
 const PRODUCE_TIMEOUT_MS_MAX = 300_000
 const PARTITIONS_MAX = 10_000
 const PARTITIONS_PER_TURN = 1_000
-/** Most unanswered requests on one stream. */
+/** The maximum number of in-flight requests on one produce stream. */
 const STREAM_REQUESTS_MAX = 10_000
 const PARTITION_FETCH_BYTES = 1024 * 1024
-/** Longest time for which a Fetch waits for its quota, ms. It leaves at least half of the call's time for the rest. */
+/** The maximum time a Fetch waits for its quota. The wait is also limited to half of the call's timeout. */
 const FETCH_QUOTA_WAIT_MS = 10_000
 const FORM_BATCHES = 1
 const NOTHING = new Uint8Array(0)
@@ -82,10 +82,10 @@ export function dataService(deps: DataServiceDependencies): readonly Handler[] {
 
 function checkProduce(request: WireProduce): Fault | undefined {
   if (request.partitions.length === 0 || request.partitions.length > PARTITIONS_MAX) {
-    return fault('INVALID_REQUEST', `${request.partitions.length} partitions: expected 1 to ${PARTITIONS_MAX}`)
+    return fault('INVALID_REQUEST', `invalid partition count ${request.partitions.length}: expected 1 to ${PARTITIONS_MAX}`)
   }
   if (request.timeoutMs < 0 || request.timeoutMs > PRODUCE_TIMEOUT_MS_MAX) {
-    return fault('INVALID_REQUEST', `timeout_ms=${request.timeoutMs}: expected 0 to ${PRODUCE_TIMEOUT_MS_MAX}`)
+    return fault('INVALID_REQUEST', `invalid timeout_ms=${request.timeoutMs}: expected 0 to ${PRODUCE_TIMEOUT_MS_MAX}`)
   }
   return undefined
 }
@@ -124,8 +124,8 @@ function rejectAboveQuota({ quotas }: DataServiceDependencies, request: WireProd
   const status = statusOf(
     fault(
       'THROTTLING_QUOTA_EXCEEDED',
-      `nothing was written: ${quota}=${quotas.perSecond(caller, quota)} is exceeded, and requests wait for it at most ` +
-        `timeout_ms=${timeoutOf(request)} and up to ${WAITING_BYTES_MAX} bytes in all`,
+      `nothing was written: quota ${quota}=${quotas.perSecond(caller, quota)} exceeded, and the request could not ` +
+        `be delayed (limits: timeout_ms=${timeoutOf(request)}, ${WAITING_BYTES_MAX} bytes of throttled requests)`,
       `retry in ${quotas.delayMs(caller, quota)} ms`
     )
   )
@@ -165,7 +165,7 @@ interface Slot {
   readonly bytes: number
 }
 
-/** Who the caller is may be known only with the first message. */
+/** Serves a produce stream. `caller.principal` may not be final until the first message arrives. */
 function serveProduceStream(
   deps: DataServiceDependencies,
   intake: ProduceIntake,
@@ -175,7 +175,7 @@ function serveProduceStream(
   const boundary = streamBoundary(deps, methods.data.produceStream.path, incoming)
   const slots = new Fifo<Slot>(STREAM_REQUESTS_MAX)
   let bytes = 0
-  /** True while the client does not read its responses. */
+  /** True while the send buffer is full because the client is not reading its responses. */
   let writeBlocked = false
   let paused = false
   let ended = false
@@ -204,7 +204,7 @@ function serveProduceStream(
       const malformed = checkProduce(request)
       if (malformed !== undefined) return incoming.destroy(malformed.message)
       const slot: Slot = { response: undefined, bytes: sizeOf(request) }
-      if (!slots.push(slot)) return incoming.destroy(`more than ${STREAM_REQUESTS_MAX} requests without an answer`)
+      if (!slots.push(slot)) return incoming.destroy(`too many in-flight produce requests (limit ${STREAM_REQUESTS_MAX})`)
       bytes += slot.bytes
       held.add(request, (outcomes) => {
         slot.response = responseTo(request, outcomes)
@@ -239,11 +239,11 @@ async function serveFetch(
   if (maxWaitMs < 0 || maxWaitMs > deps.fetchWaitMsMax) {
     throw weirError(
       'INVALID_REQUEST',
-      `max_wait_ms=${maxWaitMs}: expected 0 to ${deps.fetchWaitMsMax} (fetch.max.wait.ms)`
+      `invalid max_wait_ms=${maxWaitMs}: expected 0 to ${deps.fetchWaitMsMax} (fetch.max.wait.ms)`
     )
   }
   if (minBytes < 0 || maxBytes < 0 || request.partitions.length > PARTITIONS_MAX) {
-    throw weirError('INVALID_REQUEST', `min_bytes, max_bytes must be >= 0, partitions at most ${PARTITIONS_MAX}`)
+    throw weirError('INVALID_REQUEST', `min_bytes and max_bytes must be >= 0, and a fetch can have at most ${PARTITIONS_MAX} partitions`)
   }
   const bytesMax = Math.min(maxBytes === 0 ? deps.fetchBytesMax : maxBytes, deps.fetchBytesMax)
   const quota = 'consumer_byte_rate'
@@ -287,7 +287,7 @@ async function serveFetch(
         : scheduler.run(decodedResult(wanted, outcome, decoder))
     partitions.push(result instanceof Promise ? await result : result)
   }
-  // `fetch` has charged the stored bytes.
+  // `fetch` has already charged the stored bytes to the quota, so charge only the extra bytes from decoding.
   const expansion = (decoder?.bytes ?? 0) - storedBytes
   if (expansion > 0) deps.quotas.record(caller, quota, expansion)
   return { partitions }
@@ -339,7 +339,7 @@ async function serveListOffsets(
   request: ListOffsetsRequest
 ): Promise<ListOffsetsResponse> {
   if (request.partitions.length > PARTITIONS_MAX) {
-    throw weirError('INVALID_REQUEST', `${request.partitions.length} partitions: expected at most ${PARTITIONS_MAX}`)
+    throw weirError('INVALID_REQUEST', `too many partitions in one request: ${request.partitions.length} (limit ${PARTITIONS_MAX})`)
   }
   const partitions: ListOffsetsResult[] = []
   for (const [index, wanted] of request.partitions.entries()) {

@@ -1,5 +1,6 @@
-// Data.FetchStream: the client subscribes to partitions and grants credit in bytes; the broker pushes new records below
-// the high watermark. An error ends the subscription, and the client subscribes again at the leader.
+// The Data.FetchStream handler. The client subscribes to partitions and grants credit in bytes, and the broker pushes
+// new records up to the high watermark. An error cancels the affected subscription, and the client then resubscribes at
+// the current leader.
 
 import type { Fault } from '../../../src/base/error-code.ts'
 import { streamBoundary, type ErrorBoundary } from '../../../src/error-boundary.ts'
@@ -24,7 +25,7 @@ const NOTHING = new Uint8Array(0)
 
 type ConsumerStream = MessageStream<FetchStreamResponse, FetchStreamRequest>
 
-/** Who it is may be known only with the first message. */
+/** The caller of a stream. Its principal may not be final until the first message arrives. */
 type ConsumerCaller = Pick<Caller, 'principal'>
 
 interface Consumer {
@@ -66,7 +67,7 @@ export function serveFetchStream(
   })
 }
 
-/** The permissions have changed. */
+/** Cancels the subscriptions that are no longer authorized. Called after the ACLs change. */
 function endForbidden(deps: FetchDependencies, { caller, session }: Consumer, incoming: ConsumerStream): void {
   for (const {
     id,
@@ -96,14 +97,14 @@ function open(
     hello.creditBytes > CREDIT_BYTES_MAX
   ) {
     incoming.destroy(
-      `the first message must open the stream with credit_bytes ${CREDIT_BYTES_MIN} to ${CREDIT_BYTES_MAX}`
+      `the first message must be an open request with credit_bytes between ${CREDIT_BYTES_MIN} and ${CREDIT_BYTES_MAX}`
     )
     return undefined
   }
   const raw = hello.form === FORM_BATCHES
   const isolation = isolationOf(hello.isolation)
   const credit = { bytes: hello.creditBytes }
-  /** The client needs no credit for what it does not get. */
+  /** Removes aborted batches from a push, and refunds their credit to the client. */
   const leaveOutAborted = (push: Push): Push => {
     const {
       bytes,
@@ -129,7 +130,7 @@ function open(
       })
     )
   }
-  /** The push has spent its stored size. In its place, the decoded records count against the credit. */
+  /** Adjusts the credit to the decoded size of a push, which has so far been charged at its stored size. */
   const chargeDecoded = (push: Push): Push => {
     const hadCredit = credit.bytes > 0
     const expansion = (push.decoded?.bytes ?? 0) - push.bytes.length
@@ -151,7 +152,7 @@ function open(
   return { caller, session, credit, raw }
 }
 
-/** Moves a subscription back to the first record that was not sent. Ends it when that record cannot be decoded. */
+/** Rewinds a subscription to the first record that was not sent, and cancels it if that record cannot be decoded. */
 function continueAfter(session: PushStream, { code, subscription }: Push, { nextOffset, status }: FetchResult): void {
   if (code === 0 && status !== null && status.code !== 0) session.remove(subscription.id)
   if (nextOffset >= subscription.offset) return
@@ -168,11 +169,11 @@ function take(
   if (message.subscribe !== null && message.subscribe !== undefined) {
     const { subscription, partition } = message.subscribe
     if (partition === null || partition === undefined || consumer.session.size >= SUBSCRIPTIONS_MAX) {
-      incoming.destroy(`a subscription names a partition; at most ${SUBSCRIPTIONS_MAX} on one stream`)
+      incoming.destroy(`a subscription must specify a partition, and a stream can have at most ${SUBSCRIPTIONS_MAX} subscriptions`)
       return
     }
     const refused = subscribe(deps, subscription, partition, consumer)
-    // Read no more requests from a client that does not read its responses.
+    // Apply backpressure: stop reading requests while the client is not reading its responses.
     if (refused !== undefined && !incoming.send({ partitions: [refusal(subscription, partition, refused)] })) {
       incoming.pause()
     }
@@ -227,7 +228,7 @@ function refusal(
   }
 }
 
-/** Without `push.decoded`, the result has the batches as they are stored. */
+/** Converts a push to a fetch result, with decoded records if `push.decoded` is set and stored batches otherwise. */
 function pushed(deps: FetchDependencies, push: Push): FetchResult {
   const { subscription, code, bytes, decoded } = push
   const { partition } = subscription

@@ -1,5 +1,5 @@
-// Starts the requests of a ProduceStream in order. A request is held back while its client is above its quota, or while
-// an earlier one is still being converted. The stream reads nothing meanwhile, which bounds the queue.
+// Starts the requests of a ProduceStream in order. A request is queued while its client exceeds its quota, or while an
+// earlier request is still being converted. The stream is paused while requests are queued, which bounds the queue.
 
 import type { ErrorBoundary } from '../../../src/error-boundary.ts'
 import type { Caller } from '../../../src/ports.ts'
@@ -14,14 +14,14 @@ export interface HeldRequestsOptions {
   readonly intake: ProduceIntake
   readonly caller: Caller
   readonly boundary: ErrorBoundary
-  /** `length` may have changed. */
+  /** Called whenever the queue length may have changed. */
   readonly onChange: () => void
 }
 
 export class HeldRequests {
   readonly #options: HeldRequestsOptions
   readonly #held: (readonly [ProduceRequest, Report])[] = []
-  /** When the quota first held back the first of them. */
+  /** The time at which the request at the head of the queue was first delayed by the quota. */
   #heldSinceMs: number | undefined
   #isConverting = false
   #isClosed = false
@@ -38,7 +38,7 @@ export class HeldRequests {
     if (this.#held.push([request, report]) === 1) this.#start()
   }
 
-  /** Requests that are still held never start. */
+  /** Closes the queue. Requests that are still queued are never started. */
   close(): void {
     this.#isClosed = true
   }

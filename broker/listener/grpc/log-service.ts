@@ -1,4 +1,4 @@
-// The calls of the Data service about this broker and its logs: TrimPartition (which deletes records),
+// The Data service methods that inspect or trim this broker's logs and report its configuration: TrimPartition,
 // DescribeProducers, DescribeLag, DescribeLogDir and DescribeStaticConfig.
 
 import { WeirError, weirError } from '../../../src/base/error-code.ts'
@@ -12,13 +12,13 @@ import { authorizeAndFindLeader, authorizeAndFindReplica, type LookupDependencie
 import { lagAt } from '../../replica/lag.ts'
 import { deleteRecordsBefore } from '../../replica/delete-records.ts'
 
-/** Subtracted from the caller's deadline, so that our response arrives before it, ms. */
+/** The margin subtracted from the caller's timeout, so that the response arrives before the caller's deadline. */
 const MARGIN_MS = 50
 const PARTITIONS_MAX = 10_000
 
 export interface BrokerServiceDependencies extends LookupDependencies, LogDirDependencies {
   readonly timers: Timers
-  /** Settings from files, environment and flags that differ from the defaults. */
+  /** The non-default settings that came from configuration files, environment variables or flags. */
   readonly staticConfig: ReadonlyMap<string, string>
 }
 
@@ -48,7 +48,7 @@ export function logService(deps: BrokerServiceDependencies): readonly Handler[] 
     }),
     unary(methods.data.describeLag, async ({ partitions }, { principal }) => {
       if (partitions.length > PARTITIONS_MAX) {
-        throw weirError('INVALID_REQUEST', `${partitions.length} partitions: expected at most ${PARTITIONS_MAX}`)
+        throw weirError('INVALID_REQUEST', `too many partitions in one request: ${partitions.length} (limit ${PARTITIONS_MAX})`)
       }
       return { partitions: await Promise.all(partitions.map((wanted) => describeLag(deps, principal, wanted))) }
     }),

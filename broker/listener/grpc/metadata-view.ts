@@ -1,4 +1,4 @@
-// GetMetadata: the brokers and the partition leaders, from the metadata image.
+// Builds the GetMetadata response, with the brokers and partition leaders, from the metadata image.
 
 import type { Access } from '../../../src/access/authorizer.ts'
 import { findTopic, visibleTopics } from '../../../src/access/visible-topics.ts'
@@ -18,7 +18,7 @@ export interface WantedMetadata {
   readonly access: Access
   readonly timers: Timers
   readonly who: Principal
-  /** None = all topics. */
+  /** The topics to describe. An empty list means all topics. */
   readonly names: readonly string[]
   readonly controllerId: number
 }

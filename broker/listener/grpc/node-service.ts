@@ -1,4 +1,5 @@
-// The Node service of a broker: its own state, which needs no controller.
+// The broker's gRPC Node service. It reports the broker's local state, so it works even when no controller is
+// reachable.
 
 import type { Access } from '../../../src/access/authorizer.ts'
 import { WeirError } from '../../../src/base/error-code.ts'
@@ -10,7 +11,7 @@ import type { MetadataLoader } from '../../cluster/metadata-loader.ts'
 import type { PeerMonitor } from '../../cluster/peer-monitor.ts'
 import type { ReplicaManager } from '../../replica/replica-manager.ts'
 
-/** Work that makes no progress for this long is reported as stalled, ms. */
+/** Work that makes no progress for this long is reported as stalled. */
 const STALL_MS = 3_000
 
 interface Shards {

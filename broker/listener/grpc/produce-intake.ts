@@ -1,6 +1,6 @@
-// Converts the Produce requests of gRPC clients and appends them. An ordinary request is appended in the turn of the
-// call. One with very many partitions or records takes several turns of the event loop, and later requests of its
-// connection wait until it has been appended.
+// Converts gRPC Produce requests to record batches and appends them. A typical request is appended synchronously. A
+// request with very many partitions or records is spread over several event loop iterations, and later requests on the
+// same connection wait until it has been appended.
 
 import { nextTurn, noop } from '../../../src/base/async.ts'
 import { fault, type Fault } from '../../../src/base/error-code.ts'
@@ -16,20 +16,20 @@ import {
 } from '../../replica/record-conversion.ts'
 
 const DEFAULT_TIMEOUT_MS = 30_000
-/** The unit of work is one small record or header. This much takes 10 to 20 ms. */
+/** The work budget per event loop iteration, about 10 to 20 ms. One unit of work is one small record or header. */
 const WORK_PER_TURN = 20_000
 const PARTITION_WORK = 20
 const COMPRESSED_BYTES_PER_WORK = COMPRESSED_HERE_BYTES_MAX / WORK_PER_TURN
-/** To start a compressor. */
+/** The fixed cost of initializing a compressor, in units of work. */
 const COMPRESSION_WORK = 50
 
 type Done = (outcomes: ProduceOutcome[]) => void
 
-/** The requests of a connection that have not been appended yet. */
+/** The requests on one connection that have not been appended yet. */
 interface Backlog {
-  /** Resolves when the latest one has been. */
+  /** Resolves when the most recent request has been appended. */
   readonly last: Promise<void>
-  /** The work of those that share a turn with the latest one. */
+  /** The total work of the requests that run in the same event loop iteration as the most recent request. */
   readonly turnWork: number
 }
 
@@ -37,7 +37,7 @@ export function timeoutOf({ timeoutMs }: ProduceRequest): number {
   return timeoutMs === 0 ? DEFAULT_TIMEOUT_MS : timeoutMs
 }
 
-/** An estimate, before compression. */
+/** Estimates the size of a request in bytes, before compression. */
 export function sizeOf(request: ProduceRequest): number {
   let bytes = 64
   for (const { batch, records } of request.partitions) {
@@ -56,8 +56,8 @@ export class ProduceIntake {
   }
 
   /**
-   * Calls `report` as `produce` does. Returns true if the request is left to later turns: that work runs in `boundary`,
-   * and calls `whenAppended` at its end.
+   * Starts a request and passes its outcomes to `report`. Returns true if the append is deferred to later event loop
+   * iterations. The deferred work runs inside `boundary` and calls `whenAppended` when it finishes.
    */
   start(
     caller: Caller,
@@ -83,12 +83,13 @@ export class ProduceIntake {
       )
       return false
     }
-    // `produce` charges the quota only at the append. Until then an estimate holds back the client's other requests.
+    // `produce` charges the quota only when it appends. Reserve an estimate until then, so that the client's other
+    // requests are throttled.
     const { quotas } = this.#deps
     const bytes = sizeOf(request)
     const reservedBytes = quotas.isEmpty ? 0 : bytes
     quotas.record(caller, 'producer_byte_rate', reservedBytes)
-    // Small requests share turns. At one for each turn, the backlog of a busy connection would never end.
+    // Run several small requests per event loop iteration. Otherwise a busy connection would never clear its backlog.
     const ownWork = work + bytes / COMPRESSED_BYTES_PER_WORK
     const sharedWork = (earlier?.turnWork ?? 0) + ownWork
     const startsTurn = sharedWork > WORK_PER_TURN
@@ -105,7 +106,10 @@ export class ProduceIntake {
     return true
   }
 
-  /** Resolves once all is appended, with the outcomes of each part, which may still wait for replicas. */
+  /**
+   * Appends a request in parts. Resolves after the last append, with one promise per part that resolves to its
+   * outcomes, possibly after waiting for replication.
+   */
   async #appendInTurns(
     caller: Caller,
     request: ProduceRequest,
@@ -119,7 +123,7 @@ export class ProduceIntake {
       readonly startsTurn: boolean
     }
   ): Promise<Promise<ProduceOutcome[]>[]> {
-    // Otherwise a client could queue any number of requests by cancelling them.
+    // Skip cancelled requests. Otherwise a client could queue unlimited work by cancelling its calls.
     if (caller.signal.aborted) return []
     const {
       replicas: { recompress },
@@ -134,7 +138,7 @@ export class ProduceIntake {
           this.#append(caller, request, converted, resolve)
         })
       )
-      // A rejection is rethrown by `start`.
+      // Avoid an unhandled rejection. `start` rethrows the error.
       parts.at(-1)!.catch(noop)
       converted = []
     }
@@ -170,7 +174,10 @@ export class ProduceIntake {
   }
 }
 
-/** The result announces work. If that does not fit into this turn, it calls `endTurn` and returns a pause. */
+/**
+ * Returns a function to call before each piece of work. If the work exceeds the budget of the current event loop
+ * iteration, the function calls `endTurn` and returns a promise for the next iteration.
+ */
 function pacer(timers: Timers, endTurn: () => void): (work: number) => Promise<void> | undefined {
   let spent = 0
   return (work) => {
@@ -227,7 +234,7 @@ function isRecords(content: Content): content is RecordsToConvert {
 function contentOf(wire: WirePartition, { transaction }: ProduceRequest, nowMs: number): Content {
   if (wire.batch !== undefined && wire.batch !== null) return wire.batch
   if (wire.records === undefined || wire.records === null) {
-    return fault('INVALID_REQUEST', `${wire.topic}-${wire.partition}: neither records nor a batch`, 'set one')
+    return fault('INVALID_REQUEST', `${wire.topic}-${wire.partition} has neither records nor a batch`, 'set either records or batch')
   }
   const { compression, records } = wire.records
   if (transaction === undefined || transaction === null) return { records, compression, nowMs }
@@ -236,7 +243,7 @@ function contentOf(wire: WirePartition, { transaction }: ProduceRequest, nowMs: 
     ? { records, compression, nowMs, producer: { ...transaction, baseSequence } }
     : fault(
         'INVALID_REQUEST',
-        `${wire.topic}-${wire.partition}: records in a transaction need a base_sequence`,
-        'count what was sent to the partition in this epoch, from 0'
+        `${wire.topic}-${wire.partition}: transactional records require base_sequence`,
+        'set it to the number of records already sent to this partition in the current producer epoch'
       )
 }

@@ -1,12 +1,13 @@
-// Holds back gRPC requests of clients that are above a byte quota. Unlike Kafka's protocol, gRPC has no throttle time.
+// Delays unary gRPC requests from clients that exceed a byte rate quota. Unlike Kafka responses, gRPC responses have no
+// throttle time that would tell the client to wait.
 
 import type { QuotaName, Quotas } from '../../../src/access/quotas.ts'
 import { sleep } from '../../../src/base/async.ts'
 import type { Caller, Clock, Timers } from '../../../src/ports.ts'
 
-/** Most bytes of all unary requests that wait on one broker. */
+/** The maximum total size of the throttled unary requests on one broker. */
 export const WAITING_BYTES_MAX = 64 * 1024 * 1024
-/** A smaller request counts as this many bytes, which bounds the number of requests. */
+/** The minimum size charged per request, which also bounds the number of throttled requests. */
 const REQUEST_BYTES_MIN = 8 * 1024
 
 export interface QuotaWaitDependencies {
@@ -31,8 +32,8 @@ export class QuotaWaits {
   }
 
   /**
-   * Calls `start` in the turn in which the caller is within its quota, so that it can use the quota before another
-   * request does. Resolves with undefined instead after the timeout or a cancellation, or when too many requests wait.
+   * Waits until the caller is within its quota, and then calls `start` synchronously, before another request can use
+   * the quota. Resolves to undefined on timeout or cancellation, or if too many requests are already waiting.
    */
   async run<T>({ bytes, caller, quota, timeoutMs }: WaitingRequest, start: () => T): Promise<Awaited<T> | undefined> {
     const { clock, quotas, timers } = this.#deps

@@ -1,5 +1,5 @@
-// Replica: a follower subscribes to its partitions; this broker, their leader, pushes new batches and
-// receives acknowledgements. This file only translates messages; replica/follower-stream.ts has the logic.
+// The gRPC Replica service. A follower subscribes to partitions that this broker leads, receives new batches and
+// acknowledges them. This file only translates messages. The replication logic is in replica/follower-stream.ts.
 
 import { ErrorCode, type Fault } from '../../../src/base/error-code.ts'
 import { streamBoundary, type BoundaryDependencies, type ErrorBoundary } from '../../../src/error-boundary.ts'
@@ -12,12 +12,15 @@ import type { Push } from '../../replica/push-stream.ts'
 import { readCopy } from '../../replica/read-copy.ts'
 import { okStatus, statusOf } from '../../../src/rpc/status-codec.ts'
 
-/** Most partitions to which a follower may subscribe on one stream. */
+/** The maximum number of subscriptions on one follower stream. */
 const SUBSCRIPTIONS_MAX = 100_000
 
-/** Most subscriptions beyond one for each partition. A follower has a second one only until it ends the first. */
+/**
+ * The maximum number of duplicate subscriptions on one stream. A follower legitimately has a duplicate only until it
+ * cancels the older subscription.
+ */
 const REPEATED_SUBSCRIPTIONS_MAX = 10_000
-/** Followers of earlier releases send all their subscriptions in one message. */
+/** Subscriptions are processed in chunks of this size, because older releases send all of them in one message. */
 const SUBSCRIPTIONS_PER_TURN = 2_000
 
 const NOTHING = new Uint8Array(0)
@@ -26,7 +29,7 @@ export interface ReplicaServiceDependencies extends BoundaryDependencies {
   readonly brokerId: number
   readonly windowBytes: number
   partition(topicId: string, index: number): Partition | undefined
-  /** The stream of a follower was lost. */
+  /** Called when a follower's stream is closed by a connection failure. */
   onFollowerLost(replicaId: number): void
 }
 
@@ -46,7 +49,7 @@ export function replicaService(deps: ReplicaServiceDependencies): readonly Handl
   ]
 }
 
-/** Counts distinct partitions without keeping deleted ones alive. */
+/** Counts distinct partitions without preventing deleted partitions from being garbage collected. */
 class PartitionCount {
   count = 0
   readonly #seen = new WeakSet<Partition>()
@@ -63,7 +66,7 @@ function serve(incoming: Incoming, deps: ReplicaServiceDependencies): void {
   let follower: FollowerStream | undefined
   let isClosed = false
   const partitions = new PartitionCount()
-  /** Reads no further message until all of `wanted` is subscribed. */
+  /** Subscribes in chunks, starting at index `start`. The stream is paused until all chunks have been processed. */
   const subscribeFrom = (start: number, wanted: readonly ReplicaSubscribe[]) => {
     if (isClosed) return
     const end = start + SUBSCRIPTIONS_PER_TURN
@@ -108,7 +111,7 @@ function open(
 ): FollowerStream | undefined {
   const hello = request.open
   if (hello?.leaderId !== deps.brokerId) {
-    incoming.destroy(`the first message must open a stream to broker ${deps.brokerId}`)
+    incoming.destroy(`the first message must be an open request for leader ${deps.brokerId}`)
     return undefined
   }
   return new FollowerStream({
@@ -120,7 +123,7 @@ function open(
   })
 }
 
-/** Returns false when it has ended the stream. */
+/** Adds the subscriptions. Returns false if the subscription limit was exceeded and the stream was destroyed. */
 function subscribeAll(
   all: readonly ReplicaSubscribe[],
   follower: FollowerStream,
@@ -133,7 +136,7 @@ function subscribeAll(
     partitions.add(deps.partition(wanted.topicId, wanted.partition))
     const max = Math.min(SUBSCRIPTIONS_MAX, partitions.count + REPEATED_SUBSCRIPTIONS_MAX)
     if (follower.size >= max) {
-      incoming.destroy(`more than ${max} subscriptions to ${partitions.count} partitions on one stream`)
+      incoming.destroy(`too many subscriptions on one stream: the limit is ${max} for ${partitions.count} partitions`)
       return false
     }
     const refused = subscribe(wanted, follower, deps)
@@ -149,7 +152,7 @@ function subscribe(
   deps: ReplicaServiceDependencies
 ): ReplicaPush | undefined {
   const partition = deps.partition(wanted.topicId, wanted.partition)
-  // Metadata may reach this broker later than the follower, which retries.
+  // The follower may have learned of the partition before this broker did. It will retry.
   if (partition === undefined) return refusal(wanted, subscriptionFault(ErrorCode.UNKNOWN_TOPIC_ID), undefined)
   const checked = checkPosition(partition, follower.replicaId, wanted)
   if (!checked.ok) return refusal(wanted, checked.fault, partition)
