@@ -2,7 +2,7 @@
 // response frames.
 
 import { ByteReader } from '../base/bytes.ts'
-import { compile, startDecoding, TOO_LARGE_FOR_ONE_TURN, type Codec, type DecodeState } from './message-codec.ts'
+import { compile, startDecoding, EXCEEDS_ONE_SLICE, type Codec, type DecodeState } from './message-codec.ts'
 import { PartsWriter } from './parts-writer.ts'
 import type { Received, Sent, Shape } from './schema.ts'
 import { readSliced, writeSliced, type Sliced } from './sliced-codec.ts'
@@ -36,21 +36,21 @@ export function api<const Req extends Shape, const Res extends Shape>(
     ...description,
     listedFrom: description.listedFrom ?? description.first,
     codec: (direction, version) => {
-      const known = compiled[direction].get(version)
-      if (known !== undefined) return known
-      const made = compile(description[direction], {
+      const cached = compiled[direction].get(version)
+      if (cached !== undefined) return cached
+      const codec = compile(description[direction], {
         version,
         flexible: version >= description.flexibleFrom,
         isRequest: direction === 'request'
       })
-      compiled[direction].set(version, made)
-      return made
+      compiled[direction].set(version, codec)
+      return codec
     }
   }
 }
 
-export function serves(of: Api, version: number): boolean {
-  return of.first <= version && version <= of.last
+export function supportsVersion(definition: Api, version: number): boolean {
+  return definition.first <= version && version <= definition.last
 }
 
 // ---- frames -----------------------------------------------------------------------------------------------
@@ -78,21 +78,29 @@ export function readRequestHeader(reader: ByteReader): RequestHeader {
  * Reads the request that follows the header. The caller must check `reader.fault` before using the result. Byte fields
  * in the result are views of the frame. As in Kafka, trailing bytes after the last field are ignored.
  */
-export function readRequest<Req extends Shape>(of: Api<Req>, version: number, reader: ByteReader): Received<Req> {
-  return of.codec('request', version).read(startRequest(of, version, reader, false)) as Received<Req>
+export function readRequest<Req extends Shape>(
+  definition: Api<Req>,
+  version: number,
+  reader: ByteReader
+): Received<Req> {
+  return definition.codec('request', version).read(startRequest(definition, version, reader, false)) as Received<Req>
 }
 
 /**
  * Like `readRequest`, but returns undefined if the request is too large to decode in one event loop iteration. The
  * caller must then call `readLargeRequest` with a new reader.
  */
-export function readSmallRequest(of: Api, version: number, reader: ByteReader): Received<Shape> | undefined {
-  const request = of.codec('request', version).read(startRequest(of, version, reader, true)) as Received<Shape>
-  return reader.fault?.startsWith(TOO_LARGE_FOR_ONE_TURN) === true ? undefined : request
+export function readSmallRequest(definition: Api, version: number, reader: ByteReader): Received<Shape> | undefined {
+  const request = definition
+    .codec('request', version)
+    .read(startRequest(definition, version, reader, true)) as Received<Shape>
+  return reader.fault?.startsWith(EXCEEDS_ONE_SLICE) === true ? undefined : request
 }
 
-export function readLargeRequest(of: Api, version: number, reader: ByteReader): Sliced<Received<Shape>> {
-  return readSliced(of.codec('request', version), startRequest(of, version, reader, false)) as Sliced<Received<Shape>>
+export function readLargeRequest(definition: Api, version: number, reader: ByteReader): Sliced<Received<Shape>> {
+  return readSliced(definition.codec('request', version), startRequest(definition, version, reader, false)) as Sliced<
+    Received<Shape>
+  >
 }
 
 function startRequest({ flexibleFrom }: Api, version: number, reader: ByteReader, isOneSlice: boolean): DecodeState {
@@ -106,57 +114,57 @@ function startRequest({ flexibleFrom }: Api, version: number, reader: ByteReader
  * the frame has been sent.
  */
 export function writeResponse<Res extends Shape>(
-  of: Api<Shape, Res>,
+  definition: Api<Shape, Res>,
   version: number,
   correlationId: number,
   response: Sent<Res>
 ): readonly Uint8Array[] {
-  const to = startResponse(of, version, correlationId)
-  of.codec('response', version).write(to, response)
-  return framed(to)
+  const to = startResponse(definition, version, correlationId)
+  definition.codec('response', version).write(to, response)
+  return finishFrame(to)
 }
 
 /** Like `writeResponse`, but yields between slices. The response must not be modified until encoding completes. */
 export function* writeLargeResponse(
-  of: Api,
+  definition: Api,
   version: number,
   correlationId: number,
   response: Sent<Shape>
 ): Sliced<readonly Uint8Array[]> {
-  const to = startResponse(of, version, correlationId)
-  yield* writeSliced(of.codec('response', version), to, response)
-  return framed(to)
+  const to = startResponse(definition, version, correlationId)
+  yield* writeSliced(definition.codec('response', version), to, response)
+  return finishFrame(to)
 }
 
-function startResponse(of: Api, version: number, correlationId: number): PartsWriter {
+function startResponse(definition: Api, version: number, correlationId: number): PartsWriter {
   const to = new PartsWriter()
   to.small.int32(0)
   to.small.int32(correlationId)
-  if (hasFlexibleResponseHeader(of, version)) to.small.uvarint(0)
+  if (hasFlexibleResponseHeader(definition, version)) to.small.uvarint(0)
   return to
 }
 
 /** Encodes a request as a length-prefixed frame. For use by clients. */
 export function writeRequest<Req extends Shape>(
-  of: Api<Req>,
+  definition: Api<Req>,
   header: Omit<RequestHeader, 'apiKey'>,
   request: Sent<Req>
 ): readonly Uint8Array[] {
   const to = new PartsWriter()
   to.small.int32(0)
-  to.small.int16(of.key)
+  to.small.int16(definition.key)
   to.small.int16(header.version)
   to.small.int32(header.correlationId)
   if (header.clientId === null) to.small.int16(-1)
   else to.small.string(header.clientId)
-  if (header.version >= of.flexibleFrom) to.small.uvarint(0)
-  of.codec('request', header.version).write(to, request)
-  return framed(to)
+  if (header.version >= definition.flexibleFrom) to.small.uvarint(0)
+  definition.codec('request', header.version).write(to, request)
+  return finishFrame(to)
 }
 
 /** Decodes a response frame, without its length prefix. For use by clients. Throws RangeError if it is malformed. */
 export function readResponse<Res extends Shape>(
-  of: Api<Shape, Res>,
+  definition: Api<Shape, Res>,
   version: number,
   frame: Uint8Array
 ): {
@@ -166,10 +174,10 @@ export function readResponse<Res extends Shape>(
   const reader = new ByteReader(frame)
   const source = startDecoding(reader)
   const correlationId = reader.int32()
-  if (hasFlexibleResponseHeader(of, version)) NO_FIELDS.read(source)
-  const response = of.codec('response', version).read(source) as Received<Res>
+  if (hasFlexibleResponseHeader(definition, version)) NO_FIELDS.read(source)
+  const response = definition.codec('response', version).read(source) as Received<Res>
   if (reader.fault === undefined && reader.remaining > 0) reader.fail(`${reader.remaining} unexpected trailing bytes`)
-  if (reader.fault !== undefined) throw new RangeError(`${of.name} response v${version}: ${reader.fault}`)
+  if (reader.fault !== undefined) throw new RangeError(`${definition.name} response v${version}: ${reader.fault}`)
   return { correlationId, response }
 }
 
@@ -180,11 +188,11 @@ const NO_FIELDS = compile({}, { version: 0, flexible: true })
  * ApiVersions responses always use the non-flexible header, because the client does not yet know which versions the
  * broker supports (KIP-511).
  */
-function hasFlexibleResponseHeader(of: Api, version: number): boolean {
-  return version >= of.flexibleFrom && of.key !== API_VERSIONS
+function hasFlexibleResponseHeader(definition: Api, version: number): boolean {
+  return version >= definition.flexibleFrom && definition.key !== API_VERSIONS
 }
 
-function framed(to: PartsWriter): readonly Uint8Array[] {
+function finishFrame(to: PartsWriter): readonly Uint8Array[] {
   to.small.patchInt32(0, to.length - LENGTH_BYTES)
   return to.finish()
 }

@@ -6,7 +6,7 @@
 import { assert } from '../base/assert.ts'
 import type { ByteReader } from '../base/bytes.ts'
 import { PartsWriter } from './parts-writer.ts'
-import { NO_UUID, type AnyField, type Shape, type Type } from './schema.ts'
+import { NO_UUID, type AnyField, type Shape, type FieldType } from './schema.ts'
 
 /**
  * The maximum total number of list elements in one message. An element can take as little as two bytes on the wire, but
@@ -16,7 +16,7 @@ export const ELEMENTS_MAX = 200_000
 export const TAGGED_FIELDS_MAX = 64
 const STRING_BYTES_MAX = 32_767
 /** The maximum length of the last decoded string that a field caches for reuse. */
-const REMEMBERED_BYTES_MAX = 255
+const CACHED_STRING_BYTES_MAX = 255
 /**
  * Matches request fields that hold the name of a topic, user or setting. Such names are rarely valid if they are longer
  * than `NAME_LENGTH_MAX`.
@@ -48,7 +48,7 @@ export interface DecodeState {
  */
 export const SLICE_ELEMENTS = 5_000
 export const SLICE_BYTES = 256 * 1024
-export const TOO_LARGE_FOR_ONE_TURN = 'message exceeds one slice'
+export const EXCEEDS_ONE_SLICE = 'message exceeds one slice'
 
 export interface Codec {
   /** The encoded size of the smallest possible value. */
@@ -63,13 +63,13 @@ export interface Codec {
 }
 
 export interface StructParts {
-  readonly members: readonly Member[]
+  readonly members: readonly FieldCodec[]
   readonly blank: Readonly<Record<string, unknown>>
   readTags(from: DecodeState, value: Record<string, unknown>): void
   writeTags(to: PartsWriter, value: Readonly<Record<string, unknown>>): void
 }
 
-export interface Version {
+export interface CodecVersion {
   readonly version: number
   readonly flexible: boolean
   readonly isRequest?: boolean
@@ -82,7 +82,7 @@ export function startDecoding(reader: ByteReader, isOneSlice = false): DecodeSta
 function chargeElements(from: DecodeState, count: number): void {
   from.elementsLeft -= count
   if (from.elementsLeft < 0) from.reader.fail(`the message has more than ${ELEMENTS_MAX} elements`)
-  if (from.isOneSlice && ELEMENTS_MAX - from.elementsLeft > SLICE_ELEMENTS) from.reader.fail(TOO_LARGE_FOR_ONE_TURN)
+  if (from.isOneSlice && ELEMENTS_MAX - from.elementsLeft > SLICE_ELEMENTS) from.reader.fail(EXCEEDS_ONE_SLICE)
 }
 
 const compiled = new WeakMap<Shape, Codec[]>()
@@ -91,27 +91,27 @@ const compiled = new WeakMap<Shape, Codec[]>()
  * Returns the cached codec of `shape` for a version, compiling it on first use. The cache is keyed by version only, so
  * `at.flexible` must always be the same for a given shape and version.
  */
-export function codecFor(shape: Shape, at: Version): Codec {
+export function codecFor(shape: Shape, at: CodecVersion): Codec {
   let versions = compiled.get(shape)
   if (versions === undefined) compiled.set(shape, (versions = []))
   return (versions[at.version] ??= compile(shape, at))
 }
 
 /** Compiles the codec of a struct, which is either a whole message or a nested value. */
-export function compile(shape: Shape, at: Version): Codec {
+export function compile(shape: Shape, at: CodecVersion): Codec {
   const fields = Object.entries(shape).filter(
     ([, { traits }]) => traits.first <= at.version && at.version <= traits.last
   )
   const isListAfter = (index: number) => fields.slice(index + 1).some(([, { traits }]) => traits.type.kind === 'list')
   const untagged = fields.flatMap(([name, field], index) =>
-    field.traits.tag < 0 ? memberOf(name, field, at, isListAfter(index)) : []
+    field.traits.tag < 0 ? fieldCodecOf(name, field, at, isListAfter(index)) : []
   )
   const tagged = fields
     .filter(([, { traits }]) => traits.tag >= 0)
-    .map(([name, field]) => ({ ...memberOf(name, field, at), tag: field.traits.tag }))
+    .map(([name, field]) => ({ ...fieldCodecOf(name, field, at), tag: field.traits.tag }))
     .sort((a, b) => a.tag - b.tag)
   assert(tagged.length === 0 || at.flexible, 'tagged fields require a flexible version')
-  const blank = Object.fromEntries(Object.entries(shape).map(([name, { traits }]) => [name, traits.absent]))
+  const blank = Object.fromEntries(Object.entries(shape).map(([name, { traits }]) => [name, traits.defaultValue]))
   const hasList = untagged.some(({ codec }) => (codec.list ?? codec.struct) !== undefined)
   return {
     struct: !hasList
@@ -141,31 +141,34 @@ export function compile(shape: Shape, at: Version): Codec {
   }
 }
 
-export interface Member {
+export interface FieldCodec {
   readonly name: string
   readonly codec: Codec
   readonly nullable: boolean
   /** The default, which is written if the value is undefined, or is null in a version that does not allow null. */
-  readonly absent: unknown
+  readonly defaultValue: unknown
 }
-interface TaggedMember extends Member {
+interface TaggedFieldCodec extends FieldCodec {
   readonly tag: number
 }
 
-export function valueToWrite({ absent, name, nullable }: Member, struct: Readonly<Record<string, unknown>>): unknown {
+export function valueToWrite(
+  { defaultValue, name, nullable }: FieldCodec,
+  struct: Readonly<Record<string, unknown>>
+): unknown {
   const given = struct[name]
-  return given === undefined || (given === null && !nullable) ? absent : given
+  return given === undefined || (given === null && !nullable) ? defaultValue : given
 }
 
-function memberOf(name: string, { traits }: AnyField, at: Version, precedesList = false): Member {
+function fieldCodecOf(name: string, { traits }: AnyField, at: CodecVersion, precedesList = false): FieldCodec {
   const nullable = at.version >= traits.nullableFrom
   // In versions in which the field cannot be null, its default is the empty value.
-  const absent = traits.absent === null && !nullable ? emptyOf(traits.type) : traits.absent
+  const defaultValue = traits.defaultValue === null && !nullable ? emptyOf(traits.type) : traits.defaultValue
   const onLong =
     at.isRequest === true && NAME_FIELD.test(name)
       ? chargeName(precedesList && traits.type.kind === 'string')
       : undefined
-  return { name, codec: codecOf(traits.type, nullable, at, onLong), nullable, absent }
+  return { name, codec: codecOf(traits.type, nullable, at, onLong), nullable, defaultValue }
 }
 
 /**
@@ -180,11 +183,11 @@ function chargeName(precedesList: boolean): OnLongString {
   }
 }
 
-function emptyOf(type: Type): unknown {
+function emptyOf(type: FieldType): unknown {
   return type.kind === 'string' ? '' : type.kind === 'bytes' ? new Uint8Array(0) : []
 }
 
-function readTagged(from: DecodeState, tagged: readonly TaggedMember[], value: Record<string, unknown>): void {
+function readTagged(from: DecodeState, tagged: readonly TaggedFieldCodec[], value: Record<string, unknown>): void {
   const { reader } = from
   const count = reader.uvarint()
   if (count > TAGGED_FIELDS_MAX) return reader.fail(`too many tagged fields: ${count} (limit ${TAGGED_FIELDS_MAX})`)
@@ -199,11 +202,16 @@ function readTagged(from: DecodeState, tagged: readonly TaggedMember[], value: R
       continue
     }
     value[member.name] = member.codec.read(from)
-    if (reader.position !== end) return reader.fail(`tagged field ${tag} does not match its declared size of ${size} bytes`)
+    if (reader.position !== end)
+      return reader.fail(`tagged field ${tag} does not match its declared size of ${size} bytes`)
   }
 }
 
-function writeTagged(to: PartsWriter, tagged: readonly TaggedMember[], value: Readonly<Record<string, unknown>>): void {
+function writeTagged(
+  to: PartsWriter,
+  tagged: readonly TaggedFieldCodec[],
+  value: Readonly<Record<string, unknown>>
+): void {
   if (tagged.length === 0) return to.small.int8(0)
   const given = tagged.filter(({ name }) => value[name] !== undefined)
   to.small.uvarint(given.length)
@@ -216,7 +224,7 @@ function writeTagged(to: PartsWriter, tagged: readonly TaggedMember[], value: Re
   }
 }
 
-function codecOf(type: Type, nullable: boolean, at: Version, onLong?: OnLongString): Codec {
+function codecOf(type: FieldType, nullable: boolean, at: CodecVersion, onLong?: OnLongString): Codec {
   switch (type.kind) {
     case 'int8':
       return simple(
@@ -358,14 +366,14 @@ function stringCodec(length: LengthCodec, onLong?: OnLongString): Codec {
       if (size > STRING_BYTES_MAX) reader.fail(`string of ${size} bytes exceeds the limit of ${STRING_BYTES_MAX}`)
       if (size < 0) return null
       from.stringBytes += size
-      if (from.isOneSlice && from.stringBytes > SLICE_BYTES) reader.fail(TOO_LARGE_FOR_ONE_TURN)
+      if (from.isOneSlice && from.stringBytes > SLICE_BYTES) reader.fail(EXCEEDS_ONE_SLICE)
       if (size === last.length && reader.isNext(last)) {
         reader.skip(size)
         return last
       }
       const text = reader.lenientUtf8(size)
       // Cache only ASCII strings, which are the strings whose length equals their size in bytes.
-      if (text.length === size && size <= REMEMBERED_BYTES_MAX) last = text
+      if (text.length === size && size <= CACHED_STRING_BYTES_MAX) last = text
       else if (text.length > NAME_LENGTH_MAX) onLong?.(from, text.length)
       return text
     },

@@ -4,10 +4,10 @@
 //   { maxBytes: int32.from(3).or(2 ** 31 - 1), topics: list({ name: string, partitions: list(int32) }) }
 
 /** The runtime description of a field's type, used by the codec, the documentation generator and the fuzz tests. */
-export type Type =
+export type FieldType =
   | { readonly kind: 'int8' | 'int16' | 'uint16' | 'int32' | 'int64' | 'float64' | 'bool' | 'uuid' }
   | { readonly kind: 'string' | 'bytes' }
-  | { readonly kind: 'list'; readonly of: Type }
+  | { readonly kind: 'list'; readonly of: FieldType }
   | { readonly kind: 'struct'; readonly shape: Shape }
 
 /** The fields of a struct in wire order, named as in Kafka's message definitions. */
@@ -27,8 +27,8 @@ export const VERSION_MAX = 32_767
 export const NO_UUID = '0'.repeat(32)
 const NO_BYTES = new Uint8Array(0)
 
-interface Traits {
-  readonly type: Type
+interface FieldTraits {
+  readonly type: FieldType
   readonly first: number
   readonly last: number
   /** The first version in which the field may be null. */
@@ -36,7 +36,7 @@ interface Traits {
   /** The tag of a tagged field, or -1 for a regular field. */
   readonly tag: number
   /** The default value, used for both decoding and encoding. */
-  readonly absent: unknown
+  readonly defaultValue: unknown
 }
 
 /** An immutable field definition. Each method returns a modified copy. */
@@ -45,9 +45,9 @@ export class Field<In, Out = In, Given extends 'needed' | 'optional' = 'needed'>
   declare readonly received: In
   declare readonly sent: Out
   declare readonly given: Given
-  readonly traits: Traits
+  readonly traits: FieldTraits
 
-  constructor(traits: Traits) {
+  constructor(traits: FieldTraits) {
     this.traits = traits
   }
 
@@ -62,13 +62,13 @@ export class Field<In, Out = In, Given extends 'needed' | 'optional' = 'needed'>
   }
 
   /** Sets the default value, which is otherwise zero or empty. */
-  or(absent: In): Field<In, Out, 'optional'> {
-    return new Field({ ...this.traits, absent })
+  or(defaultValue: In): Field<In, Out, 'optional'> {
+    return new Field({ ...this.traits, defaultValue })
   }
 
   /** Makes the field nullable starting with version `nullableFrom`, and makes null its default. */
   nullable(nullableFrom = 0): Field<In | null, Out | null, 'optional'> {
-    return new Field({ ...this.traits, nullableFrom, absent: null })
+    return new Field({ ...this.traits, nullableFrom, defaultValue: null })
   }
 
   /**
@@ -76,12 +76,12 @@ export class Field<In, Out = In, Given extends 'needed' | 'optional' = 'needed'>
    * only in flexible versions.
    */
   tagged(tag: number): Field<In | undefined, Out | undefined, 'optional'> {
-    return new Field({ ...this.traits, tag, absent: undefined })
+    return new Field({ ...this.traits, tag, defaultValue: undefined })
   }
 }
 
-function field<In, Out = In>(type: Type, absent: In): Field<In, Out> {
-  return new Field({ type, first: 0, last: VERSION_MAX, nullableFrom: Infinity, tag: -1, absent })
+function field<In, Out = In>(type: FieldType, defaultValue: In): Field<In, Out> {
+  return new Field({ type, first: 0, last: VERSION_MAX, nullableFrom: Infinity, tag: -1, defaultValue })
 }
 
 export const int8 = field<number>({ kind: 'int8' }, 0)

@@ -4,7 +4,7 @@
 // symbols (normalize.ts). So it can be stored, replayed, and shortened by leaving steps out.
 
 import type { Api } from '../../src/kafka/api.ts'
-import type { Shape, Type } from '../../src/kafka/schema.ts'
+import type { Shape, FieldType } from '../../src/kafka/schema.ts'
 import { APIS } from '../kafka/apis.ts'
 
 /** Begins every name in a script. Each play replaces it with a unique prefix of the same length. */
@@ -72,7 +72,7 @@ export function isStruct(value: unknown): value is Struct {
 export function inVersion(value: unknown, shape: Shape, version: number): unknown {
   if (Array.isArray(value)) return value.map((one) => inVersion(one, shape, version))
   if (!isStruct(value)) return value
-  const shapeOf = (type: Type): Shape | undefined =>
+  const shapeOf = (type: FieldType): Shape | undefined =>
     type.kind === 'list' ? shapeOf(type.of) : type.kind === 'struct' ? type.shape : undefined
   return Object.fromEntries(
     Object.entries(shape).flatMap(

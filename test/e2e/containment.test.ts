@@ -8,7 +8,7 @@ import { CoordinatorRuntime } from '../../broker/coordinator/runtime.ts'
 import { GroupShard } from '../../broker/group/group-shard.ts'
 import { MemberSessions } from '../../broker/group/member-sessions.ts'
 import { PartitionHandover } from '../../broker/group/stream/partition-handover.ts'
-import { Frames } from '../../broker/listener/kafka/frames.ts'
+import { FrameReader } from '../../broker/listener/kafka/frame-reader.ts'
 import { Segment } from '../../broker/log/segment/segment.ts'
 import { BatchRecompression } from '../../broker/replica/batch-recompression.ts'
 import { PartitionLeader } from '../../broker/replica/partition-leader.ts'
@@ -172,7 +172,7 @@ describe('an internal error', () => {
   })
 
   it('in a Kafka connection closes that connection', async () => {
-    injectBug(Frames.prototype, 'push')
+    injectBug(FrameReader.prototype, 'push')
     kafka.write(new Uint8Array(4))
     await kafka.closed
     await expectContained()

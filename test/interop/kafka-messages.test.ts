@@ -4,7 +4,7 @@ import { expect } from 'chai'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 
-import type { Shape, Type } from '../../src/kafka/schema.ts'
+import type { Shape, FieldType } from '../../src/kafka/schema.ts'
 import { goldenMessages, titleOf, writeGolden, type GoldenMessage } from '../kafka/golden.ts'
 import { repoPath } from '../support/paths.ts'
 import { scratch } from '../support/scratch.ts'
@@ -15,7 +15,7 @@ import { findKafka } from './kafka-tools.ts'
 const JAVA_MS = 120_000
 
 /** A value as Kafka's JSON shows it. */
-function asJson(type: Type, version: number, value: unknown): unknown {
+function asJson(type: FieldType, version: number, value: unknown): unknown {
   if (value === null) return null
   if (type.kind === 'uuid') return Buffer.from(value as string, 'hex').toString('base64url')
   if (type.kind === 'bytes') return Buffer.from(value as Uint8Array).toString('base64')

@@ -3,7 +3,7 @@
 
 import { expect } from 'chai'
 
-import type { Call } from '../../broker/listener/kafka/dispatch.ts'
+import type { RequestContext } from '../../broker/listener/kafka/dispatch.ts'
 import { offsetHandlers } from '../../broker/listener/kafka/offset-apis.ts'
 import { pacer } from '../../broker/listener/kafka/paced-handler.ts'
 import { reducePartitions } from '../../broker/listener/kafka/reduced-partitions.ts'
@@ -139,7 +139,7 @@ describe('an OffsetCommit by topic id', () => {
           { name: '', topicId, partitions: [{ partitionIndex: 0, committedOffset: 5, committedLeaderEpoch: -1 }] }
         ]
       } as never,
-      { version: IDS_FROM, client: { principal: NODE } } as Call
+      { version: IDS_FROM, client: { principal: NODE } } as RequestContext
     )
     fixture.close()
     expect(response).to.have.nested.property('topics[0].partitions[0].errorCode', ErrorCode.UNKNOWN_TOPIC_ID)
@@ -170,7 +170,7 @@ describe('an OffsetFetch by topic id', () => {
           ],
           requireStable: false
         } as never,
-        { version: IDS_FROM, client: { principal: NODE } } as Call
+        { version: IDS_FROM, client: { principal: NODE } } as RequestContext
       )
       fixture.close()
       expect(response).to.have.nested.property('groups[0].topics').with.length(1)
@@ -220,7 +220,7 @@ describe('an OffsetFetch of more than 1,000 partitions', () => {
     }
     const response = await run(
       { groupId: 'g', topics: names.map((name) => ({ name, partitionIndexes })) } as never,
-      { version: 5, client: { principal: NODE }, timers } as Call
+      { version: 5, client: { principal: NODE }, timers } as RequestContext
     )
     fixture.close()
     expect(response).to.have.nested.property(

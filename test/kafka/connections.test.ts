@@ -4,7 +4,13 @@
 import { expect } from 'chai'
 
 import { Quotas } from '../../src/access/quotas.ts'
-import { CloseConnection, Dispatch, handler, NO_RESPONSE, type Handler } from '../../broker/listener/kafka/dispatch.ts'
+import {
+  CloseConnection,
+  Dispatch,
+  handler,
+  NO_RESPONSE,
+  type ApiHandler
+} from '../../broker/listener/kafka/dispatch.ts'
 import { KafkaListener, type KafkaLimits, type ListenerConfig } from '../../broker/listener/kafka/connections.ts'
 import { deferred, type Deferred } from '../../src/base/async.ts'
 import { ANONYMOUS, userPrincipal, type Principal } from '../../src/base/principal.ts'
@@ -103,7 +109,7 @@ async function bench(
     await until.promise
     return answer
   }
-  const handlers: readonly Handler[] = [
+  const handlers: readonly ApiHandler[] = [
     handler(produce, ({ acks }) =>
       hold(acks === 0 ? NO_RESPONSE : acks === 7 ? new CloseConnection('it asked for 7') : { responses: [] })
     ),
@@ -336,7 +342,7 @@ describe('Kafka connections', () => {
   describe('aborts, with one log line,', () => {
     const others: readonly (readonly [string, string, string])[] = [
       ['HTTP', 'GET / HTTP/1.1\r\n\r\n', 'HTTP'],
-      ['gRPC', 'PRI * HTTP/2.0\r\n\r\n', 'HTTP/2 (gRPC has a port of its own)'],
+      ['gRPC', 'PRI * HTTP/2.0\r\n\r\n', 'HTTP/2 (gRPC uses a separate port)'],
       ['TLS', '\x16\x03\x01\x02\x00\x01\x00', 'TLS']
     ]
     for (const [name, bytes, speaks] of others) {
@@ -367,7 +373,9 @@ describe('Kafka connections', () => {
       client.bytes(Uint8Array.of(0, 0, 0, 10, 3, 0xe7, 0, 9, 0, 0, 0, 5, 0xff, 0xff))
       await time.settle()
       expect(client.state).to.equal('ended')
-      expect(logger.lines[0]!.fields['reason']).to.equal('request of API 999 v9 from client null: no such API here')
+      expect(logger.lines[0]!.fields['reason']).to.equal(
+        'request for API key 999 v9 from client null: unsupported API key'
+      )
     })
 
     it('when a request arrives too slowly', async () => {
@@ -392,7 +400,7 @@ describe('Kafka connections', () => {
       expect([peer.state, silent.state]).to.deep.equal(['open', 'open'])
       await time.advance(2_000)
       expect(silent.state).to.equal('cut')
-      expect([peer.state, logger.lines.at(-1)?.fields['reason']]).to.deep.equal(['cut', 'no login in time'])
+      expect([peer.state, logger.lines.at(-1)?.fields['reason']]).to.deep.equal(['cut', 'authentication timed out'])
     })
 
     it('but not while a request waits for the one before', async () => {

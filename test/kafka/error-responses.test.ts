@@ -3,7 +3,7 @@
 import { expect } from 'chai'
 
 import { Quotas } from '../../src/access/quotas.ts'
-import { CloseConnection, Dispatch, NO_RESPONSE, type Handler } from '../../broker/listener/kafka/dispatch.ts'
+import { CloseConnection, Dispatch, NO_RESPONSE, type ApiHandler } from '../../broker/listener/kafka/dispatch.ts'
 import { clientErrorCode } from '../../broker/listener/kafka/error-codes.ts'
 import { ErrorCode, errorName, weirError } from '../../src/base/error-code.ts'
 import { seededRandom } from '../../src/base/seeded-random.ts'
@@ -35,8 +35,8 @@ const client = {
   throttle: () => {
     /* it has no quota */
   },
-  hasReturned: () => false,
-  preventOverlap: () => {
+  hasReconnected: () => false,
+  suspendPipelining: () => {
     /* it sends one request at a time */
   },
   endAuthentication: () => {
@@ -44,7 +44,7 @@ const client = {
   }
 }
 
-function failing(error: unknown): Handler[] {
+function failing(error: unknown): ApiHandler[] {
   return APIS.filter(({ key }) => key !== apiVersions.key).map((api) => ({
     api,
     run: () => {

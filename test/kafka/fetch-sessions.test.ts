@@ -131,7 +131,7 @@ describe('the partitions in fetch sessions', () => {
       leaderEpoch: -1,
       maxBytes: 1
     }))
-    const opened = sessions.open({ sessionId, sessionEpoch, byId: false, wanted, forgotten: [] })
+    const opened = sessions.open({ sessionId, sessionEpoch, byId: false, requested: wanted, forgotten: [] })
     return opened.ok ? (opened.value?.id ?? 'no session') : opened.fault.message
   }
 

@@ -164,7 +164,7 @@ describe('the cost of a request', () => {
     })
     expect(filterResults.at(-1)).to.include({
       errorCode: ErrorCode.INVALID_REQUEST,
-      errorMessage: '5001 filters in one request: at most 5000; split it'
+      errorMessage: 'too many filters in one request: 5001 (limit 5000); split the request'
     })
     const left = await client.send(leaveGroup, 4, { groupId: 'x', members: times(10_001, { memberId: 'm' }) })
     expect(left.errorCode).to.equal(ErrorCode.INVALID_REQUEST)

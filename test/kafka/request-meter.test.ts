@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import { Dispatch, type Client, type Frame } from '../../broker/listener/kafka/dispatch.ts'
+import { Dispatch, type ConnectionContext, type ResponseFrame } from '../../broker/listener/kafka/dispatch.ts'
 import { pacedHandler } from '../../broker/listener/kafka/paced-handler.ts'
 import { Quotas } from '../../src/access/quotas.ts'
 import { noop } from '../../src/base/async.ts'
@@ -38,7 +38,11 @@ describe('the request time of a Kafka client', () => {
       ],
       { onInternalError: failOnInternalError, clock: time, timers, quotas: new Quotas(time, () => limits) }
     )
-    const client = { principal: ANONYMOUS, throttle: noop, preventOverlap: noop } as Partial<Client> as Client
+    const client = {
+      principal: ANONYMOUS,
+      throttle: noop,
+      suspendPipelining: noop
+    } as Partial<ConnectionContext> as ConnectionContext
     const frame = Buffer.concat(
       writeRequest(
         deleteGroups,
@@ -48,7 +52,7 @@ describe('the request time of a Kafka client', () => {
         }
       )
     )
-    const { parts } = (await dispatch.serve(frame.subarray(4), client)) as Frame
+    const { parts } = (await dispatch.serve(frame.subarray(4), client)) as ResponseFrame
     return readResponse(deleteGroups, 2, Buffer.concat(parts).subarray(4)).response.throttleTimeMs
   }
 

@@ -1,7 +1,7 @@
 // Random values for any message of the table, in any of its versions.
 
 import type { SeededRandom } from '../../src/base/seeded-random.ts'
-import type { Shape, Type } from '../../src/kafka/schema.ts'
+import type { Shape, FieldType } from '../../src/kafka/schema.ts'
 
 const INTEGERS: Readonly<Record<string, number>> = { int8: 8, int16: 16, uint16: 16, int32: 32 }
 
@@ -33,7 +33,7 @@ export function sampleStruct(
   return value
 }
 
-function sampleOf(type: Type, version: number, random: SeededRandom, sizes: Sizes): unknown {
+function sampleOf(type: FieldType, version: number, random: SeededRandom, sizes: Sizes): unknown {
   switch (type.kind) {
     case 'int8':
     case 'int16':
@@ -74,12 +74,12 @@ export function completed(shape: Shape, version: number, sent: Readonly<Record<s
   return Object.fromEntries(
     Object.entries(shape).map(([name, { traits }]) => {
       const value = sent[name]
-      return [name, value === undefined ? traits.absent : completedValue(traits.type, version, value)]
+      return [name, value === undefined ? traits.defaultValue : completedValue(traits.type, version, value)]
     })
   )
 }
 
-function completedValue(type: Type, version: number, value: unknown): unknown {
+function completedValue(type: FieldType, version: number, value: unknown): unknown {
   if (type.kind === 'list' && Array.isArray(value)) return value.map((one) => completedValue(type.of, version, one))
   if (type.kind === 'struct' && value !== null) {
     return completed(type.shape, version, value as Record<string, unknown>)

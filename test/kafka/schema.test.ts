@@ -101,13 +101,13 @@ describe('Kafka schema', () => {
       /count 2147483647 does not fit/
     )
     expect(read({ all: list(int32) }, Uint8Array.of(0xff, 0xff, 0xff, 0xfe), false)).to.match(/length -2/)
-    expect(read({ text: string }, uvarints(0))).to.match(/null where a value must stand/)
+    expect(read({ text: string }, uvarints(0))).to.match(/null in a non-nullable field/)
   })
 
   it('refuses strings that Kafka refuses, such as a group name of 40 KB', () => {
     const ofLength = (length: number) => joined([uvarints(length + 1), new Uint8Array(length).fill(103), uvarints(0)])
     expect(read({ name: string }, ofLength(32_767))).to.deep.equal({ name: 'g'.repeat(32_767) })
-    expect(read({ name: string }, ofLength(40_000))).to.match(/^a string of 40000 bytes/)
+    expect(read({ name: string }, ofLength(40_000))).to.match(/^string of 40000 bytes/)
   })
 
   it('reads each text as it is, whatever the field had before', () => {
@@ -137,7 +137,7 @@ describe('Kafka schema', () => {
   it('skips unknown tagged fields, and refuses too many', () => {
     const shape = { known: int32.tagged(3) }
     expect(read(shape, Uint8Array.of(3, 1, 2, 9, 9, 3, 4, 0, 0, 1, 0, 7, 0))).to.deep.equal({ known: 256 })
-    expect(read(shape, Uint8Array.of(1, 3, 5, 0, 0, 1, 0, 0))).to.match(/does not fill its 5 bytes/)
+    expect(read(shape, Uint8Array.of(1, 3, 5, 0, 0, 1, 0, 0))).to.match(/does not match its declared size of 5 bytes/)
     expect(read(shape, uvarints(TAGGED_FIELDS_MAX + 1, ...new Array<number>(200).fill(0)))).to.match(/65 tagged fields/)
   })
 

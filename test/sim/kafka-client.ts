@@ -1,6 +1,6 @@
 // One connection of a Kafka client to a simulated broker, with one request at a time.
 
-import { Frames } from '../../broker/listener/kafka/frames.ts'
+import { FrameReader } from '../../broker/listener/kafka/frame-reader.ts'
 import { readResponse, writeRequest, type Api } from '../../src/kafka/api.ts'
 import type { Received, Sent, Shape } from '../../src/kafka/schema.ts'
 import { NetworkError, type Connection, type ConnectionHandlers } from '../../src/ports.ts'
@@ -16,7 +16,7 @@ export interface ClientProcess {
 export class KafkaClient implements ConnectionHandlers {
   readonly #network: SimNetwork
   readonly #process: ClientProcess
-  readonly #frames = new Frames()
+  readonly #frames = new FrameReader()
   #socket: Connection | undefined
   #requests = 0
   #answer: ((frame: Uint8Array | NetworkError) => void) | undefined

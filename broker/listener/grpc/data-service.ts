@@ -36,7 +36,7 @@ import type { ProduceDependencies, ProduceOutcome } from '../../replica/produce.
 import { isolationOf } from '../../replica/partition-read.ts'
 import { RecordDecoder, type Decoding } from '../../replica/record-decoder.ts'
 import { serveFetchStream } from './fetch-stream-handler.ts'
-import { HeldRequests } from './held-requests.ts'
+import { ProduceStreamQueue } from './produce-stream-queue.ts'
 import { describeMetadata } from './metadata-view.ts'
 import { ProduceIntake, sizeOf, timeoutOf } from './produce-intake.ts'
 import { QuotaWaits, WAITING_BYTES_MAX } from './quota-waits.ts'
@@ -51,7 +51,7 @@ const PARTITION_FETCH_BYTES = 1024 * 1024
 /** The maximum time a Fetch waits for its quota. The wait is also limited to half of the call's timeout. */
 const FETCH_QUOTA_WAIT_MS = 10_000
 const FORM_BATCHES = 1
-const NOTHING = new Uint8Array(0)
+const NO_BYTES = new Uint8Array(0)
 
 export interface DataServiceDependencies extends FetchDependencies, ProduceDependencies {
   readonly fetchBytesMax: number
@@ -82,7 +82,10 @@ export function dataService(deps: DataServiceDependencies): readonly Handler[] {
 
 function checkProduce(request: WireProduce): Fault | undefined {
   if (request.partitions.length === 0 || request.partitions.length > PARTITIONS_MAX) {
-    return fault('INVALID_REQUEST', `invalid partition count ${request.partitions.length}: expected 1 to ${PARTITIONS_MAX}`)
+    return fault(
+      'INVALID_REQUEST',
+      `invalid partition count ${request.partitions.length}: expected 1 to ${PARTITIONS_MAX}`
+    )
   }
   if (request.timeoutMs < 0 || request.timeoutMs > PRODUCE_TIMEOUT_MS_MAX) {
     return fault('INVALID_REQUEST', `invalid timeout_ms=${request.timeoutMs}: expected 0 to ${PRODUCE_TIMEOUT_MS_MAX}`)
@@ -146,10 +149,10 @@ function responseTo({ partitions }: WireProduce, outcomes: readonly ProduceOutco
   return { partitions: outcomes.map((outcome, index) => toWire(partitions[index]!, outcome)) }
 }
 
-function toWire(wanted: WirePartition, outcome: ProduceOutcome): ProduceResponse['partitions'][number] {
+function toWire(requested: WirePartition, outcome: ProduceOutcome): ProduceResponse['partitions'][number] {
   return {
-    topic: wanted.topic,
-    partition: wanted.partition,
+    topic: requested.topic,
+    partition: requested.partition,
     status: outcome.fault === undefined ? okStatus : statusOf(outcome.fault),
     baseOffset: outcome.baseOffset,
     logAppendTime: outcome.logAppendTimeMs,
@@ -160,7 +163,7 @@ function toWire(wanted: WirePartition, outcome: ProduceOutcome): ProduceResponse
 
 type ProduceStream = MessageStream<ProduceResponse, WireProduce>
 
-interface Slot {
+interface InFlightProduce {
   response: ProduceResponse | undefined
   readonly bytes: number
 }
@@ -173,7 +176,7 @@ function serveProduceStream(
   incoming: ProduceStream
 ): void {
   const boundary = streamBoundary(deps, methods.data.produceStream.path, incoming)
-  const slots = new Fifo<Slot>(STREAM_REQUESTS_MAX)
+  const slots = new Fifo<InFlightProduce>(STREAM_REQUESTS_MAX)
   let bytes = 0
   /** True while the send buffer is full because the client is not reading its responses. */
   let writeBlocked = false
@@ -198,13 +201,14 @@ function serveProduceStream(
     pauseOrResume()
     if (ended && slots.length === 0) incoming.end()
   }
-  const held = new HeldRequests({ deps, intake, caller, boundary, onChange: pauseOrResume })
+  const held = new ProduceStreamQueue({ deps, intake, caller, boundary, onChange: pauseOrResume })
   incoming.handle({
     message: (request) => {
       const malformed = checkProduce(request)
       if (malformed !== undefined) return incoming.destroy(malformed.message)
-      const slot: Slot = { response: undefined, bytes: sizeOf(request) }
-      if (!slots.push(slot)) return incoming.destroy(`too many in-flight produce requests (limit ${STREAM_REQUESTS_MAX})`)
+      const slot: InFlightProduce = { response: undefined, bytes: sizeOf(request) }
+      if (!slots.push(slot))
+        return incoming.destroy(`too many in-flight produce requests (limit ${STREAM_REQUESTS_MAX})`)
       bytes += slot.bytes
       held.add(request, (outcomes) => {
         slot.response = responseTo(request, outcomes)
@@ -243,7 +247,10 @@ async function serveFetch(
     )
   }
   if (minBytes < 0 || maxBytes < 0 || request.partitions.length > PARTITIONS_MAX) {
-    throw weirError('INVALID_REQUEST', `min_bytes and max_bytes must be >= 0, and a fetch can have at most ${PARTITIONS_MAX} partitions`)
+    throw weirError(
+      'INVALID_REQUEST',
+      `min_bytes and max_bytes must be >= 0, and a fetch can have at most ${PARTITIONS_MAX} partitions`
+    )
   }
   const bytesMax = Math.min(maxBytes === 0 ? deps.fetchBytesMax : maxBytes, deps.fetchBytesMax)
   const quota = 'consumer_byte_rate'
@@ -261,13 +268,13 @@ async function serveFetch(
       maxWaitMs,
       minBytes: Math.min(minBytes, bytesMax),
       maxBytes: bytesMax,
-      partitions: request.partitions.map((wanted) => ({
-        topic: wanted.topic,
-        partition: wanted.partition,
-        offset: wanted.offset,
-        leaderEpoch: wanted.leaderEpoch ?? -1,
-        topicId: wanted.topicId,
-        maxBytes: partitionBytesMax(wanted)
+      partitions: request.partitions.map((requested) => ({
+        topic: requested.topic,
+        partition: requested.partition,
+        offset: requested.offset,
+        leaderEpoch: requested.leaderEpoch ?? -1,
+        topicId: requested.topicId,
+        maxBytes: partitionBytesMax(requested)
       }))
     },
     { principal: caller.principal, signal: caller.signal, throttledSinceMs }
@@ -280,11 +287,11 @@ async function serveFetch(
   const partitions: FetchResult[] = []
   for (const [index, outcome] of outcomes.entries()) {
     if (index > 0 && index % PARTITIONS_PER_TURN === 0) await nextTurn(deps.timers)
-    const wanted = request.partitions[index]!
+    const requested = request.partitions[index]!
     const result =
       decoder === undefined || outcome.parts.length === 0
-        ? storedResult(wanted, outcome)
-        : scheduler.run(decodedResult(wanted, outcome, decoder))
+        ? storedResult(requested, outcome)
+        : scheduler.run(decodedResult(requested, outcome, decoder))
     partitions.push(result instanceof Promise ? await result : result)
   }
   // `fetch` has already charged the stored bytes to the quota, so charge only the extra bytes from decoding.
@@ -298,33 +305,37 @@ function partitionBytesMax({ maxBytes }: FetchPartition): number {
 }
 
 function emptyResult({ partition, topic }: FetchPartition, outcome: FetchOutcome): FetchResult {
-  const { fault: refused, highWatermark, logStartOffset, nextOffset } = outcome
+  const { fault: error, highWatermark, logStartOffset, nextOffset } = outcome
   return {
     topic,
     partition,
     subscription: 0,
     highWatermark,
     logStartOffset,
-    status: statusOf(refused),
+    status: statusOf(error),
     records: [],
-    batches: NOTHING,
+    batches: NO_BYTES,
     nextOffset
   }
 }
 
-function storedResult(wanted: FetchPartition, outcome: FetchOutcome): FetchResult {
+function storedResult(requested: FetchPartition, outcome: FetchOutcome): FetchResult {
   const parts = withoutAborted(outcome.parts, outcome.aborted)
-  return { ...emptyResult(wanted, outcome), batches: parts.length === 1 ? parts[0]! : Buffer.concat(parts) }
+  return { ...emptyResult(requested, outcome), batches: parts.length === 1 ? parts[0]! : Buffer.concat(parts) }
 }
 
-function* decodedResult(wanted: FetchPartition, outcome: FetchOutcome, decoder: RecordDecoder): Decoding<FetchResult> {
+function* decodedResult(
+  requested: FetchPartition,
+  outcome: FetchOutcome,
+  decoder: RecordDecoder
+): Decoding<FetchResult> {
   const read = yield* decoder.decode(withoutAborted(outcome.parts, outcome.aborted), {
-    from: wanted.offset,
+    from: requested.offset,
     nextOffset: outcome.nextOffset,
-    maxBytes: partitionBytesMax(wanted)
+    maxBytes: partitionBytesMax(requested)
   })
   return {
-    ...emptyResult(wanted, outcome),
+    ...emptyResult(requested, outcome),
     status: statusOf(outcome.fault ?? read.fault),
     records: read.records,
     nextOffset: read.nextOffset
@@ -335,24 +346,30 @@ function* decodedResult(wanted: FetchPartition, outcome: FetchOutcome, decoder: 
 
 async function serveListOffsets(
   deps: DataServiceDependencies,
-  who: Principal,
+  principal: Principal,
   request: ListOffsetsRequest
 ): Promise<ListOffsetsResponse> {
   if (request.partitions.length > PARTITIONS_MAX) {
-    throw weirError('INVALID_REQUEST', `too many partitions in one request: ${request.partitions.length} (limit ${PARTITIONS_MAX})`)
+    throw weirError(
+      'INVALID_REQUEST',
+      `too many partitions in one request: ${request.partitions.length} (limit ${PARTITIONS_MAX})`
+    )
   }
   const partitions: ListOffsetsResult[] = []
-  for (const [index, wanted] of request.partitions.entries()) {
+  for (const [index, requested] of request.partitions.entries()) {
     if (index > 0 && index % PARTITIONS_PER_TURN === 0) await nextTurn(deps.timers)
-    const found = authorizeAndFindLeader(deps, who, 'findOffsets', { ...wanted, leaderEpoch: wanted.leaderEpoch ?? -1 })
-    const answer = found.ok ? await offsetFor(found.value, wanted.timestamp, isolationOf(request.isolation)) : found
+    const found = authorizeAndFindLeader(deps, principal, 'findOffsets', {
+      ...requested,
+      leaderEpoch: requested.leaderEpoch ?? -1
+    })
+    const result = found.ok ? await offsetFor(found.value, requested.timestamp, isolationOf(request.isolation)) : found
     partitions.push({
-      topic: wanted.topic,
-      partition: wanted.partition,
-      status: answer.ok ? okStatus : statusOf(answer.fault),
-      offset: answer.ok ? answer.value.offset : -1,
-      timestamp: answer.ok ? answer.value.timestamp : -1,
-      leaderEpoch: answer.ok ? answer.value.leaderEpoch : -1
+      topic: requested.topic,
+      partition: requested.partition,
+      status: result.ok ? okStatus : statusOf(result.fault),
+      offset: result.ok ? result.value.offset : -1,
+      timestamp: result.ok ? result.value.timestamp : -1,
+      leaderEpoch: result.ok ? result.value.leaderEpoch : -1
     })
   }
   return { partitions }
@@ -360,7 +377,7 @@ async function serveListOffsets(
 
 function serveMetadata(
   deps: DataServiceDependencies,
-  who: Principal,
+  principal: Principal,
   request: GetMetadataRequest
 ): Promise<GetMetadataResponse> {
   const image = deps.image()
@@ -371,7 +388,7 @@ function serveMetadata(
     image,
     access: deps.access,
     timers: deps.timers,
-    who,
+    principal,
     names: request.topics,
     controllerId: deps.controllerId()
   })

@@ -21,14 +21,14 @@ const CREDIT_BYTES_MIN = 1024
 const CREDIT_BYTES_MAX = 64 * 1024 * 1024
 const SUBSCRIPTIONS_MAX = 10_000
 const FORM_BATCHES = 1
-const NOTHING = new Uint8Array(0)
+const NO_BYTES = new Uint8Array(0)
 
 type ConsumerStream = MessageStream<FetchStreamResponse, FetchStreamRequest>
 
 /** The caller of a stream. Its principal may not be final until the first message arrives. */
 type ConsumerCaller = Pick<Caller, 'principal'>
 
-interface Consumer {
+interface StreamConsumer {
   readonly caller: ConsumerCaller
   readonly session: PushStream
   readonly credit: { bytes: number }
@@ -41,17 +41,17 @@ export function serveFetchStream(
   caller: ConsumerCaller,
   incoming: ConsumerStream
 ): void {
-  let consumer: Consumer | undefined
+  let consumer: StreamConsumer | undefined
   const boundary = streamBoundary(deps, methods.data.fetchStream.path, incoming)
   const unwatch = deps.access.watch(
     boundary.guard(() => {
-      if (consumer !== undefined) endForbidden(deps, consumer, incoming)
+      if (consumer !== undefined) cancelUnauthorized(deps, consumer, incoming)
     })
   )
   incoming.handle({
     message: (message) => {
       if (consumer === undefined) consumer = open(deps, scheduler, caller, message, incoming, boundary)
-      else take(deps, message, consumer, incoming)
+      else handleMessage(deps, message, consumer, incoming)
     },
     drain: () => {
       incoming.resume()
@@ -68,16 +68,20 @@ export function serveFetchStream(
 }
 
 /** Cancels the subscriptions that are no longer authorized. Called after the ACLs change. */
-function endForbidden(deps: FetchDependencies, { caller, session }: Consumer, incoming: ConsumerStream): void {
+function cancelUnauthorized(
+  deps: FetchDependencies,
+  { caller, session }: StreamConsumer,
+  incoming: ConsumerStream
+): void {
   for (const {
     id,
     offset,
     partition: { index, topic }
   } of [...session.subscriptions]) {
-    const refused = deps.access.authorize(caller.principal, 'fetch', topic)
-    if (refused === undefined) continue
+    const error = deps.access.authorize(caller.principal, 'fetch', topic)
+    if (error === undefined) continue
     session.remove(id)
-    incoming.send({ partitions: [refusal(id, { topic, partition: index, offset }, refused)] })
+    incoming.send({ partitions: [errorResult(id, { topic, partition: index, offset }, error)] })
   }
 }
 
@@ -88,24 +92,24 @@ function open(
   message: FetchStreamRequest,
   incoming: ConsumerStream,
   boundary: ErrorBoundary
-): Consumer | undefined {
-  const hello = message.open
+): StreamConsumer | undefined {
+  const openRequest = message.open
   if (
-    hello === null ||
-    hello === undefined ||
-    hello.creditBytes < CREDIT_BYTES_MIN ||
-    hello.creditBytes > CREDIT_BYTES_MAX
+    openRequest === null ||
+    openRequest === undefined ||
+    openRequest.creditBytes < CREDIT_BYTES_MIN ||
+    openRequest.creditBytes > CREDIT_BYTES_MAX
   ) {
     incoming.destroy(
       `the first message must be an open request with credit_bytes between ${CREDIT_BYTES_MIN} and ${CREDIT_BYTES_MAX}`
     )
     return undefined
   }
-  const raw = hello.form === FORM_BATCHES
-  const isolation = isolationOf(hello.isolation)
-  const credit = { bytes: hello.creditBytes }
+  const raw = openRequest.form === FORM_BATCHES
+  const isolation = isolationOf(openRequest.isolation)
+  const credit = { bytes: openRequest.creditBytes }
   /** Removes aborted batches from a push, and refunds their credit to the client. */
-  const leaveOutAborted = (push: Push): Push => {
+  const removeAborted = (push: Push): Push => {
     const {
       bytes,
       from,
@@ -121,12 +125,12 @@ function open(
   }
   const decode: PushPolicy['decode'] = ({ offset: from, partition }, { bytes, nextOffset }) => {
     const aborted = isolation === 'committed' ? partition.log.aborted.within(from, nextOffset) : []
-    const roomBytes = Math.min(Math.max(credit.bytes - bytes.length, 0), quotaBytesMax(deps, caller))
+    const availableBytes = Math.min(Math.max(credit.bytes - bytes.length, 0), quotaBytesMax(deps, caller))
     return scheduler.run(
       new RecordDecoder(FIRST_BATCH_BYTES, deps.replicas.recompress).decode(withoutAborted([bytes], aborted), {
         from,
         nextOffset,
-        maxBytes: roomBytes + bytes.length
+        maxBytes: availableBytes + bytes.length
       })
     )
   }
@@ -140,8 +144,8 @@ function open(
     return push
   }
   const emit = (found: readonly Push[], whenSent: () => void) => {
-    const pushes = !raw ? found.map(chargeDecoded) : isolation === 'committed' ? found.map(leaveOutAborted) : found
-    const partitions = pushes.map((push) => pushed(deps, push))
+    const pushes = !raw ? found.map(chargeDecoded) : isolation === 'committed' ? found.map(removeAborted) : found
+    const partitions = pushes.map((push) => toFetchResult(deps, push))
     for (const [index, result] of partitions.entries()) continueAfter(session, pushes[index]!, result)
     return incoming.send({ partitions }, whenSent)
   }
@@ -160,21 +164,23 @@ function continueAfter(session: PushStream, { code, subscription }: Push, { next
   session.replenished(subscription.id)
 }
 
-function take(
+function handleMessage(
   deps: FetchDependencies,
   message: FetchStreamRequest,
-  consumer: Consumer,
+  consumer: StreamConsumer,
   incoming: ConsumerStream
 ): void {
   if (message.subscribe !== null && message.subscribe !== undefined) {
     const { subscription, partition } = message.subscribe
     if (partition === null || partition === undefined || consumer.session.size >= SUBSCRIPTIONS_MAX) {
-      incoming.destroy(`a subscription must specify a partition, and a stream can have at most ${SUBSCRIPTIONS_MAX} subscriptions`)
+      incoming.destroy(
+        `a subscription must specify a partition, and a stream can have at most ${SUBSCRIPTIONS_MAX} subscriptions`
+      )
       return
     }
-    const refused = subscribe(deps, subscription, partition, consumer)
+    const error = subscribe(deps, subscription, partition, consumer)
     // Apply backpressure: stop reading requests while the client is not reading its responses.
-    if (refused !== undefined && !incoming.send({ partitions: [refusal(subscription, partition, refused)] })) {
+    if (error !== undefined && !incoming.send({ partitions: [errorResult(subscription, partition, error)] })) {
       incoming.pause()
     }
   }
@@ -188,48 +194,48 @@ function take(
 function subscribe(
   deps: FetchDependencies,
   id: number,
-  wanted: FetchPartition,
-  { caller, session }: Consumer
+  requested: FetchPartition,
+  { caller, session }: StreamConsumer
 ): Fault | undefined {
   const found = authorizeAndFindLeader(deps, caller.principal, 'fetch', {
-    ...wanted,
-    leaderEpoch: wanted.leaderEpoch ?? -1
+    ...requested,
+    leaderEpoch: requested.leaderEpoch ?? -1
   })
   if (!found.ok) return found.fault
   const partition = found.value
-  const range = checkRange(partition, wanted.offset)
+  const range = checkRange(partition, requested.offset)
   if (range !== undefined) return range
   session.add({
     id,
     partition,
     leaderEpoch: partition.leaderEpoch,
-    offset: wanted.offset,
+    offset: requested.offset,
     sentHighWatermark: -1,
     sentLogStart: -1
   })
   return undefined
 }
 
-function refusal(
+function errorResult(
   id: number,
-  wanted: Pick<FetchPartition, 'topic' | 'partition' | 'offset'>,
-  refused: Fault
+  requested: Pick<FetchPartition, 'topic' | 'partition' | 'offset'>,
+  error: Fault
 ): FetchResult {
   return {
-    topic: wanted.topic,
-    partition: wanted.partition,
+    topic: requested.topic,
+    partition: requested.partition,
     subscription: id,
-    status: statusOf(refused),
+    status: statusOf(error),
     highWatermark: -1,
     logStartOffset: -1,
     records: [],
-    batches: NOTHING,
-    nextOffset: wanted.offset
+    batches: NO_BYTES,
+    nextOffset: requested.offset
   }
 }
 
 /** Converts a push to a fetch result, with decoded records if `push.decoded` is set and stored batches otherwise. */
-function pushed(deps: FetchDependencies, push: Push): FetchResult {
+function toFetchResult(deps: FetchDependencies, push: Push): FetchResult {
   const { subscription, code, bytes, decoded } = push
   const { partition } = subscription
   const read = decoded ?? { records: [], nextOffset: subscription.offset, fault: undefined }
@@ -237,16 +243,20 @@ function pushed(deps: FetchDependencies, push: Push): FetchResult {
     topic: partition.topic,
     partition: partition.index,
     subscription: subscription.id,
-    status: statusOf(code === 0 ? read.fault : (push.damage ?? endedBy(deps, subscription, code))),
+    status: statusOf(code === 0 ? read.fault : (push.damage ?? subscriptionError(deps, subscription, code))),
     highWatermark: partition.log.highWatermark,
     logStartOffset: partition.log.logStartOffset,
     records: read.records,
-    batches: decoded === undefined ? bytes : NOTHING,
+    batches: decoded === undefined ? bytes : NO_BYTES,
     nextOffset: read.nextOffset
   }
 }
 
-function endedBy(deps: FetchDependencies, { partition, offset, leaderEpoch }: Subscription, code: number): Fault {
+function subscriptionError(
+  deps: FetchDependencies,
+  { partition, offset, leaderEpoch }: Subscription,
+  code: number
+): Fault {
   return (
     checkRange(partition, offset) ??
     leadershipFault(

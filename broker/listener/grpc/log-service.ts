@@ -26,14 +26,14 @@ export function logService(deps: BrokerServiceDependencies): readonly Handler[] 
   return [
     unary(methods.data.trimPartition, async (request, caller) => {
       const timeoutMs = Math.max(caller.timeoutMs - MARGIN_MS, MARGIN_MS)
-      const wanted = { ...request, leaderEpoch: request.leaderEpoch ?? -1 }
-      const deleted = await deleteRecordsBefore(deps, wanted, { principal: caller.principal, timeoutMs })
+      const requested = { ...request, leaderEpoch: request.leaderEpoch ?? -1 }
+      const deleted = await deleteRecordsBefore(deps, requested, { principal: caller.principal, timeoutMs })
       return deleted.ok
         ? { status: okStatus, logStartOffset: deleted.value.logStartOffset }
         : { status: statusOf(deleted.fault), logStartOffset: -1 }
     }),
-    unary(methods.data.describeProducers, (wanted, { principal }) => {
-      const found = authorizeAndFindReplica(deps, principal, 'describeProducers', wanted)
+    unary(methods.data.describeProducers, (requested, { principal }) => {
+      const found = authorizeAndFindReplica(deps, principal, 'describeProducers', requested)
       return Promise.resolve(
         found.ok
           ? {
@@ -48,15 +48,18 @@ export function logService(deps: BrokerServiceDependencies): readonly Handler[] 
     }),
     unary(methods.data.describeLag, async ({ partitions }, { principal }) => {
       if (partitions.length > PARTITIONS_MAX) {
-        throw weirError('INVALID_REQUEST', `too many partitions in one request: ${partitions.length} (limit ${PARTITIONS_MAX})`)
+        throw weirError(
+          'INVALID_REQUEST',
+          `too many partitions in one request: ${partitions.length} (limit ${PARTITIONS_MAX})`
+        )
       }
-      return { partitions: await Promise.all(partitions.map((wanted) => describeLag(deps, principal, wanted))) }
+      return { partitions: await Promise.all(partitions.map((requested) => describeLag(deps, principal, requested))) }
     }),
     unary(methods.data.describeLogDir, (_request, { principal }) => describeLogDir(deps, principal)),
     unary(methods.data.describeStaticConfig, (_request, { principal }) => {
-      const refused = deps.access.authorize(principal, 'describeClusterConfigs')
-      return refused !== undefined
-        ? Promise.reject(new WeirError(refused))
+      const denied = deps.access.authorize(principal, 'describeClusterConfigs')
+      return denied !== undefined
+        ? Promise.reject(new WeirError(denied))
         : Promise.resolve({
             configs: [...deps.staticConfig].map(([key, value]) => ({ key, value }))
           })
@@ -66,10 +69,10 @@ export function logService(deps: BrokerServiceDependencies): readonly Handler[] 
 
 async function describeLag(
   deps: LookupDependencies,
-  who: Principal,
+  principal: Principal,
   { offset, partition, topic }: LagPartition
 ): Promise<PartitionLag> {
-  const found = authorizeAndFindLeader(deps, who, 'findOffsets', { topic, partition, leaderEpoch: -1 })
+  const found = authorizeAndFindLeader(deps, principal, 'findOffsets', { topic, partition, leaderEpoch: -1 })
   const lag = found.ok ? await lagAt(found.value, offset) : found
   return lag.ok
     ? { topic, partition, status: okStatus, ...lag.value }

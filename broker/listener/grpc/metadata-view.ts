@@ -13,11 +13,11 @@ import { checkRepeatedTopics } from '../../../src/metadata/repeated-names.ts'
 import { statusOf } from '../../../src/rpc/status-codec.ts'
 import { topicMetadata } from '../../../src/rpc/topic-metadata.ts'
 
-export interface WantedMetadata {
+export interface MetadataQuery {
   readonly image: MetadataImage
   readonly access: Access
   readonly timers: Timers
-  readonly who: Principal
+  readonly principal: Principal
   /** The topics to describe. An empty list means all topics. */
   readonly names: readonly string[]
   readonly controllerId: number
@@ -29,13 +29,13 @@ export async function describeMetadata({
   image,
   names,
   timers,
-  who
-}: WantedMetadata): Promise<GetMetadataResponse> {
+  principal
+}: MetadataQuery): Promise<GetMetadataResponse> {
   checkRepeatedTopics(image, names)
-  const topics = names.length === 0 ? visibleTopics(access, who, image).map(describe) : []
+  const topics = names.length === 0 ? visibleTopics(access, principal, image).map(describe) : []
   await forEachYielding(timers, names, 1, (name) => {
-    const topic = findTopic(access, who, image, name)
-    topics.push(topic.ok ? describe(topic.value) : withoutTopic(name, topic.fault))
+    const topic = findTopic(access, principal, image, name)
+    topics.push(topic.ok ? describe(topic.value) : topicError(name, topic.fault))
   })
   return {
     clusterId: image.clusterId,
@@ -50,6 +50,6 @@ function describe(topic: TopicImage): TopicMetadata {
   return topicMetadata(topic, isInternalTopic(topic.name))
 }
 
-function withoutTopic(name: string, why: Fault): TopicMetadata {
-  return { status: statusOf(why), name, topicId: '', partitions: [], internal: isInternalTopic(name) }
+function topicError(name: string, error: Fault): TopicMetadata {
+  return { status: statusOf(error), name, topicId: '', partitions: [], internal: isInternalTopic(name) }
 }

@@ -14,7 +14,7 @@ import type { ReplicaManager } from '../../replica/replica-manager.ts'
 /** Work that makes no progress for this long is reported as stalled. */
 const STALL_MS = 3_000
 
-interface Shards {
+interface CoordinatorShardCounter {
   countUnavailable(loadingMs: number): number
 }
 
@@ -25,15 +25,15 @@ export interface NodeServiceDependencies {
   readonly peers: PeerMonitor
   readonly readiness: BrokerReadiness
   readonly replicas: ReplicaManager
-  readonly coordinators: readonly Shards[]
+  readonly coordinators: readonly CoordinatorShardCounter[]
   readonly controllers: () => readonly NodeEndpoint[]
 }
 
 export function nodeService(deps: NodeServiceDependencies): readonly Handler[] {
   return [
     unary(methods.node.describeNode, (_request, { principal }) => {
-      const refused = deps.access.authorize(principal, 'describeCluster')
-      return refused === undefined ? Promise.resolve(describeNode(deps)) : Promise.reject(new WeirError(refused))
+      const denied = deps.access.authorize(principal, 'describeCluster')
+      return denied === undefined ? Promise.resolve(describeNode(deps)) : Promise.reject(new WeirError(denied))
     })
   ]
 }

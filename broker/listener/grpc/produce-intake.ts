@@ -23,10 +23,10 @@ const COMPRESSED_BYTES_PER_WORK = COMPRESSED_HERE_BYTES_MAX / WORK_PER_TURN
 /** The fixed cost of initializing a compressor, in units of work. */
 const COMPRESSION_WORK = 50
 
-type Done = (outcomes: ProduceOutcome[]) => void
+type ProduceCallback = (outcomes: ProduceOutcome[]) => void
 
 /** The requests on one connection that have not been appended yet. */
-interface Backlog {
+interface ProduceBacklog {
   /** Resolves when the most recent request has been appended. */
   readonly last: Promise<void>
   /** The total work of the requests that run in the same event loop iteration as the most recent request. */
@@ -49,7 +49,7 @@ export function sizeOf(request: ProduceRequest): number {
 
 export class ProduceIntake {
   readonly #deps: ProduceDependencies
-  readonly #backlogByPeer = new Map<string, Backlog>()
+  readonly #backlogByPeer = new Map<string, ProduceBacklog>()
 
   constructor(deps: ProduceDependencies) {
     this.#deps = deps
@@ -63,7 +63,7 @@ export class ProduceIntake {
     caller: Caller,
     request: ProduceRequest,
     boundary: Pick<ErrorBoundary, 'spawn'>,
-    report: Done,
+    report: ProduceCallback,
     whenAppended = noop
   ): boolean {
     const { peer } = caller
@@ -146,7 +146,7 @@ export class ProduceIntake {
     if (startsTurn) await nextTurn(timers)
     for (const wire of request.partitions) {
       const content = contentOf(wire, request, nowMs)
-      const isCompressed = wantsCompression(wire)
+      const isCompressed = requestsCompression(wire)
       await pace(partitionWork(wire))
       const batch = !isRecords(content)
         ? content
@@ -158,7 +158,12 @@ export class ProduceIntake {
     return parts
   }
 
-  #append({ principal }: Caller, request: ProduceRequest, partitions: readonly ProducePartition[], done: Done): void {
+  #append(
+    { principal }: Caller,
+    request: ProduceRequest,
+    partitions: readonly ProducePartition[],
+    done: ProduceCallback
+  ): void {
     const { transactionalId } = request.transaction ?? {}
     produce(
       this.#deps,
@@ -193,7 +198,7 @@ function workOf({ partitions }: ProduceRequest): number {
   let work = 0
   for (const wire of partitions) {
     work += partitionWork(wire)
-    const isCompressed = wantsCompression(wire)
+    const isCompressed = requestsCompression(wire)
     for (const record of wire.records?.records ?? []) {
       work += recordWork(record, isCompressed)
       if (work > WORK_PER_TURN) return work
@@ -202,13 +207,13 @@ function workOf({ partitions }: ProduceRequest): number {
   return work
 }
 
-function wantsCompression({ records }: WirePartition): boolean {
+function requestsCompression({ records }: WirePartition): boolean {
   const compression = records?.compression ?? ''
   return compression !== '' && compression !== 'none'
 }
 
 function partitionWork(wire: WirePartition): number {
-  return PARTITION_WORK + (wantsCompression(wire) ? COMPRESSION_WORK : 0)
+  return PARTITION_WORK + (requestsCompression(wire) ? COMPRESSION_WORK : 0)
 }
 
 function recordWork(record: WireRecord, isCompressed: boolean): number {
@@ -225,16 +230,20 @@ function withBatch({ leaderEpoch, partition, topic }: WirePartition, batch: Uint
   return { topic, partition, leaderEpoch: leaderEpoch ?? -1, batch }
 }
 
-type Content = Uint8Array | RecordsToConvert | Fault
+type PartitionContent = Uint8Array | RecordsToConvert | Fault
 
-function isRecords(content: Content): content is RecordsToConvert {
+function isRecords(content: PartitionContent): content is RecordsToConvert {
   return 'nowMs' in content
 }
 
-function contentOf(wire: WirePartition, { transaction }: ProduceRequest, nowMs: number): Content {
+function contentOf(wire: WirePartition, { transaction }: ProduceRequest, nowMs: number): PartitionContent {
   if (wire.batch !== undefined && wire.batch !== null) return wire.batch
   if (wire.records === undefined || wire.records === null) {
-    return fault('INVALID_REQUEST', `${wire.topic}-${wire.partition} has neither records nor a batch`, 'set either records or batch')
+    return fault(
+      'INVALID_REQUEST',
+      `${wire.topic}-${wire.partition} has neither records nor a batch`,
+      'set either records or batch'
+    )
   }
   const { compression, records } = wire.records
   if (transaction === undefined || transaction === null) return { records, compression, nowMs }

@@ -23,7 +23,7 @@ const REPEATED_SUBSCRIPTIONS_MAX = 10_000
 /** Subscriptions are processed in chunks of this size, because older releases send all of them in one message. */
 const SUBSCRIPTIONS_PER_TURN = 2_000
 
-const NOTHING = new Uint8Array(0)
+const NO_BYTES = new Uint8Array(0)
 
 export interface ReplicaServiceDependencies extends BoundaryDependencies {
   readonly brokerId: number
@@ -33,7 +33,7 @@ export interface ReplicaServiceDependencies extends BoundaryDependencies {
   onFollowerLost(replicaId: number): void
 }
 
-type Incoming = MessageStream<ReplicaResponse, ReplicaRequest>
+type ReplicaStream = MessageStream<ReplicaResponse, ReplicaRequest>
 
 export function replicaService(deps: ReplicaServiceDependencies): readonly Handler[] {
   return [
@@ -61,20 +61,20 @@ class PartitionCount {
   }
 }
 
-function serve(incoming: Incoming, deps: ReplicaServiceDependencies): void {
+function serve(incoming: ReplicaStream, deps: ReplicaServiceDependencies): void {
   const boundary = streamBoundary(deps, methods.replica.fetchStream.path, incoming)
   let follower: FollowerStream | undefined
   let isClosed = false
   const partitions = new PartitionCount()
   /** Subscribes in chunks, starting at index `start`. The stream is paused until all chunks have been processed. */
-  const subscribeFrom = (start: number, wanted: readonly ReplicaSubscribe[]) => {
+  const subscribeFrom = (start: number, requested: readonly ReplicaSubscribe[]) => {
     if (isClosed) return
     const end = start + SUBSCRIPTIONS_PER_TURN
-    if (!subscribeAll(wanted.slice(start, end), follower!, partitions, incoming, deps)) return
-    if (end < wanted.length) {
+    if (!subscribeAll(requested.slice(start, end), follower!, partitions, incoming, deps)) return
+    if (end < requested.length) {
       incoming.pause()
       boundary.soon(() => {
-        subscribeFrom(end, wanted)
+        subscribeFrom(end, requested)
       })
     } else if (start > 0) {
       incoming.resume()
@@ -105,18 +105,18 @@ function serve(incoming: Incoming, deps: ReplicaServiceDependencies): void {
 
 function open(
   request: ReplicaRequest,
-  incoming: Incoming,
+  incoming: ReplicaStream,
   boundary: ErrorBoundary,
   deps: ReplicaServiceDependencies
 ): FollowerStream | undefined {
-  const hello = request.open
-  if (hello?.leaderId !== deps.brokerId) {
+  const openRequest = request.open
+  if (openRequest?.leaderId !== deps.brokerId) {
     incoming.destroy(`the first message must be an open request for leader ${deps.brokerId}`)
     return undefined
   }
   return new FollowerStream({
-    replicaId: hello.replicaId,
-    brokerEpoch: hello.brokerEpoch,
+    replicaId: openRequest.replicaId,
+    brokerEpoch: openRequest.brokerEpoch,
     windowBytes: deps.windowBytes,
     boundary,
     emit: (pushes, whenSent) => incoming.send({ partitions: pushes.map(toWire) }, whenSent)
@@ -128,52 +128,56 @@ function subscribeAll(
   all: readonly ReplicaSubscribe[],
   follower: FollowerStream,
   partitions: PartitionCount,
-  incoming: Incoming,
+  incoming: ReplicaStream,
   deps: ReplicaServiceDependencies
 ): boolean {
-  const refusals: ReplicaPush[] = []
-  for (const wanted of all) {
-    partitions.add(deps.partition(wanted.topicId, wanted.partition))
+  const rejections: ReplicaPush[] = []
+  for (const requested of all) {
+    partitions.add(deps.partition(requested.topicId, requested.partition))
     const max = Math.min(SUBSCRIPTIONS_MAX, partitions.count + REPEATED_SUBSCRIPTIONS_MAX)
     if (follower.size >= max) {
       incoming.destroy(`too many subscriptions on one stream: the limit is ${max} for ${partitions.count} partitions`)
       return false
     }
-    const refused = subscribe(wanted, follower, deps)
-    if (refused !== undefined) refusals.push(refused)
+    const rejection = subscribe(requested, follower, deps)
+    if (rejection !== undefined) rejections.push(rejection)
   }
-  if (refusals.length > 0) incoming.send({ partitions: refusals })
+  if (rejections.length > 0) incoming.send({ partitions: rejections })
   return true
 }
 
 function subscribe(
-  wanted: ReplicaSubscribe,
+  requested: ReplicaSubscribe,
   follower: FollowerStream,
   deps: ReplicaServiceDependencies
 ): ReplicaPush | undefined {
-  const partition = deps.partition(wanted.topicId, wanted.partition)
+  const partition = deps.partition(requested.topicId, requested.partition)
   // The follower may have learned of the partition before this broker did. It will retry.
-  if (partition === undefined) return refusal(wanted, subscriptionFault(ErrorCode.UNKNOWN_TOPIC_ID), undefined)
-  const checked = checkPosition(partition, follower.replicaId, wanted)
-  if (!checked.ok) return refusal(wanted, checked.fault, partition)
-  if (checked.value !== undefined) return { ...refusal(wanted, undefined, partition), diverging: checked.value }
-  const rebuilds = mustRebuild(partition, follower.replicaId, wanted)
-  if (!rebuilds.ok) return refusal(wanted, rebuilds.fault, partition)
+  if (partition === undefined) return emptyPush(requested, subscriptionFault(ErrorCode.UNKNOWN_TOPIC_ID), undefined)
+  const checked = checkPosition(partition, follower.replicaId, requested)
+  if (!checked.ok) return emptyPush(requested, checked.fault, partition)
+  if (checked.value !== undefined) return { ...emptyPush(requested, undefined, partition), diverging: checked.value }
+  const rebuilds = mustRebuild(partition, follower.replicaId, requested)
+  if (!rebuilds.ok) return emptyPush(requested, rebuilds.fault, partition)
   if (rebuilds.value) {
-    return { ...refusal(wanted, undefined, partition), rebuildPurgedOffset: partition.log.compaction.purgedOffset }
+    return { ...emptyPush(requested, undefined, partition), rebuildPurgedOffset: partition.log.compaction.purgedOffset }
   }
-  follower.subscribe(partition, wanted)
+  follower.subscribe(partition, requested)
   return undefined
 }
 
-function refusal(wanted: ReplicaSubscribe, reason: Fault | undefined, partition: Partition | undefined): ReplicaPush {
+function emptyPush(
+  requested: ReplicaSubscribe,
+  reason: Fault | undefined,
+  partition: Partition | undefined
+): ReplicaPush {
   return {
-    subscription: wanted.subscription,
+    subscription: requested.subscription,
     status: statusOf(reason),
     leaderEpoch: partition?.leaderEpoch ?? -1,
     highWatermark: partition?.log.highWatermark ?? -1,
     logStartOffset: partition?.log.logStartOffset ?? -1,
-    batches: NOTHING,
+    batches: NO_BYTES,
     diverging: null
   }
 }

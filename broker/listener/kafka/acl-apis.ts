@@ -15,10 +15,10 @@ import {
 } from '../../../src/metadata/acl.ts'
 import type { AdminCalls } from '../../cluster/admin-calls.ts'
 import { adminCaller, errorFields, resultOf, type AdminDependencies } from './admin-requests.ts'
-import { handler, type Handler } from './dispatch.ts'
+import { handler, type ApiHandler } from './dispatch.ts'
 
 type WireAcl = Awaited<ReturnType<AdminCalls['describeAcls']>>['acls'][number]
-type Filter = Received<typeof describeAcls.request>
+type WireAclFilter = Received<typeof describeAcls.request>
 
 const TIMEOUT_MS = 10_000
 /** The code that matches any value in a filter. */
@@ -27,16 +27,18 @@ const ANY = 1
  * Replaces an empty string in a filter, so that it matches nothing. In Kafka only null is a wildcard, but the
  * controller treats the empty string as a wildcard.
  */
-const NO_NAME = '\0'
+const MATCH_NOTHING = '\0'
 const PATTERN_FILTERS = { ...PATTERN_TYPES, MATCH: 2 }
 
-export function aclHandlers({ calls, random }: AdminDependencies): readonly Handler[] {
+export function aclHandlers({ calls, random }: AdminDependencies): readonly ApiHandler[] {
   return [
     handler(describeAcls, async (request, { client }) => {
-      const found = await resultOf(calls.describeAcls({ filter: filterOf(request) }, adminCaller(client, TIMEOUT_MS)))
-      return found.ok
-        ? { errorCode: 0, errorMessage: null, resources: byResource(found.value.acls) }
-        : { ...errorFields(found.fault), resources: [] }
+      const described = await resultOf(
+        calls.describeAcls({ filter: filterOf(request) }, adminCaller(client, TIMEOUT_MS))
+      )
+      return described.ok
+        ? { errorCode: 0, errorMessage: null, resources: byResource(described.value.acls) }
+        : { ...errorFields(described.fault), resources: [] }
     }),
     handler(createAcls, async ({ creations }, { client }) => {
       const acls = creations.map((one) => ({
@@ -48,8 +50,10 @@ export function aclHandlers({ calls, random }: AdminDependencies): readonly Hand
         operation: nameOf(OPERATIONS, one.operation),
         permission: nameOf(PERMISSIONS, one.permissionType)
       }))
-      const made = await resultOf(calls.createAcls({ acls, requestId: random.id() }, adminCaller(client, TIMEOUT_MS)))
-      return { results: acls.map((_acl, index) => errorFields(made.ok ? made.value.acls[index] : made.fault)) }
+      const created = await resultOf(
+        calls.createAcls({ acls, requestId: random.id() }, adminCaller(client, TIMEOUT_MS))
+      )
+      return { results: acls.map((_acl, index) => errorFields(created.ok ? created.value.acls[index] : created.fault)) }
     }),
     handler(deleteAcls, async ({ filters }, { client }) => {
       const deleted = await resultOf(
@@ -58,9 +62,9 @@ export function aclHandlers({ calls, random }: AdminDependencies): readonly Hand
       return {
         filterResults: filters.map((_filter, index) => {
           const result = deleted.ok ? deleted.value.filters[index] : undefined
-          const refused = deleted.ok ? result?.status : deleted.fault
+          const error = deleted.ok ? result?.status : deleted.fault
           return {
-            ...errorFields(refused),
+            ...errorFields(error),
             matchingAcls: (result?.acls ?? []).map((acl) => ({
               errorCode: 0,
               errorMessage: null,
@@ -79,10 +83,10 @@ function nameOf(names: Readonly<Record<string, number>>, number: number): string
   return Object.keys(names).find((name) => names[name] === number) ?? String(number)
 }
 
-function filterOf(filter: Filter): WireAcl {
+function filterOf(filter: WireAclFilter): WireAcl {
   const named = (names: Readonly<Record<string, number>>, number: number) =>
     number === ANY ? '' : nameOf(names, number)
-  const text = (given: string | null) => (given === '' ? NO_NAME : (given ?? ''))
+  const text = (given: string | null) => (given === '' ? MATCH_NOTHING : (given ?? ''))
   return {
     resourceType: named(RESOURCE_TYPES, filter.resourceTypeFilter),
     resourceName: text(filter.resourceNameFilter),
@@ -115,9 +119,9 @@ function byResource(acls: readonly WireAcl[]) {
   const resources = new Map<string, WireAcl[]>()
   for (const acl of acls) {
     const key = JSON.stringify(resourceOf(acl))
-    const known = resources.get(key)
-    if (known === undefined) resources.set(key, [acl])
-    else known.push(acl)
+    const existing = resources.get(key)
+    if (existing === undefined) resources.set(key, [acl])
+    else existing.push(acl)
   }
   return [...resources.values()].map((of) => ({ ...resourceOf(of[0]!), acls: of.map(entryOf) }))
 }

@@ -37,7 +37,7 @@ export async function resultOf<T>(call: Promise<T>): Promise<Result<T>> {
   }
 }
 
-interface Status {
+interface ItemStatus {
   readonly code: number
   readonly message: string
   readonly hint: string
@@ -49,7 +49,7 @@ export function messageOf({ message, hint }: Fault): string {
 }
 
 /** Converts an error, or its absence, into the `errorCode` and `errorMessage` fields of a Kafka response. */
-export function errorFields(of: Fault | Status | null | undefined): {
+export function errorFields(of: Fault | ItemStatus | null | undefined): {
   readonly errorCode: number
   readonly errorMessage: string | null
 } {
@@ -60,13 +60,13 @@ export function errorFields(of: Fault | Status | null | undefined): {
 /** Maps each partition to a result and groups the results by topic, as Kafka responses require. */
 export function byTopic<T extends { readonly topic: string }, Out>(
   partitions: readonly T[],
-  answer: (partition: T) => Out
+  toResult: (partition: T) => Out
 ): readonly (readonly [string, readonly Out[]])[] {
-  const answers = new Map<string, Out[]>()
+  const results = new Map<string, Out[]>()
   for (const partition of partitions) {
-    const known = answers.get(partition.topic)
-    if (known === undefined) answers.set(partition.topic, [answer(partition)])
-    else known.push(answer(partition))
+    const existing = results.get(partition.topic)
+    if (existing === undefined) results.set(partition.topic, [toResult(partition)])
+    else existing.push(toResult(partition))
   }
-  return [...answers]
+  return [...results]
 }

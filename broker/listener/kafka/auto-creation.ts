@@ -22,10 +22,10 @@ export class AutoCreation {
   }
 
   /** Returns an authorization error if the topic is missing and `principal` is not allowed to auto-create it. */
-  fault(name: string, who: Principal): Fault | undefined {
+  authorizeCreation(name: string, principal: Principal): Fault | undefined {
     const { access, enabled } = this.#deps
     return enabled && !this.#deps.image().topicIdByName.has(name)
-      ? access.authorize(who, 'createTopic', name)
+      ? access.authorize(principal, 'createTopic', name)
       : undefined
   }
 

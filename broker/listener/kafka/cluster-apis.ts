@@ -10,13 +10,13 @@ import { NO_UUID, type Received, type Sent } from '../../../src/kafka/schema.ts'
 import { isActive, type MetadataImage, type PartitionImage, type TopicImage } from '../../../src/metadata/image.ts'
 import { isInternalTopic, topicNameFault } from '../../../src/metadata/topic-name.ts'
 import type { AutoCreation } from './auto-creation.ts'
-import { handler, type Handler } from './dispatch.ts'
+import { handler, type ApiHandler } from './dispatch.ts'
 import { brokerEndpoints } from './endpoints.ts'
 import { faultResponse } from './error-responses.ts'
 import { pacedHandler, type MapPaced } from './paced-handler.ts'
 
 type MetadataRequest = Received<typeof metadata.request>
-type Wanted = Pick<NonNullable<MetadataRequest['topics']>[number], 'name' | 'topicId'>
+type TopicLookup = Pick<NonNullable<MetadataRequest['topics']>[number], 'name' | 'topicId'>
 type TopicMetadata = Sent<typeof metadata.response>['topics'][number]
 
 export interface ClusterDependencies {
@@ -27,13 +27,13 @@ export interface ClusterDependencies {
 }
 
 /** The value of an authorized operations field when the client did not request it. */
-const NOT_ASKED = -(2 ** 31)
+const OPERATIONS_OMITTED = -(2 ** 31)
 const BROKER_ENDPOINTS = 1
 const CONTROLLER_ENDPOINTS = 2
 /** The first Metadata version that supports looking up topics by id. */
 const IDS_FROM = 12
 
-export function clusterHandlers(deps: ClusterDependencies): readonly Handler[] {
+export function clusterHandlers(deps: ClusterDependencies): readonly ApiHandler[] {
   return [
     pacedHandler(metadata, async (request, { version, client }, mapPaced) => {
       const topics = await topicsOf(deps, request, version, client.principal, mapPaced)
@@ -46,14 +46,14 @@ export function clusterHandlers(deps: ClusterDependencies): readonly Handler[] {
         topics,
         clusterAuthorizedOperations: request.includeClusterAuthorizedOperations
           ? deps.access.authorizedOperations(client.principal, 'CLUSTER')
-          : NOT_ASKED
+          : OPERATIONS_OMITTED
       }
     }),
     handler(describeCluster, (request, { client }) => {
       const { endpointType, includeClusterAuthorizedOperations, includeFencedBrokers } = request
       const image = deps.image()
-      const wrong = endpointTypeFault(endpointType)
-      if (wrong !== undefined) return faultResponse(describeCluster, request, wrong)
+      const invalid = endpointTypeFault(endpointType)
+      if (invalid !== undefined) return faultResponse(describeCluster, request, invalid)
       return {
         errorCode: 0,
         clusterId: image.clusterId,
@@ -64,7 +64,7 @@ export function clusterHandlers(deps: ClusterDependencies): readonly Handler[] {
         })),
         clusterAuthorizedOperations: includeClusterAuthorizedOperations
           ? deps.access.authorizedOperations(client.principal, 'CLUSTER')
-          : NOT_ASKED
+          : OPERATIONS_OMITTED
       }
     }),
     pacedHandler(describeTopicPartitions, (request, { client }, mapPaced) =>
@@ -90,22 +90,24 @@ async function topicsOf(
   mapPaced: MapPaced
 ): Promise<TopicMetadata[]> {
   const { access, autoCreation } = deps
-  const wanted = request.topics === null ? null : await distinctLookups(request.topics, version, mapPaced)
+  const requested = request.topics === null ? null : await distinctLookups(request.topics, version, mapPaced)
   const operationsOn = (name: string) =>
-    request.includeTopicAuthorizedOperations ? access.authorizedOperations(principal, 'TOPIC', name) : NOT_ASKED
-  if (wanted === null || (version === 0 && wanted.length === 0)) {
+    request.includeTopicAuthorizedOperations
+      ? access.authorizedOperations(principal, 'TOPIC', name)
+      : OPERATIONS_OMITTED
+  if (requested === null || (version === 0 && requested.length === 0)) {
     const image = deps.image()
     return visibleTopics(access, principal, image).map((topic) => topicMetadata(image, topic, operationsOn(topic.name)))
   }
   if (request.allowAutoTopicCreation) {
     await autoCreation.createMissing(
-      wanted.map(({ name }) => name).filter((name) => name !== null),
+      requested.map(({ name }) => name).filter((name) => name !== null),
       principal,
       mapPaced
     )
   }
   const image = deps.image()
-  return mapPaced(wanted, ({ name, topicId }) => {
+  return mapPaced(requested, ({ name, topicId }) => {
     const nameOfId = image.topics.get(topicId)?.name
     const found = findTopic(access, principal, image, name ?? nameOfId ?? '')
     if (found.ok) return topicMetadata(image, found.value, operationsOn(found.value.name))
@@ -115,7 +117,7 @@ async function topicsOf(
     if (hidden?.code === ErrorCode.TOPIC_AUTHORIZATION_FAILED) {
       return { name, topicId, partitions: [], errorCode: hidden.code }
     }
-    const notCreated = request.allowAutoTopicCreation ? autoCreation.fault(name, principal) : undefined
+    const notCreated = request.allowAutoTopicCreation ? autoCreation.authorizeCreation(name, principal) : undefined
     return {
       name,
       topicId,
@@ -126,10 +128,14 @@ async function topicsOf(
   })
 }
 
-async function distinctLookups(topics: readonly Wanted[], version: number, mapPaced: MapPaced): Promise<Wanted[]> {
+async function distinctLookups(
+  topics: readonly TopicLookup[],
+  version: number,
+  mapPaced: MapPaced
+): Promise<TopicLookup[]> {
   const lookups = await mapPaced(topics, (one) => toLookup(one, version))
   const [names, ids] = [new Set<string>(), new Set<string>()]
-  const distinct: Wanted[] = []
+  const distinct: TopicLookup[] = []
   let next = 0
   await mapPaced(
     lookups.map(({ name, topicId }) => name ?? topicId),
@@ -144,7 +150,7 @@ async function distinctLookups(topics: readonly Wanted[], version: number, mapPa
 }
 
 /** Looks up a topic by id if the request has one, and otherwise by name. Like Kafka, ignores the id before v12. */
-function toLookup({ name, topicId }: Wanted, version: number): Wanted {
+function toLookup({ name, topicId }: TopicLookup, version: number): TopicLookup {
   return version >= IDS_FROM && topicId !== NO_UUID ? { name: null, topicId } : { name: name ?? '', topicId: NO_UUID }
 }
 
@@ -162,11 +168,11 @@ function topicMetadata(image: MetadataImage, { id, name, partitions }: TopicImag
 function partitionMetadata(image: MetadataImage, partition: PartitionImage, partitionIndex: number) {
   const { replicas, isr, leader, leaderEpoch } = partition
   const isAvailable = (id: number) => isActive(image.brokers.get(id))
-  const leads = leader >= 0 && image.brokers.has(leader)
+  const hasLeader = leader >= 0 && image.brokers.has(leader)
   return {
-    errorCode: leads ? 0 : ErrorCode.LEADER_NOT_AVAILABLE,
+    errorCode: hasLeader ? 0 : ErrorCode.LEADER_NOT_AVAILABLE,
     partitionIndex,
-    leaderId: leads ? leader : -1,
+    leaderId: hasLeader ? leader : -1,
     leaderEpoch,
     replicaNodes: replicas,
     isrNodes: isr,
@@ -176,7 +182,7 @@ function partitionMetadata(image: MetadataImage, partition: PartitionImage, part
 
 // ---- DescribeTopicPartitions ------------------------------------------------------------------------------
 
-type Page = Sent<typeof describeTopicPartitions.response>
+type TopicPartitionsPage = Sent<typeof describeTopicPartitions.response>
 
 const PARTITIONS_MAX = 2_000
 /**
@@ -187,15 +193,17 @@ const NO_ELIGIBLE_LEADERS = { eligibleLeaderReplicas: [], lastKnownElr: [] }
 /** Returns one page of topics, sorted by name, starting at the cursor and limited by the number of partitions. */
 async function topicPartitions(
   deps: ClusterDependencies,
-  who: Principal,
+  principal: Principal,
   request: Received<typeof describeTopicPartitions.request>,
   mapPaced: MapPaced
-): Promise<Page> {
+): Promise<TopicPartitionsPage> {
   const { access } = deps
   const image = deps.image()
   const { cursor } = request
-  const names = (request.topics.length > 0 ? request.topics : visibleTopics(access, who, image)).map(({ name }) => name)
-  const wanted = await sortedNames(
+  const names = (request.topics.length > 0 ? request.topics : visibleTopics(access, principal, image)).map(
+    ({ name }) => name
+  )
+  const requested = await sortedNames(
     names.filter((name) => cursor === null || name >= cursor.topicName),
     mapPaced
   )
@@ -208,21 +216,21 @@ async function topicPartitions(
       `invalid cursor ${cursor.topicName}-${cursor.partitionIndex}: expected a requested topic and a partition >= 0`
     )
   }
-  let left = Math.min(Math.max(request.responsePartitionLimit, 1), PARTITIONS_MAX)
-  const topics: Page['topics'][number][] = []
+  let remaining = Math.min(Math.max(request.responsePartitionLimit, 1), PARTITIONS_MAX)
+  const topics: TopicPartitionsPage['topics'][number][] = []
   const visible: string[] = []
   // Every page includes an error for each remaining topic that the caller is not authorized to describe.
-  await mapPaced(wanted, (name) => {
-    const refused = access.authorize(who, 'describeTopic', name)
-    if (refused === undefined) visible.push(name)
-    else topics.push({ errorCode: refused.code, name, topicId: NO_UUID, partitions: [] })
+  await mapPaced(requested, (name) => {
+    const denied = access.authorize(principal, 'describeTopic', name)
+    if (denied === undefined) visible.push(name)
+    else topics.push({ errorCode: denied.code, name, topicId: NO_UUID, partitions: [] })
   })
-  let nextCursor: Page['nextCursor'] = null
+  let nextCursor: TopicPartitionsPage['nextCursor'] = null
   await mapPaced(visible, (name) => {
-    if (left === 0) nextCursor ??= { topicName: name, partitionIndex: 0 }
+    if (remaining === 0) nextCursor ??= { topicName: name, partitionIndex: 0 }
     if (nextCursor !== null) return
-    const found = findTopic(access, who, image, name)
-    const topicAuthorizedOperations = access.authorizedOperations(who, 'TOPIC', name)
+    const found = findTopic(access, principal, image, name)
+    const topicAuthorizedOperations = access.authorizedOperations(principal, 'TOPIC', name)
     if (!found.ok) {
       const errorCode = topicNameFault(name)?.code ?? found.fault.code
       topics.push({ errorCode, name, topicId: NO_UUID, partitions: [], topicAuthorizedOperations })
@@ -231,9 +239,9 @@ async function topicPartitions(
     const topic = found.value
     const from = cursor?.topicName === name ? cursor.partitionIndex : 0
     const partitions = topic.partitions
-      .slice(from, from + left)
+      .slice(from, from + remaining)
       .map((partition, index) => ({ ...partitionMetadata(image, partition, from + index), ...NO_ELIGIBLE_LEADERS }))
-    left -= partitions.length
+    remaining -= partitions.length
     topics.push({
       errorCode: 0,
       name,

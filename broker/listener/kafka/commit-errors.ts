@@ -16,11 +16,11 @@ export interface CommitErrorDependencies {
 
 export function partitionError(
   deps: CommitErrorDependencies,
-  who: Principal,
+  principal: Principal,
   entry: Pick<OffsetToCommit, 'topic' | 'partition'>,
   action: ActionName = 'fetch'
 ): number | undefined {
-  return deps.access.isAuthorized(who, action, entry.topic)
+  return deps.access.isAuthorized(principal, action, entry.topic)
     ? checkPartitionExists(deps.image(), entry)?.code
     : ErrorCode.TOPIC_AUTHORIZATION_FAILED
 }
@@ -28,11 +28,11 @@ export function partitionError(
 /** Returns one error code per offset. The caller must already have authorized `principal` to commit for the group. */
 export function commitErrors(
   deps: CommitErrorDependencies,
-  who: Principal,
+  principal: Principal,
   offsets: readonly OffsetToCommit[],
   committed: Result<readonly PartitionCommitResult[]>
 ): readonly number[] {
   return committed.ok
     ? committed.value.map(({ fault }) => fault?.code ?? 0)
-    : offsets.map((offset) => partitionError(deps, who, offset) ?? committed.fault.code)
+    : offsets.map((offset) => partitionError(deps, principal, offset) ?? committed.fault.code)
 }

@@ -10,13 +10,13 @@ import { NO_CONFIGS, type ConfigEntries, type MetadataImage } from '../../../src
 import { topicNameFault } from '../../../src/metadata/topic-name.ts'
 import type { AdminCalls } from '../../cluster/admin-calls.ts'
 import { adminCaller, errorFields, resultOf, type AdminDependencies } from './admin-requests.ts'
-import type { Client, Handler } from './dispatch.ts'
+import type { ConnectionContext, ApiHandler } from './dispatch.ts'
 import { repeatedIn } from './distinct.ts'
 import { pacedHandler, type MapPaced } from './paced-handler.ts'
 
-type Described = Awaited<ReturnType<AdminCalls['describeConfigs']>>['resources'][number]
-type ConfigValue = Described['values'][number]
-type Alteration = Parameters<AdminCalls['alterConfigs']>[0]['resources'][number]
+type DescribedResource = Awaited<ReturnType<AdminCalls['describeConfigs']>>['resources'][number]
+type ConfigValue = DescribedResource['values'][number]
+type ConfigAlteration = Parameters<AdminCalls['alterConfigs']>[0]['resources'][number]
 
 /** Kafka's resource type code for topics. `SCOPES` maps resource types to the controller's configuration scopes. */
 const TOPIC_RESOURCE = 2
@@ -46,23 +46,23 @@ const TYPES: Readonly<Record<string, number>> = {
   nodes: 7
 }
 /** The value that means "unlimited" in Weir. Kafka's tools use `KAFKA_UNLIMITED` instead. */
-const FOREVER = String(Number.MAX_SAFE_INTEGER)
-const KAFKA_FOREVER = '9223372036854775807'
+const UNLIMITED = String(Number.MAX_SAFE_INTEGER)
+const KAFKA_UNLIMITED = '9223372036854775807'
 
-export function configHandlers(deps: AdminDependencies): readonly Handler[] {
+export function configHandlers(deps: AdminDependencies): readonly ApiHandler[] {
   return [
     pacedHandler(describeConfigs, async (request, { client }, mapPaced) => ({
       results: await forEachResource(
         request.resources,
         mapPaced,
-        (known) => describe(deps, client, known),
-        (resource, described, refused) => {
-          const configs = configEntries(wantedValues(resource, described?.values ?? []), {
+        (valid) => describe(deps, client, valid),
+        (resource, described, error) => {
+          const configs = configEntries(requestedValues(resource, described?.values ?? []), {
             documentation: request.includeDocumentation,
             synonyms: request.includeSynonyms,
             isTopic: resource.resourceType === TOPIC_RESOURCE
           })
-          return { ...named(resource), ...errorFields(refused ?? described?.status), configs }
+          return { ...resourceFields(resource), ...errorFields(error ?? described?.status), configs }
         },
         (resource) => descriptionFault(deps, client, resource)
       )
@@ -76,16 +76,16 @@ export function configHandlers(deps: AdminDependencies): readonly Handler[] {
   ]
 }
 
-interface Resource {
+interface KafkaConfigResource {
   readonly resourceType: number
   readonly resourceName: string
 }
 
-function named({ resourceType, resourceName }: Resource): Resource {
+function resourceFields({ resourceType, resourceName }: KafkaConfigResource): KafkaConfigResource {
   return { resourceType, resourceName }
 }
 
-function toConfigResource({ resourceType, resourceName }: Resource) {
+function toConfigResource({ resourceType, resourceName }: KafkaConfigResource) {
   return { scope: SCOPES.get(resourceType)!, name: resourceName }
 }
 
@@ -93,36 +93,42 @@ function toConfigResource({ resourceType, resourceName }: Resource) {
  * Validates each resource with `check`, passes the valid ones to `execute` in a single call, and returns one result per
  * resource in request order.
  */
-async function forEachResource<R extends Resource, A, Out>(
+async function forEachResource<R extends KafkaConfigResource, A, Out>(
   resources: readonly R[],
   mapPaced: MapPaced,
-  ask: (known: readonly R[]) => Promise<readonly A[]>,
-  answer: (resource: R, found: A | undefined, refused: Fault | undefined) => Out,
+  execute: (valid: readonly R[]) => Promise<readonly A[]>,
+  toResult: (resource: R, found: A | undefined, error: Fault | undefined) => Out,
   check: (resource: R) => Fault | undefined
 ): Promise<Out[]> {
   const faults = await mapPaced(resources, check, RESOURCE_WEIGHT)
-  const known = resources.filter((_, at) => faults[at] === undefined)
-  const asked = await resultOf(ask(known))
-  const indexes = new Map(known.map((resource, index) => [resource, index]))
+  const valid = resources.filter((_, at) => faults[at] === undefined)
+  const executed = await resultOf(execute(valid))
+  const indexes = new Map(valid.map((resource, index) => [resource, index]))
   return mapPaced(
     resources.entries(),
     ([at, resource]) => {
       const index = indexes.get(resource)
-      if (index === undefined) return answer(resource, undefined, faults[at])
-      return asked.ok ? answer(resource, asked.value[index], undefined) : answer(resource, undefined, asked.fault)
+      if (index === undefined) return toResult(resource, undefined, faults[at])
+      return executed.ok
+        ? toResult(resource, executed.value[index], undefined)
+        : toResult(resource, undefined, executed.fault)
     },
     RESOURCE_WEIGHT
   )
 }
 
 /** As in Kafka, a missing permission is reported before an invalid name. */
-function descriptionFault({ access }: AdminDependencies, { principal }: Client, resource: Resource): Fault | undefined {
+function descriptionFault(
+  { access }: AdminDependencies,
+  { principal }: ConnectionContext,
+  resource: KafkaConfigResource
+): Fault | undefined {
   if (resource.resourceType !== TOPIC_RESOURCE) return typeFault(resource)
   const invalid = topicNameFault(resource.resourceName)
   return invalid && (access.authorize(principal, 'describeTopicConfigs', resource.resourceName) ?? invalid)
 }
 
-function typeFault({ resourceType }: Resource): Fault | undefined {
+function typeFault({ resourceType }: KafkaConfigResource): Fault | undefined {
   return SCOPES.has(resourceType)
     ? undefined
     : fault('INVALID_REQUEST', `unsupported resource type ${resourceType}: expected 2 (topic) or 4 (broker)`)
@@ -132,11 +138,11 @@ function typeFault({ resourceType }: Resource): Fault | undefined {
 
 async function describe(
   { calls }: AdminDependencies,
-  client: Client,
-  resources: readonly Resource[]
-): Promise<readonly Described[]> {
+  client: ConnectionContext,
+  resources: readonly KafkaConfigResource[]
+): Promise<readonly DescribedResource[]> {
   bounded(resources)
-  const described: Described[] = []
+  const described: DescribedResource[] = []
   for (let at = 0; at < resources.length; at += DESCRIPTIONS_PER_CALL) {
     const request = { resources: resources.slice(at, at + DESCRIPTIONS_PER_CALL).map(toConfigResource) }
     described.push(...(await calls.describeConfigs(request, adminCaller(client, TIMEOUT_MS))).resources)
@@ -144,80 +150,86 @@ async function describe(
   return described
 }
 
-function wantedValues(
-  { configurationKeys, resourceName }: Resource & { readonly configurationKeys: readonly string[] | null },
+function requestedValues(
+  { configurationKeys, resourceName }: KafkaConfigResource & { readonly configurationKeys: readonly string[] | null },
   values: readonly ConfigValue[]
 ): readonly ConfigValue[] {
   // For the cluster-wide broker defaults (an empty name), Kafka lists only the values that were set explicitly.
   const listed = values.filter(({ source }) => resourceName !== '' || source === 'cluster')
   if (configurationKeys === null || configurationKeys.length === 0) return listed
-  const unwanted = new Set(listed.map(({ key }) => key))
-  for (const key of configurationKeys) unwanted.delete(key)
-  return listed.filter(({ key }) => !unwanted.has(key))
+  const unrequested = new Set(listed.map(({ key }) => key))
+  for (const key of configurationKeys) unrequested.delete(key)
+  return listed.filter(({ key }) => !unrequested.has(key))
 }
 
 /** Converts configuration values to the entries of a Kafka response. */
 export function configEntries(
   values: readonly ConfigValue[],
-  wants: { readonly documentation?: boolean; readonly synonyms?: boolean; readonly isTopic?: boolean } = {}
+  options: { readonly documentation?: boolean; readonly synonyms?: boolean; readonly isTopic?: boolean } = {}
 ) {
   return values.map(({ key: name, value, source, type, doc, defaultValue, readOnly }) => {
-    const given = { name, value: asKafka(value, type), source: SOURCES[source] ?? 0 }
-    const synonym = wants.isTopic === true ? defaultSynonymOf(name) : name
+    const given = { name, value: formatForKafka(value, type), source: SOURCES[source] ?? 0 }
+    const synonym = options.isTopic === true ? defaultSynonymOf(name) : name
     const byDefault =
-      synonym === undefined ? [] : [{ name: synonym, value: asKafka(defaultValue, type), source: SOURCES['default']! }]
+      synonym === undefined
+        ? []
+        : [{ name: synonym, value: formatForKafka(defaultValue, type), source: SOURCES['default']! }]
     return {
       name,
       value: given.value,
       readOnly,
       configSource: given.source,
       isSensitive: false,
-      synonyms: wants.synonyms !== true ? [] : source === 'default' ? byDefault : [given, ...byDefault],
+      synonyms: options.synonyms !== true ? [] : source === 'default' ? byDefault : [given, ...byDefault],
       configType: TYPES[type] ?? 0,
-      documentation: wants.documentation === true ? doc : null
+      documentation: options.documentation === true ? doc : null
     }
   })
 }
 
 /** Normalizes a value to Kafka's format, so that tools that compare configurations report no false differences. */
-function asKafka(value: string, type: string): string {
+function formatForKafka(value: string, type: string): string {
   if (type === 'list') return itemsOf(value).join()
   if (type === 'double' && value !== '') {
     const number = Number(value)
     return Number.isInteger(number) ? number.toFixed(1) : String(number)
   }
-  return value === FOREVER ? KAFKA_FOREVER : value
+  return value === UNLIMITED ? KAFKA_UNLIMITED : value
 }
 
 // ---- alter ------------------------------------------------------------------------------------------------
 
-async function alter<R extends Alterable>(
+async function alter<R extends AlterableResource>(
   deps: AdminDependencies,
-  client: Client,
+  client: ConnectionContext,
   { resources, validateOnly }: { readonly resources: readonly R[]; readonly validateOnly: boolean },
   mapPaced: MapPaced,
-  alterationOf: (resource: R) => Alteration
+  alterationOf: (resource: R) => ConfigAlteration
 ) {
   const { calls, random } = deps
-  const keyOf = ({ resourceType, resourceName }: Resource) => `${resourceType} ${resourceName}`
+  const keyOf = ({ resourceType, resourceName }: KafkaConfigResource) => `${resourceType} ${resourceName}`
   const repeated = repeatedIn(resources.map(keyOf))
   return forEachResource(
     resources,
     mapPaced,
-    async (known) => {
-      if (known.length === 0) return []
+    async (valid) => {
+      if (valid.length === 0) return []
       const request = {
-        resources: await mapPaced(known, alterationOf, RESOURCE_WEIGHT),
+        resources: await mapPaced(valid, alterationOf, RESOURCE_WEIGHT),
         validateOnly,
         requestId: random.id()
       }
       return (await calls.alterConfigs(request, adminCaller(client, TIMEOUT_MS))).resources
     },
-    (resource, altered, refused) => {
-      const { errorCode, errorMessage } = errorFields(refused ?? altered?.status)
+    (resource, altered, error) => {
+      const { errorCode, errorMessage } = errorFields(error ?? altered?.status)
       // Kafka returns INVALID_CONFIG only for topics, and INVALID_REQUEST for brokers.
-      const isOfBroker = errorCode === ErrorCode.INVALID_CONFIG && resource.resourceType !== TOPIC_RESOURCE
-      return { ...named(resource), errorCode: isOfBroker ? ErrorCode.INVALID_REQUEST : errorCode, errorMessage }
+      const isBrokerError = errorCode === ErrorCode.INVALID_CONFIG && resource.resourceType !== TOPIC_RESOURCE
+      return {
+        ...resourceFields(resource),
+        errorCode: isBrokerError ? ErrorCode.INVALID_REQUEST : errorCode,
+        errorMessage
+      }
     },
     (resource) =>
       repeated.has(keyOf(resource))
@@ -226,7 +238,7 @@ async function alter<R extends Alterable>(
   )
 }
 
-interface Alterable extends Resource {
+interface AlterableResource extends KafkaConfigResource {
   readonly configs: readonly {
     readonly name: string
     readonly value: string | null
@@ -234,16 +246,21 @@ interface Alterable extends Resource {
   }[]
 }
 
-function alterationFault(deps: AdminDependencies, client: Client, resource: Alterable): Fault | undefined {
-  const [twice] = repeatedIn(resource.configs.map(({ name }) => name))
-  if (twice !== undefined) return fault('INVALID_REQUEST', `duplicate setting ${twice} in request`)
+function alterationFault(
+  deps: AdminDependencies,
+  client: ConnectionContext,
+  resource: AlterableResource
+): Fault | undefined {
+  const [duplicate] = repeatedIn(resource.configs.map(({ name }) => name))
+  if (duplicate !== undefined) return fault('INVALID_REQUEST', `duplicate setting ${duplicate} in request`)
   // kafka-go sends an empty list as null.
   const missing = resource.configs.find(
-    ({ configOperation, name, value }) => value === null && configOperation !== DELETE && !mayBeEmpty(resource, name)
+    ({ configOperation, name, value }) => value === null && configOperation !== DELETE && !canBeEmpty(resource, name)
   )
-  if (missing !== undefined) return fault('INVALID_REQUEST', `${missing.name} must not be null: set a value or delete the setting`)
+  if (missing !== undefined)
+    return fault('INVALID_REQUEST', `${missing.name} must not be null: set a value or delete the setting`)
   if (resource.resourceType !== TOPIC_RESOURCE) return typeFault(resource)
-  const noList = resource.configs.find(
+  const nonList = resource.configs.find(
     ({ configOperation, name }) => (configOperation === APPEND || configOperation === SUBTRACT) && !isList(name)
   )
   // An empty name is valid only for brokers, where it means all brokers. For topics, Kafka returns INVALID_REQUEST.
@@ -251,12 +268,18 @@ function alterationFault(deps: AdminDependencies, client: Client, resource: Alte
     resource.resourceName === ''
       ? fault('INVALID_REQUEST', 'default configuration for all topics is not supported', 'specify a topic name')
       : topicNameFault(resource.resourceName)
-  const wrong =
-    noList === undefined ? invalid : fault('INVALID_CONFIG', `cannot append to or subtract from ${noList.name}: it is not a list`, 'use the SET operation')
-  return wrong && (deps.access.authorize(client.principal, 'alterTopicConfigs', resource.resourceName) ?? wrong)
+  const error =
+    nonList === undefined
+      ? invalid
+      : fault(
+          'INVALID_CONFIG',
+          `cannot append to or subtract from ${nonList.name}: it is not a list`,
+          'use the SET operation'
+        )
+  return error && (deps.access.authorize(client.principal, 'alterTopicConfigs', resource.resourceName) ?? error)
 }
 
-function mayBeEmpty({ resourceType }: Resource, name: string): boolean {
+function canBeEmpty({ resourceType }: KafkaConfigResource, name: string): boolean {
   return resourceType === TOPIC_RESOURCE && isList(name) && defaultOf(name) === ''
 }
 
@@ -266,17 +289,17 @@ function isList(name: string): boolean {
 }
 
 /** Returns the values that are explicitly set on a resource, excluding defaults. */
-function setFor(image: MetadataImage, { resourceType, resourceName }: Resource): ConfigEntries {
+function explicitConfigs(image: MetadataImage, { resourceType, resourceName }: KafkaConfigResource): ConfigEntries {
   const { topics, brokers, cluster } = image.configs
   if (resourceType === TOPIC_RESOURCE) return topics.get(image.topicIdByName.get(resourceName) ?? '') ?? NO_CONFIGS
   return resourceName === '' ? cluster : (brokers.get(Number(resourceName)) ?? NO_CONFIGS)
 }
 
 /** AlterConfigs replaces the whole configuration, so every setting that is missing from the request is unset. */
-function replacement(image: MetadataImage, resource: Alterable): Alteration {
+function replacement(image: MetadataImage, resource: AlterableResource): ConfigAlteration {
   const set = resource.configs.map(({ name, value }) => ({ key: name, value: value ?? '' }))
   const kept = new Set(set.map(({ key }) => key))
-  const unset = [...setFor(image, resource).keys()].filter((key) => !kept.has(key))
+  const unset = [...explicitConfigs(image, resource).keys()].filter((key) => !kept.has(key))
   return { resource: toConfigResource(resource), set, unset }
 }
 
@@ -285,13 +308,13 @@ const DELETE = 1
 const APPEND = 2
 const SUBTRACT = 3
 
-interface Increment {
+interface ConfigOperation {
   readonly name: string
   readonly configOperation: number
   readonly value: string | null
 }
-interface Increments extends Resource {
-  readonly configs: readonly Increment[]
+interface IncrementalResource extends KafkaConfigResource {
+  readonly configs: readonly ConfigOperation[]
 }
 
 function defaultOf(name: string): string {
@@ -300,7 +323,7 @@ function defaultOf(name: string): string {
 }
 
 /** In Kafka, deleting an unknown or read-only setting is a no-op, whereas the controller would reject it. */
-function canBeSet({ resourceType }: Resource, name: string): boolean {
+function canBeSet({ resourceType }: KafkaConfigResource, name: string): boolean {
   const key = lookup(resourceType === TOPIC_RESOURCE ? ADMIN_KEYS.topic : ADMIN_KEYS.broker, name)
   return key !== undefined && (resourceType === TOPIC_RESOURCE || key.dynamic === true)
 }
@@ -316,8 +339,8 @@ function itemsOf(list: string): string[] {
  * Converts incremental operations to set and unset operations. APPEND and SUBTRACT are applied to the value in this
  * broker's metadata image, which may be slightly stale.
  */
-function increments(image: MetadataImage, resource: Increments): Alteration {
-  const before = setFor(image, resource)
+function increments(image: MetadataImage, resource: IncrementalResource): ConfigAlteration {
+  const before = explicitConfigs(image, resource)
   const set: { key: string; value: string }[] = []
   const unset: string[] = []
   for (const { name, configOperation, value } of resource.configs) {

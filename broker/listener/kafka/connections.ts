@@ -22,8 +22,8 @@ import type {
   TcpListener,
   Timer
 } from '../../../src/ports.ts'
-import { CloseConnection, NO_RESPONSE, type DispatchResult, type Client, type Dispatch } from './dispatch.ts'
-import { Frames } from './frames.ts'
+import { CloseConnection, NO_RESPONSE, type DispatchResult, type ConnectionContext, type Dispatch } from './dispatch.ts'
+import { FrameReader } from './frame-reader.ts'
 import { detectProtocol } from './protocol-sniffer.ts'
 
 /**
@@ -43,7 +43,7 @@ const TIMEOUT_CHECK_MS = 1_000
 /** The minimum interval between log lines about closed connections. */
 const LOG_INTERVAL_MS = 1_000
 /** The time within which a new connection must complete SASL authentication. */
-const LOGIN_MS = 10_000
+const AUTHENTICATION_TIMEOUT_MS = 10_000
 /** After this grace period, a partially received request must average at least `FRAME_BYTES_PER_MS_MIN`. */
 const FRAME_GRACE_MS = 30_000
 const FRAME_BYTES_PER_MS_MIN = 1
@@ -81,7 +81,7 @@ export interface ListenerConfig {
   readonly requiresSasl: boolean
 }
 
-const ANYWHERE: ListenerConfig = { name: '', requiresSasl: false }
+const DEFAULT_LISTENER: ListenerConfig = { name: '', requiresSasl: false }
 
 export class KafkaListener {
   readonly deps: KafkaListenerDependencies
@@ -100,9 +100,9 @@ export class KafkaListener {
    * Starts accepting connections, but does not read requests until `serve` is called. Resolves with the bound
    * host:port, or rejects with NetworkError.
    */
-  async listen(address: string, place: ListenerConfig = ANYWHERE): Promise<string> {
-    const { tlsMode } = place
-    const listener = await this.deps.tcp.listen(address, (connection) => this.#accept(connection, place), tlsMode)
+  async listen(address: string, config: ListenerConfig = DEFAULT_LISTENER): Promise<string> {
+    const { tlsMode } = config
+    const listener = await this.deps.tcp.listen(address, (connection) => this.#accept(connection, config), tlsMode)
     this.#listeners.push(listener)
     if (this.#timeoutCheck === undefined) this.#scheduleTimeoutCheck()
     return listener.address
@@ -143,11 +143,11 @@ export class KafkaListener {
     await Promise.all(this.#listeners.map((listener) => listener.close()))
   }
 
-  #accept(connection: Connection, place: ListenerConfig): ConnectionHandlers {
-    const client = new ClientConnection(this, connection, place)
+  #accept(connection: Connection, config: ListenerConfig): ConnectionHandlers {
+    const client = new ClientConnection(this, connection, config)
     const { boundary } = client
     boundary.run(() => {
-      this.#admit(client)
+      this.#register(client)
     })
     return {
       data: boundary.guard((bytes) => {
@@ -162,7 +162,7 @@ export class KafkaListener {
     }
   }
 
-  #admit(client: ClientConnection): void {
+  #register(client: ClientConnection): void {
     const { limits, metrics, quotas } = this.deps
     const reason =
       this.#closing !== undefined
@@ -223,12 +223,12 @@ export class KafkaListener {
   }
 }
 
-interface Slot {
+interface InFlightRequest {
   readonly bytes: number
-  answer: DispatchResult | undefined
+  result: DispatchResult | undefined
 }
 
-class ClientConnection implements ConnectionHandlers, Client {
+class ClientConnection implements ConnectionHandlers, ConnectionContext {
   /** Catches internal errors in this connection's callbacks, and closes the connection when one occurs. */
   readonly boundary: ErrorBoundary
   clientId = ''
@@ -236,24 +236,24 @@ class ClientConnection implements ConnectionHandlers, Client {
   readonly requiresSasl: boolean
   exchange: SaslExchange | undefined
   throttledSinceMs: number | undefined
-  onSaslToken: Client['onSaslToken']
-  #login: AuthenticatedSession | undefined
+  onSaslToken: ConnectionContext['onSaslToken']
+  #saslSession: AuthenticatedSession | undefined
   #principal: Principal
   readonly openedMs: number
   closedMs = Infinity
   readonly #listener: KafkaListener
   readonly #connection: Connection
-  readonly #frames = new Frames()
+  readonly #frames = new FrameReader()
   /** The requests in progress, oldest first. */
-  readonly #slots = new Fifo<Slot>(PIPELINE_MAX)
-  #slotBytes = 0
+  readonly #inFlight = new Fifo<InFlightRequest>(PIPELINE_MAX)
+  #inFlightBytes = 0
   /** True while all requests in progress are Produce requests, so that another Produce request may start. */
-  #overlapping = false
+  #isPipelining = false
   /** A fully received request that cannot start yet. */
   #waiting: Uint8Array | undefined
   /** The time at which the waiting request was first delayed by a quota. */
   #heldSinceMs: number | undefined
-  readonly #gone = new AbortController()
+  readonly #closeController = new AbortController()
   #paused = false
   /** True while the send buffer is full because the client is not reading its responses. */
   #writeBlocked = false
@@ -284,10 +284,10 @@ class ClientConnection implements ConnectionHandlers, Client {
     return this.#principal
   }
   get saslSession(): AuthenticatedSession | undefined {
-    return this.#login
+    return this.#saslSession
   }
   set saslSession(session: AuthenticatedSession | undefined) {
-    this.#login = session
+    this.#saslSession = session
     if (session !== undefined) this.#principal = userPrincipal(session.user, this.peer)
   }
   get peer(): string {
@@ -300,9 +300,9 @@ class ClientConnection implements ConnectionHandlers, Client {
     return this.#connection.dialled
   }
   get signal(): AbortSignal {
-    return this.#gone.signal
+    return this.#closeController.signal
   }
-  hasReturned(): boolean {
+  hasReconnected(): boolean {
     return this.#listener.hasReturned(this)
   }
 
@@ -325,12 +325,12 @@ class ClientConnection implements ConnectionHandlers, Client {
    * stays registered until those requests have been processed.
    */
   close(): void {
-    const isHeldBack = this.#isDraining || this.#throttledUntilMs > 0 || this.#slots.length > 0
+    const isHeldBack = this.#isDraining || this.#throttledUntilMs > 0 || this.#inFlight.length > 0
     this.#isDraining = isHeldBack && !this.#closed && !this.#finishing && this.#skipToAcksZero()
     if (this.#isDraining) return
     this.#closed = true
     this.closedMs = this.#listener.nowMs
-    this.#gone.abort()
+    this.#closeController.abort()
     this.#listener.remove(this)
   }
 
@@ -340,7 +340,7 @@ class ClientConnection implements ConnectionHandlers, Client {
   processPending(): void {
     while (this.#open) {
       this.#waiting ??= this.#takeFrame()
-      if (this.#waiting === undefined || !this.#mayStart(this.#waiting)) break
+      if (this.#waiting === undefined || !this.#canStart(this.#waiting)) break
       const frame = this.#waiting
       const pauseMs = this.#listener.deps.dispatch.pauseMs(frame, this, this.#heldSinceMs)
       if (pauseMs > 0) {
@@ -413,7 +413,7 @@ class ClientConnection implements ConnectionHandlers, Client {
     if (isValid && !this.#exceedsSaslLimit) return this.#frames.next()
     if (isValid) {
       // Wait for the request in progress, which may complete authentication and lift the limit.
-      if (this.#slots.length > 0) return undefined
+      if (this.#inFlight.length > 0) return undefined
       this.abort('request exceeds sasl.server.max.receive.size before authentication', { length, limit: saslBytes })
       return undefined
     }
@@ -423,50 +423,50 @@ class ClientConnection implements ConnectionHandlers, Client {
     return undefined
   }
 
-  #mayStart(frame: Uint8Array): boolean {
+  #canStart(frame: Uint8Array): boolean {
     return (
-      this.#slots.length === 0 ||
-      (this.#overlapping && this.#hasRoomFor(frame) && this.#listener.deps.dispatch.mayOverlap(frame))
+      this.#inFlight.length === 0 ||
+      (this.#isPipelining && this.#hasCapacityFor(frame) && this.#listener.deps.dispatch.canPipeline(frame))
     )
   }
 
-  preventOverlap(): void {
-    this.#overlapping = false
+  suspendPipelining(): void {
+    this.#isPipelining = false
   }
 
-  #hasRoomFor(frame: Uint8Array): boolean {
-    if (this.#slots.length < PIPELINE_OF_ANY_SIZE) return true
-    return !this.#slots.full && this.#slotBytes + frame.length <= PIPELINE_BYTES
+  #hasCapacityFor(frame: Uint8Array): boolean {
+    if (this.#inFlight.length < PIPELINE_OF_ANY_SIZE) return true
+    return !this.#inFlight.full && this.#inFlightBytes + frame.length <= PIPELINE_BYTES
   }
 
   #start(frame: Uint8Array): void {
     const { dispatch } = this.#listener.deps
-    const slot: Slot = { bytes: frame.length, answer: undefined }
-    this.#overlapping = this.onSaslToken === undefined && dispatch.mayOverlap(frame)
-    this.#slots.push(slot)
-    this.#slotBytes += slot.bytes
+    const slot: InFlightRequest = { bytes: frame.length, result: undefined }
+    this.#isPipelining = this.onSaslToken === undefined && dispatch.canPipeline(frame)
+    this.#inFlight.push(slot)
+    this.#inFlightBytes += slot.bytes
     this.#frameSinceMs = this.#listener.nowMs
     this.boundary.spawn(
-      dispatch.serve(frame, this).then((answer) => {
-        this.#finish(slot, answer)
+      dispatch.serve(frame, this).then((result) => {
+        this.#finish(slot, result)
       })
     )
   }
 
-  #finish(finished: Slot, answer: DispatchResult): void {
-    finished.answer = answer
-    for (let slot = this.#slots.peek(); slot?.answer !== undefined; slot = this.#slots.peek()) {
-      this.#slots.shift()
-      this.#slotBytes -= slot.bytes
+  #finish(finished: InFlightRequest, result: DispatchResult): void {
+    finished.result = result
+    for (let slot = this.#inFlight.peek(); slot?.result !== undefined; slot = this.#inFlight.peek()) {
+      this.#inFlight.shift()
+      this.#inFlightBytes -= slot.bytes
       if (this.#closed) continue
       this.#idleSinceMs = this.#listener.nowMs
       this.#frameSinceMs = this.#listener.nowMs
-      if (slot.answer instanceof CloseConnection) return this.#closeAfter(slot.answer)
-      if (slot.answer === NO_RESPONSE || this.#isDraining) continue
-      const { parts, whenSent } = slot.answer
+      if (slot.result instanceof CloseConnection) return this.#closeAfter(slot.result)
+      if (slot.result === NO_RESPONSE || this.#isDraining) continue
+      const { parts, whenSent } = slot.result
       if (!this.#connection.write(parts, whenSent)) this.#writeBlocked = true
     }
-    if (this.#finishing && this.#slots.length === 0) this.#end()
+    if (this.#finishing && this.#inFlight.length === 0) this.#end()
     else this.processPending()
   }
 
@@ -476,11 +476,11 @@ class ClientConnection implements ConnectionHandlers, Client {
   finish(): void {
     this.#finishing = true
     if (this.#isDraining) this.close()
-    else if (this.#slots.length === 0) this.#end()
+    else if (this.#inFlight.length === 0) this.#end()
   }
 
   endAuthentication(): void {
-    this.#gone.abort(AUTHENTICATION_ENDED)
+    this.#closeController.abort(AUTHENTICATION_ENDED)
   }
 
   #closeAfter({ reason }: CloseConnection): void {
@@ -518,9 +518,9 @@ class ClientConnection implements ConnectionHandlers, Client {
       this.endAuthentication()
       return this.abort('credentials changed or removed', { user: this.saslSession.user })
     }
-    if (this.#slots.length > 0) return
-    if (this.#mustAuthenticate && nowMs - this.openedMs > LOGIN_MS) {
-      return this.abort('authentication timed out', { afterMs: LOGIN_MS })
+    if (this.#inFlight.length > 0) return
+    if (this.#mustAuthenticate && nowMs - this.openedMs > AUTHENTICATION_TIMEOUT_MS) {
+      return this.abort('authentication timed out', { afterMs: AUTHENTICATION_TIMEOUT_MS })
     }
     const frameMs = nowMs - this.#frameSinceMs
     if (

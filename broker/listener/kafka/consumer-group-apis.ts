@@ -10,8 +10,8 @@ import type { GroupCoordinator } from '../../group/group-coordinator.ts'
 import type { MemberDescription } from '../../group/requests.ts'
 import type { VisibleDescription } from '../../group/visible-description.ts'
 import { errorFields } from './admin-requests.ts'
-import type { Handler } from './dispatch.ts'
-import { groupClient, NOT_ASKED } from './group-apis.ts'
+import type { ApiHandler } from './dispatch.ts'
+import { groupClient, OPERATIONS_OMITTED } from './group-apis.ts'
 import { distinctNames } from './paced-lists.ts'
 import { pacedHandler } from './paced-handler.ts'
 
@@ -22,9 +22,9 @@ export interface ConsumerGroupDependencies {
 }
 
 /** The first ConsumerGroupHeartbeat version in which the client generates its own member id. */
-const OWN_IDS_FROM = 1
+const CLIENT_MEMBER_IDS_FROM = 1
 
-export function consumerGroupHandlers(deps: ConsumerGroupDependencies): readonly Handler[] {
+export function consumerGroupHandlers(deps: ConsumerGroupDependencies): readonly ApiHandler[] {
   const { access, groups } = deps
   return [
     pacedHandler(consumerGroupHeartbeat, async (received, call, mapPaced) => {
@@ -33,22 +33,22 @@ export function consumerGroupHandlers(deps: ConsumerGroupDependencies): readonly
         !call.isLarge || received.subscribedTopicNames === null
           ? received
           : { ...received, subscribedTopicNames: await sortedNames(received.subscribedTopicNames, mapPaced) }
-      const answered =
-        request.memberId === '' && call.version >= OWN_IDS_FROM
+      const result =
+        request.memberId === '' && call.version >= CLIENT_MEMBER_IDS_FROM
           ? refuseWith(fault('INVALID_REQUEST', 'memberId must not be empty in version 1 and later'))
           : await groups.consumerHeartbeat(request, groupClient(call))
-      if (!answered.ok) {
+      if (!result.ok) {
         return {
-          ...errorFields(answered.fault),
+          ...errorFields(result.fault),
           memberId: null,
           memberEpoch: 0,
           heartbeatIntervalMs: 0,
           assignment: null
         }
       }
-      const { assignment } = answered.value
+      const { assignment } = result.value
       return {
-        ...answered.value,
+        ...result.value,
         errorCode: 0,
         errorMessage: null,
         assignment: assignment === null ? null : { topicPartitions: assignment }
@@ -63,25 +63,22 @@ export function consumerGroupHandlers(deps: ConsumerGroupDependencies): readonly
           authorizedOperations:
             request.includeAuthorizedOperations && group.errorCode === 0
               ? access.authorizedOperations(principal, 'GROUP', groupId)
-              : NOT_ASKED
+              : OPERATIONS_OMITTED
         }
       })
     }))
   ]
 }
 
-const NOTHING = { groupState: '', groupEpoch: 0, assignmentEpoch: 0, assignorName: '', members: [] }
-const HIDDEN_TOPICS = fault(
-  'TOPIC_AUTHORIZATION_FAILED',
-  'not authorized to describe all topics assigned to the group'
-)
+const EMPTY_GROUP = { groupState: '', groupEpoch: 0, assignmentEpoch: 0, assignorName: '', members: [] }
+const HIDDEN_TOPICS = fault('TOPIC_AUTHORIZATION_FAILED', 'not authorized to describe all topics assigned to the group')
 
 function describe(found: Result<VisibleDescription>, groupId: string, image: MetadataImage) {
-  if (!found.ok) return { ...errorFields(found.fault), ...NOTHING }
+  if (!found.ok) return { ...errorFields(found.fault), ...EMPTY_GROUP }
   if (found.value.groupType !== 'consumer') {
-    return { ...errorFields(fault('GROUP_ID_NOT_FOUND', `group ${groupId} uses the classic protocol`)), ...NOTHING }
+    return { ...errorFields(fault('GROUP_ID_NOT_FOUND', `group ${groupId} uses the classic protocol`)), ...EMPTY_GROUP }
   }
-  if (found.value.hasHiddenAssignments) return { ...errorFields(HIDDEN_TOPICS), ...NOTHING }
+  if (found.value.hasHiddenAssignments) return { ...errorFields(HIDDEN_TOPICS), ...EMPTY_GROUP }
   const { assignmentEpoch, assignor, epoch, groupState, members } = found.value
   return {
     errorCode: 0,

@@ -6,7 +6,7 @@ import { alterUserScramCredentials, describeUserScramCredentials } from '../../.
 import { scramKeys } from '../../../src/authentication/scram-keys.ts'
 import type { AdminCalls } from '../../cluster/admin-calls.ts'
 import { adminCaller, errorFields, resultOf, type AdminDependencies } from './admin-requests.ts'
-import type { Handler } from './dispatch.ts'
+import type { ApiHandler } from './dispatch.ts'
 import { faultResponse } from './error-responses.ts'
 import { distinctNames } from './paced-lists.ts'
 import { pacedHandler } from './paced-handler.ts'
@@ -24,29 +24,29 @@ const HASH_WEIGHT = 10
 /** The SCRAM mechanism names, indexed by Kafka's mechanism code. */
 const MECHANISMS = ['UNKNOWN', 'SCRAM-SHA-256', 'SCRAM-SHA-512']
 
-export function credentialHandlers({ calls, random }: AdminDependencies): readonly Handler[] {
+export function credentialHandlers({ calls, random }: AdminDependencies): readonly ApiHandler[] {
   return [
     pacedHandler(describeUserScramCredentials, async ({ users }, { client }, mapPaced) => {
       const listed = await resultOf(calls.listUsers({}, adminCaller(client, TIMEOUT_MS)))
       if (!listed.ok) return faultResponse(describeUserScramCredentials, { users }, listed.fault)
       const known = new Map(listed.value.users.map(({ mechanisms, name }) => [name, mechanisms]))
-      const wanted = users === null || users.length === 0 ? [...known.keys()] : users.map(({ name }) => name)
+      const requested = users === null || users.length === 0 ? [...known.keys()] : users.map(({ name }) => name)
       const isRepeated = new Map<string, boolean>()
-      await mapPaced(wanted, (user) => isRepeated.set(user, isRepeated.has(user)))
+      await mapPaced(requested, (user) => isRepeated.set(user, isRepeated.has(user)))
       return {
         errorCode: 0,
         errorMessage: null,
         results: await mapPaced(isRepeated, ([user, repeated]) => {
-          const wrong = repeated
+          const error = repeated
             ? fault('DUPLICATE_RESOURCE', `duplicate user ${user} in request`)
             : known.has(user)
               ? undefined
               : fault('RESOURCE_NOT_FOUND', `no SCRAM credential found for user ${user}`)
           return {
             user,
-            ...errorFields(wrong),
+            ...errorFields(error),
             credentialInfos:
-              wrong !== undefined
+              error !== undefined
                 ? []
                 : known
                     .get(user)!
@@ -59,7 +59,11 @@ export function credentialHandlers({ calls, random }: AdminDependencies): readon
       const count = deletions.length + upsertions.length
       if (count > CREDENTIALS_MAX) {
         const error = errorFields(
-          fault('INVALID_REQUEST', `too many credentials in one request: ${count} (limit ${CREDENTIALS_MAX})`, 'split the request')
+          fault(
+            'INVALID_REQUEST',
+            `too many credentials in one request: ${count} (limit ${CREDENTIALS_MAX})`,
+            'split the request'
+          )
         )
         const names = await distinctNames(
           [...deletions, ...upsertions].map(({ name }) => name),

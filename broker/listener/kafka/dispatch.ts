@@ -10,7 +10,7 @@ import {
   readRequest,
   readRequestHeader,
   readSmallRequest,
-  serves,
+  supportsVersion,
   writeLargeResponse,
   writeResponse,
   type Api,
@@ -29,7 +29,7 @@ import { errorResponse } from './error-responses.ts'
 import { MS_PER_PERCENT, RequestMeter } from './request-meter.ts'
 
 /** The state of the client connection on which a request arrived. */
-export interface Client {
+export interface ConnectionContext {
   readonly principal: Principal
   readonly peer: string
   /** The local address that the client connected to, without the port. */
@@ -55,7 +55,7 @@ export interface Client {
   /** Closes the connection after responding to the requests in progress. */
   finish(): void
   /** Suspends pipelining until the requests in progress complete, so that no later Produce request overtakes them. */
-  preventOverlap(): void
+  suspendPipelining(): void
   /**
    * Aborts `signal` with AUTHENTICATION_ENDED. Called before closing a connection with an expired or revoked session.
    */
@@ -63,12 +63,12 @@ export interface Client {
   /** Mutes the connection for `delayMs`, because the client has exceeded a quota. */
   throttle(delayMs: number): void
   /** Returns true if the same client has reconnected since this connection was closed. */
-  hasReturned(): boolean
+  hasReconnected(): boolean
 }
 
-export interface Call {
+export interface RequestContext {
   readonly version: number
-  readonly client: Client
+  readonly client: ConnectionContext
   /** The raw request. Byte fields of the decoded request are views of this buffer. */
   readonly frame: Uint8Array
   /** True if decoding took several event loop iterations. The handler should then also yield while it works. */
@@ -90,18 +90,18 @@ export class CloseConnection {
   }
 }
 
-export type DispatchResult = Frame | typeof NO_RESPONSE | CloseConnection
+export type DispatchResult = ResponseFrame | typeof NO_RESPONSE | CloseConnection
 
-export interface Frame {
+export interface ResponseFrame {
   readonly parts: readonly Uint8Array[]
   readonly whenSent: (() => void) | undefined
 }
 
 type HandlerResult<Res extends Shape> = Sent<Res> | typeof NO_RESPONSE | CloseConnection
 
-export interface Handler {
+export interface ApiHandler {
   readonly api: Api
-  readonly run: (request: never, call: Call) => HandlerResult<Shape> | Promise<HandlerResult<Shape>>
+  readonly run: (request: never, call: RequestContext) => HandlerResult<Shape> | Promise<HandlerResult<Shape>>
 }
 
 /**
@@ -111,8 +111,8 @@ export interface Handler {
  */
 export function handler<Req extends Shape, Res extends Shape>(
   api: Api<Req, Res>,
-  run: (request: Received<Req>, call: Call) => HandlerResult<Res> | Promise<HandlerResult<Res>>
-): Handler {
+  run: (request: Received<Req>, call: RequestContext) => HandlerResult<Res> | Promise<HandlerResult<Res>>
+): ApiHandler {
   return { api, run }
 }
 
@@ -122,7 +122,7 @@ export interface DispatchDependencies {
   readonly timers: Timers
   readonly quotas: Quotas
   /** Returns the reason for closing the connection if the client is not authenticated to use `api`. */
-  readonly faultOf?: (api: Api, client: Client) => string | undefined
+  readonly checkAuthentication?: (api: Api, client: ConnectionContext) => string | undefined
   /** Returns an error if a large request exceeds a size limit. Its handler is then not run. */
   readonly checkLimits?: (api: Api, request: unknown) => Fault | undefined
 }
@@ -137,16 +137,16 @@ const MUTE_MS_MAX = 10_000
 const INT32_MAX = 2 ** 31 - 1
 
 export class Dispatch {
-  readonly #handlers: ReadonlyMap<number, Handler>
+  readonly #handlers: ReadonlyMap<number, ApiHandler>
   readonly #deps: DispatchDependencies
 
-  constructor(handlers: readonly Handler[], deps: DispatchDependencies) {
+  constructor(handlers: readonly ApiHandler[], deps: DispatchDependencies) {
     this.#deps = deps
     this.#handlers = new Map([...handlers, versionsHandler(handlers)].map((one) => [one.api.key, one]))
   }
 
   /** Returns true for Produce requests, which may be pipelined. `frame` must contain a complete header. */
-  mayOverlap(frame: Uint8Array): boolean {
+  canPipeline(frame: Uint8Array): boolean {
     return frame[0] === 0 && frame[1] === produce.key
   }
 
@@ -155,37 +155,41 @@ export class Dispatch {
    * its client exceeds the byte rate quota, even if another connection used up the quota. `frame` must contain a
    * complete header. `sinceMs` is the time at which the request was first delayed.
    */
-  pauseMs(frame: Uint8Array, { onSaslToken, principal }: Client, sinceMs: number | undefined): number {
+  pauseMs(frame: Uint8Array, { onSaslToken, principal }: ConnectionContext, sinceMs: number | undefined): number {
     const { quotas } = this.#deps
-    if (quotas.isEmpty || onSaslToken !== undefined || !this.mayOverlap(frame)) return 0
+    if (quotas.isEmpty || onSaslToken !== undefined || !this.canPipeline(frame)) return 0
     const clientId = readRequestHeader(new ByteReader(frame)).clientId ?? ''
     return quotas.pauseMs({ principal, clientId }, 'producer_byte_rate', sinceMs)
   }
 
   /** Returns true for a Produce request with acks=0. `frame` must contain a complete header. */
-  expectsNoResponse(frame: Uint8Array, { onSaslToken }: Client): boolean {
-    if (onSaslToken !== undefined || !this.mayOverlap(frame)) return false
+  expectsNoResponse(frame: Uint8Array, { onSaslToken }: ConnectionContext): boolean {
+    if (onSaslToken !== undefined || !this.canPipeline(frame)) return false
     const reader = new ByteReader(frame)
     const { version } = readRequestHeader(reader)
-    return serves(produce, version) && readRequest(produce, version, reader).acks === 0 && reader.fault === undefined
+    return (
+      supportsVersion(produce, version) &&
+      readRequest(produce, version, reader).acks === 0 &&
+      reader.fault === undefined
+    )
   }
 
   /** Processes one request. `frame` excludes the length prefix, and its ownership passes to the handler. */
-  async serve(frame: Uint8Array, client: Client): Promise<DispatchResult> {
+  async serve(frame: Uint8Array, client: ConnectionContext): Promise<DispatchResult> {
     if (client.onSaslToken !== undefined) return client.onSaslToken(frame)
     const reader = new ByteReader(frame)
     const header = readRequestHeader(reader)
     const headerFault = reader.fault
     if (headerFault !== undefined) return new CloseConnection(`malformed request header: ${headerFault}`)
-    const found = this.#handlers.get(header.apiKey)
-    if (found === undefined) return closeAfter(header, 'unsupported API key')
-    const { api } = found
-    if (!serves(api, header.version)) {
+    const apiHandler = this.#handlers.get(header.apiKey)
+    if (apiHandler === undefined) return closeConnection(header, 'unsupported API key')
+    const { api } = apiHandler
+    if (!supportsVersion(api, header.version)) {
       if (api.key === apiVersions.key) return unsupportedApiVersions(header)
-      return closeAfter(header, `unsupported version, ${api.name} supports versions ${api.first} to ${api.last}`)
+      return closeConnection(header, `unsupported version, ${api.name} supports versions ${api.first} to ${api.last}`)
     }
-    const wrong = this.#deps.faultOf?.(api, client)
-    if (wrong !== undefined) return closeAfter(header, wrong)
+    const authenticationError = this.#deps.checkAuthentication?.(api, client)
+    if (authenticationError !== undefined) return closeConnection(header, authenticationError)
     const { version } = header
     const bodyAt = reader.position
     const request = readSmallRequest(api, version, reader)
@@ -195,32 +199,32 @@ export class Dispatch {
     const call = { version, client, frame, isLarge, timers }
     if (!isLarge) {
       if (timers instanceof RequestMeter) await nextTurn(timers)
-      return this.#run(found, header, request, reader.fault, call)
+      return this.#run(apiHandler, header, request, reader.fault, call)
     }
-    client.preventOverlap()
+    client.suspendPipelining()
     const body = new ByteReader(frame, bodyAt)
-    const large = await inTurns(timers, readLargeRequest(api, version, body))
-    return this.#run(found, header, large, body.fault, call)
+    const large = await runSliced(timers, readLargeRequest(api, version, body))
+    return this.#run(apiHandler, header, large, body.fault, call)
   }
 
-  #timersFor(client: Client): Timers {
+  #timersFor(client: ConnectionContext): Timers {
     const { quotas, timers } = this.#deps
     return quotas.perSecond(client, 'request_percentage') === Infinity ? timers : new RequestMeter(this.#deps, client)
   }
 
   async #run(
-    { api, run }: Handler,
+    { api, run }: ApiHandler,
     header: RequestHeader,
     request: Received<Shape>,
     malformed: string | undefined,
-    call: Call
+    call: RequestContext
   ): Promise<DispatchResult> {
-    if (malformed !== undefined) return closeAfter(header, `malformed ${api.name}: ${malformed}`)
+    if (malformed !== undefined) return closeConnection(header, `malformed ${api.name}: ${malformed}`)
     const { client, timers } = call
     const exceeded = call.isLarge ? this.#deps.checkLimits?.(api, request) : undefined
     if (exceeded !== undefined) {
       const response = errorResponse(api, request, exceeded.code, messageOf(exceeded))!
-      return encode(api, header, this.#throttled(api, client, response), call)
+      return encode(api, header, this.#applyThrottle(api, client, response), call)
     }
     const meter = timers instanceof RequestMeter ? timers : undefined
     const startedMs = this.#deps.clock.monotonicMs()
@@ -230,16 +234,16 @@ export class Dispatch {
       if (meter === undefined) this.#deps.quotas.record(client, 'request_percentage', tookMs / MS_PER_PERCENT)
       const result = await running
       meter?.charge()
-      const encoded = encode(api, header, this.#throttled(api, client, result), call, call.whenSent)
+      const encoded = encode(api, header, this.#applyThrottle(api, client, result), call, call.whenSent)
       return encoded instanceof Promise ? await encoded : encoded
     } catch (error) {
       const errorCode = this.#codeOf(error, api, header, client)
-      return encode(api, header, errorResponse(api, request, errorCode) ?? closeAfter(header, String(error)), call)
+      return encode(api, header, errorResponse(api, request, errorCode) ?? closeConnection(header, String(error)), call)
     }
   }
 
   /** If the client exceeds a quota, mutes its connection and sets `throttleTimeMs` in the response. */
-  #throttled(api: Api, client: Client, result: HandlerResult<Shape>): HandlerResult<Shape> {
+  #applyThrottle(api: Api, client: ConnectionContext, result: HandlerResult<Shape>): HandlerResult<Shape> {
     const { quotas } = this.#deps
     if (quotas.isEmpty) return result
     // Report the full delay to producers, so that they do not send requests that would time out while throttled.
@@ -252,11 +256,12 @@ export class Dispatch {
     const delayMs = Math.max(bytes, Math.min(quotas.delayMs(client, 'request_percentage'), REQUEST_DELAY_MS_MAX))
     if (delayMs === 0) return result
     client.throttle(Math.min(delayMs, MUTE_MS_MAX))
-    const isTold = result !== NO_RESPONSE && !(result instanceof CloseConnection) && 'throttleTimeMs' in api.response
-    return isTold ? { ...result, throttleTimeMs: delayMs } : result
+    const hasThrottleTime =
+      result !== NO_RESPONSE && !(result instanceof CloseConnection) && 'throttleTimeMs' in api.response
+    return hasThrottleTime ? { ...result, throttleTimeMs: delayMs } : result
   }
 
-  #codeOf(error: unknown, api: Api, { version }: RequestHeader, { peer }: Client): number {
+  #codeOf(error: unknown, api: Api, { version }: RequestHeader, { peer }: ConnectionContext): number {
     if (error instanceof WeirError) return error.code
     this.#deps.onInternalError(error, { request: api.name, version, peer })
     return ErrorCode.UNKNOWN_SERVER_ERROR
@@ -275,7 +280,7 @@ function encode(
   api: Api,
   { version, correlationId }: RequestHeader,
   result: HandlerResult<Shape>,
-  { isLarge, timers }: Call,
+  { isLarge, timers }: RequestContext,
   whenSent?: () => void
 ): DispatchResult | Promise<DispatchResult> {
   if (result === NO_RESPONSE || result instanceof CloseConnection) return result
@@ -286,11 +291,11 @@ function encode(
   const first = isLarge ? undefined : slices.next()
   return first?.done === true
     ? { parts: first.value, whenSent }
-    : inTurns(timers, slices).then((parts) => ({ parts, whenSent }))
+    : runSliced(timers, slices).then((parts) => ({ parts, whenSent }))
 }
 
 /** Runs each slice of `work` in a separate event loop iteration, and yields once more before resolving. */
-async function inTurns<T>(timers: Timers, work: Sliced<T>): Promise<T> {
+async function runSliced<T>(timers: Timers, work: Sliced<T>): Promise<T> {
   await nextTurn(timers)
   for (;;) {
     const step = work.next()
@@ -300,8 +305,10 @@ async function inTurns<T>(timers: Timers, work: Sliced<T>): Promise<T> {
 }
 
 /** Closes the connection because of an invalid request. Kafka also does this if it cannot decode a request. */
-function closeAfter({ apiKey, version, clientId }: RequestHeader, reason: string): CloseConnection {
-  return new CloseConnection(`request for API key ${apiKey} v${version} from client ${JSON.stringify(clientId)}: ${reason}`)
+function closeConnection({ apiKey, version, clientId }: RequestHeader, reason: string): CloseConnection {
+  return new CloseConnection(
+    `request for API key ${apiKey} v${version} from client ${JSON.stringify(clientId)}: ${reason}`
+  )
 }
 
 // ---- ApiVersions ------------------------------------------------------------------------------------------
@@ -323,7 +330,7 @@ const FEATURES_WITHOUT_ZERO_MINIMUM = {
 }
 
 /** Creates the ApiVersions handler, which advertises exactly the APIs that have a handler. */
-function versionsHandler(handlers: readonly Handler[]): Handler {
+function versionsHandler(handlers: readonly ApiHandler[]): ApiHandler {
   const apiKeys = [...handlers.map(({ api }) => api), apiVersions as unknown as Api]
     .sort((a, b) => a.key - b.key)
     .map(({ key, listedFrom, last }) => ({ apiKey: key, minVersion: listedFrom, maxVersion: last }))
@@ -338,7 +345,7 @@ function versionsHandler(handlers: readonly Handler[]): Handler {
  * Responds to an unsupported ApiVersions version with the supported range. The response is encoded as version 0, which
  * every client can read (KIP-511).
  */
-function unsupportedApiVersions({ correlationId }: RequestHeader): Frame {
+function unsupportedApiVersions({ correlationId }: RequestHeader): ResponseFrame {
   const { key, first, last } = apiVersions
   const parts = writeResponse(apiVersions as unknown as Api, 0, correlationId, {
     errorCode: ErrorCode.UNSUPPORTED_VERSION,

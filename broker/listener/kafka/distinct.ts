@@ -13,8 +13,8 @@ export async function partitionsByTopic<T>(
   const topics = new Map<string, Set<number>>()
   await mapPaced(entries, (entry) => {
     const [topic, partitions] = split(entry)
-    const known = getOrCreate(topics, topic, () => new Set<number>())
-    return mapPaced(partitions, (partition) => known.add(partition))
+    const seen = getOrCreate(topics, topic, () => new Set<number>())
+    return mapPaced(partitions, (partition) => seen.add(partition))
   })
   return topics
 }

@@ -4,9 +4,9 @@ import { bareHost, isLoopback, isWildcard, parseAddress } from '../../../src/bas
 import { readListeners } from '../../../src/base/listeners.ts'
 import { ErrorCode, type Fault } from '../../../src/base/error-code.ts'
 import { isActive, type BrokerImage, type MetadataImage } from '../../../src/metadata/image.ts'
-import type { Client } from './dispatch.ts'
+import type { ConnectionContext } from './dispatch.ts'
 
-export interface Endpoint {
+export interface BrokerEndpoint {
   readonly nodeId: number
   readonly host: string
   readonly port: number
@@ -15,7 +15,7 @@ export interface Endpoint {
 }
 
 /** The listener and local address through which a client connected. */
-export type ClientPlace = Pick<Client, 'dialled' | 'listener'>
+export type ClientOrigin = Pick<ConnectionContext, 'dialled' | 'listener'>
 
 /**
  * Returns the endpoints of the active brokers that have a listener with the same name as the client's. With
@@ -26,10 +26,10 @@ export type ClientPlace = Pick<Client, 'dialled' | 'listener'>
  */
 export function brokerEndpoints(
   image: MetadataImage,
-  { dialled, listener }: ClientPlace,
+  { dialled, listener }: ClientOrigin,
   includeFenced = false
-): Endpoint[] {
-  const endpoints: Endpoint[] = []
+): BrokerEndpoint[] {
+  const endpoints: BrokerEndpoint[] = []
   const isOneMachine = new Set([...image.brokers.values()].map(machineOf)).size === 1
   for (const broker of image.brokers.values()) {
     const registered = readListeners(broker.kafkaAddress)?.get(listener) ?? ''
@@ -70,8 +70,8 @@ export function newLeaderOf(fault: Fault | undefined): Fault['leader'] {
 export function leaderEndpoints(
   outcomes: readonly { readonly fault: Fault | undefined }[],
   image: MetadataImage,
-  client: ClientPlace
-): Endpoint[] | undefined {
+  client: ClientOrigin
+): BrokerEndpoint[] | undefined {
   const ids = outcomes.flatMap(({ fault }) => newLeaderOf(fault)?.id ?? [])
   return ids.length === 0 ? undefined : brokerEndpoints(image, client).filter(({ nodeId }) => ids.includes(nodeId))
 }

@@ -48,10 +48,10 @@ import {
 } from '../../../src/kafka/messages/transaction-messages.ts'
 import type { Shape } from '../../../src/kafka/schema.ts'
 
-interface Rule {
+interface TranslationRule {
   readonly apis: readonly { readonly key: number }[]
   readonly errors: readonly ErrorName[]
-  readonly told: ErrorName
+  readonly sentAs: ErrorName
   /** The first version that the rule applies to. By default there is no lower bound. */
   readonly from?: number
   /** The last version that the rule applies to. By default there is no upper bound. */
@@ -59,7 +59,7 @@ interface Rule {
 }
 
 /** The APIs that are forwarded to the active controller, except those that create or delete topics and partitions. */
-const BY_CONTROLLER = [
+const FORWARDED_APIS = [
   electLeaders,
   alterPartitionReassignments,
   listPartitionReassignments,
@@ -77,31 +77,31 @@ const BY_CONTROLLER = [
 ]
 
 /** Errors without a rule are sent unchanged. At most one rule may match a given API, version and error. */
-const RULES: readonly Rule[] = [
+const RULES: readonly TranslationRule[] = [
   // Kafka does not return LEADER_NOT_AVAILABLE for these APIs, and the Java client retries DescribeProducers only after
   // NOT_LEADER_OR_FOLLOWER.
   {
     apis: [produce, fetch, listOffsets, offsetForLeaderEpoch, deleteRecords, describeProducers],
     errors: ['LEADER_NOT_AVAILABLE'],
-    told: 'NOT_LEADER_OR_FOLLOWER'
+    sentAs: 'NOT_LEADER_OR_FOLLOWER'
   },
   // Clients that use these versions may not know KAFKA_STORAGE_ERROR, and they do not retry unknown error codes.
-  { apis: [produce], upTo: 3, errors: ['KAFKA_STORAGE_ERROR'], told: 'NOT_LEADER_OR_FOLLOWER' },
-  { apis: [fetch], upTo: 5, errors: ['KAFKA_STORAGE_ERROR'], told: 'NOT_LEADER_OR_FOLLOWER' },
+  { apis: [produce], upTo: 3, errors: ['KAFKA_STORAGE_ERROR'], sentAs: 'NOT_LEADER_OR_FOLLOWER' },
+  { apis: [fetch], upTo: 5, errors: ['KAFKA_STORAGE_ERROR'], sentAs: 'NOT_LEADER_OR_FOLLOWER' },
   // On UNKNOWN_SERVER_ERROR, librdkafka reports an error to the application, and Java retries without backoff.
-  { apis: [fetch], errors: ['UNKNOWN_SERVER_ERROR'], told: 'NOT_LEADER_OR_FOLLOWER' },
-  { apis: [listOffsets], upTo: 4, errors: ['OFFSET_NOT_AVAILABLE'], told: 'LEADER_NOT_AVAILABLE' },
+  { apis: [fetch], errors: ['UNKNOWN_SERVER_ERROR'], sentAs: 'NOT_LEADER_OR_FOLLOWER' },
+  { apis: [listOffsets], upTo: 4, errors: ['OFFSET_NOT_AVAILABLE'], sentAs: 'LEADER_NOT_AVAILABLE' },
   // NOT_ENOUGH_REPLICAS tells the client that nothing was written and that it can retry without refreshing metadata.
-  { apis: [produce], errors: ['THROTTLING_QUOTA_EXCEEDED'], told: 'NOT_ENOUGH_REPLICAS' },
+  { apis: [produce], errors: ['THROTTLING_QUOTA_EXCEEDED'], sentAs: 'NOT_ENOUGH_REPLICAS' },
   // After an internal error, the batch may or may not have been written. REQUEST_TIMED_OUT is the only code that every
   // client treats as an unknown outcome and retries.
-  { apis: [produce], errors: ['UNKNOWN_SERVER_ERROR'], told: 'REQUEST_TIMED_OUT' },
+  { apis: [produce], errors: ['UNKNOWN_SERVER_ERROR'], sentAs: 'REQUEST_TIMED_OUT' },
   // On UNKNOWN_SERVER_ERROR, librdkafka would reset the consumer's offset according to auto.offset.reset.
-  { apis: [listOffsets], errors: ['UNKNOWN_SERVER_ERROR'], told: 'LEADER_NOT_AVAILABLE' },
+  { apis: [listOffsets], errors: ['UNKNOWN_SERVER_ERROR'], sentAs: 'LEADER_NOT_AVAILABLE' },
   // Java clients 2.8 to 3.3.1 and kafkajs do not retry InitProducerId after the errors listed here.
   {
     apis: [initProducerId],
-    told: 'COORDINATOR_LOAD_IN_PROGRESS',
+    sentAs: 'COORDINATOR_LOAD_IN_PROGRESS',
     errors: [
       'REQUEST_TIMED_OUT',
       'NETWORK_EXCEPTION',
@@ -111,26 +111,26 @@ const RULES: readonly Rule[] = [
     ]
   },
   // These versions predate PRODUCER_FENCED, and report a fenced producer as INVALID_PRODUCER_EPOCH.
-  { apis: [initProducerId], upTo: 3, errors: ['PRODUCER_FENCED'], told: 'INVALID_PRODUCER_EPOCH' },
+  { apis: [initProducerId], upTo: 3, errors: ['PRODUCER_FENCED'], sentAs: 'INVALID_PRODUCER_EPOCH' },
   {
     apis: [addPartitionsToTxn, addOffsetsToTxn, endTxn],
     upTo: 1,
     errors: ['PRODUCER_FENCED'],
-    told: 'INVALID_PRODUCER_EPOCH'
+    sentAs: 'INVALID_PRODUCER_EPOCH'
   },
   // The partition was not added to the transaction. Clients that use these versions recover by aborting.
-  { apis: [produce], from: 11, upTo: 11, errors: ['INVALID_TXN_STATE'], told: 'TRANSACTION_ABORTABLE' },
-  { apis: [txnOffsetCommit], from: 4, upTo: 4, errors: ['INVALID_TXN_STATE'], told: 'TRANSACTION_ABORTABLE' },
+  { apis: [produce], from: 11, upTo: 11, errors: ['INVALID_TXN_STATE'], sentAs: 'TRANSACTION_ABORTABLE' },
+  { apis: [txnOffsetCommit], from: 4, upTo: 4, errors: ['INVALID_TXN_STATE'], sentAs: 'TRANSACTION_ABORTABLE' },
   // Producers older than Kafka 2.3 treat COORDINATOR_LOAD_IN_PROGRESS as fatal.
-  { apis: [txnOffsetCommit], upTo: 1, errors: ['COORDINATOR_LOAD_IN_PROGRESS'], told: 'COORDINATOR_NOT_AVAILABLE' },
+  { apis: [txnOffsetCommit], upTo: 1, errors: ['COORDINATOR_LOAD_IN_PROGRESS'], sentAs: 'COORDINATOR_NOT_AVAILABLE' },
   // These versions support only the classic protocol, which reports an unknown group as ILLEGAL_GENERATION.
-  { apis: [offsetCommit], upTo: 8, errors: ['GROUP_ID_NOT_FOUND'], told: 'ILLEGAL_GENERATION' },
+  { apis: [offsetCommit], upTo: 8, errors: ['GROUP_ID_NOT_FOUND'], sentAs: 'ILLEGAL_GENERATION' },
   // Producers abort the transaction on ILLEGAL_GENERATION, but treat the other two errors as fatal.
-  { apis: [txnOffsetCommit], errors: ['GROUP_ID_NOT_FOUND', 'STALE_MEMBER_EPOCH'], told: 'ILLEGAL_GENERATION' },
+  { apis: [txnOffsetCommit], errors: ['GROUP_ID_NOT_FOUND', 'STALE_MEMBER_EPOCH'], sentAs: 'ILLEGAL_GENERATION' },
   // Java consumers throw if Heartbeat or SyncGroup returns COORDINATOR_LOAD_IN_PROGRESS. A heartbeat can simply
   // succeed, since a later one will find the group loaded. A rebalance that was in progress has to restart.
-  { apis: [heartbeat], errors: ['COORDINATOR_LOAD_IN_PROGRESS'], told: 'NONE' },
-  { apis: [syncGroup], errors: ['COORDINATOR_LOAD_IN_PROGRESS'], told: 'REBALANCE_IN_PROGRESS' },
+  { apis: [heartbeat], errors: ['COORDINATOR_LOAD_IN_PROGRESS'], sentAs: 'NONE' },
+  { apis: [syncGroup], errors: ['COORDINATOR_LOAD_IN_PROGRESS'], sentAs: 'REBALANCE_IN_PROGRESS' },
   // Clients expect these size errors only in Produce responses.
   {
     apis: [
@@ -146,42 +146,42 @@ const RULES: readonly Rule[] = [
       endTxn
     ],
     errors: ['RECORD_LIST_TOO_LARGE', 'MESSAGE_TOO_LARGE'],
-    told: 'UNKNOWN_SERVER_ERROR'
+    sentAs: 'UNKNOWN_SERVER_ERROR'
   },
-  { apis: [consumerGroupHeartbeat], errors: ['INVALID_GROUP_ID'], told: 'INVALID_REQUEST' },
+  { apis: [consumerGroupHeartbeat], errors: ['INVALID_GROUP_ID'], sentAs: 'INVALID_REQUEST' },
   // Clients older than Kafka 2.8 do not know BROKER_ID_NOT_REGISTERED.
   {
     apis: [describeConfigs, alterConfigs, incrementalAlterConfigs],
     errors: ['BROKER_ID_NOT_REGISTERED'],
-    told: 'INVALID_REQUEST'
+    sentAs: 'INVALID_REQUEST'
   },
   // Clients expect NETWORK_EXCEPTION only as a local error. They expect THROTTLING_QUOTA_EXCEEDED only from the topic
   // mutation APIs, in the versions that support it (KIP-599).
   {
-    apis: [...BY_CONTROLLER, deleteRecords],
+    apis: [...FORWARDED_APIS, deleteRecords],
     errors: ['THROTTLING_QUOTA_EXCEEDED', 'NETWORK_EXCEPTION'],
-    told: 'REQUEST_TIMED_OUT'
+    sentAs: 'REQUEST_TIMED_OUT'
   },
-  { apis: [createTopics, deleteTopics, createPartitions], errors: ['NETWORK_EXCEPTION'], told: 'REQUEST_TIMED_OUT' },
-  { apis: [createTopics], upTo: 5, errors: ['THROTTLING_QUOTA_EXCEEDED'], told: 'REQUEST_TIMED_OUT' },
-  { apis: [deleteTopics], upTo: 4, errors: ['THROTTLING_QUOTA_EXCEEDED'], told: 'REQUEST_TIMED_OUT' },
-  { apis: [createPartitions], upTo: 2, errors: ['THROTTLING_QUOTA_EXCEEDED'], told: 'REQUEST_TIMED_OUT' }
+  { apis: [createTopics, deleteTopics, createPartitions], errors: ['NETWORK_EXCEPTION'], sentAs: 'REQUEST_TIMED_OUT' },
+  { apis: [createTopics], upTo: 5, errors: ['THROTTLING_QUOTA_EXCEEDED'], sentAs: 'REQUEST_TIMED_OUT' },
+  { apis: [deleteTopics], upTo: 4, errors: ['THROTTLING_QUOTA_EXCEEDED'], sentAs: 'REQUEST_TIMED_OUT' },
+  { apis: [createPartitions], upTo: 2, errors: ['THROTTLING_QUOTA_EXCEEDED'], sentAs: 'REQUEST_TIMED_OUT' }
 ]
 
-type Codes = ReadonlyMap<number, number>
+type CodeTranslations = ReadonlyMap<number, number>
 
 /** A cache of translation tables, keyed by `(apiKey << 16) | version`. */
-const known = new Map<number, Codes>()
+const translationCache = new Map<number, CodeTranslations>()
 
-function translationsOf({ key }: Api, version: number): Codes {
+function translationsOf({ key }: Api, version: number): CodeTranslations {
   const id = (key << 16) | version
-  let codes = known.get(id)
+  let codes = translationCache.get(id)
   if (codes === undefined) {
     const rules = RULES.filter(
       ({ apis, from = 0, upTo = Infinity }) => version >= from && version <= upTo && apis.some((api) => api.key === key)
     )
-    codes = new Map(rules.flatMap(({ errors, told }) => errors.map((error) => [ErrorCode[error], ErrorCode[told]])))
-    known.set(id, codes)
+    codes = new Map(rules.flatMap(({ errors, sentAs }) => errors.map((error) => [ErrorCode[error], ErrorCode[sentAs]])))
+    translationCache.set(id, codes)
   }
   return codes
 }
@@ -193,22 +193,22 @@ export function clientErrorCode(api: Api, version: number, errorCode: number): n
 
 // ---- responses --------------------------------------------------------------------------------------------
 
-type Struct = Record<string, unknown>
-type Visitor = (struct: Struct, codes: Codes) => void
+type ResponseStruct = Record<string, unknown>
+type ResponseTranslator = (struct: ResponseStruct, codes: CodeTranslations) => void
 
-const visitors = new Map<number, Visitor>()
+const translators = new Map<number, ResponseTranslator>()
 
 /** Translates every error code in `response`, in place. */
 export function translateErrors(api: Api, version: number, response: unknown): void {
   const codes = translationsOf(api, version)
   if (codes.size === 0) return
-  let visitor = visitors.get(api.key)
-  if (visitor === undefined) visitors.set(api.key, (visitor = visitorOf(api.response)))
-  visitor(response as Struct, codes)
+  let translator = translators.get(api.key)
+  if (translator === undefined) translators.set(api.key, (translator = createTranslator(api.response)))
+  translator(response as ResponseStruct, codes)
 }
 
 /** Builds a function that translates the error codes in a response. It skips lists that cannot contain any. */
-function visitorOf(shape: Shape): Visitor {
+function createTranslator(shape: Shape): ResponseTranslator {
   const code = codeField(shape)
   const lists = Object.entries(shape).flatMap(
     ([
@@ -218,13 +218,13 @@ function visitorOf(shape: Shape): Visitor {
       }
     ]) =>
       type.kind === 'list' && type.of.kind === 'struct' && holdsCodes(type.of.shape)
-        ? [{ name, visit: visitorOf(type.of.shape) }]
+        ? [{ name, visit: createTranslator(type.of.shape) }]
         : []
   )
   return (struct, codes) => {
     if (code !== undefined && struct[code] !== 0) struct[code] = codes.get(struct[code] as number) ?? struct[code]
     for (const { name, visit } of lists) {
-      for (const element of (struct[name] ?? []) as readonly Struct[]) visit(element, codes)
+      for (const element of (struct[name] ?? []) as readonly ResponseStruct[]) visit(element, codes)
     }
   }
 }

@@ -68,26 +68,26 @@ import { errorFields } from './admin-requests.ts'
 
 const NO_BYTES = new Uint8Array(0)
 
-type Respond<Req, Res> = (request: Req, errorCode: number, errorMessage: string | null) => Res | undefined
-type Row = readonly [key: number, response: Respond<never, Sent<Shape>>]
+type ErrorResponseBuilder<Req, Res> = (request: Req, errorCode: number, errorMessage: string | null) => Res | undefined
+type ErrorResponseRow = readonly [key: number, response: ErrorResponseBuilder<never, Sent<Shape>>]
 
 function row<Req extends Shape, Res extends Shape>(
   { key }: Api<Req, Res>,
-  response: Respond<Received<Req>, Sent<Res>>
-): Row {
+  response: ErrorResponseBuilder<Received<Req>, Sent<Res>>
+): ErrorResponseRow {
   return [key, response]
 }
 
-interface Resource {
+interface ConfigResourceName {
   readonly resourceType: number
   readonly resourceName: string
 }
 
-function forResources(resources: readonly Resource[], errorCode: number, errorMessage: string | null) {
+function forResources(resources: readonly ConfigResourceName[], errorCode: number, errorMessage: string | null) {
   return resources.map(({ resourceType, resourceName }) => ({ resourceType, resourceName, errorCode, errorMessage }))
 }
 
-const RESPONSES: ReadonlyMap<number, Row[1]> = new Map<number, Row[1]>([
+const RESPONSES: ReadonlyMap<number, ErrorResponseRow[1]> = new Map<number, ErrorResponseRow[1]>([
   // With acks=0 the client expects no response.
   row(produce, ({ acks, topicData }, errorCode) =>
     acks === 0

@@ -13,16 +13,16 @@ import { findPreferredReadReplica } from '../../replica/preferred-read-replica.t
 import { fetch, release, type FetchDependencies, type FetchPartition } from '../../replica/fetch.ts'
 import { authorizeAndFindReplica, type ReadScope } from '../../replica/lookup.ts'
 import { isolationOf, type FetchOutcome } from '../../replica/partition-read.ts'
-import { handler, type Handler } from './dispatch.ts'
+import { handler, type ApiHandler } from './dispatch.ts'
 import { leaderEndpoints, newLeaderOf } from './endpoints.ts'
 import {
   isFullRequest,
-  neverSent,
+  newSessionPartition,
   NOT_SENT,
   type FetchSessions,
   type SessionPartition,
   type SessionRequest,
-  type WantedPartition
+  type RequestedPartition
 } from './fetch-sessions.ts'
 import { pacer } from './paced-handler.ts'
 
@@ -33,7 +33,7 @@ type TopicResponse = FetchResponse['responses'][number]
 /** The first Fetch version that identifies topics by id. */
 const IDS_FROM = 13
 /** The first Fetch version that supports fetching from followers (KIP-392). */
-const REPLICAS_FROM = 11
+const FOLLOWER_FETCH_FROM = 11
 /** The replica id used by Kafka's replica verification tool. */
 const DEBUG_CONSUMER = -2
 /** A `maxBytes` value that reads nothing, not even the first batch. */
@@ -50,15 +50,15 @@ export interface KafkaFetchDependencies extends FetchDependencies {
   readonly fetchWaitMsMax: number
 }
 
-export function fetchHandler(deps: KafkaFetchDependencies): Handler {
+export function fetchHandler(deps: KafkaFetchDependencies): ApiHandler {
   return handler(fetchApi, async (request, call) => {
     const { version, client, isLarge, timers } = call
     const byId = version >= IDS_FROM
-    const wanted = wantedPartitions(request, byId)
+    const requested = requestedPartitions(request, byId)
     const sessionRequest = sessionPart(
       request,
       byId,
-      wanted.length <= UNCHECKED_PARTITIONS_MAX ? wanted : await withoutRepeats(timers, wanted)
+      requested.length <= UNCHECKED_PARTITIONS_MAX ? requested : await withoutRepeats(timers, requested)
     )
     const opened = isLarge
       ? await deps.sessions.openPaced(sessionRequest, pacer(timers))
@@ -66,7 +66,7 @@ export function fetchHandler(deps: KafkaFetchDependencies): Handler {
     if (!opened.ok) return { errorCode: opened.fault.code, sessionId: 0, responses: [] }
     const session = opened.value
     const isFull = isFullRequest(sessionRequest)
-    const partitions = session?.partitions ?? sessionRequest.wanted.map(neverSent)
+    const partitions = session?.partitions ?? sessionRequest.requested.map(newSessionPartition)
     const readOf = (partition: SessionPartition) => toRead(deps, client.principal, partition, byId, request.rackId)
     if (isLarge) await nextTurn(timers)
     const reads = isLarge ? await pacer(timers)(partitions, readOf) : partitions.map(readOf)
@@ -98,9 +98,9 @@ export function fetchHandler(deps: KafkaFetchDependencies): Handler {
     for (const [index, outcome] of outcomes.entries()) {
       if (isLarge && index % SLICE_ELEMENTS === 0) await nextTurn(timers)
       const partition = partitions[index]!
-      const { betterReplica } = reads[index]!
-      if (isFull || betterReplica !== undefined || hasChanged(partition, outcome)) {
-        builder.add(partition, outcome, betterReplica)
+      const { preferredReplica } = reads[index]!
+      if (isFull || preferredReplica !== undefined || hasChanged(partition, outcome)) {
+        builder.add(partition, outcome, preferredReplica)
       }
       // After an error, the next response must include the partition again, even if it has not changed.
       partition.sentHighWatermark = outcome.fault === undefined ? outcome.highWatermark : NOT_SENT
@@ -127,12 +127,12 @@ function rotated<T>(list: readonly T[], first: number): readonly T[] {
 
 function scopeOf({ replicaId, replicaState }: FetchRequest, version: number): ReadScope {
   if ((replicaState?.replicaId ?? replicaId) === DEBUG_CONSUMER) return 'log end'
-  return version >= REPLICAS_FROM ? 'replica' : 'leader'
+  return version >= FOLLOWER_FETCH_FROM ? 'replica' : 'leader'
 }
 
-interface Read extends FetchPartition {
+interface PlannedRead extends FetchPartition {
   /** The id of the broker to which the consumer is redirected. If it is set, no records are read from this broker. */
-  readonly betterReplica: number | undefined
+  readonly preferredReplica: number | undefined
 }
 
 function toRead(
@@ -141,23 +141,23 @@ function toRead(
   from: SessionPartition,
   byId: boolean,
   rack: string
-): Read {
+): PlannedRead {
   const { maxBytes, partition, offset, leaderEpoch, previousFault, topic } = from
-  const wanted: Read = byId
-    ? { topic, topicId: topic, partition, offset, leaderEpoch, previousFault, maxBytes, betterReplica: undefined }
-    : { topic, partition, offset, leaderEpoch, previousFault, maxBytes, betterReplica: undefined }
-  const found = rack === '' ? undefined : authorizeAndFindReplica(deps, reader, 'fetch', wanted)
-  const betterReplica =
+  const requested: PlannedRead = byId
+    ? { topic, topicId: topic, partition, offset, leaderEpoch, previousFault, maxBytes, preferredReplica: undefined }
+    : { topic, partition, offset, leaderEpoch, previousFault, maxBytes, preferredReplica: undefined }
+  const found = rack === '' ? undefined : authorizeAndFindReplica(deps, reader, 'fetch', requested)
+  const preferredReplica =
     found?.ok !== true ? undefined : findPreferredReadReplica(deps.image(), found.value, deps.brokerId, rack, offset)
-  return betterReplica === undefined ? wanted : { ...wanted, maxBytes: NO_BATCHES, betterReplica }
+  return preferredReplica === undefined ? requested : { ...requested, maxBytes: NO_BATCHES, preferredReplica }
 }
 
 /** Returns the fetch limits. A request does not wait if it has no partitions or if a partition is redirected. */
-function limitsOf(deps: KafkaFetchDependencies, request: FetchRequest, reads: readonly Read[]) {
-  const mayWait =
-    request.minBytes > 0 && reads.length > 0 && reads.every(({ betterReplica }) => betterReplica === undefined)
+function limitsOf(deps: KafkaFetchDependencies, request: FetchRequest, reads: readonly PlannedRead[]) {
+  const canWait =
+    request.minBytes > 0 && reads.length > 0 && reads.every(({ preferredReplica }) => preferredReplica === undefined)
   return {
-    maxWaitMs: mayWait ? clamp(request.maxWaitMs, deps.fetchWaitMsMax) : 0,
+    maxWaitMs: canWait ? clamp(request.maxWaitMs, deps.fetchWaitMsMax) : 0,
     minBytes: clamp(request.minBytes, deps.fetchBytesMax),
     maxBytes: clamp(request.maxBytes, deps.fetchBytesMax)
   }
@@ -167,11 +167,11 @@ function clamp(value: number, max: number): number {
   return Math.min(Math.max(value, 0), max)
 }
 
-function wantedPartitions(request: FetchRequest, byId: boolean): WantedPartition[] {
-  const wanted: WantedPartition[] = []
+function requestedPartitions(request: FetchRequest, byId: boolean): RequestedPartition[] {
+  const requested: RequestedPartition[] = []
   for (const { topic, topicId, partitions } of request.topics) {
     for (const { partition, fetchOffset, currentLeaderEpoch, partitionMaxBytes } of partitions) {
-      wanted.push({
+      requested.push({
         topic: byId ? topicId : topic,
         partition,
         offset: fetchOffset,
@@ -180,15 +180,15 @@ function wantedPartitions(request: FetchRequest, byId: boolean): WantedPartition
       })
     }
   }
-  return wanted
+  return requested
 }
 
-function sessionPart(request: FetchRequest, byId: boolean, wanted: readonly WantedPartition[]): SessionRequest {
+function sessionPart(request: FetchRequest, byId: boolean, requested: readonly RequestedPartition[]): SessionRequest {
   return {
     sessionId: request.sessionId,
     sessionEpoch: request.sessionEpoch,
     byId,
-    wanted,
+    requested,
     forgotten: request.forgottenTopicsData.map(({ topic, topicId, partitions }) => ({
       topic: byId ? topicId : topic,
       partitions
@@ -196,10 +196,10 @@ function sessionPart(request: FetchRequest, byId: boolean, wanted: readonly Want
   }
 }
 
-async function withoutRepeats(timers: Timers, wanted: readonly WantedPartition[]): Promise<WantedPartition[]> {
+async function withoutRepeats(timers: Timers, requested: readonly RequestedPartition[]): Promise<RequestedPartition[]> {
   const seen = new Map<string, Set<number>>()
-  const distinct: WantedPartition[] = []
-  await pacer(timers)(wanted, (one) => {
+  const distinct: RequestedPartition[] = []
+  await pacer(timers)(requested, (one) => {
     const partitions = getOrCreate(seen, one.topic, () => new Set<number>())
     if (!partitions.has(one.partition)) distinct.push(one)
     partitions.add(one.partition)

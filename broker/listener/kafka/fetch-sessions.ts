@@ -21,10 +21,16 @@ export interface SessionPartition {
 
 export const NOT_SENT = -1
 
-export type WantedPartition = Omit<SessionPartition, 'sentHighWatermark' | 'sentLogStartOffset' | 'previousFault'>
+export type RequestedPartition = Omit<SessionPartition, 'sentHighWatermark' | 'sentLogStartOffset' | 'previousFault'>
 
 /** Copies the fields one by one, because an object spread costs microseconds per partition. */
-export function neverSent({ leaderEpoch, maxBytes, offset, partition, topic }: WantedPartition): SessionPartition {
+export function newSessionPartition({
+  leaderEpoch,
+  maxBytes,
+  offset,
+  partition,
+  topic
+}: RequestedPartition): SessionPartition {
   return {
     topic,
     partition,
@@ -42,7 +48,7 @@ export interface SessionRequest {
   readonly sessionId: number
   readonly sessionEpoch: number
   readonly byId: boolean
-  readonly wanted: readonly WantedPartition[]
+  readonly requested: readonly RequestedPartition[]
   readonly forgotten: readonly { readonly topic: string; readonly partitions: readonly number[] }[]
 }
 
@@ -54,7 +60,7 @@ const ALL_PARTITIONS_MAX = 1_000_000
 /** The maximum length of a topic name. Sessions also store unknown topics, so longer names are not cached. */
 const NAME_LENGTH_MAX = 249
 /** A session must be idle for this long before it can be evicted. This is Kafka's default. */
-const KEPT_MS = 120_000
+const EVICTION_IDLE_MS = 120_000
 const NONE = 0
 const FIRST_EPOCH = 0
 const FINAL_EPOCH = -1
@@ -65,15 +71,15 @@ export class FetchSession {
   readonly byId: boolean
   /** The epoch expected in the next request. */
   epoch = 1
-  usedMs: number
+  lastUsedMs: number
   readonly #byTopic = new Map<string, Map<number, SessionPartition>>()
   /** The partitions in read order. A partition that returns records moves to the end, so that no partition starves. */
   readonly #order = new Set<SessionPartition>()
 
-  constructor(id: number, byId: boolean, usedMs: number) {
+  constructor(id: number, byId: boolean, lastUsedMs: number) {
     this.id = id
     this.byId = byId
-    this.usedMs = usedMs
+    this.lastUsedMs = lastUsedMs
   }
 
   get size(): number {
@@ -83,24 +89,24 @@ export class FetchSession {
     return [...this.#order]
   }
 
-  want(wanted: WantedPartition): void {
-    let byIndex = this.#byTopic.get(wanted.topic)
-    if (byIndex === undefined) this.#byTopic.set(wanted.topic, (byIndex = new Map<number, SessionPartition>()))
-    const known = byIndex.get(wanted.partition)
-    if (known !== undefined) {
-      Object.assign(known, wanted, { previousFault: 0 })
+  upsert(requested: RequestedPartition): void {
+    let byIndex = this.#byTopic.get(requested.topic)
+    if (byIndex === undefined) this.#byTopic.set(requested.topic, (byIndex = new Map<number, SessionPartition>()))
+    const existing = byIndex.get(requested.partition)
+    if (existing !== undefined) {
+      Object.assign(existing, requested, { previousFault: 0 })
       return
     }
-    const added = neverSent(wanted)
-    byIndex.set(wanted.partition, added)
+    const added = newSessionPartition(requested)
+    byIndex.set(requested.partition, added)
     this.#order.add(added)
   }
 
   forget(topic: string, partition: number): void {
     const byIndex = this.#byTopic.get(topic)
-    const known = byIndex?.get(partition)
-    if (byIndex === undefined || known === undefined) return
-    this.#order.delete(known)
+    const existing = byIndex?.get(partition)
+    if (byIndex === undefined || existing === undefined) return
+    this.#order.delete(existing)
     byIndex.delete(partition)
     if (byIndex.size === 0) this.#byTopic.delete(topic)
   }
@@ -132,35 +138,35 @@ export class FetchSessions {
 
   /** Creates or updates the request's session. The value is undefined if the request proceeds without a session. */
   open(request: SessionRequest): Result<FetchSession | undefined> {
-    const begun = this.#begin(request)
-    if (!begun.ok || begun.value === undefined) return begun
-    const session = begun.value
+    const resolved = this.#resolveSession(request)
+    if (!resolved.ok || resolved.value === undefined) return resolved
+    const session = resolved.value
     const sizeBefore = session.size
-    for (const one of request.wanted) session.want(one)
+    for (const one of request.requested) session.upsert(one)
     for (const { topic, partitions } of forgottenBy(request)) {
       for (const partition of partitions) session.forget(topic, partition)
     }
-    return this.#finish(session, request, sizeBefore)
+    return this.#enforceLimits(session, request, sizeBefore)
   }
 
   /** Like `open`, but yields to the event loop while it processes a large request. */
   async openPaced(request: SessionRequest, mapPaced: MapPaced): Promise<Result<FetchSession | undefined>> {
-    const begun = this.#begin(request)
-    if (!begun.ok || begun.value === undefined) return begun
-    const session = begun.value
+    const resolved = this.#resolveSession(request)
+    if (!resolved.ok || resolved.value === undefined) return resolved
+    const session = resolved.value
     const sizeBefore = session.size
-    await mapPaced(request.wanted, (one) => {
-      session.want(one)
+    await mapPaced(request.requested, (one) => {
+      session.upsert(one)
     })
     await mapPaced(forgottenBy(request), ({ partitions, topic }) =>
       mapPaced(partitions, (partition) => {
         session.forget(topic, partition)
       })
     )
-    return this.#finish(session, request, sizeBefore)
+    return this.#enforceLimits(session, request, sizeBefore)
   }
 
-  #begin(request: SessionRequest): Result<FetchSession | undefined> {
+  #resolveSession(request: SessionRequest): Result<FetchSession | undefined> {
     const { sessionId, sessionEpoch, byId } = request
     if (isFullRequest(request)) {
       this.#sessions.delete(sessionId)
@@ -169,19 +175,22 @@ export class FetchSessions {
     const session = this.#sessions.get(sessionId)
     if (session === undefined) return refuse('FETCH_SESSION_ID_NOT_FOUND', `fetch session ${sessionId} not found`)
     if (session.epoch !== sessionEpoch) {
-      return refuse('INVALID_FETCH_SESSION_EPOCH', `invalid fetch session epoch ${sessionEpoch}: expected ${session.epoch}`)
+      return refuse(
+        'INVALID_FETCH_SESSION_EPOCH',
+        `invalid fetch session epoch ${sessionEpoch}: expected ${session.epoch}`
+      )
     }
     if (session.byId !== byId) {
       return refuse('FETCH_SESSION_TOPIC_ID_ERROR', 'a fetch session cannot mix topic ids and topic names')
     }
     session.epoch = sessionEpoch === EPOCH_MAX ? 1 : sessionEpoch + 1
-    session.usedMs = this.#clock.monotonicMs()
+    session.lastUsedMs = this.#clock.monotonicMs()
     this.#sessions.delete(sessionId)
     this.#sessions.set(sessionId, session)
     return ok(session)
   }
 
-  #finish(session: FetchSession, request: SessionRequest, sizeBefore: number): Result<FetchSession | undefined> {
+  #enforceLimits(session: FetchSession, request: SessionRequest, sizeBefore: number): Result<FetchSession | undefined> {
     const { id: sessionId } = session
     const isNew = isFullRequest(request)
     // As in Kafka, a session is closed when its last partition is removed.
@@ -202,12 +211,12 @@ export class FetchSessions {
   }
 
   /** Returns true if the updated session is within the cache limits, evicting idle sessions if necessary. */
-  #fits(session: FetchSession, { wanted }: SessionRequest): boolean {
-    if (session.size > PARTITIONS_MAX || wanted.some(({ topic }) => topic.length > NAME_LENGTH_MAX)) return false
+  #fits(session: FetchSession, { requested }: SessionRequest): boolean {
+    if (session.size > PARTITIONS_MAX || requested.some(({ topic }) => topic.length > NAME_LENGTH_MAX)) return false
     let total = 0
     for (const { size } of this.#sessions.values()) total += size
     for (const oldest of this.#sessions.values()) {
-      if (total <= ALL_PARTITIONS_MAX || session.usedMs - oldest.usedMs < KEPT_MS) break
+      if (total <= ALL_PARTITIONS_MAX || session.lastUsedMs - oldest.lastUsedMs < EVICTION_IDLE_MS) break
       this.#sessions.delete(oldest.id)
       total -= oldest.size
     }
@@ -218,11 +227,11 @@ export class FetchSessions {
    * Returns undefined if there are too many sessions or partitions. As in Kafka, the fetch proceeds without a session.
    */
   #create(request: SessionRequest): FetchSession | undefined {
-    if (request.wanted.length > PARTITIONS_MAX) return undefined
+    if (request.requested.length > PARTITIONS_MAX) return undefined
     const nowMs = this.#clock.monotonicMs()
     if (this.#sessions.size >= SESSIONS_MAX) {
       const [oldest] = this.#sessions.values()
-      if (oldest === undefined || nowMs - oldest.usedMs < KEPT_MS) return undefined
+      if (oldest === undefined || nowMs - oldest.lastUsedMs < EVICTION_IDLE_MS) return undefined
       this.#sessions.delete(oldest.id)
     }
     let id = NONE

@@ -23,8 +23,8 @@ import { coordinatorPartition } from '../../coordinator/coordinator-location.ts'
 import type { GroupCoordinator } from '../../group/group-coordinator.ts'
 import type { GroupClient, GroupDescription, MemberLeaveResult } from '../../group/requests.ts'
 import { errorFields } from './admin-requests.ts'
-import { handler, type Call, type Handler } from './dispatch.ts'
-import { brokerEndpoints, type Endpoint } from './endpoints.ts'
+import { handler, type RequestContext, type ApiHandler } from './dispatch.ts'
+import { brokerEndpoints, type BrokerEndpoint } from './endpoints.ts'
 import { offsetHandlers } from './offset-apis.ts'
 import { distinctNames } from './paced-lists.ts'
 import { pacedHandler, type MapPaced } from './paced-handler.ts'
@@ -37,35 +37,35 @@ export interface GroupDependencies {
 }
 
 /** The internal topic and required permission for each FindCoordinator key type. */
-const KINDS: ReadonlyMap<number, { readonly topic: string; readonly action: ActionName }> = new Map([
+const KEY_TYPES: ReadonlyMap<number, { readonly topic: string; readonly action: ActionName }> = new Map([
   [0, { topic: OFFSETS_TOPIC, action: 'describeGroup' }],
   [1, { topic: TRANSACTIONS_TOPIC, action: 'describeTransaction' }]
 ])
 /** The first JoinGroup version in which a new member must obtain a member id before it joins (KIP-394). */
 const KNOWN_IDS_FROM = 4
 /** The first JoinGroup version in which a static leader can be told to skip assignment (KIP-814). */
-const SKIPPING_FROM = 9
+const SKIP_ASSIGNMENT_FROM = 9
 /** The first SyncGroup version that must include the protocol type and name. */
 const NAMED_PROTOCOL_FROM = 5
 /** The first FindCoordinator version that supports multiple keys. */
 const MANY_COORDINATORS_FROM = 4
 
 /** Returns the client details that the group coordinator needs. */
-export function groupClient({ client }: Call): GroupClient {
+export function groupClient({ client }: RequestContext): GroupClient {
   const { clientId, peer, principal, signal } = client
-  return { protocol: 'kafka', principal, clientId, host: peer, signal, hasReconnected: () => client.hasReturned() }
+  return { protocol: 'kafka', principal, clientId, host: peer, signal, hasReconnected: () => client.hasReconnected() }
 }
 
-export function groupHandlers(deps: GroupDependencies): readonly Handler[] {
+export function groupHandlers(deps: GroupDependencies): readonly ApiHandler[] {
   return [findCoordinatorHandler(deps), ...memberHandlers(deps), ...offsetHandlers(deps), ...adminHandlers(deps)]
 }
 
 // ---- FindCoordinator --------------------------------------------------------------------------------------
 
-function findCoordinatorHandler(deps: GroupDependencies): Handler {
+function findCoordinatorHandler(deps: GroupDependencies): ApiHandler {
   return pacedHandler(findCoordinator, async (request, { client, version }, mapPaced) => {
     const { coordinatorKeys, key, keyType } = request
-    const kind = KINDS.get(keyType)
+    const kind = KEY_TYPES.get(keyType)
     if (kind !== undefined) await deps.internalTopics.ensure(kind.topic)
     const endpoints = new Map(brokerEndpoints(deps.image(), client).map((one) => [one.nodeId, one]))
     const find = (id: string) => {
@@ -88,30 +88,37 @@ function coordinatorOf(
   image: MetadataImage,
   id: string,
   topic: string,
-  endpoints: ReadonlyMap<number, Endpoint>
+  endpoints: ReadonlyMap<number, BrokerEndpoint>
 ): Fault | { readonly nodeId: number; readonly host: string; readonly port: number } {
-  const place = coordinatorPartition(image, topic, id)
-  const endpoint = endpoints.get(place?.leader ?? -1)
-  return endpoint ?? fault('COORDINATOR_NOT_AVAILABLE', `no coordinator is available for ${id}: its ${topic} partition has no leader`, 'retry')
+  const partition = coordinatorPartition(image, topic, id)
+  const endpoint = endpoints.get(partition?.leader ?? -1)
+  return (
+    endpoint ??
+    fault(
+      'COORDINATOR_NOT_AVAILABLE',
+      `no coordinator is available for ${id}: its ${topic} partition has no leader`,
+      'retry'
+    )
+  )
 }
 
 // ---- members ----------------------------------------------------------------------------------------------
 
-function memberHandlers({ access, groups }: GroupDependencies): readonly Handler[] {
+function memberHandlers({ access, groups }: GroupDependencies): readonly ApiHandler[] {
   return [
     handler(joinGroup, async (request, call) => {
       const { protocols, rebalanceTimeoutMs, sessionTimeoutMs } = request
-      const { fault: refused, ...joined } = await groups.join(
+      const { fault: error, ...joined } = await groups.join(
         {
           ...request,
-          protocols: protocols.map((one) => ({ ...one, metadata: kept(one.metadata) })),
+          protocols: protocols.map((one) => ({ ...one, metadata: copyOf(one.metadata) })),
           rebalanceTimeoutMs: rebalanceTimeoutMs < 0 ? sessionTimeoutMs : rebalanceTimeoutMs,
           requiresKnownMemberId: call.version >= KNOWN_IDS_FROM,
-          supportsSkippingAssignment: call.version >= SKIPPING_FROM
+          supportsSkippingAssignment: call.version >= SKIP_ASSIGNMENT_FROM
         },
         groupClient(call)
       )
-      return { ...joined, errorCode: refused?.code ?? 0 }
+      return { ...joined, errorCode: error?.code ?? 0 }
     }),
     handler(syncGroup, async (request, call) => {
       const { assignments, protocolName, protocolType } = request
@@ -122,7 +129,7 @@ function memberHandlers({ access, groups }: GroupDependencies): readonly Handler
       const synced = await groups.sync(
         {
           ...request,
-          assignments: assignments.map((one) => ({ ...one, assignment: kept(one.assignment) }))
+          assignments: assignments.map((one) => ({ ...one, assignment: copyOf(one.assignment) }))
         },
         groupClient(call)
       )
@@ -130,8 +137,8 @@ function memberHandlers({ access, groups }: GroupDependencies): readonly Handler
     }),
     handler(heartbeat, (request, call) => ({ errorCode: groups.heartbeat(request, groupClient(call))?.code ?? 0 })),
     handler(leaveGroup, async ({ groupId, memberId, members }, { client, timers, version }) => {
-      const isOld = version < MANY_MEMBERS_FROM
-      const leaving = isOld ? [{ memberId, groupInstanceId: null, reason: null }] : members
+      const isSingleMember = version < MANY_MEMBERS_FROM
+      const leaving = isSingleMember ? [{ memberId, groupInstanceId: null, reason: null }] : members
       const left: MemberLeaveResult[] = []
       for (let at = 0; at === 0 || at < leaving.length; at += LEAVING_PER_TURN) {
         if (at > 0) await nextTurn(timers)
@@ -139,17 +146,17 @@ function memberHandlers({ access, groups }: GroupDependencies): readonly Handler
         if (!part.ok) return { errorCode: part.fault.code, members: [] }
         left.push(...part.value)
       }
-      if (isOld) return { errorCode: left[0]?.fault?.code ?? 0, members: [] }
+      if (isSingleMember) return { errorCode: left[0]?.fault?.code ?? 0, members: [] }
       return {
         errorCode: 0,
-        members: left.map(({ fault: refused, ...member }) => ({ ...member, errorCode: refused?.code ?? 0 }))
+        members: left.map(({ fault: error, ...member }) => ({ ...member, errorCode: error?.code ?? 0 }))
       }
     })
   ]
 }
 
 /** Copies bytes that the group retains. A view would keep the whole request buffer in memory. */
-function kept(bytes: Uint8Array): Uint8Array {
+function copyOf(bytes: Uint8Array): Uint8Array {
   return new Uint8Array(bytes)
 }
 
@@ -161,9 +168,9 @@ const MANY_MEMBERS_FROM = 3
 // ---- administration ---------------------------------------------------------------------------------------
 
 /** The value of an authorized operations field when the client did not request it. */
-export const NOT_ASKED = -(2 ** 31)
+export const OPERATIONS_OMITTED = -(2 ** 31)
 
-function adminHandlers({ access, groups }: GroupDependencies): readonly Handler[] {
+function adminHandlers({ access, groups }: GroupDependencies): readonly ApiHandler[] {
   return [
     pacedHandler(listGroups, async ({ statesFilter, typesFilter }, { client }, mapPaced) => {
       const [hasState, hasType] = [await matcherOf(statesFilter, mapPaced), await matcherOf(typesFilter, mapPaced)]
@@ -183,7 +190,7 @@ function adminHandlers({ access, groups }: GroupDependencies): readonly Handler[
           authorizedOperations:
             request.includeAuthorizedOperations && group.errorCode === 0
               ? access.authorizedOperations(principal, 'GROUP', groupId)
-              : NOT_ASKED
+              : OPERATIONS_OMITTED
         }
       })
     })),
@@ -198,9 +205,9 @@ function adminHandlers({ access, groups }: GroupDependencies): readonly Handler[
 
 /** Returns a case-insensitive matcher for the values in `filter`. An empty filter matches everything. */
 async function matcherOf(filter: readonly string[], mapPaced: MapPaced): Promise<(value: string) => boolean> {
-  const wanted = new StringMap<true>()
-  await mapPaced(filter, (one) => wanted.set(one.toLowerCase(), true))
-  return (value) => wanted.size === 0 || wanted.has(value.toLowerCase())
+  const accepted = new StringMap<true>()
+  await mapPaced(filter, (one) => accepted.set(one.toLowerCase(), true))
+  return (value) => accepted.size === 0 || accepted.has(value.toLowerCase())
 }
 
 /** The first DescribeGroups version that returns an error for an unknown group, rather than only the state Dead. */
@@ -217,18 +224,18 @@ function describeGroup(found: Result<GroupDescription>, version: number) {
   }
   const { assignor, groupState, members, protocolType } = found.value
   // The protocol and member metadata are reported only when the group is stable.
-  const isAgreed = groupState === 'Stable'
+  const isStable = groupState === 'Stable'
   return {
     errorCode: 0,
     groupState,
     protocolType,
-    protocolData: isAgreed ? assignor : '',
+    protocolData: isStable ? assignor : '',
     members: members.map(({ classic, clientHost, clientId, instanceId, memberId }) => ({
       memberId,
       groupInstanceId: instanceId,
       clientId,
       clientHost: `/${clientHost}`,
-      memberMetadata: isAgreed ? (classic?.metadata ?? NO_BYTES) : NO_BYTES,
+      memberMetadata: isStable ? (classic?.metadata ?? NO_BYTES) : NO_BYTES,
       memberAssignment: classic?.assignment ?? NO_BYTES
     }))
   }

@@ -33,7 +33,7 @@ import { quorumHandler } from './quorum-api.ts'
 import { quotaHandlers } from './quota-apis.ts'
 import { requestLimits } from './request-limits.ts'
 import { KafkaListener } from './connections.ts'
-import { loginFault, saslHandlers } from './sasl-apis.ts'
+import { checkAuthentication, saslHandlers } from './sasl-apis.ts'
 import { topicHandlers } from './topic-apis.ts'
 import { transactionAdminHandlers } from './transaction-admin-apis.ts'
 import { transactionHandlers } from './transaction-apis.ts'
@@ -138,7 +138,7 @@ export function kafkaListener(deps: HandlerDependencies): KafkaListener {
         clock,
         timers,
         quotas,
-        faultOf: (api, client) => loginFault(authenticator, api, client),
+        checkAuthentication: (api, client) => checkAuthentication(authenticator, api, client),
         checkLimits: requestLimits(config['group.max.size'])
       }
     )

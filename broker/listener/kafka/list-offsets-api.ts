@@ -7,7 +7,7 @@ import { listOffsets } from '../../../src/kafka/messages/record-messages.ts'
 import { EARLIEST, LATEST, MAX_TIMESTAMP, offsetFor, type OffsetAnswer } from '../../replica/list-offsets.ts'
 import { authorizeAndFindLeader, type LookupDependencies, type Wanted } from '../../replica/lookup.ts'
 import { isolationOf } from '../../replica/partition-read.ts'
-import type { Handler } from './dispatch.ts'
+import type { ApiHandler } from './dispatch.ts'
 import { pacedHandler, type MapPaced } from './paced-handler.ts'
 
 /** Special timestamp values. `FIRST_VERSION_OF` gives the first ListOffsets version that supports each value. */
@@ -21,26 +21,26 @@ const FIRST_VERSION_OF = new Map([
   [LATEST_TIERED, 9]
 ])
 
-export function listOffsetsHandler(deps: LookupDependencies): Handler {
+export function listOffsetsHandler(deps: LookupDependencies): ApiHandler {
   return pacedHandler(listOffsets, async ({ isolationLevel, topics }, { client, version }, mapPaced) => ({
-    topics: await mapPaced(await merged(topics, mapPaced), async ([name, partitions]) => ({
+    topics: await mapPaced(await indexPartitions(topics, mapPaced), async ([name, partitions]) => ({
       name,
-      partitions: await mapPaced(partitions, async ([partitionIndex, wanted]) => {
-        const refused = deps.access.authorize(client.principal, 'findOffsets', name)
+      partitions: await mapPaced(partitions, async ([partitionIndex, requested]) => {
+        const denied = deps.access.authorize(client.principal, 'findOffsets', name)
         const found =
-          refused !== undefined
-            ? refuseWith(refused)
-            : wanted === undefined
+          denied !== undefined
+            ? refuseWith(denied)
+            : requested === undefined
               ? refuse('INVALID_REQUEST', `duplicate partition ${name}-${partitionIndex} in request`)
               : await find(
                   deps,
                   client.principal,
                   version,
-                  { ...wanted, isolationLevel },
+                  { ...requested, isolationLevel },
                   {
                     topic: name,
                     partition: partitionIndex,
-                    leaderEpoch: wanted.currentLeaderEpoch
+                    leaderEpoch: requested.currentLeaderEpoch
                   }
                 )
         return found.ok
@@ -52,7 +52,7 @@ export function listOffsetsHandler(deps: LookupDependencies): Handler {
 }
 
 /** Indexes the requested partitions by topic and partition. A partition that appears twice maps to undefined. */
-async function merged<T extends { readonly partitionIndex: number }>(
+async function indexPartitions<T extends { readonly partitionIndex: number }>(
   topics: readonly { readonly name: string; readonly partitions: readonly T[] }[],
   mapPaced: MapPaced
 ): Promise<Map<string, Map<number, T | undefined>>> {
@@ -67,22 +67,22 @@ async function merged<T extends { readonly partitionIndex: number }>(
 /** Looks up the offset for a timestamp. The value is undefined if no offset matches. */
 async function find(
   deps: LookupDependencies,
-  who: Principal,
+  principal: Principal,
   version: number,
   { isolationLevel, timestamp }: { readonly isolationLevel: number; readonly timestamp: number },
-  wanted: Wanted
+  requested: Wanted
 ): Promise<Result<OffsetAnswer | undefined>> {
   if (timestamp < 0 && (FIRST_VERSION_OF.get(timestamp) ?? Infinity) > version) {
     return refuse('UNSUPPORTED_VERSION', `timestamp ${timestamp} is not supported in ListOffsets v${version}`)
   }
-  const found = authorizeAndFindLeader(deps, who, 'findOffsets', wanted)
+  const found = authorizeAndFindLeader(deps, principal, 'findOffsets', requested)
   if (!found.ok) return found
   // Weir has no tiered storage, so there is never a tiered offset.
   if (timestamp === LATEST_TIERED) return ok(undefined)
-  const answer = await offsetFor(
+  const result = await offsetFor(
     found.value,
     timestamp === EARLIEST_LOCAL ? EARLIEST : timestamp,
     isolationOf(isolationLevel)
   )
-  return answer.ok && answer.value.offset < 0 ? ok(undefined) : answer
+  return result.ok && result.value.offset < 0 ? ok(undefined) : result
 }

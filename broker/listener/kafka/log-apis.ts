@@ -6,18 +6,18 @@ import { topicNameFault } from '../../../src/metadata/topic-name.ts'
 import { describeLogDir, type LogDirDependencies } from '../../replica/log-dir.ts'
 import { authorizeAndFindReplica, type LookupDependencies } from '../../replica/lookup.ts'
 import { byTopic, errorFields } from './admin-requests.ts'
-import type { Handler } from './dispatch.ts'
+import type { ApiHandler } from './dispatch.ts'
 import { partitionsByTopic } from './distinct.ts'
 import { pacedHandler } from './paced-handler.ts'
 
-export function logHandlers(deps: LookupDependencies & LogDirDependencies): readonly Handler[] {
+export function logHandlers(deps: LookupDependencies & LogDirDependencies): readonly ApiHandler[] {
   return [
     pacedHandler(describeLogDirs, async ({ topics }, { client }, mapPaced) => {
-      const wanted =
+      const requested =
         topics === null ? undefined : await partitionsByTopic(topics, (one) => [one.topic, one.partitions], mapPaced)
       const { path, totalBytes, usableBytes, replicas } = await describeLogDir(deps, client.principal)
       const shown = replicas.filter(
-        ({ topic, partition }) => wanted === undefined || wanted.get(topic)?.has(partition) === true
+        ({ topic, partition }) => requested === undefined || requested.get(topic)?.has(partition) === true
       )
       return {
         errorCode: 0,
@@ -38,9 +38,9 @@ export function logHandlers(deps: LookupDependencies & LogDirDependencies): read
       }
     }),
     pacedHandler(describeProducers, async ({ topics }, { client }, mapPaced) => {
-      const wanted = await partitionsByTopic(topics, (one) => [one.name, one.partitionIndexes], mapPaced)
+      const requested = await partitionsByTopic(topics, (one) => [one.name, one.partitionIndexes], mapPaced)
       return {
-        topics: await mapPaced(wanted, async ([name, indexes]) => ({
+        topics: await mapPaced(requested, async ([name, indexes]) => ({
           name,
           partitions: await mapPaced(indexes, (partitionIndex) => {
             const found = authorizeAndFindReplica(deps, client.principal, 'describeProducers', {
@@ -48,8 +48,8 @@ export function logHandlers(deps: LookupDependencies & LogDirDependencies): read
               partition: partitionIndex
             })
             // Report an invalid name as such, because the Java client retries an unknown topic indefinitely.
-            const wrong = found.ok ? undefined : (topicNameFault(name) ?? found.fault)
-            if (!found.ok) return { partitionIndex, ...errorFields(wrong), activeProducers: [] }
+            const error = found.ok ? undefined : (topicNameFault(name) ?? found.fault)
+            if (!found.ok) return { partitionIndex, ...errorFields(error), activeProducers: [] }
             return { partitionIndex, errorCode: 0, activeProducers: found.value.log.activeProducers }
           })
         }))

@@ -12,7 +12,7 @@ import type { MetadataImage } from '../../../src/metadata/image.ts'
 import type { GroupCoordinator } from '../../group/group-coordinator.ts'
 import type { FetchedOffset } from '../../group/requests.ts'
 import { commitErrors, partitionError } from './commit-errors.ts'
-import type { Call, Handler } from './dispatch.ts'
+import type { RequestContext, ApiHandler } from './dispatch.ts'
 import { OffsetResets } from './offset-resets.ts'
 import { groupByTopic, mapPartitions } from './paced-lists.ts'
 import { pacedHandler, type MapPaced } from './paced-handler.ts'
@@ -41,7 +41,7 @@ const PARTITION_REPEATS_MAX = 2
 const GROUP_WEIGHT = 5
 const DENIED = fault('TOPIC_AUTHORIZATION_FAILED', 'not authorized to describe the topic')
 
-export function offsetHandlers(deps: OffsetDependencies): readonly Handler[] {
+export function offsetHandlers(deps: OffsetDependencies): readonly ApiHandler[] {
   const { groups } = deps
   const resets = new OffsetResets(groups)
   return [
@@ -49,9 +49,9 @@ export function offsetHandlers(deps: OffsetDependencies): readonly Handler[] {
       const topics = await mapPaced(request.topics, (topic) => withName(deps.image(), topic, version))
       const offsets = await mapPartitions(
         topics,
-        ({ known, partitions }) => (known === undefined ? [] : partitions),
-        (one, { known, topicId }) => ({
-          topic: known!,
+        ({ resolvedName, partitions }) => (resolvedName === undefined ? [] : partitions),
+        (one, { resolvedName, topicId }) => ({
+          topic: resolvedName!,
           topicId: version < TOPIC_IDS_FROM ? undefined : topicId,
           partition: one.partitionIndex,
           offset: one.committedOffset,
@@ -73,12 +73,13 @@ export function offsetHandlers(deps: OffsetDependencies): readonly Handler[] {
       const codes = commitErrors(deps, client.principal, reduced.partitions, committed)
       let next = 0
       return {
-        topics: await mapPaced(topics, ({ known, name, partitions, topicId }) => ({
+        topics: await mapPaced(topics, ({ resolvedName, name, partitions, topicId }) => ({
           name,
           topicId,
           partitions: partitions.map(({ partitionIndex }) => ({
             partitionIndex,
-            errorCode: denied ?? (known === undefined ? ErrorCode.UNKNOWN_TOPIC_ID : codes[reduced.indexOf(next++)]!)
+            errorCode:
+              denied ?? (resolvedName === undefined ? ErrorCode.UNKNOWN_TOPIC_ID : codes[reduced.indexOf(next++)]!)
           }))
         }))
       }
@@ -131,8 +132,8 @@ function withName<T extends RequestedTopic>(
   image: MetadataImage,
   topic: T,
   version: number
-): T & { readonly known: string | undefined } {
-  return { known: nameOf(image, topic, version), ...topic }
+): T & { readonly resolvedName: string | undefined } {
+  return { resolvedName: nameOf(image, topic, version), ...topic }
 }
 
 function nameOf(image: MetadataImage, { name, topicId }: RequestedTopic, version: number): string | undefined {
@@ -161,7 +162,7 @@ async function mergeGroups(entries: readonly RequestedGroup[], mapPaced: MapPace
 
 async function fetchOffsets(
   deps: OffsetDependencies,
-  { client: { principal }, version }: Call,
+  { client: { principal }, version }: RequestContext,
   { topics, ...group }: RequestedGroup,
   requireStable: boolean,
   mapPaced: MapPaced
@@ -189,10 +190,10 @@ async function fetchOffsets(
   // A topic may have been deleted or re-created while this request was yielding.
   const image = deps.image()
   const missing: (typeof requested)[number][] = []
-  const answered = new Set<string>()
+  const resolvedNames = new Set<string>()
   await mapPaced(requested, (topic) => {
-    if (topic.known === undefined || nameOf(image, topic, version) === undefined) missing.push(topic)
-    else answered.add(topic.known)
+    if (topic.resolvedName === undefined || nameOf(image, topic, version) === undefined) missing.push(topic)
+    else resolvedNames.add(topic.resolvedName)
   })
   // Keep authorization errors even if permission was granted in the meantime. The coordinator was given a placeholder
   // for these partitions, so it would wrongly report that no offset is committed.
@@ -206,7 +207,7 @@ async function fetchOffsets(
   )
   const results = await mapPaced(fetched, ([name, partitions]) => {
     const topicId = image.topicIdByName.get(name) ?? NO_UUID
-    const isShown = (topics === null || answered.has(name)) && (version < TOPIC_IDS_FROM || topicId !== NO_UUID)
+    const isShown = (topics === null || resolvedNames.has(name)) && (version < TOPIC_IDS_FROM || topicId !== NO_UUID)
     return isShown ? { name, partitions, topicId } : undefined
   })
   const failed = await mapPaced(missing, (topic) => failedTopic(topic, ErrorCode.UNKNOWN_TOPIC_ID))
@@ -219,15 +220,15 @@ async function fetchOffsets(
  */
 async function namedPartitions(
   deps: OffsetDependencies,
-  topics: readonly { readonly known: string | undefined; readonly partitionIndexes: readonly number[] }[],
+  topics: readonly { readonly resolvedName: string | undefined; readonly partitionIndexes: readonly number[] }[],
   mapPaced: MapPaced
 ): Promise<TopicPartition[]> {
   const counts = new Map<string, Map<number, number>>()
   const named = await mapPartitions(
     topics,
-    (topic) => (topic.known === undefined ? [] : topic.partitionIndexes),
-    (partition, { known }) => {
-      const topic = known!
+    (topic) => (topic.resolvedName === undefined ? [] : topic.partitionIndexes),
+    (partition, { resolvedName }) => {
+      const topic = resolvedName!
       if (!deps.image().topicIdByName.has(topic)) return { topic, partition }
       const ofTopic = getOrCreate(counts, topic, () => new Map<number, number>())
       const count = (ofTopic.get(partition) ?? 0) + 1

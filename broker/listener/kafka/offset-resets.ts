@@ -4,18 +4,18 @@
 import type { Result } from '../../../src/base/error-code.ts'
 import type { GroupCoordinator } from '../../group/group-coordinator.ts'
 import type { PartitionCommitResult, CommitRequest } from '../../group/requests.ts'
-import type { Client } from './dispatch.ts'
+import type { ConnectionContext } from './dispatch.ts'
 
 /** The maximum number of partitions tracked per connection. Keys longer than `KEY_CHARS_MAX` are not tracked. */
 const PARTITIONS_MAX = 10_000
 const KEY_CHARS_MAX = 1_000
 
-type Committed = Result<readonly PartitionCommitResult[]>
+type CommitResult = Result<readonly PartitionCommitResult[]>
 
 export class OffsetResets {
   readonly #groups: GroupCoordinator
   /** For each connection, the partitions of its non-member commits, and whether a commit has succeeded for each. */
-  readonly #succeeded = new WeakMap<Client, Map<string, boolean>>()
+  readonly #succeeded = new WeakMap<ConnectionContext, Map<string, boolean>>()
 
   constructor(groups: GroupCoordinator) {
     this.#groups = groups
@@ -25,18 +25,18 @@ export class OffsetResets {
    * Commits offsets. A commit from a non-member is audited as a reset if it moves an offset backwards, or if it is the
    * connection's first attempt or first success for a partition.
    */
-  commit(client: Client, request: CommitRequest): Promise<Committed> {
+  commit(client: ConnectionContext, request: CommitRequest): Promise<CommitResult> {
     if (request.generationIdOrMemberEpoch >= 0) return this.#groups.commit(request, client.principal)
     const movesBack = this.#groups.movesBack(request)
     return this.#groups.reset(
       request,
       client.principal,
-      (committed) => this.#remember(client, request, committed) || movesBack
+      (committed) => this.#recordCommit(client, request, committed) || movesBack
     )
   }
 
   /** Records the outcome. Returns true if this was the first attempt or the first success for any partition. */
-  #remember(client: Client, { groupId, offsets }: CommitRequest, committed: Committed): boolean {
+  #recordCommit(client: ConnectionContext, { groupId, offsets }: CommitRequest, committed: CommitResult): boolean {
     let succeeded = this.#succeeded.get(client)
     if (succeeded === undefined) this.#succeeded.set(client, (succeeded = new Map<string, boolean>()))
     let isFirst = false

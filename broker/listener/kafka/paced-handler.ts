@@ -3,13 +3,13 @@
 import { pacer, type MapPaced } from '../../../src/base/pacer.ts'
 import type { Api } from '../../../src/kafka/api.ts'
 import type { Received, Sent, Shape } from '../../../src/kafka/schema.ts'
-import { handler, type Call, type Handler } from './dispatch.ts'
+import { handler, type RequestContext, type ApiHandler } from './dispatch.ts'
 
 export { pacer, type MapPaced }
 
 export function pacedHandler<Req extends Shape, Res extends Shape>(
   api: Api<Req, Res>,
-  run: (request: Received<Req>, call: Call, mapPaced: MapPaced) => Promise<Sent<Res>>
-): Handler {
+  run: (request: Received<Req>, call: RequestContext, mapPaced: MapPaced) => Promise<Sent<Res>>
+): ApiHandler {
   return handler(api, (request, call) => run(request, call, pacer(call.timers)))
 }

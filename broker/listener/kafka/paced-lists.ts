@@ -8,24 +8,24 @@ import type { MapPaced } from './paced-handler.ts'
 export function mapPartitions<T, P, Out>(
   topics: readonly T[],
   partitionsOf: (topic: T) => readonly P[],
-  show: (partition: P, topic: T) => Out,
+  toResult: (partition: P, topic: T) => Out,
   mapPaced: MapPaced
 ): Promise<Out[]> {
   function* all() {
-    for (const topic of topics) for (const one of partitionsOf(topic)) yield show(one, topic)
+    for (const topic of topics) for (const one of partitionsOf(topic)) yield toResult(one, topic)
   }
-  return mapPaced(all(), (shown) => shown)
+  return mapPaced(all(), (result) => result)
 }
 
 /** Maps each item to a result and groups the results by topic, as Kafka responses require. */
 export async function groupByTopic<T extends { readonly topic: string }, Out>(
   items: readonly T[],
-  show: (item: T, index: number) => Out,
+  toResult: (item: T, index: number) => Out,
   mapPaced: MapPaced
 ): Promise<Map<string, Out[]>> {
   const topics = new Map<string, Out[]>()
   let index = 0
-  await mapPaced(items, (item) => getOrCreate(topics, item.topic, () => []).push(show(item, index++)))
+  await mapPaced(items, (item) => getOrCreate(topics, item.topic, () => []).push(toResult(item, index++)))
   return topics
 }
 

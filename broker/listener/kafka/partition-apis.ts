@@ -9,7 +9,7 @@ import type { AdminCaller } from '../../cluster/admin-calls.ts'
 import { authorizeAndFindLeader } from '../../replica/lookup.ts'
 import { deleteRecordsBefore, type DeleteRecordsDependencies } from '../../replica/delete-records.ts'
 import { adminCaller, errorFields, resultOf, type AdminDependencies } from './admin-requests.ts'
-import type { Handler } from './dispatch.ts'
+import type { ApiHandler } from './dispatch.ts'
 import { partitionsByTopic } from './distinct.ts'
 import { faultResponse } from './error-responses.ts'
 import { groupByTopic, mapPartitions } from './paced-lists.ts'
@@ -20,12 +20,15 @@ const UNCLEAN = 1
 /** The number of elections per call to the controller, which processes each call in one event loop iteration. */
 const ELECTIONS_PER_CALL = 1_000
 
-export function partitionHandlers(deps: AdminDependencies & DeleteRecordsDependencies): readonly Handler[] {
+export function partitionHandlers(deps: AdminDependencies & DeleteRecordsDependencies): readonly ApiHandler[] {
   return [
     pacedHandler(electLeaders, async (request, { client }, mapPaced) => {
       const { electionType, topicPartitions, timeoutMs } = request
       if (electionType !== PREFERRED && electionType !== UNCLEAN) {
-        throw weirError('INVALID_REQUEST', `invalid election type ${electionType}: expected 0 (preferred) or 1 (unclean)`)
+        throw weirError(
+          'INVALID_REQUEST',
+          `invalid election type ${electionType}: expected 0 (preferred) or 1 (unclean)`
+        )
       }
       const unclean = electionType === UNCLEAN
       const partitions =
@@ -53,8 +56,8 @@ export function partitionHandlers(deps: AdminDependencies & DeleteRecordsDepende
       topics: await mapPaced(topics, async ({ name, partitions }) => ({
         name,
         partitions: await mapPaced(partitions, async ({ partitionIndex, offset }) => {
-          const wanted = { topic: name, partition: partitionIndex, leaderEpoch: -1, beforeOffset: offset }
-          const deleted = await deleteRecordsBefore(deps, wanted, adminCaller(client, timeoutMs))
+          const request = { topic: name, partition: partitionIndex, leaderEpoch: -1, beforeOffset: offset }
+          const deleted = await deleteRecordsBefore(deps, request, adminCaller(client, timeoutMs))
           return deleted.ok
             ? { partitionIndex, lowWatermark: deleted.value.logStartOffset, errorCode: 0 }
             : { partitionIndex, lowWatermark: -1, errorCode: deleted.fault.code }
@@ -81,7 +84,7 @@ export function partitionHandlers(deps: AdminDependencies & DeleteRecordsDepende
   ]
 }
 
-interface Election extends TopicPartition {
+interface ElectionResult extends TopicPartition {
   readonly status: Parameters<typeof errorFields>[0]
 }
 
@@ -94,8 +97,8 @@ async function elect(
   partitions: readonly TopicPartition[],
   unclean: boolean,
   caller: AdminCaller
-): Promise<Result<Election[]>> {
-  const elections: Election[] = []
+): Promise<Result<ElectionResult[]>> {
+  const elections: ElectionResult[] = []
   for (let at = 0; at === 0 || at < partitions.length; at += ELECTIONS_PER_CALL) {
     const elected = await resultOf(
       calls.electLeaders(

@@ -20,7 +20,7 @@ import {
 } from '../../replica/produce.ts'
 import type { TransactionCoordinator } from '../../transaction/transaction-coordinator.ts'
 import { adminTimeoutMs, messageOf } from './admin-requests.ts'
-import { CloseConnection, handler, NO_RESPONSE, type Handler } from './dispatch.ts'
+import { CloseConnection, handler, NO_RESPONSE, type ApiHandler } from './dispatch.ts'
 import { leaderEndpoints } from './endpoints.ts'
 import { mapPartitions } from './paced-lists.ts'
 import { pacer } from './paced-handler.ts'
@@ -32,7 +32,7 @@ const TIMEOUT_MS_MAX = 300_000
 const PRODUCER_ID_TIMEOUT_MS = 2_000
 const ZSTD = 4
 /** The first Produce version in which the leader adds the partition to the transaction (KIP-890). */
-const JOINING_FROM = 12
+const IMPLICIT_ADD_PARTITIONS_FROM = 12
 /** The first Produce version that allows zstd compression (KIP-110). */
 const ZSTD_FROM = 7
 const PARTITIONS_PER_TURN = 1_000
@@ -44,7 +44,7 @@ const WITHOUT_LOG_START: ReadonlySet<number> = new Set([
   ErrorCode.INVALID_REQUIRED_ACKS
 ])
 
-export function produceHandler(deps: ProduceDependencies): Handler {
+export function produceHandler(deps: ProduceDependencies): ApiHandler {
   return handler(produceApi, async (request, { version, client, frame, isLarge, timers }) => {
     checkTransactionalId(deps, client.principal, request)
     const all = !isLarge
@@ -55,7 +55,7 @@ export function produceHandler(deps: ProduceDependencies): Handler {
           (one, { name }) => toPartition(name, one, version),
           pacer(timers)
         )
-    const verifyOnly = version < JOINING_FROM
+    const verifyOnly = version < IMPLICIT_ADD_PARTITIONS_FROM
     const timeoutMs = Math.min(adminTimeoutMs(request.timeoutMs), TIMEOUT_MS_MAX)
     const append = (partitions: readonly ProducePartition[]) =>
       new Promise<ProduceOutcome[]>((resolve) => {
@@ -75,7 +75,7 @@ export function produceHandler(deps: ProduceDependencies): Handler {
           resolve
         )
       })
-    const outcomes = await (isLarge ? appendInTurns(timers, all, append) : append(all))
+    const outcomes = await (isLarge ? appendInChunks(timers, all, append) : append(all))
     const failed = outcomes.find((outcome) => outcome.fault !== undefined)
     // Do not free the frame after an error. A batch that timed out may still be waiting for recompression or for the
     // transaction coordinator.
@@ -96,12 +96,14 @@ export function produceHandler(deps: ProduceDependencies): Handler {
       }
     }
     // With acks=0 there is no response: closing the connection is the only way to report an error.
-    return failed === undefined ? NO_RESPONSE : new CloseConnection(`produce request with acks=0 failed: ${failed.fault!.message}`)
+    return failed === undefined
+      ? NO_RESPONSE
+      : new CloseConnection(`produce request with acks=0 failed: ${failed.fault!.message}`)
   })
 }
 
 /** Appends the partitions in order, one chunk per event loop iteration. All chunks await replication concurrently. */
-async function appendInTurns(
+async function appendInChunks(
   timers: Timers,
   partitions: readonly ProducePartition[],
   append: (part: readonly ProducePartition[]) => Promise<ProduceOutcome[]>
@@ -153,7 +155,7 @@ function envelopeFault(records: Uint8Array, version: number): Fault | undefined 
  */
 function checkTransactionalId(
   { access }: ProduceDependencies,
-  who: Principal,
+  principal: Principal,
   { topicData, transactionalId }: ProduceRequest
 ): void {
   const hasTransaction = topicData.some(({ partitionData }) =>
@@ -162,32 +164,36 @@ function checkTransactionalId(
     )
   )
   if (!hasTransaction) return
-  const refused =
+  const denied =
     transactionalId === null
       ? MISSING_TRANSACTIONAL_ID
-      : access.authorize(who, 'addPartitionsToTransaction', transactionalId)
-  if (refused !== undefined) throw new WeirError(refused)
+      : access.authorize(principal, 'addPartitionsToTransaction', transactionalId)
+  if (denied !== undefined) throw new WeirError(denied)
 }
 
 function partitionResponse(
   deps: ProduceDependencies,
-  who: Principal,
+  principal: Principal,
   { batch, partition: index, topic }: ProducePartition,
   outcome: ProduceOutcome
 ) {
   const { fault: failed, baseOffset, logAppendTimeMs, logStartOffset } = outcome
   if (failed === undefined) return { index, errorCode: 0, baseOffset, logAppendTimeMs, logStartOffset }
   const hasStart = failed !== batch && !WITHOUT_LOG_START.has(failed.code)
-  return { index, logStartOffset: hasStart ? startOf(deps, who, topic, index) : -1, ...refusal(failed) }
+  return {
+    index,
+    logStartOffset: hasStart ? logStartOffsetOf(deps, principal, topic, index) : -1,
+    ...errorResult(failed)
+  }
 }
 
 /** Returns the log start offset. After UNKNOWN_PRODUCER_ID, a Java producer retries until a response includes it. */
-function startOf(deps: ProduceDependencies, who: Principal, topic: string, partition: number): number {
-  const found = authorizeAndFindLeader(deps, who, 'produce', { topic, partition, leaderEpoch: -1 })
+function logStartOffsetOf(deps: ProduceDependencies, principal: Principal, topic: string, partition: number): number {
+  const found = authorizeAndFindLeader(deps, principal, 'produce', { topic, partition, leaderEpoch: -1 })
   return found.ok ? found.value.log.logStartOffset : -1
 }
 
-function refusal(failed: Fault) {
+function errorResult(failed: Fault) {
   const { leader } = failed
   return {
     errorCode: failed.code,
@@ -201,18 +207,24 @@ function refusal(failed: Fault) {
   }
 }
 
-export function initProducerIdHandler(producerIds: ProducerIdManager, transactions: TransactionCoordinator): Handler {
+export function initProducerIdHandler(
+  producerIds: ProducerIdManager,
+  transactions: TransactionCoordinator
+): ApiHandler {
   return handler(initProducerId, async (request, { client }) => {
-    const { producerEpoch, producerId: before, transactionalId, transactionTimeoutMs } = request
+    const { producerEpoch, producerId: previousId, transactionalId, transactionTimeoutMs } = request
     // Allocate the id before validating, so that an authorization error takes precedence over INVALID_REQUEST.
     const producerId = transactionalId === null ? await producerIds.next(client.principal, PRODUCER_ID_TIMEOUT_MS) : -1
-    if ((before === -1) !== (producerEpoch === -1)) {
-      throw weirError('INVALID_REQUEST', `producer id (${before}) and epoch (${producerEpoch}) must both be set or both be -1`)
+    if ((previousId === -1) !== (producerEpoch === -1)) {
+      throw weirError(
+        'INVALID_REQUEST',
+        `producer id (${previousId}) and epoch (${producerEpoch}) must both be set or both be -1`
+      )
     }
     if (transactionalId !== null) {
-      const former = before === -1 ? undefined : { producerId: before, producerEpoch }
+      const previous = previousId === -1 ? undefined : { producerId: previousId, producerEpoch }
       const producer = valueOf(
-        await transactions.initialize(transactionalId, transactionTimeoutMs, former, client.principal)
+        await transactions.initialize(transactionalId, transactionTimeoutMs, previous, client.principal)
       )
       return { errorCode: 0, ...producer }
     }

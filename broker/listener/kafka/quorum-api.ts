@@ -6,13 +6,13 @@ import { describeQuorum } from '../../../src/kafka/messages/cluster-messages.ts'
 import type { Clock } from '../../../src/ports.ts'
 import type { AdminCalls } from '../../cluster/admin-calls.ts'
 import { adminCaller, errorFields, resultOf, type AdminDependencies } from './admin-requests.ts'
-import { handler, type Handler } from './dispatch.ts'
+import { handler, type ApiHandler } from './dispatch.ts'
 
 const METADATA_TOPIC = '__cluster_metadata'
 const TIMEOUT_MS = 5_000
 const LISTENER = 'CONTROLLER'
 
-export function quorumHandler({ calls, clock }: AdminDependencies & { readonly clock: Clock }): Handler {
+export function quorumHandler({ calls, clock }: AdminDependencies & { readonly clock: Clock }): ApiHandler {
   return handler(describeQuorum, async ({ topics }, { client }) => {
     const caller = adminCaller(client, TIMEOUT_MS)
     const found = await resultOf(Promise.all([calls.describeQuorum({}, caller), calls.describeCluster({}, caller)]))
@@ -32,7 +32,7 @@ export function quorumHandler({ calls, clock }: AdminDependencies & { readonly c
           topicName === METADATA_TOPIC && partitionIndex === 0
             ? metadataLog(
                 quorum,
-                brokers.map(({ id, metadataOffset }) => seen(id, metadataOffset, -1)),
+                brokers.map(({ id, metadataOffset }) => replicaState(id, metadataOffset, -1)),
                 nowMs
               )
             : {
@@ -54,21 +54,25 @@ export function quorumHandler({ calls, clock }: AdminDependencies & { readonly c
   })
 }
 
-type Quorum = Awaited<ReturnType<AdminCalls['describeQuorum']>>
-type Seen = ReturnType<typeof seen>
+type QuorumStatus = Awaited<ReturnType<AdminCalls['describeQuorum']>>
+type QuorumReplicaState = ReturnType<typeof replicaState>
 
 /** Describes one replica of the metadata log. Kafka's log end offset is exclusive, so it is the last index plus one. */
-function seen(replicaId: number, lastIndex: number, heardMs: number) {
+function replicaState(replicaId: number, lastIndex: number, lastFetchMs: number) {
   return {
     replicaId,
     replicaDirectoryId: '0'.repeat(32),
     logEndOffset: lastIndex + 1,
-    lastFetchTimestamp: heardMs,
-    lastCaughtUpTimestamp: heardMs
+    lastFetchTimestamp: lastFetchMs,
+    lastCaughtUpTimestamp: lastFetchMs
   }
 }
 
-function metadataLog({ leaderId, term, commitIndex, voters }: Quorum, observers: readonly Seen[], nowMs: number) {
+function metadataLog(
+  { leaderId, term, commitIndex, voters }: QuorumStatus,
+  observers: readonly QuorumReplicaState[],
+  nowMs: number
+) {
   return {
     partitionIndex: 0,
     errorCode: 0,
@@ -77,7 +81,7 @@ function metadataLog({ leaderId, term, commitIndex, voters }: Quorum, observers:
     highWatermark: commitIndex + 1,
     observers,
     currentVoters: voters.map(({ id, matchIndex, lastContactMs }) =>
-      seen(id, matchIndex, lastContactMs < 0 ? -1 : Math.floor(nowMs - lastContactMs))
+      replicaState(id, matchIndex, lastContactMs < 0 ? -1 : Math.floor(nowMs - lastContactMs))
     )
   }
 }

@@ -6,12 +6,12 @@ import type { Received } from '../../../src/kafka/schema.ts'
 import { quotaEntityOf, quotaKeysFor } from '../../../src/metadata/quota.ts'
 import type { AdminCalls } from '../../cluster/admin-calls.ts'
 import { adminCaller, errorFields, resultOf, type AdminDependencies } from './admin-requests.ts'
-import { handler, type Handler } from './dispatch.ts'
+import { handler, type ApiHandler } from './dispatch.ts'
 import { repeatedIn } from './distinct.ts'
 
-type Quota = Awaited<ReturnType<AdminCalls['describeQuotas']>>['quotas'][number]
-type Filter = Received<typeof describeClientQuotas.request>
-type Alteration = Received<typeof alterClientQuotas.request>['entries'][number]
+type DescribedQuota = Awaited<ReturnType<AdminCalls['describeQuotas']>>['quotas'][number]
+type WireQuotaFilter = Received<typeof describeClientQuotas.request>
+type WireQuotaAlteration = Received<typeof alterClientQuotas.request>['entries'][number]
 
 const TIMEOUT_MS = 10_000
 /** The match types of a filter component. */
@@ -20,7 +20,7 @@ const DEFAULT = 1
 const ANY = 2
 const REPEATED_ENTITY = fault('INVALID_REQUEST', 'duplicate entity in request: all but its first entry were ignored')
 
-export function quotaHandlers({ calls, random }: AdminDependencies): readonly Handler[] {
+export function quotaHandlers({ calls, random }: AdminDependencies): readonly ApiHandler[] {
   return [
     handler(describeClientQuotas, async (filter, { client }) => {
       const found = await resultOf(calls.describeQuotas({}, adminCaller(client, TIMEOUT_MS)))
@@ -77,13 +77,13 @@ export function quotaHandlers({ calls, random }: AdminDependencies): readonly Ha
 }
 
 /** Returns the keys to remove. Like Kafka, ignores a key that is invalid for the entity, unless the key is repeated. */
-function removedKeys({ entity, ops }: Alteration): string[] {
+function removedKeys({ entity, ops }: WireQuotaAlteration): string[] {
   const valid = quotaKeysFor(entity.some(({ entityType }) => entityType === 'ip'))
   const repeated = repeatedIn(ops.map(({ key }) => key))
   return ops.filter(({ key, remove }) => remove && (valid.includes(key) || repeated.has(key))).map(({ key }) => key)
 }
 
-function filterFault({ components }: Filter): Fault | undefined {
+function filterFault({ components }: WireQuotaFilter): Fault | undefined {
   const types = new Set<string>()
   for (const { entityType, match, matchType } of components) {
     if (types.has(entityType)) return fault('INVALID_REQUEST', 'duplicate entity type in filter')
@@ -95,7 +95,10 @@ function filterFault({ components }: Filter): Fault | undefined {
       )
     }
     if (matchType < EXACT || matchType > ANY) {
-      return fault('INVALID_REQUEST', `invalid match type: expected ${EXACT} (exact), ${DEFAULT} (default) or ${ANY} (any)`)
+      return fault(
+        'INVALID_REQUEST',
+        `invalid match type: expected ${EXACT} (exact), ${DEFAULT} (default) or ${ANY} (any)`
+      )
     }
     if ((matchType === EXACT) === (match === null)) {
       return fault('INVALID_REQUEST', 'a name is required for an exact match and not allowed for other match types')
@@ -107,7 +110,7 @@ function filterFault({ components }: Filter): Fault | undefined {
 }
 
 /** Returns true if the quota matches the filter. A `strict` filter excludes quotas with additional entity types. */
-function matches({ components, strict }: Filter, { entity }: Quota): boolean {
+function matches({ components, strict }: WireQuotaFilter, { entity }: DescribedQuota): boolean {
   if (strict && entity.length !== components.length) return false
   return components.every(({ entityType, match, matchType }) => {
     const part = entity.find(({ type }) => type === entityType)

@@ -2,15 +2,15 @@
 
 import { alterPartitionReassignments, listPartitionReassignments } from '../../../src/kafka/messages/topic-messages.ts'
 import { adminCaller, byTopic, errorFields, resultOf, type AdminDependencies } from './admin-requests.ts'
-import { handler, type Handler } from './dispatch.ts'
+import { handler, type ApiHandler } from './dispatch.ts'
 import { partitionsByTopic } from './distinct.ts'
 import { faultResponse } from './error-responses.ts'
 import { pacedHandler } from './paced-handler.ts'
 
 /** A broker id that never exists, used to make the controller reject an assignment. */
-const NOBODY = -1
+const INVALID_BROKER_ID = -1
 
-export function reassignmentHandlers({ calls, random, image }: AdminDependencies): readonly Handler[] {
+export function reassignmentHandlers({ calls, random, image }: AdminDependencies): readonly ApiHandler[] {
   return [
     handler(alterPartitionReassignments, async (request, { client }) => {
       const { topics, timeoutMs } = request
@@ -19,14 +19,14 @@ export function reassignmentHandlers({ calls, random, image }: AdminDependencies
         partitions.map(({ partitionIndex, replicas }) => ({
           topic,
           partition: partitionIndex,
-          replicas: replicas?.length === 0 ? [NOBODY] : [...(replicas ?? [])]
+          replicas: replicas?.length === 0 ? [INVALID_BROKER_ID] : [...(replicas ?? [])]
         }))
       )
-      const begun = await resultOf(
+      const started = await resultOf(
         calls.movePartitions({ partitions: moves, requestId: random.id() }, adminCaller(client, timeoutMs))
       )
-      if (!begun.ok) return faultResponse(alterPartitionReassignments, request, begun.fault)
-      const responses = byTopic(begun.value.partitions, ({ partition, status }) => ({
+      if (!started.ok) return faultResponse(alterPartitionReassignments, request, started.fault)
+      const responses = byTopic(started.value.partitions, ({ partition, status }) => ({
         partitionIndex: partition,
         ...errorFields(status)
       }))
@@ -38,14 +38,15 @@ export function reassignmentHandlers({ calls, random, image }: AdminDependencies
     }),
     pacedHandler(listPartitionReassignments, async (request, { client }, mapPaced) => {
       const { topics, timeoutMs } = request
-      const wanted = await partitionsByTopic(topics ?? [], (one) => [one.name, one.partitionIndexes], mapPaced)
+      const requested = await partitionsByTopic(topics ?? [], (one) => [one.name, one.partitionIndexes], mapPaced)
       // Omit unknown topics. They have no reassignments, and the controller would reject them.
-      const names = [...wanted.keys()].filter((name) => image().topicIdByName.has(name))
+      const names = [...requested.keys()].filter((name) => image().topicIdByName.has(name))
       const listed = await resultOf(calls.listMoves({ topics: names }, adminCaller(client, timeoutMs)))
       if (!listed.ok) return faultResponse(listPartitionReassignments, request, listed.fault)
-      const asked = (topic: string, partition: number) => topics === null || wanted.get(topic)?.has(partition) === true
+      const isRequested = (topic: string, partition: number) =>
+        topics === null || requested.get(topic)?.has(partition) === true
       const moves = byTopic(
-        listed.value.moves.filter(({ topic, partition }) => asked(topic, partition)),
+        listed.value.moves.filter(({ topic, partition }) => isRequested(topic, partition)),
         ({ partition, replicas, adding, removing }) => ({
           partitionIndex: partition,
           replicas,

@@ -14,7 +14,7 @@ const FAILED_TOPICS_MAX = 1_000
  */
 const NAME_CHARACTERS_MAX = 250
 
-export interface Reduced<T> {
+export interface ReducedPartitions<T> {
   /** The reduced list to pass to the coordinator. */
   readonly partitions: readonly T[]
   /** Maps the index of a request entry to the index of the entry in `partitions` that represents it. */
@@ -34,7 +34,7 @@ export async function reducePartitions<T extends { readonly topic: string; reado
   all: readonly T[],
   errorOf: (entry: T) => number | undefined,
   mapPaced: MapPaced
-): Promise<Reduced<T>> {
+): Promise<ReducedPartitions<T>> {
   if (all.length <= UNREDUCED_MAX) return { partitions: all, indexOf: (index) => index }
   const partitions: T[] = []
   const [byTopic, byError] = [new Map<string, Map<number, number>>(), new Map<string, number>()]

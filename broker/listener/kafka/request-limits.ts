@@ -34,17 +34,17 @@ const ELECTIONS_MAX = 100_000
 /** The minimum for the member limit, because an existing group can exceed group.max.size after it is lowered. */
 const MEMBERS_MAX_FLOOR = 10_000
 
-type Limit = readonly [what: string, count: number, max: number, error?: ErrorName]
-type Lists = readonly ({ readonly length: number } | null)[]
+type ListLimit = readonly [what: string, count: number, max: number, error?: ErrorName]
+type NullableLists = readonly ({ readonly length: number } | null)[]
 
-function row<Req extends Shape>({ key }: Api<Req>, limits: (request: Received<Req>) => Iterable<Limit>) {
-  return [key, limits as (request: unknown) => Iterable<Limit>] as const
+function row<Req extends Shape>({ key }: Api<Req>, limits: (request: Received<Req>) => Iterable<ListLimit>) {
+  return [key, limits as (request: unknown) => Iterable<ListLimit>] as const
 }
 
-const total = (lists: Lists) => lists.reduce((sum, list) => sum + (list?.length ?? 0), 0)
-const longest = (lists: Lists) => lists.reduce((max, list) => Math.max(max, list?.length ?? 0), 0)
+const total = (lists: NullableLists) => lists.reduce((sum, list) => sum + (list?.length ?? 0), 0)
+const longest = (lists: NullableLists) => lists.reduce((max, list) => Math.max(max, list?.length ?? 0), 0)
 
-function* settingLimits(resources: readonly { readonly configs: readonly unknown[] }[]): Iterable<Limit> {
+function* settingLimits(resources: readonly { readonly configs: readonly unknown[] }[]): Iterable<ListLimit> {
   yield ['resources', resources.length, ITEMS_MAX]
   const settings = resources.map(({ configs }) => configs)
   yield ['settings for one resource', longest(settings), ITEMS_MAX]
@@ -54,7 +54,7 @@ function* settingLimits(resources: readonly { readonly configs: readonly unknown
 function* assignmentLimits<P>(
   topics: readonly (readonly P[] | null)[],
   replicasOf: (partition: P) => readonly number[] | null
-): Iterable<Limit> {
+): Iterable<ListLimit> {
   yield ['topics', topics.length, PARTITIONS_MAX]
   yield ['partitions', total(topics), PARTITIONS_MAX]
   const replicas = topics.flatMap((partitions) => partitions?.map(replicasOf) ?? [])
@@ -109,7 +109,8 @@ export function requestLimits(groupMaxSize: number): (api: Api, request: unknown
   ])
   return ({ key }, request) => {
     for (const [what, count, max, error = 'INVALID_REQUEST'] of limitsByKey.get(key)?.(request) ?? []) {
-      if (count > max) return fault(error, `too many ${what} in one request: ${count} (limit ${max})`, 'split the request')
+      if (count > max)
+        return fault(error, `too many ${what} in one request: ${count} (limit ${max})`, 'split the request')
     }
     return undefined
   }

@@ -6,10 +6,17 @@ import { apiVersions, saslAuthenticate, saslHandshake } from '../../../src/kafka
 import type { Authenticator } from '../../../src/authentication/authenticator.ts'
 import { createSaslExchange, type SaslMechanism } from '../../../src/authentication/sasl.ts'
 import type { Random } from '../../../src/ports.ts'
-import { CloseConnection, handler, NO_RESPONSE, type Client, type DispatchResult, type Handler } from './dispatch.ts'
+import {
+  CloseConnection,
+  handler,
+  NO_RESPONSE,
+  type ConnectionContext,
+  type DispatchResult,
+  type ApiHandler
+} from './dispatch.ts'
 
-const NOTHING = new Uint8Array(0)
-const BEFORE_LOGIN: ReadonlySet<number> = new Set([apiVersions.key, saslHandshake.key, saslAuthenticate.key])
+const NO_BYTES = new Uint8Array(0)
+const PRE_AUTHENTICATION_APIS: ReadonlySet<number> = new Set([apiVersions.key, saslHandshake.key, saslAuthenticate.key])
 
 export interface SaslDependencies {
   readonly authenticator: Authenticator
@@ -17,19 +24,19 @@ export interface SaslDependencies {
   readonly random: Random
 }
 
-export function saslHandlers(deps: SaslDependencies | undefined): readonly Handler[] {
+export function saslHandlers(deps: SaslDependencies | undefined): readonly ApiHandler[] {
   // With SASL disabled, respond with an error. Closing the connection would not tell the client what is wrong.
   if (deps === undefined) {
     return [handler(saslHandshake, () => ({ errorCode: ErrorCode.ILLEGAL_SASL_STATE, mechanisms: [] }))]
   }
   const { authenticator, mechanisms, random } = deps
   return [
-    handler(saslHandshake, ({ mechanism: wanted }, { client, version }) => {
+    handler(saslHandshake, ({ mechanism: requested }, { client, version }) => {
       if (client.exchange !== undefined) {
         client.finish()
         return { errorCode: ErrorCode.ILLEGAL_SASL_STATE, mechanisms: [] }
       }
-      const mechanism = mechanisms.find((one) => one === wanted)
+      const mechanism = mechanisms.find((one) => one === requested)
       if (mechanism === undefined) {
         client.finish()
         return { errorCode: ErrorCode.UNSUPPORTED_SASL_MECHANISM, mechanisms }
@@ -43,21 +50,30 @@ export function saslHandlers(deps: SaslDependencies | undefined): readonly Handl
 }
 
 /** Passes one token from the client to its SASL exchange, and returns the SaslAuthenticate response. */
-async function authenticate(authenticator: Authenticator, client: Client, token: Uint8Array) {
+async function authenticate(authenticator: Authenticator, client: ConnectionContext, token: Uint8Array) {
   const { exchange } = client
-  if (exchange === undefined) return refused(client, ErrorCode.ILLEGAL_SASL_STATE, 'SaslAuthenticate must be preceded by SaslHandshake')
+  if (exchange === undefined)
+    return failAuthentication(
+      client,
+      ErrorCode.ILLEGAL_SASL_STATE,
+      'SaslAuthenticate must be preceded by SaslHandshake'
+    )
   const step = await exchange.next(Buffer.from(token).toString()).catch(closeIfRetriable)
   if (step instanceof CloseConnection) return step
   if ('failure' in step) {
     authenticator.reportFailure(step.user, client.peer, step.failure)
-    return refused(client, ErrorCode.SASL_AUTHENTICATION_FAILED, step.failure)
+    return failAuthentication(client, ErrorCode.SASL_AUTHENTICATION_FAILED, step.failure)
   }
   const { response, session } = step
   if (session === undefined) return { errorCode: 0, errorMessage: null, authBytes: Buffer.from(response) }
   client.exchange = undefined
   // A client may re-authenticate, but only as the same user.
   if (client.saslSession !== undefined && client.saslSession.user !== session.user) {
-    return refused(client, ErrorCode.SASL_AUTHENTICATION_FAILED, 'cannot change user during re-authentication')
+    return failAuthentication(
+      client,
+      ErrorCode.SASL_AUTHENTICATION_FAILED,
+      'cannot change user during re-authentication'
+    )
   }
   client.saslSession = session
   return {
@@ -83,7 +99,7 @@ function closeIfRetriable(error: unknown): CloseConnection {
  */
 async function authenticateWithBareToken(
   authenticator: Authenticator,
-  client: Client,
+  client: ConnectionContext,
   token: Uint8Array
 ): Promise<DispatchResult> {
   const result = await authenticate(authenticator, client, token)
@@ -96,21 +112,21 @@ async function authenticateWithBareToken(
   return { parts: [Buffer.concat([length, authBytes])], whenSent: undefined }
 }
 
-function refused(client: Client, errorCode: number, errorMessage: string) {
+function failAuthentication(client: ConnectionContext, errorCode: number, errorMessage: string) {
   client.finish()
-  return { errorCode, errorMessage, authBytes: NOTHING }
+  return { errorCode, errorMessage, authBytes: NO_BYTES }
 }
 
 /**
  * Returns the reason for closing the connection if the request requires authentication and the client is not
  * authenticated. Otherwise returns undefined.
  */
-export function loginFault(
+export function checkAuthentication(
   authenticator: Authenticator | undefined,
   { key, name }: Api,
-  client: Client
+  client: ConnectionContext
 ): string | undefined {
-  if (authenticator === undefined || BEFORE_LOGIN.has(key)) return undefined
+  if (authenticator === undefined || PRE_AUTHENTICATION_APIS.has(key)) return undefined
   if (client.saslSession === undefined) {
     return !client.requiresSasl || client.hasClientCertificate
       ? undefined

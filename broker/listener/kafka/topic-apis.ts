@@ -9,33 +9,33 @@ import { TopicCollisions, topicNameFault } from '../../../src/metadata/topic-nam
 import type { AdminCaller, AdminCalls } from '../../cluster/admin-calls.ts'
 import { adminCaller, errorFields, resultOf, type AdminDependencies } from './admin-requests.ts'
 import { configEntries } from './config-apis.ts'
-import { handler, type Handler } from './dispatch.ts'
+import { handler, type ApiHandler } from './dispatch.ts'
 import { repeatedIn } from './distinct.ts'
 import { pacedHandler, type MapPaced } from './paced-handler.ts'
 
 type NewTopic = Received<typeof createTopics.request>['topics'][number]
-type Created = Sent<typeof createTopics.response>['topics'][number]
+type CreateTopicResult = Sent<typeof createTopics.response>['topics'][number]
 type ControllerNewTopic = Parameters<AdminCalls['createTopics']>[0]['topics'][number]
 
 /** The partition count or replication factor that selects the cluster default. */
-const BY_DEFAULT = -1
+const USE_DEFAULT = -1
 /** The pacing weight of one topic with its settings, relative to an ordinary list item. */
 const TOPIC_WEIGHT = 20
 
-export function topicHandlers(deps: AdminDependencies): readonly Handler[] {
+export function topicHandlers(deps: AdminDependencies): readonly ApiHandler[] {
   return [
     pacedHandler(createTopics, async ({ topics, timeoutMs, validateOnly }, { client }, mapPaced) => {
       const created = await create(deps, topics, adminCaller(client, timeoutMs), validateOnly, mapPaced)
-      return { topics: created, throttleTimeMs: waitAfter(created) }
+      return { topics: created, throttleTimeMs: throttleTimeFor(created) }
     }),
     handler(deleteTopics, async ({ topics, topicNames, timeoutMs }, { client }) => {
-      const wanted = [...topicNames.map((name) => ({ name, topicId: NO_UUID })), ...topics]
-      const responses = await remove(deps, wanted, adminCaller(client, timeoutMs))
-      return { responses, throttleTimeMs: waitAfter(responses) }
+      const requested = [...topicNames.map((name) => ({ name, topicId: NO_UUID })), ...topics]
+      const responses = await remove(deps, requested, adminCaller(client, timeoutMs))
+      return { responses, throttleTimeMs: throttleTimeFor(responses) }
     }),
     handler(createPartitions, async ({ topics, timeoutMs, validateOnly }, { client }) => {
-      const results = await grow(deps, topics, adminCaller(client, timeoutMs), validateOnly)
-      return { results, throttleTimeMs: waitAfter(results) }
+      const results = await addPartitions(deps, topics, adminCaller(client, timeoutMs), validateOnly)
+      return { results, throttleTimeMs: throttleTimeFor(results) }
     })
   ]
 }
@@ -43,7 +43,7 @@ export function topicHandlers(deps: AdminDependencies): readonly Handler[] {
 /** The throttle time reported to clients after THROTTLING_QUOTA_EXCEEDED. */
 const THROTTLED_MS = 1_000
 
-function waitAfter(results: readonly { readonly errorCode: number }[]): number {
+function throttleTimeFor(results: readonly { readonly errorCode: number }[]): number {
   return results.some(({ errorCode }) => errorCode === ErrorCode.THROTTLING_QUOTA_EXCEEDED) ? THROTTLED_MS : 0
 }
 
@@ -55,7 +55,7 @@ async function create(
   caller: AdminCaller,
   validateOnly: boolean,
   mapPaced: MapPaced
-): Promise<Created[]> {
+): Promise<CreateTopicResult[]> {
   const byName = new Map<string, Result<ControllerNewTopic>>()
   const existing = new TopicCollisions(deps.image().topicIdByName.keys())
   await mapPaced(
@@ -65,22 +65,22 @@ async function create(
         topic.name,
         byName.has(topic.name)
           ? refuse('INVALID_REQUEST', `duplicate topic ${topic.name} in request`)
-          : checked(deps, caller, topic, existing)
+          : validateTopic(deps, caller, topic, existing)
       )
     },
     TOPIC_WEIGHT
   )
-  const sound = [...byName.values()].flatMap((topic) => (topic.ok ? topic.value : []))
-  const made = await resultOf(
-    deps.calls.createTopics({ topics: sound, validateOnly, requestId: deps.random.id() }, caller)
+  const valid = [...byName.values()].flatMap((topic) => (topic.ok ? topic.value : []))
+  const result = await resultOf(
+    deps.calls.createTopics({ topics: valid, validateOnly, requestId: deps.random.id() }, caller)
   )
-  const indexes = new Map(sound.map(({ name }, index) => [name, index]))
+  const indexes = new Map(valid.map(({ name }, index) => [name, index]))
   return mapPaced(
     byName,
     ([name, topic]) => {
       if (!topic.ok) return { name, configs: [], ...errorFields(topic.fault) }
       const showsConfigs = deps.access.isAuthorized(caller.principal, 'describeTopicConfigs', name)
-      const created = createdAs(made, indexes.get(name)!, topic.value, showsConfigs)
+      const created = createdAs(result, indexes.get(name)!, topic.value, showsConfigs)
       // With validateOnly, Kafka still returns a topic id, although no topic is created.
       const hasId = validateOnly && created.errorCode === 0
       return { name, configs: [], ...created, ...(hasId ? { topicId: deps.random.id() } : {}) }
@@ -90,13 +90,13 @@ async function create(
 }
 
 function createdAs(
-  made: Result<Awaited<ReturnType<AdminCalls['createTopics']>>>,
+  result: Result<Awaited<ReturnType<AdminCalls['createTopics']>>>,
   index: number,
   { configs }: ControllerNewTopic,
   showsConfigs: boolean
 ) {
-  if (!made.ok) return errorFields(made.fault)
-  const { status, topicId, partitions, replicationFactor } = made.value.topics[index]!
+  if (!result.ok) return errorFields(result.fault)
+  const { status, topicId, partitions, replicationFactor } = result.value.topics[index]!
   const outcome = { ...errorFields(status), topicId: topicId === '' ? NO_UUID : topicId }
   if (status?.code !== 0) return outcome
   return showsConfigs
@@ -105,7 +105,7 @@ function createdAs(
 }
 
 /** Returns the full configuration of a new topic. The values in `set` are returned exactly as the client sent them. */
-function configsOf(set: ControllerNewTopic['configs']): Created['configs'] {
+function configsOf(set: ControllerNewTopic['configs']): CreateTopicResult['configs'] {
   const entries = new Map(set.map(({ key, value }) => [key, value]))
   return configEntries(describeValues(ADMIN_KEYS.topic, [['topic', entries]])).map((entry) => ({
     ...entry,
@@ -114,7 +114,7 @@ function configsOf(set: ControllerNewTopic['configs']): Created['configs'] {
 }
 
 /** Validates and converts a topic. As in Kafka, authorization, name and configuration errors take precedence. */
-function checked(
+function validateTopic(
   { access, image }: AdminDependencies,
   { principal }: AdminCaller,
   topic: NewTopic,
@@ -143,12 +143,13 @@ function toNewTopic({
   configs
 }: NewTopic): Result<ControllerNewTopic> {
   const unset = configs.find(({ value }) => value === null)
-  if (unset !== undefined) return refuse('INVALID_CONFIG', `${unset.name} must not be null: omit the setting to use its default`)
+  if (unset !== undefined)
+    return refuse('INVALID_CONFIG', `${unset.name} must not be null: omit the setting to use its default`)
   if (
     assignments.some(
       ({ brokerIds }) =>
-        ![BY_DEFAULT, assignments.length].includes(numPartitions) ||
-        ![BY_DEFAULT, brokerIds.length].includes(replicationFactor)
+        ![USE_DEFAULT, assignments.length].includes(numPartitions) ||
+        ![USE_DEFAULT, brokerIds.length].includes(replicationFactor)
     )
   ) {
     return refuse(
@@ -157,18 +158,24 @@ function toNewTopic({
       'set both to -1 when specifying an assignment'
     )
   }
-  if (replicationFactor === 0 || replicationFactor < BY_DEFAULT) {
+  if (replicationFactor === 0 || replicationFactor < USE_DEFAULT) {
     return refuse(
       'INVALID_REPLICATION_FACTOR',
       `invalid replication factor ${replicationFactor}: must be at least 1, or -1 for the default`
     )
   }
-  if (numPartitions === 0 || numPartitions < BY_DEFAULT) {
-    return refuse('INVALID_PARTITIONS', `invalid partition count ${numPartitions}: must be at least 1, or -1 for the default`)
+  if (numPartitions === 0 || numPartitions < USE_DEFAULT) {
+    return refuse(
+      'INVALID_PARTITIONS',
+      `invalid partition count ${numPartitions}: must be at least 1, or -1 for the default`
+    )
   }
   const inOrder = [...assignments].sort((a, b) => a.partitionIndex - b.partitionIndex)
   if (inOrder.some(({ partitionIndex }, index) => partitionIndex !== index)) {
-    return refuse('INVALID_REPLICA_ASSIGNMENT', 'partitions in a replica assignment must be numbered consecutively from 0')
+    return refuse(
+      'INVALID_REPLICA_ASSIGNMENT',
+      'partitions in a replica assignment must be numbered consecutively from 0'
+    )
   }
   return ok({
     name,
@@ -181,7 +188,7 @@ function toNewTopic({
 
 // ---- add partitions ---------------------------------------------------------------------------------------
 
-async function grow(
+async function addPartitions(
   { calls, random }: AdminDependencies,
   topics: Received<typeof createPartitions.request>['topics'],
   caller: AdminCaller,
@@ -189,7 +196,7 @@ async function grow(
 ) {
   const repeated = repeatedIn(topics.map(({ name }) => name))
   const single = topics.filter(({ name }) => !repeated.has(name))
-  const made = await resultOf(
+  const result = await resultOf(
     calls.addPartitions(
       {
         validateOnly,
@@ -203,12 +210,15 @@ async function grow(
       caller
     )
   )
-  const twice = (name: string) => ({ name, ...errorFields(fault('INVALID_REQUEST', `duplicate topic ${name} in request`)) })
+  const duplicateError = (name: string) => ({
+    name,
+    ...errorFields(fault('INVALID_REQUEST', `duplicate topic ${name} in request`))
+  })
   return [
-    ...[...repeated].map(twice),
+    ...[...repeated].map(duplicateError),
     ...single.map(({ name }, index) => ({
       name,
-      ...errorFields(made.ok ? made.value.topics[index]?.status : made.fault)
+      ...errorFields(result.ok ? result.value.topics[index]?.status : result.fault)
     }))
   ]
 }
@@ -223,22 +233,22 @@ interface NamedTopic {
 
 async function remove(
   { access, calls, random, image }: AdminDependencies,
-  wanted: readonly NamedTopic[],
+  requested: readonly NamedTopic[],
   caller: AdminCaller
 ) {
   const { topics, topicIdByName } = image()
-  const refused: (NamedTopic & ReturnType<typeof errorFields>)[] = []
+  const rejected: (NamedTopic & ReturnType<typeof errorFields>)[] = []
   const toDelete = new Map<string, NamedTopic>()
   const repeated = new Set<string>()
-  for (const { name, topicId } of wanted) {
+  for (const { name, topicId } of requested) {
     if ((name === null) === (topicId === NO_UUID)) {
-      const wrong = fault('INVALID_REQUEST', 'specify either a topic name or a topic id, but not both')
-      refused.push({ name, topicId, ...errorFields(wrong) })
+      const invalid = fault('INVALID_REQUEST', 'specify either a topic name or a topic id, but not both')
+      rejected.push({ name, topicId, ...errorFields(invalid) })
       continue
     }
     const nameOfId = topics.get(topicId)?.name
     if (nameOfId !== undefined && access.authorize(caller.principal, 'describeTopic', nameOfId) !== undefined) {
-      refused.push({ name, topicId, ...errorFields(hiddenTopicIdFault(topicId)) })
+      rejected.push({ name, topicId, ...errorFields(hiddenTopicIdFault(topicId)) })
       continue
     }
     const key = name ?? nameOfId ?? topicId
@@ -250,14 +260,17 @@ async function remove(
     })
   }
   for (const key of repeated) {
-    refused.push({ ...toDelete.get(key)!, ...errorFields(fault('INVALID_REQUEST', `duplicate topic ${key} in request`)) })
+    rejected.push({
+      ...toDelete.get(key)!,
+      ...errorFields(fault('INVALID_REQUEST', `duplicate topic ${key} in request`))
+    })
     toDelete.delete(key)
   }
   const names = [...toDelete].flatMap(([key, { topicId }]) => (topicId === NO_UUID || topics.has(topicId) ? key : []))
   const deleted = await resultOf(calls.deleteTopics({ names, requestId: random.id() }, caller))
   const indexes = new Map(names.map((name, index) => [name, index]))
   return [
-    ...refused,
+    ...rejected,
     ...[...toDelete].map(([key, { topicId }]) => {
       const index = indexes.get(key)
       if (index === undefined) return { name: null, topicId, errorCode: ErrorCode.UNKNOWN_TOPIC_ID }
@@ -268,7 +281,11 @@ async function remove(
         !topicIdByName.has(key) &&
         access.isAuthorized(caller.principal, 'describeTopic', key)
       ) {
-        return { name: key, topicId, ...errorFields(fault('UNKNOWN_TOPIC_OR_PARTITION', `topic ${key} does not exist`)) }
+        return {
+          name: key,
+          topicId,
+          ...errorFields(fault('UNKNOWN_TOPIC_OR_PARTITION', `topic ${key} does not exist`))
+        }
       }
       return { name: key, topicId: outcome.errorCode === 0 ? (topicIdByName.get(key) ?? topicId) : topicId, ...outcome }
     })

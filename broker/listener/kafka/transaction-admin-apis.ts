@@ -9,7 +9,7 @@ import {
 import { writeMarker, type MarkerDependencies } from '../../replica/write-marker.ts'
 import { STATUSES } from '../../transaction/transaction-records.ts'
 import type { TransactionCoordinator } from '../../transaction/transaction-coordinator.ts'
-import type { Handler } from './dispatch.ts'
+import type { ApiHandler } from './dispatch.ts'
 import { distinctNames, groupByTopic, mapPartitions } from './paced-lists.ts'
 import { pacedHandler } from './paced-handler.ts'
 
@@ -30,7 +30,7 @@ const UNKNOWN = {
   topics: []
 }
 
-export function transactionAdminHandlers(deps: TransactionAdminDependencies): readonly Handler[] {
+export function transactionAdminHandlers(deps: TransactionAdminDependencies): readonly ApiHandler[] {
   const { transactions } = deps
   return [
     pacedHandler(writeTxnMarkers, async ({ markers }, { client }, mapPaced) => ({

@@ -15,7 +15,7 @@ import { coordinatorPartition } from '../../coordinator/coordinator-location.ts'
 import type { GroupCoordinator } from '../../group/group-coordinator.ts'
 import type { TransactionCoordinator } from '../../transaction/transaction-coordinator.ts'
 import { commitErrors, partitionError } from './commit-errors.ts'
-import { handler, type Handler } from './dispatch.ts'
+import { handler, type ApiHandler } from './dispatch.ts'
 import { groupByTopic, mapPartitions } from './paced-lists.ts'
 import { pacedHandler } from './paced-handler.ts'
 import { reducePartitions } from './reduced-partitions.ts'
@@ -32,19 +32,19 @@ export interface TransactionApiDependencies {
  * The first version of EndTxn and TxnOffsetCommit with KIP-890 behavior: EndTxn bumps the producer epoch, and
  * TxnOffsetCommit adds the offsets partition to the transaction.
  */
-const RAISING_FROM = 5
+const TRANSACTION_V2_FROM = 5
 
-export function transactionHandlers(deps: TransactionApiDependencies): readonly Handler[] {
+export function transactionHandlers(deps: TransactionApiDependencies): readonly ApiHandler[] {
   const { transactions } = deps
   return [
-    pacedHandler(addPartitionsToTxn, async (request, { client: { principal: who } }, mapPaced) => {
+    pacedHandler(addPartitionsToTxn, async (request, { client: { principal: principal } }, mapPaced) => {
       const named = await mapPartitions(
         request.v3AndBelowTopics,
         ({ partitions }) => partitions,
         (partition, { name }) => ({ topic: name, partition }),
         mapPaced
       )
-      const reduced = await reducePartitions(named, (one) => partitionError(deps, who, one, 'produce'), mapPaced)
+      const reduced = await reducePartitions(named, (one) => partitionError(deps, principal, one, 'produce'), mapPaced)
       const faults = await transactions.addPartitions(
         request.v3AndBelowTransactionalId,
         {
@@ -52,7 +52,7 @@ export function transactionHandlers(deps: TransactionApiDependencies): readonly 
           producerEpoch: request.v3AndBelowProducerEpoch
         },
         reduced.partitions,
-        who
+        principal
       )
       const results = await groupByTopic(
         named,
@@ -69,22 +69,27 @@ export function transactionHandlers(deps: TransactionApiDependencies): readonly 
         }))
       }
     }),
-    handler(addOffsetsToTxn, async ({ groupId, transactionalId, ...producer }, { client: { principal: who } }) => {
-      await deps.internalTopics.ensure(OFFSETS_TOPIC)
-      const place = coordinatorPartition(deps.image(), OFFSETS_TOPIC, groupId)
-      const refused =
-        deps.access.authorize(who, 'addOffsetsToTransaction', transactionalId) ??
-        deps.access.authorize(who, 'joinGroup', groupId) ??
-        (place === undefined ? NO_GROUPS : await transactions.addOffsets(transactionalId, producer, place, who))
-      return { errorCode: refused?.code ?? 0 }
-    }),
+    handler(
+      addOffsetsToTxn,
+      async ({ groupId, transactionalId, ...producer }, { client: { principal: principal } }) => {
+        await deps.internalTopics.ensure(OFFSETS_TOPIC)
+        const partition = coordinatorPartition(deps.image(), OFFSETS_TOPIC, groupId)
+        const error =
+          deps.access.authorize(principal, 'addOffsetsToTransaction', transactionalId) ??
+          deps.access.authorize(principal, 'joinGroup', groupId) ??
+          (partition === undefined
+            ? OFFSETS_TOPIC_UNAVAILABLE
+            : await transactions.addOffsets(transactionalId, producer, partition, principal))
+        return { errorCode: error?.code ?? 0 }
+      }
+    ),
     handler(endTxn, async ({ committed, transactionalId, ...producer }, { client, version }) => {
       const ended = await transactions.end(
         transactionalId,
         {
           ...producer,
           isCommitted: committed,
-          bumpsEpoch: version >= RAISING_FROM,
+          bumpsEpoch: version >= TRANSACTION_V2_FROM,
           fencesIfAborted: true
         },
         client.principal
@@ -93,7 +98,7 @@ export function transactionHandlers(deps: TransactionApiDependencies): readonly 
     }),
     pacedHandler(txnOffsetCommit, async (request, { client, version }, mapPaced) => {
       const { producerEpoch, producerId, topics, transactionalId } = request
-      const { principal: who } = client
+      const { principal: principal } = client
       const offsets = await mapPartitions(
         topics,
         ({ partitions }) => partitions,
@@ -106,14 +111,14 @@ export function transactionHandlers(deps: TransactionApiDependencies): readonly 
         }),
         mapPaced
       )
-      const reduced = await reducePartitions(offsets, (one) => partitionError(deps, who, one), mapPaced)
+      const reduced = await reducePartitions(offsets, (one) => partitionError(deps, principal, one), mapPaced)
       const commit = { ...request, retentionTimeMs: -1, isTxnOffsetCommit: true, offsets: reduced.partitions }
       const denied =
-        deps.access.authorize(who, 'commitInTransaction', transactionalId) ??
-        deps.access.authorize(who, 'commitOffsets', request.groupId)
+        deps.access.authorize(principal, 'commitInTransaction', transactionalId) ??
+        deps.access.authorize(principal, 'commitOffsets', request.groupId)
       // A request without any valid partition must not start a transaction.
-      const ownErrors = commit.offsets.map((offset) => partitionError(deps, who, offset))
-      const transaction = { transactionalId, verifyOnly: version < RAISING_FROM, producerId, producerEpoch }
+      const ownErrors = commit.offsets.map((offset) => partitionError(deps, principal, offset))
+      const transaction = { transactionalId, verifyOnly: version < TRANSACTION_V2_FROM, producerId, producerEpoch }
       const codes =
         denied !== undefined
           ? []
@@ -121,15 +126,15 @@ export function transactionHandlers(deps: TransactionApiDependencies): readonly 
             ? commit.offsets.map(
                 ({ topic }, index) =>
                   // Unlike `partitionError`, `authorize` writes a denial to the audit log.
-                  deps.access.authorize(who, 'fetch', topic)?.code ?? ownErrors[index]
+                  deps.access.authorize(principal, 'fetch', topic)?.code ?? ownErrors[index]
               )
             : commitErrors(
                 deps,
-                who,
+                principal,
                 commit.offsets,
                 request.groupId === ''
                   ? refuse('INVALID_GROUP_ID', 'the group id is empty')
-                  : await deps.groups.commit(commit, who, transaction)
+                  : await deps.groups.commit(commit, principal, transaction)
               )
       let next = 0
       const codeOfNext = () => denied?.code ?? codes[reduced.indexOf(next++)]!
@@ -143,4 +148,8 @@ export function transactionHandlers(deps: TransactionApiDependencies): readonly 
   ]
 }
 
-const NO_GROUPS: Fault = fault('COORDINATOR_NOT_AVAILABLE', 'the offsets topic is not available yet', 'retry')
+const OFFSETS_TOPIC_UNAVAILABLE: Fault = fault(
+  'COORDINATOR_NOT_AVAILABLE',
+  'the offsets topic is not available yet',
+  'retry'
+)

@@ -1,7 +1,7 @@
 // Turns the descriptions of Kafka's messages into fields, and encodes values that the product's writer would reject.
 
 import { ByteWriter } from '../../../src/base/bytes.ts'
-import type { Shape, Type } from '../../../src/kafka/schema.ts'
+import type { Shape, FieldType } from '../../../src/kafka/schema.ts'
 import { bytesOf, WrongLength, type Field, type Struct, type Value } from '../message.ts'
 
 const BITS = { int8: 8, int16: 16, uint16: 16, int32: 32, int64: 64 }
@@ -18,7 +18,7 @@ export function kafkaFields(shape: Shape, version: number): Field[] {
     }))
 }
 
-function typeOf(type: Type, version: number): Omit<Field, 'name'> {
+function typeOf(type: FieldType, version: number): Omit<Field, 'name'> {
   switch (type.kind) {
     case 'list':
       return { ...typeOf(type.of, version), repeated: true }

@@ -7,9 +7,9 @@ import type { ProduceRequest } from '../../../src/rpc/messages.ts'
 import type { ProduceDependencies, ProduceOutcome } from '../../replica/produce.ts'
 import type { ProduceIntake } from './produce-intake.ts'
 
-type Report = (outcomes: ProduceOutcome[]) => void
+type ReportOutcomes = (outcomes: ProduceOutcome[]) => void
 
-export interface HeldRequestsOptions {
+export interface ProduceStreamQueueOptions {
   readonly deps: Pick<ProduceDependencies, 'clock' | 'quotas'>
   readonly intake: ProduceIntake
   readonly caller: Caller
@@ -18,24 +18,24 @@ export interface HeldRequestsOptions {
   readonly onChange: () => void
 }
 
-export class HeldRequests {
-  readonly #options: HeldRequestsOptions
-  readonly #held: (readonly [ProduceRequest, Report])[] = []
+export class ProduceStreamQueue {
+  readonly #options: ProduceStreamQueueOptions
+  readonly #queue: (readonly [ProduceRequest, ReportOutcomes])[] = []
   /** The time at which the request at the head of the queue was first delayed by the quota. */
   #heldSinceMs: number | undefined
   #isConverting = false
   #isClosed = false
 
-  constructor(options: HeldRequestsOptions) {
+  constructor(options: ProduceStreamQueueOptions) {
     this.#options = options
   }
 
   get length(): number {
-    return this.#held.length
+    return this.#queue.length
   }
 
-  add(request: ProduceRequest, report: Report): void {
-    if (this.#held.push([request, report]) === 1) this.#start()
+  add(request: ProduceRequest, report: ReportOutcomes): void {
+    if (this.#queue.push([request, report]) === 1) this.#start()
   }
 
   /** Closes the queue. Requests that are still queued are never started. */
@@ -52,7 +52,7 @@ export class HeldRequests {
       deps: { clock, quotas },
       onChange
     } = this.#options
-    while (this.#held.length > 0 && !this.#isConverting) {
+    while (this.#queue.length > 0 && !this.#isConverting) {
       const pauseMs = quotas.pauseMs(caller, 'producer_byte_rate', this.#heldSinceMs)
       if (pauseMs > 0) {
         this.#heldSinceMs ??= clock.monotonicMs()
@@ -62,7 +62,7 @@ export class HeldRequests {
         break
       }
       this.#heldSinceMs = undefined
-      const [request, report] = this.#held.shift()!
+      const [request, report] = this.#queue.shift()!
       if (intake.start(caller, request, boundary, boundary.guard(report), this.#converted)) this.#isConverting = true
     }
     onChange()

@@ -7,28 +7,28 @@ import { free, isFreeable } from '../../../src/base/free.ts'
 
 const LENGTH_BYTES = 4
 /** Chunks are merged when more than this many accumulate. This bounds the overhead if a peer sends tiny packets. */
-const PIECES_MAX = 512
+const CHUNKS_MAX = 512
 
-export class Frames {
-  #pieces: Uint8Array[] = []
+export class FrameReader {
+  #chunks: Uint8Array[] = []
   #bytes = 0
   /** The number of chunks received since the last merge. */
-  #loose = 0
+  #unmerged = 0
   /** The length of the next frame, once its prefix has been consumed. */
   #length: number | undefined
   /** Large buffers that no returned frame refers to. Each is freed as soon as its last byte has been copied. */
   readonly #unshared = new WeakSet<ArrayBufferLike>()
 
   /** Appends received bytes and takes ownership of them. */
-  push(piece: Uint8Array): void {
-    if (piece.length === 0) return
-    if (isFreeable(piece)) this.#unshared.add(piece.buffer)
-    this.#pieces.push(piece)
-    this.#bytes += piece.length
-    if (++this.#loose <= PIECES_MAX) return
+  push(chunk: Uint8Array): void {
+    if (chunk.length === 0) return
+    if (isFreeable(chunk)) this.#unshared.add(chunk.buffer)
+    this.#chunks.push(chunk)
+    this.#bytes += chunk.length
+    if (++this.#unmerged <= CHUNKS_MAX) return
     // Merge only the chunks received since the last merge, so that each byte is copied at most once here.
-    this.#pieces.push(Buffer.concat(this.#pieces.splice(-this.#loose)))
-    this.#loose = 0
+    this.#chunks.push(Buffer.concat(this.#chunks.splice(-this.#unmerged)))
+    this.#unmerged = 0
   }
 
   /** The number of buffered bytes, excluding a length prefix that has already been consumed. */
@@ -60,34 +60,34 @@ export class Frames {
 
   /** Removes and returns `count` bytes. At least that many bytes must be buffered. */
   #take(count: number): Uint8Array {
-    const first = this.#pieces[0]
+    const first = this.#chunks[0]
     this.#bytes -= count
     if (first === undefined) return new Uint8Array(0)
     if (first.length > count) {
-      this.#pieces[0] = first.subarray(count)
+      this.#chunks[0] = first.subarray(count)
       return first.subarray(0, count)
     }
     if (first.length === count) {
-      this.#pieces.shift()
+      this.#chunks.shift()
       return first
     }
-    return this.#joined(count)
+    return this.#takeJoined(count)
   }
 
   /** Removes `count` bytes that span several chunks, and returns them as one buffer. */
-  #joined(count: number): Uint8Array {
+  #takeJoined(count: number): Uint8Array {
     const whole = Buffer.allocUnsafeSlow(count)
     let at = 0
     let taken = 0
     while (at < count) {
-      const piece = this.#pieces[taken]!
-      const part = piece.length > count - at ? piece.subarray(0, count - at) : piece
+      const chunk = this.#chunks[taken]!
+      const part = chunk.length > count - at ? chunk.subarray(0, count - at) : chunk
       whole.set(part, at)
       at += part.length
-      if (part.length < piece.length) this.#pieces[taken] = piece.subarray(part.length)
+      if (part.length < chunk.length) this.#chunks[taken] = chunk.subarray(part.length)
       else taken++
     }
-    for (const { buffer } of this.#pieces.splice(0, taken)) {
+    for (const { buffer } of this.#chunks.splice(0, taken)) {
       if (this.#unshared.has(buffer)) free(new Uint8Array(buffer))
     }
     return whole

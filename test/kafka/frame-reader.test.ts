@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import { Frames } from '../../broker/listener/kafka/frames.ts'
+import { FrameReader } from '../../broker/listener/kafka/frame-reader.ts'
 import { seededRandom } from '../../src/base/seeded-random.ts'
 
 function framed(...contents: readonly Uint8Array[]): Uint8Array {
@@ -17,7 +17,7 @@ function framed(...contents: readonly Uint8Array[]): Uint8Array {
   )
 }
 
-function drained(frames: Frames): number[][] {
+function drained(frames: FrameReader): number[][] {
   const found: number[][] = []
   for (let frame = frames.next(); frame !== undefined; frame = frames.next()) found.push([...frame])
   return found
@@ -28,7 +28,7 @@ describe('Kafka frames', () => {
     const contents = [100, 70_000, 50_000].map((length, at) => new Uint8Array(length).fill(at + 1))
     const bytes = framed(...contents)
     const pieces = [0, 1, 2, 3].map((at) => bytes.slice(at * 32_768, (at + 1) * 32_768))
-    const frames = new Frames()
+    const frames = new FrameReader()
     for (const piece of pieces) frames.push(piece)
     expect([frames.next(), frames.next(), frames.next()]).to.deep.equal(contents)
     expect(pieces.map(({ length }) => length)).to.deep.equal([32_768, 0, 0, 0])
@@ -41,7 +41,7 @@ describe('Kafka frames', () => {
         Uint8Array.from({ length: random.below(40) }, () => random.below(256))
       )
       const bytes = framed(...contents)
-      const frames = new Frames()
+      const frames = new FrameReader()
       const found: number[][] = []
       for (let at = 0; at < bytes.length; ) {
         const end = Math.min(at + 1 + random.below(round % 2 === 0 ? 3 : 60), bytes.length)
@@ -56,26 +56,26 @@ describe('Kafka frames', () => {
 
   it('are views when they arrive in one piece', () => {
     const bytes = framed(Uint8Array.of(1, 2, 3), Uint8Array.of(4))
-    const frames = new Frames()
+    const frames = new FrameReader()
     frames.push(bytes)
     expect(frames.next()?.buffer).to.equal(bytes.buffer)
     expect(frames.next()?.buffer).to.equal(bytes.buffer)
   })
 
   it('report the claimed length, and allocate nothing for it', () => {
-    const frames = new Frames()
+    const frames = new FrameReader()
     frames.push(Uint8Array.of(0x7f, 0xff, 0xff))
     expect(frames.length).to.equal(undefined)
     frames.push(Uint8Array.of(0xff, 1))
     expect([frames.length, frames.bytes, frames.next()]).to.deep.equal([2 ** 31 - 1, 1, undefined])
-    const negative = new Frames()
+    const negative = new FrameReader()
     negative.push(Uint8Array.of(0xff, 0xff, 0xff, 0xff))
     expect(negative.length).to.equal(-1)
   })
 
   it('join single bytes into few pieces', () => {
     const content = Uint8Array.from({ length: 20_000 }, (_, index) => index & 0xff)
-    const frames = new Frames()
+    const frames = new FrameReader()
     for (const byte of framed(content)) frames.push(Uint8Array.of(byte))
     expect(Buffer.compare(frames.next()!, content)).to.equal(0)
   })
