@@ -1,30 +1,30 @@
-// Large buffers for the tail cache and for reads of segment files, used again when all their holders have given them
-// back. Left to the garbage collector they pile up to 64 MiB, and then cost a collection of the whole heap.
+// A pool of large, reference-counted buffers for the tail cache and for segment reads. Without pooling, up to 64 MiB of
+// unused buffers accumulate and then trigger a full garbage collection.
 //
-// A holder need not give a buffer back: that one is collected like any other.
+// Releasing a buffer is optional. A buffer that is never released is garbage collected as usual.
 
-/** Smaller buffers cost less to collect than to keep track of. */
+/** Smaller buffers are not pooled, because tracking them costs more than garbage collecting them. */
 const POOLED_BYTES_MIN = 16 * 1024
-/** What a Kafka consumer asks of one partition by default. */
+/** The largest pooled size. It equals the default per-partition fetch size of a Kafka consumer. */
 const POOLED_BYTES_MAX = 1024 * 1024
-/** Of each size. */
+/** The maximum number of idle buffers to keep for each size. */
 const SPARE_MAX = 16
 
-/** Number of holders of each buffer that is lent. */
+/** The reference count of each borrowed buffer. */
 const holders = new WeakMap<ArrayBufferLike, number>()
-/** By size, which is a power of two. */
+/** Idle buffers, keyed by size. Sizes are powers of two. */
 const spare = new Map<number, ArrayBufferLike[]>()
 
 function isPooled(length: number): boolean {
   return length >= POOLED_BYTES_MIN && length <= POOLED_BYTES_MAX
 }
 
-/** The memory that `borrow` takes for `length` bytes. */
+/** Returns the size of the buffer that `borrowBuffer` allocates for a request of `length` bytes. */
 export function borrowedBytes(length: number): number {
   return isPooled(length) ? 2 ** (32 - Math.clz32(length - 1)) : length
 }
 
-/** Returns `length` bytes that are not zeroed. The caller is their one holder. */
+/** Returns `length` uninitialized bytes. The caller holds the only reference to the underlying buffer. */
 export function borrow(length: number): Uint8Array {
   if (!isPooled(length)) return Buffer.allocUnsafeSlow(length)
   const size = borrowedBytes(length)
@@ -33,13 +33,16 @@ export function borrow(length: number): Uint8Array {
   return Buffer.from(buffer, 0, length)
 }
 
-/** The buffer of `bytes` gets one more holder. */
+/** Increments the reference count of the underlying buffer. */
 export function share({ buffer }: Uint8Array): void {
   const count = holders.get(buffer)
   if (count !== undefined) holders.set(buffer, count + 1)
 }
 
-/** Once for each holder, which must not read `bytes` afterwards. Ignores bytes that `borrow` did not return. */
+/**
+ * Decrements the reference count of the underlying buffer. Call it once per reference, and do not read the bytes
+ * afterwards. Does nothing for bytes that did not come from the pool.
+ */
 export function giveBack({ buffer }: Uint8Array): void {
   const count = holders.get(buffer)
   if (count === undefined) return

@@ -1,5 +1,5 @@
-// Which part of a partition log is on disk: up to where it was flushed, what the next flush has to sync, and which log
-// start the checkpoint has.
+// Tracks the durable state of a partition log: the flushed offset, the files that the next flush must sync, and the
+// checkpointed log start offset.
 
 import { DiskError, type Disk, type Logger } from '../../src/ports.ts'
 import type { LogState } from './log-state.ts'
@@ -15,15 +15,15 @@ export interface DurabilityDependencies {
   readonly dir: string
   readonly disk: Disk
   readonly logger: Logger
-  /** Resolves when no checkpoint on disk has a recovery point above the log's flushed offset of now. */
+  /** Resolves once the recovery point on disk is no greater than the log's current flushed offset. */
   lowerRecoveryPoint(): Promise<void>
-  /** Resolves when the checkpoint on disk has the log start offset of now, or a later one. */
+  /** Resolves once the checkpoint on disk holds the current log start offset or a later one. */
   saveLogStart(): Promise<void>
 }
 
 interface SealedSegment {
   readonly segment: Segment
-  /** Snapshot of the producer state at the end of the segment; undefined when that state is not complete. */
+  /** A snapshot of the producer state at the end of the segment, or undefined if that state is incomplete. */
   readonly snapshot: Uint8Array | undefined
 }
 
@@ -34,11 +34,11 @@ export class Durability {
   readonly #producers: ProducerState
   #flushedOffset: number
   #savedLogStart: number
-  /** Sealed and not yet synced. */
+  /** Segments that are sealed but not yet synced. */
   #unsynced: SealedSegment[] = []
   #isDirectoryDirty: boolean
 
-  /** All batches that are in `segments` now must be durable. */
+  /** All batches currently in `segments` must be durable. */
   constructor(deps: DurabilityDependencies, state: LogState, segments: SegmentList, loaded: LoadedLog) {
     this.#deps = deps
     this.#state = state
@@ -49,22 +49,25 @@ export class Durability {
     this.#savedLogStart = loaded.logStartOffset
   }
 
-  /** Everything before it is on disk. */
+  /** All records before this offset are durable. */
   get flushedOffset(): number {
     return this.#flushedOffset
   }
-  /** After any crash the log starts here or later. */
+  /** The checkpointed log start offset. After a crash, the log starts at or after this offset. */
   get savedLogStart(): number {
     return this.#savedLogStart
   }
 
-  /** The next flush makes `segment` and its successor's directory entry durable, and then saves the producers. */
+  /**
+   * Registers a newly sealed segment. The next flush syncs the segment and the directory entry of its successor, and
+   * then writes the producer snapshot.
+   */
   sealed(segment: Segment): void {
     this.#unsynced.push({ segment, snapshot: this.#snapshot() })
     this.#isDirectoryDirty = true
   }
 
-  /** Makes the log durable up to `end`, its end offset of now, unless the log goes offline. */
+  /** Makes the log durable up to `end`, the current log end offset. A disk error takes the log offline instead. */
   async flush(end: number, onFlushed: () => void): Promise<void> {
     const sealed = this.#unsynced
     this.#unsynced = []
@@ -72,11 +75,12 @@ export class Durability {
     if (this.#state.isOffline) return
     this.#flushedOffset = Math.max(this.#flushedOffset, end)
     onFlushed()
-    // Only now that the batches are durable: after a power loss other batches may take their offsets.
+    // Write producer snapshots only after their batches are durable. Otherwise, after a power loss, a snapshot could
+    // describe offsets that are reused by different batches.
     for (const { segment, snapshot } of sealed) await this.#saveProducers(segment, segment.nextOffset, snapshot)
   }
 
-  /** As `flush`; then saves the producers at `end`, in the place of earlier snapshots within the active segment. */
+  /** Flushes the log and writes a producer snapshot at `end`, replacing earlier snapshots within the active segment. */
   async flushWithProducers(end: number, onFlushed: () => void): Promise<void> {
     const { active } = this.#segments
     const before = this.#producers.snapshotOffset
@@ -109,8 +113,8 @@ export class Durability {
   }
 
   /**
-   * Call it before the log is truncated to `end`, and append nothing until it resolves: recovery would otherwise trust
-   * new, unsynced batches at the old offsets.
+   * Lowers the flushed offset and the checkpointed recovery point to `end`. Call it before truncating the log, and do
+   * not append until it resolves. Otherwise recovery would trust new, unsynced batches at the old offsets.
    */
   async lowerTo(end: number): Promise<void> {
     this.#flushedOffset = Math.min(this.#flushedOffset, end)
@@ -118,22 +122,23 @@ export class Durability {
     await this.#deps.lowerRecoveryPoint()
   }
 
-  /** Call it when segments have left the list, or a sealed one is active again: their state is not saved any more. */
+  /** Cancels the pending syncs and snapshots of segments that were removed or have become active again. */
   segmentsRemoved(): void {
     const { all, active } = this.#segments
     this.#unsynced = this.#unsynced.filter(({ segment }) => segment !== active && all.includes(segment))
     this.#isDirectoryDirty = true
   }
 
-  /** An empty log that starts at `offset` is durable. */
+  /** Records that the log is now empty, starts at `offset`, and is durable. */
   restartedAt(offset: number): void {
     this.#flushedOffset = offset
     this.#savedLogStart = offset
   }
 
   /**
-   * Resolves with true when the checkpoint on disk has this log start offset. When it cannot be written the log works
-   * on, since it is a file of all logs, and the next checkpoint has the offset.
+   * Writes the log start offset to the checkpoint, and resolves with true if `offset` was newly saved. A write failure
+   * does not take the log offline, because the checkpoint file is shared by all logs and the next checkpoint will
+   * include the offset.
    */
   async saveLogStart(offset: number): Promise<boolean> {
     if (offset <= this.#savedLogStart || !this.#state.isOpen) return false
@@ -141,7 +146,7 @@ export class Durability {
       await this.#deps.saveLogStart()
     } catch (error) {
       if (!(error instanceof DiskError)) throw error
-      this.#deps.logger.warn('the start of a log could not be saved yet', {
+      this.#deps.logger.warn('failed to checkpoint the log start offset, retrying at the next checkpoint', {
         topic: this.#deps.topic,
         partition: this.#deps.partition,
         code: error.code,
@@ -152,7 +157,7 @@ export class Durability {
     return true
   }
 
-  /** The checkpoint on disk has this log start offset. True when `savedLogStart` has moved. */
+  /** Records that the checkpoint on disk holds this log start offset. Returns true if `savedLogStart` advanced. */
   logStartSaved(offset: number): boolean {
     if (offset <= this.#savedLogStart || this.#state.isOffline) return false
     this.#savedLogStart = offset

@@ -1,7 +1,7 @@
-// Keeps the file with the leader epochs of a partition log up to date with the list in memory.
+// Keeps the leader epoch checkpoint file of a partition log in sync with the epochs in memory.
 //
-// No acknowledgement waits for it: recovery reads the epochs of the batches after the recovery point from the batches,
-// and the recovery point stays before what the file lacks. An epoch without batches is never in the file.
+// Acknowledgements never wait for this file. Recovery rebuilds the epochs after the recovery point from the batches,
+// and the recovery point never passes an epoch that is missing from the file. Epochs without batches are not written.
 
 import type { Disk } from '../../src/ports.ts'
 import { encodeEpochs, EPOCH_FILE } from '../../src/storage/checkpoint-format.ts'
@@ -11,11 +11,12 @@ import type { LeaderEpochs } from './leader-epochs.ts'
 export class EpochFile {
   readonly #place: { readonly disk: Disk; readonly dir: string }
   readonly #epochs: LeaderEpochs
-  /** First offsets that changes concern: those since the last write began, and those that it has yet to save. */
+  /** The lowest offset affected by changes since the last write started. */
   #changedFrom: number | undefined
+  /** The lowest offset affected by the changes that are currently being written. */
   #writingFrom: number | undefined
 
-  /** The file in `place.dir` must have the same content as `epochs` now. */
+  /** The file in `location.dir` must already match `epochs`. */
   constructor(place: { readonly disk: Disk; readonly dir: string }, epochs: LeaderEpochs) {
     this.#place = place
     this.#epochs = epochs
@@ -24,17 +25,17 @@ export class EpochFile {
   get isStale(): boolean {
     return this.#changedFrom !== undefined
   }
-  /** The file on disk has the epochs of all batches before it. */
+  /** The file on disk contains the epochs of all batches before this offset. */
   get savedEnd(): number {
     return Math.min(this.#changedFrom ?? Infinity, this.#writingFrom ?? Infinity)
   }
 
-  /** Call it when the list has changed: for the batches from `offset` on, or for none that are left. */
+  /** Marks the file as stale. `offset` is the first affected offset; omit it if no remaining batch is affected. */
   changed(offset = Infinity): void {
     this.#changedFrom = Math.min(this.#changedFrom ?? Infinity, offset)
   }
 
-  /** Every change before the call is durable when it resolves. One call at a time, and none after a DiskError. */
+  /** Resolves once all earlier changes are durable. Calls must not overlap, and none may follow a DiskError. */
   async save(logEndOffset: number): Promise<void> {
     if (!this.isStale) return
     this.#writingFrom = this.#changedFrom

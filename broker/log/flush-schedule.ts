@@ -1,5 +1,5 @@
 // Decides when a partition log requests a flush (flush.mode, flush.messages, flush.ms), and which records may be
-// acknowledged before one.
+// acknowledged before they are flushed.
 
 import type { Timer, Timers } from '../../src/ports.ts'
 import type { LogConfig } from './log-config.ts'
@@ -16,7 +16,7 @@ export class FlushSchedule {
   readonly #log: LogOffsets
   readonly #requestFlush: () => void
   #config: FlushConfig
-  /** The log end offset when it was last less than flush.messages ahead of the disk. */
+  /** The most recent log end offset at which fewer than flush.messages records were unflushed. */
   #endWithinLimit = 0
   #timer: Timer | undefined
 
@@ -27,12 +27,12 @@ export class FlushSchedule {
     this.#requestFlush = requestFlush
   }
 
-  /** True when flush.messages or more records are not on disk. As in Kafka, the newest batch then waits for a flush. */
+  /** True if at least flush.messages records are unflushed. As in Kafka, the newest batch then waits for a flush. */
   get isOverMessageLimit(): boolean {
     return this.#log.logEndOffset - this.#log.flushedOffset >= this.#config.flushMessages
   }
 
-  /** Exclusive end of the records that flush.messages allows to be acknowledged. It is the end of a batch. */
+  /** The exclusive end offset of the records that flush.messages allows to be acknowledged. Always a batch boundary. */
   get ackableEnd(): number {
     const { flushedOffset, logEndOffset } = this.#log
     return this.isOverMessageLimit ? Math.max(this.#endWithinLimit, flushedOffset) : logEndOffset
@@ -56,7 +56,7 @@ export class FlushSchedule {
     }
   }
 
-  /** Call it after a flush and after a truncation. */
+  /** Must be called after a flush or a truncation. */
   offsetsChanged(): void {
     const { logEndOffset } = this.#log
     this.#endWithinLimit = this.isOverMessageLimit ? Math.min(this.#endWithinLimit, logEndOffset) : logEndOffset

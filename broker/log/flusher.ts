@@ -1,19 +1,21 @@
-// Group commit over all partition logs of a broker. A few logs are synced at a time; the next sync of a log covers
-// everything appended meanwhile. Logs take turns, so that a busy one does not delay the others.
+// Group commit across all partition logs of a broker. A limited number of logs are synced concurrently, and each fsync
+// covers everything appended to the log since the previous one. Logs are flushed in FIFO order, so a busy log cannot
+// starve the others.
 
 import { Fifo } from '../../src/base/fifo.ts'
 
 const LOGS_MAX = 1_000_000
 /**
- * While more logs than this wait, `BACKLOG_FACTOR` times as many syncs are started. They queue in the thread pool,
- * whose threads then go from one to the next without waiting for the event loop. Reads queue behind them.
+ * While more than this many logs are waiting, the concurrency is multiplied by `BACKLOG_FACTOR`. The extra fsyncs queue
+ * in the thread pool, so its threads can run them back to back without waiting for the event loop. The cost is that
+ * file reads wait in the same queue.
  */
 const BACKLOG_LOGS = 64
 const BACKLOG_FACTOR = 8
 
-/** A partition log as the flusher sees it. */
+/** The interface that the flusher needs from a partition log. */
 export interface Flushable {
-  /** Makes everything appended so far durable. Never rejects: a log whose disk fails goes offline. */
+  /** Makes everything appended so far durable. Never rejects, because a disk error takes the log offline instead. */
   flushNow(): Promise<void>
 }
 
@@ -26,15 +28,16 @@ export class Flusher {
   #scheduled = false
 
   /**
-   * `concurrency`: number of logs synced at a time (>= 1). `soon` runs its argument after the I/O that is ready now, so
-   * that all batches of one turn share a sync. Otherwise the first would be synced alone and the others would wait.
+   * `concurrency` is the number of logs to sync at a time (at least 1). `soon` defers its callback until the currently
+   * ready I/O has been handled, so that all batches appended in one event loop iteration share an fsync. Otherwise the
+   * first batch would be synced alone while the others wait.
    */
   constructor(concurrency: number, soon: (run: () => void) => void = atOnce) {
     this.#concurrency = concurrency
     this.#soon = soon
   }
 
-  /** Flushes `log` soon. A second request before the flush begins has no effect; one during it adds another flush. */
+  /** Queues a flush of `log`. Does nothing if one is already queued. A request during a flush queues another flush. */
   request(log: Flushable): void {
     if (this.#queued.has(log)) return
     this.#queued.add(log)

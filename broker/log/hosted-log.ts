@@ -1,4 +1,4 @@
-// A partition log together with its names.
+// A partition log together with the topic, partition and directory that identify it.
 
 import type { PartitionLog } from './partition-log.ts'
 
@@ -6,10 +6,13 @@ export interface HostedLog {
   readonly topic: string
   readonly partition: number
   readonly topicId: string
-  /** Of its directory. */
+  /** The name of the partition directory. */
   readonly name: string
   readonly log: PartitionLog
 }
 
-/** Logs that are opened, saved or closed at one time: enough to keep the disk busy, with one small file open each. */
+/**
+ * The number of logs to open, save or close concurrently. It is enough to keep the disk busy, and each log has only one
+ * small file open.
+ */
 export const LOGS_AT_ONCE = 16

@@ -1,13 +1,13 @@
-// The start offset of each leader epoch in a log. They show where the log of a follower diverges from its leader's
-// (KIP-101, KIP-279).
+// Tracks the start offset of each leader epoch in a log. The epochs are used to find the offset at which a follower's
+// log diverges from the leader's (KIP-101, KIP-279).
 
 import type { EpochStart } from '../../src/storage/checkpoint-format.ts'
 
 export class LeaderEpochs {
-  /** Epochs and start offsets both rise strictly. */
+  /** Both epochs and start offsets are strictly increasing. */
   #entries: EpochStart[]
 
-  /** `entries` as `decodeEpochs` gives them. */
+  /** `entries` must be strictly increasing, as returned by `decodeEpochs`. */
   constructor(entries: readonly EpochStart[] = []) {
     this.#entries = [...entries]
   }
@@ -20,9 +20,10 @@ export class LeaderEpochs {
   }
 
   /**
-   * Records that batches from `startOffset` on have `epoch`. Returns true when the list changed. It does not when the
-   * epoch is known to start there or earlier, or for an older epoch before the latest one (a replay). Where the list
-   * contradicts the batch, the batch counts: epochs that start at or after it have no records.
+   * Records that the batches from `startOffset` onward belong to `epoch`, and returns true if the list changed. The
+   * list is unchanged if the epoch is already known to start at or before that offset, or if an older epoch is replayed
+   * at an offset before the latest epoch. If the list contradicts the batch, the batch takes precedence and the
+   * conflicting entries are dropped.
    */
   assign(epoch: number, startOffset: number): boolean {
     if (epoch < 0) return false
@@ -45,8 +46,8 @@ export class LeaderEpochs {
   }
 
   /**
-   * Where `requestedEpoch`, or the largest known epoch below it, ends in this log. Undefined when nothing can be said:
-   * -1, an epoch above the latest, an empty list.
+   * Returns the end offset of `requestedEpoch`, or of the largest known epoch below it. Returns undefined if the list
+   * is empty, or if `requestedEpoch` is -1 or greater than the latest epoch.
    */
   endOffsetFor(
     requestedEpoch: number,
@@ -60,7 +61,7 @@ export class LeaderEpochs {
     return { epoch: floor?.epoch ?? requestedEpoch, endOffset: this.#entries[higher]!.startOffset }
   }
 
-  /** The epoch of the record at `offset`; -1 when it is before all known epochs. */
+  /** Returns the leader epoch of the record at `offset`, or -1 if the offset precedes all known epochs. */
   epochAt(offset: number): number {
     let low = 0
     let high = this.#entries.length
@@ -72,12 +73,15 @@ export class LeaderEpochs {
     return low === 0 ? -1 : this.#entries[low - 1]!.epoch
   }
 
-  /** Call it when the log has been truncated to `offset`. Returns true when the list changed. */
+  /** Removes the epochs that start at or after `offset`. Returns true if the list changed. */
   truncateFromEnd(offset: number): boolean {
     return this.#dropFrom(offset)
   }
 
-  /** Call it when the log starts at `offset`: so does the epoch of that offset. Returns true when the list changed. */
+  /**
+   * Removes the epochs that end before the new log start `offset`, and moves the start of the epoch that contains it to
+   * `offset`. Returns true if the list changed.
+   */
   truncateFromStart(offset: number): boolean {
     const holder = this.#entries.findLastIndex(({ startOffset }) => startOffset <= offset)
     const found = this.#entries[holder]

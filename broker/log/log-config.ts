@@ -1,4 +1,4 @@
-// Settings of a partition log, from its topic and its broker. -1 = no limit.
+// The settings of a partition log, derived from the topic and broker configuration. A value of -1 means no limit.
 
 import type { CompactionRules } from './compaction/cleanable.ts'
 
@@ -18,9 +18,12 @@ export interface LogConfig {
   /** Undefined when the log is not compacted. */
   readonly compaction: CompactionConfig | undefined
   readonly messageTimestampType: 'CreateTime' | 'LogAppendTime'
-  /** sync: every append requests a flush. replicated: only rolls, closing and the next two limits do. */
+  /**
+   * With `sync`, every append requests a flush. With `replicated`, the log is flushed only when a segment rolls, when
+   * the log closes, or when `flushMessages` or `flushMs` is reached.
+   */
   readonly flushMode: 'sync' | 'replicated'
-  /** For these two, 2^53−1 means no limit. */
+  /** For `flushMessages` and `flushMs`, 2^53−1 means no limit. */
   readonly flushMessages: number
   readonly flushMs: number
   readonly fileDeleteDelayMs: number

@@ -1,31 +1,33 @@
-// Remembers which logs need retention, compaction or a look at their files, so that timers do not walk over all of
-// them. A log that nothing happens to costs nothing until its oldest records expire.
+// Tracks which logs need retention, compaction or a file check, so that periodic tasks do not iterate over all logs. An
+// idle log needs no work until its oldest records expire.
 
 import { forEachYielding } from '../../src/base/async.ts'
 import type { Clock, Timers } from '../../src/ports.ts'
 import type { HostedLog } from './hosted-log.ts'
 
-/** Most logs whose files one call checks: of those that have changed, and of all in turn. */
+/** The maximum number of recently changed logs whose files one `checkFiles` call checks. */
 const CHANGED_CHECKS = 32
+/** The number of additional logs that each `checkFiles` call checks in round-robin order. */
 const ROUTINE_CHECKS = 8
 
 export class LogUpkeep {
   readonly #ports: { readonly clock: Clock; readonly timers: Timers }
-  /** All logs; that whose files were checked longest ago comes first. */
+  /** All logs, ordered from least to most recently checked. */
   readonly #all = new Set<HostedLog>()
   readonly #unchecked = new Set<HostedLog>()
   readonly #compactable = new Set<HostedLog>()
-  /** Changed since retention looked at them. */
+  /** The logs that have changed since retention was last applied to them. */
   readonly #unretained = new Set<HostedLog>()
-  /** When retention has work in a log that stays as it is, by the wall clock, and the earliest of these times. */
+  /** The wall clock time at which each log next needs retention if it does not change. */
   readonly #expiryMs = new Map<HostedLog, number>()
+  /** The earliest time in `#expiryMs`. */
   #firstExpiryMs = Infinity
 
   constructor(ports: { readonly clock: Clock; readonly timers: Timers }) {
     this.#ports = ports
   }
 
-  /** The log is new, or its offsets, segments or configuration have changed. */
+  /** Must be called when a log is opened, and when its offsets, segments or configuration change. */
   changed(hosted: HostedLog): void {
     this.#all.add(hosted)
     this.#unchecked.add(hosted)
@@ -39,7 +41,7 @@ export class LogUpkeep {
     }
   }
 
-  /** The logs with records that compaction will have to look at. */
+  /** Yields the logs that have pending compaction work. */
   *compactable(): Iterable<HostedLog> {
     for (const hosted of this.#compactable) {
       if (hosted.log.compaction.hasWork) yield hosted
@@ -47,7 +49,7 @@ export class LogUpkeep {
     }
   }
 
-  /** Takes logs offline whose files somebody has deleted or replaced. Those in use come first. */
+  /** Takes logs offline if their files were deleted or replaced externally. Recently changed logs are checked first. */
   async checkFiles(): Promise<void> {
     const due = new Set([...firstOf(this.#unchecked, CHANGED_CHECKS), ...firstOf(this.#all, ROUTINE_CHECKS)])
     for (const hosted of due) {

@@ -1,5 +1,5 @@
-// All partition logs of one broker in one data directory: opens, creates and deletes them, keeps the checkpoints, runs
-// retention, compaction and the scrub, and owns the directory's lock, identity and clean-shutdown file.
+// Manages all partition logs in a broker's data directory. It opens, creates and deletes logs, writes the checkpoints,
+// and runs retention, compaction and scrubbing. It also owns the directory's lock, identity and clean-shutdown file.
 
 import { assert } from '../../src/base/assert.ts'
 import { forEachYielding, noop, SerialQueue } from '../../src/base/async.ts'
@@ -37,7 +37,7 @@ import { readSummaries, writeSummaries } from './directory/summary-file.ts'
 import { TailBudget } from './tail-cache.ts'
 
 const SPACE_CHECK_MS = 1_000
-/** A file that was not used for this long, or at most twice as long, is closed. */
+/** The interval at which idle files are closed. A file is closed after one to two intervals without use. */
 const COLD_MS = 60_000
 
 export interface LogManagerOptions {
@@ -68,7 +68,7 @@ export interface LogManagerOptions {
   }
 }
 
-/** What to open: one partition of one topic id. */
+/** Identifies the partition log to open and provides its configuration. */
 interface Claim {
   readonly topic: string
   readonly partition: number
@@ -83,20 +83,20 @@ interface Opened {
   readonly stored: StoredTopics
   readonly checkpoints: Checkpoints
   readonly space: FreeSpace
-  /** Of the logs that are not open yet, by directory name. */
+  /** The summaries of the logs that have not been opened yet, keyed by directory name. */
   readonly summaries: Map<string, LogSummary>
 }
 
 export class LogManager {
   readonly #options: LogManagerOptions
   readonly #opened: Opened
-  /** By directory name. */
+  /** The open logs, keyed by directory name. */
   readonly #hosted = new Map<string, HostedLog>()
   /** Logs that have changed since the last checkpoint. */
   readonly #unsaved = new Set<HostedLog>()
   readonly #flusher: Flusher
   readonly #tailBudget: TailBudget
-  /** Checkpoint files, one writer at a time. */
+  /** Serializes writes to the checkpoint files. */
   readonly #checkpointing = new SerialQueue()
   readonly #files: FilePool
   readonly #dirs: PartitionDirs
@@ -104,12 +104,12 @@ export class LogManager {
   readonly #scrubber: LogScrubber
   readonly #cleaner: LogCleaner
   readonly #timers = new Set<Timer>()
-  /** The last opening or deletion of each partition, by directory name. */
+  /** The most recent pending open or delete operation of each partition, keyed by directory name. */
   readonly #busy = new Map<string, Promise<void>>()
-  /** Names of directories whose log could not be opened: a clean shutdown no longer vouches for them. */
+  /** The directories whose log failed to open. They need recovery even if the last shutdown was clean. */
   readonly #suspect = new Set<string>()
   #closed = false
-  /** Called when a log has damaged records, perhaps several times for the same ones. */
+  /** Called when a log contains corrupt records. It may be called more than once for the same records. */
   onDamage: ((hosted: HostedLog) => void) | undefined
 
   private constructor(options: LogManagerOptions, opened: Opened, names: ReadonlySet<string>) {
@@ -139,9 +139,9 @@ export class LogManager {
   }
 
   /**
-   * Takes the directory for this node. What it holds stays unchanged until the first log is opened or set aside, since
-   * the controller may still reject this broker. Rejects with WeirError when it is in use or belongs to Kafka, another
-   * node or another cluster, and with DiskError.
+   * Locks the data directory for this node. Existing data is not modified until the first log is opened or set aside,
+   * because the controller may still reject this broker. Rejects with WeirError if the directory is in use or belongs
+   * to Kafka, another node or another cluster, and with DiskError on an I/O failure.
    */
   static async open(options: LogManagerOptions): Promise<LogManager> {
     const { disk, dir } = options
@@ -151,7 +151,7 @@ export class LogManager {
     try {
       const { directoryId } = await claimDirectory(disk, dir, options, options.random)
       const space = new FreeSpace(options)
-      // The start itself has to write, and may need the reserve on a full volume.
+      // Measure first, because startup writes files and may need the reserved space if the volume is full.
       await space.measure()
       const previousBrokerEpoch = await readCleanShutdown(disk, dir)
       const names = new Set(await disk.list(dir))
@@ -181,24 +181,24 @@ export class LogManager {
   get directoryId(): string {
     return this.#opened.directoryId
   }
-  /** Broker epoch of the last clean stop, -1 when the last process did not stop cleanly. */
+  /** The broker epoch of the previous process if it shut down cleanly, otherwise -1. */
   get previousBrokerEpoch(): number {
     return this.#opened.previousBrokerEpoch
   }
-  /** What the directory held at the start. */
+  /** The topics that the data directory contained at startup. */
   get stored(): StoredTopics {
     return this.#opened.stored
   }
 
-  /** True while no records are accepted for lack of space. */
+  /** True while produce requests are rejected because of low disk space. */
   get isFull(): boolean {
     return this.#opened.space.isFull
   }
 
   /**
-   * The log of a partition, created when there is none. One that is offline is closed and recovered from its files, as
-   * after a crash. A directory of another topic id of that name is set aside. Rejects with DiskError; it may be tried
-   * again.
+   * Returns the log of a partition, creating it if necessary. An offline log is closed and recovered from its files, as
+   * it would be after a crash. An existing directory with a different topic id is set aside. Rejects with DiskError, in
+   * which case the call can be retried.
    */
   open(of: Claim): Promise<PartitionLog> {
     const name = partitionDirName(of.topic, of.partition)
@@ -209,14 +209,14 @@ export class LogManager {
     if (this.#closed) throw new DiskError('ESHUTDOWN', this.#options.dir, `${this.#options.dir} is closed`)
     await this.#dirs.beginChanges()
     const known = this.#hosted.get(name)
-    assert(known === undefined || known.topicId === of.topicId, () => `${name} is deleted before it is opened anew`)
+    assert(known === undefined || known.topicId === of.topicId, () => `${name} must be deleted before it is opened with another topic id`)
     if (known !== undefined && !known.log.offline) {
       await this.#lowerRecoveryPoint(known)
       return known.log
     }
     try {
       const hosted = await this.#host(of, name, known)
-      // Recovery may have found less than the recovery point on disk promises.
+      // The recovered log may end before the checkpointed recovery point.
       await this.#lowerRecoveryPoint(hosted)
       this.#suspect.delete(name)
       return hosted.log
@@ -226,18 +226,19 @@ export class LogManager {
     }
   }
 
-  /** `failed`: the log that had these files open and went offline. */
+  /** Loads a log and registers it. `failed` is the offline log that previously had the same files open, if any. */
   async #host(of: Claim, name: string, failed: HostedLog | undefined): Promise<HostedLog> {
     const { disk, clock, timers, logger, metrics } = this.#options
     const { partition, topic, topicId } = of
     await failed?.log.abandon()
     if (failed?.log.isLost === true) {
-      // Its replica has left the ISR: it gets all records from the leader again.
+      // The replica has left the ISR, so it will copy all records from the leader again.
       this.#drop(failed)
-      await this.#dirs.setAside(name, { reason: 'some of its files were deleted' })
+      await this.#dirs.setAside(name, { reason: 'some log files were deleted' })
     }
     const dir = `${this.#options.dir}/${name}`
-    // A missing file may have failed the log before anybody saw that all were gone. Recovery reports the loss.
+    // The log may have gone offline over one missing file before the loss of the whole directory was detected.
+    // Re-create the directory if needed; recovery then reports the loss.
     if (failed?.log.isLost === false) await this.#dirs.claim(name, topicId, () => Promise.resolve())
     const deps: PartitionLogDependencies = {
       topic,
@@ -308,8 +309,8 @@ export class LogManager {
   }
 
   /**
-   * Removes a partition and its files; unknown ones are no error. With `keepRecords` the directory is set aside if
-   * there are any. Rejects with DiskError.
+   * Deletes a partition and its files. Does nothing if the partition is unknown. With `keepRecords`, a non-empty log is
+   * set aside instead of deleted. Rejects with DiskError.
    */
   delete({ partition, topic, topicId }: Omit<Claim, 'config'>, keepRecords = false): Promise<void> {
     const name = partitionDirName(topic, partition)
@@ -319,12 +320,12 @@ export class LogManager {
       this.#drop(hosted)
       await hosted.log.abandon()
       await (keepRecords && hosted.log.logStartOffset < hosted.log.logEndOffset
-        ? this.#dirs.setAside(name, { reason: 'its topic is replaced', owner: topicId })
+        ? this.#dirs.setAside(name, { reason: 'the topic was replaced', owner: topicId })
         : this.#dirs.remove(name, topicId))
     })
   }
 
-  /** Runs one opening or deletion of a partition at a time. */
+  /** Serializes the open and delete operations of one partition. */
   #serialize<T>(name: string, act: () => Promise<T>): Promise<T> {
     const result = (this.#busy.get(name) ?? Promise.resolve()).then(act)
     const settled = result.then(noop, noop)
@@ -335,7 +336,7 @@ export class LogManager {
     return result
   }
 
-  /** Sets aside the directories of partitions that are not `expected` here: kept for a person to look at. */
+  /** Renames the directories of partitions that are not `expected` on this broker, keeping them for inspection. */
   async setAsideStrays(expected: (topic: string, partition: number) => boolean): Promise<void> {
     await this.#dirs.beginChanges()
     this.#opened.checkpoints.retainOnly(expected)
@@ -343,17 +344,17 @@ export class LogManager {
       const { topic, partition } = parsePartitionDir(name)!
       if (expected(topic, partition)) continue
       this.#opened.summaries.delete(name)
-      await this.#dirs.setAside(name, { reason: 'it is not assigned to this broker' })
+      await this.#dirs.setAside(name, { reason: 'the partition is not assigned to this broker' })
     }
   }
 
   // ---- checkpoints ----------------------------------------------------------------------------------------
 
-  /** Writes recovery points, log starts and high watermarks, if they moved. Rejects with DiskError. */
+  /** Writes the recovery points, log start offsets and high watermarks if they have changed. Rejects with DiskError. */
   async checkpoint(): Promise<void> {
     if (!this.#dirs.hasBegunChanges) return
     const unprepared = [...this.#unsaved].filter(({ log }) => log.needsPreparation)
-    // Two at a time leave most of the thread pool to the flushes that producers wait for.
+    // Prepare only two logs at a time, to leave most of the thread pool for the flushes that producers wait on.
     await forEachYielding(this.#options.timers, unprepared, 2, ({ log }) => log.prepareCheckpoint())
     if (!this.#closed) await this.#checkpointing.run(() => this.#writeCheckpoints())
   }
@@ -383,20 +384,20 @@ export class LogManager {
     for (const { log, name } of logs) log.logStartSaved(checkpoints.logStartOffset(name))
   }
 
-  /** See PartitionLogNeeds. */
+  /** See `DurabilityDependencies.lowerRecoveryPoint`. */
   #lowerRecoveryPoint(hosted: HostedLog): Promise<void> {
     const { log, name } = hosted
     this.#changed(hosted)
     return this.#checkpointUntil(() => this.#opened.checkpoints.recoveryPointMax(name) <= log.flushedOffset)
   }
 
-  /** See PartitionLogNeeds. */
+  /** See `DurabilityDependencies.saveLogStart`. */
   #saveLogStart({ name, log }: HostedLog): Promise<void> {
     const offset = log.logStartOffset
     return this.#checkpointUntil(() => this.#opened.checkpoints.logStartOffset(name) >= offset)
   }
 
-  /** One write serves all logs that wait for it. */
+  /** Writes the checkpoints unless `isOnDisk` returns true. Concurrent callers share a single write. */
   async #checkpointUntil(isOnDisk: () => boolean): Promise<void> {
     if (isOnDisk()) return
     await this.#checkpointing.run(async () => {
@@ -421,8 +422,8 @@ export class LogManager {
   }
 
   /**
-   * Flushes and closes every log. With a broker epoch, and when every log could be flushed, the clean-shutdown file
-   * is written. Without one (never registered), a directory in which nothing was changed stays as it was found.
+   * Flushes and closes every log. Writes the clean-shutdown file if `brokerEpoch` is given and every log was flushed.
+   * If the broker never registered (no epoch) and changed nothing, the directory is left untouched.
    */
   async close(brokerEpoch: number | undefined): Promise<void> {
     if (this.#closed) return
@@ -445,7 +446,7 @@ export class LogManager {
       }
     } catch (error) {
       if (!(error instanceof DiskError)) throw error
-      this.#options.logger.error('the stop could not be completed on disk: the next start scans', {
+      this.#options.logger.error('failed to record a clean shutdown, logs will be recovered at the next startup', {
         code: error.code,
         path: error.path
       })
@@ -453,7 +454,7 @@ export class LogManager {
     await this.#opened.lock.release()
   }
 
-  /** True when the logs that this process did not open are as a clean stop left them. */
+  /** Returns true if every log that this process did not open is still in the state left by a clean shutdown. */
   async #othersAreClean(): Promise<boolean> {
     if (this.#suspect.size > 0) return false
     if (this.#opened.previousBrokerEpoch >= 0) return true
@@ -462,7 +463,8 @@ export class LogManager {
 }
 
 function durableOffsets(log: PartitionLog): LoadHints {
-  // Records whose deletion was not saved come back. On a follower they may be others than its leader had.
+  // Records reappear if their deletion was not checkpointed. On a follower they may differ from the leader's records,
+  // so they must not count as committed.
   const highWatermark = log.savedLogStart < log.logStartOffset ? log.savedLogStart : log.highWatermark
   return {
     clean: false,

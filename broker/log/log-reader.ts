@@ -1,4 +1,4 @@
-// Reads a partition log: batches from an offset on, out of the tail cache or a segment, and records by their timestamp.
+// Reads batches from the tail cache or the segments of a partition log, and looks up records by timestamp.
 
 import { DiskError, type Logger } from '../../src/ports.ts'
 import { baseOffset, batchBytes, maxTimestamp } from '../../src/records/batch.ts'
@@ -13,7 +13,7 @@ import type { TailCache } from './tail-cache.ts'
 
 const NOTHING = new Uint8Array(0)
 
-/** The offsets and leader epochs of the log as they are now. */
+/** A live view of the offsets and leader epochs of the log. */
 interface LogBounds extends KnownEpochs {
   readonly logStartOffset: number
   readonly highWatermark: number
@@ -25,7 +25,7 @@ export interface LogReaderDependencies {
   readonly partition: number
   readonly dir: string
   readonly logger: Logger
-  /** The log has damaged records, perhaps new ones. */
+  /** Called when the log contains corrupt records, which may already have been reported. */
   onDamage(): void
 }
 
@@ -70,13 +70,13 @@ export class LogReader {
     if (segment.damage.length > 0) this.#deps.onDamage()
   }
 
-  /** An error in a segment that has left the log meanwhile does not count. */
+  /** Takes the log offline after a failed read, unless the segment was removed or the log closed in the meantime. */
   #readFailed(segment: Segment, error: unknown): void {
     if (this.#segments.all.includes(segment) && !this.#state.isClosed) this.#state.fail(error)
     else if (!(error instanceof DiskError)) throw error
   }
 
-  /** The first record with this or a later timestamp. Rejects with DamageError or DiskError. */
+  /** Finds the first record with a timestamp at or after `timestamp`. Rejects with CorruptRangeError or DiskError. */
   async offsetForTimestamp(timestamp: number): Promise<TimestampOffset | undefined> {
     const { dir } = this.#deps
     if (this.#state.isOffline) throw new DiskError('EIO', dir, `${dir}: the log is offline`)
@@ -88,7 +88,10 @@ export class LogReader {
     return undefined
   }
 
-  /** Reads the rest of the segment in which the log starts. -1 without records. Rejects as `read` does. */
+  /**
+   * Returns the largest timestamp at or after the log start offset, or -1 if the log is empty. This reads the segment
+   * that contains the log start offset. Rejects with the same errors as `read`.
+   */
   async largestTimestampSinceStart(): Promise<number> {
     const whole = this.#segments.all.filter((segment) => segment.baseOffset >= this.#log.logStartOffset)
     const endOffset = whole[0]?.baseOffset ?? this.#log.logEndOffset
@@ -111,7 +114,7 @@ export class LogReader {
     } catch (error) {
       if (error instanceof DamageError) throw error
       if (!(error instanceof DiskError)) {
-        this.#deps.logger.error('a batch cannot be searched for a timestamp', {
+        this.#deps.logger.error('failed to decode a batch during a timestamp lookup', {
           topic: this.#deps.topic,
           partition: this.#deps.partition,
           timestamp,
@@ -132,7 +135,7 @@ export function largestTimestampOf(segments: readonly Segment[]): number {
   return segments.reduce((max, { largestTimestamp }) => Math.max(max, largestTimestamp), -1)
 }
 
-/** Decodes only a batch that begins before `fromOffset`. */
+/** Returns the largest timestamp at or after `fromOffset`. Only a batch that starts before that offset is decoded. */
 function largestTimestampIn(bytes: Uint8Array, fromOffset: number): number {
   let largest = -1
   for (let at = 0; at < bytes.length; at += batchBytes(bytes, at)) {

@@ -1,7 +1,8 @@
-// Whether a partition log is open, closed or offline, and the error that callers get when it is not open.
+// Tracks whether a partition log is open, closed or offline, and builds the error for appends to a log that is not
+// open.
 //
-// A storage error takes the log offline for good: its files are in an unknown state until they are recovered by the
-// next log that is opened on them.
+// A storage error takes a `PartitionLog` instance offline permanently. Its files are in an unknown state until a new
+// instance recovers them.
 
 import { refuse, type Refused } from '../../src/base/error-code.ts'
 import { DiskError, type LogFields, type Logger, type Metrics } from '../../src/ports.ts'
@@ -32,7 +33,7 @@ export class LogState {
   get isLost(): boolean {
     return this.#isLost
   }
-  /** True from the moment the log begins to close. */
+  /** True as soon as the log starts closing. */
   get isClosed(): boolean {
     return this.#isClosed
   }
@@ -44,13 +45,13 @@ export class LogState {
     this.#isClosed = true
   }
 
-  /** Takes the log offline because of a DiskError; throws every other error. */
+  /** Takes the log offline if `error` is a DiskError, and rethrows any other error. */
   fail(error: unknown): void {
     if (!(error instanceof DiskError)) throw error
     this.#goOffline({ code: error.code, path: error.path, reason: error.message })
   }
 
-  /** As `fail`, but any error takes the log offline: the request that gets it cannot undo half of a write. */
+  /** Like `fail`, but takes the log offline on any error, because a partial write cannot be undone. */
   failWrite(error: unknown): void {
     if (!(error instanceof DiskError)) this.#goOffline({ reason: String(error) })
     this.fail(error)
@@ -69,7 +70,7 @@ export class LogState {
     this.#onOffline()
   }
 
-  /** Does nothing when the log is offline; a DiskError takes it offline. */
+  /** Runs `act` unless the log is offline. A DiskError from `act` takes the log offline. */
   async attempt(act: () => Promise<void>): Promise<void> {
     if (this.#isOffline) return
     try {
@@ -79,15 +80,15 @@ export class LogState {
     }
   }
 
-  /** Why an append is refused when the log is not open. */
+  /** Returns the error for an append to a log that is offline or closed. */
   refusal(): Refused {
     const what = `the log of ${this.#deps.topic}-${this.#deps.partition}`
     return this.#isOffline
       ? refuse(
           'KAFKA_STORAGE_ERROR',
           `${what} is offline after a storage error`,
-          'it is opened again by itself; the log of this broker says what failed'
+          'the broker reopens it automatically; see the broker\'s log for the cause'
         )
-      : refuse('KAFKA_STORAGE_ERROR', `${what} is closed`, "find the partition's leader again")
+      : refuse('KAFKA_STORAGE_ERROR', `${what} is closed`, 'refresh metadata to find the partition leader, then retry')
   }
 }

@@ -1,9 +1,9 @@
-// The log of one partition. Appends go into the page cache on the caller's turn; the flusher makes them durable later.
+// The log of one partition. Appends write synchronously to the page cache, and the flusher makes them durable later.
 //
 //   logStartOffset <= highWatermark <= logEndOffset,  flushedOffset <= logEndOffset
 //
-// Its segments are in segment-list.ts, reads in log-reader.ts, syncs in durability.ts, compaction in log-compaction.ts,
-// scrub and repair in log-repair.ts, errors in log-state.ts.
+// See segment-list.ts for segments, log-reader.ts for reads, durability.ts for fsyncs, log-compaction.ts for
+// compaction, log-repair.ts for scrubbing and repair, and log-state.ts for error handling.
 
 import { assert } from '../../src/base/assert.ts'
 import { noop, SerialQueue } from '../../src/base/async.ts'
@@ -48,7 +48,10 @@ import { mustRoll } from './segment/segment-roll.ts'
 import { Segment } from './segment/segment.ts'
 import { TailCache, type TailBudget } from './tail-cache.ts'
 
-/** After so many bytes a checkpoint saves the producers, too: recovery reads the batches after their snapshot. */
+/**
+ * After this many appended bytes, a checkpoint also writes a producer snapshot. This bounds recovery time, because
+ * recovery replays all batches after the latest snapshot.
+ */
 const SNAPSHOT_BYTES = 16 * 1024 * 1024
 
 export interface PartitionLogDependencies
@@ -61,14 +64,20 @@ export interface PartitionLogDependencies
   readonly space: Pick<FreeSpace, 'isFull' | 'takesReplicas' | 'written' | 'refusal' | 'reservedBytes'>
 }
 
-/** `logAppendTimeMs` -1 unless the topic stamps appends. A duplicate gets what the first append got. */
+/**
+ * The result of an append. `logAppendTimeMs` is -1 unless the topic uses LogAppendTime. A duplicate batch gets the same
+ * result as the original append.
+ */
 export type AppendResult = Result<{
   readonly baseOffset: number
   readonly lastOffset: number
   readonly logAppendTimeMs: number
 }>
 
-/** Whole batches; the first may begin before the asked offset. `bytes` are shared: copy what you keep or change. */
+/**
+ * Complete batches, the first of which may start before the requested offset. `bytes` is shared, so copy any part that
+ * you keep or modify.
+ */
 export type LogRead = SegmentRead
 export type ReadRequest = SegmentReadRequest
 
@@ -84,7 +93,7 @@ export class PartitionLog {
   readonly #producers: ProducerState
   readonly #tail: TailCache
   readonly compaction: LogCompaction
-  /** Runs flushes, truncations, retention and the closing one at a time. Appends and reads come in between. */
+  /** Serializes flushes, truncations, retention and closing. Appends and reads can interleave with them. */
   readonly #exclusive = new SerialQueue()
   #config: LogConfig
   #logStartOffset: number
@@ -93,15 +102,15 @@ export class PartitionLog {
   #bytesSinceSnapshot = 0
   #isTruncating = false
   #closing: Promise<boolean> | undefined
-  /** Called when `flushedOffset` has risen. The partition sets this and the next three. */
+  /** Called when `flushedOffset` advances. The partition sets this callback and the following three. */
   onFlushed: (() => void) | undefined
-  /** Called when `logStartOffset` has risen. */
+  /** Called when `logStartOffset` advances. */
   onStartMoved: (() => void) | undefined
-  /** Called when `savedLogStart` has risen. */
+  /** Called when `savedLogStart` advances. */
   onStartSaved: (() => void) | undefined
   onOffline: (() => void) | undefined
 
-  /** `loaded`: the result of `loadLog`, all of it durable. */
+  /** `loaded` is the result of `loadLog`. All of its batches must be durable. */
   constructor(deps: PartitionLogDependencies, config: LogConfig, loaded: LoadedLog) {
     this.#deps = deps
     this.#config = config
@@ -142,21 +151,21 @@ export class PartitionLog {
   get logStartOffset(): number {
     return this.#logStartOffset
   }
-  /** After any crash the log starts here or later. */
+  /** The checkpointed log start offset. After a crash, the log starts at or after this offset. */
   get savedLogStart(): number {
     return this.#durability.savedLogStart
   }
   get logEndOffset(): number {
     return this.#logEndOffset
   }
-  /** Everything before it is on disk. */
+  /** All records before this offset are durable. */
   get flushedOffset(): number {
     return this.#durability.flushedOffset
   }
   get flushSchedule(): Pick<FlushSchedule, 'ackableEnd' | 'isOverMessageLimit'> {
     return this.#flushSchedule
   }
-  /** Everything before it is on disk with its leader epochs: recovery need not read it. */
+  /** All records and leader epochs before this offset are durable, so recovery does not need to scan them. */
   get recoveryPoint(): number {
     return Math.min(this.flushedOffset, this.#epochFile.savedEnd)
   }
@@ -164,21 +173,22 @@ export class PartitionLog {
     return this.#highWatermark
   }
   /**
-   * Every transaction with a record before it is over, and in `aborted` if it was aborted. It lies in [logStartOffset,
-   * highWatermark]. While a truncation reloads the transactions, no record is stable: compaction and readers wait.
+   * The last stable offset, in [logStartOffset, highWatermark]. Every transaction with a record before this offset has
+   * completed, and is listed in `aborted` if it was aborted. While a truncation reloads the transaction state, it
+   * equals the log start offset, so that compaction and read_committed consumers wait.
    */
   get lastStableOffset(): number {
     if (this.#isTruncating) return this.#logStartOffset
     return Math.max(this.#producers.stableBefore(this.#highWatermark), this.#logStartOffset)
   }
-  /** Leader epoch of the last batch or of the current leadership; -1 with an empty history. */
+  /** The leader epoch of the last batch or of the current leader, or -1 if the log has no epochs. */
   get lastLeaderEpoch(): number {
     return this.#epochs.latest?.epoch ?? -1
   }
   get offline(): boolean {
     return this.#state.isOffline
   }
-  /** False when it is offline or closed. */
+  /** False if the log is offline or closed. */
   get isOpen(): boolean {
     return this.#state.isOpen
   }
@@ -186,32 +196,32 @@ export class PartitionLog {
   get isLost(): boolean {
     return this.#state.isLost
   }
-  /** False while the disk is too full for batches from the leader. */
+  /** False while there is too little disk space to append batches from the leader. */
   get takesReplicas(): boolean {
     return this.#deps.space.takesReplicas
   }
   get sizeBytes(): number {
     return this.#segments.sizeBytes
   }
-  /** Number of segments. */
+  /** The number of segments. */
   get segments(): number {
     return this.#segments.all.length
   }
-  /** False while what is known of them lacks damaged batches. */
+  /** False if the producer state was rebuilt without some batches because they are corrupt. */
   get knowsProducers(): boolean {
     return this.#producers.isComplete
   }
   get activeProducers(): readonly ActiveProducer[] {
     return this.#producers.active
   }
-  /** For readers of committed records, and whoever wants to know what they wait for. */
+  /** The open transactions, which hold back the last stable offset. */
   get transactions(): Pick<OpenTransactions, 'has' | 'firstOffset'> {
     return this.#producers.transactions
   }
   get aborted(): Pick<AbortedTransactions, 'within' | 'generation'> {
     return this.#producers.aborted
   }
-  /** Undefined when the producer has not written here, or long ago. */
+  /** Returns the state of a producer, or undefined if it has never written to this log or its state has expired. */
   producer(id: number): ProducerView | undefined {
     return this.#producers.find(id)
   }
@@ -226,7 +236,7 @@ export class PartitionLog {
   setHighWatermark(offset: number): void {
     assert(
       offset >= this.#highWatermark && offset <= this.#logEndOffset,
-      () => `high watermark ${offset} lies in [${this.#highWatermark}, ${this.#logEndOffset}]`
+      () => `high watermark ${offset} must be within [${this.#highWatermark}, ${this.#logEndOffset}]`
     )
     this.#highWatermark = offset
     this.#tail.committed(offset)
@@ -236,14 +246,15 @@ export class PartitionLog {
   // ---- append ---------------------------------------------------------------------------------------------
 
   /**
-   * Appends one batch that `validateProduceBatch` has passed, as leader. Base offset, leader epoch and (LogAppendTime)
-   * timestamps are patched in place. The log keeps no reference to the bytes.
+   * Appends one batch as the leader. The batch must have passed `validateProduceBatch`. Its base offset, leader epoch
+   * and (with LogAppendTime) timestamp are updated in place. The log keeps no reference to `batch`.
    */
   append(batch: Uint8Array, leaderEpoch: number): AppendResult {
     if (!this.#state.isOpen) return this.#state.refusal()
-    // A retry of a damaged batch would not be recognized. Without a good copy there is nothing to wait for.
+    // With incomplete producer state, a retry of a corrupt batch would not be detected as a duplicate. Wait for the
+    // repair, unless no replica has a valid copy to repair from.
     if (!this.knowsProducers && !this.damage.some(({ hasNoCopy }) => hasNoCopy)) {
-      return refuse('KAFKA_STORAGE_ERROR', 'the newest records of this partition are being repaired', 'retry')
+      return refuse('KAFKA_STORAGE_ERROR', 'corrupt records at the end of this partition are being repaired', 'retry later')
     }
     const stamped = this.#config.messageTimestampType === 'LogAppendTime'
     const checked = this.#producers.check(batch, 0, this.#deps.clock.wallMs())
@@ -284,20 +295,24 @@ export class PartitionLog {
     return ok({ baseOffset: first, lastOffset: first + lastOffsetDelta(batch, 0), logAppendTimeMs })
   }
 
-  /** A batch for `append` was refused for now. Its producer will send it again, before the batches that follow it. */
+  /**
+   * Records that `batch` was rejected with a retriable error, so that later batches of the same producer are not
+   * accepted before its retry.
+   */
   refusedForNow(batch: Uint8Array): void {
     this.#producers.awaitFirst(batch, 0, this.#deps.clock.wallMs())
   }
 
   /**
-   * Appends batches from the leader with their offsets and epochs. All are checked before any is written. When the log
-   * begins within a batch of the leader, which deleted the records before, it gets the whole batch.
+   * Appends batches from the leader, preserving their offsets and epochs. All batches are validated before any is
+   * written. If this log starts in the middle of a batch because the leader deleted earlier records, the whole batch is
+   * appended.
    */
   appendReplicated(bytes: Uint8Array): Result<undefined> {
     if (!this.#state.isOpen) return this.#state.refusal()
     const refused = checkReplicated(bytes, this.#logEndOffset, this.#segments.isEmpty)
     if (refused !== undefined) return refused
-    // The cache is for followers and consumers, which read from the leader.
+    // The tail cache is only useful on the leader, which serves the followers and consumers.
     this.#tail.clear()
     try {
       for (let at = 0; at < bytes.length; at += batchBytes(bytes, at)) this.#write(bytes, at, batchBytes(bytes, at))
@@ -330,8 +345,8 @@ export class PartitionLog {
   }
 
   /**
-   * Seals the active segment and starts a new one at the log end offset: recovery relies on segments without gaps
-   * between them. The flusher syncs the sealed one.
+   * Seals the active segment and starts a new one at the log end offset, because recovery requires that there are no
+   * offset gaps between segments. The flusher later syncs the sealed segment.
    */
   #roll(): void {
     const sealed = this.#segments.active
@@ -348,7 +363,7 @@ export class PartitionLog {
 
   // ---- durability -----------------------------------------------------------------------------------------
 
-  /** For the flusher. Everything appended before the call is durable when it resolves, unless the log went offline. */
+  /** Called by the flusher. Resolves once all earlier appends are durable or the log has gone offline. */
   async flushNow(): Promise<void> {
     if (this.#state.isClosed) return
     await this.#exclusive.run(() =>
@@ -358,7 +373,9 @@ export class PartitionLog {
     )
   }
 
-  /** Resolves with true once the records before `offset` are durable, or false when the log was closed or truncated. */
+  /**
+   * Resolves with true once the records before `offset` are durable, or with false if the log was closed or truncated.
+   */
   async flushTo(offset: number): Promise<boolean> {
     await this.#runExclusive(async () => {
       if (this.flushedOffset < offset)
@@ -375,7 +392,7 @@ export class PartitionLog {
     this.onFlushed?.()
   }
 
-  /** True when `prepareCheckpoint` has something to do. */
+  /** True if `prepareCheckpoint` has work to do. */
   get needsPreparation(): boolean {
     return this.isOpen && (this.#epochFile.isStale || this.#isSnapshotDue)
   }
@@ -383,7 +400,10 @@ export class PartitionLog {
     return this.#bytesSinceSnapshot >= SNAPSHOT_BYTES && this.#config.flushMode === 'sync'
   }
 
-  /** Saves what spares recovery the batches that are flushed: leader epochs, now and then producers and indexes. */
+  /**
+   * Writes the leader epochs and, periodically, the producer snapshot and indexes, so that recovery can skip the
+   * flushed batches.
+   */
   prepareCheckpoint(): Promise<void> {
     return this.#runExclusive(async () => {
       await this.#saveEpochs()
@@ -405,57 +425,61 @@ export class PartitionLog {
     })
   }
 
-  /** Takes the log offline when somebody has deleted its directory or one of its segments. */
+  /** Takes the log offline if its directory or one of its segments was deleted externally. */
   checkFiles(): Promise<void> {
     return this.#runExclusive(() => this.#segments.checkFiles())
   }
 
   // ---- leader epochs --------------------------------------------------------------------------------------
 
-  /** Starts a leader epoch at the log end offset. It need not be durable: a restarted broker leads in a later one. */
+  /**
+   * Starts a leader epoch at the log end offset. The entry does not need to be durable, because a restarted broker can
+   * only become leader in a later epoch.
+   */
   beginEpoch(epoch: number): void {
     if (this.#state.isOpen) this.#epochs.assign(epoch, this.#logEndOffset)
     this.compaction.capPurgedOffset(this.#logEndOffset)
   }
 
-  /** The leader epoch of the record at `offset`; -1 when it is not known. */
+  /** Returns the leader epoch of the record at `offset`, or -1 if it is unknown. */
   epochAt(offset: number): number {
     return this.#epochs.epochAt(offset)
   }
 
-  /** Where `epoch`, or the largest smaller one there is, ends in this log; undefined when it cannot be known. */
+  /** Returns the end offset of `epoch` or of the largest known epoch below it, or undefined if it is unknown. */
   endOffsetFor(epoch: number): { readonly epoch: number; readonly endOffset: number } | undefined {
     return this.#epochs.endOffsetFor(epoch, this.#logEndOffset)
   }
 
   // ---- truncate -------------------------------------------------------------------------------------------
 
-  /** Removes every batch with a record at or after `offset`. For followers, with no append under way. */
+  /** Removes every batch with a record at or after `offset`. Used by followers; no append may run concurrently. */
   truncateTo(offset: number): Promise<void> {
     return this.#runExclusive(async () => {
       if (offset < this.#logEndOffset) await this.#truncate(offset)
-      // An epoch that starts at the end and has no records may contradict the leader's history.
+      // An empty epoch at the log end may conflict with the leader's epoch history, so remove it.
       else this.#epochs.truncateFromEnd(this.#logEndOffset)
       await this.#saveEpochs()
     })
   }
 
   async #truncate(offset: number): Promise<void> {
-    assert(offset >= this.#logStartOffset, () => `truncation to ${offset} below log start ${this.#logStartOffset}`)
-    // Finds damage at the cut, where `endBefore` would believe a wrong header or fail.
+    assert(offset >= this.#logStartOffset, () => `cannot truncate to offset ${offset}, which is below the log start offset ${this.#logStartOffset}`)
+    // Read the batch at the truncation point to detect corruption. Otherwise `endBefore` could trust a corrupt header
+    // or fail.
     const probe = this.#reader.read({ offset, endOffset: Infinity, maxBytes: 0, atLeastOneBatch: false }, false)
     if (probe instanceof Promise) await probe.catch(noop)
     const end = this.#segments.endBefore(offset)
     this.#tail.truncateTo(end)
     this.#logEndOffset = end
     this.#flushSchedule.offsetsChanged()
-    // A removed batch may have begun before the log start.
+    // A removed batch may have started before the log start offset.
     this.#logStartOffset = Math.min(this.#logStartOffset, end)
     this.#highWatermark = Math.min(this.#highWatermark, end)
     this.#isTruncating = true
     this.compaction.truncatedTo(end)
     await this.#durability.lowerTo(end)
-    // Durably, before other batches take the offsets of the removed ones.
+    // Durably remove the stale snapshots and aborted transactions before new batches reuse their offsets.
     const snapshots = await removeSnapshots(this.#deps, (at) => at > end)
     await this.#producers.aborted.truncateTo(this.#deps, end)
     await this.#deps.disk.syncDir(this.#deps.dir)
@@ -473,17 +497,17 @@ export class PartitionLog {
     this.#deps.flusher.request(this)
   }
 
-  /** Removes everything and starts again at `offset`, which is after the log end: the leader's log starts there. */
+  /** Empties the log and restarts it at `offset`, the leader's log start offset, which must be after the log end. */
   truncateFullyAndStartAt(offset: number): Promise<void> {
     return this.#runExclusive(() => {
-      assert(offset > this.#logEndOffset, () => `new start ${offset} is after log end ${this.#logEndOffset}`)
+      assert(offset > this.#logEndOffset, () => `new log start offset ${offset} must be greater than the log end offset ${this.#logEndOffset}`)
       return this.#restartAt(offset)
     })
   }
 
   /**
-   * Removes everything, so that a follower can copy the log of a leader that has this purged offset. The log keeps its
-   * end offset if that of the leader starts there.
+   * Empties the log and adopts the leader's purged offset, so that a follower can copy the leader's log from scratch.
+   * If the leader's log starts at this log's end offset, that end offset is kept.
    */
   clearForCopy(purgedOffset: number, leaderLogStart = -1): Promise<void> {
     return this.#runExclusive(async () => {
@@ -494,13 +518,14 @@ export class PartitionLog {
     })
   }
 
-  /** `offset` is the log end offset or later. */
+  /** Empties the log and restarts it at `offset`, which must be at or after the log end offset. */
   async #restartAt(offset: number): Promise<void> {
-    // Epochs first: without a file recovery reads them from whatever batches a crash leaves.
+    // Clear the epochs first. After a crash, recovery rebuilds them from whichever batches remain.
     this.#epochs.clear()
     this.#epochFile.changed()
     await this.#saveEpochs()
-    // Snapshots before segments: one that a crash leaves may have a transaction whose marker never arrives.
+    // Delete snapshots before segments. A snapshot that survived a crash could contain an open transaction whose marker
+    // never arrives.
     await removeSnapshots(this.#deps, () => true)
     this.#tail.clear()
     const { active } = this.#segments
@@ -518,7 +543,7 @@ export class PartitionLog {
     this.#deps.onChange()
   }
 
-  /** Runs `act` between flushes, unless the log is closed or offline. */
+  /** Runs `act` serialized with flushes, truncations and retention. Skips it if the log is closed or offline. */
   #runExclusive(act: () => Promise<void>): Promise<void> {
     return this.#exclusive.run(async () => {
       if (!this.#state.isClosed) await this.#state.attempt(act)
@@ -528,15 +553,16 @@ export class PartitionLog {
   // ---- read -----------------------------------------------------------------------------------------------
 
   /**
-   * Returns at once what is in memory or a small read away, else a promise. A file that cannot be read takes the log
-   * offline. The result is empty then, as it is when the log is offline or closed. Batches from a file are checked:
-   * a read ends before damaged ones, and rejects with DamageError when it begins there.
+   * Reads complete batches. Returns synchronously for cached data and small file reads, and returns a promise
+   * otherwise. An I/O error takes the log offline. The result is empty if the log is offline or closed. Batches read
+   * from a file are validated: a read stops before a corrupt range, and rejects with CorruptRangeError if it starts in
+   * one.
    */
   read(wanted: ReadRequest): LogRead | Promise<LogRead> {
     return this.#reader.read(wanted)
   }
 
-  /** The first record with this or a later timestamp. Rejects with DamageError or DiskError. */
+  /** Finds the first record with a timestamp at or after `timestamp`. Rejects with CorruptRangeError or DiskError. */
   async offsetForTimestamp(timestamp: number): Promise<
     | {
         readonly offset: number
@@ -549,21 +575,23 @@ export class PartitionLog {
     return found === undefined ? undefined : { ...found, leaderEpoch: this.#epochs.epochAt(found.offset) }
   }
 
-  /** The first record with the largest timestamp from the log start offset on. */
+  /** Finds the first record that has the largest timestamp, ignoring records before the log start offset. */
   async offsetOfMaxTimestamp(): ReturnType<PartitionLog['offsetForTimestamp']> {
     const find = (timestamp: number) => (timestamp < 0 ? undefined : this.offsetForTimestamp(timestamp))
-    // The largest timestamp of a segment may be that of a deleted record.
+    // The largest timestamp of a segment may belong to a deleted record.
     return (await find(largestTimestampOf(this.#segments.all))) ?? find(await this.#reader.largestTimestampSinceStart())
   }
 
-  // ---- damage ---------------------------------------------------------------------------------------------
+  // ---- corruption -----------------------------------------------------------------------------------------
 
-  /** The damaged records that reads and recovery have found, ordered by offset. */
+  /** The corrupt ranges found so far by reads and recovery, ordered by offset. */
   get damage(): readonly Damage[] {
     return this.#segments.all.flatMap(({ damage }) => damage.filter(({ to }) => to.offset > this.#logStartOffset))
   }
 
-  /** For one call; it is made anew each time, since few logs need it at any moment. */
+  /**
+   * Returns a helper for a single scrub or repair call. It is created on demand because few logs need one at a time.
+   */
   get healing(): LogHealing {
     const { dir, files, space } = this.#deps
     return new LogHealing({
@@ -587,12 +615,12 @@ export class PartitionLog {
   // ---- retention ------------------------------------------------------------------------------------------
 
   /**
-   * Raises the log start offset. Retention removes the files later. A crash may bring the records back until
-   * `saveLogStart` has resolved.
+   * Advances the log start offset. Retention deletes the files later. Until `saveLogStart` resolves, the records may
+   * reappear after a crash.
    */
   deleteRecordsBefore(offset: number): void {
     if (offset <= this.#logStartOffset) return
-    assert(offset <= this.#logEndOffset, () => `log start ${offset} lies within the log (${this.#logEndOffset})`)
+    assert(offset <= this.#logEndOffset, () => `log start offset ${offset} must not exceed the log end offset ${this.#logEndOffset}`)
     this.#logStartOffset = offset
     this.#highWatermark = Math.max(this.#highWatermark, offset)
     if (this.#epochs.truncateFromStart(offset)) this.#epochFile.changed()
@@ -600,20 +628,20 @@ export class PartitionLog {
     this.onStartMoved?.()
   }
 
-  /** `savedLogStart` is the log start offset of now when it resolves, unless the checkpoint cannot be written. */
+  /** Checkpoints the current log start offset. `savedLogStart` stays unchanged if the checkpoint cannot be written. */
   async saveLogStart(): Promise<void> {
     const offset = this.#logStartOffset
     if (await this.#durability.saveLogStart(offset)) this.logStartSaved(offset)
   }
 
-  /** For the owner of the checkpoints: the one on disk has this log start offset. */
+  /** Called by the log manager once the checkpoint on disk holds this log start offset. */
   logStartSaved(offset: number): void {
     if (this.#durability.logStartSaved(Math.min(offset, this.#logStartOffset))) this.onStartSaved?.()
   }
 
   /**
-   * Retires old segments by age, size and log start offset. Their files are removed after `file.delete.delay.ms`, or
-   * at once when the volume is full.
+   * Removes old segments based on age, size and the log start offset. Their files are deleted after
+   * `file.delete.delay.ms`, or immediately if disk space is low.
    */
   applyRetention(): Promise<void> {
     return this.#runExclusive(async () => {
@@ -633,7 +661,7 @@ export class PartitionLog {
     })
   }
 
-  /** When `applyRetention` may next have work unless the log changes, by the wall clock; Infinity for never. */
+  /** The wall clock time at which `applyRetention` next has work if the log does not change, or Infinity for never. */
   get expiryMs(): number {
     if (this.#segments.hasRetired) return 0
     const { producerIdExpirationMs, retentionMs } = this.#config
@@ -645,8 +673,8 @@ export class PartitionLog {
   }
 
   /**
-   * Seals the active segment when its first record has waited for longer than max.compaction.lag.ms, since only sealed
-   * ones are compacted. Appends do the same: this is for a log that gets none.
+   * Rolls the active segment if its first record is older than max.compaction.lag.ms, because only sealed segments are
+   * compacted. Appends also trigger this roll, so the method matters only for idle logs.
    */
   sealOverdue(): void {
     if (!this.#state.isOpen || !this.compaction.isActiveOverdue) return
@@ -676,8 +704,8 @@ export class PartitionLog {
   // ---- close ----------------------------------------------------------------------------------------------
 
   /**
-   * Makes everything durable and closes the files. The log refuses appends from the call on. Resolves with false when
-   * the log is offline and the next start has to recover it.
+   * Flushes the log and closes its files. Appends are rejected as soon as this is called. Resolves with false if the
+   * log is offline and needs recovery at the next startup.
    */
   close(): Promise<boolean> {
     return this.#close(async () => {
@@ -691,7 +719,10 @@ export class PartitionLog {
     })
   }
 
-  /** True to the files after a clean `close`. Undefined when the next start has to look at them. */
+  /**
+   * A summary of the log that matches its files after a clean `close`. Undefined if the next startup must read the
+   * files instead.
+   */
   get summary(): Omit<LogSummary, 'topicId'> | undefined {
     return !this.#producers.isComplete
       ? undefined
@@ -703,7 +734,7 @@ export class PartitionLog {
         }
   }
 
-  /** Closes the files as they are, for a log whose directory is about to be removed. */
+  /** Closes the files without flushing. Used when the directory is about to be deleted or recovered. */
   async abandon(): Promise<void> {
     await this.#close(() => Promise.resolve(false))
   }

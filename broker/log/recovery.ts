@@ -1,8 +1,9 @@
-// Opens the files of one partition log. After a clean shutdown it trusts them. Otherwise it scans the batches from
-// the recovery point on: it cuts a torn tail, rebuilds indexes, leader epochs and producer state, and syncs what it
-// found before the log is used. Damage before the recovery point is not cut: it waits for its repair.
+// Opens the files of one partition log. After a clean shutdown the files are trusted. Otherwise recovery scans the
+// batches from the recovery point onward, truncates a torn tail, rebuilds the indexes, leader epochs and producer
+// state, and syncs the result before the log is used. Corruption before the recovery point is not truncated but left
+// for repair.
 //
-// src/storage/batch-format.ts says which offsets may be missing.
+// See src/storage/batch-format.ts for the rules on offset gaps.
 
 import type { Clock, Disk, Logger, Metrics } from '../../src/ports.ts'
 import { baseOffset, lastOffset, partitionLeaderEpoch } from '../../src/records/batch.ts'
@@ -29,7 +30,7 @@ import { removeSnapshots } from './producer/producer-snapshots.ts'
 import { finishReplacements } from './segment/segment-replacement.ts'
 import { Segment, type SegmentPlace } from './segment/segment.ts'
 
-const UNSYNCED = 'a crash may have torn it'
+const UNSYNCED = 'the segment may contain a torn write after an unclean shutdown'
 
 export interface LoadDependencies {
   readonly topic: string
@@ -42,30 +43,30 @@ export interface LoadDependencies {
   readonly metrics: Metrics
 }
 
-/** The offsets are from the checkpoints of the data directory. */
+/** The log's offsets from the checkpoint files, and how the previous process shut down. */
 export interface LoadHints extends LogOffsets {
-  /** True after a clean shutdown: no scan is needed. */
+  /** True after a clean shutdown, in which case no scan is needed. */
   readonly clean: boolean
 }
 
 export interface LoadedLog {
-  /** At least one; the last is the active one. */
+  /** The segments in offset order. There is at least one, and the last is the active segment. */
   readonly segments: readonly Segment[]
   readonly epochs: LeaderEpochs
   readonly producers: ProducerState
   readonly logStartOffset: number
   readonly highWatermark: number
-  /** Everything before it is compacted; -1 = never. */
+  /** See `LogCompaction.cleanedOffset`. */
   readonly cleanedOffset: number
   /** See `LogCompaction.purgedOffset`. */
   readonly purgedOffset: number
-  /** True when nobody has looked at its files yet. */
+  /** True if the log was loaded from a summary and its files have not been checked yet. */
   readonly isUnconfirmed?: boolean
-  /** True when an empty active segment may have a name that is not durable: the first flush sees to it. */
+  /** True if the directory entry of an empty active segment may not be durable. The first flush syncs the directory. */
   readonly isDirectoryDirty?: boolean
 }
 
-/** All batches that it returns are durable. Rejects with DiskError only, and then leaves no file open. */
+/** Loads and recovers a log. All loaded batches are durable. Rejects only with DiskError, leaving no file open. */
 export async function loadLog(deps: LoadDependencies, config: LogConfig, hints: LoadHints): Promise<LoadedLog> {
   const opened: Segment[] = []
   try {
@@ -76,7 +77,7 @@ export async function loadLog(deps: LoadDependencies, config: LogConfig, hints: 
   }
 }
 
-/** A log without records in the new directory `needs.dir`, durable when it resolves. Rejects with DiskError. */
+/** Durably creates an empty log in the new directory `deps.dir`. Rejects with DiskError. */
 export async function createLog(deps: LoadDependencies, config: LogConfig): Promise<LoadedLog> {
   const segment = Segment.createFirst(segmentPlace(deps, config, 0))
   try {
@@ -96,7 +97,10 @@ export async function createLog(deps: LoadDependencies, config: LogConfig): Prom
   }
 }
 
-/** The log as a clean shutdown left it, without I/O. Undefined when the summary does not fit the checkpoints. */
+/**
+ * Builds a log from its clean-shutdown summary without any I/O. Returns undefined if the summary is inconsistent with
+ * the checkpoints.
+ */
 export function summarizedLog(
   deps: LoadDependencies,
   config: LogConfig,
@@ -112,7 +116,7 @@ export function summarizedLog(
     producers.load(summary.producers, deps.clock.wallMs()) !== undefined
   )
     return undefined
-  // See `reloadProducers`.
+  // Transactions that completed after the high watermark can only be found by a replay (see `reloadProducers`).
   if (highWatermark < end && producers.hasMarkers) return undefined
   producers.snapshotOffset = end
   for (const aborted of decodeAborted(summary.aborted).entries) producers.aborted.add(aborted)
@@ -157,7 +161,7 @@ async function load(
   }
   let segments = await recoverSegments(deps, opened, epochs, hints)
   const end = segments.at(-1)?.nextOffset ?? 0
-  // These belong to batches that never reached the disk.
+  // Snapshots after the log end describe batches that never reached the disk.
   let snapshots = await removeSnapshots(deps, (offset) => offset > end, names)
   const isAsCheckpointed =
     end === hints.recoveryPoint &&
@@ -185,7 +189,8 @@ async function load(
     { segments, snapshots, logStartOffset, highWatermark: hints.highWatermark },
     names
   )
-  // A truncation lowers only the recovery point at once: what was appended after it is not compacted.
+  // After a truncation, only the recovery point is checkpointed immediately, so the stored cleaned offset may be too
+  // high. Records appended after the truncation have not been compacted.
   const cleanedOffset = Math.min(hints.cleanedOffset, hints.recoveryPoint, logEndOffset)
   return {
     segments,
@@ -203,7 +208,7 @@ function isSnapshot(name: string): boolean {
   return name.endsWith(SNAPSHOT_SUFFIX)
 }
 
-/** Removes what a crash left: unfinished files, indexes without a log. Resolves with the segments' base offsets. */
+/** Deletes the incomplete files and orphaned indexes left by a crash. Resolves with the segments' base offsets. */
 async function tidyDirectory(deps: LoadDependencies, names: readonly string[]): Promise<readonly number[]> {
   const files = names.map(parseOffsetFileName).filter((file) => file !== undefined)
   const bases = new Set(files.filter(({ suffix }) => suffix === LOG_SUFFIX).map(({ offset }) => offset))
@@ -225,7 +230,7 @@ async function loadEpochs(
   if (onDisk === undefined) return { epochs: new LeaderEpochs(), onDisk }
   const entries = decodeEpochs(onDisk)
   if (entries.ok) return { epochs: new LeaderEpochs(entries.value), onDisk }
-  deps.logger.error('garbled leader epoch file: epochs are read from the batches', {
+  deps.logger.error('corrupt leader epoch checkpoint, rebuilding it from the log', {
     topic: deps.topic,
     partition: deps.partition,
     reason: entries.fault.message
@@ -238,7 +243,7 @@ interface Cut {
   readonly reason: string
 }
 
-/** Scans the segments that may be damaged. The first torn batch, or a gap between two segments, ends the log. */
+/** Scans the segments that need recovery, and truncates the log at the first torn batch or gap between segments. */
 async function recoverSegments(
   deps: LoadDependencies,
   segments: readonly Segment[],
@@ -246,10 +251,10 @@ async function recoverSegments(
   hints: LoadHints
 ): Promise<Segment[]> {
   const sound: Segment[] = []
-  // The epoch file may have been truncated at a log start offset that no checkpoint has.
+  // The epoch file may have been trimmed to a log start offset that was never checkpointed.
   const start = Math.max(hints.logStartOffset, segments[0]?.baseOffset ?? 0)
   const readsEpochs = (epochs.entries[0]?.startOffset ?? Infinity) > start
-  // From here on epochs are read from the batches.
+  // Epochs at or after this offset are rebuilt from the batches.
   const epochsEnd = readsEpochs ? 0 : hints.clean ? Infinity : hints.recoveryPoint
   epochs.truncateFromEnd(epochsEnd)
   const assign = (bytes: Uint8Array, at: number) => {
@@ -264,7 +269,7 @@ async function recoverSegments(
         reason:
           segment.baseOffset > previousEnd
             ? `offsets ${previousEnd} to ${segment.baseOffset - 1} are missing`
-            : `the segment at ${segment.baseOffset} begins before offset ${previousEnd}`
+            : `segment ${segment.baseOffset} overlaps the previous segment, which ends at offset ${previousEnd}`
       }
       break
     }
@@ -286,7 +291,7 @@ async function recoverSegments(
     break
   }
   const dropped = segments.slice(sound.length)
-  // Last segment first: after a crash the rest is a prefix of the log.
+  // Delete the last segment first, so that a crash leaves a prefix of the log.
   for (const later of dropped.toReversed()) await later.remove()
   report(deps, hints, { end: sound.at(-1)?.nextOffset, cut, dropped: dropped.length })
   return sound
@@ -301,7 +306,7 @@ function report(
     readonly dropped: number
   }
 ): void {
-  // Records before the log start offset are no loss.
+  // Missing records before the log start offset do not count as data loss.
   const end = Math.max(found.end ?? 0, hints.logStartOffset)
   const isLoss = end < hints.recoveryPoint
   if (found.cut === undefined && !isLoss) return
@@ -310,15 +315,15 @@ function report(
     partition: deps.partition,
     logEndOffset: end,
     recoveryPoint: hints.recoveryPoint,
-    reason: found.cut?.reason ?? 'the files end before it',
+    reason: found.cut?.reason ?? 'the log ends before the recovery point',
     truncatedBytes: found.cut?.truncatedBytes ?? 0,
     segmentsDropped: found.dropped
   }
   if (!isLoss) {
-    deps.logger.warn('torn tail cut', fields)
+    deps.logger.warn('truncated torn log tail during recovery', fields)
     return
   }
-  // These bytes were durable, so the disk lost them and not the crash.
+  // The missing records had been synced, so the disk lost them. A crash alone cannot cause this.
   deps.metrics.count('weir_log_lost_durable_total')
-  deps.logger.error('durable records are lost on this disk', fields)
+  deps.logger.error('data loss detected: flushed records are missing from this disk', fields)
 }

@@ -1,29 +1,30 @@
-// Decides which segments retention removes from a log. Pure.
+// A pure function that decides which segments retention deletes from a log.
 
 export interface RetainedSegment {
   readonly baseOffset: number
   readonly nextOffset: number
   readonly sizeBytes: number
-  /** See `Segment.newestMs`. With -1 only size and log start offset count. */
+  /** See `Segment.newestMs`. If it is -1, time-based retention does not apply to the segment. */
   readonly newestMs: number
 }
 
 export interface RetentionQuestion {
-  /** By offset, the active one last. */
+  /** The segments in offset order, with the active segment last. */
   readonly segments: readonly RetainedSegment[]
-  /** -1 = no limit, and so for bytes. */
+  /** For `retentionMs` and `retentionBytes`, -1 means no limit. */
   readonly retentionMs: number
   readonly retentionBytes: number
   readonly highWatermark: number
   readonly logStartOffset: number
-  /** Wall clock. */
+  /** The current wall clock time. */
   readonly nowMs: number
 }
 
 /**
- * Returns how many of the first segments to remove. A segment goes when it ends at or before the log start offset, when
- * the log has `retentionBytes` without it, or when all its records are older than `retentionMs`; but never with a
- * record at or after the high watermark. The active segment may be among them when it has records: roll first.
+ * Returns the number of leading segments to delete. A segment is deleted if it ends at or before the log start offset,
+ * if the log would still hold `retentionBytes` without it, or if all of its records are older than `retentionMs`. A
+ * segment with a record at or after the high watermark is never deleted. The count may include a non-empty active
+ * segment, in which case the caller must roll the log first.
  */
 export function segmentsToDelete(question: RetentionQuestion): number {
   const { segments, retentionMs, retentionBytes, highWatermark, logStartOffset, nowMs } = question

@@ -1,35 +1,38 @@
-// Caches the newest batches of each partition log, so that replication and tailing consumers read no files. All logs of
-// a broker share one budget, which drops the oldest chunk of any log first.
+// Caches the newest batches of each partition log, so that replication and tailing consumers do not read from files.
+// All logs of a broker share one memory budget, and the oldest chunk across all logs is evicted first.
 //
-// A log without consumers keeps only what its followers still need. It then copies into the same few buffers again and
-// again, which stay in the processor's cache.
+// A log without consumers caches only the batches that its followers still need. It then reuses the same few buffers,
+// which stay in the CPU cache.
 
 import { assert } from '../../src/base/assert.ts'
 import { borrow, borrowedBytes, giveBack, share } from './buffer-pool.ts'
 
-/** Small, since thousands of logs may have one little batch each. */
+/** The minimum chunk size. It is small because thousands of logs may each hold a single small batch. */
 const CHUNK_BYTES_MIN = 1024
 const CHUNK_BYTES_MAX = 256 * 1024
-/** A log counts as without consumers after this part of the budget was appended and no committed record was read. */
+/**
+ * A log is considered to have no consumers once this fraction of the budget has been appended to it without any read of
+ * committed records.
+ */
 const UNREAD_PART_MAX = 1 / 16
 const NOTHING = new Uint8Array(0)
 
-/** Whole batches back to back. Bytes once written do not change while a reader holds them. */
+/** A buffer of consecutive complete batches. Written bytes are never modified while a reader holds a reference. */
 interface Chunk {
   readonly owner: TailCache
   readonly bytes: Uint8Array
   used: number
-  /** Of each batch: offset after its last record, and where it begins in `bytes`. Parallel, rising. */
+  /** Two parallel ascending arrays that hold each batch's exclusive end offset and its start position in `bytes`. */
   readonly nextOffsets: number[]
   readonly positions: number[]
   readonly baseOffset: number
 }
 
-/** The budget that all tail caches of a broker share. */
+/** The memory budget shared by all tail caches of a broker. */
 export class TailBudget {
   readonly #bytesMax: number
   #bytes = 0
-  /** In order of creation. A Set, since a truncation removes chunks from the middle. */
+  /** All chunks in creation order. This is a Set because a truncation removes chunks from the middle. */
   readonly #chunks = new Set<Chunk>()
 
   constructor(bytesMax: number) {
@@ -68,7 +71,7 @@ export class TailCache {
     this.#budget = budget
   }
 
-  /** Copies one whole batch, with the records of [baseOffset, nextOffset). */
+  /** Copies one batch, which spans the offsets [baseOffset, nextOffset), into the cache. */
   append(batch: Uint8Array, baseOffset: number, nextOffset: number): void {
     if (borrowedBytes(batch.length) > this.#budget.bytesMax) {
       this.clear()
@@ -85,12 +88,12 @@ export class TailCache {
     this.#unreadBytes += batch.length
   }
 
-  /** Somebody reads committed records of the log, from here or from its files. */
+  /** Records that a consumer read committed records from the log, either from this cache or from a file. */
   consumed(): void {
     this.#unreadBytes = 0
   }
 
-  /** Every follower in the ISR has the records before `highWatermark`. */
+  /** Called when the high watermark advances. Evicts fully replicated chunks if the log has no consumers. */
   committed(highWatermark: number): void {
     if (this.#unreadBytes <= this.#budget.bytesMax * UNREAD_PART_MAX) return
     while ((this.#chunks[1]?.baseOffset ?? Infinity) <= highWatermark) this.dropOldest()
@@ -106,9 +109,9 @@ export class TailCache {
   }
 
   /**
-   * Whole batches from the one that contains `offset`, all before `endOffset`, of one chunk: as many as fit `maxBytes`,
-   * the first even if larger when `atLeastOneBatch`. Undefined: not (or no longer) here. The reader becomes a holder of
-   * the bytes; see buffer-pool.ts.
+   * Reads complete batches from a single chunk, starting with the batch that contains `offset`, up to the limits
+   * `endOffset` and `maxBytes`. With `atLeastOneBatch`, the first batch may exceed `maxBytes`. Returns undefined on a
+   * cache miss. The caller gets a reference to the pooled buffer (see buffer-pool.ts).
    */
   read(wanted: {
     readonly offset: number
@@ -129,8 +132,8 @@ export class TailCache {
   }
 
   /**
-   * The log now ends at `offset`. Clears the whole cache if it has anything after that: chunks that went alone would
-   * leave a gap that the next append hides.
+   * Clears the whole cache if it holds any record at or after `offset`. Removing only the affected chunks could leave
+   * an offset gap that the next append would hide.
    */
   truncateTo(offset: number): void {
     if ((this.#chunks.at(-1)?.nextOffsets.at(-1) ?? -1) > offset) this.clear()
@@ -149,7 +152,7 @@ export class TailCache {
 
   dropOldest(): void {
     const chunk = this.#chunks.shift()
-    assert(chunk !== undefined, 'the budget drops chunks that are there')
+    assert(chunk !== undefined, 'the cache must have a chunk to evict')
     this.#budget.forget(chunk)
   }
 }
@@ -179,7 +182,7 @@ function cut(
   return { bytes: chunk.bytes.subarray(start, end), nextOffset }
 }
 
-/** Index of the first element > `value` in a rising list. */
+/** Returns the index of the first element greater than `value` in an ascending list. */
 function firstAbove(rising: readonly number[], value: number): number {
   let low = 0
   let high = rising.length

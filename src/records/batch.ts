@@ -1,21 +1,21 @@
-// The header of a record batch (format 2): reads and changes its fields in place, and checks structure and checksum. A
-// batch is given as a buffer and a position. The records are not read here.
+// Reads, modifies and validates the header of a record batch (message format v2) in place. A batch is identified by a
+// buffer and a position. This module does not decode the records.
 //
-// The accessors do not check anything: call `checkBatch` first on bytes from a disk or a peer. An int64 beyond
+// The accessors do no validation, so call `checkBatch` first on bytes from a disk or a peer. Reading an int64 outside
 // ±(2^53−1) throws RangeError.
 
 import { readInt16, readInt32, readInt64, readUint32, writeInt16, writeInt32, writeInt64 } from '../base/int64.ts'
 import { crc32c } from './crc32c.ts'
 
 export const BATCH_HEADER_BYTES = 61
-/** Base offset and length: the part of a batch that its length field does not count. */
+/** The size of the base offset and length fields, which the batch length does not include. */
 const BATCH_PREFIX_BYTES = 12
 export const BATCH_MAGIC = 2
 const LENGTH_AT = 8
 const LEADER_EPOCH_AT = 12
 const MAGIC_AT = 16
 const CRC_AT = 17
-/** The checksum covers everything from the attributes on. */
+/** The checksum covers everything from the attributes to the end of the batch. */
 const CRC_FROM = 21
 const ATTRIBUTES_AT = 21
 const LAST_OFFSET_DELTA_AT = 23
@@ -30,10 +30,10 @@ export const CODEC_MASK = 0x07
 const LOG_APPEND_TIME_BIT = 0x08
 export const TRANSACTIONAL_BIT = 0x10
 export const CONTROL_BIT = 0x20
-/** The base timestamp is the delete horizon. Only the log cleaner sets this bit. */
+/** If set, the base timestamp field holds the delete horizon. Only the log cleaner sets this bit. */
 export const DELETE_HORIZON_BIT = 0x40
 
-/** Number of sequence numbers of a producer in a partition. */
+/** Producer sequence numbers wrap around at this value. */
 const SEQUENCES = 2 ** 31
 
 export type TimestampType = 'CreateTime' | 'LogAppendTime'
@@ -44,7 +44,7 @@ export function baseOffset(bytes: Uint8Array, at = 0): number {
   return readInt64(bytes, at)
 }
 
-/** Size of the whole batch, header included. Reads only its first twelve bytes. */
+/** Returns the size of the batch including its header. Reads only the first twelve bytes. */
 export function batchBytes(bytes: Uint8Array, at = 0): number {
   return BATCH_PREFIX_BYTES + readInt32(bytes, at + LENGTH_AT)
 }
@@ -57,7 +57,7 @@ export function magic(bytes: Uint8Array, at = 0): number {
   return bytes[at + MAGIC_AT]!
 }
 
-/** The checksum in the header. */
+/** Returns the checksum stored in the header. */
 export function crcOf(bytes: Uint8Array, at = 0): number {
   return readUint32(bytes, at + CRC_AT)
 }
@@ -74,7 +74,10 @@ export function lastOffset(bytes: Uint8Array, at = 0): number {
   return baseOffset(bytes, at) + lastOffsetDelta(bytes, at)
 }
 
-/** The offset from which this batch continues a log that ends at `end`: `end` itself when the batch contains it. */
+/**
+ * Returns the offset at which the batch continues a log that ends at `end`. This is `end` if the batch contains that
+ * offset, and the batch's base offset otherwise.
+ */
 export function offsetWithin(bytes: Uint8Array, at: number, end: number): number {
   const first = baseOffset(bytes, at)
   return first < end && lastOffset(bytes, at) >= end ? end : first
@@ -88,7 +91,7 @@ export function maxTimestamp(bytes: Uint8Array, at = 0): number {
   return readInt64(bytes, at + MAX_TIMESTAMP_AT)
 }
 
-/** -1 = not from an idempotent producer. */
+/** Returns the producer id, or -1 if the producer is not idempotent. */
 export function producerId(bytes: Uint8Array, at = 0): number {
   return readInt64(bytes, at + PRODUCER_ID_AT)
 }
@@ -105,7 +108,7 @@ export function recordCount(bytes: Uint8Array, at = 0): number {
   return readInt32(bytes, at + RECORD_COUNT_AT)
 }
 
-/** Id of the codec, 0 to 7. `codecById` finds it. */
+/** Returns the compression codec id (0 to 7). Use `codecById` to get the codec. */
 export function codecOf(bytes: Uint8Array, at = 0): number {
   return bytes[at + ATTRIBUTES_AT + 1]! & CODEC_MASK
 }
@@ -122,50 +125,53 @@ export function timestampType(bytes: Uint8Array, at = 0): TimestampType {
   return (bytes[at + ATTRIBUTES_AT + 1]! & LOG_APPEND_TIME_BIT) === 0 ? 'CreateTime' : 'LogAppendTime'
 }
 
-/** When compaction may remove the records without a value, ms since the epoch; undefined before it has set a time. */
+/**
+ * Returns the time after which compaction may remove the batch's tombstones, in milliseconds since the Unix epoch.
+ * Returns undefined if no delete horizon is set.
+ */
 export function deleteHorizonMs(bytes: Uint8Array, at: number): number | undefined {
   return (bytes[at + ATTRIBUTES_AT + 1]! & DELETE_HORIZON_BIT) === 0 ? undefined : baseTimestamp(bytes, at)
 }
 
-/** The sequence number `count` records after `sequence`, or before it when `count` is negative. 0 follows 2^31−1. */
+/** Adds `count`, which may be negative, to a sequence number. The result wraps around from 2^31−1 to 0. */
 export function sequenceAfter(sequence: number, count: number): number {
   return (sequence + count + SEQUENCES) % SEQUENCES
 }
 
 // ---- patching -------------------------------------------------------------------------------------------
 
-/** Outside the checksum. */
+/** Sets the base offset. The checksum does not cover this field, so it stays valid. */
 export function setBaseOffset(bytes: Uint8Array, at: number, offset: number): void {
   writeInt64(bytes, offset, at)
 }
 
-/** Outside the checksum. */
+/** Sets the partition leader epoch. The checksum does not cover this field, so it stays valid. */
 export function setLeaderEpoch(bytes: Uint8Array, at: number, leaderEpoch: number): void {
   writeInt32(bytes, leaderEpoch, at + LEADER_EPOCH_AT)
 }
 
-/** Lets the records keep their own timestamps (CreateTime), the largest of which is `ms`, and updates the checksum. */
+/** Sets the timestamp type to CreateTime and the maximum timestamp to `ms`, and updates the checksum. */
 export function setMaxTimestamp(bytes: Uint8Array, at: number, ms: number): void {
   writeInt64(bytes, ms, at + MAX_TIMESTAMP_AT)
   bytes[at + ATTRIBUTES_AT + 1]! &= ~LOG_APPEND_TIME_BIT
   seal(bytes, at)
 }
 
-/** Gives all records the timestamp `ms`, and updates the checksum. */
+/** Sets the timestamp type to LogAppendTime, which gives all records the timestamp `ms`, and updates the checksum. */
 export function setLogAppendTime(bytes: Uint8Array, at: number, ms: number): void {
   writeInt64(bytes, ms, at + MAX_TIMESTAMP_AT)
   bytes[at + ATTRIBUTES_AT + 1]! |= LOG_APPEND_TIME_BIT
   seal(bytes, at)
 }
 
-/** Updates the checksum after a change. */
+/** Recomputes the checksum after the batch was modified. */
 export function seal(bytes: Uint8Array, at: number): void {
   writeInt32(bytes, computedCrc(bytes, at), at + CRC_AT)
 }
 
 export interface BatchHeader {
   readonly baseOffset: number
-  /** Size of the whole batch, bytes. */
+  /** The size of the batch including its header. */
   readonly batchBytes: number
   readonly leaderEpoch: number
   readonly attributes: number
@@ -194,7 +200,7 @@ export function headerOf(bytes: Uint8Array, at: number): BatchHeader {
   }
 }
 
-/** Writes a header at `at`, with the checksum, for which the records must be in place. */
+/** Writes a batch header at `at`. The records must already be in place, because the checksum covers them. */
 export function writeBatchHeader(bytes: Uint8Array, at: number, header: BatchHeader): void {
   writeInt64(bytes, header.baseOffset, at)
   writeInt32(bytes, header.batchBytes - BATCH_PREFIX_BYTES, at + LENGTH_AT)
@@ -214,40 +220,43 @@ export function writeBatchHeader(bytes: Uint8Array, at: number, header: BatchHea
 // ---- checking -------------------------------------------------------------------------------------------
 
 /**
- * Returns what is wrong with the batch at `at`, which must not extend beyond `end`; undefined when it is valid. Checks
- * magic, length, checksum and the consistency of offsets, timestamps and counts, but not the records. The checksum does
- * not cover base offset and leader epoch: compare them with the expected ones.
+ * Validates the batch at `at`, which must not extend beyond `end`. Returns the reason if it is invalid. Checks the
+ * magic byte, length and checksum, and the consistency of offsets, timestamps and counts, but not the records. The
+ * checksum does not cover the base offset and leader epoch, so the caller must verify those.
  */
 export function checkBatch(bytes: Uint8Array, at: number, end: number): string | undefined {
   return checkFrame(bytes, at, end) ?? checkNumbers(bytes, at)
 }
 
-/** The first half of `checkBatch`: magic, length and checksum. It fails for bytes that are damaged or no batch. */
+/** The first step of `checkBatch`. Validates the magic byte, length and checksum, which detects corrupt bytes. */
 export function checkFrame(bytes: Uint8Array, at: number, end: number): string | undefined {
   if (end - at < BATCH_HEADER_BYTES) {
-    return `${end - at} bytes are left, the header of a batch has ${BATCH_HEADER_BYTES}`
+    return `only ${end - at} bytes remain, but a batch header needs ${BATCH_HEADER_BYTES}`
   }
   const version = magic(bytes, at)
-  if (version !== BATCH_MAGIC) return `magic ${version}, only ${BATCH_MAGIC} is supported`
+  if (version !== BATCH_MAGIC) return `unsupported magic byte ${version}, expected ${BATCH_MAGIC}`
   const size = batchBytes(bytes, at)
-  if (size < BATCH_HEADER_BYTES) return `size ${size} is below the ${BATCH_HEADER_BYTES} bytes of a header`
-  if (size > end - at) return `size ${size} passes the ${end - at} bytes there are`
+  if (size < BATCH_HEADER_BYTES) return `batch size ${size} is smaller than the ${BATCH_HEADER_BYTES}-byte header`
+  if (size > end - at) return `batch size ${size} exceeds the ${end - at} bytes available`
   const crc = computedCrc(bytes, at)
-  if (crc !== crcOf(bytes, at)) return `CRC-32C is ${hex(crc)}, the header says ${hex(crcOf(bytes, at))}`
+  if (crc !== crcOf(bytes, at)) return `CRC-32C mismatch: computed ${hex(crc)}, stored ${hex(crcOf(bytes, at))}`
   return undefined
 }
 
-/** The second half: numbers that contradict each other or exceed our range. The writer made them so, not damage. */
+/**
+ * The second step of `checkBatch`. Detects header fields that are inconsistent or out of range. Such errors come from
+ * the writer of the batch rather than from corruption.
+ */
 export function checkNumbers(bytes: Uint8Array, at: number): string | undefined {
   const delta = lastOffsetDelta(bytes, at)
   const count = recordCount(bytes, at)
   if (delta < 0) return `last offset delta ${delta} is negative`
   // Compaction removes records and keeps their offsets, so there may be fewer records than offsets.
-  if (count < 0 || count > delta + 1) return `record count ${count} is not within 0 and ${delta + 1}`
+  if (count < 0 || count > delta + 1) return `record count ${count} is not between 0 and ${delta + 1}`
   try {
     const first = baseOffset(bytes, at)
     if (first < 0) return `base offset ${first} is negative`
-    if (!Number.isSafeInteger(first + delta)) return `last offset ${first} + ${delta} is beyond 2^53−1`
+    if (!Number.isSafeInteger(first + delta)) return `last offset ${first} + ${delta} exceeds 2^53−1`
     producerId(bytes, at)
   } catch (error) {
     if (!(error instanceof RangeError)) throw error
@@ -256,14 +265,14 @@ export function checkNumbers(bytes: Uint8Array, at: number): string | undefined 
   return checkHeaderTimes(bytes, at)
 }
 
-/** The part of `checkNumbers` for the timestamps in the header. */
+/** Checks that the timestamps in the header are safe integers. Part of `checkNumbers`. */
 export function checkHeaderTimes(bytes: Uint8Array, at: number): string | undefined {
   try {
     baseTimestamp(bytes, at)
     maxTimestamp(bytes, at)
   } catch (error) {
     if (!(error instanceof RangeError)) throw error
-    return 'a timestamp is beyond ±(2^53−1) ms'
+    return 'a batch timestamp is outside the range ±(2^53−1) ms'
   }
   return undefined
 }

@@ -1,4 +1,4 @@
-// Builds record batches from a list or record by record, and the control batches that end a transaction.
+// Builds record batches, either from a list or one record at a time, and control batches with transaction markers.
 
 import { assert } from '../base/assert.ts'
 import { writeInt16, writeInt32 } from '../base/int64.ts'
@@ -9,22 +9,22 @@ import { RecordWriter, recordSizeUpperBound, type NewRecord, type RecordParts } 
 export { recordSizeUpperBound, type NewRecord, type RecordParts }
 
 export interface BatchOptions {
-  /** Default: none. */
+  /** The compression codec. Defaults to no compression. */
   readonly codec?: Codec | undefined
-  /** Default -1, like epoch and sequence: not from an idempotent producer. */
+  /** The producer id, epoch and base sequence default to -1, which means that the producer is not idempotent. */
   readonly producerId?: number
   readonly producerEpoch?: number
   readonly baseSequence?: number
   readonly transactional?: boolean
-  /** Default 0, as producers send it: the leader's log assigns the offsets. */
+  /** Defaults to 0, as sent by producers. The leader assigns the real offsets. */
   readonly baseOffset?: number
-  /** Default -1: the leader's log assigns it. */
+  /** Defaults to -1. The leader assigns the real epoch. */
   readonly leaderEpoch?: number
 }
 
 const INITIAL_BYTES = 1024
 
-/** Builds one batch of `records`, of which there must be at least one. The caller owns the bytes. */
+/** Builds one batch from `records`, which must not be empty. The caller owns the returned bytes. */
 export function buildBatch(records: readonly NewRecord[], options: BatchOptions = {}): Uint8Array {
   let bound = BATCH_HEADER_BYTES
   for (const { key, value, headers } of records) bound += recordSizeUpperBound(key, value, headers)
@@ -33,14 +33,14 @@ export function buildBatch(records: readonly NewRecord[], options: BatchOptions 
   return builder.build(options)
 }
 
-/** Builds one batch record by record. `append` copies key, value and headers. */
+/** Builds a batch one record at a time. `append` copies the key, value and headers. */
 export class BatchBuilder {
   readonly #writer: RecordWriter
   #count = 0
   #baseTimestamp = -1
   #maxTimestamp = -1
 
-  /** `initialBytes` is the size of the first buffer, which grows as needed. */
+  /** `initialBytes` is the initial size of the buffer, which grows as needed. */
   constructor(initialBytes = INITIAL_BYTES) {
     this.#writer = new RecordWriter(initialBytes)
   }
@@ -49,12 +49,12 @@ export class BatchBuilder {
     return this.#count
   }
 
-  /** Size of the batch so far, before compression. */
+  /** The current size of the batch before compression. */
   get sizeBytes(): number {
     return this.#writer.length
   }
 
-  /** Throws RangeError, with nothing appended, on a timestamp that is no integer from -1 to 2^53−1. */
+  /** Appends a record. Throws RangeError, and appends nothing, if the timestamp is not an integer from -1 to 2^53−1. */
   append(record: NewRecord): void {
     const { timestamp } = record
     const base = this.#baseFor(timestamp)
@@ -62,7 +62,7 @@ export class BatchBuilder {
     this.#added(base, timestamp)
   }
 
-  /** As `append`. */
+  /** Like `append`, but takes the key and value as ranges of one buffer. */
   appendParts(parts: RecordParts, headers: NewRecord['headers'], timestamp: number): void {
     const base = this.#baseFor(timestamp)
     this.#writer.appendParts(parts, headers, timestamp - base, this.#count)
@@ -70,7 +70,7 @@ export class BatchBuilder {
   }
 
   #baseFor(timestamp: number): number {
-    if (!Number.isSafeInteger(timestamp) || timestamp < -1) throw new RangeError(`timestamp ${timestamp}`)
+    if (!Number.isSafeInteger(timestamp) || timestamp < -1) throw new RangeError(`invalid record timestamp ${timestamp}: expected an integer from -1 to 2^53−1`)
     return this.#count === 0 ? timestamp : this.#baseTimestamp
   }
 
@@ -82,7 +82,7 @@ export class BatchBuilder {
 
   /** Returns the batch, which must have at least one record. Do not use the builder afterwards. */
   build(options: BatchOptions = {}): Uint8Array {
-    assert(this.#count > 0, 'a batch has at least one record')
+    assert(this.#count > 0, 'a batch must have at least one record')
     const { codec } = options
     const plain = this.#writer.finish()
     const bytes = codec === undefined ? plain : compressRecords(plain, codec)
@@ -103,7 +103,7 @@ export class BatchBuilder {
   }
 }
 
-/** Compresses the records in `plain`, which has space for the batch header before them, as the result does. */
+/** Compresses the records in `plain`. Both `plain` and the result start with space for the batch header. */
 export function compressRecords(plain: Uint8Array, codec: Codec, level?: number): Uint8Array {
   if (codec.id === 0) return plain
   const records = codec.compress(plain.subarray(BATCH_HEADER_BYTES), level)
@@ -119,15 +119,15 @@ export interface MarkerOptions {
   readonly producerId: number
   readonly producerEpoch: number
   readonly coordinatorEpoch: number
-  /** Milliseconds since the epoch. */
+  /** The marker's timestamp, in milliseconds since the Unix epoch. */
   readonly timestamp: number
-  /** Default 0. */
+  /** Defaults to 0. */
   readonly baseOffset?: number
-  /** Default -1. */
+  /** Defaults to -1. */
   readonly leaderEpoch?: number
 }
 
-/** Builds the marker that ends a transaction in one partition: a batch with one record, which consumers do not see. */
+/** Builds a control batch with a single commit or abort marker. Consumers do not deliver control records. */
 export function buildControlBatch(options: MarkerOptions): Uint8Array {
   const key = new Uint8Array(4)
   writeInt16(key, options.type === 'COMMIT' ? 1 : 0, 2)

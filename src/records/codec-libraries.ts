@@ -1,5 +1,5 @@
-// Loads the compression libraries, each with the first batch that needs it, to keep the start of a process fast. All
-// of it is synchronous: a top-level await would stop CommonJS programs from loading the package.
+// Loads each compression library on first use, to keep process startup fast. Loading is synchronous, because a
+// top-level await would prevent CommonJS programs from loading this package.
 
 import { loadNativePackage } from './native-package.ts'
 import { compressLz4, decompressLz4 } from './portable/lz4.ts'
@@ -37,13 +37,15 @@ function once<T>(load: () => T): () => T {
   return () => (loaded ??= load())
 }
 
-/** The part of the global object that is used here; the types of Node.js leave it out. */
+/** The subset of the WebAssembly global used here. The Node.js type definitions do not declare it. */
 declare const WebAssembly: {
   readonly Module: new (code: Uint8Array) => object
   readonly Instance: new (module: object, imports: object) => { readonly exports: object }
 }
 
-/** The library's own `init` is asynchronous. Compiling its 300 KB of WebAssembly takes about 3 ms. */
+/**
+ * Loads zstd synchronously, bypassing its asynchronous `init`. Compiling the 300 KB of WebAssembly takes about 3 ms.
+ */
 function loadZstd(): Pick<ZstdPackage, 'compress' | 'decompress'> {
   const { compress, decompress, emscripten, wasm } = loadZstdPackage()
   emscripten.instantiateWasm = (imports, started) => {

@@ -1,4 +1,4 @@
-// The codecs of record batches. All are synchronous, and none allocates beyond the cap it is given.
+// The compression codecs for record batches. All are synchronous, and decompression never allocates beyond its limit.
 
 import { constants, gunzipSync, gzipSync } from 'node:zlib'
 
@@ -12,14 +12,15 @@ export type CodecName = 'none' | 'gzip' | 'snappy' | 'lz4' | 'zstd'
 
 export interface Codec {
   readonly name: CodecName
-  /** As in the attributes of a batch. */
+  /** The codec id stored in the batch attributes. */
   readonly id: number
-  /** The caller owns the result; `none` returns `bytes` itself. Only gzip and zstd have a `level`. */
+  /** Compresses `bytes`. The caller owns the result, but `none` returns its input. Only gzip and zstd use `level`. */
   compress(bytes: Uint8Array, level?: number): Uint8Array
   /**
-   * The caller owns the result; `none` returns `bytes` itself. Throws RangeError, before it allocates more, when the
-   * result exceeds `maxBytes`. Throws Error when `bytes` is corrupt, and with `forJava` also when Kafka's Java clients
-   * could not read it. (A log may hold such data, since earlier releases accepted it.)
+   * Decompresses `bytes`. The caller owns the result, but `none` returns its input. Throws RangeError, without
+   * allocating the excess, if the result would exceed `maxBytes`. Throws Error if `bytes` is corrupt or, with
+   * `forJava`, if Kafka's Java clients could not read it. Existing logs may contain such data, so the Java check is
+   * optional.
    */
   decompress(bytes: Uint8Array, maxBytes: number, forJava?: boolean): Uint8Array
 }
@@ -27,12 +28,12 @@ export interface Codec {
 const DEFLATE_RATIO_MAX = 1032
 const ZSTD_LEVEL = 3
 /**
- * The levels above 19 need up to 700 MB for a large input, and WebAssembly never returns memory. They are only used up
- * to this size, where they need no more than level 19 ever does: about 90 MB.
+ * The largest input for which zstd levels above 19 are used. For larger inputs these levels need up to 700 MB, and
+ * WebAssembly never releases memory. Up to this size they need about 90 MB, no more than level 19.
  */
 const ZSTD_ULTRA_BYTES_MAX = 4 * 1024 * 1024
 const ZSTD_LARGE_LEVEL_MAX = 19
-/** Negated number of zstd's error "destination buffer is too small", as the library words it. */
+/** The end of the library's error message for zstd's "destination buffer is too small" error. */
 const ZSTD_TOO_SMALL = 'code -70'
 
 const none: Codec = {
@@ -51,7 +52,7 @@ const gzip: Codec = {
   compress: (bytes, level = constants.Z_DEFAULT_COMPRESSION) => plain(gzipSync(bytes, { level })),
   decompress(bytes, maxBytes) {
     try {
-      // zlib takes no limit of 0.
+      // zlib does not accept an output limit of 0.
       const content = gunzipSync(bytes, {
         maxOutputLength: Math.max(1, maxBytes),
         chunkSize: gzipChunkSize(bytes, maxBytes)
@@ -65,15 +66,15 @@ const gzip: Codec = {
 }
 
 /**
- * The last four bytes of gzip data claim the size of its content. With an output buffer of that size, zlib does not
- * have to join small ones, which would take twice the memory.
+ * Returns the output buffer size for gunzip, based on the uncompressed size in the last four bytes of the gzip data.
+ * With a single buffer of that size, zlib does not need to concatenate chunks, which would double the memory use.
  */
 function gzipChunkSize(bytes: Uint8Array, maxBytes: number): number {
   const claimed = bytes.length < 4 ? 0 : buffer(bytes).readUInt32LE(bytes.length - 4)
   return Math.max(Math.min(claimed, DEFLATE_RATIO_MAX * bytes.length, maxBytes) + 1, constants.Z_DEFAULT_CHUNK)
 }
 
-/** Writes the framing of Kafka's Java clients; reads it and raw snappy. */
+/** Writes the snappy-java framing used by Kafka's Java clients. Reads both that framing and raw Snappy blocks. */
 const snappy: Codec = {
   name: 'snappy',
   id: 2,
@@ -87,7 +88,7 @@ const snappy: Codec = {
   }
 }
 
-/** Writes LZ4 frames with independent blocks, since Kafka's Java clients read no others; reads linked blocks, too. */
+/** Writes LZ4 frames with independent blocks, as Kafka's Java clients require. Also reads linked blocks. */
 const lz4: Codec = {
   name: 'lz4',
   id: 3,
@@ -113,7 +114,7 @@ const zstd: Codec = {
       if (exact && mostBytes > remaining) throw tooLarge('zstd', maxBytes)
       const part = zstdFrame(bytes.subarray(from, to), Math.min(mostBytes, remaining))
       if (part === undefined) {
-        throw exact ? new Error('a zstd frame that claims too little') : tooLarge('zstd', maxBytes)
+        throw exact ? new Error('zstd frame expands beyond its declared content size') : tooLarge('zstd', maxBytes)
       }
       parts.push(part)
       remaining -= part.length
@@ -122,7 +123,7 @@ const zstd: Codec = {
   }
 }
 
-/** Undefined when `capacity` bytes are too few. */
+/** Decompresses one zstd frame. Returns undefined if the result does not fit in `capacity` bytes. */
 function zstdFrame(frame: Uint8Array, capacity: number): Uint8Array | undefined {
   const { decompress } = zstdLibrary()
   try {
@@ -136,17 +137,17 @@ function zstdFrame(frame: Uint8Array, capacity: number): Uint8Array | undefined 
 /** The codec with id `n` is at index `n`. */
 export const CODECS: readonly Codec[] = [none, gzip, snappy, lz4, zstd]
 
-/** Undefined for an unknown name. */
+/** Returns the codec with the given name, or undefined if there is none. */
 export function codecByName(name: string): Codec | undefined {
   return CODECS.find((codec) => codec.name === name)
 }
 
-/** Undefined for an unknown id. */
+/** Returns the codec with the given id, or undefined if there is none. */
 export function codecById(id: number): Codec | undefined {
   return CODECS[id]
 }
 
-/** Callers get Uint8Arrays, because the `slice` of a Buffer does not copy. */
+/** Returns a plain Uint8Array view. Callers must not get a Buffer, because its `slice` method does not copy. */
 function plain(bytes: Uint8Array): Uint8Array {
   return new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength)
 }

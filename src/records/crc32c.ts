@@ -1,4 +1,4 @@
-// CRC-32C (Castagnoli), the checksum of record batches and of our own files.
+// CRC-32C (Castagnoli), the checksum used by record batches and by Weir's own files.
 
 import type * as Crc32 from '@node-rs/crc32'
 
@@ -7,7 +7,7 @@ import { portableCrc32c } from './portable/crc32c.ts'
 
 const checksum = (loadNativePackage('@node-rs/crc32') as typeof Crc32 | undefined)?.crc32c ?? portableCrc32c
 
-/** The checksum as a uint32. */
+/** Returns the checksum as an unsigned 32-bit integer. */
 export function crc32c(bytes: Uint8Array): number {
   return checksum(bytes)
 }

@@ -1,4 +1,4 @@
-// Limits of the memory that compressed records may expand to.
+// Limits on the decompressed size of record batches.
 
 import { PRODUCED_BATCH_BYTES_MAX } from '../base/size-limits.ts'
 
@@ -6,8 +6,8 @@ const ORDINARY_BYTES = 2 ** 20
 const ORDINARY_RATIO = 100
 
 /**
- * The size up to which `compressedBytes` from a producer are always decompressed: a hundred times as much, at least
- * 1 MiB and at most 64 MiB. A batch that expands further draws on the broker's `ExpansionBudget`.
+ * Returns the size up to which a produced batch is always decompressed: 100 times its compressed size, clamped to
+ * between 1 MiB and 64 MiB. A batch that expands further is charged to the broker's `ExpansionBudget`.
  */
 export function ordinaryExpansion(compressedBytes: number): number {
   return Math.min(PRODUCED_BATCH_BYTES_MAX, Math.max(ORDINARY_RATIO * compressedBytes, ORDINARY_BYTES))

@@ -1,5 +1,5 @@
-// Builds a batch again without some of its records, as compaction does. Its offsets, its sequence numbers and its
-// epochs stay as they are: followers and idempotent producers continue after it as before.
+// Rebuilds a batch without some of its records, for compaction. The offsets, sequence numbers and epochs in the header
+// are preserved, so followers and idempotent producers are unaffected.
 
 import { ByteWriter } from '../base/bytes.ts'
 import {
@@ -23,26 +23,26 @@ import { RecordCursor } from './record-cursor.ts'
 import { RecordWalk } from './record-walk.ts'
 
 export interface RecordFilter {
-  /** Whether the current record of the walk stays. */
+  /** Returns true if the walker's current record should be retained. */
   keeps(walk: RecordWalk): boolean
-  /** The delete horizon of the batch if it keeps a tombstone, ms since the epoch. */
+  /** The delete horizon to set if the batch retains a tombstone, in milliseconds since the Unix epoch. */
   readonly horizonMs: number
 }
 
-/** The records of a batch that stay. */
+/** The records of a batch that pass the filter. */
 interface Kept {
-  /** Start and end of each one, in turns. */
+  /** The start and end position of each record, alternating. */
   readonly ranges: number[]
-  /** Size of all of them. */
+  /** The total size of the records. */
   recordBytes: number
   largestDelta: number
   hasTombstone: boolean
 }
 
 /**
- * Returns the batch at `at` with the records that the filter keeps, or undefined when it keeps none. The result is a
- * view of `bytes` when the batch does not change. A batch that keeps a tombstone gets the delete horizon of the
- * filter. Throws WeirError when the records cannot be read.
+ * Returns the batch at `at` with only the records that pass the filter, or undefined if none do. An unchanged batch is
+ * returned as a view of `bytes`. A batch that retains a tombstone gets the filter's delete horizon. Throws WeirError if
+ * the records cannot be decoded.
  */
 export function filterBatch(bytes: Uint8Array, at: number, filter: RecordFilter): Uint8Array | undefined {
   const kept: Kept = { ranges: [], recordBytes: 0, largestDelta: -Infinity, hasTombstone: false }
@@ -63,7 +63,7 @@ export function filterBatch(bytes: Uint8Array, at: number, filter: RecordFilter)
   return rebuilt(bytes, at, walk.bytes, kept, getsHorizon ? filter.horizonMs : horizonMs)
 }
 
-/** Returns the control batch at `at` with this delete horizon: a view of `bytes` when it has that one already. */
+/** Returns the control batch at `at` with the given delete horizon. If unchanged, the result is a view of `bytes`. */
 export function withDeleteHorizon(bytes: Uint8Array, at: number, horizonMs: number): Uint8Array {
   const walk = new RecordWalk(bytes, at)
   if (deleteHorizonMs(bytes, at) === horizonMs || !walk.next()) return bytes.subarray(at, at + batchBytes(bytes, at))
@@ -78,7 +78,7 @@ function rebuilt(
   kept: Kept,
   horizonMs: number | undefined
 ): Uint8Array {
-  // The delete horizon takes the place of the base timestamp.
+  // The delete horizon is stored in the base timestamp field.
   const before = baseTimestamp(bytes, at)
   const base = horizonMs ?? before
   const plain = base === before ? copied(records, kept) : shifted(records, kept, before - base)
@@ -94,9 +94,9 @@ function rebuilt(
   return batch
 }
 
-/** The records that stay, after space for the header. */
+/** Copies the retained records into a new buffer, after space for the batch header. */
 function copied(records: Uint8Array, { ranges, recordBytes }: Kept): Uint8Array {
-  // Memory with zeros would cost more than all the rest.
+  // Zero-filling the buffer would cost more than the rest of this function.
   const bytes = Buffer.allocUnsafe(BATCH_HEADER_BYTES + recordBytes)
   let end = BATCH_HEADER_BYTES
   for (let index = 0; index < ranges.length; index += 2) {
@@ -108,7 +108,7 @@ function copied(records: Uint8Array, { ranges, recordBytes }: Kept): Uint8Array 
   return bytes
 }
 
-/** As `copied`, with `shiftMs` added to the timestamp delta of each record. */
+/** Like `copyRecords`, but adds `shiftMs` to the timestamp delta of each record. */
 function shifted(records: Uint8Array, { ranges, recordBytes }: Kept, shiftMs: number): Uint8Array {
   const writer = new ByteWriter(BATCH_HEADER_BYTES + recordBytes)
   writer.bytes(new Uint8Array(BATCH_HEADER_BYTES))
@@ -129,7 +129,7 @@ function copyShifted(writer: ByteWriter, cursor: RecordCursor, shiftMs: number):
   writer.bytes(cursor.bytes.subarray(cursor.at, cursor.end))
 }
 
-/** Returns the batch at `at` without any record. */
+/** Returns a copy of the batch at `at` with all records removed. */
 export function emptiedBatch(bytes: Uint8Array, at: number): Uint8Array {
   const batch = new Uint8Array(BATCH_HEADER_BYTES)
   writeBatchHeader(batch, 0, {

@@ -1,5 +1,5 @@
-// Computes the size that an LZ4 frame expands to without expanding it. Frames need not state it, and the decoder has no
-// limit of its own.
+// Computes the decompressed size of an LZ4 frame without decompressing it. This is needed to enforce a size limit,
+// because a frame need not declare its size and the decoder has no limit of its own.
 
 import { readInt32 } from '../base/int64.ts'
 import { tooLarge } from './decompression-limit.ts'
@@ -12,49 +12,55 @@ const CONTENT_CHECKSUM_BIT = 0x04
 const INDEPENDENT_BIT = 0x20
 const DICTIONARY_BIT = 0x01
 const MIN_MATCH = 4
-/** What must follow the literals before a match, or Java's decoder fails: its offset, a token and five literals. */
+/**
+ * Java's decoder requires this many input bytes after the literals that precede a match: the match offset, a token and
+ * five literals.
+ */
 const INPUT_AFTER_LITERALS = 8
-/** No match starts closer than this to the end of a full block, or Java's decoder fails. */
+/** Java's decoder fails if a match starts within this many bytes of the end of a full-size block. */
 const MATCH_START_MARGIN = 12
 
 /**
- * Exact size of the content of the one frame in `bytes`. Walks the sequences of every block without copying.
- * Throws RangeError above `maxBytes`, Error when the structure is broken or bytes follow the frame; with `forJava`
- * also when Kafka's Java clients could not read it.
+ * Returns the exact decompressed size of the single frame in `bytes`, by walking the sequences of every block without
+ * copying. Throws RangeError if the size exceeds `maxBytes`. Throws Error if the frame is malformed or followed by
+ * other bytes or, with `forJava`, if Kafka's Java clients could not read it.
  */
 export function lz4ContentSize(bytes: Uint8Array, maxBytes: number, forJava = false): number {
-  if (bytes.length < 11 || readInt32(bytes, 0) !== MAGIC) throw new Error('no LZ4 frame')
+  if (bytes.length < 11 || readInt32(bytes, 0) !== MAGIC) throw new Error('the data is not an LZ4 frame')
   const flags = bytes[4]!
-  if (flags >> 6 !== VERSION) throw new Error(`version ${flags >> 6} of the LZ4 frame, expected ${VERSION}`)
-  if ((flags & DICTIONARY_BIT) !== 0) throw new Error('an LZ4 frame that needs a dictionary')
+  if (flags >> 6 !== VERSION) throw new Error(`unsupported LZ4 frame version ${flags >> 6}, expected ${VERSION}`)
+  if ((flags & DICTIONARY_BIT) !== 0) throw new Error('LZ4 frames that require a dictionary are not supported')
   if (forJava && (flags & INDEPENDENT_BIT) === 0) {
-    throw new Error('an LZ4 frame with linked blocks, which Java consumers cannot read: send independent ones')
+    throw new Error('the LZ4 frame has linked blocks, which Java consumers cannot read; use independent blocks')
   }
   const sizeCode = (bytes[5]! >> 4) & 7
-  if (sizeCode < 4) throw new Error(`block size code ${sizeCode} of an LZ4 frame`)
+  if (sizeCode < 4) throw new Error(`invalid block size code ${sizeCode} in LZ4 frame`)
   const maxBlock = 2 ** (8 + 2 * sizeCode)
   const blockTrailer = (flags & BLOCK_CHECKSUM_BIT) === 0 ? 0 : 4
   let at = (flags & CONTENT_SIZE_BIT) === 0 ? 7 : 15
   let total = 0
   for (;;) {
-    if (at + 4 > bytes.length) throw new Error('an LZ4 frame without its end')
+    if (at + 4 > bytes.length) throw new Error('the LZ4 frame has no end mark')
     const header = littleEndian32(bytes, at)
     at += 4
     if (header === 0) break
     const end = at + (header & 0x7fffffff)
-    if (end + blockTrailer > bytes.length) throw new Error('an LZ4 block that passes the end')
+    if (end + blockTrailer > bytes.length) throw new Error('an LZ4 block extends past the end of the data')
     const size = header >= 0x80000000 ? end - at : blockContentSize(bytes, at, end, forJava ? maxBlock : Infinity)
-    if (size > maxBlock) throw new Error(`an LZ4 block of ${size} bytes in a frame of blocks up to ${maxBlock}`)
+    if (size > maxBlock) throw new Error(`LZ4 block of ${size} bytes exceeds the frame's maximum block size of ${maxBlock}`)
     total += size
     if (total > maxBytes) throw tooLarge('lz4', maxBytes)
     at = end + blockTrailer
   }
   if ((flags & CONTENT_CHECKSUM_BIT) !== 0) at += 4
-  if (at !== bytes.length) throw new Error(`an LZ4 frame of ${at} bytes in ${bytes.length}`)
+  if (at !== bytes.length) throw new Error(`the LZ4 frame has ${at} bytes, but the data has ${bytes.length}`)
   return total
 }
 
-/** The last sequence has literals only and ends the block. `javaMax`: size of Java's buffer, Infinity = unchecked. */
+/**
+ * Returns the decompressed size of one block, whose last sequence has only literals. `javaMax` is the size of the Java
+ * decoder's buffer, or Infinity to skip the Java compatibility checks.
+ */
 function blockContentSize(bytes: Uint8Array, from: number, end: number, javaMax: number): number {
   let at = from
   let size = 0
@@ -72,7 +78,7 @@ function blockContentSize(bytes: Uint8Array, from: number, end: number, javaMax:
     size += literals
     if (at >= end) break
     if (javaMax < Infinity && (end - at < INPUT_AFTER_LITERALS || size > javaMax - MATCH_START_MARGIN)) {
-      throw new Error('an LZ4 match too close to the end of its block')
+      throw new Error('an LZ4 match starts too close to the end of its block')
     }
     at += 2
     let match = token & 15
@@ -85,7 +91,7 @@ function blockContentSize(bytes: Uint8Array, from: number, end: number, javaMax:
     }
     size += match + MIN_MATCH
   }
-  if (at !== end) throw new Error('an LZ4 sequence that passes its block')
+  if (at !== end) throw new Error('an LZ4 sequence extends past the end of its block')
   return size
 }
 

@@ -1,10 +1,10 @@
-// Loads the packages that have native code. A bundler cannot include them, so it must not see these imports, and each
-// package has a fallback in JavaScript for a bundle that runs without node_modules.
+// Loads the packages that contain native code. Bundlers cannot include native code, so these imports are hidden from
+// them. Each package has a JavaScript fallback for bundles that run without node_modules.
 
 // A named import of `createRequire` would collide with the banner that programs add to their ES module bundles.
 import Module from 'node:module'
 
-/** Undefined when the package is not installed. */
+/** Returns the package's exports, or undefined if the package is not installed. */
 export function loadNativePackage(name: '@node-rs/crc32' | 'lz4-napi' | 'snappy'): unknown {
   // In a CommonJS bundle, `import.meta` is empty.
   const load = Module.createRequire(import.meta.url ?? __filename)

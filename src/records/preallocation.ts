@@ -1,20 +1,21 @@
-// Preallocation of .log files: a small append also writes zeros after its batch, which the next appends overwrite.
+// Preallocates space in .log files. A small append also writes zeros after its batch, which later appends overwrite.
 //
-// A sync that does not change the length of a file writes only the file's own blocks. One that does also waits for a
-// commit of the file system's journal, which all files of the disk share. With preallocation six busy logs get 1.4 to
-// 1.7 times as many syncs (ext4, NVMe). A segment that gets no more appends drops its preallocation; after a crash it
-// is still there.
+// An fsync that does not change the file size writes only the file's own blocks. An fsync that does change it must also
+// wait for a commit of the file system journal, which all files on the disk share. With preallocation, six busy logs
+// achieve 1.4 to 1.7 times as many fsyncs (ext4, NVMe). The preallocated space is removed when a segment is sealed, but
+// remains after a crash.
 
 const BLOCK_BYTES = 4096
 const AHEAD_MAX_BYTES = 64 * 1024
-/** Most bytes of preallocation after the last batch of a file. */
+/** The maximum number of preallocated bytes after the last batch of a file. */
 export const PREALLOCATION_BYTES_MAX = AHEAD_MAX_BYTES + BLOCK_BYTES
 const zeros = new Uint8Array(PREALLOCATION_BYTES_MAX)
 
 /**
- * The zeros to write after an append of `length` bytes at `end` in a file of `fileBytes`. Undefined when the append
- * fits into the file, or is so large that writing zeros would cost more than the journal. They double the size of the
- * log, by 64 KiB at most, and fill the last block. Do not write to them.
+ * Returns the zeros to write after appending `length` bytes at position `end` of a file of `fileBytes` bytes. The zeros
+ * double the size of the data, up to 64 KiB, and pad it to a full block. Returns undefined if the append fits in the
+ * file, or is so large that writing zeros would cost more than the journal commit. The result is shared and must not be
+ * modified.
  */
 export function preallocation(end: number, length: number, fileBytes: number): Uint8Array | undefined {
   const newEnd = end + length
@@ -24,8 +25,8 @@ export function preallocation(end: number, length: number, fileBytes: number): U
 }
 
 /**
- * `rest` is what follows the last batch of a file of `fileBytes`: all of it, or its first `PREALLOCATION_BYTES_MAX` + 1
- * bytes.
+ * Returns true if `rest`, the bytes after the last batch of a file of `fileBytes` bytes, is preallocated space. It is
+ * enough to pass the first `PREALLOCATION_BYTES_MAX` + 1 of those bytes.
  */
 export function isPreallocation(rest: Uint8Array, fileBytes: number): boolean {
   return (

@@ -1,11 +1,11 @@
-// Compresses the records of a batch anew, for topics with a compression.type of their own.
+// Recompresses the records of a batch, for topics whose compression.type differs from the producer's codec.
 
 import { attributes, BATCH_HEADER_BYTES, CODEC_MASK, headerOf, writeBatchHeader } from './batch.ts'
 import { compressRecords } from './builder.ts'
 import type { Codec } from './compression.ts'
 import { cursorOver } from './record.ts'
 
-/** Returns the batch in `bytes` with its records compressed by `codec`. Throws WeirError when it cannot be read. */
+/** Returns the batch in `bytes` with its records compressed by `codec`. Throws WeirError if decompression fails. */
 export function recompressBatch(bytes: Uint8Array, codec: Codec, level?: number): Uint8Array {
   const cursor = cursorOver(bytes, 0)
   const records = cursor.bytes.subarray(cursor.at, cursor.end)

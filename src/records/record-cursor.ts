@@ -1,8 +1,8 @@
-// Reads the fields of records: zig-zag varints and lengths, without allocating objects.
+// Decodes record fields (zig-zag varints and length-prefixed bytes) without allocating objects.
 //
-// After the first fault every read returns 0, and `fault` says what was wrong, as with ByteReader. It is a class of its
-// own because a broker runs it over every record that it accepts: it is faster on varints of one byte, by far the most
-// common.
+// As with ByteReader, every read returns 0 after the first error, and `fault` describes that error. This is a separate
+// class because the broker runs it over every produced record, and it is faster for single-byte varints, which are by
+// far the most common.
 
 const TWO_28 = 2 ** 28
 
@@ -12,14 +12,14 @@ export class RecordCursor {
   at: number
   fault: string | undefined
 
-  /** Reads [from, end) of `bytes`, a range that exists. */
+  /** Creates a cursor over [from, end), which must be a valid range of `bytes`. */
   constructor(bytes: Uint8Array, from: number, end: number) {
     this.bytes = bytes
     this.at = from
     this.end = end
   }
 
-  /** Records the first fault and ends the reading. */
+  /** Records the error, unless there already is one, and moves the cursor to the end. */
   fail(reason: string): 0 {
     this.fault ??= reason
     this.at = this.end
@@ -27,11 +27,11 @@ export class RecordCursor {
   }
 
   int8(): number {
-    if (this.at >= this.end) return this.fail('the records are cut short')
+    if (this.at >= this.end) return this.fail('the records are truncated')
     return (this.bytes[this.at++]! << 24) >> 24
   }
 
-  /** Signed, 32 bits. */
+  /** Reads a signed 32-bit varint. */
   varint(): number {
     if (this.at < this.end) {
       const byte = this.bytes[this.at]!
@@ -46,7 +46,7 @@ export class RecordCursor {
   #longVarint(): number {
     let raw = 0
     for (let shift = 0; shift < 35; shift += 7) {
-      if (this.at >= this.end) return this.fail('a varint is cut short')
+      if (this.at >= this.end) return this.fail('a varint is truncated')
       const byte = this.bytes[this.at++]!
       if (shift === 28 && byte > 0x0f) break
       raw |= (byte & 0x7f) << shift
@@ -55,7 +55,7 @@ export class RecordCursor {
     return this.fail('a varint has more than 32 bits')
   }
 
-  /** Signed; a value beyond ±(2^53−1) is a fault. */
+  /** Reads a signed 64-bit varint. A value outside ±(2^53−1) is an error. */
   varlong(): number {
     if (this.at < this.end) {
       const byte = this.bytes[this.at]!
@@ -71,30 +71,32 @@ export class RecordCursor {
     let low = 0
     let high = 0
     for (let index = 0; index < 10; index++) {
-      if (this.at >= this.end) return this.fail('a varint is cut short')
+      if (this.at >= this.end) return this.fail('a varint is truncated')
       const byte = this.bytes[this.at++]!
       if (index < 4) low |= (byte & 0x7f) << (7 * index)
       else high += (byte & 0x7f) * 2 ** (7 * (index - 4))
       if (byte < 0x80) {
-        // Zig-zag of raw = high · 2^28 + low: even values mean raw / 2, odd ones -(raw + 1) / 2.
+        // Zig-zag decode raw = high · 2^28 + low. An even value means raw / 2, and an odd value means -(raw + 1) / 2.
         const half = high * (TWO_28 / 2) + (low >>> 1)
         const value = (low & 1) === 0 ? half : -half - 1
-        return Number.isSafeInteger(value) ? value : this.fail('a number is beyond ±(2^53−1)')
+        return Number.isSafeInteger(value) ? value : this.fail('a varlong is outside the range ±(2^53−1)')
       }
     }
     return this.fail('a varint has more than 64 bits')
   }
 
-  /** Skips a length and as many bytes. Returns the length; -1 stands for null, a fault unless `nullable`. */
+  /**
+   * Skips a length-prefixed field and returns its length. A length of -1 means null and is valid only if `nullable`.
+   */
   skipBytes(what: string, nullable: boolean): number {
     const length = this.varint()
-    if (length < (nullable ? -1 : 0)) return this.fail(`${what} has length ${length}`)
-    if (length > this.end - this.at) return this.fail(`${what} of ${length} bytes passes the end`)
+    if (length < (nullable ? -1 : 0)) return this.fail(`${what} has invalid length ${length}`)
+    if (length > this.end - this.at) return this.fail(`${what} of ${length} bytes extends past the end of the batch`)
     if (length > 0) this.at += length
     return length
   }
 
-  /** As `skipBytes`, but returns a view of the bytes, or null. */
+  /** Reads a length-prefixed field and returns a view of its bytes, or null. */
   nullableBytes(what: string): Uint8Array | null {
     const length = this.skipBytes(what, true)
     return length < 0 ? null : this.bytes.subarray(this.at - length, this.at)

@@ -1,4 +1,4 @@
-// Walks the records of a batch for their keys and offsets only, without allocating an object for each.
+// Iterates over the keys and offsets of the records in a batch, without allocating an object per record.
 
 import { baseOffset, recordCount } from './batch.ts'
 import type { RecordCursor } from './record-cursor.ts'
@@ -10,19 +10,19 @@ export class RecordWalk {
   readonly #baseOffset: number
   readonly #cursor: RecordCursor
   #index = 0
-  // The current record: where it is in `bytes`, and its fields.
+  // The position of the current record in `bytes`, and its fields.
   from = 0
   to = 0
   keyFrom = 0
-  /** -1 = the record has no key. */
+  /** The length of the key, or -1 if the key is null. */
   keyLength = -1
   hasValue = false
   offset = -1
   timestampDelta = 0
 
   /**
-   * Begins before the first record of the batch at `at`, which must be whole. Throws WeirError, as `next` does, when
-   * the records cannot be read.
+   * Starts before the first record of the complete batch at `at`. Like `next`, throws WeirError if the records cannot
+   * be decoded.
    */
   constructor(batch: Uint8Array, at: number) {
     this.#at = at
@@ -31,12 +31,12 @@ export class RecordWalk {
     this.#cursor = cursorOver(batch, at)
   }
 
-  /** Holds the records, decompressed. */
+  /** The buffer that holds the decompressed records. */
   get bytes(): Uint8Array {
     return this.#cursor.bytes
   }
 
-  /** Moves on to the next record. Returns false after the last one. */
+  /** Advances to the next record. Returns false if there are no more records. */
   next(): boolean {
     if (this.#index === this.#count) return false
     const cursor = this.#cursor
@@ -49,7 +49,7 @@ export class RecordWalk {
     this.keyLength = cursor.skipBytes('the key', true)
     this.keyFrom = cursor.at - Math.max(this.keyLength, 0)
     this.hasValue = cursor.skipBytes('the value', true) >= 0
-    if (cursor.fault === undefined && (this.to < cursor.at || this.to > cursor.end)) cursor.fail(`length ${length}`)
+    if (cursor.fault === undefined && (this.to < cursor.at || this.to > cursor.end)) cursor.fail(`invalid record length ${length}`)
     if (cursor.fault !== undefined) {
       throw corruptBatch(this.#at, `record ${this.#index} of ${this.#count}: ${cursor.fault}`)
     }

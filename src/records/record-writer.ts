@@ -1,5 +1,5 @@
-// Writes records one after the other into one growing buffer, after space for the batch header. A record starts with
-// its size, so the size is computed first; this avoids a buffer for each record.
+// Encodes records into one growing buffer, after space for the batch header. Each record is prefixed with its size,
+// which is computed up front to avoid a temporary buffer per record.
 
 import { BATCH_HEADER_BYTES } from './batch.ts'
 
@@ -10,22 +10,25 @@ export interface RecordHeader {
 
 export interface NewRecord {
   readonly key: Uint8Array | null
-  /** Null deletes the key in a compacted topic. */
+  /** A null value is a tombstone, which deletes the key in a compacted topic. */
   readonly value: Uint8Array | null
   readonly headers: readonly RecordHeader[]
-  /** Milliseconds since the epoch, a safe integer; -1 = none. */
+  /** The timestamp in milliseconds since the Unix epoch (a safe integer), or -1 for none. */
   readonly timestamp: number
 }
 
-/** Length, attributes, both deltas (5 + 1 + 10 + 5), then the lengths of key and value and the header count. */
+/**
+ * The maximum overhead per record: length, attributes and both deltas (5 + 1 + 10 + 5 bytes), plus key length, value
+ * length and header count (5 bytes each).
+ */
 const MOST_OVERHEAD_BYTES = 21 + 15
-/** Up to this length a loop copies faster than `set`. */
+/** Up to this length, copying in a loop is faster than `TypedArray.set`. */
 const SHORT_BYTES = 64
 const MOST_VARINT_BYTES = 5
 /** A UTF-16 code unit takes at most three bytes in UTF-8. */
 const MOST_UTF8_BYTES = 3
 
-/** Upper bound of the bytes that such a record takes in a batch before compression, without the batch header. */
+/** Returns an upper bound for the uncompressed size of a record, excluding the batch header. */
 export function recordSizeUpperBound(
   key: Uint8Array | null,
   value: Uint8Array | null,
@@ -38,7 +41,7 @@ export function recordSizeUpperBound(
   return size
 }
 
-/** A key and a value as parts of `bytes`. A part that begins at -1 is null. */
+/** A key and a value, given as ranges of `bytes`. A start of -1 means null. */
 export interface RecordParts {
   readonly bytes: Uint8Array
   readonly keyStart: number
@@ -55,12 +58,14 @@ export class RecordWriter {
     this.#bytes = Buffer.allocUnsafeSlow(Math.max(capacity, 2 * BATCH_HEADER_BYTES))
   }
 
-  /** Bytes so far, including the space for the batch header. */
+  /** The number of bytes written so far, including the space for the batch header. */
   get length(): number {
     return this.#at
   }
 
-  /** Throws RangeError on a delta that is no safe integer and on a record beyond 2^31−1 bytes. */
+  /**
+   * Appends a record. Throws RangeError if `timestampDelta` is not a safe integer or the record exceeds 2^31−1 bytes.
+   */
   append({ headers, key, value }: NewRecord, timestampDelta: number, offsetDelta: number): void {
     const size = bodyBytes(timestampDelta, offsetDelta, nullableBytes(key) + nullableBytes(value), headers)
     const to = this.#reserve(size)
@@ -70,7 +75,7 @@ export class RecordWriter {
     this.#at = putHeaders(to, at, headers)
   }
 
-  /** The same for many small records: needs no object for key and value. */
+  /** Like `append`, but needs no separate views of the key and value, which is faster for many small records. */
   appendParts(parts: RecordParts, headers: readonly RecordHeader[], timestampDelta: number, offsetDelta: number): void {
     const { bytes, keyEnd, keyStart, valueEnd, valueStart } = parts
     const size = bodyBytes(
@@ -91,7 +96,7 @@ export class RecordWriter {
     return new Uint8Array(this.#bytes.buffer, this.#bytes.byteOffset, this.#at)
   }
 
-  /** Returns the buffer, with space for a record of `size` bytes and its length field. */
+  /** Grows the buffer if needed to fit a record of `size` bytes plus its length field, and returns the buffer. */
   #reserve(size: number): Buffer {
     const end = this.#at + MOST_VARINT_BYTES + size
     if (end > this.#bytes.length) {
@@ -103,7 +108,7 @@ export class RecordWriter {
   }
 }
 
-// These write at `at` and return the position behind.
+// The following functions write at position `at` and return the position after the written bytes.
 
 function putStart(to: Uint8Array, at: number, size: number, timestampDelta: number, offsetDelta: number): number {
   const behindSize = putVarint(to, at, size)
@@ -167,7 +172,7 @@ function putVarlong(to: Uint8Array, at: number, value: number): number {
   return end + 1
 }
 
-/** Size of a record without its length field; `dataBytes` are those of key and value. */
+/** Returns the size of a record without its length field. `dataBytes` is the encoded size of the key and value. */
 function bodyBytes(
   timestampDelta: number,
   offsetDelta: number,
@@ -176,7 +181,7 @@ function bodyBytes(
 ): number {
   if (!Number.isSafeInteger(timestampDelta)) throw new RangeError(`timestamp delta ${timestampDelta} is out of range`)
   const size = 1 + varlongBytes(timestampDelta) + varintBytes(offsetDelta) + dataBytes + headersBytes(headers)
-  if (size > 0x7fffffff) throw new RangeError(`a record of ${size} bytes, at most 2^31−1 fit`)
+  if (size > 0x7fffffff) throw new RangeError(`record of ${size} bytes exceeds the limit of 2^31−1 bytes`)
   return size
 }
 

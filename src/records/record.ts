@@ -1,4 +1,4 @@
-// Reads records from whole batches.
+// Decodes the records of complete batches.
 
 import { fault, weirError, WeirError } from '../base/error-code.ts'
 import { readInt16, readInt32 } from '../base/int64.ts'
@@ -10,46 +10,44 @@ import type { RecordHeader } from './record-writer.ts'
 
 export interface StoredRecord {
   readonly offset: number
-  /** Milliseconds since the epoch; -1 = none. */
+  /** The timestamp in milliseconds since the Unix epoch, or -1 for none. */
   readonly timestamp: number
-  /** Views of the batch, or of its decompressed records: each keeps the whole buffer in memory. */
+  /** The key and value are views of the batch or its decompressed records, so they keep that whole buffer in memory. */
   readonly key: Uint8Array | null
   readonly value: Uint8Array | null
   readonly headers: readonly RecordHeader[]
 }
 
 const NO_HEADERS: readonly RecordHeader[] = []
-// Malformed UTF-8 in a header key becomes replacement characters: one bad record must not stop a consumer.
+// Malformed UTF-8 in a header key is decoded as replacement characters, so that one bad record cannot stop a consumer.
 const decoder = new TextDecoder('utf-8', { ignoreBOM: true })
 
-/**
- * Yields the position of each batch in `bytes`. Throws WeirError CORRUPT_MESSAGE when it reaches one that is not whole.
- */
+/** Yields the position of each batch in `bytes`. Throws WeirError CORRUPT_MESSAGE on reaching an incomplete batch. */
 export function* batchesIn(bytes: Uint8Array): Generator<number, void, undefined> {
   let at = 0
   while (at < bytes.length) {
     const left = bytes.length - at
     const size = left < batch.BATCH_HEADER_BYTES ? 0 : batch.batchBytes(bytes, at)
     if (size < batch.BATCH_HEADER_BYTES || size > left) {
-      throw corruptBatch(at, size === 0 ? `${left} bytes are no batch` : `size ${size} of ${left} bytes`)
+      throw corruptBatch(at, size === 0 ? `the remaining ${left} bytes are not a batch` : `invalid batch size ${size} with ${left} bytes remaining`)
     }
-    if (batch.magic(bytes, at) !== batch.BATCH_MAGIC) throw corruptBatch(at, `magic ${batch.magic(bytes, at)}`)
+    if (batch.magic(bytes, at) !== batch.BATCH_MAGIC) throw corruptBatch(at, `unsupported magic byte ${batch.magic(bytes, at)}`)
     yield at
     at += size
   }
 }
 
 /**
- * Yields the records of the batches in `bytes`, which must be whole. Skips control batches and does not verify
- * checksums. Throws WeirError CORRUPT_MESSAGE when it reaches a malformed batch or record.
+ * Yields the records of the complete batches in `bytes`. Skips control batches and does not verify checksums. Throws
+ * WeirError CORRUPT_MESSAGE on reaching a malformed batch or record.
  */
 export function* recordsIn(bytes: Uint8Array): Generator<StoredRecord, void, undefined> {
   for (const at of batchesIn(bytes)) if (!batch.isControl(bytes, at)) yield* recordsOf(bytes, at)
 }
 
 /**
- * As `recordsIn`, for searches: it allocates nothing for a record or its headers. Each value is only valid until the
- * next one is requested.
+ * Like `recordsIn`, but allocates nothing per record or header, which suits searches. Each yielded value is valid only
+ * until the next one is requested.
  */
 export function* walkRecordsIn(bytes: Uint8Array): Generator<RecordWalker, void, undefined> {
   for (const at of batchesIn(bytes)) {
@@ -59,23 +57,23 @@ export function* walkRecordsIn(bytes: Uint8Array): Generator<RecordWalker, void,
   }
 }
 
-/** Yields the records of the batch at `at`, even of a control batch. Throws as `recordsIn`. */
+/** Yields the records of the batch at `at`, even if it is a control batch. Throws the same errors as `recordsIn`. */
 export function* recordsOf(bytes: Uint8Array, at: number): Generator<StoredRecord, void, undefined> {
   const records = new RecordWalker(bytes, at)
   while (records.next()) yield records.record()
 }
 
 /**
- * Goes through the records of the batch at `at` without an object for each: its fields are those of the current record,
- * until the next one. The constructor and `next` throw as `recordsIn`.
+ * Iterates over the records of one batch without allocating an object per record. The walker's fields describe the
+ * current record. The constructor and `next` throw the same errors as `recordsIn`.
  */
 export class RecordWalker {
   offset = -1
   timestamp = -1
   headerCount = 0
-  /** Size of the record after decompression. */
+  /** The uncompressed size of the record. */
   sizeBytes = 0
-  /** Where key and value are in `bytes`; a null one begins at -1. */
+  /** The ranges of the key and value in `bytes`. A start of -1 means null. */
   keyStart = -1
   keyEnd = -1
   valueStart = -1
@@ -90,7 +88,7 @@ export class RecordWalker {
   #headersStart = 0
   #headers: readonly RecordHeader[] | undefined
 
-  /** For `maxBytes` see `cursorOver`. */
+  /** `maxBytes` limits the decompressed size of the records (see `cursorOver`). */
   constructor(bytes: Uint8Array, at: number, maxBytes?: number) {
     this.#cursor = cursorOver(bytes, at, maxBytes)
     this.#at = at
@@ -100,7 +98,7 @@ export class RecordWalker {
     this.#appendTime = batch.timestampType(bytes, at) === 'LogAppendTime' ? batch.maxTimestamp(bytes, at) : undefined
   }
 
-  /** The batch, or its decompressed records. */
+  /** The buffer that holds the records: the batch itself, or its decompressed content. */
   get bytes(): Uint8Array {
     return this.#cursor.bytes
   }
@@ -112,19 +110,19 @@ export class RecordWalker {
     return this.valueStart < 0 ? null : this.bytes.subarray(this.valueStart, this.valueEnd)
   }
 
-  /** Decoded on first use: two bytes of a record can become a header of two objects. */
+  /** The record headers. They are decoded lazily, because two bytes of input can allocate two objects. */
   get headers(): readonly RecordHeader[] {
     if (this.headerCount === 0) return NO_HEADERS
     this.#headers ??= readHeaders(this.headerCursor(), this.headerCount)
     return this.#headers
   }
 
-  /** A new cursor before the first header. */
+  /** Returns a new cursor positioned before the first header of the current record. */
   headerCursor(): RecordCursor {
     return new RecordCursor(this.bytes, this.#headersStart, this.#cursor.at)
   }
 
-  /** Goes to the next record; returns false behind the last one. */
+  /** Advances to the next record. Returns false if there are no more records. */
   next(): boolean {
     if (this.#index >= this.#count) return false
     const cursor = this.#cursor
@@ -144,7 +142,7 @@ export class RecordWalker {
     this.#headersStart = cursor.at
     this.#headers = undefined
     skipHeaders(cursor, this.headerCount)
-    if (cursor.fault === undefined && cursor.at !== end) cursor.fail('its length and its fields differ')
+    if (cursor.fault === undefined && cursor.at !== end) cursor.fail('the record length does not match its fields')
     if (cursor.fault !== undefined) {
       throw corruptBatch(this.#at, `record ${this.#index} of ${this.#count}: ${cursor.fault}`)
     }
@@ -152,7 +150,7 @@ export class RecordWalker {
     return true
   }
 
-  /** The current record, to keep. */
+  /** Returns the current record as an object that stays valid after `next`. */
   record(): StoredRecord {
     const { headers, key, offset, timestamp, value } = this
     return { offset, timestamp, key, value, headers }
@@ -160,14 +158,14 @@ export class RecordWalker {
 }
 
 function skipHeaders(cursor: RecordCursor, count: number): void {
-  if (count < 0) cursor.fail(`header count ${count}`)
+  if (count < 0) cursor.fail(`invalid header count ${count}`)
   for (let index = 0; index < count && cursor.fault === undefined; index++) {
     cursor.skipBytes('a header key', false)
     cursor.skipBytes('a header value', true)
   }
 }
 
-/** `skipHeaders` must have found them well-formed. */
+/** Decodes headers that `skipHeaders` has already validated. */
 function readHeaders(cursor: RecordCursor, count: number): readonly RecordHeader[] {
   const headers: RecordHeader[] = []
   for (let index = 0; index < count; index++) {
@@ -179,15 +177,15 @@ function readHeaders(cursor: RecordCursor, count: number): readonly RecordHeader
 }
 
 /**
- * A cursor before the first record of the batch at `at`. Throws WeirError when the records cannot be decompressed.
- * Its cause is a RangeError if they expand to more than `maxBytes`.
+ * Returns a cursor positioned before the first record of the batch at `at`. Throws WeirError if the records cannot be
+ * decompressed. The error's cause is a RangeError if they expand to more than `maxBytes`.
  */
 export function cursorOver(bytes: Uint8Array, at: number, maxBytes = STORED_BATCH_BYTES_MAX): RecordCursor {
   const from = at + batch.BATCH_HEADER_BYTES
   const end = at + batch.batchBytes(bytes, at)
   const codec = codecById(batch.codecOf(bytes, at))
   if (codec === undefined) {
-    throw weirError('UNSUPPORTED_COMPRESSION_TYPE', `compression type ${batch.codecOf(bytes, at)} at byte ${at}`)
+    throw weirError('UNSUPPORTED_COMPRESSION_TYPE', `unknown compression type ${batch.codecOf(bytes, at)} in the batch at byte ${at}`)
   }
   if (codec.id === 0) return new RecordCursor(bytes, from, end)
   try {
@@ -203,7 +201,7 @@ export interface Marker {
   readonly coordinatorEpoch: number
 }
 
-/** The transaction marker in the control batch at `at`; undefined when that has control records of another kind. */
+/** Returns the transaction marker in the control batch at `at`, or undefined for another kind of control record. */
 export function markerAt(bytes: Uint8Array, at: number): Marker | undefined {
   for (const { key, value } of recordsOf(bytes, at)) {
     if (key === null || key.length < 4 || value === null || value.length < 6) return undefined

@@ -1,35 +1,35 @@
-// The two forms of snappy in record batches: a single raw block, and blocks in the framing of snappy-java (xerial),
-// which Kafka's Java clients write.
+// Handles the two forms of Snappy data in record batches: a single raw block, and the snappy-java (xerial) framing that
+// Kafka's Java clients write.
 
 import { readInt32, writeInt32 } from '../base/int64.ts'
 
 const SIGNATURE = Uint8Array.of(0x82, 0x53, 0x4e, 0x41, 0x50, 0x50, 0x59, 0)
-/** Signature, version, lowest compatible version. */
+/** The header consists of the signature, the version and the minimum compatible version. */
 const HEADER_BYTES = SIGNATURE.length + 8
 const VERSION = 1
-/** Uncompressed size of a block, as in snappy-java. */
+/** The uncompressed size of a block, the same as in snappy-java. */
 const BLOCK_BYTES = 32 * 1024
 
-/** The raw blocks in `bytes`, as views; without framing all of it is one block. Throws Error on broken framing. */
+/** Returns views of the raw blocks in `bytes`. Unframed data is a single block. Throws Error on malformed framing. */
 export function snappyBlocks(bytes: Uint8Array): Uint8Array[] {
   if (!isFramed(bytes)) return [bytes]
   if (readInt32(bytes, SIGNATURE.length + 4) > VERSION) {
-    throw new Error(`snappy framing for readers of version ${readInt32(bytes, SIGNATURE.length + 4)}`)
+    throw new Error(`unsupported snappy framing version ${readInt32(bytes, SIGNATURE.length + 4)}`)
   }
   const blocks: Uint8Array[] = []
   let at = HEADER_BYTES
   while (at < bytes.length) {
-    if (at + 4 > bytes.length) throw new Error('snappy framing cut short')
+    if (at + 4 > bytes.length) throw new Error('the snappy framing is truncated')
     const size = readInt32(bytes, at)
     at += 4
-    if (size <= 0 || at + size > bytes.length) throw new Error(`a snappy block of ${size} bytes passes the end`)
+    if (size <= 0 || at + size > bytes.length) throw new Error(`snappy block size ${size} is invalid or extends past the end of the data`)
     blocks.push(bytes.subarray(at, at + size))
     at += size
   }
   return blocks
 }
 
-/** `bytes` in the framing, each block compressed by `compressBlock`. */
+/** Splits `bytes` into blocks, compresses each with `compressBlock`, and wraps them in the snappy-java framing. */
 export function frameSnappy(bytes: Uint8Array, compressBlock: (block: Uint8Array) => Uint8Array): Uint8Array {
   const blocks: Uint8Array[] = []
   let size = HEADER_BYTES
@@ -51,7 +51,7 @@ export function frameSnappy(bytes: Uint8Array, compressBlock: (block: Uint8Array
   return framed
 }
 
-/** The size that a raw block claims to expand to: its leading varint. */
+/** Returns the decompressed size that a raw block declares in its leading varint. */
 export function snappyContentSize(block: Uint8Array): number {
   let value = 0
   for (let index = 0; index < 5 && index < block.length; index++) {
@@ -59,7 +59,7 @@ export function snappyContentSize(block: Uint8Array): number {
     value += (byte & 0x7f) * 2 ** (7 * index)
     if (byte < 0x80) return value
   }
-  throw new Error('a snappy block without its size')
+  throw new Error('the snappy block has no valid size prefix')
 }
 
 function isFramed(bytes: Uint8Array): boolean {

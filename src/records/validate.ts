@@ -1,7 +1,7 @@
-// Validates what producers send: one whole batch in which every length, count, offset and timestamp is consistent.
+// Validates produced data, which must be exactly one batch with consistent lengths, counts, offsets and timestamps.
 //
-// Every batch in a log has passed this, so consumers and the cleaner can trust what they read. It walks the records
-// without allocating objects, after decompressing them within a limit.
+// Every produced batch in a log has passed this validation, so consumers and the log cleaner can trust what they read.
+// The records are decompressed within a size limit and then checked without allocating objects.
 
 import { fault, type Fault } from '../base/error-code.ts'
 import { PRODUCED_BATCH_BYTES_MAX } from '../base/size-limits.ts'
@@ -10,41 +10,42 @@ import { codecById, type Codec } from './compression.ts'
 import { ordinaryExpansion } from './decompression-limit.ts'
 import { RecordCursor } from './record-cursor.ts'
 
-/** How many more bytes a broker will decompress, for now, from batches that exceed `ordinaryExpansion`. */
+/** Limits the rate at which a broker decompresses batches that expand beyond `baseExpansionLimit`. */
 export interface ExpansionBudget {
   readonly isSpent: boolean
   spend(bytes: number): void
 }
 
 export interface BatchLimits {
-  /** Largest batch as sent, header included. */
+  /** The maximum size of a batch as sent, including its header. */
   readonly maxMessageBytes: number
-  /** Largest record of a compressed batch, without its length field. */
+  /** The maximum size of a record in a compressed batch, excluding its length field. */
   readonly maxDecompressedRecordBytes: number
   readonly expansionBudget: ExpansionBudget
   readonly nowMs: number
-  /** How far timestamps may be before and after `nowMs`; checked for CreateTime only. */
+  /** How far a timestamp may be before or after `nowMs`. These limits apply only to CreateTime topics. */
   readonly timestampBeforeMaxMs: number
   readonly timestampAfterMaxMs: number
   readonly timestampType: batch.TimestampType
-  /** True for compacted topics: a record without a key is refused. */
+  /** True for compacted topics, which reject records without a key. */
   readonly needsKeys: boolean
 }
 
 /**
- * Smallest record: one byte each for length, attributes, timestamp delta, offset delta, key, value and header count.
+ * The minimum record size: one byte each for the length, attributes, timestamp delta, offset delta, key length, value
+ * length and header count.
  */
 const LEAST_RECORD_BYTES = 7
-/** Sent by producers that set no timestamp. */
+/** The value that producers send for a record without a timestamp. */
 const NO_TIMESTAMP = -1
-/** A response names at most so many invalid records. */
+/** The maximum number of invalid records that a response lists. */
 const RECORD_FAULTS_MAX = 100
 
 /**
- * Returns what is wrong with `bytes`, which should be exactly one batch; undefined when it may be appended. Bytes
- * damaged in transit are CORRUPT_MESSAGE, which producers retry. THROTTLING_QUOTA_EXCEEDED means that the header is
- * valid and the records need a new budget; any other error is not retriable. Corrects the timestamp type and the
- * largest timestamp in the header, in `bytes`, when they are not those of the records.
+ * Validates `bytes` as exactly one batch. Returns the error, or undefined if the batch may be appended. Two errors are
+ * retriable: CORRUPT_MESSAGE means that the bytes were corrupted in transit, and THROTTLING_QUOTA_EXCEEDED means that
+ * the header is valid but the decompression budget is exhausted. If the timestamp type or maximum timestamp in the
+ * header does not match the records, it is corrected in place.
  */
 export function validateProduceBatch(bytes: Uint8Array, limits: BatchLimits): Fault | undefined {
   return checkEnvelope(bytes, limits) ?? checkHeader(bytes) ?? checkRecords(bytes, limits)
@@ -52,37 +53,40 @@ export function validateProduceBatch(bytes: Uint8Array, limits: BatchLimits): Fa
 
 function checkEnvelope(bytes: Uint8Array, limits: BatchLimits): Fault | undefined {
   if (bytes.length < batch.BATCH_HEADER_BYTES) {
-    return invalid(`${bytes.length} bytes are no record batch: its header alone has ${batch.BATCH_HEADER_BYTES}`)
+    return invalid(`${bytes.length} bytes are too few for a record batch, whose header needs ${batch.BATCH_HEADER_BYTES}`)
   }
   if (bytes.length > limits.maxMessageBytes) {
     return fault(
       'MESSAGE_TOO_LARGE',
-      `the batch has ${bytes.length} bytes, max.message.bytes is ${limits.maxMessageBytes}`,
-      'send smaller batches, or raise max.message.bytes of the topic'
+      `batch of ${bytes.length} bytes exceeds max.message.bytes=${limits.maxMessageBytes}`,
+      'send smaller batches, or increase the topic\'s max.message.bytes'
     )
   }
   if (bytes.length > PRODUCED_BATCH_BYTES_MAX) {
     return fault(
       'MESSAGE_TOO_LARGE',
-      `the batch has ${bytes.length} bytes: no topic accepts more than ` +
-        `${PRODUCED_BATCH_BYTES_MAX}, whatever its max.message.bytes`,
+      `batch of ${bytes.length} bytes exceeds the hard limit of ` +
+        `${PRODUCED_BATCH_BYTES_MAX} bytes, which applies regardless of max.message.bytes`,
       'send smaller batches'
     )
   }
   const notSingle = checkSingleBatch(bytes)
   if (notSingle !== undefined) return notSingle
   if (batch.magic(bytes) < batch.BATCH_MAGIC) {
-    return invalid(`message format ${batch.magic(bytes)} is that of clients older than Kafka 0.11: send format 2`)
+    return invalid(`message format v${batch.magic(bytes)} (clients older than Kafka 0.11) is not supported; use message format v2`)
   }
   const wrong = batch.checkFrame(bytes, 0, bytes.length)
-  return wrong === undefined ? undefined : fault('CORRUPT_MESSAGE', `the batch is corrupt: ${wrong}`, 'send it again')
+  return wrong === undefined ? undefined : fault('CORRUPT_MESSAGE', `the batch is corrupt: ${wrong}`, 'resend the batch')
 }
 
-/** `bytes` has a whole header. A wrong magic or an impossible length may be corruption, and is not reported here. */
+/**
+ * Returns an error if `bytes`, which must hold a complete header, is not exactly one batch. An invalid magic byte or an
+ * impossible length may indicate corruption, and is not reported here.
+ */
 export function checkSingleBatch(bytes: Uint8Array): Fault | undefined {
   const size = batch.batchBytes(bytes)
   return batch.magic(bytes) === batch.BATCH_MAGIC && size >= batch.BATCH_HEADER_BYTES && size !== bytes.length
-    ? invalid(`the batch says it has ${size} bytes, ${bytes.length} were sent: send exactly one whole batch`)
+    ? invalid(`the batch declares ${size} bytes, but ${bytes.length} were sent; send exactly one complete batch`)
     : undefined
 }
 
@@ -92,28 +96,28 @@ function checkHeader(bytes: Uint8Array): Fault | undefined {
   const wrong = batch.checkNumbers(bytes, 0)
   if (wrong !== undefined) return invalid(wrong)
   const first = batch.baseOffset(bytes)
-  if (first !== 0) return invalid(`base offset ${first}: a producer sends 0`)
+  if (first !== 0) return invalid(`invalid base offset ${first}: producers must send 0`)
   const count = batch.recordCount(bytes)
   const delta = batch.lastOffsetDelta(bytes)
   if (count < 1) return invalid('the batch has no records')
-  if (count !== delta + 1) return invalid(`record count ${count} and last offset delta ${delta} contradict each other`)
-  if (batch.isControl(bytes)) return invalid('a control batch: only brokers write those')
+  if (count !== delta + 1) return invalid(`record count ${count} does not match last offset delta ${delta}`)
+  if (batch.isControl(bytes)) return invalid('clients must not write control batches')
   if ((batch.attributes(bytes) & batch.DELETE_HORIZON_BIT) !== 0) {
-    return invalid('a batch with a delete horizon: only the cleaner of a log sets one')
+    return invalid('clients must not set a delete horizon on a batch')
   }
   return checkProducer(bytes)
 }
 
 function checkProducer(bytes: Uint8Array): Fault | undefined {
   const id = batch.producerId(bytes)
-  if (id < -1) return invalid(`producer id ${id}`)
+  if (id < -1) return invalid(`invalid producer id ${id}`)
   if (id === -1) {
-    return batch.isTransactional(bytes) ? invalid('a transactional batch without a producer id') : undefined
+    return batch.isTransactional(bytes) ? invalid('a transactional batch must have a producer id') : undefined
   }
   const epoch = batch.producerEpoch(bytes)
   const sequence = batch.baseSequence(bytes)
-  if (epoch < 0) return invalid(`producer epoch ${epoch} of producer id ${id}`)
-  if (sequence < 0) return invalid(`base sequence ${sequence} of producer id ${id}`)
+  if (epoch < 0) return invalid(`invalid producer epoch ${epoch} for producer id ${id}`)
+  if (sequence < 0) return invalid(`invalid base sequence ${sequence} for producer id ${id}`)
   return undefined
 }
 
@@ -122,7 +126,7 @@ function checkRecords(bytes: Uint8Array, limits: BatchLimits): Fault | undefined
   if (codec === undefined) {
     return fault(
       'UNSUPPORTED_COMPRESSION_TYPE',
-      `compression type ${batch.codecOf(bytes)}`,
+      `unknown compression type ${batch.codecOf(bytes)}`,
       'use none, gzip, snappy, lz4 or zstd'
     )
   }
@@ -139,28 +143,28 @@ function expand(codec: Codec, compressed: Uint8Array, budget: ExpansionBudget): 
     if (records.length > ordinaryBytes) budget.spend(records.length)
     return records
   } catch (error) {
-    // The codec may have got as far as the limit.
+    // Charge the full limit, because the codec may have decompressed that much before it failed.
     budget.spend(limit)
     if (!(error instanceof RangeError)) {
-      return invalid(`the ${codec.name} data cannot be read: ${(error as Error).message}`)
+      return invalid(`failed to decompress ${codec.name} data: ${(error as Error).message}`)
     }
-    const expansion = `${compressed.length} bytes of ${codec.name} expand to more than ${limit} bytes`
+    const expansion = `${compressed.length} bytes of ${codec.name} data expand to more than ${limit} bytes`
     return limit === PRODUCED_BATCH_BYTES_MAX
       ? fault('MESSAGE_TOO_LARGE', `${expansion}, the limit for any batch`, 'send smaller batches')
       : fault(
           'THROTTLING_QUOTA_EXCEEDED',
-          `${expansion}, and the broker is busy with other highly compressed batches: nothing was written`,
-          'retry'
+          `${expansion}, and the broker is busy with other highly compressed batches; nothing was written`,
+          'retry later'
         )
   }
 }
 
-/** Walks the records in [`from`, the end) of `records` against the header in `header`. */
+/** Validates the records from position `from` to the end of `records` against the batch header in `header`. */
 function walkRecords(header: Uint8Array, records: Uint8Array, from: number, limits: BatchLimits): Fault | undefined {
   const count = batch.recordCount(header)
   const end = records.length
   if (count > (end - from) / LEAST_RECORD_BYTES) {
-    return invalid(`record count ${count} in ${end - from} bytes of records, each of ${LEAST_RECORD_BYTES} or more`)
+    return invalid(`record count ${count} is too large for ${end - from} bytes of records (a record needs at least ${LEAST_RECORD_BYTES} bytes)`)
   }
   const base = batch.baseTimestamp(header)
   const cursor = new RecordCursor(records, from, end)
@@ -184,16 +188,16 @@ function walkRecords(header: Uint8Array, records: Uint8Array, from: number, limi
     if (timestamp > latest) latest = timestamp
     if (timestamp < earliest && timestamp !== NO_TIMESTAMP) earliest = timestamp
   }
-  if (cursor.at !== end) return invalid(`${end - cursor.at} bytes follow the last of ${count} records`)
+  if (cursor.at !== end) return invalid(`found ${end - cursor.at} trailing bytes after the last of ${count} records`)
   if (withoutKey.length + badTimes.length === 0) return checkTimestamps(header, earliest, latest, limits)
   const wrong =
     badTimes.length > 0
       ? checkTimestamps(header, earliest, latest, limits)!
       : fault(
           'INVALID_RECORD',
-          `${withoutKey.length} of ${count} records have no key, and the topic is compacted ` +
-            '(cleanup.policy): nothing was written',
-          'give every record a key'
+          `${withoutKey.length} of ${count} records have no key, but the topic is compacted ` +
+            '(cleanup.policy); nothing was written',
+          'set a key on every record'
         )
   return { ...wrong, records: recordFaults(withoutKey, badTimes) }
 }
@@ -202,8 +206,8 @@ function recordFaults(withoutKey: readonly number[], badTimes: readonly number[]
   const named = (indexes: readonly number[], message: string) =>
     indexes.slice(0, RECORD_FAULTS_MAX).map((index) => ({ index, message }))
   return [
-    ...named(withoutKey, 'a record without a key: the topic is compacted'),
-    ...named(badTimes, 'a timestamp outside the range that the topic accepts')
+    ...named(withoutKey, 'a record in a compacted topic must have a key'),
+    ...named(badTimes, 'the record timestamp is outside the range that the topic accepts')
   ]
     .sort((a, b) => a.index - b.index)
     .slice(0, RECORD_FAULTS_MAX)
@@ -213,50 +217,50 @@ function recordFaults(withoutKey: readonly number[], badTimes: readonly number[]
 function walkRecord(cursor: RecordCursor, index: number, bytesMax: number, withoutKey: number[] | undefined): number {
   const length = cursor.varint()
   const end = cursor.at + length
-  if (length < LEAST_RECORD_BYTES - 1 || end > cursor.end) return cursor.fail(`length ${length}`)
-  if (length > bytesMax) return cursor.fail(`${length} bytes, max.decompressed.message.bytes is ${bytesMax}`)
+  if (length < LEAST_RECORD_BYTES - 1 || end > cursor.end) return cursor.fail(`invalid record length ${length}`)
+  if (length > bytesMax) return cursor.fail(`record size of ${length} bytes exceeds max.decompressed.message.bytes=${bytesMax}`)
   cursor.int8()
   const timestampDelta = cursor.varlong()
   const offsetDelta = cursor.varint()
-  if (offsetDelta !== index) return cursor.fail(`offset delta ${offsetDelta}, expected ${index}`)
+  if (offsetDelta !== index) return cursor.fail(`invalid offset delta ${offsetDelta}, expected ${index}`)
   if (cursor.skipBytes('the key', true) < 0) withoutKey?.push(index)
   cursor.skipBytes('the value', true)
   const headers = cursor.varint()
-  if (headers < 0) return cursor.fail(`header count ${headers}`)
+  if (headers < 0) return cursor.fail(`invalid header count ${headers}`)
   for (let header = 0; header < headers && cursor.fault === undefined; header++) {
     cursor.skipBytes('a header key', false)
     cursor.skipBytes('a header value', true)
   }
-  if (cursor.at !== end) return cursor.fail(`its length ${length} differs from its fields by ${cursor.at - end}`)
+  if (cursor.at !== end) return cursor.fail(`record length ${length} differs from the size of its fields by ${cursor.at - end}`)
   return timestampDelta
 }
 
 function checkTimestamps(header: Uint8Array, earliest: number, latest: number, limits: BatchLimits): Fault | undefined {
   if (earliest < 0 || !Number.isSafeInteger(latest)) {
-    return fault('INVALID_TIMESTAMP', `timestamps from ${earliest} to ${latest}: expected 0 to 2^53−1, or -1 for none`)
+    return fault('INVALID_TIMESTAMP', `invalid record timestamps from ${earliest} to ${latest}: expected 0 to 2^53−1, or -1 for none`)
   }
-  // As Kafka: such a batch is accepted where the producer's timestamps count, and becomes a CreateTime batch.
+  // As in Kafka, a CreateTime topic accepts a batch marked LogAppendTime and converts it to CreateTime.
   const isAppendTime = batch.timestampType(header) === 'LogAppendTime'
   if (isAppendTime && (limits.timestampType === 'LogAppendTime' || batch.maxTimestamp(header) === NO_TIMESTAMP)) {
-    return fault('INVALID_TIMESTAMP', 'timestamp type LogAppendTime: only brokers set it', 'send CreateTime')
+    return fault('INVALID_TIMESTAMP', 'clients must not set the timestamp type LogAppendTime', 'use CreateTime')
   }
-  // The leader replaces all timestamps by its own time.
+  // The leader overwrites all timestamps with its own clock, so their range does not matter.
   if (limits.timestampType === 'LogAppendTime') return undefined
   const { nowMs, timestampBeforeMaxMs, timestampAfterMaxMs } = limits
   if (nowMs - earliest > timestampBeforeMaxMs) {
     return fault(
       'INVALID_TIMESTAMP',
       `timestamp ${earliest} is ${nowMs - earliest} ms in the past, ` +
-        `message.timestamp.before.max.ms is ${timestampBeforeMaxMs}`,
-      'correct the clock of the producer'
+        `which exceeds message.timestamp.before.max.ms=${timestampBeforeMaxMs}`,
+      'check the producer\'s clock'
     )
   }
   if (latest - nowMs > timestampAfterMaxMs) {
     return fault(
       'INVALID_TIMESTAMP',
       `timestamp ${latest} is ${latest - nowMs} ms in the future, ` +
-        `message.timestamp.after.max.ms is ${timestampAfterMaxMs}`,
-      'correct the clock of the producer'
+        `which exceeds message.timestamp.after.max.ms=${timestampAfterMaxMs}`,
+      'check the producer\'s clock'
     )
   }
   // kafkajs sends the timestamp of the last record instead of the largest one.

@@ -1,9 +1,9 @@
-// Finds the frames in zstd data and how far each can expand, from the frame and block headers alone.
+// Splits zstd data into frames and bounds the decompressed size of each, using only the frame and block headers.
 
 const MAGIC = 0xfd2fb528
 const SKIPPABLE_MAGIC = 0x184d2a50
 const MAX_BLOCK_BYTES = 128 * 1024
-/** Largest window that Java's decoder accepts. */
+/** The largest window size that Java's decoder accepts. */
 const JAVA_WINDOW_BYTES = 128 * 2 ** 20
 const SINGLE_SEGMENT_BIT = 0x20
 const CHECKSUM_BIT = 0x04
@@ -11,19 +11,19 @@ const RAW_BLOCK = 0
 const RUN_BLOCK = 1
 const COMPRESSED_BLOCK = 2
 
-/** One frame, bytes [from, to) of its buffer. */
+/** A zstd frame that occupies the bytes [from, to) of its buffer. */
 export interface ZstdFrame {
   readonly from: number
   readonly to: number
-  /** Upper bound of the decompressed size. */
+  /** An upper bound for the decompressed size. */
   readonly mostBytes: number
-  /** True when the frame states that it expands to exactly `mostBytes`. */
+  /** True if the frame declares its content size, in which case `maxContentBytes` is exact. */
   readonly exact: boolean
 }
 
 /**
- * The frames of `bytes`, without skippable ones. Throws Error when their structure is broken; with `forJava` also when
- * Kafka's Java clients could not read them.
+ * Returns the frames in `bytes`, excluding skippable frames. Throws Error if a frame is malformed or, with `forJava`,
+ * if Kafka's Java clients could not read it.
  */
 export function zstdFrames(bytes: Uint8Array, forJava = false): ZstdFrame[] {
   const frames: ZstdFrame[] = []
@@ -36,25 +36,25 @@ export function zstdFrames(bytes: Uint8Array, forJava = false): ZstdFrame[] {
       at = frame.to
     } else if ((magic & 0xfffffff0) === SKIPPABLE_MAGIC) {
       at += 8 + littleEndian(bytes, at + 4, 4)
-      if (at > bytes.length) throw new Error('a skippable zstd frame that passes the end')
+      if (at > bytes.length) throw new Error('a skippable zstd frame extends past the end of the data')
     } else {
-      throw new Error('no zstd frame')
+      throw new Error('the data is not a zstd frame')
     }
   }
-  if (frames.length === 0) throw new Error('no zstd frame')
+  if (frames.length === 0) throw new Error('the data contains no zstd frame')
   return frames
 }
 
 function frameAt(bytes: Uint8Array, from: number, forJava: boolean): ZstdFrame {
   const descriptor = littleEndian(bytes, from + 4, 1)
-  if ((descriptor & 0x03) !== 0) throw new Error('a zstd frame that needs a dictionary')
+  if ((descriptor & 0x03) !== 0) throw new Error('zstd frames that require a dictionary are not supported')
   const singleSegment = (descriptor & SINGLE_SEGMENT_BIT) !== 0
   let at = from + 5
   let maxBlock = MAX_BLOCK_BYTES
   if (!singleSegment) {
     const window = windowSize(littleEndian(bytes, at, 1))
     if (forJava && window > JAVA_WINDOW_BYTES) {
-      throw new Error(`a zstd frame with a window of ${window} bytes: Java consumers read up to ${JAVA_WINDOW_BYTES}`)
+      throw new Error(`zstd window size of ${window} bytes exceeds the ${JAVA_WINDOW_BYTES} bytes that Java consumers support`)
     }
     maxBlock = Math.min(maxBlock, window)
     at++
@@ -65,10 +65,10 @@ function frameAt(bytes: Uint8Array, from: number, forJava: boolean): ZstdFrame {
   if (singleSegment) maxBlock = Math.min(maxBlock, claimed)
   const blocks = blocksFrom(bytes, at, maxBlock)
   const to = blocks.to + ((descriptor & CHECKSUM_BIT) === 0 ? 0 : 4)
-  if (to > bytes.length) throw new Error('a zstd frame that passes the end')
+  if (to > bytes.length) throw new Error('a zstd frame extends past the end of the data')
   if (sizeBytes === 0) return { from, to, mostBytes: blocks.mostBytes, exact: false }
   if (claimed > blocks.mostBytes) {
-    throw new Error(`a zstd frame that claims ${claimed} bytes, its blocks have at most ${blocks.mostBytes}`)
+    throw new Error(`zstd frame declares ${claimed} bytes, but its blocks hold at most ${blocks.mostBytes}`)
   }
   return { from, to, mostBytes: claimed, exact: true }
 }
@@ -88,16 +88,16 @@ function blocksFrom(bytes: Uint8Array, from: number, maxBlock: number): { to: nu
     at += 3
     if (type === RAW_BLOCK || type === RUN_BLOCK) mostBytes += size
     else if (type === COMPRESSED_BLOCK) mostBytes += maxBlock
-    else throw new Error('a zstd block of reserved type')
+    else throw new Error('a zstd block has a reserved block type')
     at += type === RUN_BLOCK ? 1 : size
-    if (at > bytes.length) throw new Error('a zstd block that passes the end')
+    if (at > bytes.length) throw new Error('a zstd block extends past the end of the data')
     if ((header & 1) === 1) return { to: at, mostBytes }
   }
 }
 
-/** An unsigned integer of 0 to 8 bytes; imprecise, never too small by more than its last digits, beyond 2^53. */
+/** Reads a little-endian unsigned integer of 0 to 8 bytes. Values above 2^53 lose precision in their last digits. */
 function littleEndian(bytes: Uint8Array, at: number, length: number): number {
-  if (at + length > bytes.length) throw new Error('a zstd frame cut short')
+  if (at + length > bytes.length) throw new Error('the zstd frame is truncated')
   let value = 0
   for (let index = length - 1; index >= 0; index--) value = value * 256 + bytes[at + index]!
   return value

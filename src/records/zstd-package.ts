@@ -1,4 +1,4 @@
-// Reads the zstd package and its WebAssembly from node_modules. The build replaces this module by one that contains
+// Loads the zstd package and its WebAssembly from node_modules. The build replaces this module with one that embeds
 // both, so that the SDK works in a bundle.
 
 import { readFileSync } from 'node:fs'
@@ -7,9 +7,9 @@ import { dirname, join } from 'node:path'
 
 import type * as Zstd from '@bokuweb/zstd-wasm'
 
-/** The module that Emscripten made, as far as it is needed to start it. */
+/** The subset of the Emscripten-generated module that is needed to initialize it. */
 interface EmscriptenModule {
-  /** Replaces the asynchronous instantiation that `init` does otherwise. */
+  /** Overrides the asynchronous instantiation that `init` performs by default. */
   instantiateWasm?: (imports: object, started: (instance: { readonly exports: object }) => void) => object
   init(): void
 }

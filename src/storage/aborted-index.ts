@@ -1,4 +1,4 @@
-// Kafka's .txnindex: the aborted transactions whose markers are in a segment, in the order of the markers.
+// Kafka's .txnindex file format, which lists the aborted transactions whose markers are in a segment, in marker order.
 
 import { ByteReader, ByteWriter } from '../base/bytes.ts'
 
@@ -7,15 +7,15 @@ const ENTRY_BYTES = 34
 
 export interface AbortedTransaction {
   readonly producerId: number
-  /** Of its first record in the partition. */
+  /** The offset of the transaction's first record in the partition. */
   readonly firstOffset: number
-  /** Of its marker. */
+  /** The offset of the abort marker. */
   readonly lastOffset: number
-  /** End of what readers of committed records get once the marker is replicated: later entries begin there or later. */
+  /** The last stable offset once the marker is replicated. All later entries start at or after this offset. */
   readonly lastStableOffset: number
 }
 
-/** The caller owns the bytes. */
+/** Encodes a .txnindex file. The caller owns the returned bytes. */
 export function encodeAborted(entries: readonly AbortedTransaction[]): Uint8Array {
   const writer = new ByteWriter(entries.length * ENTRY_BYTES)
   for (const { firstOffset, lastOffset, lastStableOffset, producerId } of entries) {
@@ -25,7 +25,9 @@ export function encodeAborted(entries: readonly AbortedTransaction[]): Uint8Arra
   return writer.finish()
 }
 
-/** `problem` says what is wrong with the file. The entries are then those before it. */
+/**
+ * Decodes a .txnindex file. If the file is invalid, `problem` gives the reason and `entries` holds the valid prefix.
+ */
 export function decodeAborted(bytes: Uint8Array): {
   readonly entries: readonly AbortedTransaction[]
   readonly problem: string | undefined
@@ -34,7 +36,7 @@ export function decodeAborted(bytes: Uint8Array): {
   const entries: AbortedTransaction[] = []
   while (reader.remaining > 0 && reader.fault === undefined) {
     const version = reader.int16()
-    if (version !== VERSION) reader.fail(`version ${version}, only ${VERSION} is supported`)
+    if (version !== VERSION) reader.fail(`unsupported version ${version}, expected ${VERSION}`)
     const entry = {
       producerId: reader.int64(),
       firstOffset: reader.int64(),

@@ -1,11 +1,12 @@
-// What the batches of a .log file must be like, apart from their checksums (`checkBatch` in src/records/batch.ts).
+// The validity rules for the batches of a .log file, other than checksums (see `checkBatch` in src/records/batch.ts).
 //
-// Compaction removes records, so offsets may be missing. This is how a gap is told from damage:
-//   - Within a segment offsets must rise, and any may be missing. A disk cannot lose bytes there without breaking a
-//     batch. A wrong base offset, which no checksum covers, shows where the next batch or segment begins.
-//   - Between two segments no offset may be missing: a file that was cut between two batches looks like one without its
-//     last records. So the last batch of a sealed segment reaches up to the next segment. Where compaction removes the
-//     last batches it writes an empty one in their place (`SegmentList.replace` in broker/log).
+// Compaction removes records, so a log can have offset gaps. These rules distinguish a gap from corruption:
+//   - Within a segment, offsets must increase but may have gaps. A disk cannot lose bytes in the middle of a file
+//     without corrupting a batch. A corrupt base offset, which the checksum does not cover, is detected by comparing it
+//     with the start of the next batch or segment.
+//   - Between two segments there must be no gap, because a file truncated at a batch boundary would look the same. The
+//     last batch of a sealed segment therefore ends where the next segment starts. If compaction removes all of its
+//     records, it is kept as an empty batch (see `SegmentList.replace` in broker/log).
 
 import { STORED_BATCH_BYTES_MAX } from '../base/size-limits.ts'
 import {
@@ -23,38 +24,38 @@ import { RELATIVE_OFFSET_MAX } from './index-format.ts'
 
 export interface FrameFault {
   readonly problem: string
-  /** True when the file ends before the batch does, as after a crash during a write. */
+  /** True if the file ends in the middle of the batch, as it can after a crash during a write. */
   readonly cutShort: boolean
 }
 
 /**
- * What is wrong with the length of a batch, or why there is none. `left`: bytes from `at` to the end of the file. Its
- * header must be in `bytes` if the file has as much.
+ * Validates the magic byte and length of the batch at `at`. `left` is the number of bytes from `at` to the end of the
+ * file. `bytes` must contain the complete header unless the file ends within it.
  */
 export function frameFault(bytes: Uint8Array, at: number, left: number): FrameFault | undefined {
   if (left < BATCH_HEADER_BYTES) {
-    return { problem: `${left} bytes are left, the header of a batch has ${BATCH_HEADER_BYTES}`, cutShort: true }
+    return { problem: `only ${left} bytes remain, but a batch header needs ${BATCH_HEADER_BYTES}`, cutShort: true }
   }
   if (magic(bytes, at) !== BATCH_MAGIC) {
-    return { problem: `magic ${magic(bytes, at)}, only ${BATCH_MAGIC} is supported`, cutShort: false }
+    return { problem: `unsupported magic byte ${magic(bytes, at)}, expected ${BATCH_MAGIC}`, cutShort: false }
   }
   const size = batchBytes(bytes, at)
   if (size < BATCH_HEADER_BYTES) {
-    return { problem: `batch of ${size} bytes, its header alone has ${BATCH_HEADER_BYTES}`, cutShort: false }
+    return { problem: `batch size ${size} is smaller than the ${BATCH_HEADER_BYTES}-byte header`, cutShort: false }
   }
   if (size > STORED_BATCH_BYTES_MAX) {
-    return { problem: `batch of ${size} bytes, none is larger than ${STORED_BATCH_BYTES_MAX}`, cutShort: false }
+    return { problem: `batch size ${size} exceeds the maximum of ${STORED_BATCH_BYTES_MAX} bytes`, cutShort: false }
   }
-  return size <= left ? undefined : { problem: `batch of ${size} bytes, the file has ${left} more`, cutShort: true }
+  return size <= left ? undefined : { problem: `batch size ${size} exceeds the ${left} bytes remaining in the file`, cutShort: true }
 }
 
-/** As `frameFault`, and what makes offsets and timestamp in the header unusable. */
+/** Like `frameFault`, but also checks that the offsets and maximum timestamp in the header are in range. */
 export function headerFault(bytes: Uint8Array, at: number, left: number): string | undefined {
   const fault = frameFault(bytes, at, left)
   if (fault !== undefined) return fault.problem
   if (lastOffsetDelta(bytes, at) < 0) return `last offset delta ${lastOffsetDelta(bytes, at)} is negative`
   try {
-    if (!Number.isSafeInteger(lastOffset(bytes, at))) return 'the last offset is beyond 2^53−1'
+    if (!Number.isSafeInteger(lastOffset(bytes, at))) return 'the last offset exceeds 2^53−1'
     maxTimestamp(bytes, at)
   } catch (error) {
     if (!(error instanceof RangeError)) throw error
@@ -63,7 +64,9 @@ export function headerFault(bytes: Uint8Array, at: number, left: number): string
   return undefined
 }
 
-/** The offset from which a batch continues its segment. The first one may begin before the segment does. */
+/**
+ * Returns the first offset of a batch within its segment. A segment's first batch may start before the segment does.
+ */
 export function offsetInSegment(
   bytes: Uint8Array,
   at: number,
@@ -78,7 +81,7 @@ export function offsetInSegment(
   return nextOffset === segmentBase ? offsetWithin(bytes, at, segmentBase) : baseOffset(bytes, at)
 }
 
-/** What is wrong with the offsets of a batch that follows `nextOffset` in the segment of `segmentBase`. */
+/** Returns the reason if a batch's offsets cannot follow `nextOffset` in the segment that starts at `segmentBase`. */
 export function offsetFault(
   bytes: Uint8Array,
   at: number,
@@ -88,17 +91,17 @@ export function offsetFault(
   }
 ): string | undefined {
   const first = offsetInSegment(bytes, at, place)
-  if (first < place.nextOffset) return `base offset ${first} where ${place.nextOffset} or more must follow`
+  if (first < place.nextOffset) return `base offset ${first} is below the next expected offset ${place.nextOffset}`
   const relative = lastOffset(bytes, at) - place.segmentBase
   return relative <= RELATIVE_OFFSET_MAX
     ? undefined
-    : `last offset ${lastOffset(bytes, at)} is more than 2^31−1 behind the segment's base ${place.segmentBase}`
+    : `last offset ${lastOffset(bytes, at)} exceeds the segment's base offset ${place.segmentBase} by more than 2^31−1`
 }
 
 /**
- * No checksum covers the leader epoch: a torn write may have left an older one. -1 = the batch has none. `before`: the
- * largest epoch before it.
+ * Returns the reason if `epoch` is lower than `before`, the largest epoch of the preceding batches. A torn write can
+ * leave a stale epoch, because the checksum does not cover that field. An epoch of -1 (none) is always valid.
  */
 export function epochFault(epoch: number, before: number): string | undefined {
-  return epoch < 0 || epoch >= before ? undefined : `leader epoch ${epoch} behind leader epoch ${before}`
+  return epoch < 0 || epoch >= before ? undefined : `leader epoch ${epoch} is lower than the preceding leader epoch ${before}`
 }

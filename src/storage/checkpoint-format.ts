@@ -1,5 +1,5 @@
-// The text format of Kafka's checkpoint files: a version, a count, one entry per line. With it the offsets of a data
-// directory (recovery-point-offset-checkpoint and others) and the leader epochs of a log.
+// The text format of Kafka's checkpoint files: a version line, a count line, and one line per entry. It is used for the
+// offset checkpoints of a data directory (such as recovery-point-offset-checkpoint) and for the leader epochs of a log.
 
 import { refuse, ok, type Refused, type Result } from '../base/error-code.ts'
 
@@ -10,8 +10,8 @@ function encodeLines(lines: readonly string[]): string {
 }
 
 /**
- * The entry lines of a file of version 0, split at blanks into `fields` parts each; line numbers in refusals count from
- * 1. Refused with KAFKA_STORAGE_ERROR.
+ * Parses a version 0 file and splits each entry line at spaces into `fields` parts. Fails with KAFKA_STORAGE_ERROR.
+ * Line numbers in error messages start at 1.
  */
 function decodeLines(text: string, fields: number): Result<readonly (readonly string[])[]> {
   const [version, count, ...rest] = text.split('\n')
@@ -19,7 +19,7 @@ function decodeLines(text: string, fields: number): Result<readonly (readonly st
   if (count === undefined || !/^\d{1,9}$/.test(count)) return garbled(2, count ?? '', 'the number of entries')
   const lines = rest.at(-1) === '' ? rest.slice(0, -1) : rest
   if (lines.length !== Number(count)) {
-    return refuse('KAFKA_STORAGE_ERROR', `line 2 announces ${count} entries, ${lines.length} follow`)
+    return refuse('KAFKA_STORAGE_ERROR', `line 2 declares ${count} entries, but ${lines.length} follow`)
   }
   const entries = lines.map((line) => line.split(' '))
   const wrong = entries.findIndex((parts) => parts.length !== fields)
@@ -30,7 +30,7 @@ function garbled(line: number, found: string, expected: string): Refused {
   return refuse('KAFKA_STORAGE_ERROR', `line ${line} is ${JSON.stringify(found.slice(0, 100))}, expected ${expected}`)
 }
 
-/** A whole number from 0 to `max` in plain digits; undefined for every other text. */
+/** Parses a decimal integer from 0 to `max` without sign or leading zeros. Returns undefined for any other text. */
 function decodeNumber(text: string | undefined, max: number): number | undefined {
   if (text === undefined || !/^(0|[1-9]\d{0,15})$/.test(text)) return undefined
   const value = Number(text)
@@ -50,8 +50,8 @@ export function encodeOffsets(entries: Iterable<OffsetEntry>): string {
 }
 
 /**
- * For a partition named twice the smaller offset counts: too small an offset only costs a longer scan. Refused with
- * KAFKA_STORAGE_ERROR when any line is wrong.
+ * Decodes an offset checkpoint file. If a partition is listed twice, the smaller offset is used, because an offset that
+ * is too small only causes a longer scan. Fails with KAFKA_STORAGE_ERROR if any line is invalid.
  */
 export function decodeOffsets(text: string): Result<readonly OffsetEntry[]> {
   const lines = decodeLines(text, 3)
@@ -82,7 +82,10 @@ export function encodeEpochs(entries: readonly EpochStart[]): string {
   return encodeLines(entries.map(({ epoch, startOffset }) => `${epoch} ${startOffset}`))
 }
 
-/** Refused with KAFKA_STORAGE_ERROR, the line named, unless epochs and offsets rise strictly. */
+/**
+ * Decodes a leader epoch checkpoint file. Fails with KAFKA_STORAGE_ERROR, naming the offending line, unless epochs and
+ * offsets are strictly increasing.
+ */
 export function decodeEpochs(text: string): Result<readonly EpochStart[]> {
   const lines = decodeLines(text, 2)
   if (!lines.ok) return lines
@@ -95,7 +98,7 @@ export function decodeEpochs(text: string): Result<readonly EpochStart[]> {
       epoch !== undefined &&
       startOffset !== undefined &&
       (last === undefined || (epoch > last.epoch && startOffset > last.startOffset))
-    if (!rises) return garbled(index + 3, lines.value[index]!.join(' '), '"epoch offset", both above the line before')
+    if (!rises) return garbled(index + 3, lines.value[index]!.join(' '), '"epoch offset", both greater than on the previous line')
     entries.push({ epoch, startOffset })
   }
   return ok(entries)

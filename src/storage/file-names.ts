@@ -1,30 +1,31 @@
-// Builds and parses the names of the files and directories of a partition log, as Kafka spells them.
+// Builds and parses the file and directory names of partition logs, following Kafka's naming conventions.
 
-/** Checkpoints of a data directory: an offset of every partition. */
+/** The checkpoint files of a data directory. Each stores one offset per partition. */
 export const RECOVERY_POINTS_FILE = 'recovery-point-offset-checkpoint'
 export const LOG_STARTS_FILE = 'log-start-offset-checkpoint'
 export const HIGH_WATERMARKS_FILE = 'replication-offset-checkpoint'
-/** Kafka writes it: the offset up to which each log is compacted. Logs that are never compacted are not in it. */
+/** Stores the offset up to which each log is compacted, as in Kafka. Only compacted logs are listed. */
 export const CLEANED_OFFSETS_FILE = 'cleaner-offset-checkpoint'
-/** Ours: the offset before which each compacted log may lack tombstones and transaction markers. */
+/** Stores the offset before which each compacted log may have purged tombstones and markers. Specific to Weir. */
 export const PURGED_OFFSETS_FILE = 'purged-offset-checkpoint'
-/** Written by a clean shutdown, and removed by the next start. */
+/** Written during a clean shutdown and deleted at the next startup. */
 export const CLEAN_SHUTDOWN_FILE = '.kafka_cleanshutdown'
-/** What a clean shutdown knew of all logs. It counts only beside the clean-shutdown file of the same process. */
+/** Stores a summary of every log. It is valid only together with the clean-shutdown file of the same process. */
 export const LOG_SUMMARIES_FILE = 'log-summaries'
-/** Space that a broker gives back when its volume is full. */
+/** Reserves disk space, which the broker frees by deleting this file when the volume is full. */
 export const RESERVE_FILE = '.reserve'
 
-/** Suffixes of files that have an offset as their name. */
+/** The suffixes of files that are named after an offset. */
 export const LOG_SUFFIX = '.log'
 export const INDEX_SUFFIX = '.index'
 export const TIME_INDEX_SUFFIX = '.timeindex'
 export const TXN_INDEX_SUFFIX = '.txnindex'
 export const SNAPSHOT_SUFFIX = '.snapshot'
-/** Appended to a whole file name: the file waits for its removal, or a compaction did not finish writing it. */
+/** Appended to the name of a file that is waiting to be deleted. */
 export const DELETED_SUFFIX = '.deleted'
+/** Appended to the name of a file that compaction is still writing. */
 export const CLEANED_SUFFIX = '.cleaned'
-/** Appended to the name of a small file while it is written. */
+/** Appended to the name of a small file while it is being written. */
 export const TEMPORARY_SUFFIX = '.tmp'
 
 const KINDS = [LOG_SUFFIX, INDEX_SUFFIX, TIME_INDEX_SUFFIX, TXN_INDEX_SUFFIX, SNAPSHOT_SUFFIX] as const
@@ -39,7 +40,7 @@ export interface OffsetFile {
   readonly suffix: OffsetFileSuffix
 }
 
-/** `00000000000000000042.log` for (42, '.log'). */
+/** Returns the file name for an offset, such as `00000000000000000042.log` for (42, '.log'). */
 export function offsetFileName(offset: number, suffix: OffsetFileSuffix): string {
   return offsetDigits(offset) + suffix
 }
@@ -48,7 +49,7 @@ function offsetDigits(offset: number): string {
   return String(offset).padStart(OFFSET_DIGITS, '0')
 }
 
-/** The offset and kind of a file name; undefined for every other name, also for `….log.deleted`. */
+/** Parses a name built by `offsetFileName`. Returns undefined for any other name, including `….log.deleted`. */
 export function parseOffsetFileName(name: string): OffsetFile | undefined {
   const match = OFFSET_FILE.exec(name)
   const suffix = KINDS.find((kind) => kind === match?.[2])
@@ -59,7 +60,7 @@ export function parseOffsetFileName(name: string): OffsetFile | undefined {
 const REPLACEMENT_SUFFIX = '.swap'
 const REPLACEMENT_FILE = /^(\d{20})-(\d{20})\.swap$/
 
-/** The .log file of a segment that takes the place of all with a base offset in [from, to): `FROM-TO.swap`. */
+/** Returns `FROM-TO.swap`, the name of a .log file that replaces all segments with a base offset in [from, to). */
 export function replacementFileName(from: number, to: number): string {
   return `${offsetDigits(from)}-${offsetDigits(to)}${REPLACEMENT_SUFFIX}`
 }
@@ -70,15 +71,15 @@ function parseReplacementFileName(name: string): { readonly from: number; readon
 }
 
 export interface Replacement {
-  /** Name of the new .log file. */
+  /** The current (.swap) name of the new .log file. */
   readonly file: string
-  /** The name that it is to have. */
+  /** The final name of the new .log file. */
   readonly target: string
-  /** Names of the files that it replaces. */
+  /** The names of the files to replace. */
   readonly replaced: readonly string[]
 }
 
-/** The replacements that a crash interrupted in a log's directory with these files. */
+/** Returns the segment replacements that a crash interrupted, given the file names in a log directory. */
 export function unfinishedReplacements(names: readonly string[]): readonly Replacement[] {
   return names.flatMap((file) => {
     const range = parseReplacementFileName(file)
@@ -97,27 +98,30 @@ export function unfinishedReplacements(names: readonly string[]): readonly Repla
   })
 }
 
-/** True for files that a crash left behind: they waited for their removal, or were not complete. */
+/** Returns true for a file left behind by a crash, either incomplete or waiting to be deleted. */
 export function isLeftover(name: string): boolean {
   return [DELETED_SUFFIX, CLEANED_SUFFIX, TEMPORARY_SUFFIX].some((suffix) => name.endsWith(suffix))
 }
 
-/** Why a partition directory is not in use: it waits for removal, or its replica is not assigned to this broker. */
+/**
+ * Marks an unused partition directory. `delete` means that it is waiting to be deleted, and `stray` means that it does
+ * not belong to a replica on this broker.
+ */
 export type DirSuffix = 'delete' | 'stray'
 
 export interface PartitionDir {
   readonly topic: string
   readonly partition: number
-  /** Undefined for a directory in use. With a suffix the topic may be cut short, since names have a maximal length. */
+  /** Undefined for a directory in use. If there is a suffix, `topic` may be truncated to fit the file name limit. */
   readonly suffix: DirSuffix | undefined
 }
 
-/** `orders-eu-3` for ('orders-eu', 3). */
+/** Returns the directory name of a partition, such as `orders-eu-3` for ('orders-eu', 3). */
 export function partitionDirName(topic: string, partition: number): string {
   return `${topic}-${partition}`
 }
 
-/** `orders-3.HEX-delete`. `id` (32 hex digits) tells apart directories of topics that had the same name. */
+/** Returns a name such as `orders-3.HEX-delete`. `id` (32 hex digits) distinguishes topics that had the same name. */
 export function suffixedDirName(topic: string, partition: number, id: string, suffix: DirSuffix): string {
   const tail = `-${partition}.${id}-${suffix}`
   return topic.slice(0, NAME_LENGTH_MAX - tail.length) + tail
@@ -126,7 +130,7 @@ export function suffixedDirName(topic: string, partition: number, id: string, su
 const PARTITION_DIR = /^([A-Za-z0-9._-]+)-(0|[1-9]\d{0,9})$/
 const SUFFIXED_DIR = /^(.+)\.[0-9a-f]{32}-(delete|stray)$/
 
-/** Undefined when `name` is not that of a partition's directory. Topics may contain dashes and dots. */
+/** Parses a partition directory name, whose topic may contain dashes and dots. Returns undefined for other names. */
 export function parsePartitionDir(name: string): PartitionDir | undefined {
   const suffixed = SUFFIXED_DIR.exec(name)
   const inUse = PARTITION_DIR.exec(suffixed?.[1] ?? name)

@@ -1,4 +1,4 @@
-// Entries of the two index files of a segment. Both name offsets relative to the segment's base offset.
+// The entry formats of a segment's two index files. Both store offsets relative to the segment's base offset.
 
 import { readInt64, readUint32, writeInt32, writeInt64 } from '../base/int64.ts'
 
@@ -7,7 +7,7 @@ export const RELATIVE_OFFSET_MAX = 0x7fffffff
 export const OFFSET_ENTRY_BYTES = 8
 export const TIME_ENTRY_BYTES = 12
 
-/** .index: the last offset of a batch, and the position in the .log file at which it begins. */
+/** An entry of the .index file: the last offset of a batch, and the batch's start position in the .log file. */
 export interface OffsetEntry {
   readonly relativeOffset: number
   readonly position: number
@@ -23,7 +23,7 @@ export function readOffsetEntry(bytes: Uint8Array, entry: number): OffsetEntry {
   return { relativeOffset: readUint32(bytes, at), position: readUint32(bytes, at + 4) }
 }
 
-/** .timeindex: a timestamp above those of all records before it, and the last offset of its batch. */
+/** An entry of the .timeindex file: the largest timestamp so far, and the last offset of the batch that contains it. */
 export interface TimeEntry {
   readonly timestamp: number
   readonly relativeOffset: number
@@ -34,7 +34,7 @@ export function writeTimeEntry(into: Uint8Array, timestamp: number, relativeOffs
   writeInt32(into, relativeOffset, 8)
 }
 
-/** Throws RangeError for a timestamp beyond ±(2^53−1). */
+/** Reads a time index entry. Throws RangeError if the timestamp is outside ±(2^53−1). */
 export function readTimeEntry(bytes: Uint8Array, entry: number): TimeEntry {
   const at = entry * TIME_ENTRY_BYTES
   return { timestamp: readInt64(bytes, at), relativeOffset: readUint32(bytes, at + 8) }

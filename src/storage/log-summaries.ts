@@ -1,7 +1,7 @@
-// The file in which a clean shutdown sums up all logs of a data directory, so that the next start reads none of their
-// directories. It holds nothing that the files of the logs do not: without it a start only takes longer.
+// The format of the file in which a clean shutdown summarizes all logs, so that the next startup does not need to read
+// the partition directories. The file is only a cache: without it, startup is slower but nothing is lost.
 //
-//   CRC-32C of the rest, version (int16), broker epoch (int64), then the logs up to the end of the file
+//   Layout: CRC-32C of the remaining bytes, version (int16), broker epoch (int64), then the logs until the end of file
 
 import { ByteReader, ByteWriter } from '../base/bytes.ts'
 import { crc32c } from '../records/crc32c.ts'
@@ -28,13 +28,13 @@ export interface LogSummary {
   readonly topicId: string
   readonly segments: readonly SegmentSummary[]
   readonly epochs: readonly EpochStart[]
-  /** As in a producer snapshot at the log end. */
+  /** The producer state at the log end, in the producer snapshot format. */
   readonly producers: Uint8Array
-  /** As in the .txnindex files, one after the other. */
+  /** The aborted transactions, in the .txnindex format. */
   readonly aborted: Uint8Array
 }
 
-/** `logs`: by the name of their directories. */
+/** Encodes the summary file. `logs` yields pairs of partition directory name and summary. */
 export function encodeSummaries(brokerEpoch: number, logs: Iterable<readonly [string, LogSummary]>): Uint8Array {
   const writer = new ByteWriter()
   writer.int32(0)
@@ -60,14 +60,17 @@ export function encodeSummaries(brokerEpoch: number, logs: Iterable<readonly [st
   return bytes
 }
 
-/** The logs by the name of their directories, or why this is not what the process of `brokerEpoch` wrote. */
+/**
+ * Returns the summaries keyed by directory name. Returns the reason instead if the file is invalid or was not written
+ * in `brokerEpoch`.
+ */
 export function decodeSummaries(bytes: Uint8Array, brokerEpoch: number): Map<string, LogSummary> | string {
   const reader = new ByteReader(bytes)
-  if (reader.uint32() !== crc32c(bytes.subarray(CRC_BYTES))) return 'its checksum is wrong'
+  if (reader.uint32() !== crc32c(bytes.subarray(CRC_BYTES))) return 'checksum mismatch'
   const version = reader.int16()
-  if (version !== VERSION) return `version ${version}, only ${VERSION} is supported`
+  if (version !== VERSION) return `unsupported version ${version}, expected ${VERSION}`
   const writtenIn = reader.int64()
-  if (writtenIn !== brokerEpoch) return `it is of broker epoch ${writtenIn}, the last one was ${brokerEpoch}`
+  if (writtenIn !== brokerEpoch) return `the file was written in broker epoch ${writtenIn}, expected ${brokerEpoch}`
   const list = <T>(read: () => T) => Array.from({ length: reader.count(reader.int32(), 1) }, read)
   const logs = new Map<string, LogSummary>()
   while (reader.remaining > 0 && reader.fault === undefined) {

@@ -1,4 +1,5 @@
-// Header of a controller's snapshot file: which log entry the metadata image after it includes, and checksums of both.
+// The header of a controller's snapshot file. It identifies the last log entry included in the metadata image that
+// follows, and holds checksums of the header and the image.
 
 import { readInt32, readInt64, readUint32, writeInt32, writeInt64 } from '../base/int64.ts'
 import { crc32c } from '../records/crc32c.ts'
@@ -9,7 +10,7 @@ export const SNAPSHOT_HEADER_BYTES = 40
 const HEADER_CRC_AT = SNAPSHOT_HEADER_BYTES - 4
 
 export interface MetadataSnapshot {
-  /** Index and term of the last log entry in the image. */
+  /** The index and term of the last log entry included in the image. */
   readonly index: number
   readonly term: number
   /** The encoded image. */
@@ -29,22 +30,23 @@ export function encodeSnapshotHeader({ index, term, data }: MetadataSnapshot): U
 }
 
 /**
- * `problem` completes "the file …". Index and term are -1 when the header is damaged. `data` is a view of `bytes`.
+ * Decodes a snapshot file. `data` is a view of `bytes`. If the file is invalid, `problem` is a phrase that completes
+ * the sentence "the file …". The index and term are -1 if the header is corrupt.
  */
 export function decodeSnapshot(bytes: Uint8Array): MetadataSnapshot & { readonly problem: string | undefined } {
   const data = bytes.subarray(SNAPSHOT_HEADER_BYTES)
   const damaged = (problem: string) => ({ index: -1, term: -1, data, problem })
-  if (bytes.length < SNAPSHOT_HEADER_BYTES) return damaged(`has ${bytes.length} bytes, less than its header`)
+  if (bytes.length < SNAPSHOT_HEADER_BYTES) return damaged(`has ${bytes.length} bytes, which is too short for the header`)
   if (readUint32(bytes, HEADER_CRC_AT) !== crc32c(bytes.subarray(0, HEADER_CRC_AT))) {
-    return damaged('has a damaged header')
+    return damaged('has a corrupt header')
   }
-  if (readInt32(bytes, 0) !== MAGIC || readInt32(bytes, 4) !== VERSION) return damaged(`is not of version ${VERSION}`)
+  if (readInt32(bytes, 0) !== MAGIC || readInt32(bytes, 4) !== VERSION) return damaged(`is not a version ${VERSION} snapshot`)
   const dataBytes = readInt64(bytes, 24)
   const problem =
     data.length !== dataBytes
-      ? `holds ${data.length} of ${dataBytes} data bytes`
+      ? `has ${data.length} data bytes, expected ${dataBytes}`
       : readUint32(bytes, 32) === crc32c(data)
         ? undefined
-        : 'has damaged data'
+        : 'has corrupt data'
   return { index: readInt64(bytes, 8), term: readInt64(bytes, 16), data, problem }
 }

@@ -1,34 +1,34 @@
-// Kafka's producer snapshot, version 1: the last batches of every idempotent producer of a partition, before the offset
-// in the file's name.
+// Kafka's producer snapshot format, version 1. A snapshot lists the latest batches of every idempotent producer of a
+// partition, as of the offset in the file name.
 
 import { ByteReader, ByteWriter } from '../base/bytes.ts'
 import { crc32c } from '../records/crc32c.ts'
 
 const VERSION = 1
-/** Version and checksum, which the checksum does not cover. */
+/** The size of the version and checksum fields, which the checksum does not cover. */
 const PREFIX_BYTES = 6
 const ENTRY_BYTES = 46
 
-/** One batch of a producer. Kafka writes only the last one of each, and reads the last one of several. */
+/** One batch of a producer. Kafka writes only one entry per producer, and uses the last entry if there are several. */
 export interface ProducerEntry {
   readonly producerId: number
   readonly producerEpoch: number
-  /** -1 = no batch in this epoch. */
+  /** The last sequence number, or -1 if the producer has written no batch in this epoch. */
   readonly lastSequence: number
   readonly lastOffset: number
-  /** Number of records minus one. */
+  /** The number of records minus one. */
   readonly offsetDelta: number
-  /** Largest timestamp of the batch, ms since the Unix epoch. */
+  /** The largest timestamp in the batch, in milliseconds since the Unix epoch. */
   readonly timestamp: number
-  /** That of the coordinator which ended the last transaction; `NO_COORDINATOR_EPOCH` = none did. */
+  /** The coordinator epoch of the producer's last transaction marker, or `NO_COORDINATOR_EPOCH` if there is none. */
   readonly coordinatorEpoch: number
-  /** -1 = no open transaction. */
+  /** The first offset of the producer's open transaction, or -1 if it has none. */
   readonly currentTxnFirstOffset: number
 }
 
 export const NO_COORDINATOR_EPOCH = -1
 
-/** The caller owns the bytes. */
+/** Encodes a producer snapshot. The caller owns the returned bytes. */
 export function encodeProducers(entries: readonly ProducerEntry[]): Uint8Array {
   const writer = new ByteWriter(PREFIX_BYTES + 4 + entries.length * ENTRY_BYTES)
   writer.int16(VERSION)
@@ -49,7 +49,9 @@ export function encodeProducers(entries: readonly ProducerEntry[]): Uint8Array {
   return bytes
 }
 
-/** `problem` says what is wrong with the file. The entries are then those that could be read. */
+/**
+ * Decodes a producer snapshot. If it is invalid, `problem` gives the reason and `entries` holds the readable entries.
+ */
 export function decodeProducers(bytes: Uint8Array): {
   readonly entries: readonly ProducerEntry[]
   readonly problem: string | undefined
@@ -59,7 +61,7 @@ export function decodeProducers(bytes: Uint8Array): {
   const crc = reader.uint32()
   const entries: ProducerEntry[] = []
   if (reader.fault !== undefined) return { entries, problem: reader.fault }
-  if (version !== VERSION) return { entries, problem: `version ${version}, only ${VERSION} is supported` }
+  if (version !== VERSION) return { entries, problem: `unsupported version ${version}, expected ${VERSION}` }
   const count = reader.count(reader.int32(), ENTRY_BYTES)
   while (entries.length < count) {
     const entry = {
@@ -77,8 +79,8 @@ export function decodeProducers(bytes: Uint8Array): {
   }
   const computed = crc32c(bytes.subarray(PREFIX_BYTES))
   if (crc !== computed) {
-    return { entries, problem: `CRC-32C is ${computed.toString(16)}, the header says ${crc.toString(16)}` }
+    return { entries, problem: `CRC-32C mismatch: computed ${computed.toString(16)}, stored ${crc.toString(16)}` }
   }
-  if (reader.fault === undefined && reader.remaining > 0) reader.fail(`${reader.remaining} bytes too many`)
+  if (reader.fault === undefined && reader.remaining > 0) reader.fail(`found ${reader.remaining} trailing bytes`)
   return { entries, problem: reader.fault }
 }

@@ -1,11 +1,11 @@
-// Files of `key=value` or `key: value` lines: meta.properties of a data directory, partition.metadata of a partition.
+// Reads and writes files of `key=value` or `key: value` lines, namely meta.properties and partition.metadata.
 
 import { parseUuidText, uuidText } from './uuid-text.ts'
 
 export const IDENTITY_FILE = 'meta.properties'
 export const PARTITION_METADATA_FILE = 'partition.metadata'
 
-/** The lines of a file in their order. Ignores comments and lines without a separator. */
+/** Returns the key-value pairs in file order. Ignores comments and lines without a separator. */
 export function parseProperties(text: string): readonly (readonly [key: string, value: string])[] {
   return text.split('\n').flatMap((line) => {
     const match = /^([^=:#]+)(?:=|: ?)([^]*)$/.exec(line)
@@ -19,12 +19,12 @@ export function encodeProperties(properties: Readonly<Record<string, string | nu
     .join('')
 }
 
-/** `topicId`: 32 hex digits. */
+/** Encodes a partition.metadata file. `topicId` is 32 hex digits. */
 export function encodePartitionMetadata(topicId: string): string {
   return `version: 0\ntopic_id: ${uuidText(topicId)}\n`
 }
 
-/** The topic id, 32 hex digits; undefined for a file that is damaged or of another version. */
+/** Returns the topic id as 32 hex digits, or undefined if the file is corrupt or has an unsupported version. */
 export function decodePartitionMetadata(text: string): string | undefined {
   return parseUuidText(/^version: 0\ntopic_id: (\S+)\n?$/.exec(text)?.[1] ?? '')
 }

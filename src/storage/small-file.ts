@@ -1,18 +1,21 @@
-// Reads a small file whole, and replaces one atomically.
+// Reads small files into memory and replaces them atomically.
 
 import { DiskError, type Disk, type DiskFile } from '../ports.ts'
 import { TEMPORARY_SUFFIX } from './file-names.ts'
 
-/** What is written between two syncs: a write of this size blocks the event loop for a few milliseconds. */
+/**
+ * The number of bytes written between two fsyncs. A write of this size blocks the event loop for a few milliseconds.
+ */
 const PIECE_BYTES = 4 * 1024 * 1024
 const READ_BYTES_MAX = 256 * 1024 * 1024
 const encoder = new TextEncoder()
-// Invalid UTF-8 becomes a line that every parser refuses.
+// Invalid UTF-8 is decoded as replacement characters, which the parsers then reject.
 const decoder = new TextDecoder()
 
 /**
- * Replaces `path`: a reader, and the next start after a crash, sees the old content or all of the new one. Durable when
- * it resolves. `parts` are written one after the other. One writer of a path at a time. Rejects with DiskError.
+ * Atomically replaces the file at `path` with the concatenation of `parts`. Readers see either the old or the complete
+ * new content, even after a crash. The file is durable when the promise resolves. Writes to the same path must not
+ * overlap. Rejects with DiskError.
  */
 export async function writeSmallFile(
   disk: Disk,
@@ -41,8 +44,8 @@ export async function writeSmallFile(
 }
 
 /**
- * Writes a new file that nobody needs yet: a crash may leave a part of it. Its content is durable when it resolves, its
- * name after the next `syncDir` of its directory.
+ * Creates a file non-atomically, so a crash may leave it incomplete. The content is durable when the promise resolves,
+ * and the directory entry is durable after the next `syncDir`.
  */
 export async function createSmallFile(disk: Disk, path: string, text: string): Promise<void> {
   const file = disk.createNow(path)
@@ -54,7 +57,10 @@ export async function createSmallFile(disk: Disk, path: string, text: string): P
   }
 }
 
-/** Resolves with the whole file, or undefined when there is none. Rejects with DiskError, EFBIG above `bytesMax`. */
+/**
+ * Reads a whole file, or resolves with undefined if it does not exist. Rejects with DiskError, whose code is EFBIG if
+ * the file is larger than `bytesMax`.
+ */
 export async function readSmallBytes(
   disk: Disk,
   path: string,
@@ -70,7 +76,7 @@ export async function readSmallBytes(
   try {
     const size = file.size()
     if (size > bytesMax) {
-      throw new DiskError('EFBIG', path, `${path} has ${size} bytes, more than ${bytesMax}`)
+      throw new DiskError('EFBIG', path, `${path} has ${size} bytes, which exceeds the limit of ${bytesMax}`)
     }
     const bytes = new Uint8Array(size)
     return bytes.subarray(0, await file.read(bytes, 0))
@@ -79,7 +85,7 @@ export async function readSmallBytes(
   }
 }
 
-/** As `readSmallBytes`, as text. */
+/** Like `readSmallBytes`, but decodes the content as UTF-8. */
 export async function readSmallFile(disk: Disk, path: string): Promise<string | undefined> {
   const bytes = await readSmallBytes(disk, path)
   return bytes === undefined ? undefined : decoder.decode(bytes)

@@ -1,14 +1,14 @@
-// Ids in files, as Kafka writes them: 16 bytes as base64url. In memory they are 32 hex digits.
+// Converts UUIDs between their in-memory form (32 hex digits) and the form that Kafka uses in files (base64url).
 
 const HEX = /^[0-9a-f]{32}$/
 const BASE64_URL = /^[A-Za-z0-9_-]{22}$/
 
-/** `id`: 32 hex digits. */
+/** Converts an id of 32 hex digits to base64url. */
 export function uuidText(id: string): string {
   return Buffer.from(id, 'hex').toString('base64url')
 }
 
-/** The id in a file. Format v1 (commit 53e3f92) has the hex digits. Undefined for a text that is neither. */
+/** Parses an id stored as base64url or, in format version 1, as hex digits. Returns undefined for any other text. */
 export function parseUuidText(text: string): string | undefined {
   if (HEX.test(text)) return text
   return BASE64_URL.test(text) ? Buffer.from(text, 'base64url').toString('hex') : undefined

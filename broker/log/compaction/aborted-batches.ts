@@ -1,10 +1,10 @@
-// Tells which batches of a log belong to aborted transactions. Batches come in the order of the log.
+// Determines which batches of a log belong to aborted transactions. Batches must be queried in offset order.
 
 import { baseOffset, isControl, isTransactional, producerId } from '../../../src/records/batch.ts'
 import type { AbortedTransaction } from '../../../src/storage/aborted-index.ts'
 
 export class AbortedBatches {
-  /** By producer id, in the order of the log. */
+  /** The aborted transactions of each producer id, in offset order. */
   readonly #ranges = new Map<number, AbortedTransaction[]>()
 
   constructor(aborted: readonly AbortedTransaction[]) {
@@ -19,7 +19,7 @@ export class AbortedBatches {
     return this.find(bytes, at) !== undefined
   }
 
-  /** The aborted transaction of the batch at `at`. Markers belong to none. */
+  /** Returns the aborted transaction that contains the batch at `at`. Returns undefined for transaction markers. */
   find(bytes: Uint8Array, at: number): AbortedTransaction | undefined {
     if (this.#ranges.size === 0 || !isTransactional(bytes, at) || isControl(bytes, at)) return undefined
     const offset = baseOffset(bytes, at)

@@ -1,7 +1,8 @@
-// Decides what compaction leaves of each batch.
+// Decides which records of each batch survive compaction.
 //
-// A tombstone or a transaction marker is purged in two steps. The pass that removes the last record which it cancels or
-// ends gives it a delete horizon. A pass after that time removes it, so that a reader of those records still finds it.
+// Tombstones and transaction markers are purged in two steps. First, the pass that removes the last record affected by
+// the tombstone or marker assigns it a delete horizon. Then a pass that runs after the horizon removes it. The delay
+// lets a consumer that has already read the affected records still see the tombstone or marker.
 
 import {
   baseOffset,
@@ -22,49 +23,55 @@ import type { AbortedTransaction } from '../../../src/storage/aborted-index.ts'
 import { AbortedBatches } from './aborted-batches.ts'
 import type { OffsetMap } from './offset-map.ts'
 
-/** Timestamps are stored as differences from the horizon, which must stay exact. About 70,000 years after 1970. */
+/**
+ * The latest allowed delete horizon (about 70,000 years after 1970). Record timestamps are stored as deltas from the
+ * horizon, and the limit keeps those deltas within the safe integer range.
+ */
 const HORIZON_MAX_MS = 2 ** 51
 
 export interface RetentionRules {
-  /** Base offset of the segment after those that become one. */
+  /** The base offset of the first segment after the group that is being merged. */
   readonly endOffset: number
-  /** Last offset of the newest batch of each live producer. */
+  /** The last offset of the newest batch of each active producer. */
   readonly producerEnds: readonly number[]
-  /** Epochs of the live producers that have no batch in their epoch yet, by producer id. */
+  /** The epoch of each active producer that has not yet written a batch in that epoch, keyed by producer id. */
   readonly markerEpochs: ReadonlyMap<number, number>
   readonly deleteRetentionMs: number
-  /** Tombstones and markers from this offset on are not purged, because a follower may still need them. */
+  /** Tombstones and markers at or after this offset are not purged, because a follower may still need them. */
   readonly purgeLimit: number
-  /** Wall clock. */
+  /** The current wall clock time. */
   readonly nowMs: number
-  /** All transactions of the log that were aborted before `endOffset`. */
+  /** All transactions in the log that were aborted before `endOffset`. */
   readonly aborted: readonly AbortedTransaction[]
 }
 
-/** The state of a pass, which is carried from one segment to the next. */
+/** The state of a compaction pass, carried from one segment to the next. */
 export interface Pass {
-  /** The last offsets of all keys with records in [`mapStart`, `mapEnd`). Earlier passes have reached `mapStart`. */
+  /** The latest offset of every key in [`mapStart`, `mapEnd`). Earlier passes compacted the log up to `mapStart`. */
   readonly map: OffsetMap
   readonly mapStart: number
   readonly mapEnd: number
-  /** By producer id: whether a batch that it wrote since its last marker stays. Absent when there is no such batch. */
+  /**
+   * For each producer id, whether any batch written since the producer's last marker is retained. A producer has no
+   * entry if it has written no batch since that marker.
+   */
   readonly keepsTransaction: Map<number, boolean>
 }
 
 export class BatchRetention implements RecordFilter {
-  /** Delete horizon of the current batch. */
+  /** The delete horizon of the current batch. */
   horizonMs = 0
-  /** Offset after the last tombstone or marker that was purged; 0 when there is none. */
+  /** The offset after the last purged tombstone or marker, or 0 if none was purged. */
   purgedOffset = 0
-  /** Offsets of the abort markers that stay. */
+  /** The offsets of the retained abort markers. */
   readonly abortMarkers = new Set<number>()
   readonly #pass: Pass
   readonly #rules: RetentionRules
   readonly #producerEnds: ReadonlySet<number>
   readonly #aborted: AbortedBatches
-  /** Whether the tombstones or the marker in the current batch may be purged. */
+  /** True if the tombstones or the marker in the current batch may be purged. */
   #canPurge = false
-  /** Leader epoch of the batch before. */
+  /** The leader epoch of the previous batch. */
   #epoch: number | undefined
 
   constructor(pass: Pass, rules: RetentionRules) {
@@ -75,12 +82,13 @@ export class BatchRetention implements RecordFilter {
   }
 
   /**
-   * Returns what is left of the batch at `at`, undefined when that is nothing. Call it for each batch, in order. These
-   * stay even without records:
-   *   - the newest batch of each live producer, which has its last sequence number, or else the marker with its epoch
-   *   - the first one of each leader epoch: followers and recovery learn from it where the epoch began, and a later
-   *     start would hide that a returning replica has other records there
-   *   - the last one of a segment, without which offsets would be missing between two segments.
+   * Returns the retained part of the batch at `at`, or undefined if the whole batch is removed. Must be called for
+   * every batch, in offset order. The following batches are retained even if all of their records are removed:
+   *   - The newest batch of each active producer, because it holds the producer's last sequence number. If the producer
+   *     has no batch in its current epoch, the marker that records the epoch is retained instead.
+   *   - The first batch of each leader epoch, because followers and recovery derive the epoch's start offset from it. A
+   *     later start offset could hide the divergence of a replica that rejoins.
+   *   - The last batch of a segment, because there must be no offset gap between two segments.
    */
   apply(bytes: Uint8Array, at: number): Uint8Array | undefined {
     const last = lastOffset(bytes, at)
@@ -107,7 +115,7 @@ export class BatchRetention implements RecordFilter {
     return recordCount(bytes, at) === 0 ? undefined : filterBatch(bytes, at, this)
   }
 
-  /** A marker stays as long as a batch of its transaction does: without it the transaction would seem open. */
+  /** Retains a marker as long as any batch of its transaction is retained, or the transaction would appear open. */
   #leftOfMarker(bytes: Uint8Array, at: number, isNeeded: boolean): Uint8Array | undefined {
     const id = producerId(bytes, at)
     const keepsTransaction = this.#pass.keepsTransaction.get(id)
@@ -119,8 +127,9 @@ export class BatchRetention implements RecordFilter {
   }
 
   /**
-   * A follower may have copied a horizon from its leader and still have the older records. The stored horizon is
-   * therefore replaced in the first pass over a batch, and when `isRenewed`.
+   * Sets the delete horizon for the batch at `at`. The stored horizon is replaced during the first pass over a batch,
+   * because a follower may have copied it from the leader while still holding the older records. It is also replaced if
+   * `isRenewed` is true.
    */
   #chooseHorizon(bytes: Uint8Array, at: number, isRenewed: boolean): void {
     const { deleteRetentionMs, nowMs, purgeLimit } = this.#rules
@@ -130,7 +139,7 @@ export class BatchRetention implements RecordFilter {
     this.#canPurge = storedMs !== undefined && storedMs <= nowMs && last < purgeLimit
   }
 
-  /** A record stays when it is the last one of its key. Records without a key cannot be told apart, and are removed. */
+  /** Retains a record if it is the latest one for its key. Records without a key are removed. */
   keeps({ bytes, hasValue, keyFrom, keyLength, offset }: RecordWalk): boolean {
     if (offset >= this.#pass.mapEnd) return true
     if (keyLength < 0 || offset < this.#pass.map.get(bytes, keyFrom, keyLength)) return false

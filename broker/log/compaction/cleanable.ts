@@ -1,4 +1,5 @@
-// Decides which part of a log compaction may work on, whether it is worth it, and which segments become one. Pure.
+// Pure functions that compute the cleanable range of a log, decide whether compaction is due, and group the segments to
+// merge.
 
 const RELATIVE_OFFSET_MAX = 2 ** 31 - 1
 
@@ -14,25 +15,27 @@ export interface CompactionRules {
 export interface SealedSegment {
   readonly baseOffset: number
   readonly sizeBytes: number
-  /** Of its oldest and its newest record. */
+  /** The age of the oldest record in the segment. */
   readonly oldestAgeMs: number
   readonly newestAgeMs: number
 }
 
 export interface CleanableRange {
-  /** Everything before it is compacted. */
+  /** The first dirty offset. All records before it are already compacted. */
   readonly firstOffset: number
-  /** Base offset of the first segment that must stay as it is. */
+  /** The base offset of the first segment that must not be compacted. */
   readonly endOffset: number
-  /** Size of the segments with records in between, and their part of the log up to `endOffset`. */
+  /** The total size of the segments with records in [`firstOffset`, `endOffset`). */
   readonly dirtyBytes: number
+  /** `dirtyBytes` as a fraction of the log size up to `endOffset`. */
   readonly dirtyRatio: number
   readonly isDue: boolean
 }
 
 /**
- * `segments`: all but the active one, whose base offset is `activeBase`. Only segments that end at or before
- * `stableEnd` are compacted: what lies behind it may still be truncated.
+ * Returns the range of the log that can be compacted. `segments` excludes the active segment, whose base offset is
+ * `activeBase`. Only segments that end at or before `stableEnd` are cleanable, because later records may still be
+ * truncated.
  */
 export function cleanableRange(
   segments: readonly SealedSegment[],
@@ -76,7 +79,7 @@ interface SizedSegment {
   readonly indexBytes: number
 }
 
-/** Groups segments in a row, so that each group can become one segment within the limits of the topic. */
+/** Splits `segments` into groups of consecutive segments, each small enough to merge within the topic's limits. */
 export function groupSegments<T extends SizedSegment>(
   segments: readonly T[],
   limits: {

@@ -1,4 +1,4 @@
-// Writes the segment that compaction or a repair puts in place of others.
+// Writes the new segment that replaces existing segments after compaction or a repair.
 
 import { assert } from '../../../src/base/assert.ts'
 import { DiskError, type Disk } from '../../../src/ports.ts'
@@ -12,19 +12,19 @@ import {
 import { FilePool } from '../segment/file-pool.ts'
 import { Segment } from '../segment/segment.ts'
 
-/** Batches are written together: a write costs a few microseconds, however small. */
+/** The size of the write buffer. Batches are buffered because even a tiny write costs a few microseconds. */
 const BUFFER_BYTES = 256 * 1024
-/** One sync of the whole segment would hold up those of the other logs. */
+/** The file is synced after this many bytes, because one large fsync at the end would delay other logs' fsyncs. */
 const SYNC_BYTES = 16 * 1024 * 1024
 
 export interface CleanedSegmentPlace {
   readonly dir: string
-  /** Base offsets of the segments in whose place it comes. */
+  /** The base offsets of the segments to replace. */
   readonly segments: readonly number[]
-  /** Base offset of the segment after them. */
+  /** The base offset of the first segment after the replaced ones. */
   readonly endOffset: number
   readonly indexIntervalBytes: number
-  /** Space that it must leave on the volume. */
+  /** Writing fails with ENOSPC if the volume has less free space than this. */
   readonly minFreeBytes: number
 }
 
@@ -34,8 +34,9 @@ export class CleanedSegment {
   readonly #segment: Segment
   readonly #buffer = new Uint8Array(BUFFER_BYTES)
   #buffered = 0
-  /** Counts since the last call of `write`, and since the last sync. */
+  /** The number of bytes written since the last call to `write`. */
   #written = 0
+  /** The number of bytes written since the last fsync. */
   #unsynced = 0
 
   private constructor(disk: Disk, place: CleanedSegmentPlace) {
@@ -51,15 +52,15 @@ export class CleanedSegment {
     })
   }
 
-  /** Rejects with DiskError, ENOSPC when the volume has too little space. */
+  /** Creates the segment files. Rejects with DiskError, whose code is ENOSPC if the volume is low on space. */
   static async create(disk: Disk, place: CleanedSegmentPlace): Promise<CleanedSegment> {
-    // A crash or a failed removal may have left files of these names.
+    // A crash or a failed deletion may have left files with the same names.
     await removeFiles(disk, place)
     await checkSpace(disk, place)
     return new CleanedSegment(disk, place)
   }
 
-  /** Adds whole batches. Their bytes are copied. Throws DiskError. */
+  /** Appends a copy of one or more complete batches. Throws DiskError. */
   add(batch: Uint8Array): void {
     if (this.#buffered + batch.length > BUFFER_BYTES) this.#flush()
     if (batch.length > BUFFER_BYTES) {
@@ -81,7 +82,10 @@ export class CleanedSegment {
     this.#unsynced += batches.length
   }
 
-  /** Call it now and then. Resolves with the bytes written since the last call. Rejects as `create` does. */
+  /**
+   * Syncs the file and checks the free space if enough data has accumulated. Call it periodically. Resolves with the
+   * number of bytes written since the previous call. Rejects with the same errors as `create`.
+   */
   async write(): Promise<number> {
     if (this.#unsynced >= SYNC_BYTES) {
       this.#unsynced = 0
@@ -98,7 +102,7 @@ export class CleanedSegment {
     this.#flush()
     assert(
       this.#segment.nextOffset === this.#place.endOffset,
-      () => `the cleaned segment ends at ${this.#segment.nextOffset}, the next one begins at ${this.#place.endOffset}`
+      () => `the cleaned segment ends at offset ${this.#segment.nextOffset}, but the next segment starts at ${this.#place.endOffset}`
     )
     await this.#segment.seal()
     await this.#segment.close()
@@ -123,6 +127,6 @@ async function checkSpace(disk: Disk, { dir, minFreeBytes }: CleanedSegmentPlace
   throw new DiskError(
     'ENOSPC',
     dir,
-    `the volume of ${dir} has ${usableBytes} bytes free, compaction leaves ${minFreeBytes} (log.min.free.bytes)`
+    `the volume of ${dir} has ${usableBytes} bytes free, but compaction requires at least ${minFreeBytes} (log.min.free.bytes)`
   )
 }

@@ -1,9 +1,9 @@
-// Slows background work on files down to a number of bytes in a second.
+// Throttles background file I/O to a given number of bytes per second.
 
 import { sleep } from '../../../src/base/async.ts'
 import type { Clock, Timers } from '../../../src/ports.ts'
 
-/** How long an abort may take to be noticed, ms. */
+/** The longest single sleep. It bounds how long it takes to notice an abort. */
 const SLEEP_MAX_MS = 100
 
 export class IoPace {
@@ -20,7 +20,7 @@ export class IoPace {
     this.#startMs = ports.clock.monotonicMs()
   }
 
-  /** Call it after each piece of work. Resolves when the next may begin; rejects when the signal is aborted. */
+  /** Accounts for `bytes` of completed I/O. Resolves when more I/O may start, and rejects if the signal is aborted. */
   async spend(bytes: number): Promise<void> {
     this.#bytes += bytes
     const nextMs = this.#startMs + (this.#bytes / this.#bytesPerSecond) * 1000

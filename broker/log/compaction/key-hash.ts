@@ -1,14 +1,14 @@
-// SipHash-1-3 with 128 bits of output, by which compaction tells record keys apart. It is keyed with a secret, so that
-// a producer cannot choose a key whose hash equals that of another key and thereby delete that key's record.
-// `node:crypto` has no SipHash, and each call of its digests costs about a microsecond.
+// SipHash-1-3 with a 128-bit output, which compaction uses to identify record keys. The hash is keyed with a secret so
+// that a producer cannot craft a colliding key and thereby delete the record of another key. It is implemented here
+// because `node:crypto` has no SipHash, and each call to its digests costs about a microsecond.
 //
 // Source: Aumasson and Bernstein, "SipHash: a fast short-input PRF" (2012).
 
 const FINAL_ROUNDS = 3
 
 /**
- * Writes the four words of the hash of `length` bytes at `from` to `into`. `secret` has four words. All words are
- * little-endian, and each 64-bit variable is a pair of a low and a high word.
+ * Hashes the `length` bytes at `from` and writes the result to `into` as four 32-bit words. `secret` is also four words
+ * long. All words are little-endian. Each 64-bit state variable is held as a low and a high word.
  */
 export function hashKey(secret: Uint32Array, bytes: Uint8Array, from: number, length: number, into: Uint32Array): void {
   let low0 = secret[0]! ^ 0x70736575,
@@ -47,7 +47,7 @@ export function hashKey(secret: Uint32Array, bytes: Uint8Array, from: number, le
     rotated = rotate(low3, high3, 16)
     high3 = rotate(high3, low3, 16) ^ high2
     low3 = rotated ^ low2
-    // Variable 0 is rotated by 32 bits before this addition, and variable 2 after the next one.
+    // State variable v0 is rotated by 32 bits before this addition, and v2 after the next addition.
     rotated = highOfSum(high0, low0, low3, high3)
     low0 = (high0 + low3) | 0
     high0 = rotated
@@ -68,18 +68,18 @@ export function hashKey(secret: Uint32Array, bytes: Uint8Array, from: number, le
   into[3] = high0 ^ high1 ^ high2 ^ high3
 }
 
-/** The high word of a 64-bit sum. */
+/** Returns the high word of a 64-bit sum. */
 function highOfSum(lowA: number, highA: number, lowB: number, highB: number): number {
   const carry = ((lowA & lowB) | ((lowA | lowB) & ~(lowA + lowB))) >>> 31
   return (highA + highB + carry) | 0
 }
 
-/** One word of a 64-bit value that is rotated left by less than 32 bits. */
+/** Returns one word of a 64-bit value after a left rotation by fewer than 32 bits. */
 function rotate(word: number, other: number, bits: number): number {
   return (word << bits) | (other >>> (32 - bits))
 }
 
-/** Bytes from `end` on are read as zeros. */
+/** Reads a little-endian word. Bytes at or after `end` are treated as zeros. */
 function wordAt(bytes: Uint8Array, at: number, end: number): number {
   if (at + 4 <= end) return bytes[at]! | (bytes[at + 1]! << 8) | (bytes[at + 2]! << 16) | (bytes[at + 3]! << 24)
   let word = 0

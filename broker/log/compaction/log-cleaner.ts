@@ -1,5 +1,5 @@
-// Chooses which partition log to compact next, one at a time: that with the largest part not compacted yet. A log whose
-// compaction fails is tried again after a pause, which doubles each time.
+// Schedules log compaction. Logs are compacted one at a time, starting with the highest dirty ratio. A failed
+// compaction is retried with exponential backoff.
 
 import { backoffMs } from '../../../src/base/async.ts'
 import {
@@ -28,9 +28,9 @@ export interface LogCleanerDependencies {
   readonly cleaning: SegmentCleaning
   /** log.cleaner.backoff.ms */
   readonly intervalMs: number
-  /** Those that may need compaction. */
+  /** Returns the logs that may need compaction. */
   logs(): Iterable<HostedLog>
-  /** Looks for the damage that a pass has met. */
+  /** Schedules a scrub of the log to locate corruption that a compaction pass encountered. */
   scrub(hosted: HostedLog): void
   limits(): PassLimits
 }
@@ -52,7 +52,7 @@ export class LogCleaner {
     this.#schedule()
   }
 
-  /** Aborts the pass under way. Nothing is written any more when it resolves. */
+  /** Aborts the running compaction pass. Once the promise resolves, the cleaner performs no more writes. */
   async close(): Promise<void> {
     this.#closed = true
     if (this.#timer !== undefined) this.#deps.timers.cancel(this.#timer)
@@ -72,7 +72,7 @@ export class LogCleaner {
   async #cleanAll(): Promise<void> {
     this.#forgetGone()
     for (const { log } of this.#deps.logs()) log.sealOverdue()
-    /** Logs whose pass was aborted: they wait for the next round. */
+    /** Logs whose pass was aborted. They are skipped until the next round. */
     const aborted = new Set<PartitionLog>()
     for (let next = this.#dirtiest(aborted); next !== undefined; next = this.#dirtiest(aborted)) {
       if (!(await this.#clean(next))) aborted.add(next.log)
@@ -95,7 +95,7 @@ export class LogCleaner {
     return dirtiest
   }
 
-  /** Resolves with false when the pass was aborted. */
+  /** Runs one compaction pass on a log. Resolves with false if the pass was aborted. */
   async #clean(one: HostedLog): Promise<boolean> {
     const startMs = this.#deps.clock.monotonicMs()
     try {
@@ -130,21 +130,21 @@ export class LogCleaner {
     const fields = { topic, partition, attempts, retryInMs: Math.round(pauseMs) }
     if (error instanceof DiskError) {
       if (error.code === 'EBADMSG') this.#deps.scrub(one)
-      logger.warn('compaction failed: the log stays as it is for now', {
+      logger.warn('log compaction failed, retrying later', {
         ...fields,
         code: error.code,
         path: error.path,
         reason: error.message
       })
     } else {
-      logger.error('compaction failed in a way nobody expected', {
+      logger.error('unexpected error during log compaction', {
         ...fields,
         error: error instanceof Error ? (error.stack ?? error.message) : String(error)
       })
     }
   }
 
-  /** A log that was deleted, or opened anew, fails no longer. */
+  /** Clears the failure state of logs that were deleted or reopened. */
   #forgetGone(): void {
     const open = new Set(Array.from(this.#deps.logs(), ({ log }) => log))
     for (const { log, partition, topic } of this.#failures.values()) {

@@ -1,5 +1,5 @@
-// The compaction of one partition log: which part of it is compacted, and the passes that go on from there. The work on
-// files is done by a `SegmentCleaning`, while appends, reads, flushes and retention go on. A truncation aborts a pass.
+// Tracks how far one partition log has been compacted and runs its compaction passes. The file I/O is delegated to a
+// `SegmentCleaning`. Appends, reads, flushes and retention continue during a pass, but a truncation aborts it.
 
 import type { Clock, Logger } from '../../../src/ports.ts'
 import { CLEANED_SUFFIX } from '../../../src/storage/file-names.ts'
@@ -19,20 +19,20 @@ export interface LogCompactionDependencies extends SegmentListDependencies {
   readonly clock: Clock
   readonly logger: Logger
   readonly files: FilePool
-  /** The offsets, segments or configuration of the log have changed. */
+  /** Called when the offsets, segments or configuration of the log have changed. */
   onChange(): void
-  /** Makes the offsets durable that `onChange` has announced. Rejects with DiskError. */
+  /** Writes the offsets reported through `onChange` to the checkpoint files. Rejects with DiskError. */
   saveCheckpoints(): Promise<void>
 }
 
-/** What compaction sees of the log. */
+/** The operations that compaction needs from the partition log. */
 interface CompactedLog {
   config(): LogConfig
-  /** What lies behind it may still be truncated, or be lost in a crash. */
+  /** Returns the offset from which records may still be truncated or lost in a crash. */
   stableEnd(): number
-  /** No read may return a cached batch before `offset` any more. */
+  /** Evicts the batches before `offset` from the tail cache. */
   evictBefore(offset: number): void
-  /** Runs `act` between flushes, truncations and retention; not at all when the log is closed or offline. */
+  /** Runs `act` serialized with flushes, truncations and retention. Skips it if the log is closed or offline. */
   runExclusive(act: () => Promise<void>): Promise<void>
 }
 
@@ -43,25 +43,25 @@ export interface PassLimits {
 }
 
 export interface CompactionProgress {
-  /** Before it only the last record of each key is left. */
+  /** Before this offset, only the latest record of each key remains. */
   readonly compactedOffset: number
-  /** Size of what the next pass will compact. */
+  /** The number of bytes that the next pass will compact. */
   readonly dirtyBytes: number
   readonly running: boolean
-  /** Why the last pass failed; empty when it did not. */
+  /** The error message of the last pass, or an empty string if that pass did not fail. */
   readonly failure: string
 }
 
 export interface PassResult {
   readonly firstOffset: number
-  /** Everything before it is compacted now. */
+  /** All records before this offset are now compacted. */
   readonly endOffset: number
-  /** Size of the segments before `endOffset`. */
+  /** The total size of the segments before `endOffset` when the pass started. */
   readonly bytesBefore: number
   readonly bytesAfter: number
 }
 
-/** When each segment was first looked at, monotonic ms. */
+/** The monotonic time at which the age of each segment was first checked. */
 const firstSeenMs = new WeakMap<Segment, number>()
 
 function noLimit(): number {
@@ -77,7 +77,7 @@ export class LogCompaction {
   #purgedOffset: number
   #pass: AbortController | undefined
   #failure = ''
-  /** The offset from which a follower may still need tombstones and markers. The partition sets this. */
+  /** Returns the offset from which a follower may still need tombstones and markers. Set by the partition. */
   purgeLimit: () => number = noLimit
 
   constructor(
@@ -96,23 +96,24 @@ export class LogCompaction {
     this.configChanged()
   }
 
-  /** Everything before it is compacted; -1 as long as the topic never was. */
+  /** All records before this offset are compacted. It is -1 if compaction was never enabled for the topic. */
   get cleanedOffset(): number {
     return this.#cleanedOffset
   }
   /**
-   * Tombstones and markers before it may have been purged, here or on the replica that this log was copied from; -1 as
-   * long as the topic was never compacted. A replica whose log ends earlier cannot continue from this one.
+   * Tombstones and markers before this offset may have been purged, either here or on the replica from which this log
+   * was copied. A replica whose log ends before this offset cannot resume replication from this log. It is -1 if
+   * compaction was never enabled for the topic.
    */
   get purgedOffset(): number {
     return this.#purgedOffset
   }
-  /** True while a pass is under way. */
+  /** True while a compaction pass is running. */
   get isRunning(): boolean {
     return this.#pass !== undefined
   }
 
-  /** False when no pass can become due unless the log changes. */
+  /** True if a pass is running or can become due without further changes to the log. */
   get hasWork(): boolean {
     const { compaction } = this.#log.config()
     if (compaction === undefined) return this.isRunning
@@ -124,7 +125,7 @@ export class LogCompaction {
     )
   }
 
-  /** Undefined when the topic is not compacted. */
+  /** The compaction progress, or undefined if the topic is not compacted. */
   get progress(): CompactionProgress | undefined {
     const { range } = this
     return range === undefined
@@ -137,7 +138,7 @@ export class LogCompaction {
         }
   }
 
-  /** What the next pass would work on; undefined when the topic is not compacted. */
+  /** The range that the next pass would compact, or undefined if the topic is not compacted. */
   get range(): CleanableRange | undefined {
     const { compaction } = this.#log.config()
     if (compaction === undefined) return undefined
@@ -158,7 +159,7 @@ export class LogCompaction {
     )
   }
 
-  /** True when the active segment has a record that should have been compacted. */
+  /** True if the active segment contains a record older than max.compaction.lag.ms. */
   get isActiveOverdue(): boolean {
     const { compaction } = this.#log.config()
     const { active } = this.#segments
@@ -169,7 +170,10 @@ export class LogCompaction {
     )
   }
 
-  /** Clocks of producers and of this machine may be wrong: a segment is at least as old as the time it was seen. */
+  /**
+   * Returns the age of `timestamp`, but no less than the time since the segment was first seen. The lower bound
+   * protects against a wrong clock on a producer or on this machine.
+   */
   #ageOf(segment: Segment, timestamp: number): number {
     const nowMs = this.#deps.clock.monotonicMs()
     const seenMs = firstSeenMs.get(segment) ?? nowMs
@@ -177,15 +181,16 @@ export class LogCompaction {
     return Math.max(timestamp < 0 ? 0 : this.#deps.clock.wallMs() - timestamp, nowMs - seenMs)
   }
 
-  /** The log has another configuration. */
+  /** Must be called when the configuration of the log has changed. */
   configChanged(): void {
     if (this.#log.config().compaction === undefined) return this.abort()
-    // Its leader may be compacted, which leaves gaps in this log, too.
+    // Mark the log as compacted right away. The leader's log may already be compacted, and replicating it leaves offset
+    // gaps in this log too.
     this.#cleanedOffset = Math.max(this.#cleanedOffset, 0)
     this.#purgedOffset = Math.max(this.#purgedOffset, 0)
   }
 
-  /** Sets `purgedOffset` in this turn. It is durable when the call resolves. Rejects with DiskError. */
+  /** Sets `purgedOffset` synchronously and resolves once the new value is durable. Rejects with DiskError. */
   savePurgedOffset(offset: number): Promise<void> {
     this.#purgedOffset = offset
     this.#deps.onChange()
@@ -193,8 +198,9 @@ export class LogCompaction {
   }
 
   /**
-   * Makes the next pass compact the records from `offset` on again. Call it before a repair copies them from a replica
-   * that may still have older values: their tombstones would be purged without them. Rejects with DiskError.
+   * Makes the next pass compact the records from `offset` onward again. Call it before a repair copies these records
+   * from another replica. That replica may still hold older values, which would otherwise outlive their tombstones.
+   * Rejects with DiskError.
    */
   async markDirtyFrom(offset: number): Promise<void> {
     if (offset >= this.#cleanedOffset) return
@@ -203,26 +209,29 @@ export class LogCompaction {
     await this.#deps.saveCheckpoints()
   }
 
-  /** For a new leader. After an unclean election its log may end before the offset that it took over from another. */
+  /**
+   * Caps `purgedOffset` at the log end offset when this replica becomes the leader. After an unclean election, the log
+   * may end before the purged offset inherited from the previous leader.
+   */
   capPurgedOffset(logEndOffset: number): void {
     this.#purgedOffset = Math.min(this.#purgedOffset, logEndOffset)
   }
 
-  /** Ends the pass under way; `run` resolves soon. */
+  /** Aborts the running pass, if any. The promise returned by `run` resolves shortly afterwards. */
   abort(): void {
     this.#pass?.abort()
   }
 
-  /** The log now ends at `offset`. Call it before anything else is appended. */
+  /** Must be called when the log is truncated to `offset`, before any further append. */
   truncatedTo(offset: number): void {
     this.abort()
     this.#cleanedOffset = Math.min(this.#cleanedOffset, offset)
   }
 
   /**
-   * Compacts the cleanable range, or as much of it as the keys fit into memory. Resolves with undefined when the pass
-   * was aborted, or had nothing to do. Rejects with DiskError when it failed: the log is then as before, or partly
-   * compacted.
+   * Compacts the cleanable range, or the part of it whose keys fit in the offset map. Resolves with undefined if the
+   * pass was aborted or there was nothing to compact. Rejects with DiskError on failure, leaving the log unchanged or
+   * partly compacted.
    */
   async run(cleaning: SegmentCleaning, limits: PassLimits): Promise<PassResult | undefined> {
     const { range } = this
@@ -271,7 +280,7 @@ export class LogCompaction {
       signal.throwIfAborted()
       this.#cleanedOffset = endOffset
       this.#deps.onChange()
-      // Retention, which removes the others, may never remove a segment of this log.
+      // Old producer snapshots are normally deleted by retention, which may never run on a compacted log.
       await removeOldSnapshots(this.#deps, endOffset)
     })
     signal.throwIfAborted()
@@ -279,7 +288,7 @@ export class LogCompaction {
     return { firstOffset, endOffset, bytesBefore, bytesAfter }
   }
 
-  /** Resolves with the size of the segment that takes the place of the group. */
+  /** Rewrites a group of segments as one segment, and resolves with the size of the new segment. */
   async #rewrite(
     group: readonly Segment[],
     cleaning: SegmentCleaning,
@@ -306,7 +315,8 @@ export class LogCompaction {
       },
       signal
     )
-    // A follower that needs what was purged may have subscribed meanwhile. Later ones see the new offset.
+    // A follower that needs the purged records may have subscribed during the rewrite. Followers that subscribe later
+    // see the new purged offset.
     if (purgedOffset > this.purgeLimit()) this.abort()
     if (purgedOffset > 0 && !signal.aborted) await this.savePurgedOffset(Math.max(this.#purgedOffset, purgedOffset))
     const sizeBytes = await this.replace(
@@ -314,13 +324,17 @@ export class LogCompaction {
       () => !signal.aborted,
       () => aborted.compacted(this.#deps, group[0]!.baseOffset, endOffset, abortMarkers)
     )
-    // Retention took only part of the group. The rest is not compacted, so the pass must not count it as such.
+    // If the group's last segment is still in the log, the replacement did not happen, for example because retention
+    // deleted part of the group. Abort so that the remaining segments are not recorded as compacted.
     if (this.#segments.all.includes(group.at(-1)!)) this.abort()
     signal.throwIfAborted()
     return sizeBytes
   }
 
-  /** Runs `act` in the place of a pass, since both write files of the same names. Does nothing during a pass. */
+  /**
+   * Runs `act` while blocking compaction passes, because both write files with the same names. If a pass is running,
+   * aborts the pass and does not run `act`.
+   */
   async insteadOfPass(act: () => Promise<void>): Promise<void> {
     if (this.isRunning) return this.abort()
     this.#pass = new AbortController()
@@ -331,7 +345,10 @@ export class LogCompaction {
     }
   }
 
-  /** Puts a `CleanedSegment` in the place of the group if it `isWanted`, else removes it. Resolves with its size. */
+  /**
+   * Replaces `group` with the files written by a `CleanedSegment`, or deletes those files if `isStillValid` returns
+   * false. Resolves with the size of the cleaned segment.
+   */
   async replace(group: readonly Segment[], isWanted: () => boolean, onReplaced?: () => Promise<void>): Promise<number> {
     const { dir, files } = this.#deps
     const { fileDeleteDelayMs, indexIntervalBytes } = this.#log.config()
@@ -345,7 +362,7 @@ export class LogCompaction {
     })
     let isReplaced = false
     await this.#log.runExclusive(async () => {
-      // Retention may have removed some of the old segments meanwhile.
+      // Retention may have deleted some of the old segments in the meantime.
       if (!isWanted() || !this.#segments.includes(group)) return
       await cleaned.inheritWriteTime(group, this.#deps.clock.wallMs())
       isReplaced = true

@@ -1,15 +1,15 @@
-// The last offset of each key in a part of a log: a hash table of fixed size. It keeps no keys but 96 bits of their
-// hashes, so that each takes 16 bytes. Two of ten million keys share these bits with a probability of 10^-15.
+// A fixed-size hash table that maps each key in a range of a log to its latest offset. It stores 96 bits of each key's
+// hash instead of the key, so an entry takes 16 bytes. With ten million keys, the probability of a collision is 10^-15.
 
 import type { Random } from '../../../src/ports.ts'
 import { hashKey } from './key-hash.ts'
 
-/** Three words of the key's hash and one for the offset. */
+/** The number of 32-bit words per slot: three for the key's hash and one for the offset. */
 const WORDS = 4
 const SLOT_BYTES = 4 * WORDS
-/** Part of the slots that may be in use: searches get long above it. */
+/** The maximum load factor. Probe sequences become long above this value. */
 const LOAD_MAX = 0.9
-/** Offsets are kept as differences from the first one, in 32 bits without the 0 of a free slot. */
+/** Offsets are stored in 32 bits, relative to the first offset. The value 0 is reserved to mark a free slot. */
 const OFFSETS_MAX = 2 ** 32 - 1
 
 export class OffsetMap {
@@ -20,7 +20,10 @@ export class OffsetMap {
   readonly #hash = new Uint32Array(4)
   #keys = 0
 
-  /** For offsets in [`firstOffset`, `endOffset`). Takes at most `bytesMax` (>= 64), and no more than these need. */
+  /**
+   * Creates a map for the offsets in [`firstOffset`, `endOffset`). It allocates only as much memory as that range can
+   * need, and at most `bytesMax` (which must be at least 64).
+   */
   constructor(
     of: { readonly firstOffset: number; readonly endOffset: number; readonly bytesMax: number },
     random: Random
@@ -38,8 +41,8 @@ export class OffsetMap {
   }
 
   /**
-   * Notes that the key of `length` bytes at `from` has a record at `offset`, which must not be below that of an earlier
-   * call. Returns false when the map is full.
+   * Records `offset` as the latest offset of the key stored in the `length` bytes at `from`. Offsets must not decrease
+   * between calls. Returns false if the map is full.
    */
   set(bytes: Uint8Array, from: number, length: number, offset: number): boolean {
     const relative = offset - this.#firstOffset + 1
@@ -57,13 +60,13 @@ export class OffsetMap {
     return true
   }
 
-  /** The last offset of the key of `length` bytes at `from`; -1 for an unknown key. */
+  /** Returns the latest offset of the key stored in the `length` bytes at `from`, or -1 if the key is unknown. */
   get(bytes: Uint8Array, from: number, length: number): number {
     const relative = this.#words[this.#find(bytes, from, length) + 3]!
     return relative === 0 ? -1 : this.#firstOffset + relative - 1
   }
 
-  /** Index of the first word of the key's slot, or of the free one where it belongs. */
+  /** Returns the index of the first word of the key's slot, or of the free slot in which to insert the key. */
   #find(bytes: Uint8Array, from: number, length: number): number {
     const hash = this.#hash
     const words = this.#words

@@ -1,5 +1,5 @@
-// The work of compaction on files: finds the last record of each key, and writes segments again without the records
-// that it replaces. It knows no partition log, so that it can run in a thread of its own.
+// The file I/O of compaction. It finds the latest record of each key and rewrites segments without the superseded
+// records. It does not depend on `PartitionLog`, so it can run in a worker thread.
 //
 // Source: Kafka's Cleaner.
 
@@ -18,48 +18,48 @@ import { IoPace } from './io-throttle.ts'
 import { OffsetMap } from './offset-map.ts'
 
 export interface KeysRequest {
-  /** Directory of the log. */
+  /** The directory of the log. */
   readonly dir: string
-  /** Base offsets of the sealed segments with records in [`firstOffset`, `endOffset`). */
+  /** The base offsets of the sealed segments with records in [`firstOffset`, `endOffset`). */
   readonly segments: readonly number[]
   readonly firstOffset: number
   readonly endOffset: number
-  /** Their records replace no others. */
+  /** The aborted transactions in the range. Their records do not supersede earlier records. */
   readonly aborted: readonly AbortedTransaction[]
-  /** Most memory for the keys. */
+  /** The maximum size of the offset map. */
   readonly mapBytesMax: number
-  /** Most bytes to read and write in a second. */
+  /** The limit on the combined read and write rate. */
   readonly ioBytesPerSecond: number
 }
 
 export interface RewriteRequest extends RetentionRules {
   readonly dir: string
-  /** Base offsets of sealed segments, one after the other, which become one. */
+  /** The base offsets of the consecutive sealed segments to merge. */
   readonly segments: readonly number[]
   readonly indexIntervalBytes: number
-  /** Space that the new segment must leave on the volume. */
+  /** The rewrite fails with ENOSPC if the volume has less free space than this. */
   readonly minFreeBytes: number
   readonly ioBytesPerSecond: number
 }
 
 export interface RewriteResult {
-  /** Offset after the last tombstone or marker that was purged; 0 when there is none. */
+  /** The offset after the last purged tombstone or marker, or 0 if none was purged. */
   readonly purgedOffset: number
-  /** Offsets of the abort markers in the new segment. */
+  /** The offsets of the abort markers in the new segment. */
   readonly abortMarkers: ReadonlySet<number>
 }
 
-/** The methods reject with DiskError, and with the reason of `signal` once that is aborted. */
+/** Performs the file I/O of a compaction pass. Methods reject with DiskError, or with the abort reason of `signal`. */
 export interface SegmentCleaning {
-  /** Resolves with the offset up to which the keys fit into memory, at most `endOffset`. */
+  /** Builds the offset map. Resolves with the offset at which the map became full, or else with `endOffset`. */
   readKeys(request: KeysRequest, signal: AbortSignal): Promise<number>
   /**
-   * Writes one segment in place of several, without the records that a later one of the same key replaces, as far as
-   * `readKeys` got. The files have the first base offset and the suffix `.cleaned`. They are durable and closed when it
-   * resolves, and the last batch ends before `endOffset`.
+   * Merges segments into one, dropping the records that are superseded according to the map built by `readKeys`. The
+   * new files are named after the first base offset and have the suffix `.cleaned`. When the promise resolves, they are
+   * durable and closed, and their last batch ends just before `endOffset`.
    */
   rewrite(request: RewriteRequest, signal: AbortSignal): Promise<RewriteResult>
-  /** Frees the memory of the keys. */
+  /** Frees the offset map. */
   end(): void
 }
 
@@ -100,7 +100,7 @@ export class SegmentCleaner implements SegmentCleaning {
   }
 
   async rewrite(request: RewriteRequest, signal: AbortSignal): Promise<RewriteResult> {
-    assert(this.#pass !== undefined, 'the keys are read first')
+    assert(this.#pass !== undefined, 'readKeys must be called before rewrite')
     const retention = new BatchRetention(this.#pass, request)
     const pace = new IoPace(this.#ports, request.ioBytesPerSecond, signal)
     const cleaned = await CleanedSegment.create(this.#ports.disk, request)
@@ -129,23 +129,23 @@ export class SegmentCleaner implements SegmentCleaning {
     this.#pass = undefined
   }
 
-  /** A batch that is damaged, or has records that cannot be read, rejects with EBADMSG. */
+  /** Scans the batches of a segment. Rejects with EBADMSG if a batch is corrupt or its records cannot be decoded. */
   async #scan(dir: string, segmentBase: number, on: ScanRequest): Promise<void> {
     const path = `${dir}/${offsetFileName(segmentBase, LOG_SUFFIX)}`
     const file = await this.#ports.disk.open(path, { create: false })
     try {
       const { reason } = await scanBatches(file, segmentBase, on)
-      if (reason !== undefined) throw new DiskError('EBADMSG', path, `${path} is damaged ${reason}`)
+      if (reason !== undefined) throw new DiskError('EBADMSG', path, `${path} is corrupt ${reason}`)
     } catch (error) {
       if (!(error instanceof WeirError)) throw error
-      throw new DiskError('EBADMSG', path, `${path} is damaged: ${error.message}`, error)
+      throw new DiskError('EBADMSG', path, `${path} is corrupt: ${error.message}`, error)
     } finally {
       await file.close()
     }
   }
 }
 
-/** Returns the offset of the first record that is not in the map, if there is one. */
+/** Adds the keys of a batch to `map`. If the map fills up, returns the offset of the first record that did not fit. */
 function addKeys(map: OffsetMap, bytes: Uint8Array, at: number, firstOffset: number): number | undefined {
   if (lastOffset(bytes, at) < firstOffset) return undefined
   const walk = new RecordWalk(bytes, at)

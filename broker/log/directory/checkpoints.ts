@@ -1,8 +1,9 @@
-// The checkpoint files of a data directory: the recovery point, log start offset and high watermark of every log, and
-// how far it is compacted and purged. Each has a file of its own; this module reads and writes them together.
+// Reads and writes the checkpoint files of a data directory. There is one file each for the recovery points, log start
+// offsets, high watermarks, cleaned offsets and purged offsets of all logs.
 //
-// A recovery point on disk must never be above what is durable, or recovery would trust unsynced segments. So this
-// module knows an upper bound of the recovery points on disk, and a log that is truncated waits until they are lower.
+// A recovery point on disk must never exceed the durable part of the log, or recovery would trust unsynced data. This
+// module therefore tracks an upper bound for each recovery point on disk, and a truncation waits until that bound has
+// been lowered.
 
 import type { Disk, Logger } from '../../../src/ports.ts'
 import { decodeOffsets, encodeOffsets, type OffsetEntry } from '../../../src/storage/checkpoint-format.ts'
@@ -20,7 +21,7 @@ export interface LogOffsets {
   readonly recoveryPoint: number
   readonly logStartOffset: number
   readonly highWatermark: number
-  /** -1 = the topic was never compacted: no offsets are missing within the log. */
+  /** See `LogCompaction.cleanedOffset`. -1 means that the log was never compacted and has no offset gaps. */
   readonly cleanedOffset: number
   /** See `LogCompaction.purgedOffset`. */
   readonly purgedOffset: number
@@ -39,7 +40,7 @@ const NO_OFFSETS: LogOffsets = {
   purgedOffset: -1
 }
 
-/** In the order in which they are written. */
+/** The checkpoint files, in the order in which they are written. */
 const FILES = [
   ['logStartOffset', LOG_STARTS_FILE],
   ['recoveryPoint', RECOVERY_POINTS_FILE],
@@ -51,9 +52,12 @@ const FILES = [
 export class Checkpoints {
   readonly #disk: Disk
   readonly #dir: string
-  /** By directory name: what the next `write` saves. */
+  /** The offsets that the next `write` saves, keyed by partition directory name. */
   readonly #offsets: Map<string, PartitionOffsets>
-  /** Every partition that a file on disk may name: the upper bound of its recovery point there, and its log start. */
+  /**
+   * For every partition that may be listed in a checkpoint file on disk, an upper bound for the stored recovery point
+   * and a lower bound for the stored log start offset.
+   */
   readonly #onDisk: Map<string, Pick<LogOffsets, 'recoveryPoint' | 'logStartOffset'>>
   /** The partitions and the files that have changed since the last `write`. */
   readonly #changed = new Set<string>()
@@ -66,7 +70,10 @@ export class Checkpoints {
     this.#onDisk = new Map(offsets)
   }
 
-  /** Ignores a damaged file: logs are then scanned from their start. Rejects with DiskError. */
+  /**
+   * Loads the checkpoint files. A corrupt file is ignored, so recovery scans the logs from the start. Rejects with
+   * DiskError.
+   */
   static async load(disk: Disk, dir: string, logger: Logger): Promise<Checkpoints> {
     const offsets = new Map<string, { -readonly [Key in keyof PartitionOffsets]: PartitionOffsets[Key] }>()
     for (const [key, file] of FILES) {
@@ -77,17 +84,20 @@ export class Checkpoints {
         offsets.set(name, entry)
       }
     }
-    // Format v2 (commit 4932578) has no purged offsets. Anything that was compacted may have been purged.
+    // Format version 2 has no purged offsets, so assume that the whole compacted range may have been purged.
     for (const entry of offsets.values()) if (entry.purgedOffset < 0) entry.purgedOffset = entry.cleanedOffset
     return new Checkpoints(disk, dir, offsets)
   }
 
-  /** The offsets of a partition as they were loaded or set; zeros when it has none. */
+  /** Returns the last loaded or set offsets of a partition, or the offsets of an empty log if there are none. */
   get(name: string): LogOffsets {
     return this.#offsets.get(name) ?? NO_OFFSETS
   }
 
-  /** With undefined the next `write` omits the partition. So it does with a new log, until its offsets move. */
+  /**
+   * Sets the offsets that the next `write` saves for a partition. Passing undefined removes the partition from the
+   * files. A new log is not listed until one of its offsets changes.
+   */
   set(name: string, offsets: PartitionOffsets | undefined): void {
     const before = this.#offsets.get(name)
     if (before === undefined && offsets === undefined) return
@@ -99,29 +109,29 @@ export class Checkpoints {
     else this.#offsets.set(name, offsets)
   }
 
-  /** Drops the offsets of every partition that is not `wanted`. */
+  /** Removes the offsets of every partition for which `shouldKeep` returns false. */
   retainOnly(wanted: (topic: string, partition: number) => boolean): void {
     for (const [name, { topic, partition }] of this.#offsets) {
       if (!wanted(topic, partition)) this.set(name, undefined)
     }
   }
 
-  /** False when no file on disk names the partition. */
+  /** Returns true if a checkpoint file on disk may list the partition. */
   isOnDisk(name: string): boolean {
     return this.#onDisk.has(name)
   }
 
-  /** Upper bound of the recovery point of the partition that may be on disk. */
+  /** Returns an upper bound for the partition's recovery point on disk. */
   recoveryPointMax(name: string): number {
     return this.#onDisk.get(name)?.recoveryPoint ?? 0
   }
 
-  /** Start of the partition's log as the file on disk has it. */
+  /** Returns the partition's log start offset as stored on disk. */
   logStartOffset(name: string): number {
     return this.#onDisk.get(name)?.logStartOffset ?? 0
   }
 
-  /** Writes the files that have changed. Resolves when all is durable. One call at a time. Rejects with DiskError. */
+  /** Writes the changed files and resolves once they are durable. Calls must not overlap. Rejects with DiskError. */
   async write(): Promise<void> {
     const files = FILES.filter(([, file]) => this.#staleFiles.delete(file))
     if (files.length === 0) return
@@ -158,7 +168,7 @@ async function readOffsets(disk: Disk, dir: string, file: string, logger: Logger
   if (text === undefined) return []
   const decoded = decodeOffsets(text)
   if (decoded.ok) return decoded.value
-  logger.error('garbled checkpoint file ignored: logs are scanned from the start', {
+  logger.error('ignoring corrupt checkpoint file, logs will be scanned from the start', {
     file,
     reason: decoded.fault.message
   })

@@ -1,4 +1,4 @@
-// Syncs one directory for many: whoever asks while a sync runs shares the next one.
+// Batches fsyncs of one directory. All callers that arrive during an fsync share the next one.
 
 import { noop } from '../../../src/base/async.ts'
 import type { Disk } from '../../../src/ports.ts'
@@ -14,7 +14,7 @@ export class DirectorySync {
     this.#dir = dir
   }
 
-  /** Every entry of before the call is durable when it resolves. Rejects with DiskError. */
+  /** Resolves once all directory entries changed before the call are durable. Rejects with DiskError. */
   sync(): Promise<void> {
     this.#next ??= this.#running.then(() => {
       const syncing = this.#disk.syncDir(this.#dir)

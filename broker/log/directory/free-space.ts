@@ -1,8 +1,9 @@
-// Watches the free space on the volume of the data directory. Below `log.min.free.bytes` leaders refuse records, and
-// below half of it followers do: the rest is for checkpoints, epochs and everything else that must still be written.
+// Monitors the free space on the volume of the data directory. Leaders reject produce requests below
+// `log.min.free.bytes`, and followers reject replicated batches below half of that. The remaining space is kept for
+// checkpoints, leader epoch files and other essential writes.
 //
-// Another program may fill the volume all the same. For that case a small file reserves space: it is removed when
-// nothing else is left, so that a record deletion or a new leader epoch can be saved.
+// Another program can still fill the volume. For that case a small reserve file is kept and deleted when the disk is
+// full, so that a record deletion or a new leader epoch can still be persisted.
 
 import { DiskError, type Disk, type Logger, type Metrics } from '../../../src/ports.ts'
 import { RESERVE_FILE } from '../../../src/storage/file-names.ts'
@@ -27,9 +28,12 @@ export class FreeSpace {
   readonly #deps: FreeSpaceDependencies
   #freeBytes = Infinity
   #limitBytes = 0
-  /** Bytes that this broker has written since its start, also during a measurement. */
+  /** The total bytes written since startup. It is used to account for writes that overlap a measurement. */
   #writtenBytes = 0
-  /** Undefined before the first measurement, which does not write the reserve so that the start need not wait. */
+  /**
+   * True if the reserve file exists. Undefined before the first measurement, which skips writing the file so that
+   * startup is not delayed.
+   */
   #isReserved: boolean | undefined
   #isFull = false
 
@@ -37,38 +41,46 @@ export class FreeSpace {
     this.#deps = deps
   }
 
-  /** True while leaders refuse records. */
+  /** True while leaders reject produce requests because of low disk space. */
   get isFull(): boolean {
     return this.#freeBytes < this.#limitBytes
   }
-  /** True while followers accept batches. They do so for longer than leaders, whose producers wait for them. */
+  /**
+   * True while followers accept replicated batches. Their threshold is lower than that of leaders, because producers
+   * are waiting for the batches that a leader has already accepted.
+   */
   get takesReplicas(): boolean {
     return this.#freeBytes >= this.reservedBytes
   }
-  /** Space that only checkpoints, epochs and other small files may use. */
+  /** The space that only checkpoints, leader epoch files and other small files may use. */
   get reservedBytes(): number {
     return this.#limitBytes / 2
   }
 
-  /** Call it for every write between two measurements. */
+  /** Subtracts a write from the free space estimate. Must be called for every append between measurements. */
   written(bytes: number): void {
     this.#writtenBytes += bytes
     this.#freeBytes -= bytes
   }
 
-  /** Why records are refused now, undefined when they are not. Kafka clients retry on this code. */
+  /**
+   * Returns the error for a produce request if disk space is low, otherwise undefined. Kafka clients retry this error.
+   */
   refusal(): Fault | undefined {
     if (!this.isFull) return undefined
     return fault(
       'KAFKA_STORAGE_ERROR',
-      `the volume of data.dir has ${Math.max(this.#freeBytes, 0)} bytes free, records are taken from ` +
-        `${this.#limitBytes} bytes on (log.min.free.bytes=${this.#deps.minFreeBytes})`,
-      'free space there, delete or trim topics, or lower their retention.ms or retention.bytes: writes go on by ' +
-        'themselves then'
+      `low disk space: the volume of data.dir has ${Math.max(this.#freeBytes, 0)} bytes free, but writes require ` +
+        `at least ${this.#limitBytes} (log.min.free.bytes=${this.#deps.minFreeBytes})`,
+      'free up disk space, delete or trim topics, or lower their retention.ms or retention.bytes; writes resume ' +
+        'automatically'
     )
   }
 
-  /** Call it about every second. Never rejects: a volume whose size is unknown counts as one with free space. */
+  /**
+   * Measures the free space. Call it about once per second. Disk errors are logged rather than thrown, and a volume of
+   * unknown size is treated as having enough space.
+   */
   async measure(): Promise<void> {
     const { disk, dir, logger } = this.#deps
     try {
@@ -79,7 +91,7 @@ export class FreeSpace {
       await this.#keepReserve()
     } catch (error) {
       if (!(error instanceof DiskError)) throw error
-      logger.warn('free space cannot be measured or kept', { code: error.code, path: error.path })
+      logger.warn('failed to measure free disk space or update the reserve file', { code: error.code, path: error.path })
     }
     this.#tell()
   }
@@ -98,7 +110,7 @@ export class FreeSpace {
       this.#isReserved = false
       if (!(await disk.exists(path))) return
       await disk.remove(path)
-      logger.warn('the volume of data.dir is full to the last: its reserve is given back', { bytes })
+      logger.warn('disk full, released the reserve file', { bytes })
     } else if (this.#isReserved === undefined) {
       this.#isReserved = false
     } else if (!this.#isReserved && !this.isFull) {
@@ -123,7 +135,7 @@ export class FreeSpace {
     metrics.gauge('weir_log_volume_min_free_bytes', this.#limitBytes)
     if (this.isFull === this.#isFull) return
     this.#isFull = this.isFull
-    if (this.#isFull) logger.warn('the volume of data.dir is nearly full: no records are taken', fields)
-    else logger.info('the volume of data.dir has room again: records are taken', fields)
+    if (this.#isFull) logger.warn('low disk space, rejecting produce requests', fields)
+    else logger.info('disk space recovered, accepting produce requests', fields)
   }
 }

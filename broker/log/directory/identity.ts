@@ -1,5 +1,5 @@
-// Says which node a data directory belongs to (`meta.properties`, the lock), and whether its last process shut down
-// cleanly.
+// Records which node owns a data directory (`meta.properties` and the lock file), and whether the previous process shut
+// down cleanly.
 
 import { weirError } from '../../../src/base/error-code.ts'
 import { DiskError, type Disk, type DiskLock, type Random } from '../../../src/ports.ts'
@@ -9,7 +9,7 @@ import { readSmallFile, writeSmallFile } from '../../../src/storage/small-file.t
 import { parseUuidText, uuidText } from '../../../src/storage/uuid-text.ts'
 
 const LOCK_FILE = '.lock'
-/** Errors for a directory in which this process cannot have created anything. */
+/** Error codes that mean this process has no write access to a directory, and so cannot have created entries in it. */
 const NO_ACCESS: ReadonlySet<string> = new Set(['EACCES', 'EPERM', 'EROFS'])
 
 export interface Identity {
@@ -18,7 +18,7 @@ export interface Identity {
   readonly directoryId: string
 }
 
-/** Rejects with WeirError KAFKA_STORAGE_ERROR when another process holds the directory. */
+/** Locks the data directory. Rejects with WeirError KAFKA_STORAGE_ERROR if another process holds the lock. */
 export async function lockDirectory(disk: Disk, dir: string): Promise<DiskLock> {
   try {
     return await disk.lock(`${dir}/${LOCK_FILE}`)
@@ -27,14 +27,15 @@ export async function lockDirectory(disk: Disk, dir: string): Promise<DiskLock> 
     throw weirError(
       'KAFKA_STORAGE_ERROR',
       `data.dir ${dir} is in use by another process (${error.message})`,
-      'stop that process, or give this node a data.dir of its own'
+      'stop the other process, or configure a different data.dir for this node'
     )
   }
 }
 
 /**
- * Finds the path of a file that makes `dir` the one that this process has locked, once somebody has removed or replaced
- * it. To be called while the lock is held.
+ * Returns a function that detects whether the locked data directory has been deleted or replaced. The function resolves
+ * with the path of the missing or replaced file, or with undefined if the directory is intact. Must be called while the
+ * lock is held.
  */
 export async function ownershipCheck(disk: Disk, dir: string): Promise<() => Promise<string | undefined>> {
   const lock = `${dir}/${LOCK_FILE}`
@@ -42,15 +43,16 @@ export async function ownershipCheck(disk: Disk, dir: string): Promise<() => Pro
   return async () => {
     const found = await disk.identityOf(lock)
     if (found === undefined || found !== held) return lock
-    // Its identity is not compared: a person may have edited and replaced the file.
+    // Check only that meta.properties exists, because an operator may have replaced it with an edited copy.
     const identity = `${dir}/${IDENTITY_FILE}`
     return (await disk.exists(identity)) ? undefined : identity
   }
 }
 
 /**
- * The identity of `dir`, written when the directory is new. Rejects with WeirError: INCONSISTENT_CLUSTER_ID, or
- * KAFKA_STORAGE_ERROR when the directory belongs to another node or its identity file is garbage.
+ * Reads the identity of `dir`, or writes one if the directory is new. Rejects with WeirError INCONSISTENT_CLUSTER_ID if
+ * the directory belongs to another cluster, and with KAFKA_STORAGE_ERROR if it belongs to another node or the identity
+ * file is invalid.
  */
 export async function claimDirectory(
   disk: Disk,
@@ -82,31 +84,31 @@ export async function claimDirectory(
   if (found.get('version') !== '1' || clusterId === undefined || nodeId === undefined || directoryId === undefined) {
     throw weirError(
       'KAFKA_STORAGE_ERROR',
-      `${path} is not an identity file of version 1`,
+      `${path} is not a valid version 1 identity file`,
       'restore the file from a backup, or start with an empty data.dir'
     )
   }
   if (found.get('role') === 'controller') {
-    throw weirError('KAFKA_STORAGE_ERROR', `${path} belongs to a controller`, 'give this broker a data.dir of its own')
+    throw weirError('KAFKA_STORAGE_ERROR', `${path} belongs to a controller`, 'use a separate data.dir for this broker')
   }
   if (clusterId !== wanted.clusterId) {
     throw weirError(
       'INCONSISTENT_CLUSTER_ID',
-      `${path} belongs to cluster.id ${clusterId}, this node is configured for ${wanted.clusterId}`,
+      `${path} belongs to cluster.id ${clusterId}, but this node is configured for ${wanted.clusterId}`,
       'correct cluster.id or data.dir'
     )
   }
   if (nodeId !== String(wanted.nodeId)) {
     throw weirError(
       'KAFKA_STORAGE_ERROR',
-      `${path} belongs to node.id ${nodeId}, this node is ${wanted.nodeId}`,
+      `${path} belongs to node.id ${nodeId}, but this node is configured for node.id ${wanted.nodeId}`,
       'correct node.id or data.dir'
     )
   }
   return { clusterId, nodeId: wanted.nodeId, directoryId }
 }
 
-/** Makes the directory entries of `dir` and its parents durable, up to the first that this process cannot write. */
+/** Makes the directory entries of `dir` and its ancestors durable, stopping at the first inaccessible ancestor. */
 async function syncParents(disk: Disk, dir: string): Promise<void> {
   for (let end = dir.lastIndexOf('/'); end >= 0; end = end === 0 ? -1 : dir.lastIndexOf('/', end - 1)) {
     try {
@@ -118,14 +120,14 @@ async function syncParents(disk: Disk, dir: string): Promise<void> {
   }
 }
 
-/** The broker epoch of the last process if it shut down cleanly, else -1. A damaged file counts as none. */
+/** Returns the broker epoch of the last clean shutdown, or -1 if the clean-shutdown file is missing or corrupt. */
 export async function readCleanShutdown(disk: Disk, dir: string): Promise<number> {
   const text = (await readSmallFile(disk, `${dir}/${CLEAN_SHUTDOWN_FILE}`)) ?? ''
   const epoch = /^\{"version":0,"brokerEpoch":(\d{1,16})\}$/.exec(text.trim())?.[1]
   return epoch === undefined ? -1 : Number(epoch)
 }
 
-/** Writes the clean-shutdown file. A clean shutdown writes nothing after it. */
+/** Writes the clean-shutdown file. This must be the last write of a clean shutdown. */
 export function writeCleanShutdown(disk: Disk, dir: string, brokerEpoch: number): Promise<void> {
   return writeSmallFile(disk, `${dir}/${CLEAN_SHUTDOWN_FILE}`, `{"version":0,"brokerEpoch":${brokerEpoch}}`)
 }

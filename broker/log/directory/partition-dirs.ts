@@ -1,5 +1,5 @@
-// The directories of the partitions in a data directory: whose they are, and their creation, deletion and setting
-// aside. Methods reject with DiskError.
+// Manages the partition directories in a data directory. It creates and deletes them, checks their topic ids, and sets
+// stray directories aside. Methods reject with DiskError.
 
 import { DiskError, type Disk, type Logger, type Random } from '../../../src/ports.ts'
 import {
@@ -25,13 +25,18 @@ export interface PartitionDirsDependencies {
   readonly logger: Logger
 }
 
-/** `new`: it was just made. `owned`: it names this topic id. `adopted`: it did not, and its files must be recovered. */
+/**
+ * The outcome of claiming a partition directory:
+ *   - `new`: the directory was just created.
+ *   - `owned`: the directory already had the requested topic id.
+ *   - `adopted`: the directory did not have that topic id, and its files must be recovered.
+ */
 export type Claimed = 'new' | 'owned' | 'adopted'
 
 export class PartitionDirs {
   readonly #deps: PartitionDirsDependencies
   readonly #sync: DirectorySync
-  /** The directories that were there at the start, or were claimed since: a new one costs no look at the disk. */
+  /** The directories that existed at startup or were claimed later. Other names need no existence check on disk. */
   readonly #known: Set<string>
   #beginning: Promise<void> | undefined
   #hasBegunChanges = false
@@ -47,8 +52,9 @@ export class PartitionDirs {
   }
 
   /**
-   * Must resolve before the first change to a log or checkpoint. It durably removes the files of the clean shutdown, so
-   * that a crash from now on is seen as one, and finishes interrupted deletions. After a failure it may be tried again.
+   * Prepares the data directory for writes, and must resolve before the first change to a log or checkpoint. It durably
+   * deletes the clean-shutdown files, so that a later crash is detected, and finishes interrupted deletions. It can be
+   * retried after a failure.
    */
   beginChanges(): Promise<void> {
     this.#beginning ??= this.#removeLeftovers().then(
@@ -69,21 +75,24 @@ export class PartitionDirs {
       if (name === CLEAN_SHUTDOWN_FILE || name === LOG_SUMMARIES_FILE) await disk.remove(`${dir}/${name}`)
       else if (parsePartitionDir(name)?.suffix === 'delete') await this.#finishDeletion(`${dir}/${name}`)
     }
-    // Directories that a killed process created a moment ago must also survive a power loss from now on.
+    // This fsync also makes durable any directories that the previous process created just before it was killed.
     await disk.syncDir(dir)
   }
 
-  /** A failure only costs space, so it must not keep the other partitions offline. The next start tries again. */
+  /**
+   * Deletes the directory of a deleted partition. A failure only wastes space, so it is logged instead of keeping other
+   * partitions offline. The deletion is retried at the next startup.
+   */
   async #finishDeletion(path: string): Promise<void> {
     try {
       await this.#deps.disk.remove(path)
     } catch (error) {
       if (!(error instanceof DiskError)) throw error
-      this.#deps.logger.error('the directory of a deleted partition could not be removed', { code: error.code, path })
+      this.#deps.logger.error('failed to remove the directory of a deleted partition', { code: error.code, path })
     }
   }
 
-  /** Makes the directory that of this topic id. Awaits `forgetOffsets` before a log begins anew in it. */
+  /** Assigns the directory `name` to `topicId`. Awaits `forgetOffsets` before starting a new log in the directory. */
   async claim(name: string, topicId: string, forgetOffsets: () => Promise<void>): Promise<Claimed> {
     const { disk, logger } = this.#deps
     const dir = `${this.#deps.dir}/${name}`
@@ -102,12 +111,12 @@ export class PartitionDirs {
     if (owner === topicId) return 'owned'
     const files = await disk.list(dir)
     if (owner === undefined && files.some((file) => parseOffsetFileName(file)?.suffix === LOG_SUFFIX)) {
-      // The file is written before the first batch, so it was lost. To begin anew would lose a replica that others
-      // count on.
-      logger.error('partition.metadata is missing or garbled: the log is taken to be of this topic', { dir, topicId })
+      // partition.metadata is written before the first batch, so the file must have been lost. Starting with an empty
+      // log would discard a replica that the cluster relies on.
+      logger.error('partition.metadata is missing or corrupt, assuming that the log belongs to this topic', { dir, topicId })
     } else {
-      // A directory without an owner and without a log was being created when the process died.
-      if (owner !== undefined) await this.setAside(name, { reason: 'it belongs to another topic id', owner })
+      // A directory with neither a topic id nor a log file was still being created when the process crashed.
+      if (owner !== undefined) await this.setAside(name, { reason: 'the directory belongs to another topic id', owner })
       await forgetOffsets()
       await disk.makeDir(dir)
     }
@@ -116,7 +125,7 @@ export class PartitionDirs {
     return 'adopted'
   }
 
-  /** Names of the directories in use. */
+  /** Returns the names of the partition directories, excluding those marked as deleted or stray. */
   async list(): Promise<readonly string[]> {
     const names = await this.#deps.disk.list(this.#deps.dir)
     return names.filter((name) => {
@@ -125,18 +134,24 @@ export class PartitionDirs {
     })
   }
 
-  /** Keeps the directory, if there is one, under another name for a person to look at. Durable when it resolves. */
+  /**
+   * Renames the directory, if it exists, to a `-stray` name so that an operator can inspect it. The rename is durable
+   * when the promise resolves.
+   */
   async setAside(name: string, why: { readonly reason: string; readonly owner?: string }): Promise<void> {
     const { disk, dir, logger, random } = this.#deps
     if (!(await disk.exists(`${dir}/${name}`))) return
     const { topic, partition } = parsePartitionDir(name)!
     const aside = suffixedDirName(topic, partition, random.id(), 'stray')
-    logger.warn('partition directory set aside', { name, aside, ...why })
+    logger.warn('renaming stray partition directory', { name, aside, ...why })
     await disk.rename(`${dir}/${name}`, `${dir}/${aside}`)
     await this.#sync.sync()
   }
 
-  /** After a crash the directory is whole, or has a name for which the next start removes it. */
+  /**
+   * Deletes a partition directory. After a crash, the directory is either intact or has a `-delete` suffix, in which
+   * case it is removed at the next startup.
+   */
   async remove(name: string, topicId: string): Promise<void> {
     const { disk, dir } = this.#deps
     const { topic, partition } = parsePartitionDir(name)!

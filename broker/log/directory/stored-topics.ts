@@ -1,4 +1,4 @@
-// Finds out which topics a data directory holds, so that the controller can tell whether they are of its cluster.
+// Lists the topics stored in a data directory, so that the controller can verify that they belong to its cluster.
 
 import { REGISTRATION_TOPIC_IDS_MAX } from '../../../src/base/size-limits.ts'
 import { DiskError, type Disk } from '../../../src/ports.ts'
@@ -8,13 +8,13 @@ import { decodePartitionMetadata, PARTITION_METADATA_FILE } from '../../../src/s
 import { readSmallFile } from '../../../src/storage/small-file.ts'
 
 export interface StoredTopics {
-  /** Also true when no topic id could be read. */
+  /** True if the data directory contains any partition directory, even if no topic id could be read. */
   readonly hasReplicas: boolean
-  /** A sample: reading every replica would slow down the start. */
+  /** A sample of the stored topic ids. Reading the id of every replica would slow down startup. */
   readonly topicIds: readonly string[]
 }
 
-/** `names` are the entries of `dir`, and `summaries` are by those names. It only reads. */
+/** Reads topic ids without modifying the directory. `names` lists the entries of `dir` and keys `summaries`. */
 export async function readStoredTopics(
   disk: Disk,
   dir: string,
@@ -26,7 +26,7 @@ export async function readStoredTopics(
     const found = parsePartitionDir(name)
     if (found !== undefined && found.suffix === undefined) dirByTopic.set(found.topic, name)
   }
-  // Names like those of internal topics come first, because clients cannot delete internal topics.
+  // Prefer names that look like internal topics, because clients cannot delete internal topics.
   const sample = [...dirByTopic]
     .sort(([a], [b]) => Number(b.startsWith('__')) - Number(a.startsWith('__')))
     .slice(0, REGISTRATION_TOPIC_IDS_MAX)

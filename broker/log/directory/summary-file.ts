@@ -1,4 +1,4 @@
-// Writes the summaries of all logs at a clean shutdown, and reads them at the next start.
+// Writes the summaries of all logs during a clean shutdown and reads them at the next startup.
 
 import { DiskError, type Disk, type Logger } from '../../../src/ports.ts'
 import { LOG_SUMMARIES_FILE } from '../../../src/storage/file-names.ts'
@@ -12,7 +12,7 @@ interface DataDir {
   readonly logger: Logger
 }
 
-/** `logs` were closed cleanly. Rejects with DiskError. */
+/** Writes the summary file. All `logs` must have been closed cleanly. Rejects with DiskError. */
 export function writeSummaries({ dir, disk }: DataDir, brokerEpoch: number, logs: Iterable<HostedLog>): Promise<void> {
   return writeSmallFile(disk, `${dir}/${LOG_SUMMARIES_FILE}`, encodeSummaries(brokerEpoch, summariesOf(logs)))
 }
@@ -28,8 +28,8 @@ function* summariesOf(logs: Iterable<HostedLog>): Iterable<readonly [string, Log
 }
 
 /**
- * The summaries of those logs whose directories are among `names`. None when the file is not from the clean shutdown in
- * `brokerEpoch`, which is -1 after any other end.
+ * Returns the summaries of the logs whose directories are listed in `names`. The result is empty unless the file was
+ * written by the clean shutdown of `brokerEpoch`. After an unclean shutdown, `brokerEpoch` is -1.
  */
 export async function readSummaries(
   { dir, disk, logger }: DataDir,
@@ -46,7 +46,7 @@ export async function readSummaries(
     }
   )
   if (typeof found === 'string') {
-    logger.warn('the summaries of the logs do not fit: each directory is read', { path, reason: found })
+    logger.warn('ignoring unusable log summary file, reading each partition directory instead', { path, reason: found })
     return new Map()
   }
   for (const name of found.keys()) if (!names.has(name)) found.delete(name)

@@ -1,7 +1,8 @@
-// The aborted transactions of one partition log, for readers of committed records, and their files beside the segments.
+// Tracks the aborted transactions of one partition log for read_committed consumers, and maintains the .txnindex files
+// next to the segments.
 //
-// A file is written when its segment is sealed or the log is closed, before the snapshot of the producers at that
-// offset. What was aborted later is found again in the batches after the snapshot.
+// An index file is written when its segment is sealed or the log is closed, before the producer snapshot at that
+// offset. Recovery finds later aborts by replaying the batches after the snapshot.
 
 import { DiskError, type Disk } from '../../../src/ports.ts'
 import { decodeAborted, encodeAborted, type AbortedTransaction } from '../../../src/storage/aborted-index.ts'
@@ -19,26 +20,29 @@ export interface DamagedIndex {
 }
 
 export class AbortedTransactions {
-  /** By the offset of their markers. */
+  /** The aborted transactions, ordered by marker offset. */
   #all: AbortedTransaction[] = []
   #generation = 0
 
-  /** Changes whenever entries are removed: batches that were read before may have needed them. */
+  /**
+   * A counter that changes whenever entries are removed. Readers use it to detect that entries for batches they have
+   * already read may be gone.
+   */
   get generation(): number {
     return this.#generation
   }
 
-  /** What is there already is left out: batches are replayed from an offset before it. */
+  /** Adds an aborted transaction. Known entries are ignored, because a replay may start before their markers. */
   add(aborted: AbortedTransaction): void {
     if (aborted.lastOffset > (this.#all.at(-1)?.lastOffset ?? -1)) this.#all.push(aborted)
   }
 
-  /** Forgets those whose markers are at `offset` or later: a replay from there finds them again. */
+  /** Removes the entries whose markers are at or after `offset`. A replay from that offset adds them again. */
   forgetFrom(offset: number): void {
     this.#all.length = this.#firstAt(offset)
   }
 
-  /** Those that a reader needs for the records in [from, end), and perhaps a few others. */
+  /** Returns the aborted transactions that overlap the offsets [from, end). The result may include a few others. */
   within(from: number, end: number): readonly AbortedTransaction[] {
     const found: AbortedTransaction[] = []
     for (let index = this.#firstAt(from); index < this.#all.length; index++) {
@@ -49,12 +53,12 @@ export class AbortedTransactions {
     return found
   }
 
-  /** Whether the record of this producer was in a transaction that was aborted. */
+  /** Returns true if the producer's record at `offset` belongs to an aborted transaction. */
   has(producerId: number, offset: number): boolean {
     return this.within(offset, offset + 1).some((one) => one.producerId === producerId && one.firstOffset <= offset)
   }
 
-  /** Index of the first one whose marker is at `offset` or after it. */
+  /** Returns the index of the first entry whose marker is at or after `offset`. */
   #firstAt(offset: number): number {
     let low = 0
     let high = this.#all.length
@@ -69,8 +73,8 @@ export class AbortedTransactions {
   // ---- files ------------------------------------------------------------------------------------------------
 
   /**
-   * Replaces everything by what the files have of [start, end); they keep nothing else. Resolves with the damaged
-   * files, which it leaves as they are. Rejects with DiskError.
+   * Reloads the entries whose markers are in [start, end) from the index files, and removes all other entries from
+   * those files. Resolves with the corrupt files, which are left untouched. Rejects with DiskError.
    */
   async load(
     place: AbortedPlace,
@@ -98,20 +102,20 @@ export class AbortedTransactions {
     return damaged
   }
 
-  /** Saves those whose markers are in the segment with the offsets [base, end). Durable when it resolves. */
+  /** Durably writes the index file for the segment that spans the offsets [base, end). */
   async save(place: AbortedPlace, base: number, end: number): Promise<void> {
     const entries = this.#all.slice(this.#firstAt(base), this.#firstAt(end))
     if (entries.length > 0) await writeSmallFile(place.disk, pathOf(place, base), encodeAborted(entries))
   }
 
-  /** The log ends at `end` now. Call it before anything else is appended. */
+  /** Removes the entries whose markers are at or after `end`. Must be called before any further append. */
   async truncateTo(place: AbortedPlace, end: number): Promise<void> {
     if (this.#all.length === 0) return
     const [damaged] = await this.load(place, 0, end)
     if (damaged !== undefined) throw new DiskError(STALE, damaged.path, `${damaged.path}: ${damaged.reason}`)
   }
 
-  /** Forgets those whose markers are before `start`, where the first segment of the log begins. */
+  /** Removes the entries whose markers are before `start`, the base offset of the log's first segment. */
   async deleteBefore(place: AbortedPlace, start: number): Promise<void> {
     if (this.#all.length === 0) return
     this.#all = this.#all.slice(this.#firstAt(start))
@@ -120,8 +124,9 @@ export class AbortedTransactions {
   }
 
   /**
-   * The segments with the offsets [base, end) have durably become one, which has only these abort `markers`. A crash
-   * leaves entries without a marker, or the same entry twice. Neither does harm.
+   * Updates the index after the segments spanning [base, end) were durably merged into one that contains only the given
+   * abort `markers`. A crash during the update can leave duplicate entries or entries without a marker, both of which
+   * are harmless.
    */
   async compacted(place: AbortedPlace, base: number, end: number, markers: ReadonlySet<number>): Promise<void> {
     const [from, to] = [this.#firstAt(base), this.#firstAt(end)]
@@ -134,9 +139,12 @@ export class AbortedTransactions {
   }
 }
 
-/** Kafka's format has no checksum: this finds only what cannot be true. */
+/**
+ * Returns the reason why the entries are inconsistent, if they are. Kafka's .txnindex format has no checksum, so other
+ * corruption goes undetected.
+ */
 function contradiction(entries: readonly AbortedTransaction[], base: number): string | undefined {
-  if (entries.length === 0) return 'it is empty'
+  if (entries.length === 0) return 'the file is empty'
   const wrong = entries.findIndex(
     ({ firstOffset, lastOffset, lastStableOffset }, index) =>
       firstOffset >= lastOffset ||

@@ -1,13 +1,13 @@
-// The transactions of one partition that readers of committed records must wait for: those without a marker, and those
-// whose marker may still be lost.
+// Tracks the transactions that hold back the last stable offset of a partition: those that have no marker yet, and
+// those whose marker is not yet replicated.
 
 export class OpenTransactions {
-  /** First offsets by producer id, in their order. */
+  /** The first offset of each open transaction, keyed by producer id and in offset order. */
   readonly #open = new Map<number, number>()
-  /** In the order of their markers. */
+  /** Completed transactions whose markers are not yet known to be replicated, in marker order. */
   #ended: { readonly firstOffset: number; readonly markerOffset: number }[] = []
 
-  /** Where the first open one begins; Infinity when none is open. */
+  /** The first offset of the oldest open transaction, or Infinity if no transaction is open. */
   get firstOffset(): number {
     const [first = Infinity] = this.#open.values()
     return first
@@ -17,17 +17,17 @@ export class OpenTransactions {
     return this.#open.has(producerId)
   }
 
-  /** Undefined when the producer has no open transaction here. */
+  /** Returns the first offset of the producer's open transaction, or undefined if it has none in this partition. */
   firstOffsetOf(producerId: number): number | undefined {
     return this.#open.get(producerId)
   }
 
-  /** `firstOffset` is after that of every other one. */
+  /** Opens a transaction unless the producer already has one. Must be called in offset order. */
   begin(producerId: number, firstOffset: number): void {
     if (!this.#open.has(producerId)) this.#open.set(producerId, firstOffset)
   }
 
-  /** Returns the first offset of the transaction; undefined when it had no record here. */
+  /** Completes a transaction and returns its first offset, or undefined if it wrote no records to this partition. */
   end(producerId: number, markerOffset: number): number | undefined {
     const firstOffset = this.firstOffsetOf(producerId)
     if (firstOffset === undefined) return undefined
@@ -36,7 +36,7 @@ export class OpenTransactions {
     return firstOffset
   }
 
-  /** How far committed records may be read, when everything before `highWatermark` is replicated. */
+  /** Returns the last stable offset for the given high watermark. */
   stableBefore(highWatermark: number): number {
     let replicated = 0
     while (replicated < this.#ended.length && this.#ended[replicated]!.markerOffset < highWatermark) replicated++

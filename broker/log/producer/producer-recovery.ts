@@ -1,4 +1,4 @@
-// Rebuilds what a log knows of producers and their transactions, from its snapshots, indexes and batches. Functions
+// Rebuilds the producer and transaction state of a log from its snapshots, transaction indexes and batches. Functions
 // reject with DiskError.
 
 import { batchBytes } from '../../../src/records/batch.ts'
@@ -11,13 +11,15 @@ const REPLAY_BYTES = 1024 * 1024
 
 interface ReplayedLog {
   readonly segments: readonly Segment[]
-  /** Offsets of the snapshot files; none is behind the log end. */
+  /** The offsets of the snapshot files. None may be after the log end offset. */
   readonly snapshots: readonly number[]
   readonly logStartOffset: number
   readonly highWatermark: number
 }
 
-/** For a log that is being opened: its batches are durable, and `names` are its files. */
+/**
+ * Rebuilds the producer state while a log is being opened. Its batches must be durable, and `names` lists its files.
+ */
 export async function recoverProducers(
   deps: SnapshotDependencies,
   log: ReplayedLog,
@@ -27,18 +29,19 @@ export async function recoverProducers(
   const active = log.segments.at(-1)!
   let { snapshots } = log
   for (const { path, reason } of await producers.aborted.load(deps, log.logStartOffset, active.nextOffset, names)) {
-    deps.logger.error('an index of aborted transactions is damaged: it is rebuilt from the batches', {
+    deps.logger.error('corrupt transaction index, rebuilding it from the log', {
       topic: deps.topic,
       partition: deps.partition,
       path,
       reason
     })
-    // Snapshots first: each one vouches for all indexes before it.
+    // Delete the snapshots first, because a snapshot implies that all earlier transaction indexes are complete.
     snapshots = await removeSnapshots(deps, () => true)
     await deps.disk.syncDir(deps.dir)
     await deps.disk.remove(path)
   }
-  // A crash may have come between a roll and the files of the sealed segment. No later flush would write them.
+  // A crash right after a segment roll can leave the sealed segment without its snapshot and transaction index. No
+  // later flush would write them, so write them now.
   await reloadProducers(deps, { ...log, snapshots }, producers, async (segment) => {
     if (segment === active || segment.nextOffset <= producers.snapshotOffset || !producers.isComplete) return
     await saveProducers(deps, producers, { base: segment.baseOffset, end: segment.nextOffset }, producers.snapshot())
@@ -47,8 +50,8 @@ export async function recoverProducers(
 }
 
 /**
- * Rebuilds the producer state at the log end from the newest readable snapshot and the batches after it. The producers
- * count as seen now, since the timestamps in batches are the clients' and may be of any time.
+ * Rebuilds the producer state at the log end from the newest readable snapshot and the batches after it. All producers
+ * are treated as active now, because batch timestamps come from clients and can be arbitrary.
  */
 export async function reloadProducers(
   deps: SnapshotDependencies,
@@ -57,7 +60,8 @@ export async function reloadProducers(
   onReplayed?: (segment: Segment) => Promise<void>
 ): Promise<void> {
   const newest = await loadSnapshot(deps, producers, log.snapshots)
-  // A snapshot does not tell which transactions ended behind the high watermark, and readers must wait for those.
+  // A snapshot does not record which transactions completed after the high watermark, and those still hold back the
+  // last stable offset. Replay from an earlier snapshot to find them.
   const start = log.segments[0]!.baseOffset
   const earlier = log.snapshots.filter((offset) => offset >= start && offset <= log.highWatermark)
   const goesBack = newest > log.highWatermark && producers.hasMarkers && (earlier.length > 0 || start === 0)
@@ -81,7 +85,7 @@ export async function reloadProducers(
   }
 }
 
-/** Calls `each` for every sound batch of one segment from `from` on, and `skipped` for the others. */
+/** Replays a segment from the offset `from`, calling `each` for every valid batch and `skipped` for corrupt ranges. */
 export async function replay(
   segment: Segment,
   from: number,

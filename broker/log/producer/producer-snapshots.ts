@@ -1,5 +1,5 @@
-// The snapshot files of producer state beside the segments of a log: each holds the state before the offset in its
-// name.
+// Manages the producer snapshot files next to the segments of a log. Each file holds the producer state as of the
+// offset in its name.
 
 import type { Clock, Disk, Logger } from '../../../src/ports.ts'
 import { offsetFileName, parseOffsetFileName, SNAPSHOT_SUFFIX } from '../../../src/storage/file-names.ts'
@@ -23,8 +23,8 @@ function pathOf({ dir }: SnapshotPlace, offset: number): string {
 }
 
 /**
- * Saves the transactions that were aborted in the segment [base, end), then `snapshot`, the producers at `end`. Durable
- * when it resolves. Rejects with DiskError.
+ * Durably writes the transaction index of the segment spanning [base, end), followed by `snapshot`, the producer state
+ * at `end`. Rejects with DiskError.
  */
 export async function saveProducers(
   place: SnapshotPlace,
@@ -37,7 +37,7 @@ export async function saveProducers(
   producers.snapshotOffset = end
 }
 
-/** Offsets of the snapshots among the files `names`, rising. */
+/** Returns the offsets of the snapshot files in `names`, in ascending order. */
 function snapshotOffsets(names: readonly string[]): readonly number[] {
   return names
     .map(parseOffsetFileName)
@@ -46,7 +46,10 @@ function snapshotOffsets(names: readonly string[]): readonly number[] {
     .sort((a, b) => a - b)
 }
 
-/** Resolves with the offsets of those that stay. `names`: the files of the log, if known. Rejects with DiskError. */
+/**
+ * Deletes the snapshots selected by `shouldRemove`, and resolves with the offsets of the remaining ones. Pass the log's
+ * file `names` to avoid listing the directory. Rejects with DiskError.
+ */
 export async function removeSnapshots(
   place: SnapshotPlace,
   goes: (offset: number) => boolean,
@@ -57,15 +60,16 @@ export async function removeSnapshots(
   return offsets.filter((offset) => !goes(offset))
 }
 
-/** Removes those before `offset`, but for the newest of them: the state of producers that write no more. */
+/** Deletes the snapshots before `offset` except the newest one, which preserves the state of idle producers. */
 export async function removeOldSnapshots(place: SnapshotPlace, offset: number): Promise<void> {
   const newest = snapshotOffsets(await place.disk.list(place.dir)).findLast((one) => one < offset)
   if (newest !== undefined) await removeSnapshots(place, (one) => one < newest)
 }
 
 /**
- * Replaces `producers` by the newest readable snapshot of `offsets`, or by nothing; unreadable ones are removed.
- * Returns the snapshot's offset, 0 without one. Rejects with DiskError.
+ * Loads the newest readable snapshot among `offsets` into `producers`, deleting unreadable snapshots along the way.
+ * Returns the offset of the loaded snapshot. If there is none, clears `producers` and returns 0. Rejects with
+ * DiskError.
  */
 export async function loadSnapshot(
   deps: SnapshotDependencies,
@@ -76,9 +80,9 @@ export async function loadSnapshot(
   for (const offset of offsets.toReversed()) {
     const path = pathOf(deps, offset)
     const bytes = await readSmallBytes(deps.disk, path)
-    const wrong = bytes === undefined ? 'it is gone' : producers.load(bytes, deps.clock.wallMs())
+    const wrong = bytes === undefined ? 'the file is missing' : producers.load(bytes, deps.clock.wallMs())
     if (wrong === undefined) return offset
-    deps.logger.warn('producer snapshot cannot be read: an older one is used', {
+    deps.logger.warn('failed to read producer snapshot, falling back to an older one', {
       topic: deps.topic,
       partition: deps.partition,
       path,

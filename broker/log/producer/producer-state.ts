@@ -1,6 +1,6 @@
-// What one partition knows of its idempotent producers: the last batches of each, by which a retry is told from new
-// data, and their open transactions (KIP-98). The state is a fold over the log: `update` for every batch, live or
-// replayed, in order.
+// The idempotent producer state of one partition (KIP-98). It holds the latest batches of each producer, which are used
+// to detect retries, and the open transactions. The state is derived from the log by calling `update` for every
+// appended or replayed batch in offset order.
 
 import { ok, refuse, type Refused, type Result } from '../../../src/base/error-code.ts'
 import {
@@ -25,61 +25,61 @@ import {
 import { AbortedTransactions } from './aborted-transactions.ts'
 import { OpenTransactions } from './open-transactions.ts'
 
-/** As many batches as a producer may have in flight. */
+/** The number of batches remembered per producer. It equals the maximum number that a producer may have in flight. */
 const WINDOW = 5
 const PRODUCERS_MAX = 50_000
-/** How long a client takes at most to send a refused batch again. */
+/** How long to wait for a client to retry a rejected batch. */
 const AWAITED_MS = 10_000
 const AWAITED_MAX = 1_000
 
-/** Snapshots of format v1 (commit 53e3f92) may have an entry with this epoch, which names no producer. */
+/** Snapshots of format version 1 may contain a placeholder entry with this epoch, which is ignored. */
 const NO_PRODUCER_EPOCH = -1
 
-/** A batch that is in the log already. */
+/** A batch that has already been appended to the log. */
 export interface DuplicateBatch {
   readonly baseOffset: number
   readonly lastOffset: number
-  /** The largest of its records. */
+  /** The largest record timestamp in the batch. */
   readonly timestamp: number
 }
 
-/** Shared, since nearly every check ends with it. */
+/** The result of nearly every check, shared to avoid an allocation. */
 const APPEND = ok(undefined)
 
-/** As Kafka's tools show it. */
+/** The state of a producer, with the fields that Kafka's DescribeProducers API reports. */
 export interface ActiveProducer {
   readonly producerId: number
   readonly producerEpoch: number
-  /** -1 = none in this epoch. */
+  /** The last sequence number, or -1 if the producer has written no batch in this epoch. */
   readonly lastSequence: number
-  /** Largest timestamp of its newest batch, ms since the Unix epoch. */
+  /** The largest timestamp in the producer's newest batch, in milliseconds since the Unix epoch. */
   readonly lastTimestamp: number
-  /** Of the last transaction marker; -1 = there was none. */
+  /** The coordinator epoch of the last transaction marker, or -1 if there has been no marker. */
   readonly coordinatorEpoch: number
-  /** First offset of its open transaction; -1 = it has none here. */
+  /** The first offset of the producer's open transaction, or -1 if it has none in this partition. */
   readonly currentTxnStartOffset: number
 }
 
 interface StoredBatch {
   readonly lastSequence: number
   readonly lastOffset: number
-  /** Records less one, in offsets and in sequences. */
+  /** The number of records minus one. It is the delta for both offsets and sequence numbers. */
   readonly offsetDelta: number
   readonly timestamp: number
 }
 
-/** What others may know of a producer. */
+/** The part of a producer's state that is visible outside this module. */
 export type ProducerView = Readonly<Pick<Producer, 'epoch' | 'coordinatorEpoch'>>
 
 interface Producer {
   epoch: number
-  /** Oldest first, all of `epoch`; empty after a marker with a new epoch. */
+  /** The latest batches written in `epoch`, oldest first. Empty after a marker that bumps the epoch. */
   batches: StoredBatch[]
   lastSeenMs: number
   coordinatorEpoch: number
 }
 
-/** The first batch of an unknown producer, refused for now. */
+/** The first batch of an unknown producer, which was rejected with a retriable error. */
 interface AwaitedBatch {
   readonly epoch: number
   readonly sequence: number
@@ -88,18 +88,18 @@ interface AwaitedBatch {
 
 export class ProducerState {
   readonly #maxProducers: number
-  /** Least recently seen first. */
+  /** The known producers, keyed by id and ordered from least to most recently active. */
   readonly #producers = new Map<number, Producer>()
-  /** By producer id. */
+  /** The rejected first batches that are expected to be retried, keyed by producer id. */
   #awaited: Map<number, AwaitedBatch> | undefined
   readonly transactions = new OpenTransactions()
   readonly aborted = new AbortedTransactions()
-  /** Offset of the newest snapshot file; 0 without one. */
+  /** The offset of the newest snapshot file, or 0 if there is none. */
   snapshotOffset = 0
-  /** From here on it is not known how transactions ended, since a replay left out damaged batches. */
+  /** The offset from which transaction outcomes are unknown because a replay skipped corrupt batches. */
   #unknownFrom: number | undefined
 
-  /** `maxProducers` (>= 1): beyond it the producer that has been silent longest is forgotten. */
+  /** When there are more than `maxProducers` (at least 1) producers, the least recently active one is evicted. */
   constructor(maxProducers = PRODUCERS_MAX) {
     this.#maxProducers = maxProducers
   }
@@ -108,35 +108,35 @@ export class ProducerState {
     return this.#producers.size
   }
 
-  /** False when a replay has left out damaged batches: this state must not be saved. */
+  /** False if a replay skipped corrupt batches. Incomplete state must not be written to a snapshot. */
   get isComplete(): boolean {
     return this.#unknownFrom === undefined
   }
 
-  /** When the producer that has been silent longest was seen; Infinity without any. */
+  /** The time at which the least recently active producer was last seen, or Infinity if there are no producers. */
   get oldestSeenMs(): number {
     const [oldest] = this.#producers.values()
     return oldest?.lastSeenMs ?? Infinity
   }
 
-  /** A replay goes on behind damaged batches that begin at `offset`. */
+  /** Records that a replay skipped corrupt batches starting at `offset`. */
   missed(offset: number): void {
     this.#unknownFrom ??= Math.min(offset, this.transactions.firstOffset)
   }
 
-  /** How far committed records may be read, when everything before `highWatermark` is replicated. */
+  /** Returns the last stable offset for the given high watermark. */
   stableBefore(highWatermark: number): number {
     const stable = this.transactions.stableBefore(highWatermark)
     return this.#unknownFrom !== undefined && this.hasMarkers ? Math.min(stable, this.#unknownFrom) : stable
   }
 
-  /** True when a transaction of a known producer has ended here. */
+  /** True if the log contains a transaction marker of a known producer. */
   get hasMarkers(): boolean {
     for (const one of this.#producers.values()) if (one.coordinatorEpoch !== NO_COORDINATOR_EPOCH) return true
     return false
   }
 
-  /** Those who may go on writing, longest silent first. */
+  /** The known producers, ordered from least to most recently active. */
   get active(): readonly ActiveProducer[] {
     return [...this.#producers].map(([id, { epoch, batches, coordinatorEpoch, lastSeenMs }]) => {
       const newest = batches.at(-1)
@@ -155,23 +155,28 @@ export class ProducerState {
     return this.#producers.get(id)
   }
 
-  /** Of the newest batch of each producer: it has the sequence number after which the producer goes on. */
+  /** The last offset of each producer's newest batch. That batch holds the producer's last sequence number. */
   get lastOffsets(): readonly number[] {
     return [...this.#producers.values()].flatMap(({ batches }) => batches.at(-1)?.lastOffset ?? [])
   }
 
-  /** Epochs of the producers that have no batch in their epoch yet, by producer id: only a marker records these. */
+  /**
+   * The epoch of each producer that has not yet written a batch in that epoch, keyed by producer id. In the log, only a
+   * transaction marker records such an epoch.
+   */
   get markerEpochs(): ReadonlyMap<number, number> {
     const marked = [...this.#producers].filter(([, { batches }]) => batches.length === 0)
     return new Map(marked.map(([id, { epoch }]) => [id, epoch]))
   }
 
   /**
-   * Undefined when a client's batch is to be appended. Refused with INVALID_PRODUCER_EPOCH (a newer instance is known)
-   * or OUT_OF_ORDER_SEQUENCE_NUMBER (a batch before it is missing, or it is a retry older than five batches). A
-   * producer that is not known here begins with any sequence, as with Kafka: its topic may have been deleted and made
-   * again, its state may have expired, and some clients never recover from a refusal. Only what it sent behind a batch
-   * that was refused for now waits for that one: see `awaitFirst`.
+   * Checks the epoch and sequence number of a client's batch. The value is undefined if the batch should be appended,
+   * or the original batch if this is a retry. Fails with INVALID_PRODUCER_EPOCH if the producer is fenced, and with
+   * OUT_OF_ORDER_SEQUENCE_NUMBER if an earlier batch is missing or the retry is older than the last five batches.
+   *
+   * As in Kafka, an unknown producer may start with any sequence number. The topic may have been re-created or the
+   * producer's state may have expired, and some clients never recover from a rejection. The exception is a batch that
+   * follows one that was rejected with a retriable error (see `expectRetry`).
    */
   check(bytes: Uint8Array, at: number, nowMs: number): Result<DuplicateBatch | undefined> {
     const id = producerId(bytes, at)
@@ -187,34 +192,35 @@ export class ProducerState {
     if (epoch < known.epoch) {
       return refuse(
         'INVALID_PRODUCER_EPOCH',
-        `producer ${id} has epoch ${epoch}, epoch ${known.epoch} has written here`,
-        'a newer instance of this producer is at work: stop this one'
+        `producer ${id} is fenced: epoch ${epoch} is older than the current epoch ${known.epoch}`,
+        'a newer instance of this producer is running; stop this instance'
       )
     }
     if (this.transactions.has(id) && !isTransactional(bytes, at)) {
       return refuse(
         'INVALID_TXN_STATE',
-        `producer ${id} has an open transaction here, and this batch is in none`,
-        'end the transaction first'
+        `producer ${id} sent a non-transactional batch while it has an open transaction in this partition`,
+        'commit or abort the transaction first'
       )
     }
-    // The coordinator lets no transaction begin before all markers are written, so another leader has got this one.
+    // The coordinator starts a new transaction only after all markers of the previous one are written. The missing
+    // marker must therefore have gone to another leader, and this broker's leadership is stale.
     if (this.transactions.has(id) && epoch > known.epoch) {
       return refuse(
         'NOT_LEADER_OR_FOLLOWER',
-        `producer ${id} has epoch ${epoch}, and this log lacks the end of its transaction of epoch ${known.epoch}`,
-        "find the partition's leader again"
+        `producer ${id} has epoch ${epoch}, but this log has no marker for its transaction of epoch ${known.epoch}`,
+        'refresh metadata to find the partition leader, then retry'
       )
     }
-    // Coordinators write in transactions of others, and count nothing.
+    // A coordinator that writes on behalf of a producer's transaction does not use sequence numbers.
     if (first < 0) return APPEND
     if (epoch > known.epoch) return first === 0 ? APPEND : outOfOrder(id, first, 0)
     return this.#checkSequence(id, known.batches, first, sequenceAfter(first, lastOffsetDelta(bytes, at)))
   }
 
   /**
-   * Clients of the old protocol of transactions may use the sequence numbers of an aborted transaction again: their
-   * records are new ones then, and no retry.
+   * Checks the sequence numbers of a batch from a known producer. Clients that use the original transaction protocol
+   * may reuse the sequence numbers of an aborted transaction. Such a batch is treated as new rather than as a retry.
    */
   #checkSequence(
     id: number,
@@ -239,8 +245,9 @@ export class ProducerState {
   }
 
   /**
-   * A batch of a client was refused and will come again. If its producer is not known here, the next one on its way
-   * would be taken for the first, and this one for a gap that no client gets over.
+   * Records that a batch from an unknown producer was rejected and will be retried. Without this, the next in-flight
+   * batch would be accepted as the producer's first, and the retry would then fail as out of order, an error from which
+   * clients do not recover.
    */
   awaitFirst(bytes: Uint8Array, at: number, nowMs: number): void {
     const id = producerId(bytes, at)
@@ -260,8 +267,8 @@ export class ProducerState {
   }
 
   /**
-   * Takes an appended batch into account, without a check: what is in the log counts. `seenMs`: when it came, for
-   * `expire`; by default the largest timestamp in it.
+   * Updates the state with a batch that is already in the log, without validating it. `seenMs` is the arrival time used
+   * by `expire`, and defaults to the largest timestamp in the batch.
    */
   update(bytes: Uint8Array, at: number, seenMs = maxTimestamp(bytes, at)): void {
     const id = producerId(bytes, at)
@@ -317,7 +324,7 @@ export class ProducerState {
     }
   }
 
-  /** Forgets producers that were last seen before `beforeMs`, and have no open transaction. */
+  /** Removes the producers that were last seen before `beforeMs` and have no open transaction. */
   expire(beforeMs: number): void {
     for (const [id, { lastSeenMs }] of this.#producers) {
       if (lastSeenMs < beforeMs && !this.transactions.has(id)) this.#producers.delete(id)
@@ -334,7 +341,7 @@ export class ProducerState {
 
   // ---- snapshot files -------------------------------------------------------------------------------------
 
-  /** Content of a snapshot file, with the last batches of each producer, oldest first. The caller owns the bytes. */
+  /** Encodes a snapshot file with the latest batches of each producer, oldest first. The caller owns the bytes. */
   snapshot(): Uint8Array {
     const entries: ProducerEntry[] = []
     for (const [id, { epoch, batches, coordinatorEpoch, lastSeenMs }] of this.#producers) {
@@ -347,8 +354,8 @@ export class ProducerState {
   }
 
   /**
-   * Replaces the state by that of a snapshot file. Producers count as seen at `seenMs` or later. Returns what is wrong
-   * with `bytes`; the state is empty then.
+   * Replaces the state with the content of a snapshot file. Each producer's last-seen time is at least `seenMs`. If
+   * `bytes` is invalid, returns the reason and leaves the state empty.
    */
   load(bytes: Uint8Array, seenMs = -1): string | undefined {
     this.clear()
@@ -393,7 +400,7 @@ function firstSequence({ lastSequence, offsetDelta }: StoredBatch): number {
 function outOfOrder(id: number, sequence: number, expected: number): Refused {
   return refuse(
     'OUT_OF_ORDER_SEQUENCE_NUMBER',
-    `producer ${id} sent sequence ${sequence}, ${expected} is next`,
-    'send the batches in between first, or begin again with a new producer id or epoch'
+    `producer ${id} sent sequence number ${sequence}, expected ${expected}`,
+    'send the missing batches first, or restart with a new producer id or epoch'
   )
 }

@@ -1,4 +1,4 @@
-// The scrub and the repair of one partition log, in step with its flushes, truncations, retention and compaction.
+// Scrubs and repairs one partition log, synchronized with its flushes, truncations, retention and compaction.
 
 import { DiskError } from '../../../src/ports.ts'
 import type { Damage, KnownEpochs } from '../segment/corruption.ts'
@@ -10,7 +10,7 @@ import type { SegmentList } from '../segment/segment-list.ts'
 import type { SegmentRead, SegmentReadRequest } from '../segment/segment-reader.ts'
 import { SegmentRepair, type FetchCopy, type RepairedLog } from './segment-repair.ts'
 
-/** The parts of the log, as they are when a call begins. */
+/** The components of the partition log, captured at the start of a scrub or repair call. */
 export interface HealedLog extends Pick<RepairedLog, 'compaction' | 'logStartOffset' | 'place'> {
   readonly files: FilePool
   readonly epochs: KnownEpochs
@@ -18,7 +18,7 @@ export interface HealedLog extends Pick<RepairedLog, 'compaction' | 'logStartOff
   readonly segments: SegmentList
   readonly reader: LogReader
   readonly producers: ProducerState
-  /** Runs `act` between flushes, truncations and retention; not at all when the log is closed or offline. */
+  /** Runs `act` serialized with flushes, truncations and retention. Skips it if the log is closed or offline. */
   runExclusive(act: () => Promise<void>): Promise<void>
   roll(): void
   flush(): Promise<void>
@@ -31,7 +31,10 @@ export class LogHealing {
     this.#log = log
   }
 
-  /** A read that is always from the files. At the start of a segment it checks the indexes, which recovery rebuilds. */
+  /**
+   * Reads from the segment files, bypassing the tail cache. A read at the start of a segment also validates its
+   * indexes. An invalid index takes the log offline, so that recovery rebuilds the index.
+   */
   async scrub(wanted: SegmentReadRequest): Promise<SegmentRead> {
     const { logStartOffset, place, reader, segments } = this.#log
     await this.#log.runExclusive(async () => {
@@ -61,10 +64,13 @@ export class LogHealing {
     await new SegmentRepair(segment, { ...log, runExclusive, seal }, fetch).run(damage)
   }
 
-  /** Call it when no damage is left. If the state of the producers lacks these batches, recovery must read them. */
+  /**
+   * Must be called once all corruption is repaired. If the producer state is missing the repaired batches, takes the
+   * log offline so that recovery replays them.
+   */
   finish(): void {
     const { place, producers, state } = this.#log
     if (producers.isComplete || !state.isOpen) return
-    state.fail(new DiskError(STALE, place.dir, 'it is opened again to read the repaired batches'))
+    state.fail(new DiskError(STALE, place.dir, 'the log must be reopened to replay the repaired batches'))
   }
 }

@@ -1,19 +1,19 @@
-// Reads all logs of a broker slowly, again and again, to find damage in records that nobody else reads. The read itself
-// checks the batches and reports what it finds.
+// Periodically reads all logs of a broker at a limited rate, to detect corruption in records that no client reads. The
+// regular read path validates the batches and reports any corruption.
 
 import type { Clock, Metrics, Timer, Timers } from '../../../src/ports.ts'
 import { DamageError } from '../segment/corruption.ts'
 import type { HostedLog } from '../hosted-log.ts'
 import { giveBack } from '../buffer-pool.ts'
 
-/** A broker that has just started has other work, ms. */
+/** The delay before the first scrub, which keeps it from competing with broker startup. */
 const FIRST_PASS_MS = 5_000
 const READ_BYTES = 1024 * 1024
-/** A smaller read counts as this much, since it costs a seek and a file to open all the same. */
+/** Smaller reads are charged as this many bytes, because they still cost a seek and a file open. */
 const READ_BYTES_MIN = 512 * 1024
 
 export interface ScrubSettings {
-  /** log.scrub.bytes.per.second; 0 = no scrub. */
+  /** log.scrub.bytes.per.second. A value of 0 disables scrubbing. */
   readonly bytesPerSecond: number
   /** log.scrub.interval.ms */
   readonly intervalMs: number
@@ -25,7 +25,7 @@ export interface LogScrubberDependencies extends ScrubSettings {
   readonly metrics: Metrics
 }
 
-/** How far the scrub of a log is. */
+/** The scrub position within one log. */
 interface Cursor {
   readonly hosted: HostedLog
   offset: number
@@ -35,7 +35,9 @@ interface Cursor {
 export class LogScrubber {
   readonly #deps: LogScrubberDependencies
   readonly #logs = new Set<HostedLog>()
-  /** The logs that this pass has not finished. They take turns, so that a large one does not hold up the others. */
+  /**
+   * The logs that the current pass has not finished. They are read round-robin, so a large log does not delay others.
+   */
   readonly #unfinished = new Map<HostedLog, Cursor>()
   #nextPassMs: number
   #timer: Timer | undefined
@@ -48,7 +50,7 @@ export class LogScrubber {
     this.#stepAfter(Math.min(FIRST_PASS_MS, deps.intervalMs), true)
   }
 
-  /** Scrubs the records that the log has now, without waiting for the next pass; then it takes part in every one. */
+  /** Starts scrubbing the log's current records immediately, and includes the log in all later passes. */
   add(hosted: HostedLog): void {
     this.#logs.add(hosted)
     const { logEndOffset: endOffset, logStartOffset: offset } = hosted.log
@@ -94,7 +96,7 @@ export class LogScrubber {
   }
 }
 
-/** Moves the cursor on, and resolves with the bytes read. */
+/** Reads the next chunk and advances the cursor. Resolves with the number of bytes read. */
 async function readNext(cursor: Cursor): Promise<number> {
   const {
     endOffset,

@@ -1,7 +1,8 @@
-// Replaces the damaged batches of a segment by those of another replica, while the log serves.
+// Replaces the corrupt batches of a segment with copies from another replica while the log stays online.
 //
-// Replicas are mostly equal byte for byte, so the copy is written over the damage. A crash in between leaves damage
-// that is found again. Where compaction has made them differ, or bytes are missing, the segment is written anew.
+// Replicas are usually identical byte for byte, so the copy is written over the corrupt range in place. If the broker
+// crashes during the write, the remaining corruption is detected again. If the sizes differ, because of compaction or
+// missing bytes, the whole segment is rewritten.
 
 import { BATCH_HEADER_BYTES, batchBytes, checkBatch, lastOffset, writeBatchHeader } from '../../../src/records/batch.ts'
 import { offsetFault } from '../../../src/storage/batch-format.ts'
@@ -16,30 +17,36 @@ const COPY_BYTES = 1024 * 1024
 export interface CopyRequest {
   readonly offset: number
   readonly endOffset: number
-  /** Of the record before `endOffset`. A replica that has it in this epoch has the same records up to there. */
+  /**
+   * The leader epoch of the record before `endOffset`. A replica that has that record in the same epoch has identical
+   * records up to that offset.
+   */
   readonly leaderEpoch: number
   /**
-   * The other replica must have compacted its log up to here. Otherwise its copy may have deleted keys or aborted
-   * records whose tombstones and markers this log has purged.
+   * The other replica must have compacted its log up to this offset. Otherwise its copy may contain deleted keys or
+   * aborted records whose tombstones and markers this log has already purged.
    */
   readonly minCleanedOffset: number
 }
 
 /**
- * Resolves with the first batches that another replica has of a range; with no bytes when compaction has left none
- * there, and with undefined when there is no good copy.
+ * Fetches the first batches of an offset range from another replica. Resolves with empty bytes if compaction removed
+ * all batches in the range, and with undefined if no replica has a valid copy.
  */
 export type FetchCopy = (request: CopyRequest) => Promise<Uint8Array | undefined>
 
-/** What a repair sees of the log. */
+/** The operations that a segment repair needs from the partition log. */
 export interface RepairedLog {
   readonly files: FilePool
   readonly epochs: KnownEpochs
   readonly logStartOffset: number
   readonly place: Omit<CleanedSegmentPlace, 'segments' | 'endOffset'>
-  /** Runs `act` between flushes, truncations and retention, unless the segment has left the log or that is closed. */
+  /**
+   * Runs `act` serialized with flushes, truncations and retention. Skips it if the segment was removed or the log is
+   * closed.
+   */
   runExclusive(act: () => Promise<void> | void): Promise<void>
-  /** Lets another segment take the appends, if this one does. */
+  /** Rolls the log if this segment is the active one, and flushes the log. */
   seal(): Promise<void>
   readonly compaction: Pick<LogCompaction, 'insteadOfPass' | 'markDirtyFrom' | 'purgedOffset' | 'replace'>
 }
@@ -56,8 +63,8 @@ export class SegmentRepair {
   }
 
   /**
-   * The damage may still be there afterwards, when the log changed meanwhile. Rejects with DamageError when there is no
-   * good copy, and with DiskError.
+   * Repairs one corrupt range. The range may remain corrupt if the log changed during the repair. Rejects with
+   * CorruptRangeError if no replica has a valid copy, and with DiskError on an I/O failure.
    */
   async run(damage: Damage): Promise<void> {
     let sizeBytes = 0
@@ -117,7 +124,7 @@ export class SegmentRepair {
     await this.#log.compaction.replace([segment], isUnchanged)
   }
 
-  /** The batches that belong in the place of `damage`, checked. */
+  /** Fetches and validates the batches that replace a corrupt range. */
   async *#copyOf(damage: Damage): AsyncIterable<Uint8Array> {
     const { compaction, epochs, logStartOffset } = this.#log
     const endOffset = damage.to.offset
@@ -139,7 +146,7 @@ export class SegmentRepair {
       }
       yield bytes
     }
-    // No offset may be missing between two segments.
+    // Pad with an empty batch, because there must be no offset gap between two segments.
     if (nextOffset < endOffset && endOffset === this.#segment.nextOffset) yield emptyBatch(endOffset - 1, leaderEpoch)
   }
 }

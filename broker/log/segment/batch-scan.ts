@@ -1,4 +1,5 @@
-// Walks the batches of a .log file: by their headers, through a small window, and in full with every check.
+// Two ways to iterate over the batches of a .log file: reading only headers through a small window, or scanning whole
+// batches with full validation.
 
 import type { DiskFile } from '../../../src/ports.ts'
 import {
@@ -15,14 +16,14 @@ const CHUNK_BYTES = 1024 * 1024
 /** Positions in the offset index are unsigned 32-bit integers. */
 const FILE_BYTES_MAX = 2 ** 32
 
-/** A part of a file in memory, moved along as headers are asked for. */
+/** An in-memory window over a file that moves forward as batch headers are requested. */
 export class HeaderWindow {
   readonly #file: DiskFile
   readonly bytes: Uint8Array
   #from = 0
   #length = 0
 
-  /** `buffer` (at least one header long) belongs to the window while it is used. */
+  /** `buffer` must hold at least one batch header, and is owned by the window while the window is in use. */
   constructor(file: DiskFile, buffer: Uint8Array) {
     this.#file = file
     this.bytes = buffer
@@ -34,7 +35,10 @@ export class HeaderWindow {
       : -1
   }
 
-  /** Where in `bytes` the header of the batch at `position` is; -1 when the file ends before the header does. */
+  /**
+   * Synchronously loads the header of the batch at the file `position` and returns its index in `bytes`. Returns -1 if
+   * the file ends within the header.
+   */
   now(position: number): number {
     if (this.#find(position) < 0) {
       this.#length = this.#file.readNow(this.bytes, position)
@@ -44,36 +48,39 @@ export class HeaderWindow {
   }
 }
 
-/** A place between two batches: its position in the file, and the offset after the batch before it. */
+/** A boundary between two batches, given as a file position and the offset that follows the preceding batch. */
 export interface Boundary {
   readonly position: number
   readonly offset: number
 }
 
 export interface ScanRequest {
-  /** Default: the start of the file. */
+  /** Where to start scanning. Defaults to the start of the file. */
   readonly from?: Boundary
-  /** Where the batches are known to end. Without it they end with the file, or before its preallocation. */
+  /**
+   * The position at which the batches are known to end. By default the scan runs to the end of the file or to the start
+   * of its preallocated space.
+   */
   readonly endPosition?: number
-  /** One more check, for a batch that has passed the others. */
+  /** An additional check for batches that pass the built-in checks. Returns the reason if the batch is invalid. */
   fault?(bytes: Uint8Array, at: number, before: Boundary): string | undefined
-  /** Gets each sound batch with its position in the file; the bytes are its own during the call only. */
+  /** Called for each valid batch with its file position. `bytes` is valid only during the call. */
   batch?(bytes: Uint8Array, at: number, position: number): void
-  /** Awaited after each chunk of `bytes`. False ends the scan. */
+  /** Awaited after each chunk with the number of bytes scanned. Resolve with false to stop the scan. */
   chunkDone?(bytes: number): Promise<boolean>
 }
 
 export interface Scanned {
-  /** Behind the last sound batch. */
+  /** The boundary after the last valid batch. */
   readonly end: Boundary
-  /** What is wrong there; undefined at the end of the batches, and when the caller ended the scan. */
+  /** The reason why the batch at `end` is invalid. Undefined if the scan completed or was stopped by the caller. */
   readonly reason: string | undefined
 }
 
 /**
- * Reads the file in chunks of at most 1 MiB (or one larger batch) and checks every batch: length, checksum, offsets
- * that rise from `segmentBase`, and leader epochs that do not fall. Ends at the first that is not sound. Rejects with
- * DiskError.
+ * Scans a file in chunks of at most 1 MiB (or one larger batch), and stops at the first invalid batch. It validates
+ * each batch's length and checksum, and checks that offsets increase from `segmentBase` and that leader epochs never
+ * decrease. Rejects with DiskError.
  */
 export async function scanBatches(file: DiskFile, segmentBase: number, request: ScanRequest): Promise<Scanned> {
   const fileBytes = request.endPosition ?? file.size()
@@ -85,7 +92,7 @@ export async function scanBatches(file: DiskFile, segmentBase: number, request: 
     let at = 0
     while (at < got) {
       const left = fileBytes - end.position
-      // The rest of this header, and below of this batch, comes with the next chunk.
+      // An incomplete header, like an incomplete batch below, is read again as part of the next chunk.
       if (got - at < Math.min(BATCH_HEADER_BYTES, left)) break
       const frame = frameFault(buffer, at, left)
       if (frame === undefined && batchBytes(buffer, at) > got - at) break
@@ -96,7 +103,7 @@ export async function scanBatches(file: DiskFile, segmentBase: number, request: 
             offsetFault(buffer, at, { nextOffset: end.offset, segmentBase }) ??
             epochFault(partitionLeaderEpoch(buffer, at), epoch) ??
             request.fault?.(buffer, at, end) ??
-            (end.position + batchBytes(buffer, at) > FILE_BYTES_MAX ? 'it is beyond 32 bits' : undefined))
+            (end.position + batchBytes(buffer, at) > FILE_BYTES_MAX ? 'the batch extends past the 4 GiB segment limit' : undefined))
       if (reason !== undefined) {
         const isWhole = request.endPosition === undefined && isPreallocationAt(file, end.position)
         return { end, reason: isWhole ? undefined : `at position ${end.position}: ${reason}` }
@@ -107,7 +114,7 @@ export async function scanBatches(file: DiskFile, segmentBase: number, request: 
       at += batchBytes(buffer, at)
     }
     if (at === 0) {
-      if (got < buffer.length) return { end, reason: `at position ${end.position}: the file ended early` }
+      if (got < buffer.length) return { end, reason: `at position ${end.position}: unexpected end of file` }
       buffer = new Uint8Array(batchBytes(buffer, 0))
     }
     if (request.chunkDone !== undefined && !(await request.chunkDone(at))) break

@@ -1,5 +1,5 @@
-// Damage in a .log file: the checks for the two fields of a batch that its checksum leaves out, and the search for the
-// end of what is damaged.
+// Detects corruption in a .log file. It validates the two batch fields that the checksum does not cover (base offset
+// and leader epoch), and finds where a corrupt range ends.
 
 import type { DiskFile } from '../../../src/ports.ts'
 import {
@@ -18,48 +18,52 @@ import type { LeaderEpochs } from '../leader-epochs.ts'
 
 const SEARCH_BYTES = 256 * 1024
 
-/** The batches between two sound ones. Their offsets stay in the log, but cannot be read. */
+/** A range of corrupt batches between two valid ones. Its offsets remain part of the log but cannot be read. */
 export interface Damage {
   readonly from: Boundary
-  /** Exclusive. */
+  /** The exclusive end of the range. */
   readonly to: Boundary
   readonly reason: string
-  /** Set by the repair when no other replica can help. */
+  /** Set by the repair if no other replica has a valid copy. */
   hasNoCopy?: boolean
 }
 
-/** A read began at damaged records. */
+/** Thrown when a read starts within a corrupt range. */
 export class DamageError extends Error {
   readonly damage: Damage
 
   constructor(damage: Damage) {
-    super(`offsets ${damage.from.offset} to ${damage.to.offset - 1} are damaged (${damage.reason})`)
-    this.name = 'DamageError'
+    super(`offsets ${damage.from.offset} to ${damage.to.offset - 1} are corrupt (${damage.reason})`)
+    this.name = 'CorruptRangeError'
     this.damage = damage
   }
 }
 
 export type KnownEpochs = Pick<LeaderEpochs, 'epochAt'>
 
-/** What is known about the batches of a file without reading them. */
+/** The known end and leader epochs of a file, against which its batches are validated. */
 export interface Expected {
   readonly file: DiskFile
   readonly end: Boundary
   readonly epochs: KnownEpochs | undefined
 }
 
-/** What is wrong with the leader epoch of a batch. A batch may have none, and none is known before the log start. */
+/**
+ * Returns the reason if a batch's leader epoch differs from the known epoch at its offset. The check is skipped if
+ * either epoch is -1: a batch may have no epoch, and no epochs are known before the log start offset.
+ */
 export function epochMismatch(bytes: Uint8Array, at: number, epochs: KnownEpochs | undefined): string | undefined {
   const epoch = partitionLeaderEpoch(bytes, at)
   const known = epochs?.epochAt(lastOffset(bytes, at)) ?? -1
   return epoch === known || epoch === -1 || known === -1
     ? undefined
-    : `leader epoch ${epoch} where leader-epoch-checkpoint has ${known}`
+    : `the batch has leader epoch ${epoch}, but leader-epoch-checkpoint has ${known}`
 }
 
 /**
- * What is wrong with leader epoch or base offset of the batch behind `before`, which has passed all other checks. A gap
- * before it may come from compaction, unless the batch reaches into what follows it. Throws DiskError.
+ * Returns the reason if the base offset or leader epoch of the batch after `before` is invalid. The batch must have
+ * passed all other checks. An offset gap before the batch is attributed to compaction, unless the batch overlaps the
+ * offsets that follow it. Throws DiskError.
  */
 export function placeFault(bytes: Uint8Array, at: number, before: Boundary, expected: Expected): string | undefined {
   if (baseOffset(bytes, at) > before.offset) {
@@ -69,19 +73,19 @@ export function placeFault(bytes: Uint8Array, at: number, before: Boundary, expe
       at + size + BATCH_HEADER_BYTES <= bytes.length ? bytes.subarray(at + size) : headerAt(expected.file, position)
     const isBatch = headerFault(next, 0, expected.end.position - position) === undefined
     const limit = isBatch ? baseOffset(next) : expected.end.offset
-    if (lastOffset(bytes, at) >= limit) return `base offset ${baseOffset(bytes, at)} in a batch before offset ${limit}`
+    if (lastOffset(bytes, at) >= limit) return `base offset ${baseOffset(bytes, at)} makes the batch overlap the next one, which starts at offset ${limit}`
   }
   return epochMismatch(bytes, at, expected.epochs)
 }
 
-/** Zeros where the file has ended. Throws DiskError. */
+/** Reads the batch header at `position`, padded with zeros past the end of the file. Throws DiskError. */
 export function headerAt(file: DiskFile, position: number): Uint8Array {
   const header = new Uint8Array(BATCH_HEADER_BYTES)
   file.readNow(header, position)
   return header
 }
 
-/** The first sound batch behind the damaged one at `from`; undefined when there is none. Rejects with DiskError. */
+/** Finds the first valid batch after the corrupt batch at `from`, if there is one. Rejects with DiskError. */
 export async function nextSoundBatch(from: Boundary, expected: Expected): Promise<Boundary | undefined> {
   const { end, file } = expected
   const chunk = new Uint8Array(SEARCH_BYTES + BATCH_HEADER_BYTES)
@@ -93,11 +97,11 @@ export async function nextSoundBatch(from: Boundary, expected: Expected): Promis
       if (magic(chunk, at) !== BATCH_MAGIC || headerFault(chunk, at, end.position - position) !== undefined) continue
       const offset = baseOffset(chunk, at)
       const size = batchBytes(chunk, at)
-      // The value of a record may be a batch itself. Then no other one follows it.
+      // A record value can itself contain a valid batch. Such a false match is not followed by another batch.
       if (offset <= from.offset || (position !== claimedEnd && !isBatchEnd(position + size, expected))) continue
       const batch = new Uint8Array(size)
       await file.read(batch, position)
-      // At the expected end begin batches that were appended later: nothing is known about them.
+      // A batch at the expected end offset was appended later, so there is nothing to validate it against.
       const fault =
         checkBatch(batch, 0, size) ??
         (offset === end.offset ? undefined : placeFault(batch, 0, { position, offset: from.offset }, expected))
@@ -107,7 +111,7 @@ export async function nextSoundBatch(from: Boundary, expected: Expected): Promis
   return undefined
 }
 
-/** True when a batch, preallocation or the end of the file comes at `position`. */
+/** Returns true if `position` is the start of a batch or of preallocated space, or is the end of the file. */
 function isBatchEnd(position: number, { end, file }: Expected): boolean {
   const header = headerAt(file, position)
   return (

@@ -1,14 +1,14 @@
-// A file of pairs of numbers that both rise: what the two indexes of a segment have in common. It is searched on disk,
-// so that memory does not grow with the log. New entries wait in memory until there are enough for one write.
+// A file of number pairs in which both numbers increase, used for both indexes of a segment. Lookups search the file on
+// disk, so memory use does not grow with the log. New entries are buffered and written in groups.
 
 import { assert } from '../../../src/base/assert.ts'
 import type { PooledFile } from './file-pool.ts'
 
 const PENDING_MAX = 64
 const CHECK_ENTRIES = 16 * 1024
-/** A search reads so many entries at once. */
+/** The number of entries that a search reads at once. */
 const BLOCK_ENTRIES = 256
-/** Shared by all files, for reads and writes that end in the turn they begin in. No entry has more than 16 bytes. */
+/** A scratch buffer shared by all files, for synchronous reads and writes only. An entry is at most 16 bytes. */
 const block = new Uint8Array(BLOCK_ENTRIES * 16)
 
 export type Entry = readonly [number, number]
@@ -21,7 +21,7 @@ function rises(before: Entry, entry: Entry): boolean {
 
 export interface EntryFormat {
   readonly entryBytes: number
-  /** Never throws: a number that cannot be read is NaN. */
+  /** Decodes an entry. Never throws; a number that cannot be decoded is returned as NaN. */
   read(bytes: Uint8Array, entry: number): Entry
   write(into: Uint8Array, first: number, second: number): void
 }
@@ -29,11 +29,14 @@ export interface EntryFormat {
 export class EntryFile {
   readonly file: PooledFile
   readonly #format: EntryFormat
-  /** Number of entries in the file. */
+  /** The number of entries already written to the file. */
   #written: number
   #pending: Entry[] | undefined
   #last: Entry | undefined
-  /** The last entry if this process has added it. One from the file may be damaged, which is no bug. */
+  /**
+   * The last entry appended by this process. The ordering assertion ignores entries read from the file, because those
+   * may be corrupt.
+   */
   #appended = BEFORE_ALL
 
   constructor(file: PooledFile, format: EntryFormat) {
@@ -48,7 +51,7 @@ export class EntryFile {
   get sizeBytes(): number {
     return this.count * this.#format.entryBytes
   }
-  /** Throws DiskError, as all methods do. */
+  /** The last entry. Like all methods of this class, it can throw DiskError. */
   get last(): Entry | undefined {
     return (this.#last ??= this.at(this.count - 1))
   }
@@ -65,7 +68,10 @@ export class EntryFile {
     this.file.readNow(block.subarray(0, count * entryBytes), first * entryBytes)
   }
 
-  /** The number of leading entries for which `holds`; `holds` must be true up to some entry and false from there. */
+  /**
+   * Returns the number of leading entries that satisfy `holds`. This is a binary search, so `holds` must be false for
+   * every entry after the first one for which it is false.
+   */
   countWhile(holds: (entry: Entry) => boolean): number {
     const { last } = this
     if (last === undefined || holds(last)) return this.count
@@ -85,7 +91,7 @@ export class EntryFile {
   }
 
   append(entry: Entry): void {
-    assert(rises(this.#appended, entry), () => `entry ${entry.join()} rises above ${this.#appended.join()}`)
+    assert(rises(this.#appended, entry), () => `index entry ${entry.join()} must be greater than the previous entry ${this.#appended.join()}`)
     this.#appended = entry
     this.#last = entry
     this.#pending ??= []
@@ -102,7 +108,10 @@ export class EntryFile {
     this.#pending = undefined
   }
 
-  /** Drops all but the first `count` entries. Searches see it at once; no crash brings them back once it resolves. */
+  /**
+   * Truncates the file to its first `count` entries. Searches see the change immediately, and it is durable when the
+   * promise resolves.
+   */
   async keep(count: number): Promise<void> {
     this.#last = undefined
     this.#appended = BEFORE_ALL
@@ -114,7 +123,7 @@ export class EntryFile {
     await this.file.sync()
   }
 
-  /** Reads the file: how many of its first entries rise, and what is wrong with the rest. */
+  /** Validates the file. Returns the number of leading entries that increase, and the first problem found, if any. */
   async check(): Promise<{ readonly rising: number; readonly fault: string | undefined }> {
     const { entryBytes } = this.#format
     const { path } = this.file
@@ -124,18 +133,18 @@ export class EntryFile {
     for (let first = 0; first < count; first += CHECK_ENTRIES) {
       const bytes = Buffer.allocUnsafe(Math.min(CHECK_ENTRIES, count - first) * entryBytes)
       const got = await this.file.read(bytes, first * entryBytes)
-      if (got < bytes.length) return { rising: first, fault: `${path} ends before its ${size} bytes` }
+      if (got < bytes.length) return { rising: first, fault: `${path} is shorter than the expected ${size} bytes` }
       for (let index = 0; index * entryBytes < got; index++) {
         const entry = this.#format.read(bytes, index)
         if (!rises(before, entry)) {
-          const problem = entry.some(Number.isNaN) ? 'is beyond 2^53' : 'does not rise above the one before it'
+          const problem = entry.some(Number.isNaN) ? 'exceeds 2^53' : 'is not greater than the previous entry'
           return { rising: first + index, fault: `entry ${first + index} of ${path} ${problem}` }
         }
         before = entry
       }
     }
     const isWhole = size % entryBytes === 0
-    return { rising: count, fault: isWhole ? undefined : `${path} has ${size} bytes, no multiple of ${entryBytes}` }
+    return { rising: count, fault: isWhole ? undefined : `${path} has ${size} bytes, which is not a multiple of ${entryBytes}` }
   }
 
   /** Makes all entries durable. */

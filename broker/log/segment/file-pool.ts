@@ -1,25 +1,25 @@
-// The files of all segments of a broker behind a bounded number of descriptors. A file is opened when it is used, and
-// closed when it is cold or another one needs its descriptor.
+// Gives access to all segment files of a broker through a bounded number of file descriptors. A file is opened on
+// demand, and closed when it is idle or its descriptor is needed for another file.
 //
-// A sync covers what was written through an earlier descriptor, since dirty pages belong to the file.
+// An fsync also covers data written through an earlier descriptor, because dirty pages belong to the file.
 
 import { noop, Semaphore } from '../../../src/base/async.ts'
 import { DiskError, type Disk, type DiskFile } from '../../../src/ports.ts'
 import { LOG_SUFFIX } from '../../../src/storage/file-names.ts'
 
-/** Code of a DiskError: the files of a log are not as this process knows them, and must be recovered. */
+/** The DiskError code for log files that no longer match the state in memory. The log must be recovered. */
 export const STALE = 'ESTALE'
 
 export class FilePool {
   readonly disk: Disk
-  /** Calls that take time hold on to a descriptor. They may have half of them. */
+  /** Limits concurrent asynchronous operations to half of the descriptors, because each one pins a descriptor. */
   readonly calls: Semaphore
   readonly #openMax: number
-  /** Least recently used first, each with the round of its last use. */
+  /** The open files, least recently used first. The value is the `closeCold` round in which the file was last used. */
   readonly #open = new Map<PooledFile, number>()
   #round = 0
 
-  /** `openMax`: at least 2. */
+  /** `openMax` is the maximum number of open files, and must be at least 2. */
   constructor(disk: Disk, openMax = Infinity) {
     this.disk = disk
     this.#openMax = openMax
@@ -30,24 +30,30 @@ export class FilePool {
     return this.#open.size
   }
 
-  /** Throws DiskError, EEXIST when the file exists. */
+  /** Creates a file. Throws DiskError, whose code is EEXIST if the file already exists. */
   create(path: string): PooledFile {
     return new PooledFile(this, path, this.disk.createNow(path), true)
   }
-  /** Throws DiskError, ENOENT when there is no such file. */
+  /** Opens an existing file. Throws DiskError, whose code is ENOENT if the file does not exist. */
   open(path: string): PooledFile {
     return new PooledFile(this, path, this.disk.openNow(path), false)
   }
-  /** A durable file of this size, without a look at the disk. Its first use fails with `STALE` if it is not so. */
+  /**
+   * Returns a handle for a durable file of the given size, without accessing the disk. The first use fails with `STALE`
+   * if the file is missing or has a different size.
+   */
   known(path: string, sizeBytes: number): PooledFile {
     return new PooledFile(this, path, sizeBytes, true)
   }
-  /** A file that is empty or not there yet, without a look at the disk. Its first use makes it. */
+  /** Returns a handle for an empty or missing file, without accessing the disk. The file is created on first use. */
   deferred(path: string): PooledFile {
     return new PooledFile(this, path, undefined, true)
   }
 
-  /** Closes the files that were not used since the last call. Those with unsynced writes stay, to report errors. */
+  /**
+   * Closes the files that have not been used since the previous call. Files with unsynced writes stay open, so that
+   * write errors are still reported.
+   */
   closeCold(): void {
     for (const [file, round] of this.#open) {
       if (round === this.#round) break
@@ -56,7 +62,9 @@ export class FilePool {
     this.#round++
   }
 
-  /** For `PooledFile`: it uses its descriptor now. */
+  /**
+   * Called by `PooledFile` whenever it uses its descriptor. Closes the least recently used file if the pool is full.
+   */
   used(file: PooledFile): void {
     this.#open.delete(file)
     if (this.#open.size >= this.#openMax) {
@@ -65,7 +73,7 @@ export class FilePool {
     this.#open.set(file, this.#round)
   }
 
-  /** For `PooledFile`: it has no descriptor any more. */
+  /** Called by `PooledFile` when it closes its descriptor. */
   released(file: PooledFile): void {
     this.#open.delete(file)
   }
@@ -74,17 +82,17 @@ export class FilePool {
 export class PooledFile implements DiskFile {
   readonly #pool: FilePool
   #path: string
-  /** The open file, or else its size. */
+  /** The open file, or the file's size while it is closed. */
   #file: DiskFile | number
   #calls = 0
-  /** Number of writes and truncations, and how many of them a sync has covered. */
+  /** The number of writes and truncations so far. `#syncedChanges` counts those covered by an fsync. */
   #changes = 0
   #syncedChanges: number
   #wasOpen = false
   #isDeferred: boolean
   #isClosed = false
 
-  /** `file`: open, or its size, or undefined when it may not be there yet. */
+  /** `file` is an open file, the size of a closed file, or undefined if the file may not exist yet. */
   constructor(pool: FilePool, path: string, file: DiskFile | number | undefined, isSynced: boolean) {
     this.#pool = pool
     this.#path = path
@@ -128,7 +136,7 @@ export class PooledFile implements DiskFile {
     this.#changes++
   }
 
-  /** The file stays open meanwhile, since neither name would be sure to open it. */
+  /** Renames the file. It is kept open during the rename, because reopening it under either name could fail. */
   rename(path: string): Promise<void> {
     return this.#call(async () => {
       await this.#pool.disk.rename(this.#path, path)
@@ -136,22 +144,22 @@ export class PooledFile implements DiskFile {
     })
   }
 
-  /** Throws DiskError when the file is missing or has another size. */
+  /** Throws DiskError if the file is missing or has an unexpected size. */
   confirm(): void {
     if (!this.#isDeferred) this.make()
   }
 
-  /** Makes a deferred file now, and confirms any other. Its name is durable after `syncDir` of its directory. */
+  /** Creates a deferred file, or verifies an existing one. A new file is durable only after its directory is synced. */
   make(): void {
     if (typeof this.#file !== 'number') return
     this.#opened()
     this.release()
   }
 
-  /** Gives the descriptor up until the next use. False while a call needs it. */
+  /** Closes the descriptor until the next use. Returns false if a pending operation is using the descriptor. */
   release(): boolean {
     if (this.#calls > 0) return false
-    // An error of a delayed write comes with the next sync as well.
+    // Errors from close can be ignored, because the next fsync also reports a failed delayed write.
     this.#closeDescriptor().catch(noop)
     return true
   }
@@ -182,13 +190,13 @@ export class PooledFile implements DiskFile {
   }
 
   #opened(): DiskFile {
-    if (this.#isClosed) throw new DiskError('EBADF', this.#path, `${this.#path}: this handle is closed`)
+    if (this.#isClosed) throw new DiskError('EBADF', this.#path, `${this.#path}: the file handle is closed`)
     if (typeof this.#file === 'number') this.#file = this.#created() ?? this.#openAgain(this.#file)
     this.#pool.used(this)
     return this.#file
   }
 
-  /** Undefined when the file is there already. */
+  /** Creates the file if it is deferred. Returns undefined if the file already exists. */
   #created(): DiskFile | undefined {
     if (!this.#isDeferred) return undefined
     let file: DiskFile | undefined
@@ -207,7 +215,8 @@ export class PooledFile implements DiskFile {
     try {
       file = this.#pool.disk.openNow(path)
     } catch (error) {
-      // Records that were deleted under this process are lost. Recovery deals with any other missing file.
+      // A .log file that was deleted while this process was using it means lost records, so ENOENT is passed on.
+      // Recovery handles any other missing file.
       const isLost = this.#wasOpen && path.endsWith(LOG_SUFFIX)
       if (isLost || !(error instanceof DiskError) || error.code !== 'ENOENT') throw error
       throw new DiskError(STALE, path, `${path} is missing`, error)
@@ -215,6 +224,6 @@ export class PooledFile implements DiskFile {
     const found = file.size()
     if (found === sizeBytes) return file
     file.close().catch(noop)
-    throw new DiskError(STALE, path, `${path} has ${found} bytes, it was left with ${sizeBytes}`)
+    throw new DiskError(STALE, path, `${path} has ${found} bytes, expected ${sizeBytes}`)
   }
 }

@@ -1,5 +1,5 @@
-// The two sparse indexes of a segment: offset to file position, and timestamp to offset. No checksum covers them, so
-// whoever uses an entry compares it with its batch. Methods throw DiskError.
+// The two sparse indexes of a segment, which map offsets to file positions and timestamps to offsets. The indexes have
+// no checksums, so callers must verify an entry against the batch that it points to. Methods throw DiskError.
 
 import { assert } from '../../../src/base/assert.ts'
 import {
@@ -48,7 +48,7 @@ const TIMES: EntryFormat = {
   }
 }
 
-/** Last offset of some batches and the position in the .log file at which each of them begins. */
+/** A sparse index from the last offset of a batch to the position at which the batch starts in the .log file. */
 export class OffsetIndex {
   readonly entries: EntryFile
   readonly #baseOffset: number
@@ -58,7 +58,7 @@ export class OffsetIndex {
     this.#baseOffset = baseOffset
   }
 
-  /** The last entry, or (base offset, 0). */
+  /** The last entry, or (base offset, 0) if the index is empty. */
   get last(): OffsetPosition {
     return this.#named(this.entries.last)
   }
@@ -71,32 +71,35 @@ export class OffsetIndex {
     return this.entries.countWhile(([relative]) => this.#baseOffset + relative < offset)
   }
 
-  /** The last entry with an offset not above `offset`, or the one so many `steps` before it; else (base offset, 0). */
+  /**
+   * Returns the last entry at or before `offset`, or the entry that precedes it by `steps`. Returns (base offset, 0) if
+   * there is no such entry.
+   */
   lookup(offset: number, steps = 0): OffsetPosition {
     return this.#named(this.entries.at(this.#countBefore(offset + 1) - 1 - steps))
   }
 
-  /** The position of the first entry with an offset of at least `offset`; undefined when there is none. */
+  /** Returns the position of the first entry at or after `offset`, or undefined if there is none. */
   positionAtOrAfter(offset: number): number | undefined {
     return this.entries.at(this.#countBefore(offset))?.[1]
   }
 
-  /** Offset and position must be above those of earlier calls. */
+  /** Appends an entry. Both `offset` and `position` must be greater than those of the previous entry. */
   append(offset: number, position: number): void {
     const relative = offset - this.#baseOffset
     assert(
       relative <= RELATIVE_OFFSET_MAX && position <= POSITION_MAX,
-      () => `offset ${offset} and position ${position} fit an entry`
+      () => `offset ${offset} and position ${position} must fit in an index entry`
     )
     this.entries.append([relative, position])
   }
 
-  /** Drops entries with an offset of at least `offset`; lookups see it at once. */
+  /** Removes the entries at or after `offset`. Lookups see the change immediately. */
   async truncateTo(offset: number): Promise<void> {
     await this.entries.keep(this.#countBefore(offset))
   }
 
-  /** What is wrong with the last entry, against the length of the .log file. */
+  /** Returns the reason if the last entry points past the end of the .log file. */
   endFault(logSizeBytes: number): string | undefined {
     const { file, last } = this.entries
     return last === undefined || (last[0] <= RELATIVE_OFFSET_MAX && last[1] < logSizeBytes)
@@ -105,7 +108,10 @@ export class OffsetIndex {
   }
 }
 
-/** (timestamp, offset): no record up to `offset` is later than `timestamp`, and that batch holds one as late. */
+/**
+ * A sparse index of (timestamp, offset) entries. `timestamp` is the largest timestamp of all records up to `offset`,
+ * and occurs in the batch that ends at `offset`.
+ */
 export class TimeIndex {
   readonly entries: EntryFile
   readonly #baseOffset: number
@@ -115,7 +121,7 @@ export class TimeIndex {
     this.#baseOffset = baseOffset
   }
 
-  /** The last entry, or (-1, base offset). */
+  /** The last entry, or (-1, base offset) if the index is empty. */
   get last(): TimestampOffset {
     return this.#named(this.entries.last)
   }
@@ -124,29 +130,29 @@ export class TimeIndex {
     return { timestamp, offset: this.#baseOffset + relative }
   }
 
-  /** The last entry with a timestamp not above `timestamp`, or (-1, base offset). */
+  /** Returns the last entry at or before `timestamp`, or (-1, base offset) if there is none. */
   lookup(timestamp: number): TimestampOffset {
     return this.#named(this.entries.at(this.entries.countWhile(([time]) => time <= timestamp) - 1))
   }
 
-  /** Adds an entry when `timestamp` is above the last one's; otherwise the last one says as much already. */
+  /** Appends an entry, unless `timestamp` is no greater than that of the last entry. */
   append(timestamp: number, offset: number): void {
     if (timestamp <= this.last.timestamp) return
     const relative = offset - this.#baseOffset
-    assert(relative <= RELATIVE_OFFSET_MAX, () => `offset ${offset} fits an entry`)
+    assert(relative <= RELATIVE_OFFSET_MAX, () => `offset ${offset} must fit in an index entry`)
     this.entries.append([timestamp, relative])
   }
 
-  /** Drops entries with an offset of at least `offset`; lookups see it at once. */
+  /** Removes the entries at or after `offset`. Lookups see the change immediately. */
   async truncateTo(offset: number): Promise<void> {
     await this.entries.keep(this.entries.countWhile(([, relative]) => this.#baseOffset + relative < offset))
   }
 
-  /** What is wrong with the last entry, against the offset after the segment's last record. */
+  /** Returns the reason if the last entry points at or past `nextOffset`, the end offset of the segment. */
   endFault(nextOffset: number): string | undefined {
     const { offset } = this.last
     return this.entries.count === 0 || offset < nextOffset
       ? undefined
-      : `the last entry of ${this.entries.file.path} points at offset ${offset}, the segment ends at ${nextOffset}`
+      : `the last entry of ${this.entries.file.path} points at offset ${offset}, but the segment ends at ${nextOffset}`
   }
 }

@@ -1,5 +1,5 @@
-// Segments that are no longer part of a log. Their files are renamed at once and removed after a delay, so that reads
-// under way finish.
+// Holds segments that have been removed from a log. Their files are renamed immediately and deleted after a delay, so
+// that in-flight reads can finish.
 
 import { DiskError, type Disk, type Logger, type Timer, type Timers } from '../../../src/ports.ts'
 import type { Segment } from './segment.ts'
@@ -23,7 +23,7 @@ export class RetiredSegments {
     return this.#waiting.size === 0
   }
 
-  /** The new names are durable when it resolves. Rejects with DiskError when the files cannot be renamed. */
+  /** Durably renames the segment files and schedules their deletion. Rejects with DiskError if a rename fails. */
   async retire(segments: readonly Segment[], delayMs: number): Promise<void> {
     for (const segment of segments) {
       await segment.markDeleted()
@@ -37,7 +37,7 @@ export class RetiredSegments {
     await this.#deps.disk.syncDir(this.#deps.dir)
   }
 
-  /** Removes all of them now. */
+  /** Deletes all retired segments without waiting for their delay. */
   async removeNow(): Promise<void> {
     for (const [segment, timer] of [...this.#waiting]) {
       this.#deps.timers.cancel(timer)
@@ -45,7 +45,7 @@ export class RetiredSegments {
     }
   }
 
-  /** Closes the files and leaves them on disk: the next process that opens the log removes them. */
+  /** Closes the files without deleting them. They are deleted the next time the log is opened. */
   async close(): Promise<void> {
     const waiting = [...this.#waiting]
     this.#waiting.clear()
@@ -59,7 +59,7 @@ export class RetiredSegments {
       await segment.remove()
     } catch (error) {
       if (!(error instanceof DiskError)) throw error
-      this.#deps.logger.warn('a deleted segment could not be removed', { path: error.path, code: error.code })
+      this.#deps.logger.warn('failed to remove the files of a deleted segment', { path: error.path, code: error.code })
     }
   }
 }

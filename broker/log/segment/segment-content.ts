@@ -1,5 +1,5 @@
-// What is known about the batches of one segment: where they end, their timestamps, their index entries, and which of
-// them are damaged. Appends and recovery change it, reads use it.
+// The in-memory state of one segment: its end, timestamps, indexes and corrupt ranges. Appends and recovery update this
+// state, and reads use it.
 
 import { batchBytes, lastOffset, maxTimestamp, recordCount } from '../../../src/records/batch.ts'
 import type { Boundary } from './batch-scan.ts'
@@ -17,21 +17,21 @@ export class SegmentContent {
   readonly timeIndex: TimeIndex
   readonly baseOffset: number
   readonly #indexIntervalBytes: number
-  /** Without preallocation. */
+  /** The total size of the batches, excluding preallocated space. */
   sizeBytes: number
   nextOffset: number
-  /** Timestamps are -1 when there is none. */
+  /** The largest record timestamp. All timestamps in this class are -1 if there is none. */
   largestTimestamp = -1
   offsetOfLargestTimestamp: number
-  /** Largest timestamp of the batches that have lost all records to compaction. */
+  /** The largest timestamp among the batches whose records were all removed by compaction. */
   emptiedTimestamp = -1
-  /** Largest timestamp of the first batch. */
+  /** The largest timestamp of the first batch. */
   firstTimestamp = -1
   bytesSinceIndexEntry = 0
-  /** Rises when bytes may have been removed or replaced, or damage was found: a read under way must start again. */
+  /** Incremented when bytes may have been removed or replaced, or corruption is found. In-flight reads then restart. */
   generation = 0
   isClosed = false
-  /** Ordered by offset. */
+  /** The known corrupt ranges, ordered by offset. */
   damage = NO_DAMAGE
 
   constructor([log, index, timeIndex]: SegmentFiles, baseOffset: number, indexIntervalBytes: number) {
@@ -57,7 +57,7 @@ export class SegmentContent {
     this.nextOffset = offset
   }
 
-  /** Updates indexes, timestamps and size for a batch that was written at the end. Throws DiskError. */
+  /** Updates the indexes, timestamps and size after a batch was appended. Throws DiskError. */
   appended(bytes: Uint8Array, at: number): void {
     const position = this.sizeBytes
     const last = lastOffset(bytes, at)
@@ -75,7 +75,7 @@ export class SegmentContent {
 
   trackTimestamp(bytes: Uint8Array, at: number): void {
     const timestamp = maxTimestamp(bytes, at)
-    // The time index names records.
+    // Empty batches are tracked separately, because a time index entry must point to a record.
     if (recordCount(bytes, at) === 0) this.emptiedTimestamp = Math.max(this.emptiedTimestamp, timestamp)
     else if (timestamp > this.largestTimestamp) {
       this.largestTimestamp = timestamp

@@ -1,7 +1,7 @@
-// The segments of a partition log, ordered by offset: the last one is active and takes the appends, the others are
-// sealed. Segments that leave the list stay open for a while, so that reads under way finish.
+// The segments of a partition log, ordered by offset. The last segment is active and receives appends; the others are
+// sealed. Removed segments stay open for a while so that in-flight reads can finish.
 //
-// Apart from `roll`, changes must not overlap. The list changes before the files do, except in `replace`.
+// Modifications other than `roll` must not run concurrently. The list is updated before the files, except in `replace`.
 
 import { assert } from '../../../src/base/assert.ts'
 import { DiskError, type Disk, type Logger, type Timers } from '../../../src/ports.ts'
@@ -23,7 +23,10 @@ export class SegmentList {
   #retired: RetiredSegments | undefined
   #isUnconfirmed: boolean
 
-  /** `segments`: at least one. `isUnconfirmed`: they come from a summary, and nobody has looked at their files. */
+  /**
+   * `segments` must not be empty. `isUnconfirmed` is true if they were loaded from a summary and their files have not
+   * been checked yet.
+   */
   constructor(deps: SegmentListDependencies, segments: readonly Segment[], isUnconfirmed = false) {
     this.#deps = deps
     this.#segments = [...segments]
@@ -46,7 +49,7 @@ export class SegmentList {
     return this.#retired?.isEmpty === false
   }
 
-  /** The segment with the batch that contains `offset`, or with the first batch after it. */
+  /** Returns the segment that contains `offset`, or the first batch after it if the offset is in a gap. */
   find(offset: number): Segment {
     let low = 0
     let high = this.#segments.length - 1
@@ -64,27 +67,27 @@ export class SegmentList {
     this.#segments.push(next)
   }
 
-  /** Where the log would end after `truncateTo(offset)`. Throws DiskError. */
+  /** Returns the log end offset that a truncation to `offset` would produce. Throws DiskError. */
   endBefore(offset: number): number {
     return this.#segments.findLast(({ baseOffset }) => baseOffset <= offset)!.endBefore(offset)
   }
 
-  /** Removes everything from `end` on, which `endBefore` returned. Resolves before it is durable. */
+  /** Truncates the log to `end`, an offset returned by `endBefore`. The change is not synced. */
   async truncateTo(end: number): Promise<void> {
     const dropped = this.#segments.splice(this.#segments.findLastIndex(({ baseOffset }) => baseOffset <= end) + 1)
-    // Last segment first: after a crash the rest is a prefix of the log.
+    // Delete the last segment first, so that a crash leaves a prefix of the log.
     for (const segment of dropped.toReversed()) await segment.remove()
     await this.active.truncateTo(end)
   }
 
-  /** Removes all other segments and continues with the empty segment `first`. Resolves before it is durable. */
+  /** Replaces all segments with the empty segment `first`. The change is not synced. */
   async restart(first: Segment): Promise<void> {
     for (const segment of this.#segments.splice(0, Infinity, first)) if (segment !== first) await segment.remove()
   }
 
-  /** Retires the first `count` segments, not the active one. Their files are removed after `deleteDelayMs`. */
+  /** Removes the first `count` segments, which must exclude the active one. Files are deleted after `deleteDelayMs`. */
   async retire(count: number, deleteDelayMs: number): Promise<void> {
-    assert(count < this.#segments.length, 'the active segment stays')
+    assert(count < this.#segments.length, 'the active segment must not be retired')
     await this.#retire(this.#segments.splice(0, count), deleteDelayMs)
   }
 
@@ -93,7 +96,7 @@ export class SegmentList {
     return this.#retired.retire(segments, deleteDelayMs)
   }
 
-  /** True when `sealed` are segments of this list, one after the other, and the active one is not among them. */
+  /** Returns true if `sealed` is a run of consecutive segments in this list that excludes the active segment. */
   includes(sealed: readonly Segment[]): boolean {
     const first = this.#segments.indexOf(sealed[0]!)
     return (
@@ -104,21 +107,23 @@ export class SegmentList {
   }
 
   /**
-   * Puts `cleaned` in the place of `old`, which `includes` has confirmed. After a crash either all of `old` are there
-   * or `cleaned` is (see segment-replacement.ts). Its files are durable and have the suffix `.cleaned`. It begins and
-   * ends where `old` do: recovery takes a gap between two segments for damage. The list owns `cleaned` from now on.
-   * Rejects with DiskError: the log must then be recovered.
+   * Atomically replaces the segments `old` with `cleaned`, and takes ownership of `cleaned`. After a crash, either all
+   * of `old` or `cleaned` exists (see segment-replacement.ts).
+   *
+   * `old` must satisfy `includes`. The files of `cleaned` must be durable and have the suffix `.cleaned`. It must span
+   * the same offsets as `old`, because recovery treats a gap between segments as corruption. Rejects with DiskError,
+   * after which the log must be recovered.
    */
   async replace(old: readonly Segment[], cleaned: Segment, deleteDelayMs: number): Promise<void> {
     const { disk, dir } = this.#deps
     const end = old.at(-1)!.nextOffset
     assert(
       this.includes(old) && cleaned.baseOffset === old[0]!.baseOffset && cleaned.nextOffset === end,
-      () => `the new segment has the offsets from ${old[0]!.baseOffset} to ${end}`
+      () => `the new segment must span the offsets from ${old[0]!.baseOffset} to ${end}`
     )
     try {
       await cleaned.renameLog(replacementFileName(cleaned.baseOffset, end))
-      // From here on a start after a crash finishes the replacement.
+      // Once the rename is durable, recovery will finish the replacement after a crash.
       await disk.syncDir(dir)
     } catch (error) {
       await cleaned.close()
@@ -131,8 +136,8 @@ export class SegmentList {
   }
 
   /**
-   * Rejects with DiskError: ENOENT when somebody has deleted the directory or one of the .log files, `STALE` when the
-   * files were changed while no process had them.
+   * Verifies that the segment files still exist. Rejects with DiskError, whose code is ENOENT if the directory or a
+   * .log file was deleted, or `STALE` if the files changed while the broker was stopped.
    */
   async checkFiles(): Promise<void> {
     const { dir, disk } = this.#deps
@@ -148,18 +153,18 @@ export class SegmentList {
     for (const name of names) {
       const file = parseOffsetFileName(name)
       if (file?.suffix !== LOG_SUFFIX || bases.has(file.offset)) continue
-      throw new DiskError(STALE, this.#deps.dir, `${this.#deps.dir}/${name} was not there at the last stop`)
+      throw new DiskError(STALE, this.#deps.dir, `${this.#deps.dir}/${name} did not exist at the last shutdown`)
     }
     for (const segment of this.#segments) segment.confirmFiles()
     this.#isUnconfirmed = false
   }
 
-  /** Removes the files of retired segments now. */
+  /** Deletes the files of retired segments immediately. */
   async removeRetired(): Promise<void> {
     await this.#retired?.removeNow()
   }
 
-  /** Closes all files as they are. */
+  /** Closes all files without syncing them. */
   async close(): Promise<void> {
     await this.#retired?.close()
     for (const segment of this.#segments) {

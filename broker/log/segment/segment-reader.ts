@@ -1,8 +1,8 @@
-// Reads one segment: whole batches from an offset on, and the first record with a timestamp. Appends may run meanwhile.
-// After a truncation a read starts again.
+// Reads batches from one segment and looks up records by timestamp. Appends may run concurrently with a read. A read
+// that overlaps a truncation is restarted.
 //
-// Every batch is checked before it is returned. When something is wrong, a second look finds out which batches are
-// damaged. From then on reads end before them, and go on behind them.
+// Every batch is validated before it is returned. If validation fails, a scan determines the corrupt range. Later reads
+// stop before that range, and reads that start after it succeed.
 
 import { DiskError } from '../../../src/ports.ts'
 import {
@@ -23,22 +23,22 @@ import type { SegmentContent } from './segment-content.ts'
 
 export interface SegmentReadRequest {
   readonly offset: number
-  /** Exclusive: no batch that ends behind it is returned. */
+  /** The exclusive end offset. A batch with a record at or after this offset is not returned. */
   readonly endOffset: number
   readonly maxBytes: number
-  /** Return the first batch even if larger than `maxBytes`. */
+  /** If true, the first batch is returned even if it is larger than `maxBytes`. */
   readonly atLeastOneBatch: boolean
-  /** The reader gives the bytes back; see `buffer-pool.ts`. */
+  /** If true, the result may use a pooled buffer, which the caller should release (see buffer-pool.ts). */
   readonly borrows?: boolean
 }
 
-/** Whole batches in a buffer of the caller's; the first may begin before the asked offset. */
+/** Complete batches in a buffer that the caller owns. The first batch may start before the requested offset. */
 export interface SegmentRead {
   readonly bytes: Uint8Array
   readonly nextOffset: number
 }
 
-/** The place before a batch, and what its header says. At the end of the file and in damage `bytes` is 0. */
+/** The start, size and last offset of a batch. `bytes` is 0 at the end of the file and within a corrupt range. */
 export interface Found extends Boundary {
   readonly bytes: number
   readonly lastOffset: number
@@ -52,15 +52,15 @@ interface Range {
 const NOTHING = new Uint8Array(0)
 const READ_NOW_BYTES = 64 * 1024
 export const SEARCH_BYTES = 256 * 1024
-/** Shared by all segments, for searches that end in the turn they begin in. */
+/** A scratch buffer shared by all segments, for synchronous searches only. */
 const walkBuffer = new Uint8Array(8 * 1024)
 
-/** The file contradicts itself, at this position or shortly before it. */
+/** Thrown when a segment file is inconsistent at or shortly before `position`. */
 export class Contradiction extends DiskError {
   readonly position: number
 
   constructor(path: string, position: number, reason: string) {
-    super('EBADMSG', path, `${path} is damaged at position ${position}: ${reason}`)
+    super('EBADMSG', path, `${path} is corrupt at position ${position}: ${reason}`)
     this.position = position
   }
 }
@@ -69,13 +69,16 @@ export class SegmentReader {
   readonly #content: SegmentContent
   readonly #epochs: KnownEpochs | undefined
 
-  /** Without `epochs` the leader epochs of batches are not checked. */
+  /** If `epochs` is omitted, the leader epochs of batches are not validated. */
   constructor(content: SegmentContent, epochs?: KnownEpochs) {
     this.#content = content
     this.#epochs = epochs
   }
 
-  /** The batch that contains `offset`, or the first behind it. Throws DiskError, among them Contradiction. */
+  /**
+   * Finds the batch that contains `offset`, or else the first batch after it. Throws DiskError, including
+   * InconsistentSegmentError.
+   */
   find(offset: number): Found {
     const content = this.#content
     const damage = content.damageAt(offset)
@@ -87,7 +90,7 @@ export class SegmentReader {
       const at = window.now(position)
       this.#check(
         position,
-        at < 0 ? 'the file ends within a header' : this.#headerFault(window.bytes, at, { position, offset: nextOffset })
+        at < 0 ? 'the file ends within a batch header' : this.#headerFault(window.bytes, at, { position, offset: nextOffset })
       )
       const last = lastOffset(window.bytes, at)
       const bytes = batchBytes(window.bytes, at)
@@ -99,22 +102,28 @@ export class SegmentReader {
       nextOffset = last + 1
       position += bytes
     }
-    if (nextOffset < content.nextOffset) this.#check(previous, `the batches end at offset ${nextOffset}`)
+    if (nextOffset < content.nextOffset) this.#check(previous, `the batches end prematurely at offset ${nextOffset}`)
     return { position, offset: nextOffset, bytes: 0, lastOffset: -1 }
   }
 
-  /** An offset seems to be missing. It may be in the batch before, whose header was believed without its checksum. */
+  /**
+   * Verifies the checksum of the batch before an apparent offset gap. Only its header has been read so far, and if that
+   * header is corrupt, the batch may actually contain the requested offset.
+   */
   #checkSkipped(from: number, to: number): void {
     if (from === to) return
     const batch = Buffer.allocUnsafe(to - from)
     this.#check(from, checkBatch(batch, 0, this.#content.file.readNow(batch, from)))
   }
 
-  /** A place from which a walk reaches `offset` without meeting known damage. Throws DiskError. */
+  /**
+   * Returns a boundary from which a forward scan reaches `offset` without crossing known corruption. Throws DiskError.
+   */
   boundaryBefore(offset: number, window = new HeaderWindow(this.#content.file, walkBuffer)): Boundary {
     const { baseOffset: segmentBase, damage, offsetIndex, sizeBytes } = this.#content
     const first = damage.findLast(({ to }) => to.offset <= offset)?.to ?? { position: 0, offset: segmentBase }
-    // When an entry and its batch disagree, either may be damaged: an earlier entry helps in both cases.
+    // If an index entry and its batch disagree, either may be corrupt. Falling back to an earlier entry handles both
+    // cases.
     for (let steps = 0; ; steps = 2 * steps + 1) {
       const { offset: last, position } = offsetIndex.lookup(offset - 1, steps)
       if (position <= first.position) return first
@@ -143,9 +152,9 @@ export class SegmentReader {
   }
 
   /**
-   * Whole batches from the one that contains `offset` (or the first behind it) on, up to the last that ends before
-   * `endOffset` and fits `maxBytes`. At once from the page cache when they are at most 64 KiB. Never throws: DiskError
-   * and DamageError come as rejections.
+   * Reads complete batches, starting with the one that contains `offset` or follows it, up to the limits `endOffset`
+   * and `maxBytes`. Reads of at most 64 KiB are served synchronously from the page cache. Never throws synchronously;
+   * DiskError and CorruptRangeError are delivered as rejections.
    */
   read(wanted: SegmentReadRequest): SegmentRead | Promise<SegmentRead> {
     try {
@@ -166,7 +175,7 @@ export class SegmentReader {
     if (damage !== undefined) throw new DamageError(damage)
     const from = this.find(wanted.offset)
     if (from.bytes === 0) return undefined
-    // A batch that seems to end too late is read all the same: its header may be damaged.
+    // Read the batch even if it appears to end after `endOffset`, because its header may be corrupt.
     if (from.lastOffset >= wanted.endOffset) return { from, length: from.bytes }
     if (from.bytes > wanted.maxBytes) return wanted.atLeastOneBatch ? { from, length: from.bytes } : undefined
     const limit = Math.min(
@@ -189,7 +198,7 @@ export class SegmentReader {
   }
 
   #wholeBatches(wanted: SegmentReadRequest, from: Boundary, bytes: Uint8Array, got: number): SegmentRead {
-    if (got < bytes.length) this.#check(from.position + got, `the file gave ${got} of ${bytes.length} bytes`)
+    if (got < bytes.length) this.#check(from.position + got, `short read: got ${got} of ${bytes.length} bytes`)
     const expected = this.#expected
     let { offset } = from
     let at = 0
@@ -211,8 +220,8 @@ export class SegmentReader {
   }
 
   /**
-   * Records the damage that caused `error` on the way to `offset` or behind it; the caller then tries again. Rejects
-   * with `error` when damage is not its cause.
+   * Locates and records the corrupt range that caused `error` during a read of `offset`, so that the caller can retry.
+   * Rejects with `error` if it was not caused by corruption.
    */
   async #locateDamage(offset: number, error: unknown): Promise<void> {
     if (!(error instanceof Contradiction)) throw error
@@ -236,7 +245,7 @@ export class SegmentReader {
     content.addDamage({ from, to, reason })
   }
 
-  /** True when the batch that an entry of the time index names has its timestamp. Throws DiskError. */
+  /** Returns true if the batch that a time index entry points to has the entry's timestamp. Throws DiskError. */
   agreesWith({ offset, timestamp }: TimestampOffset): boolean {
     try {
       const found = this.find(offset)
@@ -250,13 +259,13 @@ export class SegmentReader {
   }
 
   /**
-   * The first record at or behind `fromOffset` with this or a later timestamp. Rejects as `read` does, and with
-   * WeirError CORRUPT_MESSAGE when the batch cannot be decoded.
+   * Finds the first record at or after `fromOffset` whose timestamp is at least `timestamp`. Rejects with the same
+   * errors as `read`, and with WeirError CORRUPT_MESSAGE if a batch cannot be decoded.
    */
   async offsetForTimestamp(timestamp: number, fromOffset: number): Promise<TimestampOffset | undefined> {
     const { baseOffset: segmentBase, generation, isClosed, nextOffset: endOffset, timeIndex } = this.#content
     if (isClosed) return undefined
-    // Batches before the entry's one hold nothing as late as it.
+    // All batches before the indexed batch have smaller timestamps, so they can be skipped.
     const entry = timeIndex.lookup(timestamp)
     for (let offset = Math.max(this.agreesWith(entry) ? entry.offset : segmentBase, fromOffset); ; ) {
       const { bytes, nextOffset } = await this.read({

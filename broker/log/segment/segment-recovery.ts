@@ -1,5 +1,5 @@
-// Finds out what the files of one segment hold: from its indexes and its last batches, or by a scan that cuts a torn
-// tail and rebuilds the indexes. Functions reject with DiskError.
+// Restores the in-memory state of one segment. It either trusts the indexes and reads only the last batches, or scans
+// the file, truncating a torn tail and rebuilding the indexes. Functions reject with DiskError.
 
 import { assert } from '../../../src/base/assert.ts'
 import { BATCH_HEADER_BYTES, batchBytes, lastOffset, maxTimestamp } from '../../../src/records/batch.ts'
@@ -12,30 +12,35 @@ import { Contradiction, SegmentReader } from './segment-reader.ts'
 const REWRITE_BYTES = 1024 * 1024
 
 export interface RecoveryRequest {
-  /** Batches before it were durable: a bad one is damage, and stays for its repair. Default 0. */
+  /** Batches before this offset were durable, so an invalid one is corruption and is kept for repair. Defaults to 0. */
   readonly recoveryPoint?: number
-  /** Base offset of the next segment; undefined for the active one. */
+  /** The base offset of the next segment, or undefined for the active segment. */
   readonly nextSegment?: number | undefined
-  /** Leader epochs of the batches before the recovery point. */
+  /** The leader epochs of the batches before the recovery point. */
   readonly epochs?: KnownEpochs | undefined
-  /** Begins at an index entry shortly before the recovery point, and not at the start of the file. */
+  /**
+   * If true, the scan starts at an index entry shortly before the recovery point instead of at the start of the file.
+   */
   readonly skipsDurable?: boolean
-  /** Gets every sound batch that is read, with bytes that are valid during the call only. */
+  /** Called for every valid batch that is scanned. `bytes` is valid only during the call. */
   onBatch?(bytes: Uint8Array, at: number): void
 }
 
 export interface Recovered {
   readonly truncatedBytes: number
-  /** Why the file was cut. */
+  /** The reason why the file was truncated, or undefined if it was not. */
   readonly reason: string | undefined
 }
 
-/** What is wrong with the entries of the indexes, seen on their own. */
+/** Validates the order and size of both index files without reading the .log file. Returns the first problem found. */
 export async function indexFault({ offsetIndex, timeIndex }: SegmentContent): Promise<string | undefined> {
   return (await offsetIndex.entries.check()).fault ?? (await timeIndex.entries.check()).fault
 }
 
-/** Finds the end of the segment and its timestamps behind the last index entry. Resolves with what is wrong there. */
+/**
+ * Scans the batches after the last index entry to find the segment's end offset and timestamps. Resolves with the first
+ * problem found, if any.
+ */
 export async function readTail(content: SegmentContent): Promise<string | undefined> {
   const { baseOffset, file, offsetIndex, sizeBytes, timeIndex } = content
   const beyond = offsetIndex.endFault(sizeBytes)
@@ -43,7 +48,7 @@ export async function readTail(content: SegmentContent): Promise<string | undefi
   const entry = offsetIndex.last
   const from = new SegmentReader(content).boundaryBefore(entry.offset + 1)
   if (from.position < entry.position) {
-    return `${offsetIndex.entries.file.path}: last entry says ${entry.offset}, no batch there ends with it`
+    return `${offsetIndex.entries.file.path}: the last entry has offset ${entry.offset}, which does not match the batch at its position`
   }
   readTimestamps(content)
   content.bytesSinceIndexEntry = sizeBytes - entry.position
@@ -59,7 +64,7 @@ export async function readTail(content: SegmentContent): Promise<string | undefi
   return timeIndex.endFault(end.offset)
 }
 
-/** Takes the largest timestamp from the time index, and the first one from the first batch. */
+/** Loads the largest timestamp from the time index, and the first timestamp from the first batch. */
 function readTimestamps(content: SegmentContent): void {
   const { offset, timestamp } = content.timeIndex.last
   content.largestTimestamp = timestamp
@@ -71,11 +76,11 @@ function readTimestamps(content: SegmentContent): void {
 }
 
 /**
- * Truncates the file before the first batch from the recovery point on that is torn, damaged or out of order, and
- * rebuilds both indexes. Nothing is synced.
+ * Truncates the file at the first torn, corrupt or out-of-order batch at or after the recovery point, and rebuilds both
+ * indexes. Nothing is synced.
  *
- * Writes the batches from the recovery point on again. After a failed sync the kernel treats their pages as clean: they
- * can be read until the machine stops, and another sync would succeed without writing them.
+ * The batches from the recovery point onward are rewritten. After a failed fsync the kernel marks their pages as clean,
+ * so they remain readable until a reboot, and another fsync would succeed without writing them.
  */
 export async function recoverContent(content: SegmentContent, request: RecoveryRequest): Promise<Recovered> {
   const { epochs, nextSegment, recoveryPoint = 0, skipsDurable = false } = request
@@ -103,7 +108,7 @@ export async function recoverContent(content: SegmentContent, request: RecoveryR
         request.onBatch?.(bytes, at)
       }
     })
-    assert(from.position === content.sizeBytes, () => `scan ended at ${from.position}, batches at ${content.sizeBytes}`)
+    assert(from.position === content.sizeBytes, () => `the scan ended at position ${from.position}, but the segment size is ${content.sizeBytes}`)
     if (reason !== undefined && from.offset < durableEnd) {
       const to = await endOfDamage(from, { durableEnd, isSealed: durableEnd === nextSegment }, expected)
       content.addDamage({ from, to, reason })
@@ -116,7 +121,7 @@ export async function recoverContent(content: SegmentContent, request: RecoveryR
   }
 }
 
-/** Forgets everything behind the last place before `offset` that both indexes vouch for. */
+/** Resets the segment state to the last batch boundary before `offset` that is covered by both indexes. */
 async function rewind(content: SegmentContent, offset: number): Promise<void> {
   const { baseOffset, offsetIndex, timeIndex } = content
   const reader = new SegmentReader(content)
@@ -127,7 +132,8 @@ async function rewind(content: SegmentContent, offset: number): Promise<void> {
     await index.truncateTo(offset)
   }
   if (timeIndex.entries.count > 0 && !reader.agreesWith(timeIndex.last)) await timeIndex.entries.keep(0)
-  // A crash may have taken more from the time index than from the other one: later timestamps are not known.
+  // A crash may have lost more entries from the time index than from the offset index. Timestamps after the last time
+  // index entry are unknown, so the scan must start there.
   const from = reader.boundaryBefore(timeIndex.last.offset + 1)
   await offsetIndex.entries.keep(
     from.position === 0 ? 0 : offsetIndex.entries.countWhile(([, position]) => position <= from.position)
@@ -138,7 +144,10 @@ async function rewind(content: SegmentContent, offset: number): Promise<void> {
   readTimestamps(content)
 }
 
-/** Damage ends with what was durable: no replica may have the batches behind that. */
+/**
+ * Returns the end of the corrupt range that starts at `from`. The range never extends past `durableEnd`, because other
+ * replicas may not have the later batches.
+ */
 async function endOfDamage(
   from: Boundary,
   {
@@ -154,9 +163,11 @@ async function endOfDamage(
   if (next !== undefined && next.offset <= durableEnd) return next
   const { end, file } = expected
   if (isSealed) return end
-  // Preallocation or a torn tail may follow. If the length is wrong, the repair writes the segment anew.
+  // Preallocated space or a torn tail may follow, so rely on the batch's length field. If that is wrong too, the repair
+  // rewrites the segment.
   const claimedEnd = from.position + Math.max(batchBytes(headerAt(file, from.position)), BATCH_HEADER_BYTES)
-  // The scan must not go on at a later batch, as if compaction had removed those in between.
+  // End the range before the next valid batch. Otherwise the scan would resume there and mistake the missing batches
+  // for a compaction gap.
   return { position: Math.min(claimedEnd, next === undefined ? end.position : next.position - 1), offset: durableEnd }
 }
 
@@ -164,7 +175,7 @@ async function writeAgain({ file, sizeBytes: end }: SegmentContent, from: number
   const chunk = new Uint8Array(Math.min(REWRITE_BYTES, end - from))
   for (let position = from; position < end; ) {
     const got = await file.read(chunk.subarray(0, end - position), position)
-    if (got === 0) throw new Contradiction(file.path, position, 'the file ended early')
+    if (got === 0) throw new Contradiction(file.path, position, 'unexpected end of file')
     file.writeNow([chunk.subarray(0, got)], position)
     position += got
   }

@@ -1,16 +1,16 @@
-// The file that commits the replacement of several segments by one, and what a start does when it finds it.
+// Finishes segment replacements that were interrupted by a crash.
 //
-// A replacement renames the new .log file to a name with both ends of the replaced range, `FROM-TO.swap`. From then on
-// it counts. The old files in the range go next, and last the new file takes its own name. Only a file of that name
-// lets recovery remove segments: a damaged base offset, which no checksum covers, can make a sound segment look as if
-// another one covered its offsets.
+// A replacement is committed by renaming the new .log file to `FROM-TO.swap`, where FROM and TO delimit the replaced
+// offset range. The old files in that range are then deleted, and finally the new file gets its regular name. Recovery
+// deletes overlapped segments only if it finds such a file. It cannot rely on the offsets in the batches, because a
+// corrupt base offset, which the checksum does not cover, can make one segment appear to overlap another.
 
 import type { Disk } from '../../../src/ports.ts'
 import { unfinishedReplacements } from '../../../src/storage/file-names.ts'
 
 /**
- * Finishes the replacements in a directory with the files `names`, and resolves with the names that it has then. The
- * new segment has no indexes: they are built when it is opened. Rejects with DiskError.
+ * Finishes the interrupted replacements in a directory that contains the files `names`, and resolves with the updated
+ * file list. The indexes of a new segment are built when it is opened. Rejects with DiskError.
  */
 export async function finishReplacements(
   disk: Disk,
@@ -20,7 +20,7 @@ export async function finishReplacements(
   const unfinished = unfinishedReplacements(names)
   for (const { file, target, replaced } of unfinished) {
     for (const name of replaced) await disk.remove(`${dir}/${name}`)
-    // Or a power loss could bring a replaced file back after the rename.
+    // Sync the deletions first, or a power loss after the rename could bring back a replaced file.
     await disk.syncDir(dir)
     await disk.rename(`${dir}/${file}`, `${dir}/${target}`)
     await disk.syncDir(dir)

@@ -1,4 +1,4 @@
-// Decides when a partition log seals its active segment and begins another one.
+// Decides when a partition log rolls, that is, seals its active segment and starts a new one.
 
 import { seededRandom } from '../../../src/base/seeded-random.ts'
 import type { LogConfig } from '../log-config.ts'
@@ -6,7 +6,7 @@ import type { Segment } from './segment.ts'
 
 const RELATIVE_OFFSET_MAX = 2 ** 31 - 1
 
-/** The batch to append next, and the time on the wall clock. */
+/** The batch that is about to be appended, and the current wall clock time. */
 interface NextBatch {
   readonly sizeBytes: number
   readonly maxTimestamp: number
@@ -29,13 +29,16 @@ export function mustRoll(active: Segment, next: NextBatch, config: LogConfig, lo
   )
 }
 
-/** By the timestamps of the records; by the broker's clock when the first batch has none. */
+/** Returns the age of a segment based on record timestamps, or on the broker's clock if the first batch has none. */
 function ageOf({ firstTimestamp, firstWriteMs }: Segment, next: NextBatch): number {
   if (firstTimestamp !== undefined) return next.maxTimestamp - firstTimestamp
   return firstWriteMs < 0 ? 0 : next.nowMs - firstWriteMs
 }
 
-/** The jitter is derived from the name of the segment, so it is the same on every replica and after a restart. */
+/**
+ * Applies segment.ms minus a jitter. The jitter is derived from the partition and base offset, so it is the same on
+ * every replica and after a restart.
+ */
 function isTooOld({ baseOffset }: Segment, ageMs: number, config: LogConfig, { partition, topic }: LogName): boolean {
   const { segmentJitterMs, segmentMs } = config
   const jitterMsMax = Math.min(segmentJitterMs, segmentMs)

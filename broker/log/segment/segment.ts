@@ -1,10 +1,11 @@
-// One .log file and its two indexes: create, open, append, truncate, close. segment-reader.ts reads it, and
-// segment-recovery.ts finds out what it holds.
+// A log segment, consisting of one .log file and its two indexes. This module creates, opens, appends to, truncates and
+// closes segments. See segment-reader.ts for reads and segment-recovery.ts for recovery.
 //
-// Appends are writes into the page cache on the caller's turn; `sync` makes them durable. A DiskError leaves the
-// segment in an unknown state: use it no more.
+// Appends write synchronously to the page cache, and `sync` makes them durable. After a DiskError the segment is in an
+// unknown state and must no longer be used.
 //
-// The indexes of an empty log are made with its first batch, since a file is the largest cost of a new partition.
+// The index files of an empty log are created with the first batch, because file creation is the main cost of a new
+// partition.
 
 import { assert } from '../../../src/base/assert.ts'
 import { noop } from '../../../src/base/async.ts'
@@ -32,11 +33,16 @@ export interface SegmentPlace {
   readonly files: FilePool
   readonly dir: string
   readonly baseOffset: number
-  /** Appended to the names of all three files until `takeName`: the files are new and not yet part of the log. */
+  /**
+   * A suffix on all three file names that marks the segment as not yet part of the log. `renameToFinalNames` removes
+   * it.
+   */
   readonly suffix?: typeof CLEANED_SUFFIX
-  /** Index entries are about this many bytes of the log apart (>= 0). */
+  /** The approximate number of log bytes between two index entries (at least 0). */
   readonly indexIntervalBytes: number
-  /** True when every append is synced: preallocation makes that faster (see src/records/preallocation.ts). */
+  /**
+   * Whether to preallocate file space, which is faster if every append is synced (see src/records/preallocation.ts).
+   */
   readonly preallocates: boolean
 }
 
@@ -47,7 +53,7 @@ function isIndex(kind: number): boolean {
 }
 
 function filePaths({ dir, baseOffset }: SegmentPlace, suffix: string): readonly string[] {
-  // A joined string is one piece, where a template would keep all its parts in memory.
+  // join() produces a flat string, whereas a template literal would keep all of its parts in memory.
   return KINDS.map((kind) => [dir, '/', offsetFileName(baseOffset, kind), suffix].join(''))
 }
 
@@ -55,15 +61,15 @@ export class Segment {
   readonly #place: SegmentPlace
   readonly #content: SegmentContent
   #needsRecovery: string | undefined
-  /** A truncation or recovery runs: no append. */
+  /** True during a truncation or recovery, when appends are not allowed. */
   #changing = false
-  /** Nothing has changed since a clean shutdown sealed it, so the next one need not open its files. */
+  /** True if the segment is unchanged since the last clean shutdown, so the next shutdown need not open its files. */
   #isAsSummarized = false
-  /** Wall clock times of the first append in this process and of the last append; -1 while unknown. */
+  /** The wall clock times of the first append by this process and of the last append, or -1 if unknown. */
   #firstWriteMs = -1
   #lastWriteMs = -1
 
-  /** `fileOf` is asked for the files in the order of `KINDS`. When it throws, none stays open. */
+  /** Calls `fileOf` for each file in the order of `KINDS`. If a call throws, the files opened so far are closed. */
   private constructor(place: SegmentPlace, fileOf: (path: string, kind: number) => PooledFile) {
     const files: PooledFile[] = []
     try {
@@ -76,17 +82,20 @@ export class Segment {
     this.#content = new SegmentContent([files[0]!, files[1]!, files[2]!], place.baseOffset, place.indexIntervalBytes)
   }
 
-  /** An empty segment, at once; durable after `syncDir` of its directory. Throws DiskError EEXIST when there is one. */
+  /**
+   * Synchronously creates an empty segment, which is durable once its directory is synced. Throws DiskError EEXIST if
+   * the segment already exists.
+   */
   static createNow(place: SegmentPlace): Segment {
     return new Segment(place, (path) => place.files.create(path))
   }
 
-  /** As `createNow`, for a log without records. */
+  /** Creates the first segment of an empty log. Like `createNow`, but defers creating the index files. */
   static createFirst(place: SegmentPlace): Segment {
     return new Segment(place, (path, kind) => (isIndex(kind) ? place.files.deferred(path) : place.files.create(path)))
   }
 
-  /** The segment that had this `summary`, without a look at its files. */
+  /** Restores a segment from its clean-shutdown `summary` without accessing its files. */
   static summarized(place: SegmentPlace, summary: SegmentSummary): Segment {
     const { baseOffset: _base, sizeBytes, indexBytes, timeIndexBytes, ...known } = summary
     const sizes = [sizeBytes, indexBytes, timeIndexBytes]
@@ -99,8 +108,9 @@ export class Segment {
   }
 
   /**
-   * Opens the files as they are. Trusts indexes that look valid, and reads the batches after their last entry. A
-   * contradiction sets `needsRecovery`, and so does a `suspicion`. Rejects with DiskError, ENOENT without a .log file.
+   * Opens an existing segment. Indexes that look valid are trusted, and only the batches after their last entry are
+   * read. Sets `needsRecovery` if the files are inconsistent or a `recoveryReason` is given. Rejects with DiskError,
+   * whose code is ENOENT if the .log file is missing.
    */
   static async open(place: SegmentPlace, suspicion?: string): Promise<Segment> {
     let missing: string | undefined
@@ -112,7 +122,7 @@ export class Segment {
       } catch (error) {
         if (!(error instanceof DiskError) || error.code !== 'ENOENT') throw error
         if (log.size() === 0) return place.files.deferred(path)
-        missing = `the segment lacks an index file, ${path}`
+        missing = `index file ${path} is missing`
         return place.files.create(path)
       }
     })
@@ -132,48 +142,51 @@ export class Segment {
   get sizeBytes(): number {
     return this.#content.sizeBytes
   }
-  /** Length of the file, with the preallocation after the last batch. */
+  /** The size of the .log file, including the preallocated space after the last batch. */
   get fileBytes(): number {
     return this.#content.file.size()
   }
-  /** Size of the larger one of the two indexes. */
+  /** The size of the larger of the two indexes. */
   get indexBytes(): number {
     return Math.max(this.#content.offsetIndex.entries.sizeBytes, this.#content.timeIndex.entries.sizeBytes)
   }
 
-  /** Offset after the last batch; the base offset when empty. */
+  /** The offset after the last batch, or the base offset if the segment is empty. */
   get nextOffset(): number {
     return this.#content.nextOffset
   }
-  /** -1 when no record has a timestamp. Without any record it is that of the records that were there. */
+  /**
+   * The largest record timestamp, or -1 if there is none. If compaction removed all records, it is the largest
+   * timestamp of the removed records.
+   */
   get largestTimestamp(): number {
     const { emptiedTimestamp, largestTimestamp } = this.#content
     return largestTimestamp < 0 ? emptiedTimestamp : largestTimestamp
   }
 
-  /** Last offset of the first batch that reaches the largest timestamp; the base offset when there is none. */
+  /** The last offset of the first batch that has the largest timestamp, or the base offset if there is no timestamp. */
   get offsetOfLargestTimestamp(): number {
     return this.#content.offsetOfLargestTimestamp
   }
-  /** Largest timestamp of the first batch; undefined when empty, or when that batch has none. */
+  /** The largest timestamp of the first batch, or undefined if the segment is empty or that batch has no timestamp. */
   get firstTimestamp(): number | undefined {
     return this.#content.firstTimestamp < 0 ? undefined : this.#content.firstTimestamp
   }
 
-  /** Why the segment must be recovered before any other use; its other fields mean nothing until then. */
+  /** The reason why the segment must be recovered before use, if any. Its other properties are invalid until then. */
   get needsRecovery(): string | undefined {
     return this.#needsRecovery
   }
-  /** What reads and recovery have found so far, ordered by offset. */
+  /** The corrupt ranges found so far by reads and recovery, ordered by offset. */
   get damage(): readonly Damage[] {
     return this.#content.damage
   }
-  /** Stays the same as long as batches are only appended. */
+  /** A counter that stays constant as long as the segment is only appended to. */
   get generation(): number {
     return this.#content.generation
   }
 
-  /** True to the files after `seal`. */
+  /** A summary of the segment. It matches the files on disk after `seal`. */
   get summary(): SegmentSummary {
     const {
       baseOffset,
@@ -201,23 +214,23 @@ export class Segment {
     }
   }
 
-  /** Paths of the files as they are now. */
+  /** Returns the current paths of the three files. */
   files(): readonly string[] {
     return this.#content.files.map(({ path }) => path)
   }
-  /** Throws DiskError when a file that is not open is missing or has another size. */
+  /** Throws DiskError if a currently closed file is missing or has an unexpected size. */
   confirmFiles(): void {
     for (const file of this.#content.files) file.confirm()
   }
-  /** Reads both indexes, and resolves with what is wrong with them. No truncation may run meanwhile. */
+  /** Validates both indexes and resolves with the first problem found. Must not run concurrently with a truncation. */
   indexFault(): Promise<string | undefined> {
     return indexFault(this.#content)
   }
 
-  /** True when an index may not take the entries of one more batch within `maxBytes` (setting segment.index.bytes). */
+  /** Returns true if indexing one more batch could grow an index beyond `maxBytes` (segment.index.bytes). */
   isIndexFull(maxBytes: number): boolean {
     const { offsetIndex, timeIndex } = this.#content
-    // The time index keeps room for the entry that `sealIndexes` adds.
+    // The time index reserves room for the entry that `sealIndexes` adds.
     return offsetIndex.entries.sizeBytes + 8 > maxBytes || timeIndex.entries.sizeBytes + 2 * 12 > maxBytes
   }
 
@@ -226,7 +239,7 @@ export class Segment {
   get firstWriteMs(): number {
     return this.#firstWriteMs
   }
-  /** The largest timestamp or, when no record has one, the time of the last write; -1 while that is unknown. */
+  /** The largest record timestamp or, if there is none, the time of the last write. It is -1 if neither is known. */
   get newestMs(): number {
     return this.largestTimestamp < 0 ? this.#lastWriteMs : this.largestTimestamp
   }
@@ -236,18 +249,21 @@ export class Segment {
     this.#lastWriteMs = nowMs
   }
 
-  /** True when `newestMs` is unknown until `loadWriteTime` has resolved. */
+  /** True if `loadWriteTime` must be called before `newestMs` is known. */
   get needsWriteTime(): boolean {
     return this.newestMs < 0 && this.sizeBytes > 0
   }
 
-  /** Reads the modification time of the file. A disk that keeps none yields `nowMs`. */
+  /** Loads the last write time from the file's mtime. Uses `nowMs` if the disk does not track modification times. */
   async loadWriteTime(nowMs: number): Promise<void> {
     const modifiedMs = (await this.#place.files.disk.modifiedMs?.(this.#content.file.path)) ?? nowMs
     this.#lastWriteMs = Math.max(this.#lastWriteMs, Math.min(modifiedMs, nowMs))
   }
 
-  /** For a segment that replaces others: rewriting records without a timestamp must not renew them. */
+  /**
+   * Copies the last write time from the `replaced` segments, so that rewriting records without timestamps does not
+   * extend their retention.
+   */
   async inheritWriteTime(replaced: readonly Segment[], nowMs: number): Promise<void> {
     if (this.largestTimestamp >= 0) return
     for (const segment of replaced) {
@@ -259,14 +275,14 @@ export class Segment {
 
   // ---- append ---------------------------------------------------------------------------------------------
 
-  /** Appends the whole batch of `length` bytes at `at`; its offsets must follow. Throws DiskError. */
+  /** Appends the batch of `length` bytes at `at`. It must start at or after `nextOffset`. Throws DiskError. */
   append(bytes: Uint8Array, at: number, length: number): void {
     this.#checkAppend(bytes, at, length, this.nextOffset)
     this.#write(at === 0 && length === bytes.length ? bytes : bytes.subarray(at, at + length))
     this.#content.appended(bytes, at)
   }
 
-  /** Appends the whole batches in `bytes` with one write; their offsets must follow. Throws DiskError. */
+  /** Appends all batches in `bytes` with a single write. They must start at or after `nextOffset`. Throws DiskError. */
   appendAll(bytes: Uint8Array): void {
     let next = this.nextOffset
     for (let at = 0; at < bytes.length; at += batchBytes(bytes, at)) {
@@ -288,17 +304,17 @@ export class Segment {
   #checkAppend(bytes: Uint8Array, at: number, length: number, next: number): void {
     assert(
       this.#needsRecovery === undefined && !this.#changing && !this.#content.isClosed,
-      () => `${this.#content.file.path} is ready for appends (${this.#needsRecovery ?? 'it changes or is closed'})`
+      () => `cannot append to ${this.#content.file.path}: ${this.#needsRecovery ?? "the segment is closed or being modified"}`
     )
     assert(
       length >= BATCH_HEADER_BYTES && length === batchBytes(bytes, at) && at + length <= bytes.length,
-      () => `one whole batch in the ${length} bytes at ${at}`
+      () => `the ${length} bytes at index ${at} must be exactly one batch`
     )
     const fault = offsetFault(bytes, at, { nextOffset: next, segmentBase: this.baseOffset })
-    assert(fault === undefined, () => `offsets follow: ${fault}`)
+    assert(fault === undefined, () => `cannot append a batch with invalid offsets: ${fault}`)
   }
 
-  /** For a segment that gets no more appends, or is about to be closed: the time index ends with its largest time. */
+  /** Appends the largest timestamp to the time index. Called when the segment is rolled or about to be closed. */
   sealIndexes(): void {
     const { largestTimestamp, offsetOfLargestTimestamp, timeIndex } = this.#content
     timeIndex.append(largestTimestamp, offsetOfLargestTimestamp)
@@ -306,7 +322,7 @@ export class Segment {
 
   // ---- recover and repair ---------------------------------------------------------------------------------
 
-  /** See `recoverContent`. The batches are durable when it resolves, and so are the indexes of a sealed segment. */
+  /** Recovers the segment (see `recoverContent`), then syncs its batches and, if it is sealed, its indexes. */
   async recover(request: RecoveryRequest = {}): Promise<Recovered> {
     this.#begin()
     const recovered = await recoverContent(this.#content, request)
@@ -318,34 +334,34 @@ export class Segment {
   }
 
   #begin(): void {
-    assert(!this.#changing && !this.#content.isClosed, 'one change of a segment at a time')
+    assert(!this.#changing && !this.#content.isClosed, 'the segment must be open, with no other truncation or recovery in progress')
     this.#changing = true
     this.#isAsSummarized = false
     this.#content.generation++
   }
 
-  /** Writes sound batches over a part of `damage`. Throws DiskError. */
+  /** Overwrites part of a corrupt range with valid batches. Throws DiskError. */
   overwrite(damage: Damage, position: number, bytes: Uint8Array): void {
     assert(
       this.damage.includes(damage) && position >= damage.from.position && position + bytes.length <= damage.to.position,
-      'only damage is overwritten'
+      'an overwrite must stay within a known corrupt range'
     )
     this.#content.file.writeNow([bytes], position)
   }
 
-  /** All of `damage` is overwritten and synced: it may be read again. */
+  /** Makes a corrupt range readable again. It must have been completely overwritten and synced. */
   repaired(damage: Damage): void {
     this.#content.forgetDamage((one) => one === damage)
   }
 
   // ---- look up and read -----------------------------------------------------------------------------------
 
-  /** Position of the batch that contains `offset`, or of the first behind it; `sizeBytes` when there is none. */
+  /** Returns the position of the batch that contains or follows `offset`, or `sizeBytes` if there is none. */
   positionOf(offset: number): number {
     return new SegmentReader(this.#content).find(offset).position
   }
 
-  /** Where the segment would end after `truncateTo(offset)`. Throws DiskError. */
+  /** Returns the end offset that the segment would have after `truncateTo(offset)`. Throws DiskError. */
   endBefore(offset: number): number {
     return new SegmentReader(this.#content).find(offset).offset
   }
@@ -364,19 +380,19 @@ export class Segment {
   // ---- truncate -------------------------------------------------------------------------------------------
 
   /**
-   * Removes the batches whose last offset is `offset` or more, also one that begins before it. Resolves with the bytes
-   * removed. No append may run meanwhile; reads may.
+   * Removes every batch with a record at or after `offset`, including a batch that starts before it. Resolves with the
+   * number of bytes removed. Reads may run concurrently, but appends must not.
    */
   async truncateTo(offset: number): Promise<number> {
     const content = this.#content
-    assert(this.#needsRecovery === undefined, () => `${content.file.path} is recovered before it is truncated`)
+    assert(this.#needsRecovery === undefined, () => `${content.file.path} must be recovered before it is truncated`)
     const end = new SegmentReader(content).find(offset)
     const removed = content.sizeBytes - end.position
     if (removed === 0) return 0
     this.#begin()
     content.end = end
     content.forgetDamage(({ from }) => from.position >= end.position)
-    // Indexes first: after a crash in between they must not point behind the end of the log.
+    // Truncate the indexes first, so that a crash cannot leave them pointing past the end of the log.
     await content.offsetIndex.truncateTo(end.offset)
     await content.timeIndex.truncateTo(end.offset)
     await content.file.truncate(end.position)
@@ -386,9 +402,9 @@ export class Segment {
     return removed
   }
 
-  // ---- end ------------------------------------------------------------------------------------------------
+  // ---- close ----------------------------------------------------------------------------------------------
 
-  /** Makes a segment durable that gets no more appends, without its preallocation. */
+  /** Removes the preallocated space and syncs all files of a segment that receives no more appends. */
   async seal(): Promise<void> {
     if (this.#isAsSummarized) return
     this.sealIndexes()
@@ -407,12 +423,12 @@ export class Segment {
     await this.#content.timeIndex.entries.sync()
   }
 
-  /** Renames the files to *.deleted. Reads go on. */
+  /** Renames the files to *.deleted. The segment remains readable. */
   markDeleted(): Promise<void> {
     return this.#rename(DELETED_SUFFIX)
   }
 
-  /** Renames the files of a new segment to the names of a segment in use. */
+  /** Renames the files of a cleaned segment to the regular segment file names. */
   takeName(): Promise<void> {
     return this.#rename('')
   }
@@ -421,12 +437,12 @@ export class Segment {
     for (const [kind, path] of filePaths(this.#place, suffix).entries()) await this.#content.files[kind]!.rename(path)
   }
 
-  /** Gives only the .log file another name in its directory. */
+  /** Renames only the .log file, within its directory. */
   renameLog(name: string): Promise<void> {
     return this.#content.file.rename(`${this.#place.dir}/${name}`)
   }
 
-  /** Closes the files without a sync. Reads from now on find nothing. A second close does nothing. */
+  /** Closes the files without syncing them. Later reads return no batches. Calling it again has no effect. */
   async close(): Promise<void> {
     if (this.#content.isClosed) return
     this.#content.isClosed = true
@@ -434,7 +450,7 @@ export class Segment {
     for (const file of this.#content.files) await file.close()
   }
 
-  /** Closes and removes the files, the log first: indexes without a log are swept at the next start. */
+  /** Closes and deletes the files. The .log file is deleted first, because startup cleans up orphaned indexes. */
   async remove(): Promise<void> {
     await this.close()
     for (const path of this.files()) await this.#place.files.disk.remove(path)

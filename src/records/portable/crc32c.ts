@@ -1,6 +1,6 @@
 // CRC-32C in JavaScript, four bytes at a time, for programs that run without the native package.
 
-/** Castagnoli's polynomial with its bits reversed. */
+/** The Castagnoli polynomial in reversed bit order. */
 const POLYNOMIAL = 0x82f63b78
 
 /** Entry `256 * n + byte` is the remainder of `byte` followed by `n` zero bytes. */

@@ -3,14 +3,14 @@
 import { BLOCK_CHECKSUM_BIT, CONTENT_SIZE_BIT, lz4ContentSize } from '../lz4-frame.ts'
 import { findMatches, Input, MIN_MATCH, Output } from './lz77.ts'
 
-/** Magic number; version 1 with independent blocks; blocks of 64 KiB; checksum of the two bytes before it. */
+/** The frame header: magic number, flags (version 1, independent blocks), 64 KiB block size, and header checksum. */
 const HEADER = Uint8Array.of(0x04, 0x22, 0x4d, 0x18, 0x60, 0x40, 0x82)
 const BLOCK_BYTES = 64 * 1024
-/** Set in the size of a block that is stored without compression. */
+/** This bit is set in the size field of an uncompressed block. */
 const STORED_BIT = 0x80000000
 /** The format requires that no match starts in the last 12 bytes of a block. */
 const TAIL_BYTES = 12
-/** A length of this value in a token continues in the following bytes. */
+/** A length field with this value in a token is continued in the following bytes. */
 const LONG_LENGTH = 15
 
 export function compressLz4(bytes: Uint8Array): Uint8Array {
@@ -47,7 +47,10 @@ function writeLongLength(output: Output, length: number): void {
   for (let rest = length - LONG_LENGTH; rest >= 0; rest -= 255) output.byte(Math.min(rest, 255))
 }
 
-/** The caller has limited the size of the content. The frame's checksums are skipped: a batch has its own. */
+/**
+ * Decompresses a frame whose size the caller has already checked. The frame's checksums are not verified, because the
+ * batch has its own checksum.
+ */
 export function decompressLz4(frame: Uint8Array): Uint8Array {
   const output = new Output(lz4ContentSize(frame, Infinity))
   const flags = frame[4]!

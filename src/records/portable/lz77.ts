@@ -1,12 +1,12 @@
-// What LZ4 and Snappy have in common: both encode data as literals and as matches, which repeat earlier output.
+// Code shared by LZ4 and Snappy. Both formats encode data as literals and matches (copies of earlier output).
 
 export const MIN_MATCH = 4
 const DISTANCE_MAX = 65_535
 const HASH_BITS = 13
 
 /**
- * Splits `input` greedily. Calls `onMatch` for each match, with the literals before it, and returns the literals after
- * the last one. No match reaches into the last `tailBytes`.
+ * Greedily splits `input` into literals and matches. Calls `onMatch` for each match with the literals that precede it,
+ * and returns the literals after the last match. No match extends into the last `tailBytes` bytes.
  */
 export function findMatches(
   input: Uint8Array,
@@ -62,7 +62,7 @@ export class Output {
 
   /** Copies byte by byte, since a match may overlap its own output. */
   match(distance: number, length: number): void {
-    if (distance < 1 || distance > this.#length) throw new Error(`a match at distance ${distance} has no source`)
+    if (distance < 1 || distance > this.#length) throw new Error(`match distance ${distance} is outside the decompressed data`)
     const bytes = this.#bytes
     for (let at = this.#reserve(length); at < this.#length; at++) bytes[at] = bytes[at - distance]!
   }

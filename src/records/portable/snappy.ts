@@ -3,12 +3,15 @@
 import { snappyContentSize } from '../snappy-framing.ts'
 import { findMatches, Input, Output } from './lz77.ts'
 
-/** The lowest two bits of a tag: a literal, or a copy whose distance has 1 or 2 bytes (3 stands for 4 bytes). */
+/**
+ * The element type in the lowest two bits of a tag: a literal, or a copy with a 1-byte or 2-byte distance. The
+ * remaining value, 3, is a copy with a 4-byte distance.
+ */
 const LITERAL = 0
 const COPY_1 = 1
 const COPY_2 = 2
 const COPY_LENGTH_MAX = 64
-/** A longer literal has its length in the 1 to 4 bytes after the tag. */
+/** The longest literal whose length fits in the tag. Longer literals store it in the 1 to 4 bytes after the tag. */
 const SHORT_LITERAL_MAX = 60
 
 export function compressSnappy(block: Uint8Array): Uint8Array {
@@ -36,7 +39,7 @@ function writeLiterals(output: Output, literals: Uint8Array): void {
   output.literals(literals)
 }
 
-/** The caller has limited the size of the content. */
+/** Decompresses a raw block whose size the caller has already checked. */
 export function decompressSnappy(block: Uint8Array): Uint8Array {
   const size = snappyContentSize(block)
   const output = new Output(size)
@@ -52,6 +55,6 @@ export function decompressSnappy(block: Uint8Array): Uint8Array {
     else output.match(input.littleEndian(kind === COPY_2 ? 2 : 4), value + 1)
   }
   const { written } = output
-  if (written.length !== size) throw new Error(`a snappy block expands to ${written.length} bytes, not ${size}`)
+  if (written.length !== size) throw new Error(`snappy block expands to ${written.length} bytes, but declares ${size}`)
   return written
 }
