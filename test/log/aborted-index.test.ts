@@ -1,4 +1,4 @@
-// A log knows its aborted transactions whatever a crash or damage has left of the files beside its segments.
+// Tests that a log recovers its aborted transactions when a crash or corruption affects the transaction index files.
 
 import { expect } from 'chai'
 
@@ -10,7 +10,7 @@ import { batch, concat, DIR } from './samples.ts'
 const PRODUCER = { producerId: 3, producerEpoch: 0, leaderEpoch: 0 }
 const FIRST_INDEX = `${DIR}/00000000000000000000.txnindex`
 
-/** One record and its abort marker. */
+/** Returns a transactional record followed by its abort marker. */
 function aborted(number: number): Uint8Array {
   return concat(
     batch(2 * number, { ...PRODUCER, baseSequence: number, transactional: true }),
@@ -18,7 +18,7 @@ function aborted(number: number): Uint8Array {
   )
 }
 
-/** One transaction in each segment. */
+/** With this configuration, each segment holds one transaction. */
 const LOG = orders({ segmentBytes: aborted(0).length })
 
 async function run(bench: DirBench, ...numbers: readonly number[]): Promise<PartitionLog> {
@@ -31,7 +31,7 @@ async function run(bench: DirBench, ...numbers: readonly number[]): Promise<Part
   return log
 }
 
-/** What the next process finds. */
+/** Returns a fixture with a copy of the files as they would be after a crash. */
 function crashed({ disk }: DirBench, ...without: readonly string[]): DirBench {
   const bench = dirBench()
   disk.losePower()
@@ -45,8 +45,8 @@ function abortedOffsets(log: PartitionLog): readonly number[] {
   return log.aborted.within(0, Infinity).map(({ firstOffset }) => firstOffset)
 }
 
-describe('the aborted transactions of a log', () => {
-  it('outlast a second crash when the first one came between a roll and the files of the sealed segment', async () => {
+describe('aborted transaction index', () => {
+  it('survives a second crash when the first occurred between a segment roll and writing its index', async () => {
     const first = dirBench()
     await run(first, 0, 1)
     const second = crashed(first, '.snapshot', '.txnindex')
@@ -55,13 +55,13 @@ describe('the aborted transactions of a log', () => {
   })
 
   const damages: Record<string, (bytes: Uint8Array) => Uint8Array> = {
-    'is cut short': (bytes) => bytes.subarray(0, 20),
+    'is truncated': (bytes) => bytes.subarray(0, 20),
     'is empty': (bytes) => bytes.subarray(0, 0),
     'is zeros': (bytes) => bytes.fill(0),
-    'has a record behind its marker': (bytes) => bytes.fill(9, 17, 18)
+    'has a first offset after its marker': (bytes) => bytes.fill(9, 17, 18)
   }
   for (const [how, damage] of Object.entries(damages)) {
-    it(`are read from the batches when their index ${how}`, async () => {
+    it(`is rebuilt from the batches when the index file ${how}`, async () => {
       const first = dirBench()
       await run(first, 0, 1, 2)
       const second = crashed(first)
@@ -71,7 +71,7 @@ describe('the aborted transactions of a log', () => {
     })
   }
 
-  it('are read from the batches after a clean stop when summaries, indexes and snapshots are deleted', async () => {
+  it('is rebuilt from the batches after a clean shutdown when summaries, indexes and snapshots are deleted', async () => {
     const bench = dirBench()
     const manager = await bench.open()
     const log = await manager.open(LOG)
@@ -82,7 +82,7 @@ describe('the aborted transactions of a log', () => {
     expect(abortedOffsets(await next.open(LOG))).to.deep.equal([0, 2, 4])
   })
 
-  it('are not lost when a truncation meets a damaged index: the log goes offline to be recovered', async () => {
+  it('takes the log offline for recovery when a truncation finds a corrupt index file', async () => {
     const bench = dirBench()
     const log = await run(bench, 0, 1, 2)
     bench.disk.put(FIRST_INDEX, new Uint8Array(5))

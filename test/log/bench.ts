@@ -1,4 +1,4 @@
-// A partition log, or a whole data directory of them, on a disk in memory, and what their raw files say.
+// Fixtures for a partition log or a whole data directory on an in-memory disk, and helpers to inspect the raw files.
 
 import { FilePool } from '../../broker/log/segment/file-pool.ts'
 import { Flusher } from '../../broker/log/flusher.ts'
@@ -53,7 +53,7 @@ class LogMetrics extends FakeMetrics {
   }
 }
 
-/** Syncs take a turn of the microtask queue: thousands of lives in one test. */
+/** Returns a disk whose fsyncs complete in a microtask, so that one test can simulate thousands of restarts. */
 export function quickDisk(): MemoryDisk {
   return new MemoryDisk({ defer: queueMicrotask })
 }
@@ -72,7 +72,7 @@ export interface Bench {
   readonly logger: FakeLogger
   readonly metrics: LogMetrics
   readonly deps: PartitionLogDependencies
-  /** Opens the log; the one before it must be closed, or have died with its disk. */
+  /** Opens the log. Any previous instance must be closed or have crashed together with its disk. */
   open(hints?: Partial<LoadHints>, config?: Partial<LogConfig>): Promise<PartitionLog>
 }
 
@@ -171,14 +171,14 @@ export function dirBench(disk = quickDisk()): DirBench {
   }
 }
 
-/** What to open: partition 0 of `orders`. */
+/** Returns a request to open a partition (by default 0) of the topic `orders`. */
 export function orders(config: Partial<LogConfig> = {}, topicId = TOPIC_ID, partition = 0) {
   return { topic: 'orders', partition, topicId, config: { ...CONFIG, ...config } }
 }
 
 // ---- contents -------------------------------------------------------------------------------------------
 
-/** Everything from `from` on, through the log's own reads. */
+/** Reads all batches from the offset `from` onward through `PartitionLog.read`. */
 export async function readAll(log: PartitionLog, from = log.logStartOffset, maxBytes = 500): Promise<Uint8Array> {
   const parts: Uint8Array[] = []
   for (let offset = from; offset < log.logEndOffset; ) {
@@ -190,7 +190,7 @@ export async function readAll(log: PartitionLog, from = log.logStartOffset, maxB
   return Uint8Array.from(Buffer.concat(parts))
 }
 
-/** The .log files one behind the other, without preallocation. */
+/** Returns the concatenated .log files without their preallocated space. */
 export function rawLog(disk: MemoryDisk, dir = DIR): Uint8Array {
   const paths = disk
     .view()
@@ -207,14 +207,14 @@ export function split(bytes: Uint8Array): readonly Uint8Array[] {
   return batches
 }
 
-/** `0-4@1 5-5@2`: offsets and leader epoch of each batch. */
+/** Formats the offsets and leader epoch of each batch, for example `0-4@1 5-5@2`. */
 export function outline(bytes: Uint8Array): string {
   return split(bytes)
     .map((batch) => `${baseOffset(batch)}-${lastOffset(batch)}@${partitionLeaderEpoch(batch)}`)
     .join(' ')
 }
 
-/** Where each epoch up to `max` ends, as the batches of the whole log say it. */
+/** Returns the end offset of each epoch up to `max`, computed from the batches of the whole log. */
 export function epochEnds(
   bytes: Uint8Array,
   log: { readonly logStartOffset: number; readonly logEndOffset: number },

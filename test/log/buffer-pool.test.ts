@@ -1,4 +1,4 @@
-// Buffers that readers give back.
+// Tests the reference counting and reuse of pooled buffers.
 
 import { expect } from 'chai'
 
@@ -6,8 +6,8 @@ import { borrow, giveBack, share } from '../../broker/log/buffer-pool.ts'
 
 const LARGE = 1024 * 1024
 
-describe('the buffer pool', () => {
-  it('lends a buffer again once it is given back, and not before', () => {
+describe('buffer pool', () => {
+  it('reuses a buffer only after it is released', () => {
     const one = borrow(LARGE)
     const other = borrow(LARGE - 1)
     expect(other.length).to.equal(LARGE - 1)
@@ -18,7 +18,7 @@ describe('the buffer pool', () => {
     expect(borrow(LARGE).buffer).to.not.equal(one.buffer)
   })
 
-  it('waits for every holder', () => {
+  it('reuses a shared buffer only after all references are released', () => {
     const one = borrow(LARGE)
     share(one)
     giveBack(one)
@@ -27,7 +27,7 @@ describe('the buffer pool', () => {
     expect(borrow(LARGE).buffer).to.equal(one.buffer)
   })
 
-  it('takes none back twice, nor from elsewhere', () => {
+  it('ignores a double release and buffers that are not from the pool', () => {
     const one = borrow(LARGE)
     giveBack(one)
     giveBack(one)
@@ -38,7 +38,7 @@ describe('the buffer pool', () => {
     expect(next).to.not.include(foreign.buffer)
   })
 
-  it('lends any length', () => {
+  it('returns a buffer of any requested length', () => {
     for (const length of [0, 1, 70_000, LARGE, LARGE + 1, 5 * LARGE]) expect(borrow(length).length).to.equal(length)
   })
 })

@@ -1,4 +1,4 @@
-// Which part of a log is compacted, when, and which segments become one.
+// Tests the cleanable range of a log, when compaction is due, and how segments are grouped for merging.
 
 import { expect } from 'chai'
 
@@ -11,7 +11,7 @@ import {
 
 const RULES: CompactionRules = { minDirtyRatio: 0.5, minLagMs: 0, maxLagMs: Infinity }
 
-/** Offsets 0-9, 10-19, 20-29 of 100 bytes each; the active segment begins at 30. */
+/** Three sealed segments of 100 bytes with the offsets 0-9, 10-19 and 20-29. The active segment starts at 30. */
 const SEGMENTS = [300, 200, 100].map(
   (ageMs, index): SealedSegment => ({
     baseOffset: index * 10,
@@ -31,22 +31,22 @@ function rangeOf(log: { readonly cleanedOffset?: number; readonly stableEnd?: nu
 }
 
 describe('cleanable range', () => {
-  it('is everything before the active segment at first', () => {
+  it('initially covers all sealed segments', () => {
     expect(rangeOf({})).to.deep.equal({ from: 0, end: 30, ratio: 1, isDue: true })
   })
 
-  it('goes on where the last pass ended, also within a segment', () => {
+  it('resumes where the last pass stopped, even within a segment', () => {
     expect(rangeOf({ cleanedOffset: 20 })).to.deep.equal({ from: 20, end: 30, ratio: 1 / 3, isDue: false })
     expect(rangeOf({ cleanedOffset: 15 })).to.deep.equal({ from: 15, end: 30, ratio: 2 / 3, isDue: true })
     expect(rangeOf({ cleanedOffset: 30 })).to.deep.equal({ from: 30, end: 30, ratio: 0, isDue: false })
   })
 
-  it('ends before what may still be truncated', () => {
+  it('excludes records that may still be truncated', () => {
     expect([0, 9, 10, 19, 29, 30].map((stableEnd) => rangeOf({ stableEnd }).end)).to.deep.equal([0, 0, 10, 10, 20, 30])
     expect(rangeOf({ stableEnd: 5 }).isDue).to.equal(false)
   })
 
-  it('ends before records younger than min.compaction.lag.ms', () => {
+  it('excludes records younger than min.compaction.lag.ms', () => {
     expect([100, 101, 200, 201, 301].map((minLagMs) => rangeOf({}, { minLagMs }).end)).to.deep.equal([
       30, 20, 20, 10, 0
     ])
@@ -62,7 +62,7 @@ describe('cleanable range', () => {
   })
 })
 
-describe('groups of segments', () => {
+describe('segment grouping', () => {
   const sized = (baseOffset: number, nextOffset: number, sizeBytes: number, indexBytes = 1) => ({
     baseOffset,
     nextOffset,
@@ -74,7 +74,7 @@ describe('groups of segments', () => {
       group.map(({ baseOffset }) => baseOffset)
     )
 
-  it('stay within the limits of one segment', () => {
+  it('keeps each group within the limits of one segment', () => {
     expect(groups([])).to.deep.equal([])
     expect(groups([sized(0, 1, 60), sized(1, 2, 40), sized(2, 3, 1)]), 'bytes').to.deep.equal([[0, 1], [2]])
     expect(groups([sized(0, 1, 500), sized(1, 2, 500)]), 'larger than the limit').to.deep.equal([[0], [1]])

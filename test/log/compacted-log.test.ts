@@ -1,4 +1,4 @@
-// Offsets that compaction removed: which gaps a log may have, and how several segments are replaced by one.
+// Tests which offset gaps a compacted log may have, and how several segments are replaced by one.
 
 import { expect } from 'chai'
 
@@ -12,7 +12,7 @@ import { batch, concat, DIR, emptyBatch, place } from './samples.ts'
 
 const DELAY_MS = 5_000
 
-/** A directory with nothing but these .log files, by base offset. */
+/** Creates a log directory that contains only the given .log files, keyed by base offset. */
 async function withSegments(segments: Readonly<Record<number, readonly Uint8Array[]>>): Promise<Bench> {
   const bench = await logBench()
   for (const [base, batches] of Object.entries(segments)) {
@@ -23,8 +23,8 @@ async function withSegments(segments: Readonly<Record<number, readonly Uint8Arra
 
 const two = (offset: number) => batch(offset, { records: 2 })
 
-describe('a log with gaps', () => {
-  it('is whole when batches are missing within a segment, and an empty batch reaches up to the next one', async () => {
+describe('log with offset gaps', () => {
+  it('is valid when a segment has gaps and an empty batch extends it to the next segment', async () => {
     for (const hints of [CLEAN, UNCLEAN, { ...UNCLEAN, recoveryPoint: 22 }]) {
       const bench = await withSegments({
         0: [two(2), two(6), emptyBatch(8, 9)],
@@ -42,10 +42,10 @@ describe('a log with gaps', () => {
     }
   })
 
-  it('is damaged when the last batches of a segment are missing', async () => {
+  it('is corrupt when the last batches of a segment are missing', async () => {
     const damaged = [
-      ['cut between two batches', { 0: [two(0), two(2)], 10: [two(10)] }, 4, 'offsets 4 to 9 are missing'],
-      ['a segment is gone', { 0: [two(0), emptyBatch(2, 9)], 20: [two(20)] }, 10, 'offsets 10 to 19 are missing']
+      ['truncated between two batches', { 0: [two(0), two(2)], 10: [two(10)] }, 4, 'offsets 4 to 9 are missing'],
+      ['a segment is missing', { 0: [two(0), emptyBatch(2, 9)], 20: [two(20)] }, 10, 'offsets 10 to 19 are missing']
     ] as const
     for (const [what, segments, end, reason] of damaged) {
       const bench = await withSegments(segments)
@@ -59,7 +59,7 @@ describe('a log with gaps', () => {
     }
   })
 
-  it('has damage where a batch reaches into the next one or the next segment, and keeps the rest', async () => {
+  it('marks a batch that overlaps the next batch or segment as corrupt, and keeps the rest', async () => {
     for (const [segments, end, damaged] of [
       [{ 0: [two(0), two(14)], 10: [two(10)] }, 12, [2, 10]],
       [{ 0: [two(4), two(2), two(6)] }, 8, [0, 2]]
@@ -73,8 +73,8 @@ describe('a log with gaps', () => {
   })
 })
 
-describe('replacement of segments', () => {
-  /** Segments at 0, 4, 8 and 12 with two batches each. */
+describe('segment replacement', () => {
+  /** Creates segments at the offsets 0, 4, 8 and 12 with two batches each. */
   async function filled(disk = quickDisk(), on: { readonly disk?: CrashingDisk } = {}): Promise<Bench> {
     const bench = await logBench({}, disk)
     const log = await bench.open({}, { segmentBytes: 2 * two(0).length })
@@ -83,7 +83,7 @@ describe('replacement of segments', () => {
     return on.disk === undefined ? bench : logBench({ disk: on.disk }, disk)
   }
 
-  /** Replaces the segments at 4 and 8 by one that has lost the first batch, and the records of the last one. */
+  /** Replaces the segments at 4 and 8 with one segment in which the first batch is removed and the last is empty. */
   async function compact(bench: Bench): Promise<SegmentList> {
     const { segments } = await loadLog(bench.deps, CONFIG, CLEAN)
     const list = new SegmentList(bench.deps, segments)
@@ -106,7 +106,7 @@ describe('replacement of segments', () => {
     return (await logBench({}, bench.disk)).open({ recoveryPoint: 16 })
   }
 
-  it('is seen at once, and the old files go after the delay', async () => {
+  it('takes effect immediately and deletes the old files after the delay', async () => {
     const bench = await filled()
     const list = await compact(bench)
     expect(list.all.map(({ baseOffset, nextOffset }) => [baseOffset, nextOffset])).to.deep.equal([
@@ -132,7 +132,7 @@ describe('replacement of segments', () => {
     expect(bench.metrics.lost).to.equal(0)
   })
 
-  it('lets a read of a replaced segment finish', async () => {
+  it('lets an in-flight read of a replaced segment finish', async () => {
     const bench = await filled()
     const { segments } = await loadLog(bench.deps, CONFIG, CLEAN)
     const list = new SegmentList(bench.deps, segments)
@@ -149,7 +149,7 @@ describe('replacement of segments', () => {
     expect((await old!.read(wanted)).bytes).to.have.length(0)
   })
 
-  it('is done or not, wherever the process or the power fails', async () => {
+  it('is atomic for a crash or power loss at any point', async () => {
     const compactOn = async (at: number) => {
       const disk = quickDisk()
       const crashing = new CrashingDisk(disk, { ...NEVER, at })

@@ -1,5 +1,5 @@
-// Compaction of random logs, and crashes between any two file operations of it. What is left of a log must be the last
-// record of each key, with its bytes, offsets, leader epochs and producers as before.
+// Tests compaction on random logs, including crashes between any two file operations. A compacted log must contain the
+// latest record of each key, with unchanged bytes, offsets, leader epochs and producer state.
 
 import { expect } from 'chai'
 
@@ -24,12 +24,12 @@ const CONFIG: Partial<LogConfig> = {
   compaction: { minDirtyRatio: 0, minLagMs: 0, maxLagMs: Infinity, deleteRetentionMs: 1_000 }
 }
 
-/** A log before its compaction. Everything in it is committed and durable. */
+/** The state of a log before compaction. All of its records are committed and durable. */
 interface Original {
   readonly records: readonly StoredRecord[]
   readonly end: number
   readonly epochEnds: readonly string[]
-  /** Next sequence number of each producer. */
+  /** The next sequence number of each producer. */
   readonly sequences: ReadonlyMap<number, number>
 }
 
@@ -52,7 +52,7 @@ async function fill(log: PartitionLog, random: () => number, batches: number): P
     const producer = id < 0 ? {} : { producerId: id, producerEpoch: 0, baseSequence }
     if (id >= 0) sequences.set(id, baseSequence + records.length)
     const epoch = Math.floor((count * EPOCHS) / batches)
-    // Producer 2 writes in transactions.
+    // Producer 2 is transactional.
     const transactional = id === 2
     const batch = buildBatch(records, { codec: CODECS[below(CODECS.length)]!, ...producer, transactional })
     expect(log.append(batch, epoch).ok).to.equal(true)
@@ -78,7 +78,7 @@ const marker = (type: 'ABORT' | 'COMMIT', timestamp: number) =>
     timestamp
   })
 
-/** The records that count, of a log in which every transaction has ended. */
+/** Returns the records of a log that are not aborted. The log must have no open transaction. */
 function committedIn(bytes: Uint8Array): readonly StoredRecord[] {
   const found: StoredRecord[] = []
   let open: StoredRecord[] = []
@@ -99,7 +99,7 @@ async function compact(log: PartitionLog, bench: Bench, mapBytesMax = 2 ** 16): 
   await log.compaction.run(cleaning, { mapBytesMax, ioBytesPerSecond: Infinity, minFreeBytes: 0 })
 }
 
-/** `cleanedOffset`: before it only the last record of each key is left. */
+/** Verifies a compacted log. Before `cleanedOffset`, only the latest record of each key may remain. */
 async function check(log: PartitionLog, before: Original, cleanedOffset: number, why: string): Promise<void> {
   const left = committedIn(await readAll(log))
   const originals = new Map(before.records.map((record) => [record.offset, record]))
@@ -127,14 +127,14 @@ async function check(log: PartitionLog, before: Original, cleanedOffset: number,
   }
 }
 
-/** As another process would find the log: with only what is on disk. */
+/** Opens the log as a new process would, using only the files on disk. */
 async function reopened(disk: MemoryDisk, end: number): Promise<{ readonly bench: Bench; readonly log: PartitionLog }> {
   const bench = await logBench({}, disk)
   return { bench, log: await bench.open({ recoveryPoint: end, highWatermark: end }, CONFIG) }
 }
 
 describe('compaction', () => {
-  it('leaves the last record of each key of any log, for any memory', async () => {
+  it('keeps the latest record of each key for random logs and offset map sizes', async () => {
     for (let seed = 0; seed < 30; seed++) {
       const random = seeded(seed)
       const disk = quickDisk()
@@ -154,7 +154,7 @@ describe('compaction', () => {
     }
   })
 
-  it('loses nothing when the process or the power fails between any two file operations', async () => {
+  it('loses no records on a crash or power loss between any two file operations', async () => {
     const crash = async (at: number, when: CrashPoint['when']) => {
       const disk = quickDisk()
       const first = await logBench({}, disk)

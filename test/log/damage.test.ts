@@ -1,4 +1,4 @@
-// Bit rot in the files of a log: it is never served, costs no other record, and a good copy repairs it.
+// Tests that corrupt batches are never served, do not affect other records, and are repaired from a valid replica.
 
 import { expect } from 'chai'
 
@@ -12,17 +12,17 @@ import { failureOf } from '../support/failures.ts'
 import { dirBench, orders, outline, rawLog, readAll, type DirBench } from './bench.ts'
 import { batch, concat, DIR } from './samples.ts'
 
-/** Two segments of three batches with two records each; the epoch changes within both. */
+/** Two segments, each with three batches of two records. The leader epoch changes within both segments. */
 const BATCHES = [1, 1, 2, 2, 4, 4].map((leaderEpoch, index) =>
   batch(2 * index, { records: 2, valueBytes: 1, leaderEpoch, timestamp: 1000 + 10 * index })
 )
 const BYTES = BATCHES[0]!.length
 const LOG = orders({ segmentBytes: 3 * BYTES })
 const FILES = [`${DIR}/00000000000000000000`, `${DIR}/00000000000000000006`]
-/** The files that each kind of start does not find. */
+/** The files that are missing in each restart scenario. */
 const STARTS = {
-  'a clean stop': [],
-  'a clean stop without summaries': ['log-summaries'],
+  'a clean shutdown': [],
+  'a clean shutdown without summaries': ['log-summaries'],
   'a crash': ['.kafka_cleanshutdown']
 }
 
@@ -52,7 +52,7 @@ async function started(bench: DirBench): Promise<PartitionLog> {
   return (await bench.open()).open(LOG)
 }
 
-/** What a reader of each offset gets first, in hex, beginning with `first`. */
+/** Returns, in hex, the first batch served for a read at each offset starting from `first`. */
 async function served(log: PartitionLog, first = 0): Promise<readonly string[]> {
   const found: string[] = []
   for (let count = 0; count < log.logEndOffset; count++) {
@@ -88,11 +88,11 @@ async function repair(log: PartitionLog, peer: PartitionLog): Promise<void> {
 
 describe('a flipped bit in a log', () => {
   for (const [start, without] of Object.entries(STARTS)) {
-    it(`at any byte costs one batch until it is repaired, after ${start}`, async () => {
+    it(`at any byte affects only one batch until it is repaired, after ${start}`, async () => {
       const sound = await stopped()
       const peer = await started(copyOf(sound))
       for (let at = 0; at < 6 * BYTES; at++) {
-        // The low bytes of base offset, length, epoch and last offset delta give numbers that look right.
+        // Flipping the low bytes of the base offset, length, epoch and last offset delta produces plausible values.
         for (const mask of [7, 11, 15, 26].includes(at % BYTES) ? [1, 2, 4, 8] : [1 << (at % 8)]) {
           const why = `byte ${at % BYTES} of batch ${Math.floor(at / BYTES)} ^ ${mask}`
           const bench = copyOf(sound, without)
@@ -108,7 +108,7 @@ describe('a flipped bit in a log', () => {
     })
   }
 
-  it('at any byte of an index changes no answer', async () => {
+  it('at any byte of an index does not change any lookup result', async () => {
     const sound = await stopped()
     for (const path of FILES.flatMap((file) => [`${file}.index`, `${file}.timeindex`])) {
       for (let at = 0; at < sound.disk.copyOf(path).length; at++) {
@@ -123,7 +123,7 @@ describe('a flipped bit in a log', () => {
     }
   })
 
-  it('is found by the scrub, at its rate, and again in a later pass', async () => {
+  it('is detected by the rate-limited scrubber, including in a later pass', async () => {
     const bench = await stopped()
     flip(bench, `${FILES[1]}.log`, 65)
     const manager = await bench.open({ scrub: { bytesPerSecond: 512 * 1024, intervalMs: 60_000 } })
@@ -141,7 +141,7 @@ describe('a flipped bit in a log', () => {
     expect(told).to.deep.equal([2, 6])
   })
 
-  it('is in the metrics until a copy comes back, and readers wait 30 s for a replica that is down', async () => {
+  it('is reported in the metrics until repaired, and readers wait 30 s for a replica that is down', async () => {
     const bench = await stopped()
     const peer = await started(copyOf(bench))
     flip(bench, `${FILES[1]}.log`, 65)
@@ -178,7 +178,7 @@ describe('a flipped bit in a log', () => {
     expect(await served(log)).to.deep.equal(allBut())
   })
 
-  it('of leader-epoch-checkpoint is named as the reason, and ends when that file is deleted', async () => {
+  it('in leader-epoch-checkpoint is reported as the cause, and is resolved by deleting that file', async () => {
     const bench = copyOf(await stopped(), ['log-summaries'])
     bench.disk.put(`${DIR}/leader-epoch-checkpoint`, Buffer.from('0\n3\n1 0\n3 4\n4 8\n'))
     const manager = await bench.open()
@@ -190,7 +190,7 @@ describe('a flipped bit in a log', () => {
     expect(await served(next)).to.deep.equal(allBut())
   })
 
-  it('ends when the segment is restored from a backup while the broker is stopped', async () => {
+  it('is resolved by restoring the segment from a backup while the broker is stopped', async () => {
     const bench = await stopped()
     const path = `${FILES[0]}.log`
     const backup = bench.disk.copyOf(path)
@@ -202,7 +202,7 @@ describe('a flipped bit in a log', () => {
     expect(await served(await started(bench))).to.deep.equal(allBut())
   })
 
-  it('goes unnoticed when it moves a batch within the gaps that compaction has left around it', async () => {
+  it('goes undetected when it moves a batch within the surrounding compaction gaps', async () => {
     const compacted = orders({ compaction: { minDirtyRatio: 0, minLagMs: 0, maxLagMs: 0, deleteRetentionMs: 1 } })
     const batches = [0, 4, 10].map((offset) => batch(offset, { leaderEpoch: 1 }))
     const bench = await stopped(batches, compacted)
@@ -211,7 +211,7 @@ describe('a flipped bit in a log', () => {
     expect([outline(await readAll(log)), log.damage]).to.deep.equal(['0-0@1 5-5@1 10-10@1', []])
   })
 
-  it('does not make a batch of the value of a record', async () => {
+  it('does not cause a record value to be mistaken for a batch', async () => {
     const outer = buildBatch([{ key: null, value: batch(3, { leaderEpoch: 1 }), headers: [], timestamp: 1 }], {
       baseOffset: 2,
       leaderEpoch: 1
@@ -222,8 +222,8 @@ describe('a flipped bit in a log', () => {
   })
 })
 
-describe('the repair of a log', () => {
-  /** With the last two batches of the first segment, and the very last one, overwritten. */
+describe('log repair', () => {
+  /** Creates a log in which the last two batches of the first segment and the final batch are overwritten. */
   async function damaged() {
     const bench = await stopped()
     bench.disk.put(`${FILES[0]}.log`, bench.disk.copyOf(`${FILES[0]}.log`).fill(0, BYTES + 30))
@@ -233,7 +233,7 @@ describe('the repair of a log', () => {
     return { bench, log }
   }
 
-  it('takes nothing from a replica that is damaged there, is shorter, or has other records', async () => {
+  it('does not copy from a replica that is corrupt at the same offsets, is shorter, or has diverged', async () => {
     const { log } = await damaged()
     for (const peer of [
       (await damaged()).log,
@@ -245,7 +245,7 @@ describe('the repair of a log', () => {
     expect(await served(log)).to.deep.equal(allBut(1, 2, 5))
   })
 
-  it('writes segments anew when compaction has left less in the other replica', async () => {
+  it('rewrites segments when the other replica is more compacted', async () => {
     const { bench, log } = await damaged()
     const peer = await started(
       await stopped([BATCHES[1]!, batch(4, { leaderEpoch: 2 }), BATCHES[4]!, batch(12, { leaderEpoch: 4 })])
@@ -257,14 +257,14 @@ describe('the repair of a log', () => {
     expect(outline(await readAll(await started(bench)))).to.equal(repaired)
   })
 
-  it('is not needed for what is truncated or deleted', async () => {
+  it('is not needed for truncated or deleted records', async () => {
     const { log } = await damaged()
     await log.truncateTo(11)
     log.deleteRecordsBefore(6)
     expect([log.damage, outline(await readAll(log))]).to.deep.equal([[], '6-7@2 8-9@4'])
   })
 
-  it('comes before committed records are read behind a marker that recovery could not read', async () => {
+  it('must finish before read_committed consumers can read past a corrupt transaction marker', async () => {
     const producer = { producerId: 3, producerEpoch: 0, leaderEpoch: 0 }
     const batches = (['ABORT', 'COMMIT'] as const).flatMap((type, index) => [
       batch(2 * index, { ...producer, baseSequence: index, transactional: true }),

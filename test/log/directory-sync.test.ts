@@ -1,4 +1,4 @@
-// One sync of a directory for all who ask meanwhile.
+// Tests that concurrent callers share one directory fsync.
 
 import { expect } from 'chai'
 
@@ -7,8 +7,8 @@ import { deferred, type Deferred } from '../../src/base/async.ts'
 import { DiskError } from '../../src/ports.ts'
 import { failureOf } from '../support/failures.ts'
 
-describe('sync of a directory', () => {
-  it('serves all who asked before it began, and lets those wait who came later', async () => {
+describe('DirectorySync', () => {
+  it('shares an fsync among earlier callers and makes later callers wait for the next one', async () => {
     const syncs: Deferred<void>[] = []
     const shared = new DirectorySync(
       {
@@ -39,7 +39,7 @@ describe('sync of a directory', () => {
     expect([done, syncs.length]).to.deep.equal([['a', 'b', 'c', 'd'], 2])
   })
 
-  it('tells all of them when it fails, and tries again for the next', async () => {
+  it('rejects all waiting callers when the fsync fails, and retries for the next caller', async () => {
     let tries = 0
     const shared = new DirectorySync(
       {

@@ -1,5 +1,5 @@
-// What counts as durable, and that it is: the power goes, or the process dies, before every single effect of a
-// log's life.
+// Tests which records a log reports as durable, and verifies that they survive a power loss or crash before every
+// single disk operation of a scenario.
 
 import { expect } from 'chai'
 
@@ -28,7 +28,7 @@ function append(log: PartitionLog, count: number, shape: BatchShape = {}, epoch 
   for (let done = 0; done < count; done++) expect(log.append(batch(0, shape), epoch).ok).to.equal(true)
 }
 
-/** Syncs end when the test says so. */
+/** Returns a disk whose fsyncs complete only when the test releases them. */
 function heldDisk(): {
   readonly disk: MemoryDisk
   readonly held: (() => void)[]
@@ -56,7 +56,7 @@ function heldDisk(): {
 }
 
 describe('partition log, durability', () => {
-  it('counts what a completed sync covers, not what came during it', async () => {
+  it('advances the flushed offset only over records appended before the fsync started', async () => {
     const { disk, held, release } = heldDisk()
     const bench = await logBench({}, disk)
     const log = await bench.open()
@@ -78,7 +78,7 @@ describe('partition log, durability', () => {
     expect(outline(rawLog(disk))).to.equal('0-0@0 1-1@0')
   })
 
-  it('a truncation during the sync waits for it, and the offset falls with the log', async () => {
+  it('delays a truncation until the running fsync completes, then lowers the flushed offset', async () => {
     for (const cut of [0, 1, 3, 4]) {
       const { disk, release } = heldDisk()
       const bench = await logBench({}, disk)
@@ -95,7 +95,7 @@ describe('partition log, durability', () => {
       await Promise.all([flushing, truncating])
       expect([log.logEndOffset, log.flushedOffset]).to.deep.equal([cut, cut])
       append(log, 2, {}, 1)
-      expect(log.flushedOffset, 'what came instead is not durable').to.equal(cut)
+      expect(log.flushedOffset, 'the replacement records are not durable').to.equal(cut)
       await log.flushNow()
       disk.losePower()
       expect(outline(rawLog(disk))).to.equal(
@@ -107,7 +107,7 @@ describe('partition log, durability', () => {
     }
   })
 
-  it('segments that a truncation dropped do not come back', async () => {
+  it('does not resurrect segments removed by a truncation', async () => {
     const bench = await logBench()
     const log = await bench.open({}, { segmentBytes: 2 * batch(0).length })
     append(log, 6)
@@ -120,7 +120,7 @@ describe('partition log, durability', () => {
     expect(outline(rawLog(bench.disk))).to.equal('0-0@0 1-1@0')
   })
 
-  it('a close waits for the flush under way, and for one of all the rest', async () => {
+  it('waits for the running flush on close, then flushes the remaining records', async () => {
     const { disk, release } = heldDisk()
     const bench = await logBench({}, disk)
     const log = await bench.open({}, { segmentBytes: 2 * batch(0).length })
@@ -143,7 +143,7 @@ describe('partition log, durability', () => {
     expect(split(rawLog(disk)).length).to.equal(7)
   })
 
-  it('flush.mode=sync asks for a flush with each append, replicated with each roll', async () => {
+  it('requests a flush on every append with flush.mode=sync, and on every roll with flush.mode=replicated', async () => {
     const bench = await logBench()
     const log = await bench.open({}, { segmentBytes: 2 * batch(0).length })
     append(log, 2)
@@ -164,11 +164,11 @@ describe('partition log, durability', () => {
   })
 })
 
-// ---- deaths -----------------------------------------------------------------------------------------------
+// ---- crashes ----------------------------------------------------------------------------------------------
 
 const BATCH_BYTES = batch(0, { producerId: 5, producerEpoch: 0, baseSequence: 0 }).length
 
-/** A log of idempotent producers, one for each time it leads. */
+/** A scenario that runs a log through several leader terms, with one idempotent producer per term. */
 class Life {
   readonly log: PartitionLog
   readonly manager: LogManager
@@ -226,7 +226,7 @@ const STEPS: readonly ((life: Life) => Promise<void> | void)[] = [
   },
   ({ log }) => log.flushNow(),
   ({ manager }) => manager.checkpoint(),
-  // A follower now: below what was durable and checkpointed, then other batches, rolled and not flushed.
+  // As a follower, truncate below the flushed and checkpointed offset, then append and roll without flushing.
   ({ log }) => log.truncateTo(5),
   (life) => {
     life.follow(5, 3)
@@ -279,14 +279,14 @@ const NEW_START = STEPS.length - 4
 interface Grave {
   readonly bench: DirBench
   readonly effects: number
-  /** The step it died in. */
+  /** The step during which the crash occurred. */
   readonly step: number
   readonly flushedOffset: number
   readonly logStartOffset: number
   readonly savedLogStart: number
 }
 
-/** `before` is told of each step. */
+/** Runs the scenario, calling `before` ahead of each step. */
 async function live(
   flushMode: LogConfig['flushMode'],
   crashPoint: CrashPoint,
@@ -309,7 +309,7 @@ async function live(
     for (; step < STEPS.length && !crashing.hasCrashed; step++) {
       before(bench)
       await STEPS[step]!(life)
-      // What a step left to the flusher, and to the timers.
+      // Let the flusher and the timers finish the work that the step started.
       await log.truncateTo(log.logEndOffset)
       if (bench.time.pending > 2) await bench.time.advance(0)
       if (crashing.hasCrashed) break
@@ -328,7 +328,7 @@ async function live(
   }
 }
 
-/** The batches of `found` follow each other in `whole`. */
+/** Returns true if `found` is a contiguous run of the batches in `whole`. */
 function isPartOf(found: readonly Uint8Array[], whole: readonly Uint8Array[]): boolean {
   if (found.length === 0) return true
   const from = whole.findIndex((bytes) => baseOffset(bytes) === baseOffset(found[0]!))
@@ -339,7 +339,10 @@ function isEqual(one: Uint8Array, other: Uint8Array | undefined): boolean {
   return other !== undefined && Buffer.compare(one, other) === 0
 }
 
-/** What was durable is there; what is there was appended once, in that order; what is derived from it fits. */
+/**
+ * Verifies that all durable records survived, that the recovered batches were once appended in the same order, and that
+ * the derived state matches them.
+ */
 async function check(grave: Grave, histories: readonly (readonly Uint8Array[])[], why: string): Promise<void> {
   const { bench, step, flushedOffset, logStartOffset, savedLogStart } = grave
   const manager = await bench.open()
@@ -350,10 +353,10 @@ async function check(grave: Grave, histories: readonly (readonly Uint8Array[])[]
     0,
     log.logEndOffset
   ])
-  expect(log.logStartOffset, `${why}: what was deleted for good`).to.be.at.least(savedLogStart)
-  // A truncation that was not durable yet may be undone, whole.
+  expect(log.logStartOffset, `${why}: durably deleted records stay deleted`).to.be.at.least(savedLogStart)
+  // A truncation that was not yet durable may be undone completely.
   const isPart = histories.slice(0, step + 2).some((history) => isPartOf(found, history))
-  expect(isPart, `${why}: ${outline(bytes)} was there once`).to.equal(true)
+  expect(isPart, `${why}: ${outline(bytes)} was once part of the log`).to.equal(true)
   if (step !== NEW_START || log.logStartOffset === 100) {
     expect(log.logEndOffset, `${why}: the durable part`).to.be.at.least(flushedOffset)
     const before = new Map(histories[step]!.map((one) => [baseOffset(one), one]))
@@ -375,7 +378,7 @@ async function check(grave: Grave, histories: readonly (readonly Uint8Array[])[]
     const again = log.append(Uint8Array.from(one), 9)
     if (again.ok) expect(again.value.baseOffset, why).to.equal(baseOffset(one))
   }
-  // It goes on from there.
+  // The recovered log must accept new appends.
   const end = log.logEndOffset
   log.append(batch(0), 9)
   await log.flushNow()
@@ -385,7 +388,7 @@ async function check(grave: Grave, histories: readonly (readonly Uint8Array[])[]
 }
 
 function checkDeaths(flushMode: LogConfig['flushMode']): void {
-  /** The batches in the files before each step, and in the end. */
+  /** The batches in the files before each step and after the last one. */
   const histories: (readonly Uint8Array[])[] = []
   let effects = 0
   before(async () => {
@@ -396,13 +399,13 @@ function checkDeaths(flushMode: LogConfig['flushMode']): void {
     effects = grave.effects
   })
 
-  it('has many effects', () => {
+  it('performs many disk operations', () => {
     expect(effects).to.be.above(200)
     expect(histories.length).to.equal(STEPS.length + 1)
   })
 
-  // To die after one effect is to die before the next.
-  it('keeps what is durable: power loss before each effect', async () => {
+  // Crashing after one operation is equivalent to crashing before the next.
+  it('keeps durable records after a power loss before any disk operation', async () => {
     for (let at = 1; at <= effects; at++) {
       const grave = await live(flushMode, { at, when: 'before' })
       grave.bench.disk.losePower()
@@ -410,14 +413,14 @@ function checkDeaths(flushMode: LogConfig['flushMode']): void {
     }
   })
 
-  it('keeps what is durable: kill before every other effect', async () => {
+  it('keeps durable records after a kill before every second disk operation', async () => {
     for (let at = 1; at <= effects; at += 2) {
       await check(await live(flushMode, { at, when: 'before' }), histories, `effect ${at} of ${effects}`)
     }
   })
 }
 
-describe('partition log and deaths', () => {
+describe('partition log, crashes', () => {
   describe('flush.mode=replicated', () => {
     checkDeaths('replicated')
   })

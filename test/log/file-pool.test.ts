@@ -1,4 +1,4 @@
-// Logs get along with few descriptors, and leave some for connections.
+// Tests that logs work with few file descriptors and leave some for client connections.
 
 import { expect } from 'chai'
 
@@ -7,8 +7,8 @@ import { FilePool } from '../../broker/log/segment/file-pool.ts'
 import { logBench, quickDisk, readAll, split } from './bench.ts'
 import { batch, DIR, diskWithDir } from './samples.ts'
 
-describe('open files', () => {
-  it('are shared between segments and Kafka clients', () => {
+describe('file pool', () => {
+  it('divides the open file limit between segments and Kafka clients', () => {
     expect(
       [1_024, 20_000, Infinity].map((max) => [segmentFilesWithin(max), connectionsWithin(max, 1_000)])
     ).to.deep.equal([
@@ -18,7 +18,7 @@ describe('open files', () => {
     ])
   })
 
-  it('a log of many segments works with four, and what was flushed survives', async () => {
+  it('serves a log of many segments with four descriptors, and flushed records survive', async () => {
     const disk = quickDisk()
     const files = new FilePool(disk, 4)
     const log = await (await logBench({ files }, disk)).open({}, { segmentBytes: batch(0).length })
@@ -29,7 +29,7 @@ describe('open files', () => {
     expect(split(await readAll(await (await logBench({}, disk)).open()))).to.have.length(20)
   })
 
-  it('stay within the limit however many calls are under way', async () => {
+  it('stays within the limit for any number of concurrent operations', async () => {
     const pool = new FilePool(await diskWithDir(), 4)
     const files = Array.from({ length: 30 }, (_, index) => pool.create(`${DIR}/${index}`))
     for (const file of files) file.writeNow([batch(0)], 0)
@@ -37,7 +37,7 @@ describe('open files', () => {
     expect(Math.max(...open)).to.equal(4)
   })
 
-  it('are closed when cold, unless a sync has yet to tell how their writes went', async () => {
+  it('closes idle files unless they have unsynced writes', async () => {
     const pool = new FilePool(await diskWithDir())
     const [cold, used, unsynced] = ['a', 'b', 'c'].map((name) => pool.create(`${DIR}/${name}`))
     unsynced!.writeNow([batch(0)], 0)
@@ -49,7 +49,7 @@ describe('open files', () => {
     expect(pool.openFiles).to.equal(3)
   })
 
-  it('a file that has changed or gone while it was closed is not used', async () => {
+  it('rejects a file that was modified or deleted while it was closed', async () => {
     const disk = await diskWithDir()
     disk.put(`${DIR}/a`, new Uint8Array(3))
     const use = (name: string) => () => new FilePool(disk).known(`${DIR}/${name}`, 5).readNow(new Uint8Array(1), 0)

@@ -1,4 +1,4 @@
-// Group commit over many logs: everyone's turn comes, no request is lost, and not too many run at a time.
+// Tests group commit across many logs: fairness, the concurrency limit, and that no flush request is lost.
 
 import { expect } from 'chai'
 
@@ -6,11 +6,11 @@ import { Flusher, type Flushable } from '../../broker/log/flusher.ts'
 import { deferred, type Deferred } from '../../src/base/async.ts'
 import { seeded } from '../support/numbers.ts'
 
-/** Writes down who is flushed; each flush ends when the test says so. */
+/** Records which logs are flushed. Each flush completes only when the test releases it. */
 class World {
   readonly started: string[] = []
   readonly running = new Map<string, Deferred<void>>()
-  /** Of each log: what is appended, and what a flush that has ended covered. */
+  /** For each log, the amount appended and the amount covered by completed flushes. */
   readonly appended = new Map<string, number>()
   readonly flushed = new Map<string, number>()
   mostAtOnce = 0
@@ -18,7 +18,7 @@ class World {
   log(name: string): Flushable {
     return {
       flushNow: async () => {
-        expect(this.running.has(name), `${name} is not flushed twice at a time`).to.equal(false)
+        expect(this.running.has(name), `${name} must not have two concurrent flushes`).to.equal(false)
         const covered = this.appended.get(name) ?? 0
         const end = deferred<void>()
         this.started.push(name)
@@ -45,7 +45,7 @@ function turn(): Promise<void> {
 }
 
 describe('flusher', () => {
-  it('flushes at once, and only as many at a time as it may', async () => {
+  it('starts flushes immediately, up to the concurrency limit', async () => {
     const world = new World()
     const flusher = new Flusher(2)
     for (const name of ['a', 'b', 'c', 'd']) flusher.request(world.log(name))
@@ -58,7 +58,7 @@ describe('flusher', () => {
     expect([world.started, world.mostAtOnce]).to.deep.equal([['a', 'b', 'c', 'd'], 2])
   })
 
-  it('flushes eight times as many while more than 64 wait, and no more than it may after that', async () => {
+  it('runs eight times as many flushes while more than 64 logs wait, then returns to the limit', async () => {
     const world = new World()
     const flusher = new Flusher(2)
     for (let log = 0; log < 200; log++) flusher.request(world.log(String(log)))
@@ -71,7 +71,7 @@ describe('flusher', () => {
     expect(Math.max(...running.slice(-64))).to.equal(2)
   })
 
-  it('a request during a flush brings one more after it, however many ask', async () => {
+  it('coalesces all requests during a flush into one more flush', async () => {
     const world = new World()
     const flusher = new Flusher(2)
     const log = world.log('a')
@@ -83,7 +83,7 @@ describe('flusher', () => {
     expect(world.started).to.deep.equal(['a', 'a'])
   })
 
-  it('a flush begins with the turn after the request: what is appended until then rides along', async () => {
+  it('defers a flush to the next tick, so that it covers appends made until then', async () => {
     const world = new World()
     const flusher = new Flusher(2, setImmediate)
     flusher.request(world.log('a'))
@@ -96,7 +96,7 @@ describe('flusher', () => {
     expect(world.flushed.get('a')).to.equal(3)
   })
 
-  it('a busy log waits behind the others', async () => {
+  it('queues a busy log after the other logs', async () => {
     const world = new World()
     const flusher = new Flusher(1)
     const [a, b, c] = ['a', 'b', 'c'].map((name) => world.log(name))
@@ -110,7 +110,7 @@ describe('flusher', () => {
     }
   })
 
-  it('loses no request, whatever the order', async () => {
+  it('loses no request for any order of events', async () => {
     for (let seed = 1; seed <= 60; seed++) {
       const random = seeded(seed)
       const world = new World()

@@ -1,4 +1,4 @@
-// When records are taken, and the reserve for everything else.
+// Tests the free space threshold for produce requests, and the reserve file.
 
 import { expect } from 'chai'
 
@@ -19,7 +19,7 @@ async function volume(bytes: number, minFreeBytes: number) {
 }
 
 describe('free space', () => {
-  it('the default: a twentieth of a small volume, 256 MiB of a large one', async () => {
+  it('defaults to 5% of a small volume and 256 MiB of a large one', async () => {
     for (const [volumeBytes, limit] of [
       [100 * MIB, 5 * MIB],
       [5 * 1024 * MIB, 256 * MIB],
@@ -40,7 +40,7 @@ describe('free space', () => {
     }
   })
 
-  it('shows free bytes and the limit as metrics', async () => {
+  it('reports the free bytes and the threshold as metrics', async () => {
     const { metrics, space } = await volume(100 * MIB, 8 * MIB)
     await space.measure()
     expect([...metrics.gauges]).to.deep.equal([
@@ -49,7 +49,7 @@ describe('free space', () => {
     ])
   })
 
-  it('0: records are taken to the last byte', async () => {
+  it('accepts records until the disk is full when the threshold is 0', async () => {
     const { disk, space } = await volume(MIB, 0)
     await space.measure()
     space.written(MIB)
@@ -58,11 +58,11 @@ describe('free space', () => {
     expect(disk.view()).to.deep.equal([])
   })
 
-  it('keeps a reserve, gives it back when another program takes all, and has it again later', async () => {
+  it('releases the reserve file when another program fills the disk, and re-creates it later', async () => {
     const { disk, logger, space } = await volume(100 * MIB, 8 * MIB)
     const reserve = () => disk.view().find(({ path }) => path === '/data/.reserve')?.size
     await space.measure()
-    expect(reserve(), 'a start does not wait for it').to.equal(undefined)
+    expect(reserve(), 'startup does not wait for the reserve file').to.equal(undefined)
     await space.measure()
     expect(reserve()).to.equal(MIB)
     disk.setCapacity(MIB)
@@ -76,7 +76,7 @@ describe('free space', () => {
     expect(logger.texts('warn')).to.have.length(2)
   })
 
-  it('takes a volume that does not say its size to have room', async () => {
+  it('assumes that a volume of unknown size has enough space', async () => {
     const { disk, space } = await volume(MIB, 8 * MIB)
     disk.failNext('space', /./, 'ENOSYS')
     await space.measure()

@@ -1,4 +1,4 @@
-// The two indexes of a segment: what is appended is found, survives, and what is garbage is named.
+// Tests lookups, persistence and corruption detection for the offset index and the time index.
 
 import { expect } from 'chai'
 
@@ -34,7 +34,7 @@ async function faultOf(index: OffsetIndex | TimeIndex, end: number) {
 }
 
 describe('offset index', () => {
-  it('finds the last entry not above an offset, whatever the number of entries', async () => {
+  it('finds the last entry at or before an offset for any number of entries', async () => {
     const index = new OffsetIndex(new FilePool(await diskWithDir()).create(PATH), BASE)
     expect(index.lookup(5000)).to.deep.equal({ offset: BASE, position: 0 })
     expect(index.positionAtOrAfter(BASE)).to.equal(undefined)
@@ -57,7 +57,7 @@ describe('offset index', () => {
     expect(index.entries.sizeBytes).to.equal(8_000)
   })
 
-  it('writes what Kafka reads, and reads it back', async () => {
+  it('writes Kafka\'s file format and reads it back', async () => {
     const disk = await diskWithDir()
     const index = new OffsetIndex(new FilePool(disk).create(PATH), BASE)
     index.append(BASE + 3, 61)
@@ -70,7 +70,7 @@ describe('offset index', () => {
     expect(again.entries.count).to.equal(2)
   })
 
-  it('refuses an entry that does not rise, or passes 31 bits', async () => {
+  it('rejects an entry that does not increase or exceeds 31 bits', async () => {
     const index = new OffsetIndex(new FilePool(await diskWithDir()).create(PATH), BASE)
     index.append(BASE + 5, 100)
     for (const [offset, position] of [
@@ -86,7 +86,7 @@ describe('offset index', () => {
     expect(index.entries.count).to.equal(1)
   })
 
-  it('drops entries from an offset on, also in the file', async () => {
+  it('truncates entries from an offset, both in memory and in the file', async () => {
     const disk = await diskWithDir()
     const index = new OffsetIndex(new FilePool(disk).create(PATH), BASE)
     for (const relative of [10, 20, 30]) index.append(BASE + relative, relative * 10)
@@ -99,7 +99,7 @@ describe('offset index', () => {
     expect(disk.copyOf(PATH)).to.deep.equal(offsetEntries([10, 100], [25, 250]))
   })
 
-  it('names what is wrong with a file, until it is cleared', async () => {
+  it('reports why a file is invalid until it is cleared', async () => {
     const disk = await diskWithDir()
     const cases: readonly (readonly [Uint8Array, string])[] = [
       [new Uint8Array(13), 'no multiple of 8'],
@@ -121,7 +121,7 @@ describe('offset index', () => {
 })
 
 describe('time index', () => {
-  it('finds the last entry not above a timestamp', async () => {
+  it('finds the last entry at or before a timestamp', async () => {
     const index = new TimeIndex(new FilePool(await diskWithDir()).create(PATH), BASE)
     expect(index.lookup(5)).to.deep.equal({ timestamp: -1, offset: BASE })
     for (let entry = 0; entry < 50; entry++) index.append(100 + entry * 10, BASE + 1 + entry)
@@ -133,7 +133,7 @@ describe('time index', () => {
     expect(index.entries.sizeBytes).to.equal(600)
   })
 
-  it('adds nothing when the time did not rise', async () => {
+  it('adds no entry when the timestamp did not increase', async () => {
     const disk = await diskWithDir()
     const index = new TimeIndex(new FilePool(disk).create(PATH), BASE)
     index.append(100, BASE + 1)
@@ -145,7 +145,7 @@ describe('time index', () => {
     expect(again.last).to.deep.equal({ timestamp: 100, offset: BASE + 1 })
   })
 
-  it('drops entries from an offset on, also in the file', async () => {
+  it('truncates entries from an offset, both in memory and in the file', async () => {
     const disk = await diskWithDir()
     const index = new TimeIndex(new FilePool(disk).create(PATH), BASE)
     for (const relative of [10, 20, 30]) index.append(relative, BASE + relative)
@@ -156,7 +156,7 @@ describe('time index', () => {
     expect(disk.copyOf(PATH)).to.deep.equal(timeEntries([10, 10], [20, 20], [25, 22]))
   })
 
-  it('names what is wrong with a file, until it is cleared', async () => {
+  it('reports why a file is invalid until it is cleared', async () => {
     const disk = await diskWithDir()
     const cases: readonly (readonly [Uint8Array, string])[] = [
       [new Uint8Array(8), 'no multiple of 12'],

@@ -1,4 +1,4 @@
-// Leader epochs of a log: assignment, truncation, queries, and the file.
+// Tests the assignment, truncation, lookup and file format of leader epochs.
 
 import { expect } from 'chai'
 
@@ -16,7 +16,7 @@ function listed({ entries }: LeaderEpochs): readonly (readonly number[])[] {
 describe('leader epochs', () => {
   const ASSIGNED: readonly (readonly [string, readonly [number, number], readonly (readonly [number, number])[]])[] = [
     [
-      'a higher one behind the last',
+      'a higher epoch after the latest epoch',
       [7, 60],
       [
         [2, 10],
@@ -25,7 +25,7 @@ describe('leader epochs', () => {
       ]
     ],
     [
-      'a higher one where the last began, which left no records',
+      'a higher epoch at the start offset of an empty latest epoch',
       [7, 40],
       [
         [2, 10],
@@ -33,7 +33,7 @@ describe('leader epochs', () => {
       ]
     ],
     [
-      'a higher one before the last',
+      'a higher epoch before the start of the latest epoch',
       [7, 20],
       [
         [2, 10],
@@ -41,7 +41,7 @@ describe('leader epochs', () => {
       ]
     ],
     [
-      'the last one again',
+      'the latest epoch again',
       [5, 40],
       [
         [2, 10],
@@ -49,7 +49,7 @@ describe('leader epochs', () => {
       ]
     ],
     [
-      'the last one further on',
+      'the latest epoch at a later offset',
       [5, 70],
       [
         [2, 10],
@@ -57,7 +57,7 @@ describe('leader epochs', () => {
       ]
     ],
     [
-      'the last one earlier',
+      'the latest epoch at an earlier offset',
       [5, 30],
       [
         [2, 10],
@@ -65,7 +65,7 @@ describe('leader epochs', () => {
       ]
     ],
     [
-      'a known one from a replay',
+      'a known epoch during a replay',
       [2, 15],
       [
         [2, 10],
@@ -73,16 +73,16 @@ describe('leader epochs', () => {
       ]
     ],
     [
-      'an unknown one from a replay',
+      'an unknown epoch during a replay',
       [3, 15],
       [
         [2, 10],
         [5, 40]
       ]
     ],
-    ['a lower one where the last began, which left no records', [2, 40], [[2, 10]]],
+    ['a lower epoch at the start offset of an empty latest epoch', [2, 40], [[2, 10]]],
     [
-      'an unknown lower one behind the last',
+      'an unknown lower epoch after the latest epoch',
       [3, 50],
       [
         [2, 10],
@@ -99,7 +99,7 @@ describe('leader epochs', () => {
     ]
   ]
   for (const [what, [epoch, startOffset], expected] of ASSIGNED) {
-    it(`notes ${what}`, () => {
+    it(`handles ${what}`, () => {
       const list = epochs([2, 10], [5, 40])
       const changed = list.assign(epoch, startOffset)
       expect(listed(list)).to.deep.equal(expected)
@@ -114,7 +114,7 @@ describe('leader epochs', () => {
     })
   }
 
-  it('begins with nothing', () => {
+  it('starts empty', () => {
     const list = epochs()
     expect(list.latest).to.equal(undefined)
     expect(list.endOffsetFor(0, 10)).to.equal(undefined)
@@ -124,7 +124,7 @@ describe('leader epochs', () => {
     expect(listed(list)).to.deep.equal([[0, 0]])
   })
 
-  it('tells where an epoch ends', () => {
+  it('returns the end offset of an epoch', () => {
     const list = epochs([2, 10], [5, 40], [6, 70])
     const asked = [-1, 0, 1, 2, 3, 4, 5, 6, 7].map((epoch) => list.endOffsetFor(epoch, 100))
     expect(asked).to.deep.equal([
@@ -140,12 +140,12 @@ describe('leader epochs', () => {
     ])
   })
 
-  it('tells which epoch holds an offset', () => {
+  it('returns the epoch that contains an offset', () => {
     const list = epochs([2, 10], [5, 40])
     expect([0, 9, 10, 39, 40, 1000].map((offset) => list.epochAt(offset))).to.deep.equal([-1, -1, 2, 2, 5, 5])
   })
 
-  it('is cut from the end', () => {
+  it('truncates from the end', () => {
     for (const [offset, expected] of [
       [
         41,
@@ -164,7 +164,7 @@ describe('leader epochs', () => {
     }
   })
 
-  it('is cut from the start, where the epoch that holds the offset begins now', () => {
+  it('truncates from the start and moves the first remaining epoch to the new start offset', () => {
     const CUTS = [
       [
         9,
@@ -204,13 +204,13 @@ describe('leader epochs', () => {
     }
   })
 
-  it('forgets all', () => {
+  it('removes all epochs on clear', () => {
     const list = epochs([2, 10])
     list.clear()
     expect(list.entries).to.deep.equal([])
   })
 
-  it('is written as Kafka writes it, and read back', () => {
+  it('writes Kafka\'s file format and reads it back', () => {
     const list = epochs([2, 10], [5, 40])
     const text = encodeEpochs(list.entries)
     expect(text).to.equal('0\n2\n2 10\n5 40\n')
@@ -218,7 +218,7 @@ describe('leader epochs', () => {
     expect(decodeEpochs(encodeEpochs([]))).to.deep.equal({ ok: true, value: [] })
   })
 
-  it('names the line that is garbage', () => {
+  it('reports the invalid line of a corrupt file', () => {
     const GARBAGE = [
       ['', 'line 1'],
       ['1\n0\n', 'line 1'],

@@ -1,4 +1,4 @@
-// The cleaner of a data directory: what it compacts, when, and what it does after a failure.
+// Tests which logs the log cleaner compacts, when it does so, and how it handles failures.
 
 import { expect } from 'chai'
 
@@ -30,7 +30,7 @@ async function compacted(
   return { bench, manager, log }
 }
 
-/** Appends `a1 b2 c-`: key a with value 1, b with 2, c without a value. All of it is committed and durable. */
+/** Appends, commits and flushes records. `a1 b2 c-` means key a with value 1, b with value 2, and a tombstone for c. */
 async function append({ bench, log }: Compacted, text: string, timestamp = bench.time.wallMs()): Promise<void> {
   for (const [key, value] of text.split(' ')) {
     const batch = buildBatch([{ key: utf8(key!), value: value === '-' ? null : utf8(value!), headers: [], timestamp }])
@@ -40,17 +40,17 @@ async function append({ bench, log }: Compacted, text: string, timestamp = bench
   log.setHighWatermark(log.logEndOffset)
 }
 
-/** What is left, as `append` takes it. */
+/** Returns the remaining records in the notation of `append`. */
 async function content(log: PartitionLog): Promise<string> {
   const text = (bytes: Uint8Array | null) => (bytes === null ? '-' : Buffer.from(bytes).toString())
   return [...recordsIn(await readAll(log))].map(({ key, value }) => text(key) + text(value)).join(' ')
 }
 
-/** Fills the active segment, so that everything before it is sealed. */
+/** A record that fills the active segment, so that all earlier records are in sealed segments. */
 const FILLER = 'z1 z2 z3 z4 z5'
 
 describe('log cleaner', () => {
-  it('leaves the newest record of each key, and the active segment as it is', async () => {
+  it('keeps the latest record of each key and does not touch the active segment', async () => {
     const on = await compacted()
     await append(on, `a1 b1 a2 c1 b2 a3 ${FILLER}`)
     await on.bench.time.advance(ROUND_MS)
@@ -62,7 +62,7 @@ describe('log cleaner', () => {
     await on.manager.close(undefined)
   })
 
-  it('keeps what is not committed, and leaves logs with cleanup.policy=delete alone', async () => {
+  it('keeps uncommitted records and ignores logs with cleanup.policy=delete', async () => {
     const open = await compacted()
     await append(open, 'a1 a2 a3')
     for (let count = 0; count < 9; count++) {
@@ -77,7 +77,7 @@ describe('log cleaner', () => {
     expect(await content(deleted.log)).to.equal(`a1 a2 a3 ${FILLER}`)
   })
 
-  it('keeps a tombstone for delete.retention.ms, so that readers see it', async () => {
+  it('keeps a tombstone for delete.retention.ms, so that consumers see it', async () => {
     const on = await compacted({ compaction: { ...COMPACTION, deleteRetentionMs: 60_000 } })
     await append(on, `a1 b1 a- ${FILLER}`)
     await on.bench.time.advance(ROUND_MS)
@@ -90,7 +90,7 @@ describe('log cleaner', () => {
     expect(await content(on.log)).to.match(/^b1 z/)
   })
 
-  it('waits for min.compaction.lag.ms, whatever the clocks of producers say', async () => {
+  it('waits for min.compaction.lag.ms even if producer clocks are wrong', async () => {
     for (const timestamp of [1, 2 ** 50]) {
       const on = await compacted({ compaction: { ...COMPACTION, minLagMs: 60_000 } })
       await append(on, `a1 a2 ${FILLER}`, timestamp)
@@ -102,7 +102,7 @@ describe('log cleaner', () => {
     }
   })
 
-  it('seals and compacts the last segment, too, once it is older than max.compaction.lag.ms', async () => {
+  it('rolls and compacts the active segment once it is older than max.compaction.lag.ms', async () => {
     const on = await compacted({ compaction: { ...COMPACTION, maxLagMs: 60_000 } })
     await append(on, 'a1 a2')
     await on.bench.time.advance(45_000)
@@ -111,7 +111,7 @@ describe('log cleaner', () => {
     expect(await content(on.log)).to.equal('a2')
   })
 
-  it('takes several passes when the keys do not fit into memory', async () => {
+  it('runs several passes when the keys do not fit in memory', async () => {
     const disk = quickDisk()
     const on = await compacted({}, {}, disk)
     const keys = Array.from({ length: 26 }, (_unset, index) => String.fromCharCode(97 + index))
@@ -126,7 +126,7 @@ describe('log cleaner', () => {
     expect(await content(on.log)).to.match(/^a3 b3 c3/)
   })
 
-  it('tries a failed log again by itself, and says meanwhile which one fails', async () => {
+  it('retries a failed compaction automatically and reports the failing log until then', async () => {
     const on = await compacted()
     const { disk, logger, metrics, time } = on.bench
     await append(on, `a1 a2 a3 ${FILLER}`)
@@ -138,7 +138,7 @@ describe('log cleaner', () => {
     expect(line!.fields).to.include({ topic: 'orders', partition: 0, code: 'ENOSPC', attempts: 1 })
     expect(
       disk.view().filter(({ path }) => path.endsWith('.cleaned')),
-      'nothing is left over'
+      'no temporary files remain'
     ).to.deep.equal([])
     await time.advance(4 * ROUND_MS)
     expect(await content(on.log)).to.match(/^a3 z/)
@@ -146,7 +146,7 @@ describe('log cleaner', () => {
     expect(on.log.offline).to.equal(false)
   })
 
-  it('leaves a full disk its last space', async () => {
+  it('does not use the reserved space of a nearly full disk', async () => {
     const on = await compacted({}, { minFreeBytes: 2 ** 20 })
     await append(on, `a1 a2 a3 ${FILLER}`)
     on.bench.disk.setCapacity(2 ** 18)
@@ -157,7 +157,7 @@ describe('log cleaner', () => {
     expect(await content(on.log)).to.match(/^a3 z/)
   })
 
-  it('keeps within log.cleaner.io.max.bytes.per.second', async () => {
+  it('respects log.cleaner.io.max.bytes.per.second', async () => {
     const on = await compacted()
     await append(on, `a1 a2 a3 ${FILLER}`)
     const {
@@ -168,11 +168,11 @@ describe('log cleaner', () => {
     const result = await time.result(
       on.log.compaction.run(cleaning, { mapBytesMax: 2 ** 20, ioBytesPerSecond: 100, minFreeBytes: 0 })
     )
-    // The bytes are read twice: for the keys, then to write the segment again.
+    // The bytes are read twice, once to build the offset map and once to rewrite the segment.
     expect(time.monotonicMs() - startMs).to.be.within(2 * result!.bytesBefore * 10, 20_000)
   })
 
-  it('is aborted by a truncation, and starts again below it', async () => {
+  it('aborts a pass on truncation and restarts below the truncation point', async () => {
     const on = await compacted()
     await append(on, `a1 a2 a3 ${FILLER}`)
     const pass = on.log.compaction.run(on.bench.cleaner.cleaning, {

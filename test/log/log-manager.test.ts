@@ -1,4 +1,4 @@
-// A broker's data directory: its owner, clean shutdowns, the logs in it and their checkpointed offsets.
+// Tests the log manager: data directory ownership, clean shutdowns, partition logs and their checkpointed offsets.
 
 import { expect } from 'chai'
 
@@ -12,7 +12,7 @@ import { CONFIG, dirBench, orders, outline, quickDisk, readAll, type DirBench } 
 import { batch } from './samples.ts'
 
 const OTHER_ID = 'fedcba9876543210fedcba9876543210'
-/** The id of `orders` as Kafka's tools write it. */
+/** The topic id of `orders` in the format that Kafka's tools use. */
 const TOPIC_ID_TEXT = 'ASNFZ4mrze8BI0VniavN7w'
 const MARK = '/data/.kafka_cleanshutdown'
 const SUMMARIES = '/data/log-summaries'
@@ -30,22 +30,22 @@ function put({ disk }: DirBench, path: string, content: string): void {
   disk.put(path, new TextEncoder().encode(content))
 }
 
-/** Top-level directories. */
+/** Lists the top-level directories of the data directory. */
 async function dirs({ disk }: DirBench): Promise<string[]> {
   return (await disk.list('/data'))
     .filter((name) => /-\d+/.test(name))
     .map((name) => name.replace(/\.[0-9a-f]{32}/, '.ID'))
 }
 
-/** As after kill -9: what was written stays, locks go. */
+/** Simulates kill -9. Written data is kept and locks are released. */
 function kill({ disk }: DirBench): DirBench {
   const next = quickDisk()
   for (const { path } of disk.view()) next.put(path, disk.copyOf(path))
   return dirBench(next)
 }
 
-describe('log manager, the directory', () => {
-  it("is one process's at a time", async () => {
+describe('log manager, data directory', () => {
+  it('can be locked by only one process at a time', async () => {
     const bench = dirBench()
     const manager = await bench.open()
     const error = await failureOf(bench.open())
@@ -55,13 +55,13 @@ describe('log manager, the directory', () => {
     await (await bench.open()).close(undefined)
   })
 
-  it("is one node's of one cluster, and lets the lock go when it refuses", async () => {
+  it('rejects another node id or cluster id, and releases the lock', async () => {
     const bench = dirBench()
     const first = await bench.open()
     const { directoryId } = first
     await first.close(1)
     for (const [more, name, message] of [
-      [{ nodeId: 2 }, 'KAFKA_STORAGE_ERROR', /belongs to node.id 1, this node is 2/],
+      [{ nodeId: 2 }, 'KAFKA_STORAGE_ERROR', /belongs to node.id 1, but this node is configured for node.id 2/],
       [{ clusterId: 'c2' }, 'INCONSISTENT_CLUSTER_ID', /belongs to cluster.id c1.*configured for c2/]
     ] as const) {
       const error = (await failureOf(bench.open(more))) as WeirError
@@ -69,13 +69,13 @@ describe('log manager, the directory', () => {
       expect(error.message).to.match(message)
     }
     const second = await bench.open()
-    expect([second.directoryId, second.previousBrokerEpoch], 'a refused start keeps the file').to.deep.equal([
+    expect([second.directoryId, second.previousBrokerEpoch], 'a rejected startup keeps the file').to.deep.equal([
       directoryId,
       1
     ])
   })
 
-  it('is refused with a garbled identity', async () => {
+  it('rejects a corrupt identity file', async () => {
     for (const content of [
       '',
       'version=2\ncluster.id=c1\nnode.id=1\ndirectory.id=x\n',
@@ -89,8 +89,8 @@ describe('log manager, the directory', () => {
   })
 })
 
-describe('log manager, clean stops', () => {
-  it('are known by a file that exists from the stop until a log is opened again', async () => {
+describe('log manager, clean shutdown', () => {
+  it('is recorded in a file that exists from shutdown until a log is opened again', async () => {
     const bench = dirBench()
     const first = await bench.open()
     expect(first.previousBrokerEpoch).to.equal(-1)
@@ -110,7 +110,7 @@ describe('log manager, clean stops', () => {
     expect((await third.open(orders())).logEndOffset).to.equal(3)
   })
 
-  it('scan nothing; others do', async () => {
+  it('skips the recovery scan, unlike an unclean shutdown', async () => {
     for (const [brokerEpoch, damaged] of [
       [41, 0],
       [undefined, 1]
@@ -128,7 +128,7 @@ describe('log manager, clean stops', () => {
     }
   })
 
-  it('a damaged clean-shutdown file is no clean stop', async () => {
+  it('is not assumed when the clean-shutdown file is corrupt', async () => {
     for (const content of ['', '{}', '{"version":0,"brokerEpoch":-1}', '{"version":1,"brokerEpoch":4}']) {
       const bench = dirBench()
       put(bench, MARK, content)
@@ -136,13 +136,13 @@ describe('log manager, clean stops', () => {
     }
   })
 
-  it('are none without a registration, and none before every log was looked at', async () => {
+  it('is not recorded if the broker never registered or has not recovered every log', async () => {
     const bench = dirBench()
     const manager = await bench.open()
     append(await manager.open(orders()), 3)
     await manager.close(undefined)
     expect(await bench.disk.exists(MARK)).to.equal(false)
-    // Stopped before it heard of its partitions: nobody has scanned them since the unclean end.
+    // The broker stopped before it learned its partitions, so they have not been recovered since the crash.
     const early = await bench.open()
     await early.close(42)
     expect(await bench.disk.exists(MARK)).to.equal(false)
@@ -150,12 +150,12 @@ describe('log manager, clean stops', () => {
     await whole.open(orders())
     await whole.close(43)
     const clean = await bench.open()
-    // What one clean stop left, and nobody touched, is clean at the next.
+    // Logs that were not opened since the last clean shutdown are still clean at the next one.
     await clean.close(44)
     expect((await bench.open()).previousBrokerEpoch).to.equal(44)
   })
 
-  it('are none when a log could not be opened or closed', async () => {
+  it('is not recorded when a log failed to open or close', async () => {
     const prepared = async () => {
       const bench = dirBench()
       const manager = await bench.open()
@@ -188,7 +188,7 @@ describe('log manager, clean stops', () => {
     expect((await retried.open()).previousBrokerEpoch).to.equal(2)
   })
 
-  it('a stop that cannot write its checkpoints is not clean, and lets the lock go', async () => {
+  it('is not recorded when the checkpoints cannot be written, but the lock is released', async () => {
     const bench = dirBench()
     const manager = await bench.open()
     append(await manager.open(orders()), 3)
@@ -202,7 +202,7 @@ describe('log manager, clean stops', () => {
 })
 
 describe('log manager, partitions', () => {
-  it('notices deleted directories at once, and deleted segments soon; the others go on, and what is lost begins anew', async () => {
+  it('detects deleted directories immediately and deleted segments soon after, and re-creates only the lost logs', async () => {
     const bench = dirBench()
     const manager = await bench.open()
     const logs = await Promise.all([0, 1, 2].map((partition) => manager.open(orders({}, undefined, partition))))
@@ -223,7 +223,7 @@ describe('log manager, partitions', () => {
     expect((await next.open(orders())).logEndOffset).to.equal(2)
   })
 
-  it('opens one log for a partition, however many ask at once', async () => {
+  it('opens a single log for concurrent requests for the same partition', async () => {
     const bench = dirBench()
     const manager = await bench.open()
     const [one, two, other] = await Promise.all([
@@ -237,7 +237,7 @@ describe('log manager, partitions', () => {
     expect(text(bench, '/data/orders-0/partition.metadata')).to.equal(`version: 0\ntopic_id: ${TOPIC_ID_TEXT}\n`)
   })
 
-  it('a close waits for what is being opened, and opens nothing afterwards', async () => {
+  it('waits for pending opens on close and rejects later ones', async () => {
     const bench = dirBench()
     const manager = await bench.open()
     const opening = manager.open(orders())
@@ -246,13 +246,13 @@ describe('log manager, partitions', () => {
     await manager.close(3)
     const log = await opening
     expect(log.append(batch(0), 0).ok).to.equal(false)
-    expect(await log.close(), 'closed by then, and clean').to.equal(true)
+    expect(await log.close(), 'the log was already closed cleanly').to.equal(true)
     expect(await bench.disk.exists(MARK)).to.equal(true)
     expect(await failureOf(manager.open(orders({}, undefined, 1)))).to.be.instanceOf(DiskError)
     expect(bench.time.pending).to.equal(0)
   })
 
-  it('deletes the files with the partition, and what waits for it finishes', async () => {
+  it('deletes the files of a deleted partition and lets pending operations finish', async () => {
     const bench = dirBench()
     const manager = await bench.open()
     const log = await manager.open(orders({ flushMode: 'sync' }))
@@ -270,7 +270,7 @@ describe('log manager, partitions', () => {
     expect(text(bench, '/data/recovery-point-offset-checkpoint')).to.equal('0\n0\n')
   })
 
-  it('a deletion may die at any effect: the log is whole, or goes with the next start', async () => {
+  it('leaves a log either intact or deleted at the next startup after a crash at any point of a deletion', async () => {
     const startOn = async (at: number) => {
       const bench = dirBench()
       let deleting = false
@@ -302,10 +302,10 @@ describe('log manager, partitions', () => {
     expect(deaths).to.equal(3)
   })
 
-  it('a recreated topic inherits nothing, whatever the old one left', async () => {
+  it('starts a re-created topic without any state from the old topic', async () => {
     const remains: readonly (readonly [string, (manager: LogManager) => Promise<void>])[] = [
       ['deleted', (manager) => manager.delete(orders())],
-      ['deleted while it was down', (manager) => manager.close(3)],
+      ['deleted while the broker was down', (manager) => manager.close(3)],
       ['deleted after a kill', () => Promise.resolve()]
     ]
     for (const [what, end] of remains) {
@@ -324,7 +324,7 @@ describe('log manager, partitions', () => {
       expect([anew.logStartOffset, anew.logEndOffset, anew.highWatermark, anew.lastLeaderEpoch], what).to.deep.equal([
         0, 0, 0, -1
       ])
-      // Nothing on the disk makes the next start believe what is not durable, or drop it.
+      // No stale checkpoint may cause the next startup to trust unsynced records or to drop records.
       append(anew, 4)
       const crashed = kill(bench)
       const found = await (await crashed.open()).open(orders({}, OTHER_ID))
@@ -335,7 +335,7 @@ describe('log manager, partitions', () => {
     }
   })
 
-  it('a recreated topic of the same process neither', async () => {
+  it('starts a topic re-created within the same process without any old state', async () => {
     const bench = dirBench()
     const manager = await bench.open()
     const log = await manager.open(orders())
@@ -350,7 +350,7 @@ describe('log manager, partitions', () => {
     expect(crashed.metrics.lost).to.equal(0)
   })
 
-  it('knows its ids again in the hex digits that earlier releases wrote', async () => {
+  it('reads the hex ids of format version 1', async () => {
     const bench = dirBench()
     const manager = await bench.open()
     append(await manager.open(orders()), 5)
@@ -368,7 +368,7 @@ describe('log manager, partitions', () => {
     expect(bench.logger.lines.filter(({ level }) => level !== 'info')).to.deep.equal([])
   })
 
-  it("takes a log whose partition.metadata is missing or garbage for the topic's own, and says so", async () => {
+  it('adopts a log whose partition.metadata is missing or corrupt, and logs an error', async () => {
     for (const content of [
       undefined,
       '',
@@ -390,13 +390,13 @@ describe('log manager, partitions', () => {
       const found = await (await bench.open()).open(orders())
       expect([outline(await readAll(found)), found.highWatermark]).to.deep.equal(['0-0@0 1-1@0 2-2@0 3-3@0 4-4@0', 4])
       expect(bench.logger.texts('error')).to.deep.equal([
-        'partition.metadata is missing or garbled: the log is taken to be of this topic'
+        'partition.metadata is missing or corrupt, assuming that the log belongs to this topic'
       ])
       expect(text(bench, path)).to.equal(`version: 0\ntopic_id: ${TOPIC_ID_TEXT}\n`)
     }
   })
 
-  it('a directory of another topic id is set aside, with all that is in it', async () => {
+  it('sets aside a directory with another topic id, keeping its content', async () => {
     const bench = dirBench()
     const manager = await bench.open()
     append(await manager.open(orders()), 5)
@@ -410,7 +410,7 @@ describe('log manager, partitions', () => {
     expect(kept?.size).to.equal(5 * BATCH_BYTES)
   })
 
-  it('the creation may die at any effect', async () => {
+  it('recovers from a crash at any point while creating a partition', async () => {
     const startOn = async (at: number) => {
       const disk = quickDisk()
       const bench = dirBench(disk)
@@ -448,7 +448,7 @@ describe('log manager, partitions', () => {
 })
 
 describe('log manager, strays and checkpoints', () => {
-  it('opens its logs although the remains of a deleted partition cannot be removed', async () => {
+  it('opens its logs even if the directory of a deleted partition cannot be removed', async () => {
     const bench = dirBench()
     const manager = await bench.open()
     append(await manager.open(orders()), 2)
@@ -463,7 +463,7 @@ describe('log manager, strays and checkpoints', () => {
     expect(await bench.disk.exists(MARK)).to.equal(false)
   })
 
-  it('sets aside what is not expected, and leaves the rest and what is no partition', async () => {
+  it('sets aside unexpected partitions and leaves all other entries alone', async () => {
     const bench = dirBench()
     const manager = await bench.open()
     for (const partition of [0, 1, 2]) append(await manager.open(orders({}, undefined, partition)), 2)
@@ -480,7 +480,7 @@ describe('log manager, strays and checkpoints', () => {
     const again = await bench.open()
     await again.open(orders())
     await again.checkpoint()
-    expect(text(bench, '/data/recovery-point-offset-checkpoint'), 'nothing of what was set aside').to.equal(
+    expect(text(bench, '/data/recovery-point-offset-checkpoint'), 'stray partitions are not listed').to.equal(
       '0\n3\norders 0 2\norders 1 2\norders 2 2\n'
     )
     await again.setAsideStrays((topic, partition) => topic === 'orders' && partition < 2)
@@ -488,7 +488,7 @@ describe('log manager, strays and checkpoints', () => {
     expect(text(bench, '/data/recovery-point-offset-checkpoint')).to.equal('0\n2\norders 0 2\norders 1 2\n')
   })
 
-  it('keeps the previous offsets of logs that are not open yet', async () => {
+  it('keeps the checkpointed offsets of logs that are not open yet', async () => {
     const bench = dirBench()
     const manager = await bench.open()
     for (const partition of [0, 1]) {
@@ -511,7 +511,7 @@ describe('log manager, strays and checkpoints', () => {
     expect([last.logStartOffset, last.highWatermark, last.logEndOffset]).to.deep.equal([1, 4, 5])
   })
 
-  it('an opening that failed forgets nothing', async () => {
+  it('keeps the checkpointed offsets of a log that failed to open', async () => {
     const bench = dirBench()
     const manager = await bench.open()
     const log = await manager.open(orders())
@@ -528,7 +528,7 @@ describe('log manager, strays and checkpoints', () => {
     expect([again.logStartOffset, again.highWatermark, again.logEndOffset]).to.deep.equal([2, 4, 5])
   })
 
-  it('garbage in a checkpoint file costs a scan, no records', async () => {
+  it('rescans the logs without losing records when a checkpoint file is corrupt', async () => {
     for (const file of [
       'recovery-point-offset-checkpoint',
       'log-start-offset-checkpoint',
@@ -544,13 +544,13 @@ describe('log manager, strays and checkpoints', () => {
         const log = await (await bench.open()).open(orders())
         expect(log.logEndOffset).to.equal(5)
         expect(bench.logger.texts('error')).to.deep.equal([
-          'garbled checkpoint file ignored: logs are scanned from the start'
+          'ignoring corrupt checkpoint file, logs will be scanned from the start'
         ])
       }
     }
   })
 
-  it('writes on its timer, when something moved', async () => {
+  it('writes checkpoints periodically, but only when an offset has changed', async () => {
     const bench = dirBench()
     const manager = await bench.open()
     const log = await manager.open(orders({ flushMode: 'sync' }))
@@ -569,7 +569,7 @@ describe('log manager, strays and checkpoints', () => {
     expect(bench.time.pending).to.equal(0)
   })
 
-  it('one write of checkpoints serves all logs that are cut at one time', async () => {
+  it('shares one checkpoint write among logs that are truncated concurrently', async () => {
     const bench = dirBench()
     const manager = await bench.open()
     const logs = await Promise.all(
@@ -596,10 +596,10 @@ describe('log manager, strays and checkpoints', () => {
     expect(text(bench, '/data/recovery-point-offset-checkpoint').match(/ 2\n/g)?.length).to.equal(6)
     for (const log of logs) append(log, 2)
     await Promise.all(logs.map((log) => log.truncateTo(3)))
-    expect(writes, 'nothing durable was cut').to.be.within(1, 2)
+    expect(writes, 'no durable record was truncated').to.be.within(1, 2)
   })
 
-  it('a log that is cut waits also for the higher recovery point that is being written', async () => {
+  it('makes a truncation also wait for a higher recovery point that is still being written', async () => {
     const bench = dirBench()
     const manager = await bench.open()
     const log = await manager.open(orders())
@@ -620,7 +620,7 @@ describe('log manager, strays and checkpoints', () => {
     expect(text(bench, '/data/recovery-point-offset-checkpoint')).to.equal('0\n1\norders 0 3\n')
   })
 
-  it('runs retention on its timer', async () => {
+  it('runs retention periodically', async () => {
     const bench = dirBench()
     const manager = await bench.open()
     const log = await manager.open({ ...orders(), config: { ...CONFIG, segmentBytes: BATCH_BYTES, retentionBytes: 0 } })

@@ -1,4 +1,4 @@
-// What a start and the timers cost: the work follows what has happened to logs, not their number or size.
+// Tests that the cost of startup and periodic tasks depends on log activity, not on the number or size of the logs.
 
 import { expect } from 'chai'
 import { dirname } from 'node:path'
@@ -13,7 +13,7 @@ import { batch, DIR } from './samples.ts'
 const PRODUCED = { producerId: 9, producerEpoch: 0, baseSequence: 0 }
 const SMALL = { segmentBytes: 2 * batch(0).length }
 
-/** Records the paths that are used within directories of partitions, and the bytes read there. */
+/** Records the paths accessed within partition directories, and the number of bytes read from them. */
 function watched({ disk }: DirBench) {
   const seen = { paths: [] as string[], bytes: 0 }
   const counted = (file: DiskFile): DiskFile => ({
@@ -52,8 +52,8 @@ async function stopped(logs = 1): Promise<DirBench> {
   return bench
 }
 
-describe('a start after a clean stop', () => {
-  it('touches no directory of a partition, and neither does the next stop', async () => {
+describe('startup after a clean shutdown', () => {
+  it('accesses no partition directory, and neither does the next shutdown', async () => {
     const bench = await stopped()
     const { disk, seen } = watched(bench)
     const manager = await bench.open({ disk })
@@ -66,7 +66,7 @@ describe('a start after a clean stop', () => {
     expect(outline(await readAll(await (await bench.open()).open(orders())))).to.equal('0-0@1 1-1@2 2-2@3')
   })
 
-  it('still holds readers back at a transaction whose marker is not replicated', async () => {
+  it('holds the last stable offset at a transaction whose marker is not replicated', async () => {
     const bench = dirBench()
     const manager = await bench.open()
     const log = await manager.open(orders())
@@ -77,8 +77,8 @@ describe('a start after a clean stop', () => {
     expect((await (await bench.open()).open(orders())).lastStableOffset).to.equal(0)
   })
 
-  it('reads the directories when the summaries are damaged, or those of an earlier stop', async () => {
-    for (const reason of ['its checksum is wrong', 'it is of broker epoch 1, the last one was 2']) {
+  it('reads the directories when the summaries are corrupt or from an earlier shutdown', async () => {
+    for (const reason of ['checksum mismatch', 'the file was written in broker epoch 1, expected 2']) {
       const bench = await stopped()
       const old = bench.disk.copyOf('/data/log-summaries')
       const manager = await bench.open()
@@ -90,7 +90,7 @@ describe('a start after a clean stop', () => {
     }
   })
 
-  it('recovers a log whose files were changed in between, and keeps what is there', async () => {
+  it('recovers a log whose files changed while the broker was stopped, and keeps its records', async () => {
     for (const [gone, left] of [
       ['0.log', '2-2@3'],
       ['0.index', '0-0@1 1-1@2 2-2@3']
@@ -105,7 +105,7 @@ describe('a start after a clean stop', () => {
     }
   })
 
-  it('reports the loss of a directory that is deleted before its first use, and begins anew', async () => {
+  it('reports data loss and starts an empty log when a directory is deleted before its first use', async () => {
     const bench = await stopped()
     const manager = await bench.open()
     const log = await manager.open(orders())
@@ -115,8 +115,8 @@ describe('a start after a clean stop', () => {
   })
 })
 
-describe('a start after a crash', () => {
-  it('reads little of what is before the recovery point, and knows its producers', async () => {
+describe('startup after a crash', () => {
+  it('reads little data before the recovery point and restores the producer state', async () => {
     const bench = dirBench()
     const of = orders({ segmentBytes: 2 ** 30, flushMode: 'sync' })
     const manager = await bench.open()
@@ -135,8 +135,8 @@ describe('a start after a crash', () => {
   })
 })
 
-describe('logs that nothing happens to', () => {
-  it('cost a few looks at files in a second, however many they are, and still expire', async () => {
+describe('idle logs', () => {
+  it('cause only a few file checks per second regardless of their number, and still expire', async () => {
     const bench = await stopped(100)
     const { disk, seen } = watched(bench)
     const manager = await bench.open({ disk })
@@ -154,11 +154,11 @@ describe('logs that nothing happens to', () => {
   })
 })
 
-describe('a log without records', () => {
+describe('empty log', () => {
   const indexes = async ({ disk }: DirBench) => (await disk.list(DIR)).filter((name) => name.endsWith('index'))
 
   for (const stop of ['none', 'clean', 'power loss']) {
-    it(`gets its indexes with its first batch; stop before it: ${stop}`, async () => {
+    it(`creates its indexes with the first batch (preceding shutdown: ${stop})`, async () => {
       const bench = dirBench()
       let manager = await bench.open()
       await manager.open(orders())
@@ -176,7 +176,7 @@ describe('a log without records', () => {
     })
   }
 
-  it('is in no checkpoint, so that new topics do not have them all written again', async () => {
+  it('is not listed in any checkpoint, so that creating topics does not rewrite the checkpoint files', async () => {
     const bench = dirBench()
     const manager = await bench.open()
     const [, used] = await Promise.all([0, 1].map((partition) => manager.open(orders({}, TOPIC_ID, partition))))
@@ -186,7 +186,7 @@ describe('a log without records', () => {
     expect(await readSmallFile(bench.disk, `${dirname(DIR)}/${RECOVERY_POINTS_FILE}`)).to.equal('0\n1\norders 1 1\n')
   })
 
-  it('uses the indexes that an earlier release has made', async () => {
+  it('uses existing index files that an earlier release created', async () => {
     const bench = dirBench()
     const manager = await bench.open()
     await manager.open(orders())

@@ -1,4 +1,4 @@
-// Records with timestamp -1 age by the time when they were written, as in Kafka.
+// Tests that, as in Kafka, the age of records with timestamp -1 is based on the time at which they were written.
 
 import { expect } from 'chai'
 import { statSync, utimesSync } from 'node:fs'
@@ -22,7 +22,7 @@ async function append(log: PartitionLog): Promise<void> {
 describe('records without a timestamp', () => {
   const newDir = scratch('no-timestamps')
 
-  /** Two sealed segments and an active one, written 101 ms apart. */
+  /** Creates two sealed segments and an active segment, written 101 ms apart. */
   async function threeSegments(config: Partial<LogConfig>, onDisk = false) {
     const disk = nodeDisk()
     const bench = await logBench(onDisk ? { disk, files: new FilePool(disk), dir: newDir() } : {})
@@ -50,7 +50,7 @@ describe('records without a timestamp', () => {
     expect(log.compaction.range!.endOffset).to.equal(1)
   })
 
-  it('keep their age through a compaction and a restart', async () => {
+  it('keep their age across compaction and a restart', async () => {
     const { bench, log } = await threeSegments({ compaction: COMPACTION }, true)
     const { dir } = bench.deps
     const writtenMs = bench.time.wallMs()

@@ -1,4 +1,4 @@
-// The map from keys to their last offsets, against one with whole keys.
+// Tests the key hash, and compares the offset map with a reference map that stores whole keys.
 
 import { expect } from 'chai'
 
@@ -19,7 +19,7 @@ function hexHash(text: string): string {
 }
 
 describe('key hash', () => {
-  it('is SipHash-1-3 as `openssl mac` computes it, whatever surrounds the key', () => {
+  it('matches SipHash-1-3 as computed by `openssl mac`, regardless of the bytes around the key', () => {
     for (const [key, hash] of [
       ['', 'e77ebcb22788a5befd62db6add303001'],
       ['0', '3e6cfbf197618d1b4f44dc6435cf9542'],
@@ -34,7 +34,7 @@ describe('key hash', () => {
 })
 
 describe('offset map', () => {
-  it('knows the last offset of every key', () => {
+  it('returns the latest offset of every key', () => {
     const random = seeded(5)
     const map = new OffsetMap({ firstOffset: 10, endOffset: 20_010, bytesMax: 2 ** 20 }, RANDOM)
     const model = new Map<string, number>()
@@ -48,7 +48,7 @@ describe('offset map', () => {
     expect(map.get(utf8('unknown'), 0, 7)).to.equal(-1)
   })
 
-  it('refuses new keys when it is full, and still takes known ones', () => {
+  it('rejects new keys when full but still updates known keys', () => {
     const map = new OffsetMap({ firstOffset: 0, endOffset: 10 ** 9, bytesMax: 1_600 }, RANDOM)
     let taken = 0
     while (map.set(utf8(String(1_000 + taken)), 0, 4, taken)) taken++
@@ -57,7 +57,7 @@ describe('offset map', () => {
     expect(map.get(utf8('1000'), 0, 4)).to.equal(5_000)
   })
 
-  it('refuses offsets too far from the first one', () => {
+  it('rejects offsets that are too far from the first offset', () => {
     const map = new OffsetMap({ firstOffset: 5, endOffset: 2 ** 40, bytesMax: 1_600 }, RANDOM)
     expect(map.set(utf8('a'), 0, 1, 2 ** 32 + 3)).to.equal(true)
     expect(map.get(utf8('a'), 0, 1)).to.equal(2 ** 32 + 3)

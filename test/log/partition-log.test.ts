@@ -1,4 +1,4 @@
-// One partition's log in its normal life: append, roll, read, close, open.
+// Tests the normal operation of a partition log: append, roll, read, truncate, close and reopen.
 
 import { expect } from 'chai'
 
@@ -21,7 +21,7 @@ function logFiles({ disk }: Bench): string[] {
     .map((path) => String(Number(path.slice(DIR.length + 1, -4))))
 }
 
-/** Appends as leader; what was answered, or the name of the refusal. */
+/** Appends a batch as the leader. Returns the formatted result or the error name. */
 function append(log: PartitionLog, shape: BatchShape = {}, epoch = 0): string {
   const result = log.append(batch(0, shape), epoch)
   return result.ok ? `${result.value.baseOffset}-${result.value.lastOffset}` : errorName(result.fault.code)
@@ -32,7 +32,7 @@ function sequence(first: number, records = 1, more: BatchShape = {}): BatchShape
 }
 
 describe('partition log, append', () => {
-  it('gives offsets and the leader epoch, and moves the end', async () => {
+  it('assigns offsets and the leader epoch, and advances the log end offset', async () => {
     const bench = await logBench()
     const log = await bench.open()
     expect([log.logStartOffset, log.logEndOffset, log.lastLeaderEpoch]).to.deep.equal([0, 0, -1])
@@ -43,7 +43,7 @@ describe('partition log, append', () => {
     expect(log.endOffsetFor(4)).to.deep.equal({ epoch: 4, endOffset: 3 })
   })
 
-  it('stamps the time of the append when the topic says so, and repeats it for a duplicate', async () => {
+  it('sets the append time with LogAppendTime, and returns the same time for a duplicate', async () => {
     const bench = await logBench()
     const log = await bench.open({}, { messageTimestampType: 'LogAppendTime' })
     const firstMs = bench.time.wallMs()
@@ -54,7 +54,7 @@ describe('partition log, append', () => {
     expect(await log.offsetForTimestamp(firstMs)).to.deep.equal({ offset: 0, timestamp: firstMs, leaderEpoch: 0 })
   })
 
-  it('refuses a batch larger than a segment', async () => {
+  it('rejects a batch larger than a segment', async () => {
     const bench = await logBench()
     const log = await bench.open({}, { segmentBytes: BATCH_BYTES - 1 })
     const result = log.append(batch(0), 0)
@@ -62,7 +62,7 @@ describe('partition log, append', () => {
     expect(log.logEndOffset).to.equal(0)
   })
 
-  it("takes a leader's batches as they are, all or none", async () => {
+  it('appends replicated batches unchanged, either all or none', async () => {
     const bench = await logBench()
     const log = await bench.open()
     expect(
@@ -90,7 +90,7 @@ describe('partition log, append', () => {
     expect([log.logEndOffset, log.lastLeaderEpoch, log.offline]).to.deep.equal([3, 7, false])
   })
 
-  it('takes nothing once it is closed', async () => {
+  it('rejects appends after close', async () => {
     const bench = await logBench()
     const log = await bench.open()
     append(log)
@@ -109,7 +109,7 @@ describe('partition log, append', () => {
 })
 
 describe('partition log, roll', () => {
-  it('by bytes: a segment is never larger than segment.bytes', async () => {
+  it('rolls before a segment exceeds segment.bytes', async () => {
     const bench = await logBench()
     const log = await bench.open({}, { segmentBytes: 3 * BATCH_BYTES })
     for (let count = 0; count < 7; count++) append(log)
@@ -117,14 +117,14 @@ describe('partition log, roll', () => {
     expect(log.sizeBytes).to.equal(7 * BATCH_BYTES)
   })
 
-  it('by time: the span of a segment is at most segment.ms, by the timestamps in it', async () => {
+  it('rolls before the timestamps of a segment span more than segment.ms', async () => {
     const bench = await logBench()
     const log = await bench.open({}, { segmentMs: 100 })
     for (const timestamp of [1000, 1100, 1101, 900, 1201, 1202, -1]) append(log, { timestamp })
     expect(logFiles(bench)).to.deep.equal(['0', '2', '5'])
   })
 
-  it('by index: when an index could not take one more entry', async () => {
+  it('rolls when an index is full', async () => {
     const bench = await logBench()
     const log = await bench.open({}, { segmentIndexBytes: 3 * 12 })
     for (let count = 0; count < 7; count++) append(log, { timestamp: 1000 + count })
@@ -132,7 +132,7 @@ describe('partition log, roll', () => {
     expect(logFiles(bench)).to.deep.equal(['0', '3', '6'])
   })
 
-  it('by offset: when a relative offset would not fit 31 bits', async () => {
+  it('rolls when a relative offset would exceed 31 bits', async () => {
     const bench = await logBench()
     const log = await bench.open()
     for (const offset of [0, 2 ** 31 - 1, 2 ** 31]) expect(log.appendReplicated(batch(offset)).ok).to.equal(true)
@@ -140,7 +140,7 @@ describe('partition log, roll', () => {
     expect(outline(await readAll(log))).to.equal(`0-0@0 ${2 ** 31 - 1}-${2 ** 31 - 1}@0 ${2 ** 31}-${2 ** 31}@0`)
   })
 
-  it('begins the next segment where the log ends, so that a hole between segments is always damage', async () => {
+  it('starts the next segment at the log end offset, so that a gap between segments always means corruption', async () => {
     const bench = await logBench()
     const log = await bench.open({}, { segmentBytes: BATCH_BYTES })
     log.appendReplicated(batch(0))
@@ -152,7 +152,7 @@ describe('partition log, roll', () => {
     expect(bench.logger.texts('warn')).to.deep.equal([])
   })
 
-  it('goes on in the last segment after a clean stop', async () => {
+  it('continues in the last segment after a clean shutdown', async () => {
     const bench = await logBench()
     const log = await bench.open({}, { segmentBytes: 3 * BATCH_BYTES })
     for (let count = 0; count < 4; count++) append(log)
@@ -164,7 +164,7 @@ describe('partition log, roll', () => {
 })
 
 describe('partition log, read', () => {
-  it('gives the same bytes from memory and from files, whole batches, from any offset', async () => {
+  it('returns the same complete batches from the cache and from files for any offset', async () => {
     const random = seeded(3)
     const bench = await logBench()
     let log = await bench.open({}, { segmentBytes: 2_000, indexIntervalBytes: 300 })
@@ -185,7 +185,7 @@ describe('partition log, read', () => {
     }
   })
 
-  it('ends before the end offset, and at the bytes asked for', async () => {
+  it('respects the end offset and the byte limit', async () => {
     for (const cacheBytes of [2 ** 20, 0]) {
       const bench = await logBench({ tailBudget: new TailBudget(cacheBytes) })
       const log = await bench.open({}, { segmentBytes: 4 * BATCH_BYTES })
@@ -204,7 +204,7 @@ describe('partition log, read', () => {
     }
   })
 
-  it('fills the tail cache only for a consumer, which gets from the file what is not there', async () => {
+  it('fills the tail cache only when there is a consumer, and serves cache misses from the file', async () => {
     const tailBudget = new TailBudget(32 * 2 ** 20)
     const log = await (await logBench({ tailBudget })).open({}, { segmentBytes: 2 ** 30 })
     const cachedAfter = async (read: (offset: number) => Promise<void>) => {
@@ -223,7 +223,7 @@ describe('partition log, read', () => {
     expect(await cachedAfter((offset) => readOne(offset - 3)), 'chunks with a consumer').to.equal(41)
   })
 
-  it('finds the first record of a time, in whatever segment, and the first with the largest time', async () => {
+  it('finds the first record at or after a timestamp in any segment, and the first with the largest timestamp', async () => {
     const bench = await logBench()
     const log = await bench.open({}, { segmentBytes: 2 * BATCH_BYTES })
     expect(await log.offsetOfMaxTimestamp()).to.equal(undefined)
@@ -260,7 +260,9 @@ describe('partition log, read', () => {
 describe('partition log, idempotence', () => {
   const SENT = [0, 1, 2, 3, 4, 5, 6].map((first) => sequence(2 * first, 2))
 
-  /** Appends all of it, then expects five duplicates, two gaps, and the one before the window refused. */
+  /**
+   * Resends all batches, and expects five duplicates and rejections for two gaps and for the batch before the window.
+   */
   function expectKnown(log: PartitionLog, why: string): void {
     const end = log.logEndOffset
     for (const [index, shape] of SENT.entries()) {
@@ -273,7 +275,7 @@ describe('partition log, idempotence', () => {
 
   const segmentBytes = 2 * batch(0, SENT[0]).length
 
-  it('answers duplicates with the old offsets and refuses gaps, across rolls', async () => {
+  it('returns the original offsets for duplicates and rejects sequence gaps, across rolls', async () => {
     const bench = await logBench()
     const log = await bench.open({}, { segmentBytes })
     for (const [index, shape] of SENT.entries()) {
@@ -289,7 +291,7 @@ describe('partition log, idempotence', () => {
     ['unclean', UNCLEAN],
     ['unclean, half of it durable', { ...UNCLEAN, recoveryPoint: 9 }]
   ] as const) {
-    it(`knows as much after a ${why} open`, async () => {
+    it(`restores the producer state on reopening (${why})`, async () => {
       const bench = await logBench()
       const log = await bench.open({}, { segmentBytes })
       for (const shape of SENT) append(log, shape)
@@ -298,7 +300,7 @@ describe('partition log, idempotence', () => {
     })
   }
 
-  it('forgets with a truncation what was cut, and that only', async () => {
+  it('discards only the producer state of truncated batches', async () => {
     const bench = await logBench()
     const log = await bench.open({}, { segmentBytes })
     for (const shape of SENT) append(log, shape)
@@ -319,7 +321,7 @@ describe('partition log, idempotence', () => {
     expectKnown(log, 'again')
   })
 
-  it('does not take a snapshot of what was cut for the state of what came instead', async () => {
+  it('does not apply a snapshot of truncated batches to the batches that replace them', async () => {
     const bench = await logBench()
     const log = await bench.open({}, { segmentBytes })
     for (const shape of SENT) append(log, shape)
@@ -330,7 +332,7 @@ describe('partition log, idempotence', () => {
     expect(append(again, SENT[2])).to.equal('20-21')
   })
 
-  it('lets anybody go on in a log that was begun anew elsewhere, also after the next start', async () => {
+  it('accepts any sequence number after the log is reset to a new offset, even after a restart', async () => {
     const bench = await logBench()
     const log = await bench.open({}, { segmentBytes })
     for (const shape of SENT) append(log, shape)
@@ -343,7 +345,7 @@ describe('partition log, idempotence', () => {
     expect(append(again, SENT[5])).to.equal('OUT_OF_ORDER_SEQUENCE_NUMBER')
   })
 
-  it('expires silent producers with retention', async () => {
+  it('expires idle producers during retention', async () => {
     const bench = await logBench()
     const log = await bench.open({}, { producerIdExpirationMs: 1_000 })
     append(log, SENT[0])
@@ -356,7 +358,7 @@ describe('partition log, idempotence', () => {
     expect(append(log, SENT[1])).to.equal('2-3')
   })
 
-  it('lets control batches by', async () => {
+  it('does not check the sequence numbers of control batches', async () => {
     const bench = await logBench()
     const log = await bench.open()
     append(log, SENT[0])
@@ -374,7 +376,7 @@ describe('partition log, idempotence', () => {
 })
 
 describe('partition log, truncation and epochs', () => {
-  it('drops every batch with a record at or behind the offset', async () => {
+  it('removes every batch with a record at or after the offset', async () => {
     for (let cut = 0; cut <= 16; cut++) {
       const bench = await logBench()
       const log = await bench.open({}, { segmentBytes: 2 * batch(0, { records: 3 }).length })
@@ -395,7 +397,7 @@ describe('partition log, truncation and epochs', () => {
     }
   })
 
-  it('an epoch begins where the log ends, is saved once it has batches, and goes when nothing came of it', async () => {
+  it('starts an epoch at the log end, saves it once it has batches, and drops it if it stays empty', async () => {
     const bench = await logBench()
     const log = await bench.open()
     append(log, {}, 1)
@@ -420,7 +422,7 @@ describe('partition log, truncation and epochs', () => {
     expect(again.lastLeaderEpoch).to.equal(-1)
   })
 
-  it('keeps the recovery point before an epoch that is not saved, so that recovery reads it', async () => {
+  it('keeps the recovery point before an unsaved epoch, so that recovery rebuilds the epoch', async () => {
     const bench = await logBench()
     const log = await bench.open()
     append(log, {}, 1)
@@ -434,7 +436,7 @@ describe('partition log, truncation and epochs', () => {
     expect([again.epochAt(0), again.epochAt(1), again.recoveryPoint]).to.deep.equal([1, 5, 2])
   })
 
-  it('writes down that an epoch was cut, also when what comes instead is of an older one', async () => {
+  it('saves the truncation of an epoch even if the replacement batches have an older epoch', async () => {
     const bench = await logBench()
     const log = await bench.open()
     for (const epoch of [1, 1, 2, 2]) append(log, {}, epoch)
@@ -446,7 +448,7 @@ describe('partition log, truncation and epochs', () => {
     expect([again.lastLeaderEpoch, again.endOffsetFor(1)]).to.deep.equal([1, { epoch: 1, endOffset: 5 }])
   })
 
-  it('gives its memory back when it is cut, begun anew, offline or closed', async () => {
+  it('frees its cache memory when it is truncated, reset, taken offline or closed', async () => {
     const ends: readonly ((log: PartitionLog, bench: Bench) => Promise<unknown>)[] = [
       (log) => log.truncateTo(1),
       (log) => log.truncateFullyAndStartAt(90),
@@ -468,7 +470,7 @@ describe('partition log, truncation and epochs', () => {
     }
   })
 
-  it('begins anew behind its end', async () => {
+  it('restarts at an offset after the log end', async () => {
     const bench = await logBench()
     const log = await bench.open({}, { segmentBytes: BATCH_BYTES })
     for (let count = 0; count < 4; count++) append(log, {}, 2)
@@ -488,7 +490,7 @@ describe('partition log, truncation and epochs', () => {
     expect(bench.metrics.lost).to.equal(0)
   })
 
-  it('begun within a batch it takes this one whole, and no other that overlaps', async () => {
+  it('accepts the whole batch that contains its start offset, but no other overlapping batch', async () => {
     const bench = await logBench()
     const log = await bench.open()
     await log.truncateFullyAndStartAt(6)
@@ -510,7 +512,7 @@ describe('partition log, truncation and epochs', () => {
     expect([last.logStartOffset, last.logEndOffset, last.lastLeaderEpoch]).to.deep.equal([6, 6, -1])
   })
 
-  it('a batch that goes whole may have begun before the log start', async () => {
+  it('lowers the log start offset when it truncates a batch that starts before it', async () => {
     const bench = await logBench()
     const log = await bench.open()
     for (let count = 0; count < 3; count++) append(log, { records: 4 })

@@ -1,4 +1,4 @@
-// The preallocation of a log with flush.mode=sync, as seen in its files.
+// Tests file preallocation for logs with flush.mode=sync.
 
 import { expect } from 'chai'
 
@@ -21,7 +21,7 @@ function warnings({ logger }: Bench): readonly string[] {
 }
 
 describe('preallocation', () => {
-  it('keeps the size of the file the same until it is used up', async () => {
+  it('keeps the file size constant until the preallocated space is used up', async () => {
     const bench = await logBench()
     const log = await bench.open({}, SYNC)
     const seen = new Set<number>()
@@ -46,7 +46,7 @@ describe('preallocation', () => {
     expect(Math.max(...zeros)).to.be.within(64 * 1024, 68 * 1024)
   })
 
-  it('does not follow a large append, nor any with flush.mode=replicated', async () => {
+  it('is skipped after a large append, and always with flush.mode=replicated', async () => {
     const large = batch(0, { valueBytes: 70_000 })
     for (const [config, bytes] of [
       [SYNC, large],
@@ -59,7 +59,7 @@ describe('preallocation', () => {
     }
   })
 
-  it('is dropped when the segment ends, and when the log closes', async () => {
+  it('is removed when the segment is rolled or the log is closed', async () => {
     const bench = await logBench()
     const log = await bench.open({}, { ...SYNC, segmentBytes: 2 * BATCH_BYTES })
     for (let count = 0; count < 3; count++) log.append(batch(0), 0)
@@ -72,7 +72,7 @@ describe('preallocation', () => {
     expect(warnings(bench)).to.deep.equal([])
   })
 
-  it('is no torn tail after a crash, even in a segment before the last', async () => {
+  it('is not mistaken for a torn tail after a crash, even in a sealed segment', async () => {
     const bench = await logBench()
     const log = await bench.open({}, SYNC)
     for (let count = 0; count < 3; count++) log.append(batch(0), 0)
@@ -84,7 +84,7 @@ describe('preallocation', () => {
     expect(sizes(bench)).to.deep.equal([3 * BATCH_BYTES, BATCH_BYTES])
   })
 
-  it('counts as damage when it has other bytes than zeros', async () => {
+  it('is treated as a torn tail when it contains non-zero bytes', async () => {
     const bench = await logBench()
     const log = await bench.open({}, SYNC)
     log.append(batch(0), 0)
@@ -92,6 +92,6 @@ describe('preallocation', () => {
     const bytes = bench.disk.copyOf(FIRST)
     bench.disk.put(FIRST, concat(bytes.subarray(0, bytes.length - 1), new Uint8Array([1])))
     expect((await bench.open({}, SYNC)).logEndOffset).to.equal(1)
-    expect(warnings(bench)).to.deep.equal(['torn tail cut'])
+    expect(warnings(bench)).to.deep.equal(['truncated torn log tail during recovery'])
   })
 })

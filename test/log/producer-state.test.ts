@@ -1,4 +1,4 @@
-// Idempotent producers of a partition: which batch is new, which is a retry, which must not come now.
+// Tests how the producer state classifies batches as new, duplicate or invalid, and its snapshot format.
 
 import { expect } from 'chai'
 
@@ -24,7 +24,7 @@ function sent({ id = 7, epoch = 0, sequence, records = 1, offset = 0, timestamp 
   return batch(offset, { records, timestamp, producerId: id, producerEpoch: epoch, baseSequence: sequence })
 }
 
-/** 'append', 'duplicate A-B', or the name of the refusal. */
+/** Returns 'append', 'duplicate A-B', or the error name. */
 function verdict(state: ProducerState, what: Sent, nowMs = 0): string {
   const check = state.check(sent(what), 0, nowMs)
   if (!check.ok) return errorName(check.fault.code)
@@ -37,14 +37,14 @@ function stateAfter(...batches: readonly Sent[]): ProducerState {
   return state
 }
 
-/** Six batches of two records each: sequences 0 to 11, offsets 100 to 111. */
+/** Six batches of two records each, with sequence numbers 0 to 11 and offsets 100 to 111. */
 const SIX = Array.from(
   { length: 6 },
   (_, index): Sent => ({ sequence: index * 2, records: 2, offset: 100 + index * 2, timestamp: 1000 + index })
 )
 
 describe('producer state, check', () => {
-  it('lets batches of no producer and of control pass', () => {
+  it('accepts non-idempotent batches and control batches', () => {
     const state = stateAfter(...SIX)
     expect(state.check(batch(0), 0, 0)).to.deep.equal(ok(undefined))
     const marker = buildControlBatch({
@@ -57,7 +57,7 @@ describe('producer state, check', () => {
     expect(state.check(marker, 0, 0)).to.deep.equal(ok(undefined))
   })
 
-  it('takes any first sequence of an unknown producer, and the next one only from then on', () => {
+  it('accepts any first sequence number from an unknown producer, and then only the next one', () => {
     for (const sequence of [0, 1, 4711, SEQUENCE_LAST]) {
       const state = new ProducerState()
       expect(verdict(state, { sequence })).to.equal('append')
@@ -68,7 +68,7 @@ describe('producer state, check', () => {
     }
   })
 
-  it('lets what was sent behind a refused first batch wait for it, for a while', () => {
+  it('rejects batches that follow a rejected first batch until it is retried or times out', () => {
     const state = new ProducerState()
     for (const sequence of [2, 4, 0]) state.awaitFirst(sent({ sequence, records: 2 }), 0, 1_000)
     expect(verdict(state, { sequence: 2 }, 1_000)).to.equal('OUT_OF_ORDER_SEQUENCE_NUMBER')
@@ -78,12 +78,12 @@ describe('producer state, check', () => {
     expect(verdict(state, { sequence: 0, records: 2 }, 1_000)).to.equal('append')
     state.update(sent({ sequence: 0, records: 2 }), 0)
     expect(verdict(state, { sequence: 2 }, 1_000)).to.equal('append')
-    // Those that are known are known by their batches.
+    // Known producers are checked against their batches instead.
     state.awaitFirst(sent({ sequence: 9 }), 0, 1_000)
     expect(verdict(state, { sequence: 2 }, 1_000)).to.equal('append')
   })
 
-  it('takes the next sequence only', () => {
+  it('accepts only the next sequence number', () => {
     const state = stateAfter({ sequence: 0, records: 3 })
     expect(verdict(state, { sequence: 3 })).to.equal('append')
     expect(verdict(state, { sequence: 4 })).to.equal('OUT_OF_ORDER_SEQUENCE_NUMBER')
@@ -91,7 +91,7 @@ describe('producer state, check', () => {
     expect(verdict(state, { sequence: 3, id: 8 })).to.equal('append')
   })
 
-  it('goes on at 0 behind 2^31−1', () => {
+  it('wraps sequence numbers from 2^31−1 to 0', () => {
     const state = stateAfter({ sequence: SEQUENCE_LAST - 1, records: 2, offset: 10 })
     expect(verdict(state, { sequence: 0 })).to.equal('append')
     expect(verdict(state, { sequence: SEQUENCE_LAST - 1, records: 2 })).to.equal('duplicate 10-11')
@@ -100,7 +100,7 @@ describe('producer state, check', () => {
     expect(verdict(across, { sequence: SEQUENCE_LAST, records: 3 })).to.equal('duplicate 10-12')
   })
 
-  it('knows each of the last five batches again, with its own offsets', () => {
+  it('detects a duplicate of each of the last five batches and returns its offsets', () => {
     const state = stateAfter(...SIX)
     expect(SIX.map((each) => verdict(state, each))).to.deep.equal([
       'OUT_OF_ORDER_SEQUENCE_NUMBER',
@@ -111,12 +111,12 @@ describe('producer state, check', () => {
       'duplicate 110-111'
     ])
     expect(state.check(sent(SIX[2]!), 0, 0)).to.have.nested.property('value.timestamp', 1003)
-    // Same beginning, other end: no retry of ours.
+    // A batch with the same first but a different last sequence number is not a duplicate.
     expect(verdict(state, { sequence: 2, records: 3 })).to.equal('OUT_OF_ORDER_SEQUENCE_NUMBER')
     expect(verdict(state, { sequence: 12 })).to.equal('append')
   })
 
-  it('fences old epochs, and lets a new one begin at 0 with an empty window', () => {
+  it('fences older epochs and starts a new epoch at sequence 0 with an empty window', () => {
     const state = stateAfter({ sequence: 0, epoch: 3, offset: 10 })
     expect(verdict(state, { sequence: 1, epoch: 2 })).to.equal('INVALID_PRODUCER_EPOCH')
     expect(verdict(state, { sequence: 0, epoch: 2 })).to.equal('INVALID_PRODUCER_EPOCH')
@@ -127,7 +127,7 @@ describe('producer state, check', () => {
     expect(verdict(state, { sequence: 0, epoch: 3 })).to.equal('INVALID_PRODUCER_EPOCH')
   })
 
-  it("sees a marker's new epoch, and no sequence in it", () => {
+  it('takes the new epoch from a marker but no sequence number', () => {
     const state = stateAfter({ sequence: 0, offset: 10 })
     const marker = (producerEpoch: number) =>
       buildControlBatch({
@@ -147,8 +147,8 @@ describe('producer state, check', () => {
   })
 })
 
-describe('producer state, bounds', () => {
-  it('forgets who was not seen since, by the clock where one is given', () => {
+describe('producer state, limits', () => {
+  it('expires idle producers, using the arrival time if one is given', () => {
     const state = stateAfter({ id: 1, sequence: 0, timestamp: 500 }, { id: 2, sequence: 0, timestamp: 900 })
     state.update(sent({ id: 3, sequence: 0, timestamp: 5 }), 0, 900)
     state.expire(500)
@@ -157,7 +157,7 @@ describe('producer state, bounds', () => {
     expect(state.active.map(({ producerId }) => producerId)).to.deep.equal([2, 3])
   })
 
-  it('drops the one silent for longest beyond its limit', () => {
+  it('evicts the least recently active producer when over the limit', () => {
     const state = new ProducerState(2)
     for (const [id, sequence] of [
       [1, 0],
@@ -170,7 +170,7 @@ describe('producer state, bounds', () => {
     expect(state.active.map(({ producerId }) => producerId)).to.deep.equal([1, 3])
   })
 
-  it('keeps no batch of no producer', () => {
+  it('stores nothing for non-idempotent batches', () => {
     const state = new ProducerState()
     state.update(batch(0), 0)
     expect(state.count).to.equal(0)
@@ -178,7 +178,7 @@ describe('producer state, bounds', () => {
 })
 
 describe('producer state, snapshot', () => {
-  it("is Kafka's format, an entry for each batch", () => {
+  it('uses Kafka\'s format, with one entry per batch', () => {
     const state = stateAfter({ id: 0x1234, epoch: 2, sequence: 5, records: 3, offset: 100, timestamp: 998 })
     const bytes = Buffer.from(state.snapshot())
     expect(bytes.subarray(6).toString('hex')).to.equal(
@@ -198,7 +198,7 @@ describe('producer state, snapshot', () => {
     expect(bytes.readUInt32BE(2)).to.equal(crc32c(bytes.subarray(6)))
   })
 
-  it('comes back whole', () => {
+  it('restores the complete state', () => {
     const state = stateAfter(...SIX, { id: 9, sequence: 0, offset: 112 })
     const again = stateAfter({ id: 1, sequence: 0 })
     expect(again.load(state.snapshot())).to.equal(undefined)
@@ -233,7 +233,7 @@ describe('producer state, snapshot', () => {
     expect(verdict(again, { sequence: 1, epoch: 3 })).to.equal('OUT_OF_ORDER_SEQUENCE_NUMBER')
   })
 
-  it('is read although an earlier release noted in it whom it had forgotten', () => {
+  it('ignores the placeholder entries of format version 1', () => {
     const written = stateAfter({ id: 9, sequence: 4, offset: 100 }).snapshot()
     const forgotten = Buffer.from(
       [
@@ -257,7 +257,7 @@ describe('producer state, snapshot', () => {
     expect(verdict(state, { id: 9, sequence: 4 })).to.equal('duplicate 100-100')
   })
 
-  it('is refused whole when any byte is flipped or missing', () => {
+  it('is rejected entirely when any byte is flipped or missing', () => {
     const bytes = stateAfter(...SIX, { id: 9, sequence: 0 }).snapshot()
     for (let at = 0; at < bytes.length; at++) {
       const damaged = bytes.slice()
@@ -270,7 +270,7 @@ describe('producer state, snapshot', () => {
     }
   })
 
-  it('is refused with a sound checksum over nonsense', () => {
+  it('is rejected when the content is invalid but the checksum matches', () => {
     const resealed = (change: (bytes: Uint8Array) => Uint8Array) => {
       const bytes = change(stateAfter({ sequence: 0 }).snapshot().slice())
       writeInt32(bytes, crc32c(bytes.subarray(6)), 2)
@@ -299,8 +299,8 @@ describe('producer state, snapshot', () => {
   })
 })
 
-describe('a former leader that has missed a marker', () => {
-  it('lets no batch of the next epoch into the open transaction', () => {
+describe('stale leader that missed a transaction marker', () => {
+  it('rejects batches of the next epoch while the transaction is open', () => {
     const state = new ProducerState()
     const of = (producerEpoch: number, baseSequence: number) =>
       batch(0, { producerId: 3, producerEpoch, baseSequence, transactional: true })

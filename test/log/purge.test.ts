@@ -1,4 +1,4 @@
-// When compaction purges tombstones and transaction markers, and what it records of that.
+// Tests when compaction purges tombstones and transaction markers, and how it records the purged offset.
 
 import { expect } from 'chai'
 
@@ -34,7 +34,7 @@ const inTransaction = (producerEpoch: number, baseSequence: number) => ({
 const marker = (type: 'ABORT' | 'COMMIT', producerEpoch: number) =>
   buildControlBatch({ type, producerId: 7, producerEpoch, coordinatorEpoch: 0, timestamp: 1 })
 
-/** Keys of the records, with `!` after a tombstone, and the types of the markers. */
+/** Lists the record keys (with `!` after a tombstone) and the marker types in a log. */
 async function contentOf(log: PartitionLog): Promise<string> {
   return split(await readAll(log))
     .flatMap((batch) =>
@@ -89,13 +89,13 @@ describe('purging tombstones and markers', () => {
     expect(log.compaction.purgedOffset).to.equal(5)
   })
 
-  it('keeps the marker that alone records the epoch of a producer', async () => {
+  it('keeps a marker that is the only record of a producer\'s epoch', async () => {
     const { passAfter } = await filled([record('a', '1', inTransaction(0, 0)), marker('ABORT', 1)])
     await passAfter(0)
     expect(await passAfter(RETENTION_MS)).to.equal('first ABORT')
   })
 
-  it('replaces a horizon that was copied from the leader while the deleted value was still here', async () => {
+  it('replaces a delete horizon copied from the leader while the deleted value was still in this log', async () => {
     const { bench, log, passAfter } = await filled([record('a', '1')])
     const tombstone = filterBatch(record('a', null, { baseOffset: 2, leaderEpoch: 0 }), 0, {
       keeps: () => true,
@@ -106,7 +106,7 @@ describe('purging tombstones and markers', () => {
     expect(deleteHorizonMs(split(await readAll(log))[1]!, 0)).to.equal(bench.time.wallMs() + RETENTION_MS)
   })
 
-  it('keeps what a follower lacks, also when the follower subscribes during the pass', async () => {
+  it('keeps tombstones that a follower still needs, even if it subscribes during the pass', async () => {
     const { log, passAfter } = await filled([record('a', null), record('b', null)])
     await passAfter(0)
     let calls = 0
@@ -115,7 +115,7 @@ describe('purging tombstones and markers', () => {
     expect([await passAfter(0), log.compaction.purgedOffset]).to.deep.equal(['first b!', 2])
   })
 
-  it('saves the purged offset before the tombstone is gone', async () => {
+  it('saves the purged offset before the tombstone is removed', async () => {
     const seen: string[] = []
     const { log, passAfter } = await filled([record('a', null)], {
       saveCheckpoints: async () => {
@@ -130,7 +130,7 @@ describe('purging tombstones and markers', () => {
     const { bench, log, passAfter } = await filled([])
     const segmentBytes = 2 * record('first', '1').length
     log.setConfig({ ...CONFIG, compaction: COMPACTION, segmentBytes })
-    // The first two segments become one, and the tombstone is in the third.
+    // The first two segments are merged, and the tombstone is in the third.
     for (const batch of [record('a', '1'), record('a', null)]) {
       await bench.time.advance(1)
       log.sealOverdue()
@@ -180,7 +180,7 @@ describe('purging tombstones and markers', () => {
     expect(await contentOf(log)).to.equal('first')
   })
 
-  it('repairs nothing from a replica that still has the records of a purged marker or tombstone', async () => {
+  it('does not repair from a replica that still has the records of a purged marker or tombstone', async () => {
     const batches = () => [
       record('secret', '1', inTransaction(0, 0)),
       marker('ABORT', 0),
@@ -210,7 +210,7 @@ describe('purging tombstones and markers', () => {
     expect(await contentOf(log)).to.equal('first ABORT b COMMIT')
   })
 
-  it('loses a damaged tombstone when the repair copies from a replica that has already purged it', async () => {
+  it('loses a corrupt tombstone when the repair copies from a replica that has already purged it', async () => {
     const batches = () => [record('a', '1'), record('a', null), record('b', '1')]
     const peer = await filled(batches())
     await peer.passAfter(0)
@@ -228,7 +228,7 @@ describe('purging tombstones and markers', () => {
     expect(await contentOf(log)).to.equal('first a b')
   })
 
-  it('forgets its purged offset when the log is cleared for a leader that has purged less', async () => {
+  it('lowers its purged offset when the log is cleared to copy from a leader that has purged less', async () => {
     const { log, passAfter } = await filled([record('a', null)])
     await passAfter(0)
     await passAfter(RETENTION_MS)
@@ -237,7 +237,7 @@ describe('purging tombstones and markers', () => {
     expect(log.compaction.purgedOffset).to.equal(0)
   })
 
-  it('forgets open transactions when the log is cleared for a copy, also behind a trim', async () => {
+  it('discards open transactions when the log is cleared for a copy, even after a trim', async () => {
     const { bench, log } = await filled([record('a', '1', inTransaction(0, 0))])
     await pass(log, bench)
     log.append(record('b', '1'), 0)

@@ -1,5 +1,5 @@
-// Random lives of a log: whatever is appended, cut, deleted, flushed, stopped and lost, what is derived from the log is
-// what its raw files say, and what was durable stays.
+// Runs random sequences of appends, truncations, deletions, flushes, restarts and crashes on a log. The derived state
+// must always match the raw files, and durable records must survive.
 
 import { expect } from 'chai'
 
@@ -25,7 +25,7 @@ import { batch, concat } from './samples.ts'
 
 const DATA = '/data/orders-0'
 
-/** The batches of `part` follow each other in `whole`. */
+/** Returns true if `part` is a contiguous run of the batches in `whole`. */
 function isWithin(part: readonly Uint8Array[], whole: readonly Uint8Array[]): boolean {
   const from = whole.findIndex((one) => baseOffset(one) === baseOffset(part[0]!))
   return (
@@ -43,7 +43,7 @@ interface Ended {
   readonly isAborted: boolean
 }
 
-/** First offsets of the open transactions, by producer, and those that have ended. */
+/** Returns the first offsets of the open transactions by producer id, and the completed transactions. */
 function transactionsIn(history: readonly Uint8Array[]): {
   readonly open: Map<number, number>
   readonly ended: readonly Ended[]
@@ -73,16 +73,16 @@ class Life {
   readonly #done: string[] = []
   #manager!: LogManager
   #log!: PartitionLog
-  /** The whole history that should be there, also what retention took. */
+  /** All batches that the log should contain, including those deleted by retention. */
   #model: readonly Uint8Array[] = []
-  /** Histories that ended with a truncation: one that is not durable yet may be undone by a power loss. */
+  /** The histories as they were before each truncation. A power loss may undo a truncation that is not yet durable. */
   readonly #cut: (readonly Uint8Array[])[] = []
   #epoch = 1
-  /** Next sequence of each producer. */
+  /** The next sequence number of each producer. */
   #sequences = new Map<number, number>()
-  /** First offset of the open transaction of each producer. */
+  /** The first offset of each producer's open transaction. */
   #open = new Map<number, number>()
-  /** Epoch that began at the end and has no records. */
+  /** A leader epoch that started at the log end and has no records yet. */
   #begun: number | undefined
 
   constructor(seed: number) {
@@ -198,7 +198,7 @@ class Life {
     this.#resume()
   }
 
-  /** Goes on as what is there demands: producers from their last sequence, leaders in a new epoch. */
+  /** Resumes from the recovered log. Producers continue after their last sequence, and leaders start a new epoch. */
   #resume(): void {
     this.#begun = undefined
     this.#epoch++
@@ -260,7 +260,7 @@ class Life {
     expect(this.#bench.metrics.lost, this.#why).to.equal(0)
     const found = split(rawLog(this.#bench.disk, DATA))
     const history = [...this.#cut, this.#model].findLast((one) => found.length === 0 || isWithin(found, one))
-    expect(history === undefined, `${this.#why}: ${outline(concat(...found))} was there once`).to.equal(false)
+    expect(history === undefined, `${this.#why}: ${outline(concat(...found))} was once part of the log`).to.equal(false)
     for (const one of this.#model) {
       const isDurable = lastOffset(one) < flushedOffset && baseOffset(one) >= this.#log.logStartOffset
       if (isDurable) expect(isWithin([one], found), `${this.#why}: durable ${outline(one)}`).to.equal(true)
@@ -318,7 +318,7 @@ class Life {
     }
     if (this.#begun !== undefined) epochs.assign(this.#begun, this.#log.logEndOffset)
     epochs.truncateFromStart(this.#log.logStartOffset)
-    // A log that was emptied may still know the epoch it ended with.
+    // An emptied log may still remember its last epoch.
     if (this.#log.logStartOffset < this.#log.logEndOffset) {
       expect(endsOf((epoch) => this.#log.endOffsetFor(epoch), this.#epoch + 1).join(), this.#why).to.equal(
         endsOf((epoch) => epochs.endOffsetFor(epoch, this.#log.logEndOffset), this.#epoch + 1).join()
@@ -345,9 +345,9 @@ class Life {
   }
 }
 
-describe('partition log, random lives', () => {
+describe('partition log, random scenarios', () => {
   const SEEDS = 30
-  it(`derived state is what the raw log says (${SEEDS} lives)`, async () => {
+  it(`keeps the derived state consistent with the raw log (${SEEDS} seeds)`, async () => {
     for (let seed = 1; seed <= SEEDS; seed++) {
       try {
         await new Life(seed).run(60)

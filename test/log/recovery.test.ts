@@ -1,5 +1,5 @@
-// What a start finds after anything but a clean stop: a torn tail, files that are garbage or gone, a disk that lost
-// what it had promised to keep.
+// Tests log recovery after an unclean shutdown, covering torn tails, corrupt or missing files, and a disk that lost
+// synced data.
 
 import { expect } from 'chai'
 
@@ -30,7 +30,7 @@ import { batch, concat, DIR } from './samples.ts'
 const COUNT = 8
 const PRODUCED = (index: number) => ({ records: 2, producerId: 9, producerEpoch: 0, baseSequence: 2 * index })
 const BATCH_BYTES = batch(0, PRODUCED(0)).length
-/** Segments at 0, 6 and 12, the last with two batches of epochs 3 and 4. */
+/** Segments at the offsets 0, 6 and 12. The last segment has two batches, in epochs 3 and 4. */
 const SEGMENTS = { segmentBytes: 3 * BATCH_BYTES }
 const LAST = `${DIR}/00000000000000000012`
 
@@ -39,7 +39,7 @@ interface Files extends Bench {
   readonly files: ReadonlyMap<string, Uint8Array>
 }
 
-/** The files of a log that was stopped cleanly. */
+/** Writes a log, shuts it down cleanly, and returns its files. */
 async function written(): Promise<Files> {
   const bench = await logBench()
   const log = await bench.open({}, SEGMENTS)
@@ -52,14 +52,14 @@ function filesOf({ disk }: Pick<Bench, 'disk'>): ReadonlyMap<string, Uint8Array>
   return new Map(disk.view().map(({ path }) => [path, disk.copyOf(path)]))
 }
 
-/** Another log with the same files. */
+/** Creates a new fixture that contains the given files. */
 async function withFiles(files: ReadonlyMap<string, Uint8Array>): Promise<Bench> {
   const bench = await logBench()
   for (const [path, bytes] of files) bench.disk.put(path, bytes)
   return bench
 }
 
-/** Opens, and expects the first `kept` batches and everything that is derived from them. */
+/** Opens the log and verifies that it contains the first `kept` batches and the state derived from them. */
 async function expectRecovered(
   bench: Bench,
   whole: readonly Uint8Array[],
@@ -82,12 +82,12 @@ async function expectRecovered(
     const again = log.append(batch(0, PRODUCED(index)), 4)
     expect(again.ok && again.value.baseOffset, `${why}, duplicate of batch ${index}`).to.equal(2 * index)
   }
-  // An empty log knows no producer, and takes any first sequence.
+  // An empty log has no producer state, so it accepts any first sequence number.
   if (kept > 0) expect(log.append(batch(0, PRODUCED(kept + 1)), 4).ok, why).to.equal(false)
   expect(log.logEndOffset, why).to.equal(2 * kept)
   const time = await log.offsetForTimestamp(1001)
   expect(time?.offset, why).to.equal(kept === 0 ? undefined : 1)
-  // All of it durable, and so is what comes then.
+  // The recovered batches are durable, and later appends become durable too.
   const next = log.append(batch(0, PRODUCED(kept)), 5)
   expect(next.ok && next.value.baseOffset, why).to.equal(2 * kept)
   expect(await log.close(), why).to.equal(true)
@@ -104,18 +104,18 @@ function lines({ logger }: Bench): readonly string[] {
 }
 
 describe('log recovery, torn tails', () => {
-  it('keeps whole batches for every cut of the last two', async () => {
+  it('keeps the complete batches when the file ends at any byte of the last two batches', async () => {
     const { whole, files } = await written()
     const log = files.get(`${LAST}.log`)!
     for (let size = 0; size < log.length; size++) {
       const bench = await withFiles(new Map([...files, [`${LAST}.log`, log.subarray(0, size)]]))
       const kept = 6 + Math.floor(size / BATCH_BYTES)
       await expectRecovered(bench, whole, kept, `cut at ${size}`, { recoveryPoint: 12 })
-      expect(lines(bench), `cut at ${size}`).to.deep.equal(size % BATCH_BYTES === 0 ? [] : ['warn: torn tail cut'])
+      expect(lines(bench), `cut at ${size}`).to.deep.equal(size % BATCH_BYTES === 0 ? [] : ['warn: truncated torn log tail during recovery'])
     }
   })
 
-  it('keeps whole batches before zeros and before noise, from every byte of the last two on', async () => {
+  it('keeps the complete batches when zeros or noise start at any byte of the last two batches', async () => {
     const random = seeded(5)
     const { whole, files } = await written()
     const log = files.get(`${LAST}.log`)!
@@ -126,7 +126,8 @@ describe('log recovery, torn tails', () => {
           damaged[at] = kind === 'zeros' ? 0 : (damaged[at]! + 1 + Math.floor(random() * 255)) & 0xff
         }
         const bench = await withFiles(new Map([...files, [`${LAST}.log`, damaged]]))
-        // Base offset and leader epoch are outside the checksum; an offset below the log end is seen all the same.
+        // The checksum does not cover the base offset and leader epoch, but an offset below the log end is still
+        // detected.
         const unchanged = damaged.findIndex((byte, at) => byte !== log[at])
         await expectRecovered(
           bench,
@@ -135,12 +136,12 @@ describe('log recovery, torn tails', () => {
           `${kind} from ${size}`,
           { recoveryPoint: 12 }
         )
-        if (unchanged >= 0) expect(lines(bench), `${kind} from ${size}`).to.deep.equal(['warn: torn tail cut'])
+        if (unchanged >= 0) expect(lines(bench), `${kind} from ${size}`).to.deep.equal(['warn: truncated torn log tail during recovery'])
       }
     }
   })
 
-  it('keeps everything before appended garbage', async () => {
+  it('keeps all batches before trailing garbage', async () => {
     const { whole, files } = await written()
     const tails = [
       new Uint8Array(1),
@@ -165,7 +166,7 @@ describe('log recovery, torn tails', () => {
     }
   })
 
-  it('ends at a hole between segments: what comes then was never durable', async () => {
+  it('truncates at a gap between segments, because the later segments were never durable', async () => {
     const { whole, files } = await written()
     const log = files.get(`${DIR}/00000000000000000006.log`)!
     for (const batches of [0, 1, 2]) {
@@ -173,15 +174,15 @@ describe('log recovery, torn tails', () => {
         new Map([...files, [`${DIR}/00000000000000000006.log`, log.subarray(0, batches * BATCH_BYTES)]])
       )
       await expectRecovered(bench, whole, 3 + batches, `${batches} batches`, { recoveryPoint: 6 })
-      expect(lines(bench)).to.deep.equal(['warn: torn tail cut'])
+      expect(lines(bench)).to.deep.equal(['warn: truncated torn log tail during recovery'])
     }
   })
 })
 
-describe('log recovery, files beside the log', () => {
+describe('log recovery, auxiliary files', () => {
   const SIDE_FILES = ['index', 'timeindex', 'snapshot']
 
-  it('does without any of them, or with garbage in their place, clean or not', async () => {
+  it('tolerates any one being missing or corrupt, after a clean or unclean shutdown', async () => {
     const { whole, files } = await written()
     const paths = [...files.keys()].filter(
       (path) => SIDE_FILES.some((kind) => path.endsWith(`.${kind}`)) || path.endsWith('leader-epoch-checkpoint')
@@ -208,7 +209,7 @@ describe('log recovery, files beside the log', () => {
           expect(bench.metrics.lost, why).to.equal(0)
           if (path.endsWith('checkpoint') && bytes !== undefined && what !== 'torn') {
             expect(lines(bench), why).to.deep.equal([
-              'error: garbled leader epoch file: epochs are read from the batches'
+              'error: corrupt leader epoch checkpoint, rebuilding it from the log'
             ])
           }
         }
@@ -216,13 +217,13 @@ describe('log recovery, files beside the log', () => {
     }
   })
 
-  it('does without all of them', async () => {
+  it('tolerates all of them being missing', async () => {
     const { whole, files } = await written()
     const bench = await withFiles(new Map([...files].filter(([path]) => path.endsWith('.log'))))
     await expectRecovered(bench, whole, COUNT, 'logs only', { recoveryPoint: 16 })
   })
 
-  it('sweeps what an unfinished deletion or write left', async () => {
+  it('deletes the files left by an interrupted deletion or write', async () => {
     const { whole, files } = await written()
     const left = [
       '00000000000000000000.log.deleted',
@@ -238,7 +239,7 @@ describe('log recovery, files beside the log', () => {
     for (const name of left) expect(names).not.to.include(name)
   })
 
-  it('reads epochs from the batches where the file contradicts them', async () => {
+  it('rebuilds the leader epochs from the batches when the file contradicts them', async () => {
     const { whole, files } = await written()
     const text = (entries: readonly string[]) =>
       new TextEncoder().encode(['0', entries.length, ...entries, ''].join('\n'))
@@ -253,7 +254,7 @@ describe('log recovery, files beside the log', () => {
     }
   })
 
-  it('writes what it found of epochs: the next start scans less', async () => {
+  it('saves the rebuilt leader epochs, so that the next startup scans less', async () => {
     const { files } = await written()
     const bench = await withFiles(new Map([...files].filter(([path]) => !path.endsWith('checkpoint'))))
     const log = await bench.open({}, SEGMENTS)
@@ -276,13 +277,13 @@ describe('log recovery, lost durable records', () => {
     clean = false
   ): Promise<void> {
     await expectRecovered(bench, whole, kept, `${kept} of ${recoveryPoint}`, { clean, recoveryPoint })
-    expect(lines(bench)).to.deep.equal(['error: durable records are lost on this disk'])
+    expect(lines(bench)).to.deep.equal(['error: data loss detected: flushed records are missing from this disk'])
     const line = bench.logger.lines.find(({ level }) => level === 'error')
     expect(line?.fields).to.deep.include({ topic: 'orders', partition: 0, logEndOffset: 2 * kept, recoveryPoint })
     expect(bench.metrics.lost).to.equal(1)
   }
 
-  it('are counted and told: a file cut between batches, a file gone, all gone', async () => {
+  it('are counted and logged when a file is truncated between batches, or one or all files are missing', async () => {
     const { whole, files } = await written()
     const short = files.get(`${LAST}.log`)!.subarray(0, BATCH_BYTES)
     await expectLoss(await withFiles(new Map([...files, [`${LAST}.log`, short]])), whole, 7, 16)
@@ -293,7 +294,7 @@ describe('log recovery, lost durable records', () => {
     await expectLoss(await withFiles(without(...files.keys())), whole, 0, 1)
   })
 
-  it('are no loss when they were never durable, or before the log start', async () => {
+  it('exclude records that were never durable or are before the log start offset', async () => {
     const { whole, files } = await written()
     const damaged = files.get(`${LAST}.log`)!.slice()
     damaged[BATCH_BYTES + 65]! ^= 1
@@ -306,13 +307,13 @@ describe('log recovery, lost durable records', () => {
     expect(gone.metrics.lost).to.equal(0)
   })
 
-  it('a log that ends before its start begins anew there', async () => {
+  it('restart the log at its start offset if it ends before that offset', async () => {
     const { files } = await written()
     const bench = await withFiles(files)
     const log = await bench.open({ recoveryPoint: 16, logStartOffset: 40 }, SEGMENTS)
     expect([log.logStartOffset, log.logEndOffset, log.lastLeaderEpoch]).to.deep.equal([40, 40, -1])
     expect(log.activeProducers).to.deep.equal([])
-    expect(log.append(batch(0, PRODUCED(8)), 9).ok, 'whoever wrote before may go on').to.equal(true)
+    expect(log.append(batch(0, PRODUCED(8)), 9).ok, 'an earlier producer can continue').to.equal(true)
     bench.disk.losePower()
     const again = await bench.open({ recoveryPoint: 16, logStartOffset: 40 }, SEGMENTS)
     expect([again.logStartOffset, again.logEndOffset]).to.deep.equal([40, 40])
@@ -336,7 +337,7 @@ describe('log recovery, lost durable records', () => {
   })
 })
 
-/** Kills the process; the next one has the directory. */
+/** Simulates a kill and opens the data directory as the next process would. */
 async function reopen(bench: DirBench, last: (manager: LogManager) => Promise<void>): Promise<LogManager> {
   bench.disk.losePower()
   const manager = await bench.open()
@@ -346,8 +347,8 @@ async function reopen(bench: DirBench, last: (manager: LogManager) => Promise<vo
   return bench.open()
 }
 
-describe('log recovery, trouble on the way', () => {
-  it('may die at any effect, and be done again', async () => {
+describe('log recovery, failures during recovery', () => {
+  it('can be repeated after a crash at any disk operation', async () => {
     const { whole, files } = await written()
     const torn = new Map([
       ...files,
@@ -376,7 +377,7 @@ describe('log recovery, trouble on the way', () => {
     }
   })
 
-  it("rejects with the disk's error, closes what it opened, and may be tried again", async () => {
+  it('rejects with the disk error, closes its files, and can be retried', async () => {
     const { whole, files } = await written()
     for (const [op, path] of [
       ['open', /12\.log$/],
@@ -396,7 +397,7 @@ describe('log recovery, trouble on the way', () => {
     }
   })
 
-  it('scans from the segment with the recovery point on, and only that', async () => {
+  it('scans only from the segment that contains the recovery point', async () => {
     const { files } = await written()
     const first = files.get(`${DIR}/00000000000000000000.log`)!.slice()
     first[BATCH_BYTES + 65]! ^= 1

@@ -1,10 +1,13 @@
-// Retention: which leading segments go, for each reason, and what holds them.
+// Tests which leading segments retention deletes by age, size and log start offset, and which it must keep.
 
 import { expect } from 'chai'
 
 import { segmentsToDelete, type RetentionQuestion } from '../../broker/log/retention.ts'
 
-/** Offsets 0-9, 10-19, 20-29 and, active, 30-39; 100 bytes each; largest timestamps 1000, 2000, 3000, 4000. */
+/**
+ * Four segments of 100 bytes with the offsets 0-9, 10-19, 20-29 and 30-39 (active). Their largest timestamps are 1000,
+ * 2000, 3000 and 4000.
+ */
 const SEGMENTS = [0, 1, 2, 3].map((index) => ({
   baseOffset: index * 10,
   nextOffset: index * 10 + 10,
@@ -25,46 +28,46 @@ function gone(more: Partial<RetentionQuestion>): number {
 }
 
 describe('retention', () => {
-  it('lets nothing go without a limit', () => {
+  it('deletes nothing when there is no limit', () => {
     expect(gone({})).to.equal(0)
     expect(gone({ segments: [] })).to.equal(0)
   })
 
-  it('lets go by age, to the millisecond, the active segment, too', () => {
+  it('deletes by age with millisecond precision, including the active segment', () => {
     expect([4000, 3999, 3000, 2999, 1000, 999, 0].map((retentionMs) => gone({ retentionMs }))).to.deep.equal([
       0, 1, 1, 2, 3, 4, 4
     ])
   })
 
-  it('stops at the first that is young enough, and at clocks ahead', () => {
+  it('stops at the first segment that is too young or has a future timestamp', () => {
     const segments = SEGMENTS.map((segment, index) => (index === 1 ? { ...segment, newestMs: 1e15 } : segment))
     expect(gone({ segments, retentionMs: 0 })).to.equal(1)
   })
 
-  it('keeps what has no timestamp from going by age', () => {
+  it('does not delete segments without a timestamp by age', () => {
     const segments = SEGMENTS.map((segment) => ({ ...segment, newestMs: -1 }))
     expect(gone({ segments, retentionMs: 0 })).to.equal(0)
     expect(gone({ segments, retentionMs: 0, retentionBytes: 0 })).to.equal(4)
   })
 
-  it('lets go by size as long as the limit is still there', () => {
+  it('deletes by size as long as the log keeps at least retention.bytes', () => {
     expect([400, 399, 301, 300, 299, 200, 1, 0].map((retentionBytes) => gone({ retentionBytes }))).to.deep.equal([
       0, 0, 0, 1, 1, 2, 3, 4
     ])
   })
 
-  it('lets go what lies before the log start, the active segment, too: a trim makes room', () => {
+  it('deletes segments before the log start offset, including the active segment', () => {
     expect([0, 9, 10, 19, 20, 30, 39, 40].map((logStartOffset) => gone({ logStartOffset }))).to.deep.equal([
       0, 0, 1, 1, 2, 3, 3, 4
     ])
   })
 
-  it('takes the reasons together', () => {
+  it('combines all deletion criteria', () => {
     expect(gone({ logStartOffset: 10, retentionBytes: 200 })).to.equal(2)
     expect(gone({ logStartOffset: 10, retentionBytes: 300, retentionMs: 2500 })).to.equal(2)
   })
 
-  it('keeps every record at or behind the high watermark', () => {
+  it('keeps every record at or after the high watermark', () => {
     const all = { retentionMs: 0, retentionBytes: 0, logStartOffset: 40 }
     expect([0, 9, 10, 29, 30, 39, 40].map((highWatermark) => gone({ ...all, highWatermark }))).to.deep.equal([
       0, 0, 1, 2, 3, 3, 4

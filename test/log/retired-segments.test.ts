@@ -1,4 +1,4 @@
-// Retention at work on a log: what goes, when its files go, and who may still read them.
+// Tests retention on a partition log: which segments it removes, when their files are deleted, and in-flight reads.
 
 import { expect } from 'chai'
 
@@ -12,7 +12,7 @@ import { batch, DIR } from './samples.ts'
 const BATCH_BYTES = batch(0).length
 const DELAY_MS = 5_000
 
-/** Two batches in each segment; batch n has the time `n` s before now less its place. All committed. */
+/** Creates a fully committed log with two batches per segment. Batch timestamps are one second apart, in the past. */
 async function filled(
   config: Partial<LogConfig>,
   count = 9
@@ -35,15 +35,15 @@ function names(bench: Bench, suffix: string): number[] {
 }
 
 describe('retention of a partition log', () => {
-  it('by time, by size, by log start', async () => {
+  it('deletes segments by time, size and log start offset', async () => {
     const cases: readonly (readonly [string, Partial<LogConfig>, number, number])[] = [
       ['nothing', {}, 0, 0],
       ['time', { retentionMs: 4_500 }, 0, 4],
       ['size', { retentionBytes: 3 * BATCH_BYTES }, 0, 6],
-      ['size, to the byte', { retentionBytes: 5 * BATCH_BYTES }, 0, 4],
+      ['size, exactly at the limit', { retentionBytes: 5 * BATCH_BYTES }, 0, 4],
       ['log start', {}, 5, 5],
-      ['log start at a segment', {}, 4, 4],
-      ['the one that takes more', { retentionMs: 4_500, retentionBytes: 3 * BATCH_BYTES }, 1, 6]
+      ['log start at a segment boundary', {}, 4, 4],
+      ['time and size, whichever deletes more', { retentionMs: 4_500, retentionBytes: 3 * BATCH_BYTES }, 1, 6]
     ]
     for (const [what, config, start, expected] of cases) {
       const { bench, log } = await filled(config)
@@ -58,7 +58,7 @@ describe('retention of a partition log', () => {
     }
   })
 
-  it('keeps what is not committed', async () => {
+  it('keeps uncommitted records', async () => {
     const { bench, log } = await filled({ retentionMs: 0 })
     const again = await (await log.close(),
     bench.open(
@@ -72,7 +72,7 @@ describe('retention of a partition log', () => {
     expect([again.logStartOffset, again.highWatermark]).to.deep.equal([4, 5])
   })
 
-  it('lets everything go, and keeps an empty segment for what comes', async () => {
+  it('deletes all records and keeps an empty segment for new appends', async () => {
     const { bench, log } = await filled({ retentionMs: 0 })
     await bench.time.advance(10)
     await log.applyRetention()
@@ -90,7 +90,7 @@ describe('retention of a partition log', () => {
     expect([again.logStartOffset, outline(await readAll(again))]).to.deep.equal([9, '9-9@9'])
   })
 
-  it('removes the files after the delay, the newest old snapshot stays', async () => {
+  it('deletes the files after the delay and keeps the newest old snapshot', async () => {
     const { bench, log } = await filled({ retentionBytes: 3 * BATCH_BYTES })
     await log.applyRetention()
     expect(names(bench, '.deleted').length).to.equal(9)
@@ -103,7 +103,7 @@ describe('retention of a partition log', () => {
     expect(bench.time.pending).to.equal(0)
   })
 
-  it('a read under way finishes, before and after the files are gone', async () => {
+  it('lets an in-flight read finish before and after the files are deleted', async () => {
     const bench = await logBench({ tailBudget: new TailBudget(0) })
     const large = { valueBytes: 100_000 }
     const log = await bench.open({}, { segmentBytes: 150_000, fileDeleteDelayMs: DELAY_MS, retentionBytes: 0 })
@@ -121,7 +121,7 @@ describe('retention of a partition log', () => {
     expect(log.offline).to.equal(false)
   })
 
-  it('nobody syncs a segment that is gone', async () => {
+  it('does not sync a deleted segment', async () => {
     const bench = await logBench({ flusher: new Flusher(0) })
     const log = await bench.open({}, { segmentBytes: 2 * BATCH_BYTES, fileDeleteDelayMs: 0, retentionBytes: 0 })
     for (let count = 0; count < 5; count++) log.append(batch(0), 0)
@@ -137,7 +137,7 @@ describe('retention of a partition log', () => {
     expect([log.offline, log.flushedOffset]).to.deep.equal([false, 5])
   })
 
-  it('goes on after a kill between renaming and removing', async () => {
+  it('recovers from a kill between renaming and deleting the files', async () => {
     const { bench, log } = await filled({ retentionBytes: 3 * BATCH_BYTES })
     await log.applyRetention()
     const again = await bench.open({ recoveryPoint: 0 }, { segmentBytes: 2 * BATCH_BYTES })
@@ -146,7 +146,7 @@ describe('retention of a partition log', () => {
     expect(bench.metrics.lost).to.equal(0)
   })
 
-  it('removes at a close what waits, and starts no timers after it', async () => {
+  it('deletes pending files on close and starts no timers afterwards', async () => {
     const { bench, log } = await filled({ retentionBytes: 3 * BATCH_BYTES })
     await log.applyRetention()
     await log.close()
@@ -154,12 +154,12 @@ describe('retention of a partition log', () => {
     expect(bench.time.pending).to.equal(0)
   })
 
-  it('a file that cannot be removed is told, and left to the next start', async () => {
+  it('logs a warning for a file that cannot be deleted and leaves it for the next startup', async () => {
     const { bench, log } = await filled({ retentionBytes: 3 * BATCH_BYTES })
     await log.applyRetention()
     bench.disk.failNext('remove', /00\.log\.deleted$/, 'EIO')
     await bench.time.advance(DELAY_MS)
-    expect(bench.logger.texts('warn')).to.deep.equal(['a deleted segment could not be removed'])
+    expect(bench.logger.texts('warn')).to.deep.equal(['failed to remove the files of a deleted segment'])
     expect(log.offline).to.equal(false)
     await bench.open()
     expect(names(bench, '.deleted')).to.deep.equal([])

@@ -1,4 +1,4 @@
-// Batches and a segment that several tests of this room use.
+// Sample batches and segments shared by the log tests.
 
 import { FilePool } from '../../broker/log/segment/file-pool.ts'
 import { Segment, type SegmentPlace } from '../../broker/log/segment/segment.ts'
@@ -9,11 +9,11 @@ import { MemoryDisk } from '../../src/testing/memory-disk.ts'
 export const DIR = '/data/orders-0'
 
 export interface BatchShape extends BatchOptions {
-  /** Default 1. */
+  /** The number of records. Defaults to 1. */
   readonly records?: number
-  /** Of the first record; each further one is 1 ms later. Default 1000. */
+  /** The timestamp of the first record. Each further record is 1 ms later. Defaults to 1000. */
   readonly timestamp?: number
-  /** Of each value, bytes. Default 10. */
+  /** The size of each value. Defaults to 10. */
   readonly valueBytes?: number
 }
 
@@ -31,7 +31,7 @@ export function batch(baseOffset: number, shape: BatchShape = {}): Uint8Array {
   )
 }
 
-/** A batch that has lost all its records to compaction. */
+/** Returns a batch whose records were all removed by compaction. */
 export function emptyBatch(first: number, last: number): Uint8Array {
   return emptiedBatch(batch(first, { records: last - first + 1 }), 0)
 }
@@ -50,7 +50,7 @@ export function place(disk: MemoryDisk, more: Partial<SegmentPlace> = {}): Segme
   return { files: new FilePool(disk), dir: DIR, baseOffset: 100, indexIntervalBytes: 0, preallocates: false, ...more }
 }
 
-/** A segment of these batches, and where each of them begins in the file. */
+/** Creates a segment with the given batches, and returns it with the file position of each batch. */
 export async function segmentOf(
   disk: MemoryDisk,
   batches: readonly Uint8Array[],

@@ -1,4 +1,4 @@
-// A segment under every cut and flipped byte, and what reads, look-ups and truncations see of it.
+// Tests segment appends, reads, lookups, truncation and recovery, including torn writes and flipped bytes.
 
 import { expect } from 'chai'
 
@@ -16,7 +16,7 @@ const LOG = `${DIR}/00000000000000000100.log`
 const INDEX = `${DIR}/00000000000000000100.index`
 const TIME_INDEX = `${DIR}/00000000000000000100.timeindex`
 
-/** Batches back to back from offset 100 on. */
+/** Returns consecutive batches that start at offset 100. */
 function chain(...shapes: readonly BatchShape[]): Uint8Array[] {
   let offset = 100
   return shapes.map((shape) => {
@@ -29,10 +29,10 @@ function chain(...shapes: readonly BatchShape[]): Uint8Array[] {
 const THREE = chain({ records: 3, timestamp: 1000 }, { records: 2, timestamp: 900 }, { records: 1, timestamp: 2000 })
 const ALL = { endOffset: Infinity, maxBytes: 1e9, atLeastOneBatch: true }
 
-/** What a read gives when it must answer in the caller's turn. */
+/** Performs a read that must complete synchronously. */
 function readNow(segment: Segment, wanted: Partial<SegmentReadRequest> & { readonly offset: number }): SegmentRead {
   const read = segment.read({ ...ALL, ...wanted })
-  if (read instanceof Promise) throw new Error('the read was not answered at once')
+  if (read instanceof Promise) throw new Error('the read did not complete synchronously')
   return { bytes: Uint8Array.from(read.bytes), nextOffset: read.nextOffset }
 }
 
@@ -45,7 +45,7 @@ async function faultOf(promise: Promise<unknown>): Promise<unknown> {
   return undefined
 }
 
-/** Everything a reader could ask, to compare two segments. */
+/** Collects all observable state of a segment, so that two segments can be compared. */
 async function seen(segment: Segment): Promise<unknown> {
   const { sizeBytes, nextOffset, largestTimestamp, offsetOfLargestTimestamp, firstTimestamp } = segment
   const reads: unknown[] = []
@@ -58,7 +58,7 @@ async function seen(segment: Segment): Promise<unknown> {
 }
 
 describe('segment, append', () => {
-  it('begins empty', async () => {
+  it('starts empty', async () => {
     const segment = Segment.createNow(place(await diskWithDir()))
     expect(segment).to.include({
       baseOffset: 100,
@@ -74,7 +74,7 @@ describe('segment, append', () => {
     expect(segment.files()).to.deep.equal([LOG, INDEX, TIME_INDEX])
   })
 
-  it('refuses to begin where one is', async () => {
+  it('rejects creating a segment that already exists', async () => {
     const disk = await diskWithDir()
     await segmentOf(disk, THREE)
     expect(() => Segment.createNow(place(disk)))
@@ -83,7 +83,7 @@ describe('segment, append', () => {
     expect(disk.copyOf(LOG)).to.deep.equal(concat(...THREE))
   })
 
-  it('keeps the bytes as they are and counts offsets and times', async () => {
+  it('stores the bytes unchanged and tracks offsets and timestamps', async () => {
     const disk = await diskWithDir()
     const { segment } = await segmentOf(disk, THREE)
     expect(disk.copyOf(LOG)).to.deep.equal(concat(...THREE))
@@ -96,7 +96,7 @@ describe('segment, append', () => {
     })
   })
 
-  it('takes one batch out of a larger buffer', async () => {
+  it('appends a single batch from a larger buffer', async () => {
     const disk = await diskWithDir()
     const segment = Segment.createNow(place(disk))
     segment.append(concat(THREE[0]!, THREE[1]!), 0, THREE[0]!.length)
@@ -104,7 +104,7 @@ describe('segment, append', () => {
     expect(disk.copyOf(LOG)).to.deep.equal(concat(THREE[0]!, THREE[1]!))
   })
 
-  it('refuses offsets that do not follow, and less than a batch', async () => {
+  it('rejects out-of-order offsets and incomplete batches', async () => {
     const { segment } = await segmentOf(await diskWithDir(), THREE)
     const wrong = [batch(105), batch(100 + 2 ** 31)]
     for (const bytes of wrong)
@@ -120,20 +120,20 @@ describe('segment, append', () => {
     expect(segment.nextOffset).to.equal(501)
   })
 
-  it('indexes a batch when more than the interval went before it, never the first', async () => {
+  it('adds an index entry once the index interval is exceeded, but never for the first batch', async () => {
     const disk = await diskWithDir()
     const size = THREE[0]!.length
     const five = chain({ records: 3 }, { records: 3 }, { records: 3 }, { records: 3 }, { records: 3 })
     await (await segmentOf(disk, five, { indexIntervalBytes: size })).segment.syncIndexes()
-    // Two batches are more than one interval: the third and the fifth get an entry with their last offsets.
+    // Two batches exceed one interval, so the third and fifth batches get an entry with their last offsets.
     expect(Buffer.from(disk.copyOf(INDEX)).toString('hex')).to.equal(
       [8, size * 2, 14, size * 4].map((value) => value.toString(16).padStart(8, '0')).join('')
     )
-    // The time rose with the first batch only.
+    // Only the first batch increased the largest timestamp.
     expect(Buffer.from(disk.copyOf(TIME_INDEX)).toString('hex')).to.equal('00000000000003ea00000002')
   })
 
-  it('ends the time index with the largest time once, on sealing', async () => {
+  it('appends the largest timestamp to the time index once when sealed', async () => {
     const disk = await diskWithDir()
     const { segment } = await segmentOf(disk, THREE, { indexIntervalBytes: 1e6 })
     segment.sealIndexes()
@@ -145,14 +145,14 @@ describe('segment, append', () => {
     expect(disk.copyOf(TIME_INDEX)).to.have.length(24)
   })
 
-  it('says when an index is full', async () => {
+  it('reports when an index is full', async () => {
     const { segment } = await segmentOf(await diskWithDir(), THREE)
-    // Two entries in the offset index, two in the time index, and one more that sealing may add.
+    // Each index has two entries, and sealing may add one more to the time index.
     expect(segment.isIndexFull(47)).to.equal(true)
     expect(segment.isIndexFull(48)).to.equal(false)
   })
 
-  it('survives a loss of power once synced, the indexes, too', async () => {
+  it('keeps synced batches and indexes after a power loss', async () => {
     const disk = await diskWithDir()
     const { segment } = await segmentOf(disk, THREE)
     await disk.syncDir('/data')
@@ -169,7 +169,7 @@ describe('segment, append', () => {
 
 describe('segment, open', () => {
   for (const indexIntervalBytes of [0, 100, 1e6]) {
-    it(`finds what was left, with an index entry every ${indexIntervalBytes} bytes`, async () => {
+    it(`restores the segment state with an index entry every ${indexIntervalBytes} bytes`, async () => {
       const disk = await diskWithDir()
       const batches = chain(
         { records: 3 },
@@ -189,7 +189,7 @@ describe('segment, open', () => {
     })
   }
 
-  it('indexes on as if it had not been closed', async () => {
+  it('continues indexing as if it had not been closed', async () => {
     const [one, other] = [await diskWithDir(), await diskWithDir()]
     const batches = chain(...Array.from({ length: 12 }, (_, index) => ({ timestamp: 1000 + index })))
     await segmentOf(one, batches, { indexIntervalBytes: 200 })
@@ -200,12 +200,12 @@ describe('segment, open', () => {
     for (const path of [LOG, INDEX, TIME_INDEX]) expect(other.copyOf(path), path).to.deep.equal(one.copyOf(path))
   })
 
-  it('knows no first timestamp where there is none', async () => {
+  it('has no first timestamp when the first batch has none', async () => {
     const { segment } = await segmentOf(await diskWithDir(), chain({ timestamp: -1 }))
     expect(segment).to.include({ firstTimestamp: undefined, largestTimestamp: -1 })
   })
 
-  it('is refused without a .log file', async () => {
+  it('rejects when the .log file is missing', async () => {
     expect(await faultOf(Segment.open(place(await diskWithDir())))).to.be.instanceOf(DiskError)
   })
 
@@ -253,7 +253,7 @@ describe('segment, open', () => {
       }
     ],
     [
-      'a time index that points behind the end',
+      'a time index that points past the end',
       (disk) => {
         disk.put(TIME_INDEX, Uint8Array.from([0, 0, 0, 0, 0, 0, 0, 9, 0, 0, 0, 200]))
       }
@@ -266,7 +266,7 @@ describe('segment, open', () => {
     ]
   ]
   for (const [what, damage] of damages) {
-    it(`asks for recovery with ${what}, and recovery repairs it`, async () => {
+    it(`needs recovery with ${what}, and recovery repairs it`, async () => {
       const [disk, sound] = [await diskWithDir(), await diskWithDir()]
       await (await segmentOf(disk, THREE)).segment.syncIndexes()
       await damage(disk)
@@ -285,7 +285,7 @@ describe('segment, open', () => {
 })
 
 describe('segment, recover', () => {
-  it('keeps whole batches wherever the last two are cut', async () => {
+  it('keeps the complete batches when the file ends at any byte of the last two batches', async () => {
     const whole = concat(...THREE)
     const ends = [THREE[0]!.length, THREE[0]!.length + THREE[1]!.length, whole.length]
     for (let cut = ends[0]!; cut <= whole.length; cut++) {
@@ -310,7 +310,7 @@ describe('segment, recover', () => {
     }
   })
 
-  it('ends before the batch in which any byte is flipped that can be told from a sound one', async () => {
+  it('truncates at a batch with any detectable flipped byte', async () => {
     const whole = concat(...THREE)
     const starts = [0, THREE[0]!.length, THREE[0]!.length + THREE[1]!.length]
     for (let at = 0; at < whole.length; at++) {
@@ -323,8 +323,8 @@ describe('segment, recover', () => {
       const start = starts.findLast((each) => each <= at)!
       const field = at - start
       const { reason } = await segment.recover()
-      // Outside the checksum: the base offset, and the leader epoch. They show in the next batch, which the last lacks,
-      // and not where an epoch becomes negative.
+      // The checksum does not cover the base offset and leader epoch. Corruption there is detected only through the
+      // next batch, so not in the last batch, and not if the epoch becomes negative.
       const isEpoch = field > 12 && field < 16
       const isHidden = field === 12 || (start === starts[2] && (isEpoch || (field >= 5 && field < 8)))
       if (isHidden) expect(reason, `byte ${at}`).to.equal(undefined)
@@ -337,7 +337,7 @@ describe('segment, recover', () => {
     }
   })
 
-  it('cuts a batch of an older leader epoch than the one before: a write was torn there', async () => {
+  it('truncates a batch with a lower leader epoch than the previous batch as a torn write', async () => {
     const disk = await diskWithDir()
     const whole = concat(...THREE, batch(106))
     // The lowest byte of the third batch's epoch.
@@ -345,11 +345,11 @@ describe('segment, recover', () => {
     disk.put(LOG, whole)
     const segment = await Segment.open(place(disk))
     const { reason } = await segment.recover()
-    expect(reason).to.contain('leader epoch 0 behind leader epoch 5')
+    expect(reason).to.contain('leader epoch 0 is lower than the preceding leader epoch 5')
     expect(segment.nextOffset).to.equal(106)
   })
 
-  it('cuts a batch whose offsets repeat, fall, or leave the segment', async () => {
+  it('truncates a batch whose offsets repeat, decrease or exceed the segment\'s range', async () => {
     for (const wrong of [batch(105), batch(50), batch(100 + 2 ** 31)]) {
       const disk = await diskWithDir()
       await segmentOf(disk, THREE)
@@ -363,7 +363,7 @@ describe('segment, recover', () => {
     }
   })
 
-  it('cuts a first batch from before the base, and garbage of any length', async () => {
+  it('truncates a first batch before the base offset, and garbage of any length', async () => {
     for (const wrong of [batch(99), new Uint8Array(1), new Uint8Array(61), new Uint8Array(5000).fill(255)]) {
       const disk = await diskWithDir()
       await segmentOf(disk, [])
@@ -375,7 +375,7 @@ describe('segment, recover', () => {
     }
   })
 
-  it('reads batches larger than its chunks', async () => {
+  it('scans batches larger than the chunk size', async () => {
     const disk = await diskWithDir()
     const batches = chain({ valueBytes: 700_000 }, { valueBytes: 700_000 }, { valueBytes: 2_500_000 }, {}, {})
     await segmentOf(disk, batches)
@@ -391,10 +391,10 @@ describe('segment, recover', () => {
     expect(disk.copyOf(LOG)).to.have.length(concat(...batches).length)
   })
 
-  it('ends the time index with the largest time, and leaves everything durable', async () => {
+  it('appends the largest timestamp to the time index and makes everything durable', async () => {
     const disk = await diskWithDir()
     const late = batch(106, { timestamp: 3000 })
-    // The third batch has an entry in both indexes, the last one has none.
+    // The third batch has an entry in both indexes, and the last batch has none.
     const interval = THREE[0]!.length
     const { segment } = await segmentOf(disk, [...THREE, late], { indexIntervalBytes: interval })
     await disk.syncDir('/')
@@ -408,7 +408,7 @@ describe('segment, recover', () => {
     expect(disk.copyOf(TIME_INDEX)).to.deep.equal(timeIndex)
   })
 
-  it('takes appends again, and is as if nothing had happened', async () => {
+  it('accepts appends afterwards and matches a segment that was never corrupt', async () => {
     const [disk, sound] = [await diskWithDir(), await diskWithDir()]
     await segmentOf(disk, THREE.slice(0, 2))
     disk.put(LOG, concat(THREE[0]!, THREE[1]!, THREE[2]!.subarray(0, 40)))
@@ -421,7 +421,7 @@ describe('segment, recover', () => {
 
 describe('segment, read', () => {
   for (const indexIntervalBytes of [0, 100, 1e6]) {
-    it(`returns whole batches within every bound, with an index entry every ${indexIntervalBytes} bytes`, async () => {
+    it(`returns complete batches within all limits, with an index entry every ${indexIntervalBytes} bytes`, async () => {
       const batches = chain({ records: 3 }, { records: 2 }, { records: 1 }, { records: 4 })
       const ends = [103, 105, 106, 110]
       const { segment, positions } = await segmentOf(await diskWithDir(), batches, { indexIntervalBytes })
@@ -447,7 +447,7 @@ describe('segment, read', () => {
     })
   }
 
-  it('goes to the batch behind a gap, and to nothing behind the end', async () => {
+  it('returns the batch after a gap, and nothing past the end', async () => {
     const { segment } = await segmentOf(await diskWithDir(), [batch(110), batch(200)])
     expect(readNow(segment, { offset: 100, maxBytes: 1 })).to.deep.equal({ bytes: batch(110), nextOffset: 111 })
     expect(readNow(segment, { offset: 111 })).to.deep.equal({ bytes: batch(200), nextOffset: 201 })
@@ -455,7 +455,7 @@ describe('segment, read', () => {
     expect(segment.positionOf(201)).to.equal(segment.sizeBytes)
   })
 
-  it("answers later when it is more than 64 KiB, with a buffer of the caller's", async () => {
+  it('reads more than 64 KiB asynchronously into a buffer that the caller owns', async () => {
     const batches = chain({ valueBytes: 50_000 }, { valueBytes: 50_000 })
     const { segment } = await segmentOf(await diskWithDir(), batches)
     expect(readNow(segment, { offset: 100, maxBytes: 60_000 }).bytes).to.deep.equal(batches[0])
@@ -468,7 +468,7 @@ describe('segment, read', () => {
     expect(Uint8Array.from((await segment.read({ ...ALL, offset: 100 })).bytes)).to.deep.equal(concat(...batches))
   })
 
-  it('does not return what was cut or closed while it read', async () => {
+  it('does not return data that was truncated or closed during the read', async () => {
     const batches = chain({ valueBytes: 50_000 }, { valueBytes: 50_000 })
     const { segment } = await segmentOf(await diskWithDir(), batches)
     const underWay = segment.read({ ...ALL, offset: 100 })
@@ -483,7 +483,7 @@ describe('segment, read', () => {
     expect(readNow(segment, { offset: 100 }).bytes).to.have.length(0)
   })
 
-  it('rejects, and never throws, when the disk fails or the file is damaged', async () => {
+  it('rejects rather than throws when the disk fails or the file is corrupt', async () => {
     const disk = await diskWithDir()
     const { segment } = await segmentOf(disk, chain({ valueBytes: 50_000 }, { valueBytes: 50_000 }, {}))
     for (const maxBytes of [1000, 1e6]) {
@@ -497,7 +497,7 @@ describe('segment, read', () => {
     expect(await faultOf(Promise.resolve(segment.read({ ...ALL, offset: 101 })))).to.be.instanceOf(DamageError)
   })
 
-  it('rejects when the file is shorter than it was left', async () => {
+  it('rejects when the file is shorter than expected', async () => {
     const disk = await diskWithDir()
     const { segment, positions } = await segmentOf(disk, chain({ valueBytes: 100_000 }, {}))
     const file = await disk.open(LOG, { create: false })
@@ -507,9 +507,9 @@ describe('segment, read', () => {
   })
 })
 
-describe('segment, look up by time', () => {
+describe('segment, timestamp lookup', () => {
   for (const indexIntervalBytes of [0, 100, 1e6]) {
-    it(`finds the first record as late, with an index entry every ${indexIntervalBytes} bytes`, async () => {
+    it(`finds the first record at or after a timestamp, with an index entry every ${indexIntervalBytes} bytes`, async () => {
       const gzip = codecByName('gzip')
       const shapes = [
         { records: 3, timestamp: 1000 },
@@ -538,14 +538,14 @@ describe('segment, look up by time', () => {
     })
   }
 
-  it('does not find what was cut while it looked', async () => {
+  it('does not return a record that was truncated during the lookup', async () => {
     const { segment } = await segmentOf(await diskWithDir(), THREE)
     const underWay = segment.offsetForTimestamp(2000, 0)
     await segment.truncateTo(105)
     expect(await underWay).to.equal(undefined)
   })
 
-  it('does not take preallocation for a batch when one is appended during a search', async () => {
+  it('does not mistake preallocated space for a batch when an append overlaps the lookup', async () => {
     const { segment } = await segmentOf(await diskWithDir(), chain({ timestamp: 2000 }, { timestamp: 1000 }), {
       preallocates: true
     })
@@ -555,7 +555,7 @@ describe('segment, look up by time', () => {
     expect(await segment.offsetForTimestamp(1500, 101)).to.deep.equal({ offset: 102, timestamp: 3000 })
   })
 
-  it('takes the time of the append where the batch has it', async () => {
+  it('uses the append time of a LogAppendTime batch', async () => {
     const stamped = batch(100, { records: 3, timestamp: 50 })
     setLogAppendTime(stamped, 0, 7000)
     const { segment } = await segmentOf(await diskWithDir(), [stamped])
@@ -565,7 +565,7 @@ describe('segment, look up by time', () => {
 
 describe('segment, truncate', () => {
   for (const indexIntervalBytes of [0, 100, 1e6]) {
-    it(`is as if the rest had never been, with an index entry every ${indexIntervalBytes} bytes`, async () => {
+    it(`matches a segment that never had the removed batches, with an index entry every ${indexIntervalBytes} bytes`, async () => {
       const batches = chain(
         { records: 3, timestamp: 1000 },
         { records: 2, timestamp: 1900 },
@@ -591,7 +591,7 @@ describe('segment, truncate', () => {
     })
   }
 
-  it('takes no append while it runs', async () => {
+  it('rejects appends during the truncation', async () => {
     const { segment } = await segmentOf(await diskWithDir(), THREE)
     const cut = segment.truncateTo(103)
     expect(() => {
@@ -603,8 +603,8 @@ describe('segment, truncate', () => {
   })
 })
 
-describe('segment, end', () => {
-  it('reads on under its new names until it is removed', async () => {
+describe('segment, deletion and sync', () => {
+  it('stays readable after renaming until it is removed', async () => {
     const disk = await diskWithDir()
     const { segment } = await segmentOf(disk, THREE)
     await segment.markDeleted()
@@ -618,7 +618,7 @@ describe('segment, end', () => {
     expect(await disk.list(DIR)).to.deep.equal([])
   })
 
-  it('syncs its log and its indexes apart', async () => {
+  it('syncs the log file and the indexes separately', async () => {
     const disk = await diskWithDir()
     await disk.syncDir('/')
     await disk.syncDir('/data')

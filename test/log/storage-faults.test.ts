@@ -1,4 +1,4 @@
-// A disk that fails takes the log offline, that log only, and says so once.
+// Tests that a disk error takes only the affected log offline and is reported once.
 
 import { expect } from 'chai'
 
@@ -20,7 +20,7 @@ function append(log: PartitionLog, shape: BatchShape = {}, epoch = 0): string {
   return result.ok ? String(result.value.baseOffset) : errorName(result.fault.code)
 }
 
-/** Appends so much that entries are written to both indexes. */
+/** Appends enough batches that entries are written to both index files. */
 function fillIndexes(log: PartitionLog): void {
   log.setConfig(orders().config)
   for (let count = 0; count < 100; count++) append(log, { timestamp: 5000 + count })
@@ -31,7 +31,7 @@ function roll(log: PartitionLog): void {
   append(log)
 }
 
-/** A log with three batches, two of them flushed, that counts how often it says it went offline. */
+/** Creates a log with three batches, two of them flushed, and counts how often it reports going offline. */
 async function offlineBench(more: { readonly cacheBytes?: number } = {}) {
   const bench = await logBench({
     tailBudget: new TailBudget(more.cacheBytes ?? 2 ** 20),
@@ -168,15 +168,15 @@ describe('partition log, storage faults', () => {
   ]
 
   for (const [what, op, path, act] of FAULTS) {
-    it(`${what}: offline, once`, async () => {
+    it(`goes offline once on a failed ${what}`, async () => {
       for (const code of ['EIO', 'ENOSPC']) {
         const made = await offlineBench()
         made.bench.disk.failNext(op, path, code)
         await act(made.log)
         await made.bench.time.settle()
         await expectOffline(made, `${what} ${code}`, code)
-        if (/flush/.test(what)) expect(made.log.flushedOffset, 'a failed sync proves nothing').to.equal(2)
-        // What was durable is there at the next start.
+        if (/flush/.test(what)) expect(made.log.flushedOffset, 'a failed fsync does not advance the flushed offset').to.equal(2)
+        // The durable records are still present at the next startup.
         made.bench.disk.losePower()
         const again = await (await logBench({}, made.bench.disk)).open({}, { segmentBytes: 4 * BATCH_BYTES })
         const kept = /truncation/.test(what) ? 1 : /new start|retention/.test(what) ? 0 : made.log.flushedOffset
@@ -185,7 +185,7 @@ describe('partition log, storage faults', () => {
     })
   }
 
-  it('a failed sync does not move the flushed offset, and no later one does', async () => {
+  it('never advances the flushed offset after a failed fsync', async () => {
     const made = await offlineBench()
     made.bench.disk.failNext('sync', /00\.log$/, 'EIO')
     await made.log.flushNow()
@@ -194,14 +194,14 @@ describe('partition log, storage faults', () => {
     expect(made.log.flushedOffset).to.equal(2)
   })
 
-  it('a new beginning that is not on the disk yet is not counted as flushed', async () => {
+  it('does not count a log reset as flushed before it is durable', async () => {
     const made = await offlineBench()
     made.bench.disk.failNext('remove', /00\.log$/, 'EIO')
     await made.log.truncateFullyAndStartAt(50)
     expect(made.log.flushedOffset).to.be.below(50)
   })
 
-  it('a full disk: offline, what fitted is cut at the next start', async () => {
+  it('goes offline on a full disk and truncates the partial write at the next startup', async () => {
     const made = await offlineBench()
     const used = made.bench.disk.view().reduce((sum, { size }) => sum + size, 0)
     made.bench.disk.setCapacity(used + 60)
@@ -212,13 +212,13 @@ describe('partition log, storage faults', () => {
     expect(outline(await readAll(again))).to.equal('0-0@0 1-1@0 2-2@0')
   })
 
-  it('a read of a file that fails, at once or later', async () => {
+  it('goes offline when a synchronous or asynchronous file read fails', async () => {
     const all = { offset: 0, endOffset: 100, maxBytes: 200_000, atLeastOneBatch: true }
     const nothing = { bytes: new Uint8Array(0), nextOffset: 0 }
     const now = await offlineBench({ cacheBytes: 0 })
     now.bench.disk.failNext('read', /00\.log$/, 'EIO')
     expect(await now.log.read(all)).to.deep.equal(nothing)
-    await expectOffline(now, 'read at once')
+    await expectOffline(now, 'synchronous read')
 
     const later = await offlineBench({ cacheBytes: 0 })
     later.log.setConfig({ ...orders().config, segmentBytes: 2 ** 20 })
@@ -226,7 +226,7 @@ describe('partition log, storage faults', () => {
     const reading = later.log.read({ ...all, offset: 3 })
     expect(reading).to.be.instanceOf(Promise)
     expect((await reading).bytes.length).to.be.above(70_000)
-    // The header can be read, the batch cannot.
+    // The header is readable, but the rest of the batch is not.
     later.bench.disk.failNext('read', /00\.log$/, 'EIO')
     expect(await later.log.read({ ...all, offset: 3 })).to.deep.equal({ ...nothing, nextOffset: 3 })
     await expectOffline(later, 'read later')
@@ -237,7 +237,7 @@ describe('partition log, storage faults', () => {
     await expectOffline(timestamps, 'timestamps')
   })
 
-  it('leaves other logs alone, and writes no clean-shutdown file', async () => {
+  it('does not affect other logs, and writes no clean-shutdown file', async () => {
     const bench = dirBench()
     const manager = await bench.open()
     const [bad, good] = [
@@ -260,7 +260,7 @@ describe('partition log, storage faults', () => {
     expect(outline(rawLog(bench.disk, '/data/orders-1'))).to.equal('0-0@0 1-1@0')
   })
 
-  it('opens a failed log again with all that was durable, and nothing unsynced taken for it', async () => {
+  it('reopens a failed log with all durable records, without treating unsynced records as durable', async () => {
     const bench = dirBench()
     const manager = await bench.open()
     const of = orders({ flushMode: 'sync' })
@@ -284,8 +284,9 @@ describe('partition log, storage faults', () => {
     expect([next.logStartOffset, next.logEndOffset]).to.deep.equal([1, 5])
   })
 
-  // Found by seed 1220 of the simulator: a follower deletes records unseen that its leader has no more to compare with.
-  it('does not take records for committed that come back because their deletion was not saved', async () => {
+  // Found by simulator seed 1220. A follower deletes records without comparing them with the leader, which no longer
+  // has them.
+  it('does not treat records as committed when they reappear because their deletion was not saved', async () => {
     const bench = dirBench()
     const manager = await bench.open()
     const of = orders({ flushMode: 'sync' })
@@ -299,7 +300,7 @@ describe('partition log, storage faults', () => {
     expect([again.logStartOffset, again.highWatermark, again.logEndOffset]).to.deep.equal([0, 0, 3])
   })
 
-  it('does not take such records for compacted either', async () => {
+  it('does not treat records as compacted when they reappear because their deletion was not saved', async () => {
     const bench = dirBench()
     const compaction = { minDirtyRatio: 0, minLagMs: 0, maxLagMs: Infinity, deleteRetentionMs: 0 }
     const of = orders({ flushMode: 'sync', compaction })
@@ -319,7 +320,7 @@ describe('partition log, storage faults', () => {
     expect([again.highWatermark, again.compaction.cleanedOffset]).to.deep.equal([0, 0])
   })
 
-  it('a start that cannot be saved leaves the log as it is, and is saved later', async () => {
+  it('stays online when the log start offset cannot be saved, and saves it later', async () => {
     const bench = dirBench()
     const manager = await bench.open()
     const log = await manager.open(orders())

@@ -1,4 +1,4 @@
-// The cache of newest batches: whole batches, one budget for all logs, and never a hole.
+// Tests that the tail cache returns complete batches, has no gaps, and shares one budget across all logs.
 
 import { expect } from 'chai'
 
@@ -7,7 +7,7 @@ import { TailBudget, TailCache } from '../../broker/log/tail-cache.ts'
 
 const BATCH_BYTES = 6_000
 
-/** One batch per offset; its bytes say which. */
+/** Appends a single-offset batch whose bytes identify the offset. */
 function append(cache: TailCache, offset: number, bytes = BATCH_BYTES): void {
   cache.append(new Uint8Array(bytes).fill(offset), offset, offset + 1)
 }
@@ -17,14 +17,14 @@ function firstRead(cache: TailCache, offset: number): number | undefined {
 }
 
 describe('tail cache', () => {
-  it('reads any offset it holds, across chunks', () => {
+  it('reads any cached offset across chunks', () => {
     const cache = new TailCache(new TailBudget(10 * 2 ** 20))
     for (let offset = 0; offset < 50; offset++) append(cache, offset)
     for (let offset = 0; offset < 50; offset++) expect(firstRead(cache, offset)).to.equal(offset)
     expect(firstRead(cache, 50)).to.equal(undefined)
   })
 
-  it('uses the memory of dropped batches again, but not while a reader holds it', () => {
+  it('reuses the memory of evicted batches only after readers have released it', () => {
     const large = 200_000
     const cache = new TailCache(new TailBudget(2 * 2 ** 20))
     const read = (offset: number) => cache.read({ offset, endOffset: 999, maxBytes: 1, atLeastOneBatch: true })!.bytes
@@ -42,7 +42,7 @@ describe('tail cache', () => {
     expect(held.every((byte) => byte === 0)).to.equal(true)
   })
 
-  it('keeps only what followers lack while nobody consumes, and all again for a consumer', () => {
+  it('caches only unreplicated batches without a consumer, and all batches once a consumer reads', () => {
     const budget = new TailBudget(32 * 2 ** 20)
     const cache = new TailCache(budget)
     const appendUpTo = (from: number, to: number) => {
@@ -61,7 +61,7 @@ describe('tail cache', () => {
     expect(firstRead(cache, 97)).to.equal(97)
   })
 
-  it('has no hole after a truncation and more appends', () => {
+  it('has no gap after a truncation and further appends', () => {
     for (let cut = 1; cut < 50; cut++) {
       const cache = new TailCache(new TailBudget(10 * 2 ** 20))
       for (let offset = 0; offset < 50; offset++) append(cache, offset)
@@ -72,7 +72,7 @@ describe('tail cache', () => {
     }
   })
 
-  it('keeps all logs together within the budget', () => {
+  it('keeps the total size of all logs within the budget', () => {
     const budget = new TailBudget(200_000)
     const caches = [new TailCache(budget), new TailCache(budget), new TailCache(budget)]
     for (let offset = 0; offset < 100; offset++) {
@@ -84,7 +84,7 @@ describe('tail cache', () => {
     expect(budget.bytes).to.equal(0)
   })
 
-  it('stops at the end offset and at the bytes asked for', () => {
+  it('respects the end offset and the byte limit', () => {
     const cache = new TailCache(new TailBudget(10 * 2 ** 20))
     for (let offset = 0; offset < 3; offset++) append(cache, offset)
     const whole = { offset: 0, maxBytes: 10 * BATCH_BYTES, atLeastOneBatch: true }

@@ -1,4 +1,4 @@
-// A truncation rebuilds the state of transactions in several steps. Compaction and readers go on in the meantime.
+// Tests compaction and reads that run while a truncation is rebuilding the transaction state in several steps.
 
 import { expect } from 'chai'
 
@@ -17,7 +17,10 @@ function record(key: string, options: BatchOptions = {}): Uint8Array {
 
 const inTransaction = (producerId: number) => ({ producerId, producerEpoch: 0, baseSequence: 0, transactional: true })
 
-/** A sealed segment in which an aborted record follows a committed one of the same key, then an open transaction. */
+/**
+ * Creates a sealed segment in which an aborted record follows a committed record with the same key, followed by an open
+ * transaction.
+ */
 async function filled() {
   const bench = await logBench({}, quickDisk())
   const log = await bench.open({}, { compaction: COMPACTION })
@@ -32,7 +35,7 @@ async function filled() {
   return { bench, log }
 }
 
-/** Truncates the last record, and calls `act` after each microtask until that is done. */
+/** Truncates the last record, calling `act` after each microtask until the truncation finishes. */
 async function duringTruncation(log: PartitionLog, act: () => void): Promise<void> {
   let isDone = false
   const truncation = log.truncateTo(UNREPLICATED).finally(() => {
@@ -45,8 +48,8 @@ async function duringTruncation(log: PartitionLog, act: () => void): Promise<voi
   }
 }
 
-describe('a log during its truncation', () => {
-  it('lets no compaction pass replace a committed record with an aborted one', async () => {
+describe('log during a truncation', () => {
+  it('does not let compaction replace a committed record with an aborted record', async () => {
     const { bench, log } = await filled()
     const { cleaning } = cleanerOf(bench.deps)
     let pass: Promise<unknown> | undefined
@@ -60,7 +63,7 @@ describe('a log during its truncation', () => {
     expect(offsets).to.include(COMMITTED).and.not.include(ABORTED)
   })
 
-  it('offers read_committed consumers neither an open transaction nor an unlisted aborted one', async () => {
+  it('does not expose open or unlisted aborted transactions to read_committed consumers', async () => {
     const { log } = await filled()
     await duringTruncation(log, () => {
       expect(log.lastStableOffset).to.be.at.most(log.aborted.within(0, OPEN).length === 0 ? ABORTED : OPEN)
@@ -68,7 +71,7 @@ describe('a log during its truncation', () => {
     expect(log.lastStableOffset).to.equal(OPEN)
   })
 
-  it('tells a read that began earlier that the list of aborted transactions is incomplete', async () => {
+  it('signals to an in-flight read that the list of aborted transactions is incomplete', async () => {
     const { log } = await filled()
     const { generation } = log.aborted
     await duringTruncation(log, () => {

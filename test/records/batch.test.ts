@@ -1,4 +1,4 @@
-// Header fields, patches and checks of a batch in a buffer, against bytes that other clients wrote.
+// Tests reading, modifying and validating batch headers, using bytes written by other clients.
 
 import { expect } from 'chai'
 
@@ -33,7 +33,7 @@ describe('batch: header fields', () => {
     expect(batch.timestampType(GOLDEN)).to.equal('CreateTime')
   })
 
-  it('reads a batch in the middle of a buffer, with every field its own value', () => {
+  it('reads distinct field values from a batch in the middle of a buffer', () => {
     const made = buildBatch([record('a', { timestamp: 5 }), record('b', { timestamp: 9 })], {
       codec: codecByName('gzip'),
       producerId: MAX,
@@ -60,7 +60,7 @@ describe('batch: header fields', () => {
     expect(batch.checkBatch(bytes, at, bytes.length)).to.equal(undefined)
   })
 
-  it('refuses an int64 beyond ±(2^53−1)', () => {
+  it('rejects an int64 outside ±(2^53−1)', () => {
     const bytes = Uint8Array.from(GOLDEN)
     bytes.set([0, 0x20, 0, 0, 0, 0, 0, 0])
     expect(() => batch.baseOffset(bytes)).to.throw(RangeError)
@@ -72,8 +72,8 @@ describe('batch: header fields', () => {
   })
 })
 
-describe('batch: patches', () => {
-  it('base offset and leader epoch leave the checksum right', () => {
+describe('batch: setters', () => {
+  it('keeps the checksum valid when setting the base offset and leader epoch', () => {
     const bytes = Buffer.concat([GOLDEN, GOLDEN])
     batch.setBaseOffset(bytes, 91, MAX - 2)
     batch.setLeaderEpoch(bytes, 91, 2_147_483_647)
@@ -85,7 +85,7 @@ describe('batch: patches', () => {
     expect(batch.checkBatch(bytes, 91, 182)).to.contain('beyond 2^53')
   })
 
-  it('the time of the append changes type, max timestamp and checksum', () => {
+  it('updates the timestamp type, max timestamp and checksum when setting the append time', () => {
     const bytes = Buffer.concat([GOLDEN, GOLDEN])
     batch.setLogAppendTime(bytes, 91, NOW + 5_000)
     expect(batch.timestampType(bytes, 91)).to.equal('LogAppendTime')
@@ -97,7 +97,7 @@ describe('batch: patches', () => {
 })
 
 describe('batch: checkBatch', () => {
-  it('finds every change of a single byte but those of what leaders stamp', () => {
+  it('detects every single-byte change except in the fields that the leader assigns', () => {
     for (let at = 0; at < GOLDEN.length; at++) {
       if (at < 8 || (at >= 12 && at < 16)) continue
       for (const flip of [0x01, 0x80, 0xff]) {
@@ -108,7 +108,7 @@ describe('batch: checkBatch', () => {
     }
   })
 
-  it('finds every truncation, and does not look behind the batch', () => {
+  it('detects every truncation and does not read past the batch', () => {
     for (let end = 0; end < GOLDEN.length; end++) {
       expect(batch.checkBatch(GOLDEN, 0, end), `end ${end}`).to.be.a('string')
       expect(batch.checkBatch(GOLDEN.subarray(0, end), 0, end), `cut to ${end}`).to.be.a('string')
@@ -116,7 +116,7 @@ describe('batch: checkBatch', () => {
     expect(batch.checkBatch(Buffer.concat([GOLDEN, new Uint8Array(9)]), 0, 100)).to.equal(undefined)
   })
 
-  it('finds numbers that lie under a right checksum', () => {
+  it('detects invalid header fields when the checksum matches', () => {
     const lies: [string, (bytes: Uint8Array) => void, string][] = [
       [
         'negative delta',
@@ -174,7 +174,7 @@ describe('batch: checkBatch', () => {
     }
   })
 
-  it('finds lengths without sense', () => {
+  it('detects invalid lengths', () => {
     for (const length of [-1, 0, 48, 80, 0x7fffffff, -0x80000000]) {
       const bytes = Uint8Array.from(GOLDEN)
       writeInt32(bytes, length, 8)
@@ -182,7 +182,7 @@ describe('batch: checkBatch', () => {
     }
   })
 
-  it('accepts what compaction leaves: fewer records than offsets, none at all', () => {
+  it('accepts compacted batches with fewer records than offsets, or no records', () => {
     for (const count of [0, 1, 2]) {
       const bytes = resealed(GOLDEN, (copy) => {
         writeInt32(copy, count, 57)

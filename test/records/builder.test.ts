@@ -1,4 +1,4 @@
-// Batches and markers as they are built, byte by byte against those of other clients.
+// Tests the batch and marker builders, comparing their output byte by byte with that of other clients.
 
 import { expect } from 'chai'
 
@@ -40,7 +40,7 @@ describe('builder', () => {
     expect(markerAt(abort, 0)).to.deep.equal({ type: 'ABORT', coordinatorEpoch: 3 })
   })
 
-  it('no record is larger than its bound, and a batch never outgrows its declared size', () => {
+  it('keeps records within their size bound and batches within their declared size', () => {
     for (const one of [
       record(null),
       record(new Uint8Array(70_000), { key: text('k'.repeat(300)) }),
@@ -64,7 +64,7 @@ describe('builder', () => {
     }
   })
 
-  it('copies what it is given', () => {
+  it('copies its input', () => {
     const value = text('before')
     const builder = new BatchBuilder()
     builder.append(record(value))
@@ -72,14 +72,14 @@ describe('builder', () => {
     expect(Buffer.from([...recordsIn(builder.build())][0]!.value!).toString()).to.equal('before')
   })
 
-  it('keeps deltas of falling timestamps, and the greatest as max', () => {
+  it('encodes decreasing timestamps and uses the largest as the max timestamp', () => {
     const bytes = buildBatch([50, 10, 90, -1].map((timestamp) => record('', { timestamp })))
     expect(batch.baseTimestamp(bytes)).to.equal(50)
     expect(batch.maxTimestamp(bytes)).to.equal(90)
     expect([...recordsIn(bytes)].map(({ timestamp }) => timestamp)).to.deep.equal([50, 10, 90, -1])
   })
 
-  it('refuses a timestamp out of range and stays as it was', () => {
+  it('rejects an out-of-range timestamp without changing its state', () => {
     const builder = new BatchBuilder()
     builder.append(record('a'))
     for (const timestamp of [-2, 1.5, NaN, 2 ** 53, Infinity]) {
@@ -91,11 +91,11 @@ describe('builder', () => {
     expect([...recordsIn(builder.build())].length).to.equal(1)
   })
 
-  it('an empty batch is a mistake of the caller', () => {
+  it('throws when building an empty batch', () => {
     expect(() => buildBatch([])).to.throw(AssertionError)
   })
 
-  it('gives plain bytes, whose slice copies', () => {
+  it('returns a plain Uint8Array, whose slice method copies', () => {
     for (const codec of CODECS) {
       const bytes = buildBatch(GOLDEN_RECORDS, { codec })
       const copy = bytes.slice()

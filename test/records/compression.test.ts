@@ -1,4 +1,4 @@
-// The codecs against data of other implementations, against themselves, and against data made to exhaust memory.
+// Tests the codecs with data from other implementations, with round trips, and with decompression bombs.
 
 import { expect } from 'chai'
 
@@ -8,7 +8,7 @@ import { recordsIn } from '../../src/records/record.ts'
 import { seeded } from '../support/numbers.ts'
 import { NOW, hex, message, text } from './samples.ts'
 
-/** Transactional batches of three records by Kafka's Java client 4.0.0. */
+/** Transactional batches of three records, written by Kafka's Java client 4.0.0. */
 const BY_JAVA: Readonly<Record<CodecName, Uint8Array>> = {
   none: hex(
     '00000000000000000000009fffffffff0249babb040010000000020000018bcfe568000000018bcfe5680500000000000000' +
@@ -40,7 +40,10 @@ const BY_JAVA: Readonly<Record<CodecName, Uint8Array>> = {
 
 const MIB = 2 ** 20
 const WEIR_LOG = text('weir log '.repeat(8_000))
-/** By the lz4 tool 1.9.4: linked blocks of 64 KiB with checksums and content size; blocks of 256 KiB without any. */
+/**
+ * Written by the lz4 tool 1.9.4. The first frame has linked 64 KiB blocks, checksums and a content size. The second has
+ * 256 KiB blocks and none of these.
+ */
 const LZ4_LINKED = hex(
   '04224d185c40401901000000000011130100009f77656972206c6f67200900' +
     'ff'.repeat(256) +
@@ -49,15 +52,15 @@ const LZ4_LINKED = hex(
     '4150206c6f6720e989c251000000006058840f'
 )
 const LZ4_BARE = hex('04224d186050fb2d0100009f77656972206c6f67200900' + 'ff'.repeat(282) + '3950206c6f672000000000')
-/** By the zstd tool 1.5 from a pipe: no content size. */
+/** Written by the zstd tool 1.5 from a pipe, so the frame has no content size. */
 const ZSTD_PIPED = hex('28b52ffd04588d00004877656972206c6f672001003419cccb11317a39c8')
 
 function codec(name: CodecName) {
   return codecByName(name)!
 }
 
-describe('compression: the table', () => {
-  it('has the codecs under their names and numbers, and no others', () => {
+describe('compression: codec lookup', () => {
+  it('finds exactly the supported codecs by name and id', () => {
     expect(CODECS.map(({ name, id }) => [id, name])).to.deep.equal([
       [0, 'none'],
       [1, 'gzip'],
@@ -74,9 +77,9 @@ describe('compression: the table', () => {
   })
 })
 
-describe('compression: data of others', () => {
+describe('compression: data from other implementations', () => {
   for (const [name, bytes] of Object.entries(BY_JAVA)) {
-    it(`a batch by Kafka's Java client (${name})`, () => {
+    it(`reads a batch written by Kafka's Java client (${name})`, () => {
       expect(message(bytes)).to.equal('')
       const value = 'value'.repeat(8)
       const show = (part: Uint8Array | null) => (part === null ? null : Buffer.from(part).toString())
@@ -107,13 +110,13 @@ describe('compression: data of others', () => {
 
   const others: readonly [string, CodecName, Uint8Array, Uint8Array][] = [
     [
-      'gzip of two members',
+      'gzip with two members',
       'gzip',
       hex('1f8b08000000000002032b4fcd2c520000e00749e0050000001f8b0800000000000203cbc94f0700c5683f8f03000000'),
       text('weir log')
     ],
     ['raw snappy', 'snappy', hex('05 10 6865 6c6c 6f'), text('hello')],
-    ['raw snappy of nothing', 'snappy', hex('00'), text('')],
+    ['empty raw snappy', 'snappy', hex('00'), text('')],
     ['snappy framing without blocks', 'snappy', hex('82534e41505059 00 00000001 00000001'), text('')],
     [
       'snappy framing with two blocks',
@@ -122,7 +125,7 @@ describe('compression: data of others', () => {
       text('hello')
     ],
     ['lz4 with linked blocks, all checksums and size', 'lz4', LZ4_LINKED, WEIR_LOG],
-    ['lz4 with independent blocks and nothing else', 'lz4', LZ4_BARE, WEIR_LOG],
+    ['lz4 with independent blocks and no optional fields', 'lz4', LZ4_BARE, WEIR_LOG],
     ['lz4 of nothing', 'lz4', hex('04224d18 6040 82 00000000'), text('')],
     ['zstd without content size', 'zstd', ZSTD_PIPED, WEIR_LOG],
     [
@@ -131,10 +134,10 @@ describe('compression: data of others', () => {
       Buffer.concat([hex('502a4d18 03000000 010203'), hex('28b52ffd 20 02 110000 6869')]),
       text('hi')
     ],
-    ['zstd of two frames', 'zstd', Buffer.concat([ZSTD_PIPED, ZSTD_PIPED]), Buffer.concat([WEIR_LOG, WEIR_LOG])]
+    ['zstd with two frames', 'zstd', Buffer.concat([ZSTD_PIPED, ZSTD_PIPED]), Buffer.concat([WEIR_LOG, WEIR_LOG])]
   ]
   for (const [what, name, bytes, content] of others) {
-    it(`${what}: with room for exactly its content, not for a byte less`, () => {
+    it(`${what}: decompresses with a limit of exactly its size, but not one byte less`, () => {
       expect(Buffer.from(codec(name).decompress(bytes, content.length)).equals(content)).to.equal(true)
       if (content.length === 0) return
       expect(() => codec(name).decompress(bytes, content.length - 1)).to.throw(RangeError, String(content.length - 1))
@@ -142,9 +145,9 @@ describe('compression: data of others', () => {
   }
 })
 
-describe('compression: our own data', () => {
+describe('compression: own output', () => {
   for (const one of CODECS) {
-    it(`comes back as it was, within its size (${one.name})`, () => {
+    it(`round-trips within a limit of its own size (${one.name})`, () => {
       const random = seeded(11)
       for (const length of [0, 1, 2, 100, 32 * 1024, 32 * 1024 + 1, 70_000, 300_000]) {
         for (const alphabet of [1, 4, 256]) {
@@ -158,25 +161,25 @@ describe('compression: our own data', () => {
     })
   }
 
-  it('snappy comes in the framing that Java clients write, in blocks of 32 KiB', () => {
+  it('writes snappy in the Java framing with 32 KiB blocks', () => {
     const compressed = codec('snappy').compress(new Uint8Array(32 * 1024 + 2))
     expect(compressed.subarray(0, 16)).to.deep.equal(hex('82534e41505059 00 00000001 00000001'))
     expect(compressed.subarray(-8)).to.deep.equal(hex('00000004 02 04 0000'))
   })
 
-  it('lz4 comes in independent blocks: Java clients read no others', () => {
+  it('writes lz4 with independent blocks, as Java clients require', () => {
     expect(codec('lz4').compress(WEIR_LOG)[4]! & 0x20).to.equal(0x20)
   })
 })
 
-describe("compression: what Kafka's Java clients cannot read", () => {
-  /** A match of 25 bytes, then zeros as literals. */
+describe('compression: data that Kafka\'s Java clients cannot read', () => {
+  /** A frame with a match of 25 bytes, followed by zeros as literals. */
   const lz4Ending = (literals: number) =>
     hex(
       `04224d18 6040 82 ${(6 + literals).toString(16).padStart(2, '0')}000000` +
         ` 1f 00 0100 06 ${literals.toString(16)}0${'00'.repeat(literals)} 00000000`
     )
-  /** A full block of 64 KiB whose last match starts `before` bytes before its end: all zeros. */
+  /** A full 64 KiB block of zeros whose last match starts `before` bytes before the end. */
   const lz4Full = (before: number) =>
     hex(
       `04224d18 6040 82 0f010000 1f 00 0100 ${'ff'.repeat(256)}` +
@@ -190,7 +193,7 @@ describe("compression: what Kafka's Java clients cannot read", () => {
     ['zstd with a window above 128 MiB', 'zstd', zstdWindow('89'), zstdWindow('88')]
   ]
   for (const [what, name, unreadable, readable] of frames) {
-    it(`${what}: is refused from producers and read from logs`, () => {
+    it(`${what}: is rejected from producers but readable from existing logs`, () => {
       const content = codec(name).decompress(unreadable, MIB)
       expect(content.length).to.be.above(0)
       expect(() => codec(name).decompress(unreadable, MIB, true))
@@ -201,7 +204,7 @@ describe("compression: what Kafka's Java clients cannot read", () => {
   }
 })
 
-describe('compression: bombs and broken data', () => {
+describe('compression: bombs and corrupt data', () => {
   const bombs: readonly [string, CodecName, Uint8Array][] = [
     ['a raw block that claims 4 GiB', 'snappy', hex('ffffffff0f 00')],
     [
@@ -210,7 +213,7 @@ describe('compression: bombs and broken data', () => {
       hex('82534e41505059 00 00000001 00000001' + ' 00000006 8080808004 00'.repeat(4))
     ],
     [
-      'a frame that claims 2 MiB and has it',
+      'a frame that declares and contains 2 MiB',
       'zstd',
       hex('28b52ffd c0 38 0000200000000000' + ' 020010 00'.repeat(15) + ' 030010 00')
     ],
@@ -232,11 +235,11 @@ describe('compression: bombs and broken data', () => {
     ['a block without its size', 'snappy', hex('ffffffffff ff')],
     ['nothing', 'snappy', hex('')],
     ['framing with a negative length', 'snappy', hex('82534e41505059 00 00000001 00000001 ffffffff')],
-    ['framing cut short', 'snappy', hex('82534e41505059 00 00000001 00000001 0000')],
+    ['truncated framing', 'snappy', hex('82534e41505059 00 00000001 00000001 0000')],
     ['framing of a later version', 'snappy', hex('82534e41505059 00 00000002 00000002')],
     ['nothing', 'gzip', hex('')],
     ['nothing', 'lz4', hex('')],
-    ['bytes behind the frame', 'lz4', Buffer.concat([LZ4_BARE, hex('00')])],
+    ['trailing bytes after the frame', 'lz4', Buffer.concat([LZ4_BARE, hex('00')])],
     ['a frame that needs a dictionary', 'lz4', hex('04224d18 6140 00000000 82 00000000')],
     [
       'a block larger than the frame allows',
@@ -262,12 +265,12 @@ describe('compression: bombs and broken data', () => {
     })
   }
 
-  it('every truncation is an error, and the next call works', () => {
+  it('rejects every truncation of the input, and the next call still works', () => {
     for (const one of CODECS.slice(1)) {
       const compressed = one.compress(WEIR_LOG)
       const step = Math.ceil(compressed.length / 200)
       for (let end = 0; end < compressed.length; end += step) {
-        // The framing of snappy has no end of its own: at the edge of a block less is whole.
+        // Snappy framing has no end marker, so data truncated at a block boundary is still valid.
         if (one.name === 'snappy' && end === 16) continue
         try {
           const part = one.decompress(compressed.subarray(0, end), MIB)
@@ -288,7 +291,7 @@ describe('compression: bombs and broken data', () => {
     expect(zstd.compress(large, 22)).to.deep.equal(zstd.compress(large, 19))
   })
 
-  it('ordinary expansion is a hundredfold, at least 1 MiB, at most 64 MiB', () => {
+  it('sets the base expansion limit to 100 times the input, clamped to between 1 MiB and 64 MiB', () => {
     expect([0, 10_485, 10_486, 671_088, 671_089, 2 ** 30].map(ordinaryExpansion)).to.deep.equal([
       MIB,
       MIB,

@@ -1,4 +1,4 @@
-// Batches that lose some of their records to compaction: what stays, and that it stays as it was.
+// Tests that filtering a batch for compaction leaves the retained records and the header fields unchanged.
 
 import { expect } from 'chai'
 
@@ -18,12 +18,12 @@ function keeping(keeps: (walk: RecordWalk) => boolean): RecordFilter {
   return { keeps, horizonMs: HORIZON }
 }
 
-/** Keeps the records at these offsets. */
+/** Returns a filter that keeps only the records at the given offsets. */
 function only(...offsets: readonly number[]): RecordFilter {
   return keeping(({ offset }) => offsets.includes(offset))
 }
 
-/** Everything in the header that must outlive a change of the records. */
+/** Returns the header fields that filtering must preserve. */
 function identity(bytes: Uint8Array): readonly number[] {
   return [
     batch.baseOffset(bytes),
@@ -47,7 +47,7 @@ describe('filter batch', () => {
         })
     )
 
-  it('returns the very bytes when nothing changes', () => {
+  it('returns the original bytes when nothing changes', () => {
     const bytes = buildBatch(values(3), OPTIONS)
     const padded = Uint8Array.from([9, 9, ...bytes, 9])
     const left = filterBatch(
@@ -59,7 +59,7 @@ describe('filter batch', () => {
     expect(left).to.deep.equal(bytes)
   })
 
-  it('leaves a batch readable that its delete horizon makes larger than a producer may send', () => {
+  it('keeps a batch readable when its delete horizon grows it beyond the produce size limit', () => {
     const records = [record(new Uint8Array(64 * 2 ** 20 - 20)), record(null)]
     const bytes = buildBatch(records, { codec: CODECS[3] })
     expect(new RecordWalk(bytes, 0).bytes.length).to.equal(64 * 2 ** 20)
@@ -74,7 +74,7 @@ describe('filter batch', () => {
     ]).to.have.length(2)
   })
 
-  it('returns nothing when no record stays', () => {
+  it('returns undefined when no record is retained', () => {
     expect(
       filterBatch(
         buildBatch(values(3), OPTIONS),
@@ -84,7 +84,7 @@ describe('filter batch', () => {
     ).to.equal(undefined)
   })
 
-  it('keeps records, offsets, sequence numbers and codec, for any choice', () => {
+  it('preserves records, offsets, sequence numbers and codec for any selection of records', () => {
     const random = seeded(3)
     for (const codec of CODECS) {
       for (let round = 0; round < 40; round++) {
@@ -105,7 +105,7 @@ describe('filter batch', () => {
     }
   })
 
-  it('sets a delete horizon where a record without a value stays, and leaves the timestamps as they are', () => {
+  it('sets a delete horizon when a tombstone is retained, without changing record timestamps', () => {
     const bytes = buildBatch([...GOLDEN_RECORDS, record(null, { key: text('gone'), timestamp: NOW - 5 })], OPTIONS)
     expect(batch.deleteHorizonMs(bytes, 0)).to.equal(undefined)
     const left = filterBatch(
@@ -133,7 +133,7 @@ describe('filter batch', () => {
     expect(batch.deleteHorizonMs(fewer, 0)).to.equal(HORIZON)
   })
 
-  it('leaves a valid batch without records, with offsets and sequence numbers', () => {
+  it('builds a valid empty batch that keeps its offsets and sequence numbers', () => {
     for (const codec of CODECS) {
       const bytes = buildBatch(values(3), { ...OPTIONS, codec })
       const left = emptiedBatch(bytes, 0)
@@ -145,8 +145,8 @@ describe('filter batch', () => {
   })
 })
 
-describe('record walk', () => {
-  it('sees what the reader of whole records sees', () => {
+describe('RecordKeyWalker', () => {
+  it('returns the same fields as the full record decoder', () => {
     for (const codec of CODECS) {
       const bytes = buildBatch(GOLDEN_RECORDS, { ...OPTIONS, codec })
       const walk = new RecordWalk(bytes, 0)
@@ -164,7 +164,7 @@ describe('record walk', () => {
     }
   })
 
-  it('refuses records that lie about their length', () => {
+  it('rejects records with an incorrect length', () => {
     const bytes = resealed(buildBatch([record('value', { key: text('key') })]), (copy) => {
       copy[61] = 0x7e
     })

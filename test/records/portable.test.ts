@@ -1,4 +1,4 @@
-// The JavaScript fallbacks of the native packages, compared with those packages.
+// Compares the JavaScript fallbacks with the native packages that they replace.
 
 import { crc32c } from '@node-rs/crc32'
 import { expect } from 'chai'
@@ -90,10 +90,10 @@ describe('JavaScript fallbacks', () => {
   })
 
   it('reject corrupt data', () => {
-    expect(() => decompressSnappy(Uint8Array.of(4, 0x0e, 1, 0))).to.throw('has no source')
+    expect(() => decompressSnappy(Uint8Array.of(4, 0x0e, 1, 0))).to.throw('outside the decompressed data')
     expect(() => decompressSnappy(Uint8Array.of(4, 0x0c, 1))).to.throw('truncated')
     expect(() => decompressSnappy(Uint8Array.of(1, 0x04, 1, 2))).to.throw('more than 1 bytes')
     expect(() => decompressSnappy(Uint8Array.of(3, 0x04, 1, 2))).to.throw('2 bytes, not 3')
-    expect(() => decompressLz4(compressLz4(TEXT).subarray(0, 100))).to.throw('passes the end')
+    expect(() => decompressLz4(compressLz4(TEXT).subarray(0, 100))).to.throw('extends past the end')
   })
 })

@@ -1,4 +1,4 @@
-// Records read back from batches: round trips over all codecs, and refusal of what is not whole.
+// Tests record decoding with round trips through all codecs, and the rejection of malformed input.
 
 import { expect } from 'chai'
 
@@ -13,7 +13,7 @@ import { GOLDEN, GOLDEN_RECORDS, NOW, record, resealed, text, verdict } from './
 
 const MARKER = { type: 'COMMIT', producerId: 1, producerEpoch: 0, coordinatorEpoch: 0, timestamp: NOW } as const
 
-/** As values that compare by content. */
+/** Converts records to plain values that can be compared by content. */
 function shown(records: Iterable<StoredRecord | NewRecord>): unknown[] {
   const bytes = (value: Uint8Array | null) => (value === null ? null : Buffer.from(value).toString('latin1'))
   return Array.from(records, ({ key, value, headers, timestamp }) => ({
@@ -31,7 +31,7 @@ function refusal(bytes: Uint8Array): WeirError {
     if (error instanceof WeirError) return error
     throw error
   }
-  throw new Error('nothing was refused')
+  throw new Error('expected the bytes to be rejected')
 }
 
 function randomRecords(random: () => number): NewRecord[] {
@@ -64,7 +64,7 @@ describe('record', () => {
   })
 
   for (const codec of CODECS) {
-    it(`gives back what was built, and validation accepts it (${codec.name})`, () => {
+    it(`round-trips built records, which also pass validation (${codec.name})`, () => {
       const random = seeded(20_260_101)
       for (let round = 0; round < 40; round++) {
         const records = randomRecords(random)
@@ -77,7 +77,7 @@ describe('record', () => {
     })
   }
 
-  it('reads batches back to back, and passes over control batches', () => {
+  it('reads consecutive batches and skips control batches', () => {
     const parts = CODECS.map((codec, index) => {
       const bytes = buildBatch([record(codec.name), record('x')], { codec })
       batch.setBaseOffset(bytes, 0, 10 * index)
@@ -94,14 +94,14 @@ describe('record', () => {
     expect([...recordsIn(new Uint8Array(0))]).to.deep.equal([])
   })
 
-  it('gives all records of a LogAppendTime batch the time of the append', () => {
+  it('returns the append time for all records of a LogAppendTime batch', () => {
     const bytes = Uint8Array.from(GOLDEN)
     batch.setLogAppendTime(bytes, 0, 42)
     expect([...recordsIn(bytes)].map(({ timestamp }) => timestamp)).to.deep.equal([42, 42, 42])
   })
 
-  it('keeps the offsets of what compaction left', () => {
-    // The second record of the golden batch, alone.
+  it('preserves the offsets of records in a compacted batch', () => {
+    // Only the second record of the golden batch.
     const kept = new Uint8Array(Buffer.concat([GOLDEN.subarray(0, 61), GOLDEN.subarray(70, 77)]))
     writeInt32(kept, kept.length - 12, 8)
     const bytes = resealed(kept, (copy) => {
@@ -112,14 +112,14 @@ describe('record', () => {
     expect([...recordsIn(bytes)].map(({ offset, timestamp }) => [offset, timestamp])).to.deep.equal([[101, NOW + 1]])
   })
 
-  it('reads header keys that are no UTF-8', () => {
+  it('reads header keys that are not valid UTF-8', () => {
     const bytes = buildBatch([record('', { headers: [{ key: 'zz', value: text('v') }] })])
     const at = Buffer.from(bytes).indexOf('zz')
     bytes.set([0xff, 0xfe], at)
     expect([...recordsIn(bytes)][0]!.headers[0]!.key).to.equal('\ufffd\ufffd')
   })
 
-  it('refuses bytes that are not whole batches, after the records before them', () => {
+  it('rejects an incomplete batch after yielding the preceding records', () => {
     for (let end = 1; end < GOLDEN.length; end++) {
       expect(refusal(GOLDEN.subarray(0, end)).code, `cut to ${end}`).to.equal(ErrorCode.CORRUPT_MESSAGE)
     }
@@ -131,7 +131,7 @@ describe('record', () => {
     expect(seen).to.deep.equal([0, 1, 2])
   })
 
-  it('refuses malformed records, unknown codecs and corrupt compressed data', () => {
+  it('rejects malformed records, unknown codecs and corrupt compressed data', () => {
     for (const at of [61, 65, 67, 69, 70]) {
       const bytes = Uint8Array.from(GOLDEN)
       bytes[at] = 0x7e
@@ -150,7 +150,7 @@ describe('record', () => {
     }
   })
 
-  it('does not expand beyond 128 MiB', () => {
+  it('does not decompress beyond 128 MiB', () => {
     for (const codec of CODECS.slice(1)) {
       const bytes = buildBatch([record(new Uint8Array(129 * 2 ** 20))], { codec })
       expect(refusal(bytes).message, codec.name).to.contain('134217728')

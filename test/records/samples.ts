@@ -1,4 +1,4 @@
-// Batches and records that several tests of this room use.
+// Sample batches and records shared by the record tests.
 
 import { writeInt32 } from '../../src/base/int64.ts'
 import { crc32c } from '../../src/records/crc32c.ts'
@@ -20,8 +20,8 @@ export const LIMITS: BatchLimits = {
 }
 
 /**
- * Written by kafka-python, checked by kafkajs: k = v; null = ''; '' = null with headers h = x and n = null; timestamps
- * NOW, NOW + 1 and NOW + 2.
+ * A batch written by kafka-python and verified with kafkajs. Its three records (key = value) are k = v, null = '', and
+ * '' = null with the headers h = x and n = null. Their timestamps are NOW, NOW + 1 and NOW + 2.
  */
 export const GOLDEN = hex(
   '0000000000000000 0000004f ffffffff 02 cf9a3bfa 0000 00000002 0000018bcfe56800' +
@@ -43,7 +43,7 @@ export const GOLDEN_RECORDS: readonly NewRecord[] = [
   }
 ]
 
-/** Blanks are for the reader. */
+/** Decodes hex digits, ignoring spaces. */
 export function hex(digits: string): Uint8Array {
   return Uint8Array.from(Buffer.from(digits.replaceAll(' ', ''), 'hex'))
 }
@@ -56,7 +56,7 @@ export function record(value: string | Uint8Array | null, more: Partial<NewRecor
   return { key: null, value: typeof value === 'string' ? text(value) : value, headers: [], timestamp: NOW, ...more }
 }
 
-/** A copy, changed, with a checksum that is right again. */
+/** Returns a copy of a batch with `change` applied and the checksum recomputed. */
 export function resealed(bytes: Uint8Array, change: (bytes: Uint8Array) => void): Uint8Array {
   const copy = Uint8Array.from(bytes)
   change(copy)
@@ -64,7 +64,7 @@ export function resealed(bytes: Uint8Array, change: (bytes: Uint8Array) => void)
   return copy
 }
 
-/** The verdict's name, 'fine' for none. */
+/** Validates a batch and returns the error name, or 'fine' if it is valid. */
 export function verdict(bytes: Uint8Array, limits: Partial<BatchLimits> = {}): string {
   const found = validateProduceBatch(bytes, { ...LIMITS, ...limits })
   return found === undefined ? 'fine' : errorName(found.code)

@@ -1,4 +1,4 @@
-// What a broker refuses from producers: damage, lies of every kind, times out of range, bombs.
+// Tests that produce validation rejects corrupt or inconsistent batches, invalid timestamps and decompression bombs.
 
 import { expect } from 'chai'
 
@@ -15,7 +15,7 @@ import { GOLDEN, GOLDEN_RECORDS, LIMITS, NOW, hex, message, record, resealed, te
 const HOUR_MS = 3_600_000
 const FOREVER = 2 ** 53 - 1
 
-/** The header of the golden batch over other records, with count and checksum made to fit. */
+/** Returns the golden batch's header followed by the given records, with a matching count and checksum. */
 function withRecords(digits: string, count = 1): Uint8Array {
   const bytes = new Uint8Array(Buffer.concat([GOLDEN.subarray(0, 61), hex(digits)]))
   writeInt32(bytes, bytes.length - 12, 8)
@@ -26,25 +26,25 @@ function withRecords(digits: string, count = 1): Uint8Array {
   })
 }
 
-describe('validate: what is sent', () => {
-  it('accepts the golden batch and changes nothing', () => {
+describe('validate: batch framing', () => {
+  it('accepts the golden batch without modifying it', () => {
     const bytes = Uint8Array.from(GOLDEN)
     expect(message(bytes)).to.equal('')
     expect(bytes).to.deep.equal(GOLDEN)
   })
 
-  it('accepts what idempotent and transactional producers send, and any leader epoch', () => {
+  it('accepts batches from idempotent and transactional producers, and any leader epoch', () => {
     for (const options of [
       { producerId: 5, producerEpoch: 0, baseSequence: 0 },
       { producerId: FOREVER, producerEpoch: 32_767, baseSequence: 2_147_483_647, transactional: true },
-      // Some clients fill these two in without having a producer id.
+      // Some clients set these two fields even without a producer id.
       { producerId: -1, producerEpoch: 0, baseSequence: 0 },
       { leaderEpoch: 0 }
     ])
       expect(message(buildBatch([record('v')], options))).to.equal('')
   })
 
-  it('refuses every change of a single byte but those of the leader epoch', () => {
+  it('rejects every single-byte change except in the leader epoch', () => {
     for (const codec of CODECS) {
       const good = buildBatch(GOLDEN_RECORDS, { codec })
       for (let at = 0; at < good.length; at++) {
@@ -61,7 +61,7 @@ describe('validate: what is sent', () => {
     }
   })
 
-  it('calls damage CORRUPT_MESSAGE: checksum, magic, a length without sense', () => {
+  it('returns CORRUPT_MESSAGE for a bad checksum, magic byte or length', () => {
     for (const [at, value] of [
       [90, 0x77],
       [17, 0],
@@ -78,7 +78,7 @@ describe('validate: what is sent', () => {
       .and.to.contain('00000000')
   })
 
-  it('refuses for good what clients of long ago send', () => {
+  it('rejects legacy message formats with a non-retriable error', () => {
     for (const magic of [0, 1]) {
       const bytes = Uint8Array.from(GOLDEN)
       bytes[16] = magic
@@ -86,7 +86,7 @@ describe('validate: what is sent', () => {
     }
   })
 
-  it('wants exactly one whole batch', () => {
+  it('requires exactly one complete batch', () => {
     for (let end = 0; end < GOLDEN.length; end++) expect(verdict(GOLDEN.subarray(0, end))).to.equal('INVALID_RECORD')
     expect(verdict(Buffer.concat([GOLDEN, GOLDEN]))).to.equal('INVALID_RECORD')
     expect(message(Buffer.concat([GOLDEN, new Uint8Array(1)])))
@@ -94,10 +94,10 @@ describe('validate: what is sent', () => {
       .and.to.contain('92')
   })
 
-  it('names size, limit and setting of a batch that is too large', () => {
+  it('reports the size, limit and setting for a batch that is too large', () => {
     expect(verdict(GOLDEN, { maxMessageBytes: 91 })).to.equal('fine')
     expect(verdict(GOLDEN, { maxMessageBytes: 90 })).to.equal('MESSAGE_TOO_LARGE')
-    expect(message(GOLDEN, { maxMessageBytes: 90 })).to.contain('91 bytes, max.message.bytes is 90')
+    expect(message(GOLDEN, { maxMessageBytes: 90 })).to.contain('91 bytes exceeds max.message.bytes=90')
   })
 })
 
@@ -116,13 +116,13 @@ describe('validate: the header', () => {
       }
     ],
     [
-      'count one more',
+      'record count too high by one',
       (bytes) => {
         writeInt32(bytes, 4, 57)
       }
     ],
     [
-      'count one less',
+      'record count too low by one',
       (bytes) => {
         writeInt32(bytes, 2, 57)
       }
@@ -153,14 +153,14 @@ describe('validate: the header', () => {
       }
     ],
     [
-      'both one more',
+      'count and last offset delta too high by one',
       (bytes) => {
         writeInt32(bytes, 4, 57)
         writeInt32(bytes, 3, 23)
       }
     ],
     [
-      'both one less',
+      'count and last offset delta too low by one',
       (bytes) => {
         writeInt32(bytes, 2, 57)
         writeInt32(bytes, 1, 23)
@@ -219,12 +219,12 @@ describe('validate: the header', () => {
     ]
   ]
   for (const [what, lie] of lies) {
-    it(`refuses: ${what}`, () => {
+    it(`rejects: ${what}`, () => {
       expect(verdict(resealed(GOLDEN, lie))).to.equal('INVALID_RECORD')
     })
   }
 
-  it('refuses a marker of a transaction', () => {
+  it('rejects a transaction marker', () => {
     const marker = buildControlBatch({
       type: 'COMMIT',
       producerId: 1,
@@ -235,12 +235,12 @@ describe('validate: the header', () => {
     expect(message(marker)).to.contain('control')
   })
 
-  it('refuses an LZ4 frame with linked blocks, which would stop every Java consumer', () => {
+  it('rejects an LZ4 frame with linked blocks, which Java consumers cannot read', () => {
     const linked = {
       ...codecByName('lz4')!,
       compress: (plain: Uint8Array) => {
         const frame = Uint8Array.from(codecByName('lz4')!.compress(plain))
-        // The flag for independent blocks, and the checksum of the header without it.
+        // Clear the flag for independent blocks and set the matching header checksum.
         expect([...frame.subarray(4, 7)]).to.deep.equal([0x60, 0x40, 0x82])
         frame.set([0x40, 0x40, 0xc0], 4)
         return frame
@@ -252,7 +252,7 @@ describe('validate: the header', () => {
     expect(message(bytes)).to.contain('linked blocks')
   })
 
-  it('refuses codecs that do not exist', () => {
+  it('rejects unknown codecs', () => {
     for (const id of [5, 6, 7]) {
       const bytes = resealed(GOLDEN, (copy) => {
         copy[22] = id
@@ -265,11 +265,11 @@ describe('validate: the header', () => {
 describe('validate: records', () => {
   const good = '10 00 00 00 02 6b 02 76 00'
   const malformed: readonly [string, string, string, number?][] = [
-    ['length one more', '12 00 00 00 02 6b 02 76 00', 'length 9'],
-    ['length one less', '0e 00 00 00 02 6b 02 76 00', 'differs from its fields by 1'],
+    ['length too high by one', '12 00 00 00 02 6b 02 76 00', 'length 9'],
+    ['length too low by one', '0e 00 00 00 02 6b 02 76 00', 'differs from its fields by 1'],
     ['length negative', '01 00 00 00 02 6b 02 76 00', 'length -1'],
-    ['length without end', 'ff ff ff ff ff ff 02 76 00', 'more than 32 bits'],
-    ['length below the least', '0a 00 00 00 01 01 00', 'length 5'],
+    ['unterminated length varint', 'ff ff ff ff ff ff 02 76 00', 'more than 32 bits'],
+    ['length below the minimum', '0a 00 00 00 01 01 00', 'length 5'],
     [
       'length that crosses into the next record',
       '20 00 00 00 02 6b 02 76 00 10 00 00 02 02 6b 02 76 00',
@@ -277,29 +277,29 @@ describe('validate: records', () => {
       2
     ],
     ['offset delta', '10 00 00 02 02 6b 02 76 00', 'offset delta 1, expected 0'],
-    ['key length -2', '10 00 00 00 03 6b 02 76 00', 'the key has length -2'],
-    ['key passes the end', '10 00 00 00 7e 6b 02 76 00', 'the key of 63 bytes'],
-    ['value length -2', '10 00 00 00 02 6b 03 76 00', 'the value has length -2'],
-    ['value passes the record', '10 00 00 00 02 6b 04 76 00', 'cut short'],
+    ['key length -2', '10 00 00 00 03 6b 02 76 00', 'the key has invalid length -2'],
+    ['key extends past the end', '10 00 00 00 7e 6b 02 76 00', 'the key of 63 bytes'],
+    ['value length -2', '10 00 00 00 02 6b 03 76 00', 'the value has invalid length -2'],
+    ['value extends past the record', '10 00 00 00 02 6b 04 76 00', 'truncated'],
     ['header count negative', '10 00 00 00 02 6b 02 76 01', 'header count -1'],
-    ['header count without headers', '10 00 00 00 02 6b 02 76 02', 'cut short'],
-    ['header count huge', '18 00 00 00 02 6b 02 76 fe ff ff ff 0f', 'cut short'],
-    ['header key null', '14 00 00 00 02 6b 02 76 02 01 01', 'a header key has length -1'],
-    ['header value length -2', '14 00 00 00 02 6b 02 76 02 00 03', 'a header value has length -2'],
+    ['header count without headers', '10 00 00 00 02 6b 02 76 02', 'truncated'],
+    ['header count huge', '18 00 00 00 02 6b 02 76 fe ff ff ff 0f', 'truncated'],
+    ['header key null', '14 00 00 00 02 6b 02 76 02 01 01', 'a header key has invalid length -1'],
+    ['header value length -2', '14 00 00 00 02 6b 02 76 02 00 03', 'a header value has invalid length -2'],
     ['varint of 33 bits', '18 00 00 ff ff ff ff 1f 01 01 00 00 00', 'more than 32 bits'],
-    ['timestamp delta beyond 2^53', '1c 00 fe ff ff ff ff ff ff ff ff 01 00 01 01', 'beyond ±(2^53−1)'],
-    ['bytes after the last record', '10 00 00 00 02 6b 02 76 00 00', '1 bytes follow'],
-    ['the second record cut short', '10 00 00 00 02 6b 02 76 00 10 00 00 02 01', 'record 1 of 2: length 8', 2],
+    ['timestamp delta beyond 2^53', '1c 00 fe ff ff ff ff ff ff ff ff 01 00 01 01', 'outside the range ±(2^53−1)'],
+    ['bytes after the last record', '10 00 00 00 02 6b 02 76 00 00', '1 trailing bytes'],
+    ['the second record truncated', '10 00 00 00 02 6b 02 76 00 10 00 00 02 01', 'record 1 of 2: invalid record length 8', 2],
     ['the same offset twice', '10 00 00 00 02 6b 02 76 00 10 00 00 00 02 6b 02 76 00', 'offset delta 0, expected 1', 2]
   ]
 
-  it('the form that they vary is accepted', () => {
+  it('accepts the valid record that the following cases modify', () => {
     expect(message(withRecords(good))).to.equal('')
     expect(message(withRecords(`${good} 10 00 00 02 02 6b 02 76 00`, 2))).to.equal('')
   })
 
   for (const [what, digits, reason, count] of malformed) {
-    it(`refuses: ${what}`, () => {
+    it(`rejects: ${what}`, () => {
       expect(verdict(withRecords(digits, count))).to.equal('INVALID_RECORD')
       expect(message(withRecords(digits, count))).to.contain(reason)
       for (const codec of CODECS.slice(1)) {
@@ -317,7 +317,7 @@ describe('validate: records', () => {
     })
   }
 
-  it('refuses any noise, and never throws', () => {
+  it('rejects random bytes without throwing', () => {
     const random = seeded(7)
     for (let round = 0; round < 2_000; round++) {
       const noise = Uint8Array.from({ length: 7 + Math.floor(random() * 60) }, () => random() * 256)
@@ -339,23 +339,23 @@ describe('validate: timestamps', () => {
   const at = (...timestamps: number[]) => buildBatch(timestamps.map((timestamp) => record('v', { timestamp })))
   const limits = { timestampBeforeMaxMs: HOUR_MS, timestampAfterMaxMs: HOUR_MS }
 
-  it('accepts the edges of the range, and records without one', () => {
+  it('accepts timestamps at the limits of the range, and records without a timestamp', () => {
     expect(message(at(NOW - HOUR_MS, NOW + HOUR_MS), limits)).to.equal('')
     expect(message(at(-1), limits)).to.equal('')
     expect(message(at(NOW, -1), limits)).to.equal('')
     expect(message(at(0, FOREVER), { timestampAfterMaxMs: FOREVER })).to.equal('')
   })
 
-  it('names value, limit and setting of one outside', () => {
+  it('reports the value, limit and setting for a timestamp out of range', () => {
     expect(verdict(at(NOW, NOW - HOUR_MS - 1), limits)).to.equal('INVALID_TIMESTAMP')
-    expect(message(at(-1, NOW - HOUR_MS - 1), limits)).to.contain('message.timestamp.before.max.ms is 3600000')
+    expect(message(at(-1, NOW - HOUR_MS - 1), limits)).to.contain('message.timestamp.before.max.ms=3600000')
     expect(verdict(at(NOW + HOUR_MS + 1, NOW), limits)).to.equal('INVALID_TIMESTAMP')
     expect(message(at(NOW + HOUR_MS + 1), limits))
-      .to.contain('message.timestamp.after.max.ms is 3600000')
+      .to.contain('message.timestamp.after.max.ms=3600000')
       .and.to.contain(String(NOW + HOUR_MS + 1))
   })
 
-  it('refuses negative ones', () => {
+  it('rejects negative timestamps', () => {
     expect(
       verdict(
         resealed(at(0), (copy) => {
@@ -372,14 +372,14 @@ describe('validate: timestamps', () => {
     ).to.equal('INVALID_TIMESTAMP')
   })
 
-  it('refuses a sum beyond 2^53', () => {
+  it('rejects a base timestamp and delta whose sum exceeds 2^53', () => {
     const bytes = resealed(at(0, 1), (copy) => {
       writeInt64(copy, FOREVER, 27)
     })
     expect(verdict(bytes, { timestampAfterMaxMs: FOREVER })).to.equal('INVALID_TIMESTAMP')
   })
 
-  it('puts a max timestamp right that is not that of the records', () => {
+  it('corrects a max timestamp that does not match the records', () => {
     for (const max of [NOW + 1, NOW + 3, -1]) {
       const bytes = resealed(GOLDEN, (copy) => {
         writeInt64(copy, max, 35)
@@ -389,7 +389,7 @@ describe('validate: timestamps', () => {
     }
   })
 
-  it('looks at neither where the broker stamps them', () => {
+  it('checks neither the range nor the max timestamp for a LogAppendTime topic', () => {
     const stamped = { ...limits, timestampType: 'LogAppendTime' } as const
     expect(message(at(5, FOREVER), stamped)).to.equal('')
     expect(
@@ -409,7 +409,7 @@ describe('validate: timestamps', () => {
     expect(Buffer.compare(bytes, GOLDEN)).to.equal(0)
   })
 
-  it('refuses a LogAppendTime batch without a timestamp, and any where the broker sets the time', () => {
+  it('rejects a LogAppendTime batch that has no timestamp or is sent to a LogAppendTime topic', () => {
     const bytes = Uint8Array.from(GOLDEN)
     batch.setLogAppendTime(bytes, 0, NOW)
     expect(verdict(bytes, { timestampType: 'LogAppendTime' })).to.equal('INVALID_TIMESTAMP')
@@ -419,7 +419,7 @@ describe('validate: timestamps', () => {
 })
 
 describe('validate: keys', () => {
-  it('names the records without a key where every one needs one, the first hundred of them', () => {
+  it('lists the first 100 records without a key when keys are required', () => {
     const three = buildBatch([record('a'), record('b', { key: text('') }), record('c')])
     expect(verdict(three)).to.equal('fine')
     const found = validateProduceBatch(three, { ...LIMITS, needsKeys: true })!
@@ -433,7 +433,7 @@ describe('validate: keys', () => {
 
 describe('validate: compression', () => {
   for (const codec of CODECS.slice(1)) {
-    it(`refuses a bomb and names the limit (${codec.name})`, () => {
+    it(`rejects a decompression bomb and reports the limit (${codec.name})`, () => {
       const bomb = buildBatch([record(new Uint8Array(65 * 2 ** 20))], { codec })
       expect(verdict(bomb)).to.equal('MESSAGE_TOO_LARGE')
       expect(message(bomb))
@@ -446,11 +446,11 @@ describe('validate: compression', () => {
       const busy = { expansionBudget: { isSpent: true, spend: () => {} } }
       expect(message(zeros(9_000_000))).to.equal('')
       expect(message(zeros(2 ** 20 - 100), busy)).to.equal('')
-      // Snappy's ratio is 1 : 20 at best; that of the others is above 1 : 100.
+      // Snappy's compression ratio is at most 20:1, while the other codecs exceed 100:1.
       expect(verdict(zeros(2 ** 20 + 1), busy)).to.equal(codec.name === 'snappy' ? 'fine' : 'THROTTLING_QUOTA_EXCEEDED')
     })
 
-    it(`refuses corrupt data under a right checksum (${codec.name})`, () => {
+    it(`rejects corrupt compressed data when the checksum matches (${codec.name})`, () => {
       const good = buildBatch([record('v'.repeat(100), { key: text('k') })], { codec })
       for (const end of [61, 62, good.length - 1]) {
         const cut = Uint8Array.from(good.subarray(0, end))

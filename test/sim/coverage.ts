@@ -3,7 +3,7 @@
 
 /** Log messages of the production code that mark a rare state, word for word. */
 const LOGGED = [
-  'torn tail cut',
+  'truncated torn log tail during recovery',
   'truncates to where the logs agree',
   'replication stream lost',
   'ISR proposal not taken',
@@ -14,14 +14,14 @@ const LOGGED = [
   'gap in the metadata feed: asks again',
   'this controller stood still: sessions are extended',
   'partition log is offline',
-  'partition directory set aside',
+  'renaming stray partition directory',
   'checkpoint failed',
   'snapshot',
   'no longer the active controller',
-  'the volume of data.dir is nearly full: no records are taken',
+  'low disk space, rejecting produce requests',
   'no space for what the leader sends: this replica waits',
   'log compacted',
-  'durable records are lost on this disk',
+  'data loss detected: flushed records are missing from this disk',
   'committed records are cut from this replica',
   'records are damaged on this disk',
   'damaged records are repaired',

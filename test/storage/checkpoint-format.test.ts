@@ -1,4 +1,4 @@
-// Small files: replaced whole or not at all, and refused by line when they are garbage.
+// Tests the atomic replacement of small files, and the parsing of offset checkpoint files.
 
 import { expect } from 'chai'
 
@@ -17,7 +17,7 @@ async function disk(): Promise<MemoryDisk> {
 }
 
 describe('small files', () => {
-  it('come back as they were written, text and bytes', async () => {
+  it('round-trip text and bytes', async () => {
     const on = await disk()
     expect(await readSmallFile(on, PATH)).to.equal(undefined)
     await writeSmallFile(on, PATH, 'größer\n')
@@ -56,7 +56,7 @@ describe('small files', () => {
     })
   }
 
-  it('are written in pieces, from several parts', async () => {
+  it('are written in chunks from several parts', async () => {
     const on = await disk()
     const large = new Uint8Array(9 * 1024 * 1024).map((_, index) => index >> 12)
     await writeSmallFile(on, PATH, 'head', large, 'tail')
@@ -67,7 +67,7 @@ describe('small files', () => {
     expect(error).to.be.instanceOf(DiskError).with.property('code', 'EFBIG')
   })
 
-  it('do not keep the tail of a temporary file that a crash left', async () => {
+  it('do not keep the tail of a temporary file left by a crash', async () => {
     const on = await disk()
     on.put(`${PATH}.tmp`, new Uint8Array(100).fill(0x78))
     await writeSmallFile(on, PATH, 'short')
@@ -76,7 +76,7 @@ describe('small files', () => {
 })
 
 describe('offset checkpoints', () => {
-  it('are written as Kafka writes them, and read back', () => {
+  it('are written in Kafka\'s format and read back', () => {
     const entries = [
       { topic: 'a-b', partition: 0, offset: 12 },
       { topic: 'a-b', partition: 3, offset: Number.MAX_SAFE_INTEGER },
@@ -88,7 +88,7 @@ describe('offset checkpoints', () => {
     expect(decodeOffsets(encodeOffsets([]))).to.deep.equal({ ok: true, value: [] })
   })
 
-  it('take the smaller of two offsets', () => {
+  it('use the smaller offset when a partition is listed twice', () => {
     for (const lines of ['t 0 5\nt 0 9', 't 0 9\nt 0 5']) {
       expect(decodeOffsets(`0\n2\n${lines}\n`)).to.deep.equal({
         ok: true,
@@ -97,7 +97,7 @@ describe('offset checkpoints', () => {
     }
   })
 
-  it('name the line that is garbage', () => {
+  it('report the invalid line', () => {
     const GARBAGE = [
       ['', 'line 1 is ""'],
       ['0', 'line 2'],
@@ -123,14 +123,14 @@ describe('offset checkpoints', () => {
     }
   })
 
-  it('survive any cut without a wrong answer', () => {
+  it('never yield a wrong offset when the file is truncated', () => {
     const text = encodeOffsets([
       { topic: 'orders', partition: 0, offset: 123 },
       { topic: 'x', partition: 1, offset: 45 }
     ])
     for (let cut = 0; cut < text.length; cut++) {
-      // Without its last line break the file is whole; a digit less in the last offset is a cut the count cannot show,
-      // which is why the file is replaced and never changed in place.
+      // The file is still valid without its final newline. A missing last digit cannot be detected from the entry
+      // count, which is why the file is always replaced and never modified in place.
       if (cut < text.length - 2) expect(decodeOffsets(text.slice(0, cut)).ok, `cut at ${cut}`).to.equal(false)
     }
   })

@@ -1,4 +1,4 @@
-// Names of log files and partition directories: Kafka's spelling, there and back.
+// Tests building and parsing the names of log files and partition directories in Kafka's format.
 
 import { expect } from 'chai'
 
@@ -14,18 +14,18 @@ import {
 const ID = '0123456789abcdef0123456789abcdef'
 
 describe('file-names', () => {
-  it('pads offsets to twenty digits, so that names sort as offsets do', () => {
+  it('pads offsets to twenty digits, so that names sort in offset order', () => {
     expect(offsetFileName(42, '.log')).to.equal('00000000000000000042.log')
     expect(offsetFileName(Number.MAX_SAFE_INTEGER, '.timeindex')).to.equal('00009007199254740991.timeindex')
   })
 
-  it('reads every kind of name back', () => {
+  it('parses every kind of file name', () => {
     for (const suffix of ['.log', '.index', '.timeindex', '.txnindex', '.snapshot'] as const) {
       expect(parseOffsetFileName(offsetFileName(7, suffix))).to.deep.equal({ offset: 7, suffix })
     }
   })
 
-  it('reads nothing out of other names', () => {
+  it('returns undefined for other file names', () => {
     for (const name of [
       '42.log',
       '00000000000000000042.log.deleted',
@@ -40,12 +40,12 @@ describe('file-names', () => {
     }
   })
 
-  it('knows what a crash leaves behind', () => {
+  it('recognizes the files left by a crash', () => {
     expect(['a.log.deleted', 'a.log.cleaned', 'b.tmp'].every(isLeftover)).to.equal(true)
     expect(['a.log', 'a.deleted.log', 'tmp'].some(isLeftover)).to.equal(false)
   })
 
-  it('reads partition directories back, with dashes and dots in topics', () => {
+  it('parses partition directory names whose topics contain dashes and dots', () => {
     for (const topic of ['orders', 'orders-eu', 'a-1', '-', 'x.y-z_0', `t.${ID}-deleted`]) {
       expect(parsePartitionDir(partitionDirName(topic, 12)), topic).to.deep.equal({
         topic,
@@ -68,7 +68,7 @@ describe('file-names', () => {
     expect(parsePartitionDir(name)).to.include({ partition: 2147483647, suffix: 'delete' })
   })
 
-  it('reads nothing out of other directories', () => {
+  it('returns undefined for other directory names', () => {
     for (const name of [
       'lost+found',
       'orders',

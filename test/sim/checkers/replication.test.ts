@@ -389,7 +389,7 @@ describe('checkers of replication and metadata', () => {
     } = scene
     last.disk.hasLostWrites = true
     last.cutTo(1)
-    last.loggedProblems.add('durable records are lost on this disk')
+    last.loggedProblems.add('data loss detected: flushed records are missing from this disk')
     partition.restart(last, seededRandom(1))
     partition.elect(3, [3])
     partition.learn(last)

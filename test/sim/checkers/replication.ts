@@ -25,7 +25,7 @@ interface Seen {
   readonly reader: ReplicaLogReader
 }
 
-const LOST = 'durable records are lost on this disk'
+const LOST = 'data loss detected: flushed records are missing from this disk'
 const CUT = 'committed records are cut from this replica'
 const REBUILT = 'replica cannot continue from the compacted log of its leader, rebuilding it'
 
