@@ -163,10 +163,10 @@ export class LogManager {
         { lock, directoryId, previousBrokerEpoch, stored, checkpoints, space, summaries },
         names
       )
-      manager.#every(options.checkpointIntervalMs, () => manager.checkpoint())
-      manager.#every(options.retentionCheckIntervalMs, () => manager.#upkeep.applyRetention())
-      manager.#every(COLD_MS, () => Promise.resolve(manager.#files.closeCold()))
-      manager.#every(SPACE_CHECK_MS, async () => {
+      manager.#every(options.checkpointIntervalMs, 'checkpoint failed', () => manager.checkpoint())
+      manager.#every(options.retentionCheckIntervalMs, 'retention check failed', () => manager.#upkeep.applyRetention())
+      manager.#every(COLD_MS, 'failed to close idle log files', () => Promise.resolve(manager.#files.closeCold()))
+      manager.#every(SPACE_CHECK_MS, 'disk space and log file check failed', async () => {
         await space.measure()
         if (space.isFull) await manager.#upkeep.applyRetention()
         await manager.#upkeep.checkFiles()
@@ -405,17 +405,18 @@ export class LogManager {
     })
   }
 
-  #every(intervalMs: number, act: () => Promise<void>): void {
+  /** Runs `act` periodically until the manager closes. A DiskError is logged with `failureMessage`. */
+  #every(intervalMs: number, failureMessage: string, act: () => Promise<void>): void {
     const timer = this.#options.timers.after(intervalMs, () => {
       this.#timers.delete(timer)
       if (this.#closed) return
       act()
         .catch((error: unknown) => {
           if (!(error instanceof DiskError)) throw error
-          this.#options.logger.error('checkpoint failed', { code: error.code, path: error.path })
+          this.#options.logger.error(failureMessage, { code: error.code, path: error.path })
         })
         .finally(() => {
-          if (!this.#closed) this.#every(intervalMs, act)
+          if (!this.#closed) this.#every(intervalMs, failureMessage, act)
         })
     })
     this.#timers.add(timer)
