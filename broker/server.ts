@@ -12,7 +12,7 @@ import type { Readiness } from './cluster/broker-readiness.ts'
 import { LogEndReports } from './cluster/log-end-reports.ts'
 import type { MetadataLoader } from './cluster/metadata-loader.ts'
 import { SegmentCleaner, type SegmentCleaning } from './log/compaction/segment-cleaner.ts'
-import { ownershipCheck } from './log/directory/identity.ts'
+import { createOwnershipCheck } from './log/directory/identity.ts'
 import type { LogManager } from './log/log-manager.ts'
 import type { RecompressBatch } from './replica/batch-recompression.ts'
 import type { ReplicaManager } from './replica/replica-manager.ts'
@@ -118,7 +118,7 @@ export async function startBroker(
 async function createComponents(config: BrokerConfig, ports: Ports, options: BrokerOptions): Promise<BrokerComponents> {
   const { clock, disk, logger, metrics, onInternalError, timers } = ports
   const logs = await openLogs(config, ports, options.cleaning ?? new SegmentCleaner(ports))
-  const lostFile = await ownershipCheck(disk, config['data.dir'])
+  const lostFile = await createOwnershipCheck(disk, config['data.dir'])
   const membership = createMembership(config, ports, options.controllers ?? (() => config.controllers))
   const { brokerCalls, brokerEpoch, brokerId, link, metadata } = membership
   const security = securityOf(config, ports, metadata)

@@ -8,12 +8,12 @@ const POOLED_BYTES_MIN = 16 * 1024
 /** The largest pooled size. It equals the default per-partition fetch size of a Kafka consumer. */
 const POOLED_BYTES_MAX = 1024 * 1024
 /** The maximum number of idle buffers to keep for each size. */
-const SPARE_MAX = 16
+const IDLE_BUFFERS_MAX = 16
 
 /** The reference count of each borrowed buffer. */
-const holders = new WeakMap<ArrayBufferLike, number>()
+const referenceCounts = new WeakMap<ArrayBufferLike, number>()
 /** Idle buffers, keyed by size. Sizes are powers of two. */
-const spare = new Map<number, ArrayBufferLike[]>()
+const idleBuffers = new Map<number, ArrayBufferLike[]>()
 
 function isPooled(length: number): boolean {
   return length >= POOLED_BYTES_MIN && length <= POOLED_BYTES_MAX
@@ -25,33 +25,33 @@ export function borrowedBytes(length: number): number {
 }
 
 /** Returns `length` uninitialized bytes. The caller holds the only reference to the underlying buffer. */
-export function borrow(length: number): Uint8Array {
+export function borrowBuffer(length: number): Uint8Array {
   if (!isPooled(length)) return Buffer.allocUnsafeSlow(length)
   const size = borrowedBytes(length)
-  const buffer = spare.get(size)?.pop() ?? Buffer.allocUnsafeSlow(size).buffer
-  holders.set(buffer, 1)
+  const buffer = idleBuffers.get(size)?.pop() ?? Buffer.allocUnsafeSlow(size).buffer
+  referenceCounts.set(buffer, 1)
   return Buffer.from(buffer, 0, length)
 }
 
 /** Increments the reference count of the underlying buffer. */
-export function share({ buffer }: Uint8Array): void {
-  const count = holders.get(buffer)
-  if (count !== undefined) holders.set(buffer, count + 1)
+export function retainBuffer({ buffer }: Uint8Array): void {
+  const count = referenceCounts.get(buffer)
+  if (count !== undefined) referenceCounts.set(buffer, count + 1)
 }
 
 /**
  * Decrements the reference count of the underlying buffer. Call it once per reference, and do not read the bytes
  * afterwards. Does nothing for bytes that did not come from the pool.
  */
-export function giveBack({ buffer }: Uint8Array): void {
-  const count = holders.get(buffer)
+export function releaseBuffer({ buffer }: Uint8Array): void {
+  const count = referenceCounts.get(buffer)
   if (count === undefined) return
   if (count > 1) {
-    holders.set(buffer, count - 1)
+    referenceCounts.set(buffer, count - 1)
     return
   }
-  holders.delete(buffer)
-  const ofSize = spare.get(buffer.byteLength) ?? []
-  if (ofSize.length < SPARE_MAX) ofSize.push(buffer)
-  spare.set(buffer.byteLength, ofSize)
+  referenceCounts.delete(buffer)
+  const ofSize = idleBuffers.get(buffer.byteLength) ?? []
+  if (ofSize.length < IDLE_BUFFERS_MAX) ofSize.push(buffer)
+  idleBuffers.set(buffer.byteLength, ofSize)
 }

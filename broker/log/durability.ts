@@ -21,7 +21,7 @@ export interface DurabilityDependencies {
   saveLogStart(): Promise<void>
 }
 
-interface SealedSegment {
+interface UnsyncedSegment {
   readonly segment: Segment
   /** A snapshot of the producer state at the end of the segment, or undefined if that state is incomplete. */
   readonly snapshot: Uint8Array | undefined
@@ -35,7 +35,7 @@ export class Durability {
   #flushedOffset: number
   #savedLogStart: number
   /** Segments that are sealed but not yet synced. */
-  #unsynced: SealedSegment[] = []
+  #unsynced: UnsyncedSegment[] = []
   #isDirectoryDirty: boolean
 
   /** All batches currently in `segments` must be durable. */
@@ -102,7 +102,7 @@ export class Durability {
     await this.#state.attempt(() => saveProducers(this.#deps, this.#producers, { base: baseOffset, end }, snapshot))
   }
 
-  async #sync(sealed: readonly SealedSegment[]): Promise<void> {
+  async #sync(sealed: readonly UnsyncedSegment[]): Promise<void> {
     const { active } = this.#segments
     for (const { segment } of sealed) await segment.seal()
     if (this.#isDirectoryDirty) {

@@ -9,7 +9,7 @@ import { writeSmallFile } from '../../src/storage/small-file.ts'
 import type { LeaderEpochs } from './leader-epochs.ts'
 
 export class EpochFile {
-  readonly #place: { readonly disk: Disk; readonly dir: string }
+  readonly #location: { readonly disk: Disk; readonly dir: string }
   readonly #epochs: LeaderEpochs
   /** The lowest offset affected by changes since the last write started. */
   #changedFrom: number | undefined
@@ -17,8 +17,8 @@ export class EpochFile {
   #writingFrom: number | undefined
 
   /** The file in `location.dir` must already match `epochs`. */
-  constructor(place: { readonly disk: Disk; readonly dir: string }, epochs: LeaderEpochs) {
-    this.#place = place
+  constructor(location: { readonly disk: Disk; readonly dir: string }, epochs: LeaderEpochs) {
+    this.#location = location
     this.#epochs = epochs
   }
 
@@ -41,7 +41,7 @@ export class EpochFile {
     this.#writingFrom = this.#changedFrom
     this.#changedFrom = undefined
     const text = encodeEpochs(this.#epochs.entries.filter(({ startOffset }) => startOffset < logEndOffset))
-    await writeSmallFile(this.#place.disk, `${this.#place.dir}/${EPOCH_FILE}`, text)
+    await writeSmallFile(this.#location.disk, `${this.#location.dir}/${EPOCH_FILE}`, text)
     this.#writingFrom = undefined
   }
 }

@@ -6,21 +6,21 @@ import type { LogConfig } from './log-config.ts'
 
 type FlushConfig = Pick<LogConfig, 'flushMode' | 'flushMessages' | 'flushMs'>
 
-interface LogOffsets {
+interface FlushOffsets {
   readonly logEndOffset: number
   readonly flushedOffset: number
 }
 
 export class FlushSchedule {
   readonly #timers: Timers
-  readonly #log: LogOffsets
+  readonly #log: FlushOffsets
   readonly #requestFlush: () => void
   #config: FlushConfig
   /** The most recent log end offset at which fewer than flush.messages records were unflushed. */
   #endWithinLimit = 0
   #timer: Timer | undefined
 
-  constructor(timers: Timers, log: LogOffsets, config: FlushConfig, requestFlush: () => void) {
+  constructor(timers: Timers, log: FlushOffsets, config: FlushConfig, requestFlush: () => void) {
     this.#timers = timers
     this.#log = log
     this.#config = config

@@ -32,7 +32,7 @@ export class Flusher {
    * ready I/O has been handled, so that all batches appended in one event loop iteration share an fsync. Otherwise the
    * first batch would be synced alone while the others wait.
    */
-  constructor(concurrency: number, soon: (run: () => void) => void = atOnce) {
+  constructor(concurrency: number, soon: (run: () => void) => void = runImmediately) {
     this.#concurrency = concurrency
     this.#soon = soon
   }
@@ -75,6 +75,6 @@ export class Flusher {
   }
 }
 
-function atOnce(run: () => void): void {
+function runImmediately(run: () => void): void {
   run()
 }

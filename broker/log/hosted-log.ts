@@ -15,4 +15,4 @@ export interface HostedLog {
  * The number of logs to open, save or close concurrently. It is enough to keep the disk busy, and each log has only one
  * small file open.
  */
-export const LOGS_AT_ONCE = 16
+export const LOG_CONCURRENCY = 16

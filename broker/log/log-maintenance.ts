@@ -10,14 +10,14 @@ const CHANGED_CHECKS = 32
 /** The number of additional logs that each `checkFiles` call checks in round-robin order. */
 const ROUTINE_CHECKS = 8
 
-export class LogUpkeep {
+export class LogMaintenance {
   readonly #ports: { readonly clock: Clock; readonly timers: Timers }
   /** All logs, ordered from least to most recently checked. */
   readonly #all = new Set<HostedLog>()
   readonly #unchecked = new Set<HostedLog>()
   readonly #compactable = new Set<HostedLog>()
   /** The logs that have changed since retention was last applied to them. */
-  readonly #unretained = new Set<HostedLog>()
+  readonly #retentionDue = new Set<HostedLog>()
   /** The wall clock time at which each log next needs retention if it does not change. */
   readonly #expiryMs = new Map<HostedLog, number>()
   /** The earliest time in `#expiryMs`. */
@@ -31,12 +31,12 @@ export class LogUpkeep {
   changed(hosted: HostedLog): void {
     this.#all.add(hosted)
     this.#unchecked.add(hosted)
-    this.#unretained.add(hosted)
+    this.#retentionDue.add(hosted)
     if (hosted.log.compaction.hasWork) this.#compactable.add(hosted)
   }
 
   remove(hosted: HostedLog): void {
-    for (const logs of [this.#all, this.#unchecked, this.#compactable, this.#unretained, this.#expiryMs]) {
+    for (const logs of [this.#all, this.#unchecked, this.#compactable, this.#retentionDue, this.#expiryMs]) {
       logs.delete(hosted)
     }
   }
@@ -64,12 +64,12 @@ export class LogUpkeep {
     if (this.#firstExpiryMs <= nowMs) {
       this.#firstExpiryMs = Infinity
       for (const [hosted, expiryMs] of this.#expiryMs) {
-        if (expiryMs <= nowMs) this.#unretained.add(hosted)
+        if (expiryMs <= nowMs) this.#retentionDue.add(hosted)
         else this.#firstExpiryMs = Math.min(this.#firstExpiryMs, expiryMs)
       }
     }
-    await forEachYielding(this.#ports.timers, [...this.#unretained], 1, async (hosted) => {
-      this.#unretained.delete(hosted)
+    await forEachYielding(this.#ports.timers, [...this.#retentionDue], 1, async (hosted) => {
+      this.#retentionDue.delete(hosted)
       await hosted.log.applyRetention()
       const { expiryMs } = hosted.log
       if (expiryMs < Infinity && this.#all.has(hosted)) this.#expiryMs.set(hosted, expiryMs)

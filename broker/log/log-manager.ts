@@ -18,19 +18,19 @@ import { parsePartitionDir, partitionDirName } from '../../src/storage/file-name
 import { rejectKafkaDirectory } from '../../src/storage/kafka-directory.ts'
 import type { LogSummary } from '../../src/storage/log-summaries.ts'
 import { Checkpoints } from './directory/checkpoints.ts'
-import { segmentFilesWithin } from './directory/file-budget.ts'
+import { maxOpenSegmentFiles } from './directory/file-budget.ts'
 import { FilePool } from './segment/file-pool.ts'
 import { Flusher } from './flusher.ts'
 import { FreeSpace } from './directory/free-space.ts'
-import { LOGS_AT_ONCE, type HostedLog } from './hosted-log.ts'
+import { LOG_CONCURRENCY, type HostedLog } from './hosted-log.ts'
 import { claimDirectory, lockDirectory, readCleanShutdown, writeCleanShutdown } from './directory/identity.ts'
 import { LogCleaner } from './compaction/log-cleaner.ts'
 import type { LogConfig } from './log-config.ts'
 import { LogScrubber, type ScrubSettings } from './repair/log-scrubber.ts'
-import { LogUpkeep } from './log-maintenance.ts'
+import { LogMaintenance } from './log-maintenance.ts'
 import { PartitionDirs } from './directory/partition-dirs.ts'
 import { PartitionLog, type PartitionLogDependencies } from './partition-log.ts'
-import { createLog, loadLog, summarizedLog, type LoadedLog, type LoadHints } from './recovery.ts'
+import { createLog, loadLog, loadLogFromSummary, type LoadedLog, type LoadHints } from './recovery.ts'
 import type { SegmentCleaning } from './compaction/segment-cleaner.ts'
 import { readStoredTopics, type StoredTopics } from './directory/stored-topics.ts'
 import { readSummaries, writeSummaries } from './directory/summary-file.ts'
@@ -38,7 +38,7 @@ import { TailBudget } from './tail-cache.ts'
 
 const SPACE_CHECK_MS = 1_000
 /** The interval at which idle files are closed. A file is closed after one to two intervals without use. */
-const COLD_MS = 60_000
+const IDLE_FILE_MS = 60_000
 
 export interface LogManagerOptions {
   readonly dir: string
@@ -69,14 +69,14 @@ export interface LogManagerOptions {
 }
 
 /** Identifies the partition log to open and provides its configuration. */
-interface Claim {
+interface OpenLogRequest {
   readonly topic: string
   readonly partition: number
   readonly topicId: string
   readonly config: LogConfig
 }
 
-interface Opened {
+interface DataDirState {
   readonly lock: DiskLock
   readonly directoryId: string
   readonly previousBrokerEpoch: number
@@ -89,7 +89,7 @@ interface Opened {
 
 export class LogManager {
   readonly #options: LogManagerOptions
-  readonly #opened: Opened
+  readonly #opened: DataDirState
   /** The open logs, keyed by directory name. */
   readonly #hosted = new Map<string, HostedLog>()
   /** Logs that have changed since the last checkpoint. */
@@ -100,33 +100,33 @@ export class LogManager {
   readonly #checkpointing = new SerialQueue()
   readonly #files: FilePool
   readonly #dirs: PartitionDirs
-  readonly #upkeep: LogUpkeep
+  readonly #maintenance: LogMaintenance
   readonly #scrubber: LogScrubber
   readonly #cleaner: LogCleaner
   readonly #timers = new Set<Timer>()
   /** The most recent pending open or delete operation of each partition, keyed by directory name. */
-  readonly #busy = new Map<string, Promise<void>>()
+  readonly #pendingOperations = new Map<string, Promise<void>>()
   /** The directories whose log failed to open. They need recovery even if the last shutdown was clean. */
-  readonly #suspect = new Set<string>()
+  readonly #failedDirs = new Set<string>()
   #closed = false
   /** Called when a log contains corrupt records. It may be called more than once for the same records. */
-  onDamage: ((hosted: HostedLog) => void) | undefined
+  onCorruption: ((hosted: HostedLog) => void) | undefined
 
-  private constructor(options: LogManagerOptions, opened: Opened, names: ReadonlySet<string>) {
+  private constructor(options: LogManagerOptions, opened: DataDirState, names: ReadonlySet<string>) {
     this.#options = options
     this.#opened = opened
     this.#flusher = new Flusher(options.flushConcurrency, (run) => {
       options.timers.soon(run)
     })
-    this.#files = new FilePool(options.disk, segmentFilesWithin(options.disk.openFilesMax()))
+    this.#files = new FilePool(options.disk, maxOpenSegmentFiles(options.disk.openFilesMax()))
     this.#dirs = new PartitionDirs(options, names)
-    this.#upkeep = new LogUpkeep(options)
+    this.#maintenance = new LogMaintenance(options)
     this.#scrubber = new LogScrubber({ ...options, ...options.scrub })
     this.#tailBudget = new TailBudget(options.tailCacheBytes)
     this.#cleaner = new LogCleaner({
       ...options,
       ...options.cleaner,
-      logs: () => this.#upkeep.compactable(),
+      logs: () => this.#maintenance.compactable(),
       scrub: (hosted) => {
         this.#scrubber.add(hosted)
       },
@@ -163,13 +163,17 @@ export class LogManager {
         { lock, directoryId, previousBrokerEpoch, stored, checkpoints, space, summaries },
         names
       )
-      manager.#every(options.checkpointIntervalMs, 'checkpoint failed', () => manager.checkpoint())
-      manager.#every(options.retentionCheckIntervalMs, 'retention check failed', () => manager.#upkeep.applyRetention())
-      manager.#every(COLD_MS, 'failed to close idle log files', () => Promise.resolve(manager.#files.closeCold()))
-      manager.#every(SPACE_CHECK_MS, 'disk space and log file check failed', async () => {
+      manager.#runPeriodically(options.checkpointIntervalMs, 'checkpoint failed', () => manager.checkpoint())
+      manager.#runPeriodically(options.retentionCheckIntervalMs, 'retention check failed', () =>
+        manager.#maintenance.applyRetention()
+      )
+      manager.#runPeriodically(IDLE_FILE_MS, 'failed to close idle log files', () =>
+        Promise.resolve(manager.#files.closeCold())
+      )
+      manager.#runPeriodically(SPACE_CHECK_MS, 'disk space and log file check failed', async () => {
         await space.measure()
-        if (space.isFull) await manager.#upkeep.applyRetention()
-        await manager.#upkeep.checkFiles()
+        if (space.isFull) await manager.#maintenance.applyRetention()
+        await manager.#maintenance.checkFiles()
       })
       return manager
     } catch (error) {
@@ -200,36 +204,39 @@ export class LogManager {
    * it would be after a crash. An existing directory with a different topic id is set aside. Rejects with DiskError, in
    * which case the call can be retried.
    */
-  open(of: Claim): Promise<PartitionLog> {
-    const name = partitionDirName(of.topic, of.partition)
-    return this.#serialize(name, () => this.#open(of, name))
+  open(request: OpenLogRequest): Promise<PartitionLog> {
+    const name = partitionDirName(request.topic, request.partition)
+    return this.#serialize(name, () => this.#open(request, name))
   }
 
-  async #open(of: Claim, name: string): Promise<PartitionLog> {
+  async #open(request: OpenLogRequest, name: string): Promise<PartitionLog> {
     if (this.#closed) throw new DiskError('ESHUTDOWN', this.#options.dir, `${this.#options.dir} is closed`)
     await this.#dirs.beginChanges()
     const known = this.#hosted.get(name)
-    assert(known === undefined || known.topicId === of.topicId, () => `${name} must be deleted before it is opened with another topic id`)
+    assert(
+      known === undefined || known.topicId === request.topicId,
+      () => `${name} must be deleted before it is opened with another topic id`
+    )
     if (known !== undefined && !known.log.offline) {
       await this.#lowerRecoveryPoint(known)
       return known.log
     }
     try {
-      const hosted = await this.#host(of, name, known)
+      const hosted = await this.#host(request, name, known)
       // The recovered log may end before the checkpointed recovery point.
       await this.#lowerRecoveryPoint(hosted)
-      this.#suspect.delete(name)
+      this.#failedDirs.delete(name)
       return hosted.log
     } catch (error) {
-      this.#suspect.add(name)
+      this.#failedDirs.add(name)
       throw error
     }
   }
 
   /** Loads a log and registers it. `failed` is the offline log that previously had the same files open, if any. */
-  async #host(of: Claim, name: string, failed: HostedLog | undefined): Promise<HostedLog> {
+  async #host(request: OpenLogRequest, name: string, failed: HostedLog | undefined): Promise<HostedLog> {
     const { disk, clock, timers, logger, metrics } = this.#options
-    const { partition, topic, topicId } = of
+    const { partition, topic, topicId } = request
     await failed?.log.abandon()
     if (failed?.log.isLost === true) {
       // The replica has left the ISR, so it will copy all records from the leader again.
@@ -259,51 +266,52 @@ export class LogManager {
       onChange: () => {
         this.#changed(hosted)
       },
-      onDamage: () => {
-        this.onDamage?.(hosted)
+      onCorruption: () => {
+        this.onCorruption?.(hosted)
       }
     }
     const log = new PartitionLog(
       deps,
-      of.config,
+      request.config,
       failed?.log.isLost === false
-        ? await loadLog(deps, of.config, durableOffsets(failed.log))
-        : await this.#load(of, name, deps)
+        ? await loadLog(deps, request.config, durableOffsets(failed.log))
+        : await this.#load(request, name, deps)
     )
     const hosted: HostedLog = { topic, partition, topicId, name, log }
     if (failed !== undefined) this.#drop(failed)
     this.#hosted.set(name, hosted)
     this.#changed(hosted)
     this.#scrubber.add(hosted)
-    if (log.damage.length > 0) deps.onDamage()
+    if (log.corruptRanges.length > 0) deps.onCorruption()
     return hosted
   }
 
-  async #load({ config, topicId }: Claim, name: string, deps: PartitionLogDependencies): Promise<LoadedLog> {
+  async #load({ config, topicId }: OpenLogRequest, name: string, deps: PartitionLogDependencies): Promise<LoadedLog> {
     const { checkpoints, previousBrokerEpoch, summaries } = this.#opened
     const summary = summaries.get(name)
     summaries.delete(name)
-    const known = summary?.topicId === topicId ? summarizedLog(deps, config, checkpoints.get(name), summary) : undefined
+    const known =
+      summary?.topicId === topicId ? loadLogFromSummary(deps, config, checkpoints.get(name), summary) : undefined
     if (known !== undefined) return known
     const claimed = await this.#dirs.claim(name, topicId, () => {
       checkpoints.set(name, undefined)
       return this.#checkpointUntil(() => !checkpoints.isOnDisk(name))
     })
     if (claimed === 'new') return createLog(deps, config)
-    const clean = claimed === 'owned' && previousBrokerEpoch >= 0 && !this.#suspect.has(name)
+    const clean = claimed === 'owned' && previousBrokerEpoch >= 0 && !this.#failedDirs.has(name)
     return loadLog(deps, config, { clean, ...checkpoints.get(name) })
   }
 
   #changed(hosted: HostedLog): void {
     if (this.#hosted.get(hosted.name) !== hosted) return
     this.#unsaved.add(hosted)
-    this.#upkeep.changed(hosted)
+    this.#maintenance.changed(hosted)
   }
 
   #drop(hosted: HostedLog): void {
     this.#hosted.delete(hosted.name)
     this.#unsaved.delete(hosted)
-    this.#upkeep.remove(hosted)
+    this.#maintenance.remove(hosted)
     this.#scrubber.remove(hosted)
     this.#opened.checkpoints.set(hosted.name, undefined)
   }
@@ -312,7 +320,7 @@ export class LogManager {
    * Deletes a partition and its files. Does nothing if the partition is unknown. With `keepRecords`, a non-empty log is
    * set aside instead of deleted. Rejects with DiskError.
    */
-  delete({ partition, topic, topicId }: Omit<Claim, 'config'>, keepRecords = false): Promise<void> {
+  delete({ partition, topic, topicId }: Omit<OpenLogRequest, 'config'>, keepRecords = false): Promise<void> {
     const name = partitionDirName(topic, partition)
     return this.#serialize(name, async () => {
       const hosted = this.#hosted.get(name)
@@ -327,11 +335,11 @@ export class LogManager {
 
   /** Serializes the open and delete operations of one partition. */
   #serialize<T>(name: string, act: () => Promise<T>): Promise<T> {
-    const result = (this.#busy.get(name) ?? Promise.resolve()).then(act)
+    const result = (this.#pendingOperations.get(name) ?? Promise.resolve()).then(act)
     const settled = result.then(noop, noop)
-    this.#busy.set(name, settled)
+    this.#pendingOperations.set(name, settled)
     void settled.then(() => {
-      if (this.#busy.get(name) === settled) this.#busy.delete(name)
+      if (this.#pendingOperations.get(name) === settled) this.#pendingOperations.delete(name)
     })
     return result
   }
@@ -406,7 +414,7 @@ export class LogManager {
   }
 
   /** Runs `act` periodically until the manager closes. A DiskError is logged with `failureMessage`. */
-  #every(intervalMs: number, failureMessage: string, act: () => Promise<void>): void {
+  #runPeriodically(intervalMs: number, failureMessage: string, act: () => Promise<void>): void {
     const timer = this.#options.timers.after(intervalMs, () => {
       this.#timers.delete(timer)
       if (this.#closed) return
@@ -416,7 +424,7 @@ export class LogManager {
           this.#options.logger.error(failureMessage, { code: error.code, path: error.path })
         })
         .finally(() => {
-          if (!this.#closed) this.#every(intervalMs, failureMessage, act)
+          if (!this.#closed) this.#runPeriodically(intervalMs, failureMessage, act)
         })
     })
     this.#timers.add(timer)
@@ -432,16 +440,16 @@ export class LogManager {
     for (const timer of this.#timers) this.#options.timers.cancel(timer)
     this.#scrubber.close()
     await this.#cleaner.close()
-    await Promise.all(this.#busy.values())
+    await Promise.all(this.#pendingOperations.values())
     let isClean = true
-    await forEachYielding(this.#options.timers, [...this.#hosted.values()], LOGS_AT_ONCE, async ({ log }) => {
+    await forEachYielding(this.#options.timers, [...this.#hosted.values()], LOG_CONCURRENCY, async ({ log }) => {
       if (!(await log.close())) isClean = false
     })
     try {
       const wasRegistered = brokerEpoch !== undefined && brokerEpoch >= 0
       if (wasRegistered) await this.#dirs.beginChanges()
       if (this.#dirs.hasBegunChanges) await this.#checkpointing.run(() => this.#writeCheckpoints())
-      if (wasRegistered && isClean && (await this.#othersAreClean())) {
+      if (wasRegistered && isClean && (await this.#areUnopenedLogsClean())) {
         await writeSummaries(this.#options, brokerEpoch, this.#hosted.values())
         await writeCleanShutdown(this.#options.disk, this.#options.dir, brokerEpoch)
       }
@@ -456,8 +464,8 @@ export class LogManager {
   }
 
   /** Returns true if every log that this process did not open is still in the state left by a clean shutdown. */
-  async #othersAreClean(): Promise<boolean> {
-    if (this.#suspect.size > 0) return false
+  async #areUnopenedLogsClean(): Promise<boolean> {
+    if (this.#failedDirs.size > 0) return false
     if (this.#opened.previousBrokerEpoch >= 0) return true
     return (await this.#dirs.list()).every((name) => this.#hosted.has(name))
   }

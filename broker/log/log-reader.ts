@@ -3,7 +3,7 @@
 import { DiskError, type Logger } from '../../src/ports.ts'
 import { baseOffset, batchBytes, maxTimestamp } from '../../src/records/batch.ts'
 import { walkRecordsIn } from '../../src/records/record.ts'
-import { DamageError, type KnownEpochs } from './segment/corruption.ts'
+import { CorruptRangeError, type KnownEpochs } from './segment/corruption.ts'
 import type { TimestampOffset } from './segment/index-file.ts'
 import type { LogState } from './log-state.ts'
 import type { SegmentList } from './segment/segment-list.ts'
@@ -11,7 +11,7 @@ import { SEARCH_BYTES, type SegmentRead, type SegmentReadRequest } from './segme
 import type { Segment } from './segment/segment.ts'
 import type { TailCache } from './tail-cache.ts'
 
-const NOTHING = new Uint8Array(0)
+const NO_BYTES = new Uint8Array(0)
 
 /** A live view of the offsets and leader epochs of the log. */
 interface LogBounds extends KnownEpochs {
@@ -26,7 +26,7 @@ export interface LogReaderDependencies {
   readonly dir: string
   readonly logger: Logger
   /** Called when the log contains corrupt records, which may already have been reported. */
-  onDamage(): void
+  onCorruption(): void
 }
 
 export class LogReader {
@@ -45,16 +45,16 @@ export class LogReader {
   }
 
   /** See `PartitionLog.read`. */
-  read(wanted: SegmentReadRequest, usesCache = true): SegmentRead | Promise<SegmentRead> {
-    const endOffset = Math.min(wanted.endOffset, this.#log.logEndOffset)
-    const nothing = { bytes: NOTHING, nextOffset: wanted.offset }
-    if (wanted.offset >= endOffset || this.#state.isOffline) return nothing
-    const request = { ...wanted, endOffset }
-    if (usesCache && wanted.offset < this.#log.highWatermark) this.#tail.consumed()
-    const cached = usesCache ? this.#tail.read(request) : undefined
+  read(request: SegmentReadRequest, usesCache = true): SegmentRead | Promise<SegmentRead> {
+    const endOffset = Math.min(request.endOffset, this.#log.logEndOffset)
+    const nothing = { bytes: NO_BYTES, nextOffset: request.offset }
+    if (request.offset >= endOffset || this.#state.isOffline) return nothing
+    const bounded = { ...request, endOffset }
+    if (usesCache && request.offset < this.#log.highWatermark) this.#tail.consumed()
+    const cached = usesCache ? this.#tail.read(bounded) : undefined
     if (cached !== undefined) return cached
-    const segment = this.#segments.find(wanted.offset)
-    const read = segment.read(request, this.#log)
+    const segment = this.#segments.find(request.offset)
+    const read = segment.read(bounded, this.#log)
     if (!(read instanceof Promise)) return read
     return read
       .catch((error: unknown) => {
@@ -62,12 +62,12 @@ export class LogReader {
         return nothing
       })
       .finally(() => {
-        this.#reportDamage(segment)
+        this.#reportCorruption(segment)
       })
   }
 
-  #reportDamage(segment: Segment): void {
-    if (segment.damage.length > 0) this.#deps.onDamage()
+  #reportCorruption(segment: Segment): void {
+    if (segment.corruptRanges.length > 0) this.#deps.onCorruption()
   }
 
   /** Takes the log offline after a failed read, unless the segment was removed or the log closed in the meantime. */
@@ -112,7 +112,7 @@ export class LogReader {
     try {
       return await segment.offsetForTimestamp(timestamp, this.#log.logStartOffset)
     } catch (error) {
-      if (error instanceof DamageError) throw error
+      if (error instanceof CorruptRangeError) throw error
       if (!(error instanceof DiskError)) {
         this.#deps.logger.error('failed to decode a batch during a timestamp lookup', {
           topic: this.#deps.topic,
@@ -126,7 +126,7 @@ export class LogReader {
       if (this.#state.isOffline) throw error
       return undefined
     } finally {
-      this.#reportDamage(segment)
+      this.#reportCorruption(segment)
     }
   }
 }

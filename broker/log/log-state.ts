@@ -81,13 +81,13 @@ export class LogState {
   }
 
   /** Returns the error for an append to a log that is offline or closed. */
-  refusal(): Refused {
+  rejectAppend(): Refused {
     const what = `the log of ${this.#deps.topic}-${this.#deps.partition}`
     return this.#isOffline
       ? refuse(
           'KAFKA_STORAGE_ERROR',
           `${what} is offline after a storage error`,
-          'the broker reopens it automatically; see the broker\'s log for the cause'
+          "the broker reopens it automatically; see the broker's log for the cause"
         )
       : refuse('KAFKA_STORAGE_ERROR', `${what} is closed`, 'refresh metadata to find the partition leader, then retry')
   }

@@ -22,7 +22,7 @@ import {
 } from '../../src/records/batch.ts'
 import { encodeAborted } from '../../src/storage/aborted-index.ts'
 import type { LogSummary } from '../../src/storage/log-summaries.ts'
-import type { Damage } from './segment/corruption.ts'
+import type { CorruptRange } from './segment/corruption.ts'
 import { Durability, type DurabilityDependencies } from './durability.ts'
 import { EpochFile } from './epoch-file.ts'
 import { FlushSchedule } from './flush-schedule.ts'
@@ -31,7 +31,7 @@ import type { FreeSpace } from './directory/free-space.ts'
 import type { LeaderEpochs } from './leader-epochs.ts'
 import { LogCompaction, type LogCompactionDependencies } from './compaction/log-compaction.ts'
 import type { LogConfig } from './log-config.ts'
-import { LogHealing } from './repair/log-repair.ts'
+import { LogRepairer } from './repair/log-repair.ts'
 import { largestTimestampOf, LogReader, type LogReaderDependencies } from './log-reader.ts'
 import { LogState } from './log-state.ts'
 import { removeOldSnapshots, removeSnapshots } from './producer/producer-snapshots.ts'
@@ -39,7 +39,7 @@ import type { AbortedTransactions } from './producer/aborted-transactions.ts'
 import type { OpenTransactions } from './producer/open-transactions.ts'
 import type { ActiveProducer, ProducerState, ProducerView } from './producer/producer-state.ts'
 import { reloadProducers } from './producer/producer-recovery.ts'
-import { segmentPlace, type LoadedLog } from './recovery.ts'
+import { segmentOptions, type LoadedLog } from './recovery.ts'
 import { checkReplicated } from './replicated-batches.ts'
 import { segmentsToDelete } from './retention.ts'
 import { SegmentList } from './segment/segment-list.ts'
@@ -61,7 +61,7 @@ export interface PartitionLogDependencies
   readonly metrics: Metrics
   readonly flusher: Flusher
   readonly tailBudget: TailBudget
-  readonly space: Pick<FreeSpace, 'isFull' | 'takesReplicas' | 'written' | 'refusal' | 'reservedBytes'>
+  readonly space: Pick<FreeSpace, 'isFull' | 'acceptsReplicatedBatches' | 'recordWrite' | 'lowSpaceFault' | 'reservedBytes'>
 }
 
 /**
@@ -197,8 +197,8 @@ export class PartitionLog {
     return this.#state.isLost
   }
   /** False while there is too little disk space to append batches from the leader. */
-  get takesReplicas(): boolean {
-    return this.#deps.space.takesReplicas
+  get acceptsReplicatedBatches(): boolean {
+    return this.#deps.space.acceptsReplicatedBatches
   }
   get sizeBytes(): number {
     return this.#segments.sizeBytes
@@ -208,7 +208,7 @@ export class PartitionLog {
     return this.#segments.all.length
   }
   /** False if the producer state was rebuilt without some batches because they are corrupt. */
-  get knowsProducers(): boolean {
+  get hasCompleteProducerState(): boolean {
     return this.#producers.isComplete
   }
   get activeProducers(): readonly ActiveProducer[] {
@@ -250,11 +250,15 @@ export class PartitionLog {
    * and (with LogAppendTime) timestamp are updated in place. The log keeps no reference to `batch`.
    */
   append(batch: Uint8Array, leaderEpoch: number): AppendResult {
-    if (!this.#state.isOpen) return this.#state.refusal()
+    if (!this.#state.isOpen) return this.#state.rejectAppend()
     // With incomplete producer state, a retry of a corrupt batch would not be detected as a duplicate. Wait for the
     // repair, unless no replica has a valid copy to repair from.
-    if (!this.knowsProducers && !this.damage.some(({ hasNoCopy }) => hasNoCopy)) {
-      return refuse('KAFKA_STORAGE_ERROR', 'corrupt records at the end of this partition are being repaired', 'retry later')
+    if (!this.hasCompleteProducerState && !this.corruptRanges.some(({ hasNoCopy }) => hasNoCopy)) {
+      return refuse(
+        'KAFKA_STORAGE_ERROR',
+        'corrupt records at the end of this partition are being repaired',
+        'retry later'
+      )
     }
     const stamped = this.#config.messageTimestampType === 'LogAppendTime'
     const checked = this.#producers.check(batch, 0, this.#deps.clock.wallMs())
@@ -274,9 +278,9 @@ export class PartitionLog {
         'send smaller batches or raise segment.bytes'
       )
     }
-    const full = this.#deps.space.refusal()
+    const full = this.#deps.space.lowSpaceFault()
     if (full !== undefined) {
-      this.refusedForNow(batch)
+      this.expectRetry(batch)
       return refuseWith(full)
     }
     const first = this.#logEndOffset
@@ -289,7 +293,7 @@ export class PartitionLog {
       this.#tail.append(batch, first, this.#logEndOffset)
     } catch (error) {
       this.#state.failWrite(error)
-      return this.#state.refusal()
+      return this.#state.rejectAppend()
     }
     this.#flushSchedule.appended()
     return ok({ baseOffset: first, lastOffset: first + lastOffsetDelta(batch, 0), logAppendTimeMs })
@@ -299,8 +303,8 @@ export class PartitionLog {
    * Records that `batch` was rejected with a retriable error, so that later batches of the same producer are not
    * accepted before its retry.
    */
-  refusedForNow(batch: Uint8Array): void {
-    this.#producers.awaitFirst(batch, 0, this.#deps.clock.wallMs())
+  expectRetry(batch: Uint8Array): void {
+    this.#producers.expectRetry(batch, 0, this.#deps.clock.wallMs())
   }
 
   /**
@@ -309,16 +313,16 @@ export class PartitionLog {
    * appended.
    */
   appendReplicated(bytes: Uint8Array): Result<undefined> {
-    if (!this.#state.isOpen) return this.#state.refusal()
-    const refused = checkReplicated(bytes, this.#logEndOffset, this.#segments.isEmpty)
-    if (refused !== undefined) return refused
+    if (!this.#state.isOpen) return this.#state.rejectAppend()
+    const rejected = checkReplicated(bytes, this.#logEndOffset, this.#segments.isEmpty)
+    if (rejected !== undefined) return rejected
     // The tail cache is only useful on the leader, which serves the followers and consumers.
     this.#tail.clear()
     try {
       for (let at = 0; at < bytes.length; at += batchBytes(bytes, at)) this.#write(bytes, at, batchBytes(bytes, at))
     } catch (error) {
       this.#state.fail(error)
-      return this.#state.refusal()
+      return this.#state.rejectAppend()
     }
     if (bytes.length > 0) this.#flushSchedule.appended()
     return ok(undefined)
@@ -337,8 +341,8 @@ export class PartitionLog {
     const { active } = this.#segments
     const { fileBytes } = active
     active.append(bytes, at, length)
-    active.written(nowMs)
-    this.#deps.space.written(active.fileBytes - fileBytes)
+    active.recordWriteTime(nowMs)
+    this.#deps.space.recordWrite(active.fileBytes - fileBytes)
     this.#producers.update(bytes, at, nowMs)
     this.#logEndOffset = next
     this.#bytesSinceSnapshot += length
@@ -358,7 +362,7 @@ export class PartitionLog {
   }
 
   #createSegment(offset: number): Segment {
-    return Segment.createNow(segmentPlace(this.#deps, this.#config, offset))
+    return Segment.createNow(segmentOptions(this.#deps, this.#config, offset))
   }
 
   // ---- durability -----------------------------------------------------------------------------------------
@@ -464,7 +468,10 @@ export class PartitionLog {
   }
 
   async #truncate(offset: number): Promise<void> {
-    assert(offset >= this.#logStartOffset, () => `cannot truncate to offset ${offset}, which is below the log start offset ${this.#logStartOffset}`)
+    assert(
+      offset >= this.#logStartOffset,
+      () => `cannot truncate to offset ${offset}, which is below the log start offset ${this.#logStartOffset}`
+    )
     // Read the batch at the truncation point to detect corruption. Otherwise `endBefore` could trust a corrupt header
     // or fail.
     const probe = this.#reader.read({ offset, endOffset: Infinity, maxBytes: 0, atLeastOneBatch: false }, false)
@@ -493,14 +500,17 @@ export class PartitionLog {
       this.#producers
     )
     this.#isTruncating = false
-    if (this.damage.length > 0) this.#deps.onDamage()
+    if (this.corruptRanges.length > 0) this.#deps.onCorruption()
     this.#deps.flusher.request(this)
   }
 
   /** Empties the log and restarts it at `offset`, the leader's log start offset, which must be after the log end. */
   truncateFullyAndStartAt(offset: number): Promise<void> {
     return this.#runExclusive(() => {
-      assert(offset > this.#logEndOffset, () => `new log start offset ${offset} must be greater than the log end offset ${this.#logEndOffset}`)
+      assert(
+        offset > this.#logEndOffset,
+        () => `new log start offset ${offset} must be greater than the log end offset ${this.#logEndOffset}`
+      )
       return this.#restartAt(offset)
     })
   }
@@ -558,8 +568,8 @@ export class PartitionLog {
    * from a file are validated: a read stops before a corrupt range, and rejects with CorruptRangeError if it starts in
    * one.
    */
-  read(wanted: ReadRequest): LogRead | Promise<LogRead> {
-    return this.#reader.read(wanted)
+  read(request: ReadRequest): LogRead | Promise<LogRead> {
+    return this.#reader.read(request)
   }
 
   /** Finds the first record with a timestamp at or after `timestamp`. Rejects with CorruptRangeError or DiskError. */
@@ -585,16 +595,18 @@ export class PartitionLog {
   // ---- corruption -----------------------------------------------------------------------------------------
 
   /** The corrupt ranges found so far by reads and recovery, ordered by offset. */
-  get damage(): readonly Damage[] {
-    return this.#segments.all.flatMap(({ damage }) => damage.filter(({ to }) => to.offset > this.#logStartOffset))
+  get corruptRanges(): readonly CorruptRange[] {
+    return this.#segments.all.flatMap(({ corruptRanges }) =>
+      corruptRanges.filter(({ to }) => to.offset > this.#logStartOffset)
+    )
   }
 
   /**
    * Returns a helper for a single scrub or repair call. It is created on demand because few logs need one at a time.
    */
-  get healing(): LogHealing {
+  get repairer(): LogRepairer {
     const { dir, files, space } = this.#deps
-    return new LogHealing({
+    return new LogRepairer({
       files,
       epochs: this.#epochs,
       state: this.#state,
@@ -603,7 +615,7 @@ export class PartitionLog {
       producers: this.#producers,
       compaction: this.compaction,
       logStartOffset: this.#logStartOffset,
-      place: { dir, indexIntervalBytes: this.#config.indexIntervalBytes, minFreeBytes: space.reservedBytes },
+      segmentOptions: { dir, indexIntervalBytes: this.#config.indexIntervalBytes, minFreeBytes: space.reservedBytes },
       runExclusive: (act) => this.#runExclusive(act),
       roll: () => {
         this.#roll()
@@ -620,7 +632,10 @@ export class PartitionLog {
    */
   deleteRecordsBefore(offset: number): void {
     if (offset <= this.#logStartOffset) return
-    assert(offset <= this.#logEndOffset, () => `log start offset ${offset} must not exceed the log end offset ${this.#logEndOffset}`)
+    assert(
+      offset <= this.#logEndOffset,
+      () => `log start offset ${offset} must not exceed the log end offset ${this.#logEndOffset}`
+    )
     this.#logStartOffset = offset
     this.#highWatermark = Math.max(this.#highWatermark, offset)
     if (this.#epochs.truncateFromStart(offset)) this.#epochFile.changed()

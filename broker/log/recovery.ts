@@ -28,7 +28,7 @@ import { recoverProducers, replay } from './producer/producer-recovery.ts'
 import { ProducerState } from './producer/producer-state.ts'
 import { removeSnapshots } from './producer/producer-snapshots.ts'
 import { finishReplacements } from './segment/segment-replacement.ts'
-import { Segment, type SegmentPlace } from './segment/segment.ts'
+import { Segment, type SegmentOptions } from './segment/segment.ts'
 
 const UNSYNCED = 'the segment may contain a torn write after an unclean shutdown'
 
@@ -79,7 +79,7 @@ export async function loadLog(deps: LoadDependencies, config: LogConfig, hints: 
 
 /** Durably creates an empty log in the new directory `deps.dir`. Rejects with DiskError. */
 export async function createLog(deps: LoadDependencies, config: LogConfig): Promise<LoadedLog> {
-  const segment = Segment.createFirst(segmentPlace(deps, config, 0))
+  const segment = Segment.createFirst(segmentOptions(deps, config, 0))
   try {
     await deps.disk.syncDir(deps.dir)
   } catch (error) {
@@ -101,7 +101,7 @@ export async function createLog(deps: LoadDependencies, config: LogConfig): Prom
  * Builds a log from its clean-shutdown summary without any I/O. Returns undefined if the summary is inconsistent with
  * the checkpoints.
  */
-export function summarizedLog(
+export function loadLogFromSummary(
   deps: LoadDependencies,
   config: LogConfig,
   offsets: LogOffsets,
@@ -122,7 +122,7 @@ export function summarizedLog(
   for (const aborted of decodeAborted(summary.aborted).entries) producers.aborted.add(aborted)
   const epochs = new LeaderEpochs(summary.epochs)
   epochs.truncateFromEnd(end)
-  const segments = summary.segments.map((one) => Segment.summarized(segmentPlace(deps, config, one.baseOffset), one))
+  const segments = summary.segments.map((one) => Segment.fromSummary(segmentOptions(deps, config, one.baseOffset), one))
   return {
     segments,
     epochs,
@@ -135,7 +135,7 @@ export function summarizedLog(
   }
 }
 
-export function segmentPlace({ files, dir }: LoadDependencies, config: LogConfig, offset: number): SegmentPlace {
+export function segmentOptions({ files, dir }: LoadDependencies, config: LogConfig, offset: number): SegmentOptions {
   return {
     files,
     dir,
@@ -152,12 +152,12 @@ async function load(
   opened: Segment[]
 ): Promise<LoadedLog> {
   const names = await finishReplacements(deps.disk, deps.dir, await deps.disk.list(deps.dir))
-  const bases = await tidyDirectory(deps, names)
-  const place = (offset: number) => segmentPlace(deps, config, offset)
+  const bases = await removeLeftoverFiles(deps, names)
+  const optionsAt = (offset: number) => segmentOptions(deps, config, offset)
   const { epochs, onDisk } = await loadEpochs(deps)
   for (const [index, base] of bases.entries()) {
     const isTail = !hints.clean && (bases[index + 1] ?? Infinity) >= hints.recoveryPoint
-    opened.push(await Segment.open(place(base), isTail ? UNSYNCED : undefined))
+    opened.push(await Segment.open(optionsAt(base), isTail ? UNSYNCED : undefined))
   }
   let segments = await recoverSegments(deps, opened, epochs, hints)
   const end = segments.at(-1)?.nextOffset ?? 0
@@ -171,7 +171,7 @@ async function load(
   if (segments.length === 0 || end < hints.logStartOffset) {
     for (const segment of segments) await segment.remove()
     snapshots = await removeSnapshots(deps, () => true)
-    segments = [Segment.createNow(place(hints.logStartOffset))]
+    segments = [Segment.createNow(optionsAt(hints.logStartOffset))]
     opened.push(...segments)
     epochs.clear()
     await deps.disk.syncDir(deps.dir)
@@ -209,7 +209,7 @@ function isSnapshot(name: string): boolean {
 }
 
 /** Deletes the incomplete files and orphaned indexes left by a crash. Resolves with the segments' base offsets. */
-async function tidyDirectory(deps: LoadDependencies, names: readonly string[]): Promise<readonly number[]> {
+async function removeLeftoverFiles(deps: LoadDependencies, names: readonly string[]): Promise<readonly number[]> {
   const files = names.map(parseOffsetFileName).filter((file) => file !== undefined)
   const bases = new Set(files.filter(({ suffix }) => suffix === LOG_SUFFIX).map(({ offset }) => offset))
   for (const name of names) {
@@ -238,7 +238,7 @@ async function loadEpochs(
   return { epochs: new LeaderEpochs(), onDisk }
 }
 
-interface Cut {
+interface TailTruncation {
   readonly truncatedBytes: number
   readonly reason: string
 }
@@ -250,7 +250,7 @@ async function recoverSegments(
   epochs: LeaderEpochs,
   hints: LoadHints
 ): Promise<Segment[]> {
-  const sound: Segment[] = []
+  const valid: Segment[] = []
   // The epoch file may have been trimmed to a log start offset that was never checkpointed.
   const start = Math.max(hints.logStartOffset, segments[0]?.baseOffset ?? 0)
   const readsEpochs = (epochs.entries[0]?.startOffset ?? Infinity) > start
@@ -260,11 +260,11 @@ async function recoverSegments(
   const assign = (bytes: Uint8Array, at: number) => {
     if (lastOffset(bytes, at) >= epochsEnd) epochs.assign(partitionLeaderEpoch(bytes, at), baseOffset(bytes, at))
   }
-  let cut: Cut | undefined
+  let truncation: TailTruncation | undefined
   for (const [index, segment] of segments.entries()) {
-    const previousEnd = sound.at(-1)?.nextOffset ?? segment.baseOffset
+    const previousEnd = valid.at(-1)?.nextOffset ?? segment.baseOffset
     if (segment.baseOffset !== previousEnd) {
-      cut = {
+      truncation = {
         truncatedBytes: 0,
         reason:
           segment.baseOffset > previousEnd
@@ -273,7 +273,7 @@ async function recoverSegments(
       }
       break
     }
-    sound.push(segment)
+    valid.push(segment)
     const nextSegment = segments[index + 1]?.baseOffset
     if (segment.needsRecovery === undefined && segment.nextOffset === (nextSegment ?? hints.recoveryPoint)) {
       if (readsEpochs) await replay(segment, segment.baseOffset, assign)
@@ -287,14 +287,14 @@ async function recoverSegments(
       skipsDurable: segment.needsRecovery === UNSYNCED && !readsEpochs
     })
     if (reason === undefined) continue
-    cut = { truncatedBytes, reason }
+    truncation = { truncatedBytes, reason }
     break
   }
-  const dropped = segments.slice(sound.length)
+  const dropped = segments.slice(valid.length)
   // Delete the last segment first, so that a crash leaves a prefix of the log.
   for (const later of dropped.toReversed()) await later.remove()
-  report(deps, hints, { end: sound.at(-1)?.nextOffset, cut, dropped: dropped.length })
-  return sound
+  report(deps, hints, { end: valid.at(-1)?.nextOffset, truncation, dropped: dropped.length })
+  return valid
 }
 
 function report(
@@ -302,21 +302,21 @@ function report(
   hints: LoadHints,
   found: {
     readonly end: number | undefined
-    readonly cut: Cut | undefined
+    readonly truncation: TailTruncation | undefined
     readonly dropped: number
   }
 ): void {
   // Missing records before the log start offset do not count as data loss.
   const end = Math.max(found.end ?? 0, hints.logStartOffset)
   const isLoss = end < hints.recoveryPoint
-  if (found.cut === undefined && !isLoss) return
+  if (found.truncation === undefined && !isLoss) return
   const fields = {
     topic: deps.topic,
     partition: deps.partition,
     logEndOffset: end,
     recoveryPoint: hints.recoveryPoint,
-    reason: found.cut?.reason ?? 'the log ends before the recovery point',
-    truncatedBytes: found.cut?.truncatedBytes ?? 0,
+    reason: found.truncation?.reason ?? 'the log ends before the recovery point',
+    truncatedBytes: found.truncation?.truncatedBytes ?? 0,
     segmentsDropped: found.dropped
   }
   if (!isLoss) {

@@ -8,7 +8,7 @@ export interface RetainedSegment {
   readonly newestMs: number
 }
 
-export interface RetentionQuestion {
+export interface RetentionInput {
   /** The segments in offset order, with the active segment last. */
   readonly segments: readonly RetainedSegment[]
   /** For `retentionMs` and `retentionBytes`, -1 means no limit. */
@@ -26,8 +26,8 @@ export interface RetentionQuestion {
  * segment with a record at or after the high watermark is never deleted. The count may include a non-empty active
  * segment, in which case the caller must roll the log first.
  */
-export function segmentsToDelete(question: RetentionQuestion): number {
-  const { segments, retentionMs, retentionBytes, highWatermark, logStartOffset, nowMs } = question
+export function segmentsToDelete(input: RetentionInput): number {
+  const { segments, retentionMs, retentionBytes, highWatermark, logStartOffset, nowMs } = input
   let bytesLeft = 0
   for (const segment of segments) bytesLeft += segment.sizeBytes
   let count = 0
@@ -36,9 +36,9 @@ export function segmentsToDelete(question: RetentionQuestion): number {
     const end = segments[count + 1]?.baseOffset ?? segment.nextOffset
     if (end > highWatermark || (isActive && segment.sizeBytes === 0)) break
     const isBeforeStart = end <= logStartOffset
-    const isTooMuch = retentionBytes >= 0 && bytesLeft - segment.sizeBytes >= retentionBytes
+    const isOverSizeLimit = retentionBytes >= 0 && bytesLeft - segment.sizeBytes >= retentionBytes
     const isTooOld = retentionMs >= 0 && segment.newestMs >= 0 && nowMs - segment.newestMs > retentionMs
-    if (!isBeforeStart && !isTooMuch && !isTooOld) break
+    if (!isBeforeStart && !isOverSizeLimit && !isTooOld) break
     bytesLeft -= segment.sizeBytes
     count++
   }

@@ -5,7 +5,7 @@
 // which stay in the CPU cache.
 
 import { assert } from '../../src/base/assert.ts'
-import { borrow, borrowedBytes, giveBack, share } from './buffer-pool.ts'
+import { borrowBuffer, borrowedBytes, releaseBuffer, retainBuffer } from './buffer-pool.ts'
 
 /** The minimum chunk size. It is small because thousands of logs may each hold a single small batch. */
 const CHUNK_BYTES_MIN = 1024
@@ -14,11 +14,11 @@ const CHUNK_BYTES_MAX = 256 * 1024
  * A log is considered to have no consumers once this fraction of the budget has been appended to it without any read of
  * committed records.
  */
-const UNREAD_PART_MAX = 1 / 16
-const NOTHING = new Uint8Array(0)
+const UNREAD_FRACTION_MAX = 1 / 16
+const NO_BYTES = new Uint8Array(0)
 
 /** A buffer of consecutive complete batches. Written bytes are never modified while a reader holds a reference. */
-interface Chunk {
+interface CacheChunk {
   readonly owner: TailCache
   readonly bytes: Uint8Array
   used: number
@@ -33,7 +33,7 @@ export class TailBudget {
   readonly #bytesMax: number
   #bytes = 0
   /** All chunks in creation order. This is a Set because a truncation removes chunks from the middle. */
-  readonly #chunks = new Set<Chunk>()
+  readonly #chunks = new Set<CacheChunk>()
 
   constructor(bytesMax: number) {
     this.#bytesMax = bytesMax
@@ -46,7 +46,7 @@ export class TailBudget {
     return this.#bytesMax
   }
 
-  add(chunk: Chunk): void {
+  add(chunk: CacheChunk): void {
     this.#chunks.add(chunk)
     this.#bytes += chunk.bytes.length
     for (const oldest of this.#chunks) {
@@ -55,16 +55,16 @@ export class TailBudget {
     }
   }
 
-  forget(chunk: Chunk): void {
+  forget(chunk: CacheChunk): void {
     if (!this.#chunks.delete(chunk)) return
     this.#bytes -= chunk.bytes.length
-    giveBack(chunk.bytes)
+    releaseBuffer(chunk.bytes)
   }
 }
 
 export class TailCache {
   readonly #budget: TailBudget
-  #chunks: Chunk[] = []
+  #chunks: CacheChunk[] = []
   #unreadBytes = 0
 
   constructor(budget: TailBudget) {
@@ -95,14 +95,14 @@ export class TailCache {
 
   /** Called when the high watermark advances. Evicts fully replicated chunks if the log has no consumers. */
   committed(highWatermark: number): void {
-    if (this.#unreadBytes <= this.#budget.bytesMax * UNREAD_PART_MAX) return
+    if (this.#unreadBytes <= this.#budget.bytesMax * UNREAD_FRACTION_MAX) return
     while ((this.#chunks[1]?.baseOffset ?? Infinity) <= highWatermark) this.dropOldest()
   }
 
-  #grow(last: Chunk | undefined, length: number, baseOffset: number): Chunk {
-    const wanted = Math.min(CHUNK_BYTES_MAX, (last?.bytes.length ?? CHUNK_BYTES_MIN / 2) * 2)
-    const bytes = borrow(borrowedBytes(Math.max(wanted, length)))
-    const chunk: Chunk = { owner: this, bytes, used: 0, nextOffsets: [], positions: [], baseOffset }
+  #grow(last: CacheChunk | undefined, length: number, baseOffset: number): CacheChunk {
+    const request = Math.min(CHUNK_BYTES_MAX, (last?.bytes.length ?? CHUNK_BYTES_MIN / 2) * 2)
+    const bytes = borrowBuffer(borrowedBytes(Math.max(request, length)))
+    const chunk: CacheChunk = { owner: this, bytes, used: 0, nextOffsets: [], positions: [], baseOffset }
     this.#chunks.push(chunk)
     this.#budget.add(chunk)
     return chunk
@@ -113,22 +113,22 @@ export class TailCache {
    * `endOffset` and `maxBytes`. With `atLeastOneBatch`, the first batch may exceed `maxBytes`. Returns undefined on a
    * cache miss. The caller gets a reference to the pooled buffer (see buffer-pool.ts).
    */
-  read(wanted: {
+  read(request: {
     readonly offset: number
     readonly endOffset: number
     readonly maxBytes: number
     readonly atLeastOneBatch: boolean
   }): { bytes: Uint8Array; nextOffset: number } | undefined {
     const first = this.#chunks[0]
-    if (first === undefined || wanted.offset < first.baseOffset) return undefined
+    if (first === undefined || request.offset < first.baseOffset) return undefined
     let index = this.#chunks.length - 1
-    while (index > 0 && this.#chunks[index]!.baseOffset > wanted.offset) index--
+    while (index > 0 && this.#chunks[index]!.baseOffset > request.offset) index--
     let chunk = this.#chunks[index]!
-    if (chunk.nextOffsets.at(-1)! <= wanted.offset) {
+    if (chunk.nextOffsets.at(-1)! <= request.offset) {
       if (index + 1 === this.#chunks.length) return undefined
       chunk = this.#chunks[index + 1]!
     }
-    return cut(chunk, wanted)
+    return readChunk(chunk, request)
   }
 
   /**
@@ -157,9 +157,9 @@ export class TailCache {
   }
 }
 
-function cut(
-  chunk: Chunk,
-  wanted: {
+function readChunk(
+  chunk: CacheChunk,
+  request: {
     readonly offset: number
     readonly endOffset: number
     readonly maxBytes: number
@@ -167,18 +167,18 @@ function cut(
   }
 ): { bytes: Uint8Array; nextOffset: number } {
   const { nextOffsets, positions } = chunk
-  const from = firstAbove(nextOffsets, wanted.offset)
+  const from = firstAbove(nextOffsets, request.offset)
   const start = positions[from]!
   let end = start
-  let nextOffset = wanted.offset
-  for (let index = from; index < nextOffsets.length && nextOffsets[index]! <= wanted.endOffset; index++) {
+  let nextOffset = request.offset
+  for (let index = from; index < nextOffsets.length && nextOffsets[index]! <= request.endOffset; index++) {
     const batchEnd = positions[index + 1] ?? chunk.used
-    if (batchEnd - start > wanted.maxBytes && !(index === from && wanted.atLeastOneBatch)) break
+    if (batchEnd - start > request.maxBytes && !(index === from && request.atLeastOneBatch)) break
     end = batchEnd
     nextOffset = nextOffsets[index]!
   }
-  if (end === start) return { bytes: NOTHING, nextOffset }
-  share(chunk.bytes)
+  if (end === start) return { bytes: NO_BYTES, nextOffset }
+  retainBuffer(chunk.bytes)
   return { bytes: chunk.bytes.subarray(start, end), nextOffset }
 }
 

@@ -1,10 +1,10 @@
 // What a reader is told about damaged records.
 
 import { fault, type Fault } from '../../src/base/error-code.ts'
-import type { DamageError } from '../log/segment/corruption.ts'
+import type { CorruptRangeError } from '../log/segment/corruption.ts'
 
 /** Clients retry the error that they get during a repair, and hand the other one to their application. */
-export function damageFault(topic: string, partition: number, { damage, message }: DamageError): Fault {
+export function damageFault(topic: string, partition: number, { range: damage, message }: CorruptRangeError): Fault {
   const what = `${topic}-${partition}: ${message}`
   return damage.hasNoCopy === true
     ? fault(

@@ -5,7 +5,7 @@ import { ErrorCode } from '../../src/base/error-code.ts'
 import type { Quotas, QuotaClient } from '../../src/access/quotas.ts'
 import type { Principal } from '../../src/base/principal.ts'
 import type { Caller, Clock, Metrics, Timers } from '../../src/ports.ts'
-import { giveBack } from '../log/buffer-pool.ts'
+import { releaseBuffer } from '../log/buffer-pool.ts'
 import { authorizeAndFindReplica, type ReadScope } from './lookup.ts'
 import {
   readPartition,
@@ -149,7 +149,7 @@ function withhold({ partitions }: FetchRequest, outcomes: readonly FetchOutcome[
 
 /** Nobody reads the bytes of these outcomes any more. At most once. */
 export function release(outcomes: readonly FetchOutcome[]): void {
-  for (const { parts } of outcomes) for (const bytes of parts) giveBack(bytes)
+  for (const { parts } of outcomes) for (const bytes of parts) releaseBuffer(bytes)
 }
 
 /**

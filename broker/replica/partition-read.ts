@@ -4,7 +4,7 @@ import { fault, type Fault } from '../../src/base/error-code.ts'
 import type { Principal } from '../../src/base/principal.ts'
 import type { Ports } from '../../src/ports.ts'
 import type { AbortedTransaction } from '../../src/storage/aborted-index.ts'
-import { DamageError } from '../log/segment/corruption.ts'
+import { CorruptRangeError } from '../log/segment/corruption.ts'
 import { damageFault } from './damage-fault.ts'
 import { authorizeAndFindReadable, type LookupDependencies, type ReadScope, type Wanted } from './lookup.ts'
 import type { Partition } from './partition.ts'
@@ -75,7 +75,7 @@ export async function readPartition(deps: ReadDependencies, from: ReadFrom, limi
   try {
     return await read(deps, from, limits)
   } catch (error) {
-    if (error instanceof DamageError) return refused(from, damageFault(from.topic, from.partition, error))
+    if (error instanceof CorruptRangeError) return refused(from, damageFault(from.topic, from.partition, error))
     deps.onInternalError(error, {
       request: 'fetch',
       topic: from.topic,
@@ -123,7 +123,7 @@ async function read(deps: ReadDependencies, from: ReadFrom, limits: ReadLimits):
         got = await got
       } catch (error) {
         // The reader gets the records before the damage, and the error with its next fetch.
-        if (error instanceof DamageError && bytes > 0) break
+        if (error instanceof CorruptRangeError && bytes > 0) break
         throw error
       }
     }

@@ -385,7 +385,7 @@ class PendingProduce {
    * later batches cannot be appended before it.
    */
   rejectBatch(index: number, { batch, partition }: Pick<ValidBatch, 'batch' | 'partition'>, error: Fault): void {
-    if (isRetriable(error.code)) partition.log.refusedForNow(batch)
+    if (isRetriable(error.code)) partition.log.expectRetry(batch)
     this.settle(index, error)
   }
 

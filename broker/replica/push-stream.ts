@@ -6,8 +6,8 @@ import type { ErrorBoundary } from '../../src/error-boundary.ts'
 import type { Timer } from '../../src/ports.ts'
 import { codecOf } from '../../src/records/batch.ts'
 import { batchesIn } from '../../src/records/record.ts'
-import { giveBack } from '../log/buffer-pool.ts'
-import { DamageError } from '../log/segment/corruption.ts'
+import { releaseBuffer } from '../log/buffer-pool.ts'
+import { CorruptRangeError } from '../log/segment/corruption.ts'
 import { damageFault } from './damage-fault.ts'
 import type { Partition } from './partition.ts'
 import type { DecodedRecords } from './record-decoder.ts'
@@ -315,7 +315,7 @@ export class PushStream {
           if (partition.log.aborted.generation !== generation) return this.#readSoon(entry)
           // Another stream may have used the quota during the read.
           if (this.#throttleIfAboveQuota()) {
-            giveBack(result.bytes)
+            releaseBuffer(result.bytes)
             return this.#readSoon(entry)
           }
           const push = this.#pushOf(entry, result)
@@ -323,7 +323,7 @@ export class PushStream {
         },
         (error: unknown) => {
           this.#readEnded(entry)
-          if (!(error instanceof DamageError)) throw error
+          if (!(error instanceof CorruptRangeError)) throw error
           const damage = damageFault(partition.topic, partition.index, error)
           if (!entry.ended) this.#emit([{ ...this.#lastPush(entry, damage.code), damage }])
         }
@@ -370,7 +370,7 @@ export class PushStream {
       subscription.sentLogStart = subscription.partition.log.logStartOffset
     }
     const whenSent = () => {
-      for (const { bytes } of pushes) giveBack(bytes)
+      for (const { bytes } of pushes) releaseBuffer(bytes)
     }
     if (!this.#policy.emit(pushes, whenSent)) this.#blocked = true
   }

@@ -2,7 +2,7 @@
 
 import { weirError } from '../../src/base/error-code.ts'
 import type { ReadCopyResponse } from '../../src/rpc/messages.ts'
-import { DamageError } from '../log/segment/corruption.ts'
+import { CorruptRangeError } from '../log/segment/corruption.ts'
 import type { PartitionLog } from '../log/partition-log.ts'
 import type { CopyRequest } from '../log/repair/segment-repair.ts'
 
@@ -20,7 +20,7 @@ export async function readCopy(log: PartitionLog | undefined, request: CopyReque
     // No bytes say that compaction has removed the records, so nothing else may have done so during the read.
     return hasRange(log, request) ? { found: true, batches: bytes } : NO_COPY
   } catch (error) {
-    if (error instanceof DamageError) return NO_COPY
+    if (error instanceof CorruptRangeError) return NO_COPY
     throw error
   }
 }

@@ -4,7 +4,7 @@
 import { WeirError } from '../../src/base/error-code.ts'
 import { DiskError, type Clock, type Logger, type Metrics, type Timer, type Timers } from '../../src/ports.ts'
 import type { DamagedRange, ReadCopyRequest, ReadCopyResponse } from '../../src/rpc/messages.ts'
-import { DamageError, type Damage } from '../log/segment/corruption.ts'
+import { CorruptRangeError, type CorruptRange } from '../log/segment/corruption.ts'
 import type { HostedLog } from '../log/hosted-log.ts'
 import type { CopyRequest } from '../log/repair/segment-repair.ts'
 
@@ -30,7 +30,7 @@ export interface RepairsDependencies {
 export class Repairs {
   readonly #deps: RepairsDependencies
   /** The damage of each log, with when it was found (monotonic ms). */
-  readonly #damaged = new Map<HostedLog, Map<Damage, number>>()
+  readonly #damaged = new Map<HostedLog, Map<CorruptRange, number>>()
   /** Defined from when a round is planned until it has ended. */
   #timer: Timer | undefined
   #closed = false
@@ -63,8 +63,8 @@ export class Repairs {
 
   #update(hosted: HostedLog): void {
     const { clock, logger, metrics } = this.#deps
-    const known = this.#damaged.get(hosted) ?? new Map<Damage, number>()
-    const present = new Set(hosted.log.isOpen ? hosted.log.damage : [])
+    const known = this.#damaged.get(hosted) ?? new Map<CorruptRange, number>()
+    const present = new Set(hosted.log.isOpen ? hosted.log.corruptRanges : [])
     for (const damage of known.keys()) {
       if (present.has(damage)) continue
       known.delete(damage)
@@ -78,7 +78,7 @@ export class Repairs {
       logger.error('records are damaged on this disk', { ...rangeOf(hosted, damage), reason: damage.reason })
     }
     if (known.size > 0) this.#damaged.set(hosted, known)
-    else if (this.#damaged.delete(hosted)) hosted.log.healing.finish()
+    else if (this.#damaged.delete(hosted)) hosted.log.repairer.finish()
   }
 
   #plan(delayMs: number): void {
@@ -101,22 +101,22 @@ export class Repairs {
     this.#plan(AGAIN_MS)
   }
 
-  async #repair(hosted: HostedLog, damage: Damage, foundMs: number): Promise<void> {
+  async #repair(hosted: HostedLog, damage: CorruptRange, foundMs: number): Promise<void> {
     const { clock, logger, metrics } = this.#deps
     const range = rangeOf(hosted, damage)
     const silent = new Set<number>()
     try {
-      await hosted.log.healing.repair(damage, (request) => this.#fetch(hosted, request, silent))
-      if (hosted.log.damage.includes(damage)) return
+      await hosted.log.repairer.repair(damage, (request) => this.#fetch(hosted, request, silent))
+      if (hosted.log.corruptRanges.includes(damage)) return
       metrics.count('weir_log_damage_repaired_total')
       logger.warn('damaged records are repaired', { ...range, afterMs: Math.round(clock.monotonicMs() - foundMs) })
     } catch (error) {
       if (error instanceof DiskError) {
         return logger.warn('a repair failed: tries again', { ...range, code: error.code, reason: error.message })
       }
-      if (!(error instanceof DamageError)) throw error
+      if (!(error instanceof CorruptRangeError)) throw error
       const mayCome = silent.size > 0 && clock.monotonicMs() - foundMs < UNANSWERED_MS
-      if (error.damage !== damage || damage.hasNoCopy === true || mayCome) return
+      if (error.range !== damage || damage.hasNoCopy === true || mayCome) return
       damage.hasNoCopy = true
       logger.error('no replica has a good copy of damaged records', { ...range, unanswered: [...silent].join() })
     }
@@ -138,10 +138,10 @@ export class Repairs {
   }
 }
 
-function rangeOf({ partition, topic }: HostedLog, { from, to }: Damage): Omit<DamagedRange, 'noGoodCopy'> {
+function rangeOf({ partition, topic }: HostedLog, { from, to }: CorruptRange): Omit<DamagedRange, 'noGoodCopy'> {
   return { topic, partition, firstOffset: from.offset, lastOffset: to.offset - 1 }
 }
 
-function labelsOf({ partition, topic }: HostedLog, { from, to }: Damage): Readonly<Record<string, string>> {
+function labelsOf({ partition, topic }: HostedLog, { from, to }: CorruptRange): Readonly<Record<string, string>> {
   return { topic, partition: String(partition), offsets: `${from.offset}-${to.offset - 1}` }
 }

@@ -312,7 +312,7 @@ export class ReplicaFollower {
   #append(followed: FollowedPartition, push: ReplicaPush): void {
     const { partition } = followed
     if (push.leaderEpoch !== followed.leaderEpoch) return
-    if (push.batches.length > 0 && !partition.log.takesReplicas) this.#awaitSpace(followed)
+    if (push.batches.length > 0 && !partition.log.acceptsReplicatedBatches) this.#awaitSpace(followed)
     if (push.batches.length > 0 && !followed.dropping) {
       const result = partition.log.appendReplicated(push.batches)
       if (!result.ok) return this.#appendFailed(followed, result.fault, push.logStartOffset)
@@ -352,7 +352,7 @@ export class ReplicaFollower {
     this.#deps.onNoSpace(partition)
     const check = () => {
       if (this.#byPartition.get(partition) !== followed) return
-      if (!partition.log.takesReplicas) {
+      if (!partition.log.acceptsReplicatedBatches) {
         this.#deps.timers.after(SPACE_CHECK_MS, check)
         return
       }

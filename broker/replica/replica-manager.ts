@@ -10,7 +10,7 @@ import { EMPTY_IMAGE, isActive, NO_CONFIGS, partitionOf, type MetadataImage } fr
 import { localChanges, type LocalChange, type LocalChangeKind } from '../../src/metadata/local-changes.ts'
 import { isInternalTopic } from '../../src/metadata/topic-name.ts'
 import { DiskError, type Ports, type Timer } from '../../src/ports.ts'
-import { LOGS_AT_ONCE } from '../log/hosted-log.ts'
+import { LOG_CONCURRENCY } from '../log/hosted-log.ts'
 import type { LogConfig } from '../log/log-config.ts'
 import type { LogManager } from '../log/log-manager.ts'
 import type { PartitionLog } from '../log/partition-log.ts'
@@ -144,7 +144,7 @@ export class ReplicaManager {
     const changes = localChanges(this.#deps.brokerId, delta, previous, next)
     const { timers } = this.#deps.ports
     const of = (wanted: LocalChangeKind) => changes.filter(({ kind }) => kind === wanted)
-    await forEachYielding(timers, of('delete'), LOGS_AT_ONCE, (change) => this.#remove(change, next))
+    await forEachYielding(timers, of('delete'), LOG_CONCURRENCY, (change) => this.#remove(change, next))
     // The most wanted first: all groups and transactions wait for internal topics, and followers for leaders.
     const roles = [...of('lead'), ...of('follow'), ...of('stop')].sort(
       (a, b) => Number(isInternalTopic(b.topic)) - Number(isInternalTopic(a.topic))
@@ -166,7 +166,7 @@ export class ReplicaManager {
     const areMany = changes.length > LOGGED_ROLES_MAX
     let opened = 0
     let toldMs = clock.monotonicMs()
-    await forEachYielding(timers, changes, LOGS_AT_ONCE, async (change) => {
+    await forEachYielding(timers, changes, LOG_CONCURRENCY, async (change) => {
       if (this.#closed) return
       await this.#act(change, image, areMany ? 'debug' : 'info')
       opened++

@@ -6,7 +6,7 @@ import { NODE } from '../../src/base/principal.ts'
 import { methods } from '../../src/rpc/protos.ts'
 import type { BrokerCalls } from '../cluster/broker-calls.ts'
 import type { CoordinatorLog } from '../coordinator/shard.ts'
-import { DamageError } from '../log/segment/corruption.ts'
+import { CorruptRangeError } from '../log/segment/corruption.ts'
 import { Leadership, type LeadershipDependencies } from '../replica/leadership-check.ts'
 import type { Partition } from '../replica/partition.ts'
 
@@ -45,7 +45,7 @@ export function ledPartition(partition: Partition, deps: LeadershipDependencies)
         return await log.read({ offset, endOffset: log.logEndOffset, maxBytes: READ_BYTES, atLeastOneBatch: true })
       } catch (error) {
         // The coordinator reads again until the records are repaired.
-        if (error instanceof DamageError) return { bytes: new Uint8Array(0), nextOffset: offset }
+        if (error instanceof CorruptRangeError) return { bytes: new Uint8Array(0), nextOffset: offset }
         throw error
       }
     },

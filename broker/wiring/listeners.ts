@@ -17,7 +17,7 @@ import { transactionLinks } from '../listener/grpc/transaction-links.ts'
 import { transactionService } from '../listener/grpc/transaction-service.ts'
 import type { KafkaListener } from '../listener/kafka/connections.ts'
 import { kafkaListener } from '../listener/kafka/handlers.ts'
-import { connectionsWithin } from '../log/directory/file-budget.ts'
+import { capConnections } from '../log/directory/file-budget.ts'
 import type { ReplicaManager } from '../replica/replica-manager.ts'
 import { advertisedAddresses, type BrokerAddresses, type FindLocalHost } from './advertised-addresses.ts'
 import type { Coordinators } from './coordinators.ts'
@@ -115,7 +115,7 @@ function createKafkaListener(config: BrokerConfig, ports: Ports, backends: Reque
 function limitConnections(config: BrokerConfig, { disk, logger }: Ports): BrokerConfig {
   const openFilesMax = disk.openFilesMax()
   const maxConnections = config['max.connections']
-  const connections = connectionsWithin(openFilesMax, maxConnections)
+  const connections = capConnections(openFilesMax, maxConnections)
   if (connections === maxConnections) return config
   logger.warn('the limit of open files (ulimit -n) allows fewer Kafka clients than max.connections', {
     openFilesMax,

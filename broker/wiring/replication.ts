@@ -90,7 +90,7 @@ function createRepairs(
     readCopy: (id, request) =>
       brokerCalls.call(id, methods.replica.readCopy, request, { principal: NODE, timeoutMs: COPY_TIMEOUT_MS })
   })
-  logs.onDamage = (hosted) => {
+  logs.onCorruption = (hosted) => {
     repairs.add(hosted)
   }
   return repairs

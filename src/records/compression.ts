@@ -84,7 +84,7 @@ const snappy: Codec = {
     let size = 0
     for (const block of blocks) size += snappyContentSize(block)
     if (size > maxBytes) throw tooLarge('snappy', maxBytes)
-    return joined(blocks.map((block) => snappyLibrary().uncompressSync(block)))
+    return concatenate(blocks.map((block) => snappyLibrary().uncompressSync(block)))
   }
 }
 
@@ -110,16 +110,16 @@ const zstd: Codec = {
   decompress(bytes, maxBytes, forJava) {
     const parts: Uint8Array[] = []
     let remaining = maxBytes
-    for (const { from, to, mostBytes, exact } of zstdFrames(bytes, forJava)) {
-      if (exact && mostBytes > remaining) throw tooLarge('zstd', maxBytes)
-      const part = zstdFrame(bytes.subarray(from, to), Math.min(mostBytes, remaining))
+    for (const { from, to, maxContentBytes, exact } of zstdFrames(bytes, forJava)) {
+      if (exact && maxContentBytes > remaining) throw tooLarge('zstd', maxBytes)
+      const part = zstdFrame(bytes.subarray(from, to), Math.min(maxContentBytes, remaining))
       if (part === undefined) {
         throw exact ? new Error('zstd frame expands beyond its declared content size') : tooLarge('zstd', maxBytes)
       }
       parts.push(part)
       remaining -= part.length
     }
-    return joined(parts)
+    return concatenate(parts)
   }
 }
 
@@ -156,6 +156,6 @@ function buffer(bytes: Uint8Array): Buffer {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
 }
 
-function joined(parts: readonly Uint8Array[]): Uint8Array {
+function concatenate(parts: readonly Uint8Array[]): Uint8Array {
   return parts.length === 1 ? plain(parts[0]!) : plain(Buffer.concat(parts))
 }

@@ -2,15 +2,15 @@
 
 import { PRODUCED_BATCH_BYTES_MAX } from '../base/size-limits.ts'
 
-const ORDINARY_BYTES = 2 ** 20
-const ORDINARY_RATIO = 100
+const BASE_LIMIT_BYTES = 2 ** 20
+const BASE_LIMIT_RATIO = 100
 
 /**
  * Returns the size up to which a produced batch is always decompressed: 100 times its compressed size, clamped to
  * between 1 MiB and 64 MiB. A batch that expands further is charged to the broker's `ExpansionBudget`.
  */
-export function ordinaryExpansion(compressedBytes: number): number {
-  return Math.min(PRODUCED_BATCH_BYTES_MAX, Math.max(ORDINARY_RATIO * compressedBytes, ORDINARY_BYTES))
+export function baseExpansionLimit(compressedBytes: number): number {
+  return Math.min(PRODUCED_BATCH_BYTES_MAX, Math.max(BASE_LIMIT_RATIO * compressedBytes, BASE_LIMIT_BYTES))
 }
 
 export function tooLarge(codec: string, maxBytes: number): RangeError {

@@ -20,17 +20,17 @@ import {
 import { compressRecords } from './builder.ts'
 import { codecById } from './compression.ts'
 import { RecordCursor } from './record-cursor.ts'
-import { RecordWalk } from './record-walk.ts'
+import { RecordKeyWalker } from './record-key-walker.ts'
 
 export interface RecordFilter {
   /** Returns true if the walker's current record should be retained. */
-  keeps(walk: RecordWalk): boolean
+  keeps(walk: RecordKeyWalker): boolean
   /** The delete horizon to set if the batch retains a tombstone, in milliseconds since the Unix epoch. */
   readonly horizonMs: number
 }
 
 /** The records of a batch that pass the filter. */
-interface Kept {
+interface RetainedRecords {
   /** The start and end position of each record, alternating. */
   readonly ranges: number[]
   /** The total size of the records. */
@@ -45,8 +45,8 @@ interface Kept {
  * the records cannot be decoded.
  */
 export function filterBatch(bytes: Uint8Array, at: number, filter: RecordFilter): Uint8Array | undefined {
-  const kept: Kept = { ranges: [], recordBytes: 0, largestDelta: -Infinity, hasTombstone: false }
-  const walk = new RecordWalk(bytes, at)
+  const kept: RetainedRecords = { ranges: [], recordBytes: 0, largestDelta: -Infinity, hasTombstone: false }
+  const walk = new RecordKeyWalker(bytes, at)
   while (walk.next()) {
     if (!filter.keeps(walk)) continue
     kept.ranges.push(walk.from, walk.to)
@@ -60,28 +60,28 @@ export function filterBatch(bytes: Uint8Array, at: number, filter: RecordFilter)
   if (!getsHorizon && kept.ranges.length === 2 * recordCount(bytes, at)) {
     return bytes.subarray(at, at + batchBytes(bytes, at))
   }
-  return rebuilt(bytes, at, walk.bytes, kept, getsHorizon ? filter.horizonMs : horizonMs)
+  return rebuildBatch(bytes, at, walk.bytes, kept, getsHorizon ? filter.horizonMs : horizonMs)
 }
 
 /** Returns the control batch at `at` with the given delete horizon. If unchanged, the result is a view of `bytes`. */
 export function withDeleteHorizon(bytes: Uint8Array, at: number, horizonMs: number): Uint8Array {
-  const walk = new RecordWalk(bytes, at)
+  const walk = new RecordKeyWalker(bytes, at)
   if (deleteHorizonMs(bytes, at) === horizonMs || !walk.next()) return bytes.subarray(at, at + batchBytes(bytes, at))
   const marker = { ranges: [walk.from, walk.to], recordBytes: walk.to - walk.from, largestDelta: walk.timestampDelta }
-  return rebuilt(bytes, at, walk.bytes, { ...marker, hasTombstone: false }, horizonMs)
+  return rebuildBatch(bytes, at, walk.bytes, { ...marker, hasTombstone: false }, horizonMs)
 }
 
-function rebuilt(
+function rebuildBatch(
   bytes: Uint8Array,
   at: number,
   records: Uint8Array,
-  kept: Kept,
+  kept: RetainedRecords,
   horizonMs: number | undefined
 ): Uint8Array {
   // The delete horizon is stored in the base timestamp field.
   const before = baseTimestamp(bytes, at)
   const base = horizonMs ?? before
-  const plain = base === before ? copied(records, kept) : shifted(records, kept, before - base)
+  const plain = base === before ? copyRecords(records, kept) : copyShiftedRecords(records, kept, before - base)
   const batch = compressRecords(plain, codecById(codecOf(bytes, at))!)
   writeBatchHeader(batch, 0, {
     ...headerOf(bytes, at),
@@ -95,7 +95,7 @@ function rebuilt(
 }
 
 /** Copies the retained records into a new buffer, after space for the batch header. */
-function copied(records: Uint8Array, { ranges, recordBytes }: Kept): Uint8Array {
+function copyRecords(records: Uint8Array, { ranges, recordBytes }: RetainedRecords): Uint8Array {
   // Zero-filling the buffer would cost more than the rest of this function.
   const bytes = Buffer.allocUnsafe(BATCH_HEADER_BYTES + recordBytes)
   let end = BATCH_HEADER_BYTES
@@ -109,7 +109,11 @@ function copied(records: Uint8Array, { ranges, recordBytes }: Kept): Uint8Array 
 }
 
 /** Like `copyRecords`, but adds `shiftMs` to the timestamp delta of each record. */
-function shifted(records: Uint8Array, { ranges, recordBytes }: Kept, shiftMs: number): Uint8Array {
+function copyShiftedRecords(
+  records: Uint8Array,
+  { ranges, recordBytes }: RetainedRecords,
+  shiftMs: number
+): Uint8Array {
   const writer = new ByteWriter(BATCH_HEADER_BYTES + recordBytes)
   writer.bytes(new Uint8Array(BATCH_HEADER_BYTES))
   for (let index = 0; index < ranges.length; index += 2) {

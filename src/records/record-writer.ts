@@ -21,12 +21,12 @@ export interface NewRecord {
  * The maximum overhead per record: length, attributes and both deltas (5 + 1 + 10 + 5 bytes), plus key length, value
  * length and header count (5 bytes each).
  */
-const MOST_OVERHEAD_BYTES = 21 + 15
+const OVERHEAD_BYTES_MAX = 21 + 15
 /** Up to this length, copying in a loop is faster than `TypedArray.set`. */
 const SHORT_BYTES = 64
-const MOST_VARINT_BYTES = 5
+const VARINT_BYTES_MAX = 5
 /** A UTF-16 code unit takes at most three bytes in UTF-8. */
-const MOST_UTF8_BYTES = 3
+const UTF8_BYTES_MAX = 3
 
 /** Returns an upper bound for the uncompressed size of a record, excluding the batch header. */
 export function recordSizeUpperBound(
@@ -34,9 +34,9 @@ export function recordSizeUpperBound(
   value: Uint8Array | null,
   headers: readonly RecordHeader[]
 ): number {
-  let size = MOST_OVERHEAD_BYTES + lengthOf(key) + lengthOf(value)
+  let size = OVERHEAD_BYTES_MAX + lengthOf(key) + lengthOf(value)
   for (const header of headers) {
-    size += 2 * MOST_VARINT_BYTES + MOST_UTF8_BYTES * header.key.length + lengthOf(header.value)
+    size += 2 * VARINT_BYTES_MAX + UTF8_BYTES_MAX * header.key.length + lengthOf(header.value)
   }
   return size
 }
@@ -98,7 +98,7 @@ export class RecordWriter {
 
   /** Grows the buffer if needed to fit a record of `size` bytes plus its length field, and returns the buffer. */
   #reserve(size: number): Buffer {
-    const end = this.#at + MOST_VARINT_BYTES + size
+    const end = this.#at + VARINT_BYTES_MAX + size
     if (end > this.#bytes.length) {
       const grown = Buffer.allocUnsafeSlow(Math.max(end, 2 * this.#bytes.length))
       grown.set(this.#bytes.subarray(0, this.#at))
@@ -111,9 +111,9 @@ export class RecordWriter {
 // The following functions write at position `at` and return the position after the written bytes.
 
 function putStart(to: Uint8Array, at: number, size: number, timestampDelta: number, offsetDelta: number): number {
-  const behindSize = putVarint(to, at, size)
-  to[behindSize] = 0
-  return putVarint(to, putVarlong(to, behindSize + 1, timestampDelta), offsetDelta)
+  const afterSize = putVarint(to, at, size)
+  to[afterSize] = 0
+  return putVarint(to, putVarlong(to, afterSize + 1, timestampDelta), offsetDelta)
 }
 
 function putHeaders(to: Buffer, at: number, headers: readonly RecordHeader[]): number {

@@ -29,9 +29,15 @@ export function* batchesIn(bytes: Uint8Array): Generator<number, void, undefined
     const left = bytes.length - at
     const size = left < batch.BATCH_HEADER_BYTES ? 0 : batch.batchBytes(bytes, at)
     if (size < batch.BATCH_HEADER_BYTES || size > left) {
-      throw corruptBatch(at, size === 0 ? `the remaining ${left} bytes are not a batch` : `invalid batch size ${size} with ${left} bytes remaining`)
+      throw corruptBatch(
+        at,
+        size === 0
+          ? `the remaining ${left} bytes are not a batch`
+          : `invalid batch size ${size} with ${left} bytes remaining`
+      )
     }
-    if (batch.magic(bytes, at) !== batch.BATCH_MAGIC) throw corruptBatch(at, `unsupported magic byte ${batch.magic(bytes, at)}`)
+    if (batch.magic(bytes, at) !== batch.BATCH_MAGIC)
+      throw corruptBatch(at, `unsupported magic byte ${batch.magic(bytes, at)}`)
     yield at
     at += size
   }
@@ -185,7 +191,10 @@ export function cursorOver(bytes: Uint8Array, at: number, maxBytes = STORED_BATC
   const end = at + batch.batchBytes(bytes, at)
   const codec = codecById(batch.codecOf(bytes, at))
   if (codec === undefined) {
-    throw weirError('UNSUPPORTED_COMPRESSION_TYPE', `unknown compression type ${batch.codecOf(bytes, at)} in the batch at byte ${at}`)
+    throw weirError(
+      'UNSUPPORTED_COMPRESSION_TYPE',
+      `unknown compression type ${batch.codecOf(bytes, at)} in the batch at byte ${at}`
+    )
   }
   if (codec.id === 0) return new RecordCursor(bytes, from, end)
   try {
@@ -212,6 +221,6 @@ export function markerAt(bytes: Uint8Array, at: number): Marker | undefined {
   return undefined
 }
 
-export function corruptBatch(at: number, wrong: string, cause?: unknown): WeirError {
-  return new WeirError(fault('CORRUPT_MESSAGE', `the batch at byte ${at} is corrupt: ${wrong}`), cause)
+export function corruptBatch(at: number, problem: string, cause?: unknown): WeirError {
+  return new WeirError(fault('CORRUPT_MESSAGE', `the batch at byte ${at} is corrupt: ${problem}`), cause)
 }

@@ -7,7 +7,7 @@ import { fault, type Fault } from '../base/error-code.ts'
 import { PRODUCED_BATCH_BYTES_MAX } from '../base/size-limits.ts'
 import * as batch from './batch.ts'
 import { codecById, type Codec } from './compression.ts'
-import { ordinaryExpansion } from './decompression-limit.ts'
+import { baseExpansionLimit } from './decompression-limit.ts'
 import { RecordCursor } from './record-cursor.ts'
 
 /** Limits the rate at which a broker decompresses batches that expand beyond `baseExpansionLimit`. */
@@ -35,7 +35,7 @@ export interface BatchLimits {
  * The minimum record size: one byte each for the length, attributes, timestamp delta, offset delta, key length, value
  * length and header count.
  */
-const LEAST_RECORD_BYTES = 7
+const RECORD_BYTES_MIN = 7
 /** The value that producers send for a record without a timestamp. */
 const NO_TIMESTAMP = -1
 /** The maximum number of invalid records that a response lists. */
@@ -53,13 +53,15 @@ export function validateProduceBatch(bytes: Uint8Array, limits: BatchLimits): Fa
 
 function checkEnvelope(bytes: Uint8Array, limits: BatchLimits): Fault | undefined {
   if (bytes.length < batch.BATCH_HEADER_BYTES) {
-    return invalid(`${bytes.length} bytes are too few for a record batch, whose header needs ${batch.BATCH_HEADER_BYTES}`)
+    return invalid(
+      `${bytes.length} bytes are too few for a record batch, whose header needs ${batch.BATCH_HEADER_BYTES}`
+    )
   }
   if (bytes.length > limits.maxMessageBytes) {
     return fault(
       'MESSAGE_TOO_LARGE',
       `batch of ${bytes.length} bytes exceeds max.message.bytes=${limits.maxMessageBytes}`,
-      'send smaller batches, or increase the topic\'s max.message.bytes'
+      "send smaller batches, or increase the topic's max.message.bytes"
     )
   }
   if (bytes.length > PRODUCED_BATCH_BYTES_MAX) {
@@ -73,10 +75,14 @@ function checkEnvelope(bytes: Uint8Array, limits: BatchLimits): Fault | undefine
   const notSingle = checkSingleBatch(bytes)
   if (notSingle !== undefined) return notSingle
   if (batch.magic(bytes) < batch.BATCH_MAGIC) {
-    return invalid(`message format v${batch.magic(bytes)} (clients older than Kafka 0.11) is not supported; use message format v2`)
+    return invalid(
+      `message format v${batch.magic(bytes)} (clients older than Kafka 0.11) is not supported; use message format v2`
+    )
   }
-  const wrong = batch.checkFrame(bytes, 0, bytes.length)
-  return wrong === undefined ? undefined : fault('CORRUPT_MESSAGE', `the batch is corrupt: ${wrong}`, 'resend the batch')
+  const problem = batch.checkFrame(bytes, 0, bytes.length)
+  return problem === undefined
+    ? undefined
+    : fault('CORRUPT_MESSAGE', `the batch is corrupt: ${problem}`, 'resend the batch')
 }
 
 /**
@@ -93,8 +99,8 @@ export function checkSingleBatch(bytes: Uint8Array): Fault | undefined {
 function checkHeader(bytes: Uint8Array): Fault | undefined {
   const wrongTime = batch.checkHeaderTimes(bytes, 0)
   if (wrongTime !== undefined) return fault('INVALID_TIMESTAMP', wrongTime, 'send milliseconds since the Unix epoch')
-  const wrong = batch.checkNumbers(bytes, 0)
-  if (wrong !== undefined) return invalid(wrong)
+  const problem = batch.checkNumbers(bytes, 0)
+  if (problem !== undefined) return invalid(problem)
   const first = batch.baseOffset(bytes)
   if (first !== 0) return invalid(`invalid base offset ${first}: producers must send 0`)
   const count = batch.recordCount(bytes)
@@ -136,11 +142,11 @@ function checkRecords(bytes: Uint8Array, limits: BatchLimits): Fault | undefined
 }
 
 function expand(codec: Codec, compressed: Uint8Array, budget: ExpansionBudget): Uint8Array | Fault {
-  const ordinaryBytes = ordinaryExpansion(compressed.length)
-  const limit = budget.isSpent ? ordinaryBytes : PRODUCED_BATCH_BYTES_MAX
+  const baseLimit = baseExpansionLimit(compressed.length)
+  const limit = budget.isSpent ? baseLimit : PRODUCED_BATCH_BYTES_MAX
   try {
     const records = codec.decompress(compressed, limit, true)
-    if (records.length > ordinaryBytes) budget.spend(records.length)
+    if (records.length > baseLimit) budget.spend(records.length)
     return records
   } catch (error) {
     // Charge the full limit, because the codec may have decompressed that much before it failed.
@@ -163,8 +169,10 @@ function expand(codec: Codec, compressed: Uint8Array, budget: ExpansionBudget): 
 function walkRecords(header: Uint8Array, records: Uint8Array, from: number, limits: BatchLimits): Fault | undefined {
   const count = batch.recordCount(header)
   const end = records.length
-  if (count > (end - from) / LEAST_RECORD_BYTES) {
-    return invalid(`record count ${count} is too large for ${end - from} bytes of records (a record needs at least ${LEAST_RECORD_BYTES} bytes)`)
+  if (count > (end - from) / RECORD_BYTES_MIN) {
+    return invalid(
+      `record count ${count} is too large for ${end - from} bytes of records (a record needs at least ${RECORD_BYTES_MIN} bytes)`
+    )
   }
   const base = batch.baseTimestamp(header)
   const cursor = new RecordCursor(records, from, end)
@@ -190,7 +198,7 @@ function walkRecords(header: Uint8Array, records: Uint8Array, from: number, limi
   }
   if (cursor.at !== end) return invalid(`found ${end - cursor.at} trailing bytes after the last of ${count} records`)
   if (withoutKey.length + badTimes.length === 0) return checkTimestamps(header, earliest, latest, limits)
-  const wrong =
+  const problem =
     badTimes.length > 0
       ? checkTimestamps(header, earliest, latest, limits)!
       : fault(
@@ -199,7 +207,7 @@ function walkRecords(header: Uint8Array, records: Uint8Array, from: number, limi
             '(cleanup.policy); nothing was written',
           'set a key on every record'
         )
-  return { ...wrong, records: recordFaults(withoutKey, badTimes) }
+  return { ...problem, records: recordFaults(withoutKey, badTimes) }
 }
 
 function recordFaults(withoutKey: readonly number[], badTimes: readonly number[]) {
@@ -217,8 +225,9 @@ function recordFaults(withoutKey: readonly number[], badTimes: readonly number[]
 function walkRecord(cursor: RecordCursor, index: number, bytesMax: number, withoutKey: number[] | undefined): number {
   const length = cursor.varint()
   const end = cursor.at + length
-  if (length < LEAST_RECORD_BYTES - 1 || end > cursor.end) return cursor.fail(`invalid record length ${length}`)
-  if (length > bytesMax) return cursor.fail(`record size of ${length} bytes exceeds max.decompressed.message.bytes=${bytesMax}`)
+  if (length < RECORD_BYTES_MIN - 1 || end > cursor.end) return cursor.fail(`invalid record length ${length}`)
+  if (length > bytesMax)
+    return cursor.fail(`record size of ${length} bytes exceeds max.decompressed.message.bytes=${bytesMax}`)
   cursor.int8()
   const timestampDelta = cursor.varlong()
   const offsetDelta = cursor.varint()
@@ -231,13 +240,17 @@ function walkRecord(cursor: RecordCursor, index: number, bytesMax: number, witho
     cursor.skipBytes('a header key', false)
     cursor.skipBytes('a header value', true)
   }
-  if (cursor.at !== end) return cursor.fail(`record length ${length} differs from the size of its fields by ${cursor.at - end}`)
+  if (cursor.at !== end)
+    return cursor.fail(`record length ${length} differs from the size of its fields by ${cursor.at - end}`)
   return timestampDelta
 }
 
 function checkTimestamps(header: Uint8Array, earliest: number, latest: number, limits: BatchLimits): Fault | undefined {
   if (earliest < 0 || !Number.isSafeInteger(latest)) {
-    return fault('INVALID_TIMESTAMP', `invalid record timestamps from ${earliest} to ${latest}: expected 0 to 2^53−1, or -1 for none`)
+    return fault(
+      'INVALID_TIMESTAMP',
+      `invalid record timestamps from ${earliest} to ${latest}: expected 0 to 2^53−1, or -1 for none`
+    )
   }
   // As in Kafka, a CreateTime topic accepts a batch marked LogAppendTime and converts it to CreateTime.
   const isAppendTime = batch.timestampType(header) === 'LogAppendTime'
@@ -252,7 +265,7 @@ function checkTimestamps(header: Uint8Array, earliest: number, latest: number, l
       'INVALID_TIMESTAMP',
       `timestamp ${earliest} is ${nowMs - earliest} ms in the past, ` +
         `which exceeds message.timestamp.before.max.ms=${timestampBeforeMaxMs}`,
-      'check the producer\'s clock'
+      "check the producer's clock"
     )
   }
   if (latest - nowMs > timestampAfterMaxMs) {
@@ -260,7 +273,7 @@ function checkTimestamps(header: Uint8Array, earliest: number, latest: number, l
       'INVALID_TIMESTAMP',
       `timestamp ${latest} is ${latest - nowMs} ms in the future, ` +
         `which exceeds message.timestamp.after.max.ms=${timestampAfterMaxMs}`,
-      'check the producer\'s clock'
+      "check the producer's clock"
     )
   }
   // kafkajs sends the timestamp of the last record instead of the largest one.
@@ -268,6 +281,6 @@ function checkTimestamps(header: Uint8Array, earliest: number, latest: number, l
   return undefined
 }
 
-function invalid(wrong: string): Fault {
-  return fault('INVALID_RECORD', wrong)
+function invalid(problem: string): Fault {
+  return fault('INVALID_RECORD', problem)
 }

@@ -16,7 +16,7 @@ export interface ZstdFrame {
   readonly from: number
   readonly to: number
   /** An upper bound for the decompressed size. */
-  readonly mostBytes: number
+  readonly maxContentBytes: number
   /** True if the frame declares its content size, in which case `maxContentBytes` is exact. */
   readonly exact: boolean
 }
@@ -54,7 +54,9 @@ function frameAt(bytes: Uint8Array, from: number, forJava: boolean): ZstdFrame {
   if (!singleSegment) {
     const window = windowSize(littleEndian(bytes, at, 1))
     if (forJava && window > JAVA_WINDOW_BYTES) {
-      throw new Error(`zstd window size of ${window} bytes exceeds the ${JAVA_WINDOW_BYTES} bytes that Java consumers support`)
+      throw new Error(
+        `zstd window size of ${window} bytes exceeds the ${JAVA_WINDOW_BYTES} bytes that Java consumers support`
+      )
     }
     maxBlock = Math.min(maxBlock, window)
     at++
@@ -66,11 +68,11 @@ function frameAt(bytes: Uint8Array, from: number, forJava: boolean): ZstdFrame {
   const blocks = blocksFrom(bytes, at, maxBlock)
   const to = blocks.to + ((descriptor & CHECKSUM_BIT) === 0 ? 0 : 4)
   if (to > bytes.length) throw new Error('a zstd frame extends past the end of the data')
-  if (sizeBytes === 0) return { from, to, mostBytes: blocks.mostBytes, exact: false }
-  if (claimed > blocks.mostBytes) {
-    throw new Error(`zstd frame declares ${claimed} bytes, but its blocks hold at most ${blocks.mostBytes}`)
+  if (sizeBytes === 0) return { from, to, maxContentBytes: blocks.maxContentBytes, exact: false }
+  if (claimed > blocks.maxContentBytes) {
+    throw new Error(`zstd frame declares ${claimed} bytes, but its blocks hold at most ${blocks.maxContentBytes}`)
   }
-  return { from, to, mostBytes: claimed, exact: true }
+  return { from, to, maxContentBytes: claimed, exact: true }
 }
 
 function windowSize(descriptor: number): number {
@@ -78,20 +80,20 @@ function windowSize(descriptor: number): number {
   return base + (base / 8) * (descriptor & 7)
 }
 
-function blocksFrom(bytes: Uint8Array, from: number, maxBlock: number): { to: number; mostBytes: number } {
+function blocksFrom(bytes: Uint8Array, from: number, maxBlock: number): { to: number; maxContentBytes: number } {
   let at = from
-  let mostBytes = 0
+  let maxContentBytes = 0
   for (;;) {
     const header = littleEndian(bytes, at, 3)
     const type = (header >> 1) & 3
     const size = header >> 3
     at += 3
-    if (type === RAW_BLOCK || type === RUN_BLOCK) mostBytes += size
-    else if (type === COMPRESSED_BLOCK) mostBytes += maxBlock
+    if (type === RAW_BLOCK || type === RUN_BLOCK) maxContentBytes += size
+    else if (type === COMPRESSED_BLOCK) maxContentBytes += maxBlock
     else throw new Error('a zstd block has a reserved block type')
     at += type === RUN_BLOCK ? 1 : size
     if (at > bytes.length) throw new Error('a zstd block extends past the end of the data')
-    if ((header & 1) === 1) return { to: at, mostBytes }
+    if ((header & 1) === 1) return { to: at, maxContentBytes }
   }
 }
 

@@ -46,7 +46,9 @@ export function frameFault(bytes: Uint8Array, at: number, left: number): FrameFa
   if (size > STORED_BATCH_BYTES_MAX) {
     return { problem: `batch size ${size} exceeds the maximum of ${STORED_BATCH_BYTES_MAX} bytes`, cutShort: false }
   }
-  return size <= left ? undefined : { problem: `batch size ${size} exceeds the ${left} bytes remaining in the file`, cutShort: true }
+  return size <= left
+    ? undefined
+    : { problem: `batch size ${size} exceeds the ${left} bytes remaining in the file`, cutShort: true }
 }
 
 /** Like `frameFault`, but also checks that the offsets and maximum timestamp in the header are in range. */
@@ -85,17 +87,17 @@ export function offsetInSegment(
 export function offsetFault(
   bytes: Uint8Array,
   at: number,
-  place: {
+  segment: {
     readonly nextOffset: number
     readonly segmentBase: number
   }
 ): string | undefined {
-  const first = offsetInSegment(bytes, at, place)
-  if (first < place.nextOffset) return `base offset ${first} is below the next expected offset ${place.nextOffset}`
-  const relative = lastOffset(bytes, at) - place.segmentBase
+  const first = offsetInSegment(bytes, at, segment)
+  if (first < segment.nextOffset) return `base offset ${first} is below the next expected offset ${segment.nextOffset}`
+  const relative = lastOffset(bytes, at) - segment.segmentBase
   return relative <= RELATIVE_OFFSET_MAX
     ? undefined
-    : `last offset ${lastOffset(bytes, at)} exceeds the segment's base offset ${place.segmentBase} by more than 2^31−1`
+    : `last offset ${lastOffset(bytes, at)} exceeds the segment's base offset ${segment.segmentBase} by more than 2^31−1`
 }
 
 /**
@@ -103,5 +105,7 @@ export function offsetFault(
  * leave a stale epoch, because the checksum does not cover that field. An epoch of -1 (none) is always valid.
  */
 export function epochFault(epoch: number, before: number): string | undefined {
-  return epoch < 0 || epoch >= before ? undefined : `leader epoch ${epoch} is lower than the preceding leader epoch ${before}`
+  return epoch < 0 || epoch >= before
+    ? undefined
+    : `leader epoch ${epoch} is lower than the preceding leader epoch ${before}`
 }

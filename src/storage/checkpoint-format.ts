@@ -15,18 +15,18 @@ function encodeLines(lines: readonly string[]): string {
  */
 function decodeLines(text: string, fields: number): Result<readonly (readonly string[])[]> {
   const [version, count, ...rest] = text.split('\n')
-  if (version !== VERSION) return garbled(1, version ?? '', `version ${VERSION}`)
-  if (count === undefined || !/^\d{1,9}$/.test(count)) return garbled(2, count ?? '', 'the number of entries')
+  if (version !== VERSION) return invalidLine(1, version ?? '', `version ${VERSION}`)
+  if (count === undefined || !/^\d{1,9}$/.test(count)) return invalidLine(2, count ?? '', 'the number of entries')
   const lines = rest.at(-1) === '' ? rest.slice(0, -1) : rest
   if (lines.length !== Number(count)) {
     return refuse('KAFKA_STORAGE_ERROR', `line 2 declares ${count} entries, but ${lines.length} follow`)
   }
   const entries = lines.map((line) => line.split(' '))
   const wrong = entries.findIndex((parts) => parts.length !== fields)
-  return wrong < 0 ? ok(entries) : garbled(wrong + 3, lines[wrong]!, `${fields} fields`)
+  return wrong < 0 ? ok(entries) : invalidLine(wrong + 3, lines[wrong]!, `${fields} fields`)
 }
 
-function garbled(line: number, found: string, expected: string): Refused {
+function invalidLine(line: number, found: string, expected: string): Refused {
   return refuse('KAFKA_STORAGE_ERROR', `line ${line} is ${JSON.stringify(found.slice(0, 100))}, expected ${expected}`)
 }
 
@@ -39,13 +39,13 @@ function decodeNumber(text: string | undefined, max: number): number | undefined
 
 // ---- recovery-point-offset-checkpoint, log-start-offset-checkpoint, replication-offset-checkpoint -------
 
-export interface OffsetEntry {
+export interface CheckpointEntry {
   readonly topic: string
   readonly partition: number
   readonly offset: number
 }
 
-export function encodeOffsets(entries: Iterable<OffsetEntry>): string {
+export function encodeOffsets(entries: Iterable<CheckpointEntry>): string {
   return encodeLines(Array.from(entries, ({ topic, partition, offset }) => `${topic} ${partition} ${offset}`))
 }
 
@@ -53,15 +53,15 @@ export function encodeOffsets(entries: Iterable<OffsetEntry>): string {
  * Decodes an offset checkpoint file. If a partition is listed twice, the smaller offset is used, because an offset that
  * is too small only causes a longer scan. Fails with KAFKA_STORAGE_ERROR if any line is invalid.
  */
-export function decodeOffsets(text: string): Result<readonly OffsetEntry[]> {
+export function decodeOffsets(text: string): Result<readonly CheckpointEntry[]> {
   const lines = decodeLines(text, 3)
   if (!lines.ok) return lines
-  const entries = new Map<string, OffsetEntry>()
+  const entries = new Map<string, CheckpointEntry>()
   for (const [index, [topic, partitionText, offsetText]] of lines.value.entries()) {
     const partition = decodeNumber(partitionText, 0x7fffffff)
     const offset = decodeNumber(offsetText, Number.MAX_SAFE_INTEGER)
     if (topic === undefined || topic === '' || partition === undefined || offset === undefined) {
-      return garbled(index + 3, lines.value[index]!.join(' '), '"topic partition offset"')
+      return invalidLine(index + 3, lines.value[index]!.join(' '), '"topic partition offset"')
     }
     const key = `${topic} ${partition}`
     if (offset < (entries.get(key)?.offset ?? Infinity)) entries.set(key, { topic, partition, offset })
@@ -98,7 +98,12 @@ export function decodeEpochs(text: string): Result<readonly EpochStart[]> {
       epoch !== undefined &&
       startOffset !== undefined &&
       (last === undefined || (epoch > last.epoch && startOffset > last.startOffset))
-    if (!rises) return garbled(index + 3, lines.value[index]!.join(' '), '"epoch offset", both greater than on the previous line')
+    if (!rises)
+      return invalidLine(
+        index + 3,
+        lines.value[index]!.join(' '),
+        '"epoch offset", both greater than on the previous line'
+      )
     entries.push({ epoch, startOffset })
   }
   return ok(entries)

@@ -8,7 +8,7 @@ export const OFFSET_ENTRY_BYTES = 8
 export const TIME_ENTRY_BYTES = 12
 
 /** An entry of the .index file: the last offset of a batch, and the batch's start position in the .log file. */
-export interface OffsetEntry {
+export interface OffsetIndexEntry {
   readonly relativeOffset: number
   readonly position: number
 }
@@ -18,13 +18,13 @@ export function writeOffsetEntry(into: Uint8Array, relativeOffset: number, posit
   writeInt32(into, position, 4)
 }
 
-export function readOffsetEntry(bytes: Uint8Array, entry: number): OffsetEntry {
+export function readOffsetEntry(bytes: Uint8Array, entry: number): OffsetIndexEntry {
   const at = entry * OFFSET_ENTRY_BYTES
   return { relativeOffset: readUint32(bytes, at), position: readUint32(bytes, at + 4) }
 }
 
 /** An entry of the .timeindex file: the largest timestamp so far, and the last offset of the batch that contains it. */
-export interface TimeEntry {
+export interface TimeIndexEntry {
   readonly timestamp: number
   readonly relativeOffset: number
 }
@@ -35,7 +35,7 @@ export function writeTimeEntry(into: Uint8Array, timestamp: number, relativeOffs
 }
 
 /** Reads a time index entry. Throws RangeError if the timestamp is outside ±(2^53−1). */
-export function readTimeEntry(bytes: Uint8Array, entry: number): TimeEntry {
+export function readTimeEntry(bytes: Uint8Array, entry: number): TimeIndexEntry {
   const at = entry * TIME_ENTRY_BYTES
   return { timestamp: readInt64(bytes, at), relativeOffset: readUint32(bytes, at + 8) }
 }

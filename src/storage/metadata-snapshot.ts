@@ -35,12 +35,14 @@ export function encodeSnapshotHeader({ index, term, data }: MetadataSnapshot): U
  */
 export function decodeSnapshot(bytes: Uint8Array): MetadataSnapshot & { readonly problem: string | undefined } {
   const data = bytes.subarray(SNAPSHOT_HEADER_BYTES)
-  const damaged = (problem: string) => ({ index: -1, term: -1, data, problem })
-  if (bytes.length < SNAPSHOT_HEADER_BYTES) return damaged(`has ${bytes.length} bytes, which is too short for the header`)
+  const invalidHeader = (problem: string) => ({ index: -1, term: -1, data, problem })
+  if (bytes.length < SNAPSHOT_HEADER_BYTES)
+    return invalidHeader(`has ${bytes.length} bytes, which is too short for the header`)
   if (readUint32(bytes, HEADER_CRC_AT) !== crc32c(bytes.subarray(0, HEADER_CRC_AT))) {
-    return damaged('has a corrupt header')
+    return invalidHeader('has a corrupt header')
   }
-  if (readInt32(bytes, 0) !== MAGIC || readInt32(bytes, 4) !== VERSION) return damaged(`is not a version ${VERSION} snapshot`)
+  if (readInt32(bytes, 0) !== MAGIC || readInt32(bytes, 4) !== VERSION)
+    return invalidHeader(`is not a version ${VERSION} snapshot`)
   const dataBytes = readInt64(bytes, 24)
   const problem =
     data.length !== dataBytes

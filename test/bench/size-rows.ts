@@ -7,7 +7,7 @@ import { LocalCluster } from '../../src/cli/local/local-cluster.ts'
 import { connect, type Weir } from '../../src/client/index.ts'
 import { fetch } from '../../src/kafka/messages/record-messages.ts'
 import { nodeDisk } from '../../src/os/node-disk.ts'
-import { CONFIG, dirBench } from '../log/bench.ts'
+import { CONFIG, createDataDirFixture } from '../log/log-fixture.ts'
 import { batch } from '../log/samples.ts'
 import { KafkaClient } from '../support/kafka-client.ts'
 import { median } from '../support/numbers.ts'
@@ -124,7 +124,12 @@ async function fillStopped(
 ): Promise<void> {
   const [{ clusterId }, { partitions, topicId }] = [await admin.describeCluster(), await admin.describeTopic(topic)]
   await stopAll(cluster, 'SIGTERM')
-  const logs = await dirBench().open({ disk: nodeDisk(), dir: cluster.brokers[0]!.dir, clusterId, tailCacheBytes: 0 })
+  const logs = await createDataDirFixture().open({
+    disk: nodeDisk(),
+    dir: cluster.brokers[0]!.dir,
+    clusterId,
+    tailCacheBytes: 0
+  })
   const log = await logs.open({ topic, topicId, partition: 0, config: { ...CONFIG, segmentBytes: 2 ** 30 } })
   const bytes = batch(0, { valueBytes: RECORD_BYTES, timestamp: Date.now() })
   while (log.logEndOffset < records) {

@@ -19,7 +19,7 @@ import { batchesIn } from '../../src/records/record.ts'
 import type { NewRecord } from '../../src/records/record-writer.ts'
 import { replacementFileName } from '../../src/storage/file-names.ts'
 import { scratch } from '../support/scratch.ts'
-import { NO_SCRUB, cleanerOf } from '../log/bench.ts'
+import { NO_SCRUB, cleanerOf } from '../log/log-fixture.ts'
 import { run } from './fake-process.ts'
 
 const RECORDS = 60

@@ -190,7 +190,7 @@ describe('an internal error', () => {
     await weir.admin.createTopic({ name: 'torn', partitions: 1 })
     await cluster.leaderOf('torn', 0)
     expect(await produce('torn')).to.equal('NONE')
-    injectBug(Segment.prototype, 'written')
+    injectBug(Segment.prototype, 'recordWriteTime')
     expect(await produce('torn')).to.equal('UNKNOWN_SERVER_ERROR')
     await until(async () => ((await produce('torn')) === 'NONE' ? undefined : 'still offline'), 30_000)
     const offsets: number[] = []

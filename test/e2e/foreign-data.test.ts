@@ -160,7 +160,7 @@ describe('data that is not of this cluster', () => {
             writeFileSync(join(node.directory, name), text)
           }
           const before = contentsOf(node.directory)
-          expect(String(await failureOf(node.start()))).to.contain('is a data directory of Apache Kafka')
+          expect(String(await failureOf(node.start()))).to.contain('is an Apache Kafka data directory')
           expect(contentsOf(node.directory)).to.deep.equal(before)
         }
       })

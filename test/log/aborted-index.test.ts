@@ -4,7 +4,7 @@ import { expect } from 'chai'
 
 import type { PartitionLog } from '../../broker/log/partition-log.ts'
 import { buildControlBatch } from '../../src/records/builder.ts'
-import { dirBench, orders, type DirBench } from './bench.ts'
+import { createDataDirFixture, orders, type DataDirFixture } from './log-fixture.ts'
 import { batch, concat, DIR } from './samples.ts'
 
 const PRODUCER = { producerId: 3, producerEpoch: 0, leaderEpoch: 0 }
@@ -21,8 +21,8 @@ function aborted(number: number): Uint8Array {
 /** With this configuration, each segment holds one transaction. */
 const LOG = orders({ segmentBytes: aborted(0).length })
 
-async function run(bench: DirBench, ...numbers: readonly number[]): Promise<PartitionLog> {
-  const manager = await bench.open()
+async function run(fixture: DataDirFixture, ...numbers: readonly number[]): Promise<PartitionLog> {
+  const manager = await fixture.open()
   const log = await manager.open(LOG)
   expect(log.appendReplicated(concat(...numbers.map(aborted))).ok).to.equal(true)
   await log.flushNow()
@@ -32,13 +32,13 @@ async function run(bench: DirBench, ...numbers: readonly number[]): Promise<Part
 }
 
 /** Returns a fixture with a copy of the files as they would be after a crash. */
-function crashed({ disk }: DirBench, ...without: readonly string[]): DirBench {
-  const bench = dirBench()
+function crashed({ disk }: DataDirFixture, ...without: readonly string[]): DataDirFixture {
+  const fixture = createDataDirFixture()
   disk.losePower()
   for (const { path } of disk.view()) {
-    if (!without.some((suffix) => path.endsWith(suffix))) bench.disk.put(path, disk.copyOf(path))
+    if (!without.some((suffix) => path.endsWith(suffix))) fixture.disk.put(path, disk.copyOf(path))
   }
-  return bench
+  return fixture
 }
 
 function abortedOffsets(log: PartitionLog): readonly number[] {
@@ -47,47 +47,47 @@ function abortedOffsets(log: PartitionLog): readonly number[] {
 
 describe('aborted transaction index', () => {
   it('survives a second crash when the first occurred between a segment roll and writing its index', async () => {
-    const first = dirBench()
+    const first = createDataDirFixture()
     await run(first, 0, 1)
     const second = crashed(first, '.snapshot', '.txnindex')
     expect(abortedOffsets(await run(second, 2))).to.deep.equal([0, 2, 4])
     expect(abortedOffsets(await run(crashed(second)))).to.deep.equal([0, 2, 4])
   })
 
-  const damages: Record<string, (bytes: Uint8Array) => Uint8Array> = {
+  const corruptions: Record<string, (bytes: Uint8Array) => Uint8Array> = {
     'is truncated': (bytes) => bytes.subarray(0, 20),
     'is empty': (bytes) => bytes.subarray(0, 0),
     'is zeros': (bytes) => bytes.fill(0),
     'has a first offset after its marker': (bytes) => bytes.fill(9, 17, 18)
   }
-  for (const [how, damage] of Object.entries(damages)) {
+  for (const [how, corrupt] of Object.entries(corruptions)) {
     it(`is rebuilt from the batches when the index file ${how}`, async () => {
-      const first = dirBench()
+      const first = createDataDirFixture()
       await run(first, 0, 1, 2)
       const second = crashed(first)
-      second.disk.put(FIRST_INDEX, damage(first.disk.copyOf(FIRST_INDEX)))
+      second.disk.put(FIRST_INDEX, corrupt(first.disk.copyOf(FIRST_INDEX)))
       expect(abortedOffsets(await run(second))).to.deep.equal([0, 2, 4])
       expect(crashed(second).disk.copyOf(FIRST_INDEX)).to.deep.equal(first.disk.copyOf(FIRST_INDEX))
     })
   }
 
   it('is rebuilt from the batches after a clean shutdown when summaries, indexes and snapshots are deleted', async () => {
-    const bench = dirBench()
-    const manager = await bench.open()
+    const fixture = createDataDirFixture()
+    const manager = await fixture.open()
     const log = await manager.open(LOG)
     expect(log.appendReplicated(concat(...[0, 1, 2].map(aborted))).ok).to.equal(true)
     log.setHighWatermark(log.logEndOffset)
     await manager.close(1)
-    const next = await crashed(bench, 'log-summaries', '.txnindex', '.snapshot').open()
+    const next = await crashed(fixture, 'log-summaries', '.txnindex', '.snapshot').open()
     expect(abortedOffsets(await next.open(LOG))).to.deep.equal([0, 2, 4])
   })
 
   it('takes the log offline for recovery when a truncation finds a corrupt index file', async () => {
-    const bench = dirBench()
-    const log = await run(bench, 0, 1, 2)
-    bench.disk.put(FIRST_INDEX, new Uint8Array(5))
+    const fixture = createDataDirFixture()
+    const log = await run(fixture, 0, 1, 2)
+    fixture.disk.put(FIRST_INDEX, new Uint8Array(5))
     await log.truncateTo(4)
     expect(log.offline).to.equal(true)
-    expect(abortedOffsets(await run(crashed(bench)))).to.include.members([0, 2])
+    expect(abortedOffsets(await run(crashed(fixture)))).to.include.members([0, 2])
   })
 })

@@ -2,43 +2,44 @@
 
 import { expect } from 'chai'
 
-import { borrow, giveBack, share } from '../../broker/log/buffer-pool.ts'
+import { borrowBuffer, releaseBuffer, retainBuffer } from '../../broker/log/buffer-pool.ts'
 
 const LARGE = 1024 * 1024
 
 describe('buffer pool', () => {
   it('reuses a buffer only after it is released', () => {
-    const one = borrow(LARGE)
-    const other = borrow(LARGE - 1)
+    const one = borrowBuffer(LARGE)
+    const other = borrowBuffer(LARGE - 1)
     expect(other.length).to.equal(LARGE - 1)
     expect(other.buffer).to.not.equal(one.buffer)
-    giveBack(one.subarray(10, 20))
-    const again = borrow(LARGE / 2 + 1)
+    releaseBuffer(one.subarray(10, 20))
+    const again = borrowBuffer(LARGE / 2 + 1)
     expect(again.buffer).to.equal(one.buffer)
-    expect(borrow(LARGE).buffer).to.not.equal(one.buffer)
+    expect(borrowBuffer(LARGE).buffer).to.not.equal(one.buffer)
   })
 
   it('reuses a shared buffer only after all references are released', () => {
-    const one = borrow(LARGE)
-    share(one)
-    giveBack(one)
-    expect(borrow(LARGE).buffer).to.not.equal(one.buffer)
-    giveBack(one)
-    expect(borrow(LARGE).buffer).to.equal(one.buffer)
+    const one = borrowBuffer(LARGE)
+    retainBuffer(one)
+    releaseBuffer(one)
+    expect(borrowBuffer(LARGE).buffer).to.not.equal(one.buffer)
+    releaseBuffer(one)
+    expect(borrowBuffer(LARGE).buffer).to.equal(one.buffer)
   })
 
   it('ignores a double release and buffers that are not from the pool', () => {
-    const one = borrow(LARGE)
-    giveBack(one)
-    giveBack(one)
+    const one = borrowBuffer(LARGE)
+    releaseBuffer(one)
+    releaseBuffer(one)
     const foreign = new Uint8Array(LARGE)
-    giveBack(foreign)
-    const next = [borrow(LARGE), borrow(LARGE), borrow(LARGE)].map(({ buffer }) => buffer)
+    releaseBuffer(foreign)
+    const next = [borrowBuffer(LARGE), borrowBuffer(LARGE), borrowBuffer(LARGE)].map(({ buffer }) => buffer)
     expect(new Set(next).size).to.equal(3)
     expect(next).to.not.include(foreign.buffer)
   })
 
   it('returns a buffer of any requested length', () => {
-    for (const length of [0, 1, 70_000, LARGE, LARGE + 1, 5 * LARGE]) expect(borrow(length).length).to.equal(length)
+    for (const length of [0, 1, 70_000, LARGE, LARGE + 1, 5 * LARGE])
+      expect(borrowBuffer(length).length).to.equal(length)
   })
 })

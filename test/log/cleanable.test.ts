@@ -6,14 +6,14 @@ import {
   cleanableRange,
   groupSegments,
   type CompactionRules,
-  type SealedSegment
+  type CleanableSegment
 } from '../../broker/log/compaction/cleanable.ts'
 
 const RULES: CompactionRules = { minDirtyRatio: 0.5, minLagMs: 0, maxLagMs: Infinity }
 
 /** Three sealed segments of 100 bytes with the offsets 0-9, 10-19 and 20-29. The active segment starts at 30. */
 const SEGMENTS = [300, 200, 100].map(
-  (ageMs, index): SealedSegment => ({
+  (ageMs, index): CleanableSegment => ({
     baseOffset: index * 10,
     sizeBytes: 100,
     oldestAgeMs: ageMs + 50,

@@ -13,7 +13,7 @@ import { EPOCH_FILE } from '../../src/storage/checkpoint-format.ts'
 import type { MemoryDisk } from '../../src/testing/memory-disk.ts'
 import { CrashingDisk, NEVER, type CrashPoint } from '../support/crashing-disk.ts'
 import { seeded } from '../support/numbers.ts'
-import { cleanerOf, endsOf, logBench, quickDisk, readAll, UNCLEAN, type Bench } from './bench.ts'
+import { cleanerOf, endsOf, createLogFixture, quickDisk, readAll, UNCLEAN, type LogFixture } from './log-fixture.ts'
 import { DIR } from './samples.ts'
 
 const EPOCHS = 6
@@ -25,7 +25,7 @@ const CONFIG: Partial<LogConfig> = {
 }
 
 /** The state of a log before compaction. All of its records are committed and durable. */
-interface Original {
+interface UncompactedLog {
   readonly records: readonly StoredRecord[]
   readonly end: number
   readonly epochEnds: readonly string[]
@@ -37,7 +37,7 @@ const utf8 = (text: string) => new TextEncoder().encode(text)
 const keyOf = (record: StoredRecord) => Buffer.from(record.key!).toString()
 
 /** Fills an empty log with batches of random keys, sizes, codecs, producers and leader epochs. */
-async function fill(log: PartitionLog, random: () => number, batches: number): Promise<Original> {
+async function fill(log: PartitionLog, random: () => number, batches: number): Promise<UncompactedLog> {
   const below = (bound: number) => Math.floor(random() * bound)
   const sequences = new Map<number, number>()
   for (let count = 0; count < batches; count++) {
@@ -94,13 +94,13 @@ function committedIn(bytes: Uint8Array): readonly StoredRecord[] {
   return found.sort((a, b) => a.offset - b.offset)
 }
 
-async function compact(log: PartitionLog, bench: Bench, mapBytesMax = 2 ** 16): Promise<void> {
-  const { cleaning } = cleanerOf(bench.deps)
+async function compact(log: PartitionLog, fixture: LogFixture, mapBytesMax = 2 ** 16): Promise<void> {
+  const { cleaning } = cleanerOf(fixture.deps)
   await log.compaction.run(cleaning, { mapBytesMax, ioBytesPerSecond: Infinity, minFreeBytes: 0 })
 }
 
 /** Verifies a compacted log. Before `cleanedOffset`, only the latest record of each key may remain. */
-async function check(log: PartitionLog, before: Original, cleanedOffset: number, why: string): Promise<void> {
+async function check(log: PartitionLog, before: UncompactedLog, cleanedOffset: number, why: string): Promise<void> {
   const left = committedIn(await readAll(log))
   const originals = new Map(before.records.map((record) => [record.offset, record]))
   for (const record of left) expect(record, why).to.deep.equal(originals.get(record.offset))
@@ -128,9 +128,12 @@ async function check(log: PartitionLog, before: Original, cleanedOffset: number,
 }
 
 /** Opens the log as a new process would, using only the files on disk. */
-async function reopened(disk: MemoryDisk, end: number): Promise<{ readonly bench: Bench; readonly log: PartitionLog }> {
-  const bench = await logBench({}, disk)
-  return { bench, log: await bench.open({ recoveryPoint: end, highWatermark: end }, CONFIG) }
+async function reopened(
+  disk: MemoryDisk,
+  end: number
+): Promise<{ readonly fixture: LogFixture; readonly log: PartitionLog }> {
+  const fixture = await createLogFixture({}, disk)
+  return { fixture, log: await fixture.open({ recoveryPoint: end, highWatermark: end }, CONFIG) }
 }
 
 describe('compaction', () => {
@@ -138,34 +141,34 @@ describe('compaction', () => {
     for (let seed = 0; seed < 30; seed++) {
       const random = seeded(seed)
       const disk = quickDisk()
-      const bench = await logBench({}, disk)
-      const log = await bench.open({}, CONFIG)
+      const fixture = await createLogFixture({}, disk)
+      const log = await fixture.open({}, CONFIG)
       const before = await fill(log, random, 10 + Math.floor(random() * 60))
       for (let pass = 0; pass < 4; pass++) {
-        await compact(log, bench, seed % 2 === 0 ? 16 * 6 : undefined)
-        await bench.time.advance(600)
+        await compact(log, fixture, seed % 2 === 0 ? 16 * 6 : undefined)
+        await fixture.time.advance(600)
       }
       const { cleanedOffset } = log.compaction
       await log.close()
       if (seed % 3 === 0) await disk.remove(`${DIR}/${EPOCH_FILE}`)
       const again = await reopened(disk, before.end)
       await check(again.log, before, cleanedOffset, `seed ${seed}`)
-      expect(again.bench.metrics.lost).to.equal(0)
+      expect(again.fixture.metrics.lost).to.equal(0)
     }
   })
 
   it('loses no records on a crash or power loss between any two file operations', async () => {
     const crash = async (at: number, when: CrashPoint['when']) => {
       const disk = quickDisk()
-      const first = await logBench({}, disk)
+      const first = await createLogFixture({}, disk)
       const filled = await first.open({}, CONFIG)
       const before = await fill(filled, seeded(11), 30)
       await filled.close()
       const crashing = new CrashingDisk(disk, { at, when })
-      const bench = await logBench({ disk: crashing }, disk)
-      const log = await bench.open({ ...UNCLEAN, clean: true, highWatermark: before.end }, CONFIG)
+      const fixture = await createLogFixture({ disk: crashing }, disk)
+      const log = await fixture.open({ ...UNCLEAN, clean: true, highWatermark: before.end }, CONFIG)
       const opened = crashing.effects
-      await compact(log, bench).catch(() => undefined)
+      await compact(log, fixture).catch(() => undefined)
       return { before, disk, opened, effects: crashing.effects }
     }
     const { effects, opened } = await crash(NEVER.at, 'after')
@@ -174,8 +177,8 @@ describe('compaction', () => {
       for (const death of ['kill', 'power loss']) {
         const { before, disk } = await crash(at, 'after')
         if (death === 'power loss') disk.losePower()
-        const { bench, log } = await reopened(disk, before.end)
-        expect(bench.metrics.lost, `${death} after effect ${at}`).to.equal(0)
+        const { fixture, log } = await reopened(disk, before.end)
+        expect(fixture.metrics.lost, `${death} after effect ${at}`).to.equal(0)
         await check(log, before, 0, `${death} after effect ${at}`)
         const left = disk.view().filter(({ path }) => /deleted|cleaned|swap/.test(path))
         expect(left, `${death} after effect ${at}`).to.deep.equal([])

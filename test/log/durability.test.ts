@@ -11,17 +11,17 @@ import { baseOffset, lastOffset } from '../../src/records/batch.ts'
 import { MemoryDisk } from '../../src/testing/memory-disk.ts'
 import { CrashingDisk, NEVER, type CrashPoint } from '../support/crashing-disk.ts'
 import {
-  dirBench,
+  createDataDirFixture,
   endsOf,
   epochEnds,
-  logBench,
+  createLogFixture,
   orders,
   outline,
   rawLog,
   readAll,
   split,
-  type DirBench
-} from './bench.ts'
+  type DataDirFixture
+} from './log-fixture.ts'
 import { batch, concat, type BatchShape } from './samples.ts'
 
 function append(log: PartitionLog, count: number, shape: BatchShape = {}, epoch = 0): void {
@@ -58,11 +58,11 @@ function heldDisk(): {
 describe('partition log, durability', () => {
   it('advances the flushed offset only over records appended before the fsync started', async () => {
     const { disk, held, release } = heldDisk()
-    const bench = await logBench({}, disk)
-    const log = await bench.open()
-    const told: number[] = []
+    const fixture = await createLogFixture({}, disk)
+    const log = await fixture.open()
+    const reported: number[] = []
     log.onFlushed = () => {
-      told.push(log.flushedOffset)
+      reported.push(log.flushedOffset)
     }
     append(log, 2)
     await release()
@@ -73,7 +73,7 @@ describe('partition log, durability', () => {
     expect(log.flushedOffset).to.equal(0)
     await release()
     await flushing
-    expect([log.flushedOffset, log.logEndOffset, told]).to.deep.equal([2, 5, [2]])
+    expect([log.flushedOffset, log.logEndOffset, reported]).to.deep.equal([2, 5, [2]])
     disk.losePower()
     expect(outline(rawLog(disk))).to.equal('0-0@0 1-1@0')
   })
@@ -81,8 +81,8 @@ describe('partition log, durability', () => {
   it('delays a truncation until the running fsync completes, then lowers the flushed offset', async () => {
     for (const cut of [0, 1, 3, 4]) {
       const { disk, release } = heldDisk()
-      const bench = await logBench({}, disk)
-      const log = await bench.open()
+      const fixture = await createLogFixture({}, disk)
+      const log = await fixture.open()
       append(log, 2)
       await log.flushNow()
       append(log, 2)
@@ -108,22 +108,22 @@ describe('partition log, durability', () => {
   })
 
   it('does not resurrect segments removed by a truncation', async () => {
-    const bench = await logBench()
-    const log = await bench.open({}, { segmentBytes: 2 * batch(0).length })
+    const fixture = await createLogFixture()
+    const log = await fixture.open({}, { segmentBytes: 2 * batch(0).length })
     append(log, 6)
     await log.flushNow()
     await log.truncateTo(1)
     append(log, 1, { timestamp: 7 })
     await log.flushNow()
     expect(log.flushedOffset).to.equal(2)
-    bench.disk.losePower()
-    expect(outline(rawLog(bench.disk))).to.equal('0-0@0 1-1@0')
+    fixture.disk.losePower()
+    expect(outline(rawLog(fixture.disk))).to.equal('0-0@0 1-1@0')
   })
 
   it('waits for the running flush on close, then flushes the remaining records', async () => {
     const { disk, release } = heldDisk()
-    const bench = await logBench({}, disk)
-    const log = await bench.open({}, { segmentBytes: 2 * batch(0).length })
+    const fixture = await createLogFixture({}, disk)
+    const log = await fixture.open({}, { segmentBytes: 2 * batch(0).length })
     await release()
     append(log, 3)
     const flushing = log.flushNow()
@@ -144,22 +144,22 @@ describe('partition log, durability', () => {
   })
 
   it('requests a flush on every append with flush.mode=sync, and on every roll with flush.mode=replicated', async () => {
-    const bench = await logBench()
-    const log = await bench.open({}, { segmentBytes: 2 * batch(0).length })
+    const fixture = await createLogFixture()
+    const log = await fixture.open({}, { segmentBytes: 2 * batch(0).length })
     append(log, 2)
-    await bench.time.settle()
+    await fixture.time.settle()
     expect(log.flushedOffset).to.equal(0)
     append(log, 1)
-    await bench.time.settle()
+    await fixture.time.settle()
     expect(log.flushedOffset).to.equal(3)
     append(log, 1)
-    await bench.time.settle()
+    await fixture.time.settle()
     expect(log.flushedOffset).to.equal(3)
     log.setConfig({ ...orders().config, flushMode: 'sync' })
-    await bench.time.settle()
+    await fixture.time.settle()
     expect(log.flushedOffset).to.equal(4)
     append(log, 1)
-    await bench.time.settle()
+    await fixture.time.settle()
     expect(log.flushedOffset).to.equal(5)
   })
 })
@@ -169,7 +169,7 @@ describe('partition log, durability', () => {
 const BATCH_BYTES = batch(0, { producerId: 5, producerEpoch: 0, baseSequence: 0 }).length
 
 /** A scenario that runs a log through several leader terms, with one idempotent producer per term. */
-class Life {
+class Scenario {
   readonly log: PartitionLog
   readonly manager: LogManager
   readonly config: LogConfig
@@ -185,7 +185,7 @@ class Life {
     this.#producerId++
     for (let baseSequence = 0; baseSequence < count; baseSequence++) {
       const bytes = batch(0, { producerId: this.#producerId, producerEpoch: 0, baseSequence })
-      if (!this.log.append(bytes, epoch).ok) throw new DiskError('EIO', '', 'append refused')
+      if (!this.log.append(bytes, epoch).ok) throw new DiskError('EIO', '', 'append rejected')
     }
   }
 
@@ -198,7 +198,7 @@ class Life {
         baseSequence: index
       })
     )
-    if (!this.log.appendReplicated(concat(...pushed)).ok) throw new DiskError('EIO', '', 'append refused')
+    if (!this.log.appendReplicated(concat(...pushed)).ok) throw new DiskError('EIO', '', 'append rejected')
   }
 }
 
@@ -209,7 +209,7 @@ const CONFIG = {
   fileDeleteDelayMs: 0
 }
 
-const STEPS: readonly ((life: Life) => Promise<void> | void)[] = [
+const STEPS: readonly ((life: Scenario) => Promise<void> | void)[] = [
   ({ log }) => log.beginEpoch(1),
   (life) => {
     life.lead(2, 1)
@@ -276,8 +276,8 @@ const STEPS: readonly ((life: Life) => Promise<void> | void)[] = [
 
 const NEW_START = STEPS.length - 4
 
-interface Grave {
-  readonly bench: DirBench
+interface CrashState {
+  readonly fixture: DataDirFixture
   readonly effects: number
   /** The step during which the crash occurred. */
   readonly step: number
@@ -287,31 +287,31 @@ interface Grave {
 }
 
 /** Runs the scenario, calling `before` ahead of each step. */
-async function live(
+async function runScenario(
   flushMode: LogConfig['flushMode'],
   crashPoint: CrashPoint,
-  before: (bench: DirBench) => void = () => {}
-): Promise<Grave> {
-  const bench = dirBench()
+  before: (fixture: DataDirFixture) => void = () => {}
+): Promise<CrashState> {
+  const fixture = createDataDirFixture()
   let log: PartitionLog | undefined
   let flushedOffset = 0
   let savedLogStart = 0
-  const crashing = new CrashingDisk(bench.disk, crashPoint, () => {
+  const crashing = new CrashingDisk(fixture.disk, crashPoint, () => {
     flushedOffset = log?.flushedOffset ?? 0
     savedLogStart = log?.savedLogStart ?? 0
   })
   let step = 0
   try {
-    const manager = await bench.open({ disk: crashing })
-    const wanted = orders({ ...CONFIG, flushMode })
-    log = await manager.open(wanted)
-    const life = new Life(log, manager, wanted.config)
+    const manager = await fixture.open({ disk: crashing })
+    const request = orders({ ...CONFIG, flushMode })
+    log = await manager.open(request)
+    const life = new Scenario(log, manager, request.config)
     for (; step < STEPS.length && !crashing.hasCrashed; step++) {
-      before(bench)
+      before(fixture)
       await STEPS[step]!(life)
       // Let the flusher and the timers finish the work that the step started.
       await log.truncateTo(log.logEndOffset)
-      if (bench.time.pending > 2) await bench.time.advance(0)
+      if (fixture.time.pending > 2) await fixture.time.advance(0)
       if (crashing.hasCrashed) break
     }
   } catch (error) {
@@ -319,7 +319,7 @@ async function live(
   }
   await crashing.releaseLocks()
   return {
-    bench,
+    fixture,
     effects: crashing.effects,
     step,
     flushedOffset,
@@ -343,13 +343,17 @@ function isEqual(one: Uint8Array, other: Uint8Array | undefined): boolean {
  * Verifies that all durable records survived, that the recovered batches were once appended in the same order, and that
  * the derived state matches them.
  */
-async function check(grave: Grave, histories: readonly (readonly Uint8Array[])[], why: string): Promise<void> {
-  const { bench, step, flushedOffset, logStartOffset, savedLogStart } = grave
-  const manager = await bench.open()
+async function check(
+  crashState: CrashState,
+  histories: readonly (readonly Uint8Array[])[],
+  why: string
+): Promise<void> {
+  const { fixture, step, flushedOffset, logStartOffset, savedLogStart } = crashState
+  const manager = await fixture.open()
   const log = await manager.open(orders(CONFIG))
   const bytes = await readAll(log, 0)
   const found = split(bytes)
-  expect([bench.metrics.lost, log.flushedOffset], `${why}: nothing durable is lost`).to.deep.equal([
+  expect([fixture.metrics.lost, log.flushedOffset], `${why}: nothing durable is lost`).to.deep.equal([
     0,
     log.logEndOffset
   ])
@@ -369,7 +373,7 @@ async function check(grave: Grave, histories: readonly (readonly Uint8Array[])[]
       ).to.equal(true)
     }
   }
-  const raw = rawLog(bench.disk)
+  const raw = rawLog(fixture.disk)
   expect(Buffer.compare(raw, bytes), why).to.equal(0)
   if (found.length > 0) {
     expect(endsOf((epoch) => log.endOffsetFor(epoch), 9).join(), why).to.equal(epochEnds(raw, log, 9).join())
@@ -382,21 +386,21 @@ async function check(grave: Grave, histories: readonly (readonly Uint8Array[])[]
   const end = log.logEndOffset
   log.append(batch(0), 9)
   await log.flushNow()
-  bench.disk.losePower()
-  const later = await (await bench.open()).open(orders(CONFIG))
+  fixture.disk.losePower()
+  const later = await (await fixture.open()).open(orders(CONFIG))
   expect([later.logEndOffset, later.endOffsetFor(9)], why).to.deep.equal([end + 1, { epoch: 9, endOffset: end + 1 }])
 }
 
-function checkDeaths(flushMode: LogConfig['flushMode']): void {
+function checkCrashes(flushMode: LogConfig['flushMode']): void {
   /** The batches in the files before each step and after the last one. */
   const histories: (readonly Uint8Array[])[] = []
   let effects = 0
   before(async () => {
-    const grave = await live(flushMode, NEVER, ({ disk }) => {
+    const crashState = await runScenario(flushMode, NEVER, ({ disk }) => {
       histories.push(split(rawLog(disk)))
     })
-    histories.push(split(rawLog(grave.bench.disk)))
-    effects = grave.effects
+    histories.push(split(rawLog(crashState.fixture.disk)))
+    effects = crashState.effects
   })
 
   it('performs many disk operations', () => {
@@ -407,24 +411,24 @@ function checkDeaths(flushMode: LogConfig['flushMode']): void {
   // Crashing after one operation is equivalent to crashing before the next.
   it('keeps durable records after a power loss before any disk operation', async () => {
     for (let at = 1; at <= effects; at++) {
-      const grave = await live(flushMode, { at, when: 'before' })
-      grave.bench.disk.losePower()
-      await check(grave, histories, `effect ${at} of ${effects}`)
+      const crashState = await runScenario(flushMode, { at, when: 'before' })
+      crashState.fixture.disk.losePower()
+      await check(crashState, histories, `effect ${at} of ${effects}`)
     }
   })
 
   it('keeps durable records after a kill before every second disk operation', async () => {
     for (let at = 1; at <= effects; at += 2) {
-      await check(await live(flushMode, { at, when: 'before' }), histories, `effect ${at} of ${effects}`)
+      await check(await runScenario(flushMode, { at, when: 'before' }), histories, `effect ${at} of ${effects}`)
     }
   })
 }
 
 describe('partition log, crashes', () => {
   describe('flush.mode=replicated', () => {
-    checkDeaths('replicated')
+    checkCrashes('replicated')
   })
   describe('flush.mode=sync', () => {
-    checkDeaths('sync')
+    checkCrashes('sync')
   })
 })

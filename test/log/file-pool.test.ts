@@ -2,15 +2,15 @@
 
 import { expect } from 'chai'
 
-import { connectionsWithin, segmentFilesWithin } from '../../broker/log/directory/file-budget.ts'
+import { capConnections, maxOpenSegmentFiles } from '../../broker/log/directory/file-budget.ts'
 import { FilePool } from '../../broker/log/segment/file-pool.ts'
-import { logBench, quickDisk, readAll, split } from './bench.ts'
+import { createLogFixture, quickDisk, readAll, split } from './log-fixture.ts'
 import { batch, DIR, diskWithDir } from './samples.ts'
 
 describe('file pool', () => {
   it('divides the open file limit between segments and Kafka clients', () => {
     expect(
-      [1_024, 20_000, Infinity].map((max) => [segmentFilesWithin(max), connectionsWithin(max, 1_000)])
+      [1_024, 20_000, Infinity].map((max) => [maxOpenSegmentFiles(max), capConnections(max, 1_000)])
     ).to.deep.equal([
       [576, 144],
       [11_961, 1_000],
@@ -21,12 +21,12 @@ describe('file pool', () => {
   it('serves a log of many segments with four descriptors, and flushed records survive', async () => {
     const disk = quickDisk()
     const files = new FilePool(disk, 4)
-    const log = await (await logBench({ files }, disk)).open({}, { segmentBytes: batch(0).length })
+    const log = await (await createLogFixture({ files }, disk)).open({}, { segmentBytes: batch(0).length })
     for (let number = 0; number < 20; number++) log.append(batch(0), 0)
     await log.flushNow()
     expect([log.segments, files.openFiles]).to.deep.equal([20, 4])
     disk.losePower()
-    expect(split(await readAll(await (await logBench({}, disk)).open()))).to.have.length(20)
+    expect(split(await readAll(await (await createLogFixture({}, disk)).open()))).to.have.length(20)
   })
 
   it('stays within the limit for any number of concurrent operations', async () => {
@@ -53,7 +53,7 @@ describe('file pool', () => {
     const disk = await diskWithDir()
     disk.put(`${DIR}/a`, new Uint8Array(3))
     const use = (name: string) => () => new FilePool(disk).known(`${DIR}/${name}`, 5).readNow(new Uint8Array(1), 0)
-    expect(use('a')).to.throw('has 3 bytes, it was left with 5').with.property('code', 'ESTALE')
+    expect(use('a')).to.throw('has 3 bytes, expected 5').with.property('code', 'ESTALE')
     expect(use('b')).to.throw('is missing').with.property('code', 'ESTALE')
   })
 })

@@ -7,7 +7,7 @@ import { deferred, type Deferred } from '../../src/base/async.ts'
 import { seeded } from '../support/numbers.ts'
 
 /** Records which logs are flushed. Each flush completes only when the test releases it. */
-class World {
+class FakeLogs {
   readonly started: string[] = []
   readonly running = new Map<string, Deferred<void>>()
   /** For each log, the amount appended and the amount covered by completed flushes. */
@@ -34,11 +34,11 @@ class World {
     const end = this.running.get(name)
     this.running.delete(name)
     end?.resolve()
-    await turn()
+    await nextTick()
   }
 }
 
-function turn(): Promise<void> {
+function nextTick(): Promise<void> {
   return new Promise((resolve) => {
     setImmediate(resolve)
   })
@@ -46,7 +46,7 @@ function turn(): Promise<void> {
 
 describe('flusher', () => {
   it('starts flushes immediately, up to the concurrency limit', async () => {
-    const world = new World()
+    const world = new FakeLogs()
     const flusher = new Flusher(2)
     for (const name of ['a', 'b', 'c', 'd']) flusher.request(world.log(name))
     expect(world.started).to.deep.equal(['a', 'b'])
@@ -59,7 +59,7 @@ describe('flusher', () => {
   })
 
   it('runs eight times as many flushes while more than 64 logs wait, then returns to the limit', async () => {
-    const world = new World()
+    const world = new FakeLogs()
     const flusher = new Flusher(2)
     for (let log = 0; log < 200; log++) flusher.request(world.log(String(log)))
     const running = []
@@ -72,7 +72,7 @@ describe('flusher', () => {
   })
 
   it('coalesces all requests during a flush into one more flush', async () => {
-    const world = new World()
+    const world = new FakeLogs()
     const flusher = new Flusher(2)
     const log = world.log('a')
     for (let count = 0; count < 5; count++) flusher.request(log)
@@ -83,21 +83,21 @@ describe('flusher', () => {
     expect(world.started).to.deep.equal(['a', 'a'])
   })
 
-  it('defers a flush to the next tick, so that it covers appends made until then', async () => {
-    const world = new World()
+  it('defers a flush to the next tick, so that it covers appends created until then', async () => {
+    const world = new FakeLogs()
     const flusher = new Flusher(2, setImmediate)
     flusher.request(world.log('a'))
     flusher.request(world.log('b'))
     world.appended.set('a', 3)
     expect(world.started).to.deep.equal([])
-    await turn()
+    await nextTick()
     expect(world.started).to.deep.equal(['a', 'b'])
     await world.end('a')
     expect(world.flushed.get('a')).to.equal(3)
   })
 
   it('queues a busy log after the other logs', async () => {
-    const world = new World()
+    const world = new FakeLogs()
     const flusher = new Flusher(1)
     const [a, b, c] = ['a', 'b', 'c'].map((name) => world.log(name))
     flusher.request(a!)
@@ -113,7 +113,7 @@ describe('flusher', () => {
   it('loses no request for any order of events', async () => {
     for (let seed = 1; seed <= 60; seed++) {
       const random = seeded(seed)
-      const world = new World()
+      const world = new FakeLogs()
       const names = ['a', 'b', 'c', 'd', 'e']
       const logs = new Map(names.map((name) => [name, world.log(name)]))
       const concurrency = 1 + Math.floor(random() * 3)
@@ -126,10 +126,10 @@ describe('flusher', () => {
         } else await world.end(name)
         expect(world.running.size).to.be.at.most(concurrency)
       }
-      await turn()
+      await nextTick()
       while (world.running.size > 0) {
         await world.end([...world.running.keys()][0]!)
-        await turn()
+        await nextTick()
       }
       expect(world.flushed, `seed ${seed}`).to.deep.equal(world.appended)
     }

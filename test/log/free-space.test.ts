@@ -4,7 +4,7 @@ import { expect } from 'chai'
 
 import { FreeSpace } from '../../broker/log/directory/free-space.ts'
 import { FakeLogger, FakeMetrics } from '../support/fake-ports.ts'
-import { quickDisk } from './bench.ts'
+import { quickDisk } from './log-fixture.ts'
 
 const MIB = 1024 * 1024
 
@@ -27,16 +27,16 @@ describe('free space', () => {
     ]) {
       const { space } = await volume(volumeBytes!, -1)
       await space.measure()
-      space.written(volumeBytes! - limit!)
+      space.recordWrite(volumeBytes! - limit!)
       expect(space.isFull, `${volumeBytes}`).to.equal(false)
-      space.written(1)
-      expect([space.isFull, space.takesReplicas], `${volumeBytes}`).to.deep.equal([true, true])
-      expect(space.refusal()!.message)
+      space.recordWrite(1)
+      expect([space.isFull, space.acceptsReplicatedBatches], `${volumeBytes}`).to.deep.equal([true, true])
+      expect(space.lowSpaceFault()!.message)
         .to.include(`${limit! - 1} bytes free`)
         .and.include(`${limit} bytes`)
         .and.include('log.min.free.bytes=-1')
-      space.written(limit! / 2)
-      expect(space.takesReplicas).to.equal(false)
+      space.recordWrite(limit! / 2)
+      expect(space.acceptsReplicatedBatches).to.equal(false)
     }
   })
 
@@ -52,8 +52,12 @@ describe('free space', () => {
   it('accepts records until the disk is full when the threshold is 0', async () => {
     const { disk, space } = await volume(MIB, 0)
     await space.measure()
-    space.written(MIB)
-    expect([space.isFull, space.takesReplicas, space.refusal()]).to.deep.equal([false, true, undefined])
+    space.recordWrite(MIB)
+    expect([space.isFull, space.acceptsReplicatedBatches, space.lowSpaceFault()]).to.deep.equal([
+      false,
+      true,
+      undefined
+    ])
     await space.measure()
     expect(disk.view()).to.deep.equal([])
   })

@@ -57,7 +57,7 @@ describe('offset index', () => {
     expect(index.entries.sizeBytes).to.equal(8_000)
   })
 
-  it('writes Kafka\'s file format and reads it back', async () => {
+  it("writes Kafka's file format and reads it back", async () => {
     const disk = await diskWithDir()
     const index = new OffsetIndex(new FilePool(disk).create(PATH), BASE)
     index.append(BASE + 3, 61)
@@ -102,7 +102,7 @@ describe('offset index', () => {
   it('reports why a file is invalid until it is cleared', async () => {
     const disk = await diskWithDir()
     const cases: readonly (readonly [Uint8Array, string])[] = [
-      [new Uint8Array(13), 'no multiple of 8'],
+      [new Uint8Array(13), 'not a multiple of 8'],
       [offsetEntries([5, 10], [5, 20]), 'entry 1'],
       [offsetEntries([5, 10], [6, 10]), 'entry 1'],
       [offsetEntries([5, 10], [0, 0]), 'entry 1'],
@@ -113,7 +113,7 @@ describe('offset index', () => {
       disk.put(PATH, bytes)
       const index = new OffsetIndex(new FilePool(disk).open(PATH), BASE)
       expect(await faultOf(index, 990)).to.contain(words)
-      await index.entries.keep(0)
+      await index.entries.truncate(0)
       expect(await faultOf(index, 990)).to.equal(undefined)
       expect(disk.copyOf(PATH)).to.have.length(0)
     }
@@ -159,7 +159,7 @@ describe('time index', () => {
   it('reports why a file is invalid until it is cleared', async () => {
     const disk = await diskWithDir()
     const cases: readonly (readonly [Uint8Array, string])[] = [
-      [new Uint8Array(8), 'no multiple of 12'],
+      [new Uint8Array(8), 'not a multiple of 12'],
       [timeEntries([5, 10], [5, 20]), 'entry 1'],
       [timeEntries([5, 10], [6, 10]), 'entry 1'],
       [timeEntries([-5, 10]), 'entry 0'],
@@ -170,7 +170,7 @@ describe('time index', () => {
       disk.put(PATH, bytes)
       const index = new TimeIndex(new FilePool(disk).open(PATH), BASE)
       expect(await faultOf(index, BASE + 50)).to.contain(words)
-      await index.entries.keep(0)
+      await index.entries.truncate(0)
       expect(await faultOf(index, BASE + 50)).to.equal(undefined)
     }
   })

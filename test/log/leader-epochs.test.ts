@@ -126,8 +126,8 @@ describe('leader epochs', () => {
 
   it('returns the end offset of an epoch', () => {
     const list = epochs([2, 10], [5, 40], [6, 70])
-    const asked = [-1, 0, 1, 2, 3, 4, 5, 6, 7].map((epoch) => list.endOffsetFor(epoch, 100))
-    expect(asked).to.deep.equal([
+    const results = [-1, 0, 1, 2, 3, 4, 5, 6, 7].map((epoch) => list.endOffsetFor(epoch, 100))
+    expect(results).to.deep.equal([
       undefined,
       { epoch: 0, endOffset: 10 },
       { epoch: 1, endOffset: 10 },
@@ -210,7 +210,7 @@ describe('leader epochs', () => {
     expect(list.entries).to.deep.equal([])
   })
 
-  it('writes Kafka\'s file format and reads it back', () => {
+  it("writes Kafka's file format and reads it back", () => {
     const list = epochs([2, 10], [5, 40])
     const text = encodeEpochs(list.entries)
     expect(text).to.equal('0\n2\n2 10\n5 40\n')

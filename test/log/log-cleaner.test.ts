@@ -7,14 +7,14 @@ import type { LogManager, LogManagerOptions } from '../../broker/log/log-manager
 import type { PartitionLog } from '../../broker/log/partition-log.ts'
 import { buildBatch } from '../../src/records/builder.ts'
 import { recordsIn } from '../../src/records/record.ts'
-import { dirBench, orders, quickDisk, readAll, type DirBench } from './bench.ts'
+import { createDataDirFixture, orders, quickDisk, readAll, type DataDirFixture } from './log-fixture.ts'
 
 const ROUND_MS = 15_000
 const COMPACTION = { minDirtyRatio: 0.5, minLagMs: 0, maxLagMs: Infinity, deleteRetentionMs: 86_400_000 }
 const utf8 = (text: string) => new TextEncoder().encode(text)
 
-interface Compacted {
-  readonly bench: DirBench
+interface CompactedLogFixture {
+  readonly fixture: DataDirFixture
   readonly manager: LogManager
   readonly log: PartitionLog
 }
@@ -23,15 +23,19 @@ async function compacted(
   config: Partial<LogConfig> = {},
   more: Partial<LogManagerOptions> = {},
   disk = quickDisk()
-): Promise<Compacted> {
-  const bench = dirBench(disk)
-  const manager = await bench.open({ tailCacheBytes: 0, ...more })
+): Promise<CompactedLogFixture> {
+  const fixture = createDataDirFixture(disk)
+  const manager = await fixture.open({ tailCacheBytes: 0, ...more })
   const log = await manager.open(orders({ segmentBytes: 300, compaction: COMPACTION, ...config }))
-  return { bench, manager, log }
+  return { fixture, manager, log }
 }
 
 /** Appends, commits and flushes records. `a1 b2 c-` means key a with value 1, b with value 2, and a tombstone for c. */
-async function append({ bench, log }: Compacted, text: string, timestamp = bench.time.wallMs()): Promise<void> {
+async function append(
+  { fixture, log }: CompactedLogFixture,
+  text: string,
+  timestamp = fixture.time.wallMs()
+): Promise<void> {
   for (const [key, value] of text.split(' ')) {
     const batch = buildBatch([{ key: utf8(key!), value: value === '-' ? null : utf8(value!), headers: [], timestamp }])
     expect(log.append(batch, 0).ok).to.equal(true)
@@ -53,11 +57,11 @@ describe('log cleaner', () => {
   it('keeps the latest record of each key and does not touch the active segment', async () => {
     const on = await compacted()
     await append(on, `a1 b1 a2 c1 b2 a3 ${FILLER}`)
-    await on.bench.time.advance(ROUND_MS)
+    await on.fixture.time.advance(ROUND_MS)
     expect(await content(on.log)).to.equal('c1 b2 a3 z2 z3 z4 z5')
-    expect(on.bench.logger.texts('info')).to.deep.equal(['log compacted'])
+    expect(on.fixture.logger.texts('info')).to.deep.equal(['log compacted'])
     await append(on, 'b3 c2 a4 b4 z6 z7 z8')
-    await on.bench.time.advance(ROUND_MS)
+    await on.fixture.time.advance(ROUND_MS)
     expect(await content(on.log)).to.equal('c2 a4 b4 z6 z7 z8')
     await on.manager.close(undefined)
   })
@@ -69,24 +73,24 @@ describe('log cleaner', () => {
       open.log.append(buildBatch([{ key: utf8('a'), value: utf8('x'), headers: [], timestamp: 1 }]), 0)
     }
     await open.log.flushNow()
-    await open.bench.time.advance(ROUND_MS)
+    await open.fixture.time.advance(ROUND_MS)
     expect(await content(open.log)).to.equal(`a1 a2 a3${' ax'.repeat(9)}`)
     const deleted = await compacted({ compaction: undefined })
     await append(deleted, `a1 a2 a3 ${FILLER}`)
-    await deleted.bench.time.advance(ROUND_MS)
+    await deleted.fixture.time.advance(ROUND_MS)
     expect(await content(deleted.log)).to.equal(`a1 a2 a3 ${FILLER}`)
   })
 
   it('keeps a tombstone for delete.retention.ms, so that consumers see it', async () => {
     const on = await compacted({ compaction: { ...COMPACTION, deleteRetentionMs: 60_000 } })
     await append(on, `a1 b1 a- ${FILLER}`)
-    await on.bench.time.advance(ROUND_MS)
+    await on.fixture.time.advance(ROUND_MS)
     expect(await content(on.log)).to.equal('b1 a- z1 z2 z3 z4 z5')
     await append(on, `${FILLER} ${FILLER}`)
-    await on.bench.time.advance(60_000 - ROUND_MS)
+    await on.fixture.time.advance(60_000 - ROUND_MS)
     expect(await content(on.log)).to.match(/^b1 a- /)
     await append(on, `${FILLER} ${FILLER} ${FILLER}`)
-    await on.bench.time.advance(2 * ROUND_MS)
+    await on.fixture.time.advance(2 * ROUND_MS)
     expect(await content(on.log)).to.match(/^b1 z/)
   })
 
@@ -94,10 +98,10 @@ describe('log cleaner', () => {
     for (const timestamp of [1, 2 ** 50]) {
       const on = await compacted({ compaction: { ...COMPACTION, minLagMs: 60_000 } })
       await append(on, `a1 a2 ${FILLER}`, timestamp)
-      await on.bench.time.advance(ROUND_MS)
+      await on.fixture.time.advance(ROUND_MS)
       const isOld = timestamp === 1
       expect(await content(on.log)).to.match(isOld ? /^a2 z/ : /^a1 a2 z/)
-      await on.bench.time.advance(60_000)
+      await on.fixture.time.advance(60_000)
       expect(await content(on.log)).to.match(/^a2 z/)
     }
   })
@@ -105,9 +109,9 @@ describe('log cleaner', () => {
   it('rolls and compacts the active segment once it is older than max.compaction.lag.ms', async () => {
     const on = await compacted({ compaction: { ...COMPACTION, maxLagMs: 60_000 } })
     await append(on, 'a1 a2')
-    await on.bench.time.advance(45_000)
+    await on.fixture.time.advance(45_000)
     expect(await content(on.log)).to.equal('a1 a2')
-    await on.bench.time.advance(45_000)
+    await on.fixture.time.advance(45_000)
     expect(await content(on.log)).to.equal('a2')
   })
 
@@ -116,7 +120,7 @@ describe('log cleaner', () => {
     const on = await compacted({}, {}, disk)
     const keys = Array.from({ length: 26 }, (_unset, index) => String.fromCharCode(97 + index))
     await append(on, `${[1, 2, 3].flatMap((value) => keys.map((key) => key + value)).join(' ')} ${FILLER}`)
-    const { cleaning } = on.bench.cleaner
+    const { cleaning } = on.fixture.cleaner
     let passes = 0
     while (on.log.compaction.range!.dirtyBytes > 0) {
       await on.log.compaction.run(cleaning, { mapBytesMax: 16 * 12, ioBytesPerSecond: Infinity, minFreeBytes: 0 })
@@ -128,7 +132,7 @@ describe('log cleaner', () => {
 
   it('retries a failed compaction automatically and reports the failing log until then', async () => {
     const on = await compacted()
-    const { disk, logger, metrics, time } = on.bench
+    const { disk, logger, metrics, time } = on.fixture
     await append(on, `a1 a2 a3 ${FILLER}`)
     disk.failNext('write', /cleaned/, 'ENOSPC')
     await time.advance(ROUND_MS)
@@ -149,11 +153,11 @@ describe('log cleaner', () => {
   it('does not use the reserved space of a nearly full disk', async () => {
     const on = await compacted({}, { minFreeBytes: 2 ** 20 })
     await append(on, `a1 a2 a3 ${FILLER}`)
-    on.bench.disk.setCapacity(2 ** 18)
-    await on.bench.time.advance(ROUND_MS)
-    expect(on.bench.logger.lines.at(-1)!.fields['reason']).to.match(/log.min.free.bytes/)
-    on.bench.disk.setCapacity(2 ** 30)
-    await on.bench.time.advance(4 * ROUND_MS)
+    on.fixture.disk.setCapacity(2 ** 18)
+    await on.fixture.time.advance(ROUND_MS)
+    expect(on.fixture.logger.lines.at(-1)!.fields['reason']).to.match(/log.min.free.bytes/)
+    on.fixture.disk.setCapacity(2 ** 30)
+    await on.fixture.time.advance(4 * ROUND_MS)
     expect(await content(on.log)).to.match(/^a3 z/)
   })
 
@@ -163,7 +167,7 @@ describe('log cleaner', () => {
     const {
       cleaner: { cleaning },
       time
-    } = on.bench
+    } = on.fixture
     const startMs = time.monotonicMs()
     const result = await time.result(
       on.log.compaction.run(cleaning, { mapBytesMax: 2 ** 20, ioBytesPerSecond: 100, minFreeBytes: 0 })
@@ -175,7 +179,7 @@ describe('log cleaner', () => {
   it('aborts a pass on truncation and restarts below the truncation point', async () => {
     const on = await compacted()
     await append(on, `a1 a2 a3 ${FILLER}`)
-    const pass = on.log.compaction.run(on.bench.cleaner.cleaning, {
+    const pass = on.log.compaction.run(on.fixture.cleaner.cleaning, {
       mapBytesMax: 2 ** 20,
       ioBytesPerSecond: Infinity,
       minFreeBytes: 0
@@ -185,6 +189,6 @@ describe('log cleaner', () => {
     expect(await pass).to.equal(undefined)
     expect(await content(on.log)).to.equal('a1 a2 a3 z1')
     expect(on.log.compaction.cleanedOffset).to.equal(0)
-    expect(on.bench.disk.view().filter(({ path }) => path.endsWith('.cleaned'))).to.deep.equal([])
+    expect(on.fixture.disk.view().filter(({ path }) => path.endsWith('.cleaned'))).to.deep.equal([])
   })
 })

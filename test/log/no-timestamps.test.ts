@@ -9,7 +9,7 @@ import type { PartitionLog } from '../../broker/log/partition-log.ts'
 import { nodeDisk } from '../../src/os/node-disk.ts'
 import { buildBatch } from '../../src/records/builder.ts'
 import { scratch } from '../support/scratch.ts'
-import { cleanerOf, logBench } from './bench.ts'
+import { cleanerOf, createLogFixture } from './log-fixture.ts'
 
 const COMPACTION = { minDirtyRatio: 0, minLagMs: 0, maxLagMs: Infinity, deleteRetentionMs: 0 }
 
@@ -25,20 +25,20 @@ describe('records without a timestamp', () => {
   /** Creates two sealed segments and an active segment, written 101 ms apart. */
   async function threeSegments(config: Partial<LogConfig>, onDisk = false) {
     const disk = nodeDisk()
-    const bench = await logBench(onDisk ? { disk, files: new FilePool(disk), dir: newDir() } : {})
-    const log = await bench.open({}, { segmentMs: 100, ...config })
+    const fixture = await createLogFixture(onDisk ? { disk, files: new FilePool(disk), dir: newDir() } : {})
+    const log = await fixture.open({}, { segmentMs: 100, ...config })
     for (let count = 0; count < 3; count++) {
-      await bench.time.advance(101)
+      await fixture.time.advance(101)
       await append(log)
     }
-    return { bench, log }
+    return { fixture, log }
   }
 
   it('roll by segment.ms and expire by retention.ms', async () => {
-    const { bench, log } = await threeSegments({ retentionMs: 1_000 })
-    expect([log.segments, log.expiryMs - bench.time.wallMs()]).to.deep.equal([3, 798])
+    const { fixture, log } = await threeSegments({ retentionMs: 1_000 })
+    expect([log.segments, log.expiryMs - fixture.time.wallMs()]).to.deep.equal([3, 798])
     const startAfter = async (ms: number) => {
-      await bench.time.advance(ms)
+      await fixture.time.advance(ms)
       await log.applyRetention()
       return log.logStartOffset
     }
@@ -51,10 +51,10 @@ describe('records without a timestamp', () => {
   })
 
   it('keep their age across compaction and a restart', async () => {
-    const { bench, log } = await threeSegments({ compaction: COMPACTION }, true)
-    const { dir } = bench.deps
-    const writtenMs = bench.time.wallMs()
-    await log.compaction.run(cleanerOf(bench.deps).cleaning, {
+    const { fixture, log } = await threeSegments({ compaction: COMPACTION }, true)
+    const { dir } = fixture.deps
+    const writtenMs = fixture.time.wallMs()
+    await log.compaction.run(cleanerOf(fixture.deps).cleaning, {
       mapBytesMax: 2 ** 16,
       ioBytesPerSecond: Infinity,
       minFreeBytes: 0
@@ -63,8 +63,8 @@ describe('records without a timestamp', () => {
     expect(statSync(`${dir}/00000000000000000000.log`).mtimeMs).to.be.closeTo(writtenMs - 101, 1)
     // The file system does not use the test's clock.
     utimesSync(`${dir}/00000000000000000002.log`, new Date(writtenMs), new Date(writtenMs))
-    await bench.time.advance(950)
-    const reopened = await bench.open({ recoveryPoint: 3, highWatermark: 3, clean: true }, { retentionMs: 1_000 })
+    await fixture.time.advance(950)
+    const reopened = await fixture.open({ recoveryPoint: 3, highWatermark: 3, clean: true }, { retentionMs: 1_000 })
     await reopened.applyRetention()
     expect(reopened.logStartOffset).to.equal(2)
     await reopened.close()

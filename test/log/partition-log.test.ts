@@ -8,12 +8,22 @@ import { errorName } from '../../src/base/error-code.ts'
 import { baseOffset, partitionLeaderEpoch } from '../../src/records/batch.ts'
 import { buildBatch, buildControlBatch } from '../../src/records/builder.ts'
 import { seeded } from '../support/numbers.ts'
-import { CLEAN, endsOf, logBench, outline, rawLog, readAll, split, UNCLEAN, type Bench } from './bench.ts'
+import {
+  CLEAN,
+  endsOf,
+  createLogFixture,
+  outline,
+  rawLog,
+  readAll,
+  split,
+  UNCLEAN,
+  type LogFixture
+} from './log-fixture.ts'
 import { batch, concat, DIR, type BatchShape } from './samples.ts'
 
 const BATCH_BYTES = batch(0).length
 
-function logFiles({ disk }: Bench): string[] {
+function logFiles({ disk }: LogFixture): string[] {
   return disk
     .view()
     .map(({ path }) => path)
@@ -33,52 +43,52 @@ function sequence(first: number, records = 1, more: BatchShape = {}): BatchShape
 
 describe('partition log, append', () => {
   it('assigns offsets and the leader epoch, and advances the log end offset', async () => {
-    const bench = await logBench()
-    const log = await bench.open()
+    const fixture = await createLogFixture()
+    const log = await fixture.open()
     expect([log.logStartOffset, log.logEndOffset, log.lastLeaderEpoch]).to.deep.equal([0, 0, -1])
     expect(append(log, { records: 3 }, 4)).to.equal('0-2')
     expect(append(log, {}, 5)).to.equal('3-3')
     expect([log.logEndOffset, log.lastLeaderEpoch, log.flushedOffset]).to.deep.equal([4, 5, 0])
-    expect(outline(rawLog(bench.disk))).to.equal('0-2@4 3-3@5')
+    expect(outline(rawLog(fixture.disk))).to.equal('0-2@4 3-3@5')
     expect(log.endOffsetFor(4)).to.deep.equal({ epoch: 4, endOffset: 3 })
   })
 
   it('sets the append time with LogAppendTime, and returns the same time for a duplicate', async () => {
-    const bench = await logBench()
-    const log = await bench.open({}, { messageTimestampType: 'LogAppendTime' })
-    const firstMs = bench.time.wallMs()
+    const fixture = await createLogFixture()
+    const log = await fixture.open({}, { messageTimestampType: 'LogAppendTime' })
+    const firstMs = fixture.time.wallMs()
     const once = log.append(batch(0, sequence(0)), 0)
-    await bench.time.advance(5)
+    await fixture.time.advance(5)
     expect(log.append(batch(0, sequence(0)), 0)).to.deep.equal(once)
     expect(once).to.deep.equal({ ok: true, value: { baseOffset: 0, lastOffset: 0, logAppendTimeMs: firstMs } })
     expect(await log.offsetForTimestamp(firstMs)).to.deep.equal({ offset: 0, timestamp: firstMs, leaderEpoch: 0 })
   })
 
   it('rejects a batch larger than a segment', async () => {
-    const bench = await logBench()
-    const log = await bench.open({}, { segmentBytes: BATCH_BYTES - 1 })
+    const fixture = await createLogFixture()
+    const log = await fixture.open({}, { segmentBytes: BATCH_BYTES - 1 })
     const result = log.append(batch(0), 0)
     expect(result.ok ? '' : result.fault.message).to.contain(`segment.bytes=${BATCH_BYTES - 1}`)
     expect(log.logEndOffset).to.equal(0)
   })
 
   it('appends replicated batches unchanged, either all or none', async () => {
-    const bench = await logBench()
-    const log = await bench.open()
+    const fixture = await createLogFixture()
+    const log = await fixture.open()
     expect(
       log.appendReplicated(concat(batch(0, { records: 2, leaderEpoch: 3 }), batch(2, { leaderEpoch: 7 }))).ok
     ).to.equal(true)
-    const damaged = batch(5)
-    damaged[damaged.length - 1]! ^= 1
-    const refused: readonly (readonly [string, Uint8Array])[] = [
-      ['CORRUPT_MESSAGE', concat(batch(3), batch(4), damaged)],
+    const corrupted = batch(5)
+    corrupted[corrupted.length - 1]! ^= 1
+    const rejected: readonly (readonly [string, Uint8Array])[] = [
+      ['CORRUPT_MESSAGE', concat(batch(3), batch(4), corrupted)],
       ['CORRUPT_MESSAGE', concat(batch(3), batch(4).subarray(0, 70))],
       ['CORRUPT_MESSAGE', concat(batch(3), batch(4).subarray(0, 20))],
       ['OFFSET_OUT_OF_RANGE', batch(2)],
       ['OFFSET_OUT_OF_RANGE', concat(batch(3), batch(3))],
       ['OFFSET_OUT_OF_RANGE', batch(3 + 2 ** 31)]
     ]
-    for (const [name, bytes] of refused) {
+    for (const [name, bytes] of rejected) {
       const result = log.appendReplicated(bytes)
       expect(result.ok ? 'taken' : errorName(result.fault.code)).to.equal(name)
     }
@@ -86,13 +96,13 @@ describe('partition log, append', () => {
     beyond.fill(0xff, 0, 8)
     expect(log.appendReplicated(beyond).ok).to.equal(false)
     expect(log.appendReplicated(new Uint8Array(0)).ok).to.equal(true)
-    expect(outline(rawLog(bench.disk))).to.equal('0-1@3 2-2@7')
+    expect(outline(rawLog(fixture.disk))).to.equal('0-1@3 2-2@7')
     expect([log.logEndOffset, log.lastLeaderEpoch, log.offline]).to.deep.equal([3, 7, false])
   })
 
   it('rejects appends after close', async () => {
-    const bench = await logBench()
-    const log = await bench.open()
+    const fixture = await createLogFixture()
+    const log = await fixture.open()
     append(log)
     const closing = log.close()
     expect(append(log)).to.equal('KAFKA_STORAGE_ERROR')
@@ -102,77 +112,77 @@ describe('partition log, append', () => {
     await log.truncateTo(0)
     log.beginEpoch(9)
     await log.applyRetention()
-    expect(outline(rawLog(bench.disk))).to.equal('0-0@0')
-    expect(bench.metrics.offline).to.equal(0)
-    expect(bench.disk.view().every(({ durable }) => durable)).to.equal(true)
+    expect(outline(rawLog(fixture.disk))).to.equal('0-0@0')
+    expect(fixture.metrics.offline).to.equal(0)
+    expect(fixture.disk.view().every(({ durable }) => durable)).to.equal(true)
   })
 })
 
 describe('partition log, roll', () => {
   it('rolls before a segment exceeds segment.bytes', async () => {
-    const bench = await logBench()
-    const log = await bench.open({}, { segmentBytes: 3 * BATCH_BYTES })
+    const fixture = await createLogFixture()
+    const log = await fixture.open({}, { segmentBytes: 3 * BATCH_BYTES })
     for (let count = 0; count < 7; count++) append(log)
-    expect(logFiles(bench)).to.deep.equal(['0', '3', '6'])
+    expect(logFiles(fixture)).to.deep.equal(['0', '3', '6'])
     expect(log.sizeBytes).to.equal(7 * BATCH_BYTES)
   })
 
   it('rolls before the timestamps of a segment span more than segment.ms', async () => {
-    const bench = await logBench()
-    const log = await bench.open({}, { segmentMs: 100 })
+    const fixture = await createLogFixture()
+    const log = await fixture.open({}, { segmentMs: 100 })
     for (const timestamp of [1000, 1100, 1101, 900, 1201, 1202, -1]) append(log, { timestamp })
-    expect(logFiles(bench)).to.deep.equal(['0', '2', '5'])
+    expect(logFiles(fixture)).to.deep.equal(['0', '2', '5'])
   })
 
   it('rolls when an index is full', async () => {
-    const bench = await logBench()
-    const log = await bench.open({}, { segmentIndexBytes: 3 * 12 })
+    const fixture = await createLogFixture()
+    const log = await fixture.open({}, { segmentIndexBytes: 3 * 12 })
     for (let count = 0; count < 7; count++) append(log, { timestamp: 1000 + count })
-    for (const { path, size } of bench.disk.view()) if (path.endsWith('index')) expect(size, path).to.be.at.most(36)
-    expect(logFiles(bench)).to.deep.equal(['0', '3', '6'])
+    for (const { path, size } of fixture.disk.view()) if (path.endsWith('index')) expect(size, path).to.be.at.most(36)
+    expect(logFiles(fixture)).to.deep.equal(['0', '3', '6'])
   })
 
   it('rolls when a relative offset would exceed 31 bits', async () => {
-    const bench = await logBench()
-    const log = await bench.open()
+    const fixture = await createLogFixture()
+    const log = await fixture.open()
     for (const offset of [0, 2 ** 31 - 1, 2 ** 31]) expect(log.appendReplicated(batch(offset)).ok).to.equal(true)
-    expect(logFiles(bench)).to.deep.equal(['0', String(2 ** 31)])
+    expect(logFiles(fixture)).to.deep.equal(['0', String(2 ** 31)])
     expect(outline(await readAll(log))).to.equal(`0-0@0 ${2 ** 31 - 1}-${2 ** 31 - 1}@0 ${2 ** 31}-${2 ** 31}@0`)
   })
 
   it('starts the next segment at the log end offset, so that a gap between segments always means corruption', async () => {
-    const bench = await logBench()
-    const log = await bench.open({}, { segmentBytes: BATCH_BYTES })
+    const fixture = await createLogFixture()
+    const log = await fixture.open({}, { segmentBytes: BATCH_BYTES })
     log.appendReplicated(batch(0))
     log.appendReplicated(batch(10))
-    expect(logFiles(bench)).to.deep.equal(['0', '1'])
+    expect(logFiles(fixture)).to.deep.equal(['0', '1'])
     await log.close()
-    const again = await bench.open()
+    const again = await fixture.open()
     expect(outline(await readAll(again))).to.equal('0-0@0 10-10@0')
-    expect(bench.logger.texts('warn')).to.deep.equal([])
+    expect(fixture.logger.texts('warn')).to.deep.equal([])
   })
 
   it('continues in the last segment after a clean shutdown', async () => {
-    const bench = await logBench()
-    const log = await bench.open({}, { segmentBytes: 3 * BATCH_BYTES })
+    const fixture = await createLogFixture()
+    const log = await fixture.open({}, { segmentBytes: 3 * BATCH_BYTES })
     for (let count = 0; count < 4; count++) append(log)
     await log.close()
-    const again = await bench.open(CLEAN, { segmentBytes: 3 * BATCH_BYTES })
+    const again = await fixture.open(CLEAN, { segmentBytes: 3 * BATCH_BYTES })
     for (let count = 0; count < 3; count++) append(again)
-    expect(logFiles(bench)).to.deep.equal(['0', '3', '6'])
+    expect(logFiles(fixture)).to.deep.equal(['0', '3', '6'])
   })
 })
 
 describe('partition log, read', () => {
   it('returns the same complete batches from the cache and from files for any offset', async () => {
     const random = seeded(3)
-    const bench = await logBench()
-    let log = await bench.open({}, { segmentBytes: 2_000, indexIntervalBytes: 300 })
+    const fixture = await createLogFixture()
+    let log = await fixture.open({}, { segmentBytes: 2_000, indexIntervalBytes: 300 })
     for (let count = 0; count < 60; count++) {
       append(log, { records: 1 + Math.floor(random() * 4), valueBytes: Math.floor(random() * 200) }, count >> 4)
     }
-    const raw = split(rawLog(bench.disk))
-    expect(logFiles(bench).length).to.be.above(5)
+    const raw = split(rawLog(fixture.disk))
+    expect(logFiles(fixture).length).to.be.above(5)
     for (const where of ['memory', 'files']) {
       for (let offset = 0; offset < log.logEndOffset; offset++) {
         const expected = raw.slice(raw.findLastIndex((bytes) => baseOffset(bytes) <= offset))
@@ -181,14 +191,14 @@ describe('partition log, read', () => {
       }
       if (where === 'files') break
       await log.close()
-      log = await bench.open(CLEAN)
+      log = await fixture.open(CLEAN)
     }
   })
 
   it('respects the end offset and the byte limit', async () => {
     for (const cacheBytes of [2 ** 20, 0]) {
-      const bench = await logBench({ tailBudget: new TailBudget(cacheBytes) })
-      const log = await bench.open({}, { segmentBytes: 4 * BATCH_BYTES })
+      const fixture = await createLogFixture({ tailBudget: new TailBudget(cacheBytes) })
+      const log = await fixture.open({}, { segmentBytes: 4 * BATCH_BYTES })
       for (let count = 0; count < 6; count++) append(log)
       const read = async (offset: number, endOffset: number, maxBytes: number, atLeastOneBatch = true) => {
         const { bytes, nextOffset } = await log.read({ offset, endOffset, maxBytes, atLeastOneBatch })
@@ -206,7 +216,7 @@ describe('partition log, read', () => {
 
   it('fills the tail cache only when there is a consumer, and serves cache misses from the file', async () => {
     const tailBudget = new TailBudget(32 * 2 ** 20)
-    const log = await (await logBench({ tailBudget })).open({}, { segmentBytes: 2 ** 30 })
+    const log = await (await createLogFixture({ tailBudget })).open({}, { segmentBytes: 2 ** 30 })
     const cachedAfter = async (read: (offset: number) => Promise<void>) => {
       for (let count = 0; count < 40; count++) {
         append(log, { valueBytes: 200_000 })
@@ -224,8 +234,8 @@ describe('partition log, read', () => {
   })
 
   it('finds the first record at or after a timestamp in any segment, and the first with the largest timestamp', async () => {
-    const bench = await logBench()
-    const log = await bench.open({}, { segmentBytes: 2 * BATCH_BYTES })
+    const fixture = await createLogFixture()
+    const log = await fixture.open({}, { segmentBytes: 2 * BATCH_BYTES })
     expect(await log.offsetOfMaxTimestamp()).to.equal(undefined)
     for (const timestamp of [100, 300, 200, 500, 500]) append(log, { timestamp }, timestamp < 500 ? 1 : 2)
     const at = async (timestamp: number) => (await log.offsetForTimestamp(timestamp))?.offset
@@ -242,7 +252,7 @@ describe('partition log, read', () => {
   })
 
   it('finds the largest timestamp among the remaining records after a trim', async () => {
-    const log = await (await logBench()).open({}, { segmentBytes: 4 * BATCH_BYTES })
+    const log = await (await createLogFixture()).open({}, { segmentBytes: 4 * BATCH_BYTES })
     const buildAt = (timestamps: readonly number[]) =>
       buildBatch(timestamps.map((timestamp) => ({ key: null, value: null, headers: [], timestamp })))
     for (const timestamps of [[900, 800, 100], [200, 700], [600], [300], [500], [400]]) {
@@ -276,14 +286,14 @@ describe('partition log, idempotence', () => {
   const segmentBytes = 2 * batch(0, SENT[0]).length
 
   it('returns the original offsets for duplicates and rejects sequence gaps, across rolls', async () => {
-    const bench = await logBench()
-    const log = await bench.open({}, { segmentBytes })
+    const fixture = await createLogFixture()
+    const log = await fixture.open({}, { segmentBytes })
     for (const [index, shape] of SENT.entries()) {
       expect(append(log, shape)).to.equal(`${2 * index}-${2 * index + 1}`)
       expect(append(log, shape)).to.equal(`${2 * index}-${2 * index + 1}`)
     }
     expectKnown(log, 'live')
-    expect(logFiles(bench)).to.deep.equal(['0', '4', '8', '12'])
+    expect(logFiles(fixture)).to.deep.equal(['0', '4', '8', '12'])
   })
 
   for (const [why, hints] of [
@@ -292,17 +302,17 @@ describe('partition log, idempotence', () => {
     ['unclean, half of it durable', { ...UNCLEAN, recoveryPoint: 9 }]
   ] as const) {
     it(`restores the producer state on reopening (${why})`, async () => {
-      const bench = await logBench()
-      const log = await bench.open({}, { segmentBytes })
+      const fixture = await createLogFixture()
+      const log = await fixture.open({}, { segmentBytes })
       for (const shape of SENT) append(log, shape)
       await log.close()
-      expectKnown(await bench.open(hints, { segmentBytes }), why)
+      expectKnown(await fixture.open(hints, { segmentBytes }), why)
     })
   }
 
   it('discards only the producer state of truncated batches', async () => {
-    const bench = await logBench()
-    const log = await bench.open({}, { segmentBytes })
+    const fixture = await createLogFixture()
+    const log = await fixture.open({}, { segmentBytes })
     for (const shape of SENT) append(log, shape)
     for (const [cut, index] of [
       [13, 6],
@@ -322,23 +332,23 @@ describe('partition log, idempotence', () => {
   })
 
   it('does not apply a snapshot of truncated batches to the batches that replace them', async () => {
-    const bench = await logBench()
-    const log = await bench.open({}, { segmentBytes })
+    const fixture = await createLogFixture()
+    const log = await fixture.open({}, { segmentBytes })
     for (const shape of SENT) append(log, shape)
     await log.truncateTo(4)
     for (let count = 0; count < 8; count++) append(log, { ...sequence(2 * count, 2), producerId: 11 })
     await log.close()
-    const again = await bench.open({ ...CLEAN, recoveryPoint: 20 }, { segmentBytes })
+    const again = await fixture.open({ ...CLEAN, recoveryPoint: 20 }, { segmentBytes })
     expect(append(again, SENT[2])).to.equal('20-21')
   })
 
   it('accepts any sequence number after the log is reset to a new offset, even after a restart', async () => {
-    const bench = await logBench()
-    const log = await bench.open({}, { segmentBytes })
+    const fixture = await createLogFixture()
+    const log = await fixture.open({}, { segmentBytes })
     for (const shape of SENT) append(log, shape)
     await log.truncateFullyAndStartAt(100)
     await log.close()
-    const again = await bench.open({ ...CLEAN, recoveryPoint: 100 }, { segmentBytes })
+    const again = await fixture.open({ ...CLEAN, recoveryPoint: 100 }, { segmentBytes })
     expect([again.logStartOffset, again.logEndOffset]).to.deep.equal([100, 100])
     expect(append(again, SENT[6])).to.equal('100-101')
     expect(append(again, SENT[6])).to.equal('100-101')
@@ -346,21 +356,21 @@ describe('partition log, idempotence', () => {
   })
 
   it('expires idle producers during retention', async () => {
-    const bench = await logBench()
-    const log = await bench.open({}, { producerIdExpirationMs: 1_000 })
+    const fixture = await createLogFixture()
+    const log = await fixture.open({}, { producerIdExpirationMs: 1_000 })
     append(log, SENT[0])
-    await bench.time.advance(900)
+    await fixture.time.advance(900)
     await log.applyRetention()
     expect(append(log, SENT[0])).to.equal('0-1')
-    await bench.time.advance(200)
+    await fixture.time.advance(200)
     await log.applyRetention()
     expect(log.activeProducers).to.deep.equal([])
     expect(append(log, SENT[1])).to.equal('2-3')
   })
 
   it('does not check the sequence numbers of control batches', async () => {
-    const bench = await logBench()
-    const log = await bench.open()
+    const fixture = await createLogFixture()
+    const log = await fixture.open()
     append(log, SENT[0])
     const marker = buildControlBatch({
       type: 'COMMIT',
@@ -378,10 +388,10 @@ describe('partition log, idempotence', () => {
 describe('partition log, truncation and epochs', () => {
   it('removes every batch with a record at or after the offset', async () => {
     for (let cut = 0; cut <= 16; cut++) {
-      const bench = await logBench()
-      const log = await bench.open({}, { segmentBytes: 2 * batch(0, { records: 3 }).length })
+      const fixture = await createLogFixture()
+      const log = await fixture.open({}, { segmentBytes: 2 * batch(0, { records: 3 }).length })
       for (let count = 0; count < 5; count++) append(log, { records: 3 }, count)
-      const before = rawLog(bench.disk)
+      const before = rawLog(fixture.disk)
       log.setHighWatermark(9)
       await log.truncateTo(cut)
       const end = Math.min(3 * Math.floor(cut / 3), 15)
@@ -391,15 +401,15 @@ describe('partition log, truncation and epochs', () => {
         Math.ceil(end / 3) - 1
       ])
       expect(await readAll(log)).to.deep.equal(concat(...split(before).slice(0, end / 3)))
-      expect(rawLog(bench.disk)).to.deep.equal(await readAll(log))
+      expect(rawLog(fixture.disk)).to.deep.equal(await readAll(log))
       expect(append(log, { records: 3 }, 9)).to.equal(`${end}-${end + 2}`)
-      expect(await readAll(log)).to.deep.equal(rawLog(bench.disk))
+      expect(await readAll(log)).to.deep.equal(rawLog(fixture.disk))
     }
   })
 
   it('starts an epoch at the log end, saves it once it has batches, and drops it if it stays empty', async () => {
-    const bench = await logBench()
-    const log = await bench.open()
+    const fixture = await createLogFixture()
+    const log = await fixture.open()
     append(log, {}, 1)
     log.beginEpoch(5)
     expect(endsOf((epoch) => log.endOffsetFor(epoch), 6)).to.deep.equal([
@@ -412,9 +422,9 @@ describe('partition log, truncation and epochs', () => {
       'none'
     ])
     await log.prepareCheckpoint()
-    bench.disk.losePower()
-    expect(Buffer.from(bench.disk.copyOf(`${DIR}/leader-epoch-checkpoint`)).toString()).to.equal('0\n1\n1 0\n')
-    const again = await bench.open()
+    fixture.disk.losePower()
+    expect(Buffer.from(fixture.disk.copyOf(`${DIR}/leader-epoch-checkpoint`)).toString()).to.equal('0\n1\n1 0\n')
+    const again = await fixture.open()
     expect([again.logEndOffset, again.lastLeaderEpoch]).to.deep.equal([0, -1])
     again.beginEpoch(6)
     expect(again.lastLeaderEpoch).to.equal(6)
@@ -423,33 +433,33 @@ describe('partition log, truncation and epochs', () => {
   })
 
   it('keeps the recovery point before an unsaved epoch, so that recovery rebuilds the epoch', async () => {
-    const bench = await logBench()
-    const log = await bench.open()
+    const fixture = await createLogFixture()
+    const log = await fixture.open()
     append(log, {}, 1)
     await log.prepareCheckpoint()
     log.beginEpoch(5)
     append(log, {}, 5)
     await log.flushNow()
     expect([log.flushedOffset, log.recoveryPoint]).to.deep.equal([2, 1])
-    bench.disk.losePower()
-    const again = await bench.open({ recoveryPoint: 1 })
+    fixture.disk.losePower()
+    const again = await fixture.open({ recoveryPoint: 1 })
     expect([again.epochAt(0), again.epochAt(1), again.recoveryPoint]).to.deep.equal([1, 5, 2])
   })
 
   it('saves the truncation of an epoch even if the replacement batches have an older epoch', async () => {
-    const bench = await logBench()
-    const log = await bench.open()
+    const fixture = await createLogFixture()
+    const log = await fixture.open()
     for (const epoch of [1, 1, 2, 2]) append(log, {}, epoch)
     await log.flushNow()
     await log.truncateTo(2)
     for (const offset of [2, 3, 4]) log.appendReplicated(batch(offset, { leaderEpoch: 1 }))
     await log.close()
-    const again = await bench.open({ ...CLEAN, recoveryPoint: 5 })
+    const again = await fixture.open({ ...CLEAN, recoveryPoint: 5 })
     expect([again.lastLeaderEpoch, again.endOffsetFor(1)]).to.deep.equal([1, { epoch: 1, endOffset: 5 }])
   })
 
   it('frees its cache memory when it is truncated, reset, taken offline or closed', async () => {
-    const ends: readonly ((log: PartitionLog, bench: Bench) => Promise<unknown>)[] = [
+    const ends: readonly ((log: PartitionLog, fixture: LogFixture) => Promise<unknown>)[] = [
       (log) => log.truncateTo(1),
       (log) => log.truncateFullyAndStartAt(90),
       (log) => log.close(),
@@ -460,19 +470,19 @@ describe('partition log, truncation and epochs', () => {
       }
     ]
     for (const end of ends) {
-      const bench = await logBench()
-      const log = await bench.open()
+      const fixture = await createLogFixture()
+      const log = await fixture.open()
       append(log)
       append(log)
-      expect(bench.deps.tailBudget.bytes).to.be.above(0)
-      await end(log, bench)
-      expect(bench.deps.tailBudget.bytes).to.equal(0)
+      expect(fixture.deps.tailBudget.bytes).to.be.above(0)
+      await end(log, fixture)
+      expect(fixture.deps.tailBudget.bytes).to.equal(0)
     }
   })
 
   it('restarts at an offset after the log end', async () => {
-    const bench = await logBench()
-    const log = await bench.open({}, { segmentBytes: BATCH_BYTES })
+    const fixture = await createLogFixture()
+    const log = await fixture.open({}, { segmentBytes: BATCH_BYTES })
     for (let count = 0; count < 4; count++) append(log, {}, 2)
     await log.truncateFullyAndStartAt(50)
     expect([
@@ -482,17 +492,17 @@ describe('partition log, truncation and epochs', () => {
       log.highWatermark,
       log.lastLeaderEpoch
     ]).to.deep.equal([50, 50, 50, 50, -1])
-    expect(logFiles(bench)).to.deep.equal(['50'])
+    expect(logFiles(fixture)).to.deep.equal(['50'])
     log.appendReplicated(batch(50, { leaderEpoch: 3 }))
     await log.close()
-    const again = await bench.open({ clean: false, recoveryPoint: 4 })
+    const again = await fixture.open({ clean: false, recoveryPoint: 4 })
     expect([again.logStartOffset, outline(await readAll(again))]).to.deep.equal([50, '50-50@3'])
-    expect(bench.metrics.lost).to.equal(0)
+    expect(fixture.metrics.lost).to.equal(0)
   })
 
   it('accepts the whole batch that contains its start offset, but no other overlapping batch', async () => {
-    const bench = await logBench()
-    const log = await bench.open()
+    const fixture = await createLogFixture()
+    const log = await fixture.open()
     await log.truncateFullyAndStartAt(6)
     log.beginEpoch(7)
     expect(log.appendReplicated(batch(3, { records: 3 })).ok).to.equal(false)
@@ -503,18 +513,18 @@ describe('partition log, truncation and epochs', () => {
     expect(state(log)).to.deep.equal(whole)
     await log.close()
     for (const clean of [true, false]) {
-      const again = await bench.open({ clean, recoveryPoint: 0 })
+      const again = await fixture.open({ clean, recoveryPoint: 0 })
       expect([...state(again), outline(await readAll(again))]).to.deep.equal([...whole, '4-7@3'])
       await again.close()
     }
-    const last = await bench.open(CLEAN)
+    const last = await fixture.open(CLEAN)
     await last.truncateTo(7)
     expect([last.logStartOffset, last.logEndOffset, last.lastLeaderEpoch]).to.deep.equal([6, 6, -1])
   })
 
   it('lowers the log start offset when it truncates a batch that starts before it', async () => {
-    const bench = await logBench()
-    const log = await bench.open()
+    const fixture = await createLogFixture()
+    const log = await fixture.open()
     for (let count = 0; count < 3; count++) append(log, { records: 4 })
     log.setHighWatermark(12)
     log.deleteRecordsBefore(6)

@@ -11,7 +11,7 @@ import { batch } from './samples.ts'
 
 const SEQUENCE_LAST = 2 ** 31 - 1
 
-interface Sent {
+interface SentBatch {
   readonly id?: number
   readonly epoch?: number
   readonly sequence: number
@@ -20,18 +20,18 @@ interface Sent {
   readonly timestamp?: number
 }
 
-function sent({ id = 7, epoch = 0, sequence, records = 1, offset = 0, timestamp = 1000 }: Sent): Uint8Array {
+function sent({ id = 7, epoch = 0, sequence, records = 1, offset = 0, timestamp = 1000 }: SentBatch): Uint8Array {
   return batch(offset, { records, timestamp, producerId: id, producerEpoch: epoch, baseSequence: sequence })
 }
 
 /** Returns 'append', 'duplicate A-B', or the error name. */
-function verdict(state: ProducerState, what: Sent, nowMs = 0): string {
+function verdict(state: ProducerState, what: SentBatch, nowMs = 0): string {
   const check = state.check(sent(what), 0, nowMs)
   if (!check.ok) return errorName(check.fault.code)
   return check.value === undefined ? 'append' : `duplicate ${check.value.baseOffset}-${check.value.lastOffset}`
 }
 
-function stateAfter(...batches: readonly Sent[]): ProducerState {
+function stateAfter(...batches: readonly SentBatch[]): ProducerState {
   const state = new ProducerState()
   for (const each of batches) state.update(sent(each), 0)
   return state
@@ -40,7 +40,7 @@ function stateAfter(...batches: readonly Sent[]): ProducerState {
 /** Six batches of two records each, with sequence numbers 0 to 11 and offsets 100 to 111. */
 const SIX = Array.from(
   { length: 6 },
-  (_, index): Sent => ({ sequence: index * 2, records: 2, offset: 100 + index * 2, timestamp: 1000 + index })
+  (_, index): SentBatch => ({ sequence: index * 2, records: 2, offset: 100 + index * 2, timestamp: 1000 + index })
 )
 
 describe('producer state, check', () => {
@@ -70,7 +70,7 @@ describe('producer state, check', () => {
 
   it('rejects batches that follow a rejected first batch until it is retried or times out', () => {
     const state = new ProducerState()
-    for (const sequence of [2, 4, 0]) state.awaitFirst(sent({ sequence, records: 2 }), 0, 1_000)
+    for (const sequence of [2, 4, 0]) state.expectRetry(sent({ sequence, records: 2 }), 0, 1_000)
     expect(verdict(state, { sequence: 2 }, 1_000)).to.equal('OUT_OF_ORDER_SEQUENCE_NUMBER')
     expect(verdict(state, { sequence: 2, id: 8 }, 1_000)).to.equal('append')
     expect(verdict(state, { sequence: 2, epoch: 1 }, 1_000)).to.equal('append')
@@ -79,7 +79,7 @@ describe('producer state, check', () => {
     state.update(sent({ sequence: 0, records: 2 }), 0)
     expect(verdict(state, { sequence: 2 }, 1_000)).to.equal('append')
     // Known producers are checked against their batches instead.
-    state.awaitFirst(sent({ sequence: 9 }), 0, 1_000)
+    state.expectRetry(sent({ sequence: 9 }), 0, 1_000)
     expect(verdict(state, { sequence: 2 }, 1_000)).to.equal('append')
   })
 
@@ -178,7 +178,7 @@ describe('producer state, limits', () => {
 })
 
 describe('producer state, snapshot', () => {
-  it('uses Kafka\'s format, with one entry per batch', () => {
+  it("uses Kafka's format, with one entry per batch", () => {
     const state = stateAfter({ id: 0x1234, epoch: 2, sequence: 5, records: 3, offset: 100, timestamp: 998 })
     const bytes = Buffer.from(state.snapshot())
     expect(bytes.subarray(6).toString('hex')).to.equal(
@@ -260,9 +260,9 @@ describe('producer state, snapshot', () => {
   it('is rejected entirely when any byte is flipped or missing', () => {
     const bytes = stateAfter(...SIX, { id: 9, sequence: 0 }).snapshot()
     for (let at = 0; at < bytes.length; at++) {
-      const damaged = bytes.slice()
-      damaged[at]! ^= 1
-      for (const wrong of [damaged, bytes.subarray(0, at)]) {
+      const corrupted = bytes.slice()
+      corrupted[at]! ^= 1
+      for (const wrong of [corrupted, bytes.subarray(0, at)]) {
         const state = stateAfter({ sequence: 0 })
         expect(state.load(wrong), `byte ${at}`).to.be.a('string')
         expect(state.count).to.equal(0)

@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import { DamageError } from '../../broker/log/segment/corruption.ts'
+import { CorruptRangeError } from '../../broker/log/segment/corruption.ts'
 import type { PartitionLog, PartitionLogDependencies } from '../../broker/log/partition-log.ts'
 import { readCopy } from '../../broker/replica/read-copy.ts'
 import { deleteHorizonMs, isControl } from '../../src/records/batch.ts'
@@ -11,7 +11,16 @@ import { filterBatch } from '../../src/records/filter-batch.ts'
 import { markerAt, recordsOf } from '../../src/records/record.ts'
 import { PURGED_OFFSETS_FILE } from '../../src/storage/file-names.ts'
 import { failureOf } from '../support/failures.ts'
-import { cleanerOf, CONFIG, dirBench, logBench, orders, readAll, split, type Bench } from './bench.ts'
+import {
+  cleanerOf,
+  CONFIG,
+  createDataDirFixture,
+  createLogFixture,
+  orders,
+  readAll,
+  split,
+  type LogFixture
+} from './log-fixture.ts'
 import { concat, DIR } from './samples.ts'
 
 const RETENTION_MS = 1_000
@@ -49,24 +58,27 @@ async function contentOf(log: PartitionLog): Promise<string> {
 }
 
 /** Appends a record, seals the active segment and compacts the whole log. */
-async function pass(log: PartitionLog, bench: Pick<Bench, 'disk' | 'time'>): Promise<void> {
+async function pass(log: PartitionLog, fixture: Pick<LogFixture, 'disk' | 'time'>): Promise<void> {
   log.append(record('filler', ''), 0)
   log.sealOverdue()
   await log.flushNow()
   log.setHighWatermark(log.logEndOffset)
-  await log.compaction.run(cleanerOf({ disk: bench.disk, clock: bench.time, timers: bench.time }).cleaning, LIMITS)
+  await log.compaction.run(
+    cleanerOf({ disk: fixture.disk, clock: fixture.time, timers: fixture.time }).cleaning,
+    LIMITS
+  )
 }
 
 async function filled(batches: readonly Uint8Array[], deps: Partial<PartitionLogDependencies> = {}) {
-  const bench = await logBench(deps)
-  const log = await bench.open({}, { compaction: COMPACTION })
+  const fixture = await createLogFixture(deps)
+  const log = await fixture.open({}, { compaction: COMPACTION })
   for (const batch of [record('first', ''), ...batches]) expect(log.append(batch, 0).ok).to.equal(true)
   const passAfter = async (ms: number) => {
-    await bench.time.advance(ms)
-    await pass(log, bench)
+    await fixture.time.advance(ms)
+    await pass(log, fixture)
     return contentOf(log)
   }
-  return { bench, log, passAfter }
+  return { fixture, log, passAfter }
 }
 
 describe('purging tombstones and markers', () => {
@@ -89,21 +101,21 @@ describe('purging tombstones and markers', () => {
     expect(log.compaction.purgedOffset).to.equal(5)
   })
 
-  it('keeps a marker that is the only record of a producer\'s epoch', async () => {
+  it("keeps a marker that is the only record of a producer's epoch", async () => {
     const { passAfter } = await filled([record('a', '1', inTransaction(0, 0)), marker('ABORT', 1)])
     await passAfter(0)
     expect(await passAfter(RETENTION_MS)).to.equal('first ABORT')
   })
 
   it('replaces a delete horizon copied from the leader while the deleted value was still in this log', async () => {
-    const { bench, log, passAfter } = await filled([record('a', '1')])
+    const { fixture, log, passAfter } = await filled([record('a', '1')])
     const tombstone = filterBatch(record('a', null, { baseOffset: 2, leaderEpoch: 0 }), 0, {
       keeps: () => true,
       horizonMs: 5
     })!
     expect(log.appendReplicated(concat(tombstone)).ok).to.equal(true)
     expect(await passAfter(10)).to.equal('first a!')
-    expect(deleteHorizonMs(split(await readAll(log))[1]!, 0)).to.equal(bench.time.wallMs() + RETENTION_MS)
+    expect(deleteHorizonMs(split(await readAll(log))[1]!, 0)).to.equal(fixture.time.wallMs() + RETENTION_MS)
   })
 
   it('keeps tombstones that a follower still needs, even if it subscribes during the pass', async () => {
@@ -127,19 +139,19 @@ describe('purging tombstones and markers', () => {
   })
 
   it('keeps a key deleted when retention removes one of the segments that a pass is merging', async () => {
-    const { bench, log, passAfter } = await filled([])
+    const { fixture, log, passAfter } = await filled([])
     const segmentBytes = 2 * record('first', '1').length
     log.setConfig({ ...CONFIG, compaction: COMPACTION, segmentBytes })
     // The first two segments are merged, and the tombstone is in the third.
     for (const batch of [record('a', '1'), record('a', null)]) {
-      await bench.time.advance(1)
+      await fixture.time.advance(1)
       log.sealOverdue()
       log.append(batch, 0)
     }
     log.sealOverdue()
     await log.flushNow()
     log.setHighWatermark(log.logEndOffset)
-    const { cleaning } = cleanerOf({ disk: bench.disk, clock: bench.time, timers: bench.time })
+    const { cleaning } = cleanerOf({ disk: fixture.disk, clock: fixture.time, timers: fixture.time })
     await log.compaction.run(
       {
         readKeys: (request, signal) => cleaning.readKeys(request, signal),
@@ -162,21 +174,21 @@ describe('purging tombstones and markers', () => {
   it('keeps a key deleted when a repair copies its value from a replica that is one pass behind', async () => {
     const batches = () => [record('a', '1'), record('a', null)]
     const { log: peer } = await filled(batches())
-    const { bench, log: before, passAfter } = await filled(batches())
+    const { fixture, log: before, passAfter } = await filled(batches())
     expect(await passAfter(0)).to.equal('first a!')
     await before.close()
     const path = `${DIR}/00000000000000000000.log`
-    const bytes = bench.disk.copyOf(path)
+    const bytes = fixture.disk.copyOf(path)
     bytes[record('first', '').length + 65]! ^= 1
-    bench.disk.put(path, bytes)
+    fixture.disk.put(path, bytes)
     const offsets = { recoveryPoint: 4, highWatermark: 4, cleanedOffset: 4, purgedOffset: 0 }
-    const log = await bench.open({ clean: true, ...offsets }, { compaction: COMPACTION })
+    const log = await fixture.open({ clean: true, ...offsets }, { compaction: COMPACTION })
     await failureOf(readAll(log))
-    await log.healing.repair(log.damage[0]!, async (request) => (await readCopy(peer, request)).batches)
+    await log.repairer.repair(log.corruptRanges[0]!, async (request) => (await readCopy(peer, request)).batches)
     expect(await contentOf(log)).to.equal('first a a!')
-    await pass(log, bench)
-    await bench.time.advance(RETENTION_MS)
-    await pass(log, bench)
+    await pass(log, fixture)
+    await fixture.time.advance(RETENTION_MS)
+    await pass(log, fixture)
     expect(await contentOf(log)).to.equal('first')
   })
 
@@ -188,23 +200,23 @@ describe('purging tombstones and markers', () => {
       marker('COMMIT', 0)
     ]
     const peer = await filled(batches())
-    const { bench, log: before, passAfter } = await filled(batches())
+    const { fixture, log: before, passAfter } = await filled(batches())
     await passAfter(0)
     expect(await passAfter(RETENTION_MS)).to.equal('first b COMMIT')
     await before.close()
     const path = `${DIR}/00000000000000000000.log`
-    const bytes = bench.disk.copyOf(path)
+    const bytes = fixture.disk.copyOf(path)
     bytes[record('first', '').length + 65]! ^= 1
-    bench.disk.put(path, bytes)
+    fixture.disk.put(path, bytes)
     const offsets = { recoveryPoint: 7, highWatermark: 7, cleanedOffset: 7, purgedOffset: 3 }
-    const log = await bench.open({ clean: true, ...offsets }, { compaction: COMPACTION })
+    const log = await fixture.open({ clean: true, ...offsets }, { compaction: COMPACTION })
     await failureOf(readAll(log))
     const repair = () =>
-      log.healing.repair(log.damage[0]!, async (request) => {
+      log.repairer.repair(log.corruptRanges[0]!, async (request) => {
         const copy = await readCopy(peer.log, request)
         return copy.found ? copy.batches : undefined
       })
-    expect(await failureOf(repair())).to.be.instanceOf(DamageError)
+    expect(await failureOf(repair())).to.be.instanceOf(CorruptRangeError)
     await peer.passAfter(0)
     await repair()
     expect(await contentOf(log)).to.equal('first ABORT b COMMIT')
@@ -215,16 +227,16 @@ describe('purging tombstones and markers', () => {
     const peer = await filled(batches())
     await peer.passAfter(0)
     expect(await peer.passAfter(RETENTION_MS)).to.equal('first b')
-    const { bench, log: before } = await filled(batches())
+    const { fixture, log: before } = await filled(batches())
     await before.flushNow()
     await before.close()
     const path = `${DIR}/00000000000000000000.log`
-    const bytes = bench.disk.copyOf(path)
+    const bytes = fixture.disk.copyOf(path)
     bytes[record('first', '').length + record('a', '1').length + 65]! ^= 1
-    bench.disk.put(path, bytes)
-    const log = await bench.open({ clean: true, recoveryPoint: 4, highWatermark: 4 }, { compaction: COMPACTION })
+    fixture.disk.put(path, bytes)
+    const log = await fixture.open({ clean: true, recoveryPoint: 4, highWatermark: 4 }, { compaction: COMPACTION })
     await failureOf(readAll(log))
-    await log.healing.repair(log.damage[0]!, async (request) => (await readCopy(peer.log, request)).batches)
+    await log.repairer.repair(log.corruptRanges[0]!, async (request) => (await readCopy(peer.log, request)).batches)
     expect(await contentOf(log)).to.equal('first a b')
   })
 
@@ -238,30 +250,30 @@ describe('purging tombstones and markers', () => {
   })
 
   it('discards open transactions when the log is cleared for a copy, even after a trim', async () => {
-    const { bench, log } = await filled([record('a', '1', inTransaction(0, 0))])
-    await pass(log, bench)
+    const { fixture, log } = await filled([record('a', '1', inTransaction(0, 0))])
+    await pass(log, fixture)
     log.append(record('b', '1'), 0)
     log.deleteRecordsBefore(3)
     await log.clearForCopy(100)
     const state = (of: PartitionLog) => [of.logEndOffset, of.lastLeaderEpoch, of.transactions.firstOffset]
     expect([...state(log), log.compaction.purgedOffset]).to.deep.equal([3, -1, Infinity, 100])
-    bench.disk.losePower()
-    expect(state(await bench.open({ logStartOffset: 3, recoveryPoint: 3 }))).to.deep.equal([3, -1, Infinity])
+    fixture.disk.losePower()
+    expect(state(await fixture.open({ logStartOffset: 3, recoveryPoint: 3 }))).to.deep.equal([3, -1, Infinity])
   })
 
   it('assumes that all compacted records were purged when no purged offset is stored', async () => {
-    const bench = dirBench()
+    const fixture = createDataDirFixture()
     const offsetsAfterRestart = async (change: (log: PartitionLog) => Promise<void>) => {
-      const manager = await bench.open()
+      const manager = await fixture.open()
       const log = await manager.open(orders({ compaction: COMPACTION }))
       const offsets = [log.compaction.cleanedOffset, log.compaction.purgedOffset]
       await change(log)
       await manager.close(1)
       return offsets
     }
-    await offsetsAfterRestart((log) => pass(log, bench))
+    await offsetsAfterRestart((log) => pass(log, fixture))
     expect(await offsetsAfterRestart(() => Promise.resolve())).to.deep.equal([1, 0])
-    await bench.disk.remove(`/data/${PURGED_OFFSETS_FILE}`)
+    await fixture.disk.remove(`/data/${PURGED_OFFSETS_FILE}`)
     expect(await offsetsAfterRestart(() => Promise.resolve())).to.deep.equal([1, 1])
   })
 })

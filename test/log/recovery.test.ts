@@ -14,17 +14,17 @@ import {
   CLEAN,
   endsOf,
   epochEnds,
-  logBench,
+  createLogFixture,
   orders,
   outline,
   quickDisk,
   rawLog,
   readAll,
   split,
-  dirBench,
-  type Bench,
-  type DirBench
-} from './bench.ts'
+  createDataDirFixture,
+  type LogFixture,
+  type DataDirFixture
+} from './log-fixture.ts'
 import { batch, concat, DIR } from './samples.ts'
 
 const COUNT = 8
@@ -34,45 +34,45 @@ const BATCH_BYTES = batch(0, PRODUCED(0)).length
 const SEGMENTS = { segmentBytes: 3 * BATCH_BYTES }
 const LAST = `${DIR}/00000000000000000012`
 
-interface Files extends Bench {
+interface WrittenLogFixture extends LogFixture {
   readonly whole: readonly Uint8Array[]
   readonly files: ReadonlyMap<string, Uint8Array>
 }
 
 /** Writes a log, shuts it down cleanly, and returns its files. */
-async function written(): Promise<Files> {
-  const bench = await logBench()
-  const log = await bench.open({}, SEGMENTS)
+async function written(): Promise<WrittenLogFixture> {
+  const fixture = await createLogFixture()
+  const log = await fixture.open({}, SEGMENTS)
   for (let index = 0; index < COUNT; index++) log.append(batch(0, PRODUCED(index)), Math.ceil(index / 2))
   await log.close()
-  return { ...bench, whole: split(rawLog(bench.disk)), files: filesOf(bench) }
+  return { ...fixture, whole: split(rawLog(fixture.disk)), files: filesOf(fixture) }
 }
 
-function filesOf({ disk }: Pick<Bench, 'disk'>): ReadonlyMap<string, Uint8Array> {
+function filesOf({ disk }: Pick<LogFixture, 'disk'>): ReadonlyMap<string, Uint8Array> {
   return new Map(disk.view().map(({ path }) => [path, disk.copyOf(path)]))
 }
 
 /** Creates a new fixture that contains the given files. */
-async function withFiles(files: ReadonlyMap<string, Uint8Array>): Promise<Bench> {
-  const bench = await logBench()
-  for (const [path, bytes] of files) bench.disk.put(path, bytes)
-  return bench
+async function withFiles(files: ReadonlyMap<string, Uint8Array>): Promise<LogFixture> {
+  const fixture = await createLogFixture()
+  for (const [path, bytes] of files) fixture.disk.put(path, bytes)
+  return fixture
 }
 
 /** Opens the log and verifies that it contains the first `kept` batches and the state derived from them. */
 async function expectRecovered(
-  bench: Bench,
+  fixture: LogFixture,
   whole: readonly Uint8Array[],
   kept: number,
   why: string,
   hints: Partial<LoadHints> = {}
 ): Promise<void> {
-  const log = await bench.open(hints, SEGMENTS)
+  const log = await fixture.open(hints, SEGMENTS)
   const bytes = await readAll(log)
   expect(outline(bytes), why).to.equal(outline(concat(...whole.slice(0, kept))))
   expect(Buffer.compare(bytes, concat(...whole.slice(0, kept))), why).to.equal(0)
   expect(log.flushedOffset, why).to.equal(2 * kept)
-  const raw = rawLog(bench.disk)
+  const raw = rawLog(fixture.disk)
   expect(Buffer.compare(raw, bytes), why).to.equal(0)
   expect(
     endsOf((epoch) => log.endOffsetFor(epoch), 6),
@@ -91,15 +91,15 @@ async function expectRecovered(
   const next = log.append(batch(0, PRODUCED(kept)), 5)
   expect(next.ok && next.value.baseOffset, why).to.equal(2 * kept)
   expect(await log.close(), why).to.equal(true)
-  bench.disk.losePower()
-  const later = await bench.open({ ...CLEAN, recoveryPoint: 2 * kept + 2 }, SEGMENTS)
+  fixture.disk.losePower()
+  const later = await fixture.open({ ...CLEAN, recoveryPoint: 2 * kept + 2 }, SEGMENTS)
   expect([later.logEndOffset, later.endOffsetFor(5)], why).to.deep.equal([
     2 * kept + 2,
     { epoch: 5, endOffset: 2 * kept + 2 }
   ])
 }
 
-function lines({ logger }: Bench): readonly string[] {
+function lines({ logger }: LogFixture): readonly string[] {
   return logger.lines.filter(({ level }) => level !== 'info').map(({ level, text }) => `${level}: ${text}`)
 }
 
@@ -108,10 +108,12 @@ describe('log recovery, torn tails', () => {
     const { whole, files } = await written()
     const log = files.get(`${LAST}.log`)!
     for (let size = 0; size < log.length; size++) {
-      const bench = await withFiles(new Map([...files, [`${LAST}.log`, log.subarray(0, size)]]))
+      const fixture = await withFiles(new Map([...files, [`${LAST}.log`, log.subarray(0, size)]]))
       const kept = 6 + Math.floor(size / BATCH_BYTES)
-      await expectRecovered(bench, whole, kept, `cut at ${size}`, { recoveryPoint: 12 })
-      expect(lines(bench), `cut at ${size}`).to.deep.equal(size % BATCH_BYTES === 0 ? [] : ['warn: truncated torn log tail during recovery'])
+      await expectRecovered(fixture, whole, kept, `cut at ${size}`, { recoveryPoint: 12 })
+      expect(lines(fixture), `cut at ${size}`).to.deep.equal(
+        size % BATCH_BYTES === 0 ? [] : ['warn: truncated torn log tail during recovery']
+      )
     }
   })
 
@@ -121,22 +123,25 @@ describe('log recovery, torn tails', () => {
     const log = files.get(`${LAST}.log`)!
     for (let size = 0; size < log.length; size++) {
       for (const kind of ['zeros', 'noise']) {
-        const damaged = log.slice()
+        const corrupted = log.slice()
         for (let at = size; at < log.length; at++) {
-          damaged[at] = kind === 'zeros' ? 0 : (damaged[at]! + 1 + Math.floor(random() * 255)) & 0xff
+          corrupted[at] = kind === 'zeros' ? 0 : (corrupted[at]! + 1 + Math.floor(random() * 255)) & 0xff
         }
-        const bench = await withFiles(new Map([...files, [`${LAST}.log`, damaged]]))
+        const fixture = await withFiles(new Map([...files, [`${LAST}.log`, corrupted]]))
         // The checksum does not cover the base offset and leader epoch, but an offset below the log end is still
         // detected.
-        const unchanged = damaged.findIndex((byte, at) => byte !== log[at])
+        const unchanged = corrupted.findIndex((byte, at) => byte !== log[at])
         await expectRecovered(
-          bench,
+          fixture,
           whole,
           6 + Math.floor((unchanged < 0 ? log.length : unchanged) / BATCH_BYTES),
           `${kind} from ${size}`,
           { recoveryPoint: 12 }
         )
-        if (unchanged >= 0) expect(lines(bench), `${kind} from ${size}`).to.deep.equal(['warn: truncated torn log tail during recovery'])
+        if (unchanged >= 0)
+          expect(lines(fixture), `${kind} from ${size}`).to.deep.equal([
+            'warn: truncated torn log tail during recovery'
+          ])
       }
     }
   })
@@ -152,9 +157,9 @@ describe('log recovery, torn tails', () => {
     ]
     for (const [index, tail] of tails.entries()) {
       const log = concat(files.get(`${LAST}.log`)!, tail)
-      const bench = await withFiles(new Map([...files, [`${LAST}.log`, log]]))
-      await expectRecovered(bench, whole, COUNT, `tail ${index}`, { recoveryPoint: 16 })
-      const line = bench.logger.lines.find(({ level }) => level === 'warn')
+      const fixture = await withFiles(new Map([...files, [`${LAST}.log`, log]]))
+      await expectRecovered(fixture, whole, COUNT, `tail ${index}`, { recoveryPoint: 16 })
+      const line = fixture.logger.lines.find(({ level }) => level === 'warn')
       expect(line?.fields).to.deep.include({
         topic: 'orders',
         partition: 0,
@@ -162,7 +167,7 @@ describe('log recovery, torn tails', () => {
         truncatedBytes: tail.length,
         segmentsDropped: 0
       })
-      expect(bench.metrics.lost).to.equal(0)
+      expect(fixture.metrics.lost).to.equal(0)
     }
   })
 
@@ -170,11 +175,11 @@ describe('log recovery, torn tails', () => {
     const { whole, files } = await written()
     const log = files.get(`${DIR}/00000000000000000006.log`)!
     for (const batches of [0, 1, 2]) {
-      const bench = await withFiles(
+      const fixture = await withFiles(
         new Map([...files, [`${DIR}/00000000000000000006.log`, log.subarray(0, batches * BATCH_BYTES)]])
       )
-      await expectRecovered(bench, whole, 3 + batches, `${batches} batches`, { recoveryPoint: 6 })
-      expect(lines(bench)).to.deep.equal(['warn: truncated torn log tail during recovery'])
+      await expectRecovered(fixture, whole, 3 + batches, `${batches} batches`, { recoveryPoint: 6 })
+      expect(lines(fixture)).to.deep.equal(['warn: truncated torn log tail during recovery'])
     }
   })
 })
@@ -203,12 +208,12 @@ describe('log recovery, auxiliary files', () => {
         for (const hints of [{ clean: true }, { clean: false }, { clean: false, recoveryPoint: 0 }]) {
           const rest = new Map(files)
           rest.delete(path)
-          const bench = await withFiles(bytes === undefined ? rest : rest.set(path, bytes))
+          const fixture = await withFiles(bytes === undefined ? rest : rest.set(path, bytes))
           const why = `${path} ${what}, ${JSON.stringify(hints)}`
-          await expectRecovered(bench, whole, COUNT, why, { recoveryPoint: 16, ...hints })
-          expect(bench.metrics.lost, why).to.equal(0)
+          await expectRecovered(fixture, whole, COUNT, why, { recoveryPoint: 16, ...hints })
+          expect(fixture.metrics.lost, why).to.equal(0)
           if (path.endsWith('checkpoint') && bytes !== undefined && what !== 'torn') {
-            expect(lines(bench), why).to.deep.equal([
+            expect(lines(fixture), why).to.deep.equal([
               'error: corrupt leader epoch checkpoint, rebuilding it from the log'
             ])
           }
@@ -219,8 +224,8 @@ describe('log recovery, auxiliary files', () => {
 
   it('tolerates all of them being missing', async () => {
     const { whole, files } = await written()
-    const bench = await withFiles(new Map([...files].filter(([path]) => path.endsWith('.log'))))
-    await expectRecovered(bench, whole, COUNT, 'logs only', { recoveryPoint: 16 })
+    const fixture = await withFiles(new Map([...files].filter(([path]) => path.endsWith('.log'))))
+    await expectRecovered(fixture, whole, COUNT, 'logs only', { recoveryPoint: 16 })
   })
 
   it('deletes the files left by an interrupted deletion or write', async () => {
@@ -233,9 +238,9 @@ describe('log recovery, auxiliary files', () => {
       '00000000000000000006.index.deleted',
       '00000000000000000000.log.cleaned'
     ]
-    const bench = await withFiles(new Map([...files, ...left.map((name) => [`${DIR}/${name}`, batch(0)] as const)]))
-    await expectRecovered(bench, whole, COUNT, 'leftovers', { recoveryPoint: 16 })
-    const names = bench.disk.view().map(({ path }) => path.slice(DIR.length + 1))
+    const fixture = await withFiles(new Map([...files, ...left.map((name) => [`${DIR}/${name}`, batch(0)] as const)]))
+    await expectRecovered(fixture, whole, COUNT, 'leftovers', { recoveryPoint: 16 })
+    const names = fixture.disk.view().map(({ path }) => path.slice(DIR.length + 1))
     for (const name of left) expect(names).not.to.include(name)
   })
 
@@ -249,38 +254,38 @@ describe('log recovery, auxiliary files', () => {
       ['3 9'],
       ['0 0', '9 14']
     ]) {
-      const bench = await withFiles(new Map([...files, [`${DIR}/leader-epoch-checkpoint`, text(wrong)]]))
-      await expectRecovered(bench, whole, COUNT, wrong.join(', '), { recoveryPoint: 0 })
+      const fixture = await withFiles(new Map([...files, [`${DIR}/leader-epoch-checkpoint`, text(wrong)]]))
+      await expectRecovered(fixture, whole, COUNT, wrong.join(', '), { recoveryPoint: 0 })
     }
   })
 
   it('saves the rebuilt leader epochs, so that the next startup scans less', async () => {
     const { files } = await written()
-    const bench = await withFiles(new Map([...files].filter(([path]) => !path.endsWith('checkpoint'))))
-    const log = await bench.open({}, SEGMENTS)
+    const fixture = await withFiles(new Map([...files].filter(([path]) => !path.endsWith('checkpoint'))))
+    const log = await fixture.open({}, SEGMENTS)
     const ends = endsOf((epoch) => log.endOffsetFor(epoch), 6)
-    bench.disk.losePower()
-    expect(Buffer.from(bench.disk.copyOf(`${DIR}/leader-epoch-checkpoint`)).toString()).to.equal(
+    fixture.disk.losePower()
+    expect(Buffer.from(fixture.disk.copyOf(`${DIR}/leader-epoch-checkpoint`)).toString()).to.equal(
       '0\n5\n0 0\n1 2\n2 6\n3 10\n4 14\n'
     )
-    const again = await bench.open({ recoveryPoint: 16 }, SEGMENTS)
+    const again = await fixture.open({ recoveryPoint: 16 }, SEGMENTS)
     expect(endsOf((epoch) => again.endOffsetFor(epoch), 6)).to.deep.equal(ends)
   })
 })
 
 describe('log recovery, lost durable records', () => {
   async function expectLoss(
-    bench: Bench,
+    fixture: LogFixture,
     whole: readonly Uint8Array[],
     kept: number,
     recoveryPoint: number,
     clean = false
   ): Promise<void> {
-    await expectRecovered(bench, whole, kept, `${kept} of ${recoveryPoint}`, { clean, recoveryPoint })
-    expect(lines(bench)).to.deep.equal(['error: data loss detected: flushed records are missing from this disk'])
-    const line = bench.logger.lines.find(({ level }) => level === 'error')
+    await expectRecovered(fixture, whole, kept, `${kept} of ${recoveryPoint}`, { clean, recoveryPoint })
+    expect(lines(fixture)).to.deep.equal(['error: data loss detected: flushed records are missing from this disk'])
+    const line = fixture.logger.lines.find(({ level }) => level === 'error')
     expect(line?.fields).to.deep.include({ topic: 'orders', partition: 0, logEndOffset: 2 * kept, recoveryPoint })
-    expect(bench.metrics.lost).to.equal(1)
+    expect(fixture.metrics.lost).to.equal(1)
   }
 
   it('are counted and logged when a file is truncated between batches, or one or all files are missing', async () => {
@@ -296,12 +301,12 @@ describe('log recovery, lost durable records', () => {
 
   it('exclude records that were never durable or are before the log start offset', async () => {
     const { whole, files } = await written()
-    const damaged = files.get(`${LAST}.log`)!.slice()
-    damaged[BATCH_BYTES + 65]! ^= 1
-    const bench = await withFiles(new Map([...files, [`${LAST}.log`, damaged]]))
-    await expectRecovered(bench, whole, 7, 'not durable', { recoveryPoint: 14 })
-    expect(bench.metrics.lost).to.equal(0)
-    const gone = await logBench()
+    const corrupted = files.get(`${LAST}.log`)!.slice()
+    corrupted[BATCH_BYTES + 65]! ^= 1
+    const fixture = await withFiles(new Map([...files, [`${LAST}.log`, corrupted]]))
+    await expectRecovered(fixture, whole, 7, 'not durable', { recoveryPoint: 14 })
+    expect(fixture.metrics.lost).to.equal(0)
+    const gone = await createLogFixture()
     const log = await gone.open({ recoveryPoint: 16, logStartOffset: 20, highWatermark: 20 })
     expect([log.logStartOffset, log.logEndOffset, log.highWatermark]).to.deep.equal([20, 20, 20])
     expect(gone.metrics.lost).to.equal(0)
@@ -309,42 +314,42 @@ describe('log recovery, lost durable records', () => {
 
   it('restart the log at its start offset if it ends before that offset', async () => {
     const { files } = await written()
-    const bench = await withFiles(files)
-    const log = await bench.open({ recoveryPoint: 16, logStartOffset: 40 }, SEGMENTS)
+    const fixture = await withFiles(files)
+    const log = await fixture.open({ recoveryPoint: 16, logStartOffset: 40 }, SEGMENTS)
     expect([log.logStartOffset, log.logEndOffset, log.lastLeaderEpoch]).to.deep.equal([40, 40, -1])
     expect(log.activeProducers).to.deep.equal([])
     expect(log.append(batch(0, PRODUCED(8)), 9).ok, 'an earlier producer can continue').to.equal(true)
-    bench.disk.losePower()
-    const again = await bench.open({ recoveryPoint: 16, logStartOffset: 40 }, SEGMENTS)
+    fixture.disk.losePower()
+    const again = await fixture.open({ recoveryPoint: 16, logStartOffset: 40 }, SEGMENTS)
     expect([again.logStartOffset, again.logEndOffset]).to.deep.equal([40, 40])
   })
 
   it('lower the recovery point before anything is appended', async () => {
-    const bench = dirBench()
-    const log = await (await bench.open()).open(orders(SEGMENTS))
+    const fixture = createDataDirFixture()
+    const log = await (await fixture.open()).open(orders(SEGMENTS))
     for (let index = 0; index < COUNT; index++) log.append(batch(0, PRODUCED(index)), 0)
     await log.flushNow()
-    const manager = await reopen(bench, async (first) => {
+    const manager = await reopen(fixture, async (first) => {
       await first.checkpoint()
     })
     const dir = '/data/orders-0'
-    bench.disk.put(`${dir}/00000000000000000006.log`, new Uint8Array(0))
+    fixture.disk.put(`${dir}/00000000000000000006.log`, new Uint8Array(0))
     const short = await manager.open(orders(SEGMENTS))
-    expect([short.logEndOffset, bench.metrics.lost]).to.deep.equal([6, 1])
-    expect(Buffer.from(bench.disk.copyOf('/data/recovery-point-offset-checkpoint')).toString()).to.equal(
+    expect([short.logEndOffset, fixture.metrics.lost]).to.deep.equal([6, 1])
+    expect(Buffer.from(fixture.disk.copyOf('/data/recovery-point-offset-checkpoint')).toString()).to.equal(
       '0\n1\norders 0 6\n'
     )
   })
 })
 
 /** Simulates a kill and opens the data directory as the next process would. */
-async function reopen(bench: DirBench, last: (manager: LogManager) => Promise<void>): Promise<LogManager> {
-  bench.disk.losePower()
-  const manager = await bench.open()
+async function reopen(fixture: DataDirFixture, last: (manager: LogManager) => Promise<void>): Promise<LogManager> {
+  fixture.disk.losePower()
+  const manager = await fixture.open()
   await manager.open(orders(SEGMENTS))
   await last(manager)
-  bench.disk.losePower()
-  return bench.open()
+  fixture.disk.losePower()
+  return fixture.open()
 }
 
 describe('log recovery, failures during recovery', () => {
@@ -361,8 +366,8 @@ describe('log recovery, failures during recovery', () => {
       const disk = quickDisk()
       const crashing = new CrashingDisk(disk, { ...NEVER, at })
       for (const [path, bytes] of torn) disk.put(path, bytes)
-      const bench = await logBench({ disk: crashing }, disk)
-      const opened = await bench.open({}, SEGMENTS).catch((error: unknown) => error)
+      const fixture = await createLogFixture({ disk: crashing }, disk)
+      const opened = await fixture.open({}, SEGMENTS).catch((error: unknown) => error)
       if (crashing.hasCrashed) expect(opened).to.be.instanceOf(DiskError)
       return { disk, effects: crashing.effects }
     }
@@ -372,7 +377,7 @@ describe('log recovery, failures during recovery', () => {
       for (const crash of ['kill', 'power loss']) {
         const { disk } = await startOn(at)
         if (crash === 'power loss') disk.losePower()
-        await expectRecovered(await logBench({}, disk), whole, 5, `${crash} before effect ${at}`)
+        await expectRecovered(await createLogFixture({}, disk), whole, 5, `${crash} before effect ${at}`)
       }
     }
   })
@@ -389,11 +394,11 @@ describe('log recovery, failures during recovery', () => {
       ['sync', /12\.log$/],
       ['syncDir', /./]
     ] as const) {
-      const bench = await withFiles(files)
-      bench.disk.failNext(op, path, 'EIO')
-      const error = await failureOf(bench.open({ recoveryPoint: 12 }, SEGMENTS))
+      const fixture = await withFiles(files)
+      fixture.disk.failNext(op, path, 'EIO')
+      const error = await failureOf(fixture.open({ recoveryPoint: 12 }, SEGMENTS))
       expect(error, `${op} ${path.source}`).to.be.instanceOf(DiskError)
-      await expectRecovered(bench, whole, COUNT, `${op} ${path.source}`, { recoveryPoint: 12 })
+      await expectRecovered(fixture, whole, COUNT, `${op} ${path.source}`, { recoveryPoint: 12 })
     }
   })
 
@@ -405,9 +410,9 @@ describe('log recovery, failures during recovery', () => {
       [8, 16],
       [2, 2]
     ] as const) {
-      const bench = await withFiles(new Map([...files, [`${DIR}/00000000000000000000.log`, first]]))
-      const log = await bench.open({ recoveryPoint }, SEGMENTS)
-      expect([log.logEndOffset, log.damage]).to.deep.equal([end, []])
+      const fixture = await withFiles(new Map([...files, [`${DIR}/00000000000000000000.log`, first]]))
+      const log = await fixture.open({ recoveryPoint }, SEGMENTS)
+      expect([log.logEndOffset, log.corruptRanges]).to.deep.equal([end, []])
     }
     expect(lastOffset(first)).to.equal(1)
   })

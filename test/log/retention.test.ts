@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import { segmentsToDelete, type RetentionQuestion } from '../../broker/log/retention.ts'
+import { segmentsToDelete, type RetentionInput } from '../../broker/log/retention.ts'
 
 /**
  * Four segments of 100 bytes with the offsets 0-9, 10-19, 20-29 and 30-39 (active). Their largest timestamps are 1000,
@@ -15,7 +15,7 @@ const SEGMENTS = [0, 1, 2, 3].map((index) => ({
   newestMs: (index + 1) * 1000
 }))
 
-function gone(more: Partial<RetentionQuestion>): number {
+function countDeleted(more: Partial<RetentionInput>): number {
   return segmentsToDelete({
     segments: SEGMENTS,
     retentionMs: -1,
@@ -29,54 +29,54 @@ function gone(more: Partial<RetentionQuestion>): number {
 
 describe('retention', () => {
   it('deletes nothing when there is no limit', () => {
-    expect(gone({})).to.equal(0)
-    expect(gone({ segments: [] })).to.equal(0)
+    expect(countDeleted({})).to.equal(0)
+    expect(countDeleted({ segments: [] })).to.equal(0)
   })
 
   it('deletes by age with millisecond precision, including the active segment', () => {
-    expect([4000, 3999, 3000, 2999, 1000, 999, 0].map((retentionMs) => gone({ retentionMs }))).to.deep.equal([
+    expect([4000, 3999, 3000, 2999, 1000, 999, 0].map((retentionMs) => countDeleted({ retentionMs }))).to.deep.equal([
       0, 1, 1, 2, 3, 4, 4
     ])
   })
 
   it('stops at the first segment that is too young or has a future timestamp', () => {
     const segments = SEGMENTS.map((segment, index) => (index === 1 ? { ...segment, newestMs: 1e15 } : segment))
-    expect(gone({ segments, retentionMs: 0 })).to.equal(1)
+    expect(countDeleted({ segments, retentionMs: 0 })).to.equal(1)
   })
 
   it('does not delete segments without a timestamp by age', () => {
     const segments = SEGMENTS.map((segment) => ({ ...segment, newestMs: -1 }))
-    expect(gone({ segments, retentionMs: 0 })).to.equal(0)
-    expect(gone({ segments, retentionMs: 0, retentionBytes: 0 })).to.equal(4)
+    expect(countDeleted({ segments, retentionMs: 0 })).to.equal(0)
+    expect(countDeleted({ segments, retentionMs: 0, retentionBytes: 0 })).to.equal(4)
   })
 
   it('deletes by size as long as the log keeps at least retention.bytes', () => {
-    expect([400, 399, 301, 300, 299, 200, 1, 0].map((retentionBytes) => gone({ retentionBytes }))).to.deep.equal([
-      0, 0, 0, 1, 1, 2, 3, 4
-    ])
+    expect(
+      [400, 399, 301, 300, 299, 200, 1, 0].map((retentionBytes) => countDeleted({ retentionBytes }))
+    ).to.deep.equal([0, 0, 0, 1, 1, 2, 3, 4])
   })
 
   it('deletes segments before the log start offset, including the active segment', () => {
-    expect([0, 9, 10, 19, 20, 30, 39, 40].map((logStartOffset) => gone({ logStartOffset }))).to.deep.equal([
+    expect([0, 9, 10, 19, 20, 30, 39, 40].map((logStartOffset) => countDeleted({ logStartOffset }))).to.deep.equal([
       0, 0, 1, 1, 2, 3, 3, 4
     ])
   })
 
   it('combines all deletion criteria', () => {
-    expect(gone({ logStartOffset: 10, retentionBytes: 200 })).to.equal(2)
-    expect(gone({ logStartOffset: 10, retentionBytes: 300, retentionMs: 2500 })).to.equal(2)
+    expect(countDeleted({ logStartOffset: 10, retentionBytes: 200 })).to.equal(2)
+    expect(countDeleted({ logStartOffset: 10, retentionBytes: 300, retentionMs: 2500 })).to.equal(2)
   })
 
   it('keeps every record at or after the high watermark', () => {
     const all = { retentionMs: 0, retentionBytes: 0, logStartOffset: 40 }
-    expect([0, 9, 10, 29, 30, 39, 40].map((highWatermark) => gone({ ...all, highWatermark }))).to.deep.equal([
+    expect([0, 9, 10, 29, 30, 39, 40].map((highWatermark) => countDeleted({ ...all, highWatermark }))).to.deep.equal([
       0, 0, 1, 2, 3, 3, 4
     ])
   })
 
   it('keeps an empty active segment', () => {
     const empty = { baseOffset: 40, nextOffset: 40, sizeBytes: 0, newestMs: -1 }
-    expect(gone({ segments: [...SEGMENTS, empty], retentionMs: 0, retentionBytes: 0 })).to.equal(4)
-    expect(gone({ segments: [empty], retentionMs: 0, retentionBytes: 0 })).to.equal(0)
+    expect(countDeleted({ segments: [...SEGMENTS, empty], retentionMs: 0, retentionBytes: 0 })).to.equal(4)
+    expect(countDeleted({ segments: [empty], retentionMs: 0, retentionBytes: 0 })).to.equal(0)
   })
 })

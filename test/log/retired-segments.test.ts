@@ -6,7 +6,7 @@ import { Flusher } from '../../broker/log/flusher.ts'
 import type { LogConfig } from '../../broker/log/log-config.ts'
 import type { PartitionLog } from '../../broker/log/partition-log.ts'
 import { TailBudget } from '../../broker/log/tail-cache.ts'
-import { logBench, outline, readAll, type Bench } from './bench.ts'
+import { createLogFixture, outline, readAll, type LogFixture } from './log-fixture.ts'
 import { batch, DIR } from './samples.ts'
 
 const BATCH_BYTES = batch(0).length
@@ -16,18 +16,18 @@ const DELAY_MS = 5_000
 async function filled(
   config: Partial<LogConfig>,
   count = 9
-): Promise<{ readonly bench: Bench; readonly log: PartitionLog }> {
-  const bench = await logBench({ tailBudget: new TailBudget(0) })
-  const log = await bench.open({}, { segmentBytes: 2 * BATCH_BYTES, fileDeleteDelayMs: DELAY_MS, ...config })
+): Promise<{ readonly fixture: LogFixture; readonly log: PartitionLog }> {
+  const fixture = await createLogFixture({ tailBudget: new TailBudget(0) })
+  const log = await fixture.open({}, { segmentBytes: 2 * BATCH_BYTES, fileDeleteDelayMs: DELAY_MS, ...config })
   for (let index = 0; index < count; index++) {
-    log.append(batch(0, { timestamp: bench.time.wallMs() - (count - index) * 1_000 }), index)
+    log.append(batch(0, { timestamp: fixture.time.wallMs() - (count - index) * 1_000 }), index)
   }
   log.setHighWatermark(log.logEndOffset)
-  return { bench, log }
+  return { fixture, log }
 }
 
-function names(bench: Bench, suffix: string): number[] {
-  return bench.disk
+function names(fixture: LogFixture, suffix: string): number[] {
+  return fixture.disk
     .view()
     .map(({ path }) => path.slice(DIR.length + 1))
     .filter((name) => name.endsWith(suffix))
@@ -46,22 +46,22 @@ describe('retention of a partition log', () => {
       ['time and size, whichever deletes more', { retentionMs: 4_500, retentionBytes: 3 * BATCH_BYTES }, 1, 6]
     ]
     for (const [what, config, start, expected] of cases) {
-      const { bench, log } = await filled(config)
+      const { fixture, log } = await filled(config)
       log.deleteRecordsBefore(start)
       await log.applyRetention()
       expect([log.logStartOffset, log.logEndOffset], what).to.deep.equal([expected, 9])
       const base = 2 * Math.floor(expected / 2)
-      expect(names(bench, '.log')[0], what).to.equal(base)
-      expect(names(bench, '.log.deleted'), what).to.deep.equal([0, 2, 4, 6].filter((one) => one < base))
+      expect(names(fixture, '.log')[0], what).to.equal(base)
+      expect(names(fixture, '.log.deleted'), what).to.deep.equal([0, 2, 4, 6].filter((one) => one < base))
       expect(log.endOffsetFor(expected)?.endOffset, what).to.equal(expected + 1)
       expect(outline(await readAll(log, base)).startsWith(`${base}-${base}@${base}`), what).to.equal(true)
     }
   })
 
   it('keeps uncommitted records', async () => {
-    const { bench, log } = await filled({ retentionMs: 0 })
+    const { fixture, log } = await filled({ retentionMs: 0 })
     const again = await (await log.close(),
-    bench.open(
+    fixture.open(
       { highWatermark: 5, recoveryPoint: 9 },
       {
         segmentBytes: 2 * BATCH_BYTES,
@@ -73,62 +73,62 @@ describe('retention of a partition log', () => {
   })
 
   it('deletes all records and keeps an empty segment for new appends', async () => {
-    const { bench, log } = await filled({ retentionMs: 0 })
-    await bench.time.advance(10)
+    const { fixture, log } = await filled({ retentionMs: 0 })
+    await fixture.time.advance(10)
     await log.applyRetention()
     expect([log.logStartOffset, log.logEndOffset, log.sizeBytes]).to.deep.equal([9, 9, 0])
-    expect(names(bench, '.log')).to.deep.equal([9])
+    expect(names(fixture, '.log')).to.deep.equal([9])
     for (let round = 0; round < 3; round++) {
-      await bench.time.advance(DELAY_MS)
+      await fixture.time.advance(DELAY_MS)
       await log.applyRetention()
     }
-    expect(names(bench, '.log'), 'an empty active segment stays').to.deep.equal([9])
-    expect(names(bench, '.deleted')).to.deep.equal([])
+    expect(names(fixture, '.log'), 'an empty active segment stays').to.deep.equal([9])
+    expect(names(fixture, '.deleted')).to.deep.equal([])
     expect(log.append(batch(0), 9)).to.deep.include({ ok: true })
     await log.close()
-    const again = await bench.open({ recoveryPoint: 10, logStartOffset: 9 })
+    const again = await fixture.open({ recoveryPoint: 10, logStartOffset: 9 })
     expect([again.logStartOffset, outline(await readAll(again))]).to.deep.equal([9, '9-9@9'])
   })
 
   it('deletes the files after the delay and keeps the newest old snapshot', async () => {
-    const { bench, log } = await filled({ retentionBytes: 3 * BATCH_BYTES })
+    const { fixture, log } = await filled({ retentionBytes: 3 * BATCH_BYTES })
     await log.applyRetention()
-    expect(names(bench, '.deleted').length).to.equal(9)
-    await bench.time.advance(DELAY_MS - 1)
-    expect(names(bench, '.deleted').length).to.equal(9)
-    await bench.time.advance(1)
-    expect(names(bench, '.deleted')).to.deep.equal([])
-    expect(names(bench, '.log')).to.deep.equal([6, 8])
-    expect(names(bench, '.snapshot')).to.deep.equal([4, 6, 8])
-    expect(bench.time.pending).to.equal(0)
+    expect(names(fixture, '.deleted').length).to.equal(9)
+    await fixture.time.advance(DELAY_MS - 1)
+    expect(names(fixture, '.deleted').length).to.equal(9)
+    await fixture.time.advance(1)
+    expect(names(fixture, '.deleted')).to.deep.equal([])
+    expect(names(fixture, '.log')).to.deep.equal([6, 8])
+    expect(names(fixture, '.snapshot')).to.deep.equal([4, 6, 8])
+    expect(fixture.time.pending).to.equal(0)
   })
 
   it('lets an in-flight read finish before and after the files are deleted', async () => {
-    const bench = await logBench({ tailBudget: new TailBudget(0) })
+    const fixture = await createLogFixture({ tailBudget: new TailBudget(0) })
     const large = { valueBytes: 100_000 }
-    const log = await bench.open({}, { segmentBytes: 150_000, fileDeleteDelayMs: DELAY_MS, retentionBytes: 0 })
+    const log = await fixture.open({}, { segmentBytes: 150_000, fileDeleteDelayMs: DELAY_MS, retentionBytes: 0 })
     for (let count = 0; count < 3; count++) log.append(batch(0, large), 0)
     log.setHighWatermark(2)
-    const wanted = { offset: 0, endOffset: 3, maxBytes: 200_000, atLeastOneBatch: true }
-    const before = log.read(wanted)
+    const request = { offset: 0, endOffset: 3, maxBytes: 200_000, atLeastOneBatch: true }
+    const before = log.read(request)
     expect(before).to.be.instanceOf(Promise)
     const retained = log.applyRetention()
     expect((await before).nextOffset).to.equal(1)
     await retained
     expect(log.logStartOffset).to.equal(2)
-    expect(outline((await log.read({ ...wanted, offset: 2 })).bytes)).to.equal('2-2@0')
-    await bench.time.advance(DELAY_MS)
+    expect(outline((await log.read({ ...request, offset: 2 })).bytes)).to.equal('2-2@0')
+    await fixture.time.advance(DELAY_MS)
     expect(log.offline).to.equal(false)
   })
 
   it('does not sync a deleted segment', async () => {
-    const bench = await logBench({ flusher: new Flusher(0) })
-    const log = await bench.open({}, { segmentBytes: 2 * BATCH_BYTES, fileDeleteDelayMs: 0, retentionBytes: 0 })
+    const fixture = await createLogFixture({ flusher: new Flusher(0) })
+    const log = await fixture.open({}, { segmentBytes: 2 * BATCH_BYTES, fileDeleteDelayMs: 0, retentionBytes: 0 })
     for (let count = 0; count < 5; count++) log.append(batch(0), 0)
     log.setHighWatermark(3)
     await log.applyRetention()
-    await bench.time.advance(0)
-    expect(names(bench, '.log')).to.deep.equal([2, 4])
+    await fixture.time.advance(0)
+    expect(names(fixture, '.log')).to.deep.equal([2, 4])
     await log.flushNow()
     expect([log.offline, log.flushedOffset]).to.deep.equal([false, 5])
     for (let count = 0; count < 5; count++) log.append(batch(0), 0)
@@ -138,30 +138,30 @@ describe('retention of a partition log', () => {
   })
 
   it('recovers from a kill between renaming and deleting the files', async () => {
-    const { bench, log } = await filled({ retentionBytes: 3 * BATCH_BYTES })
+    const { fixture, log } = await filled({ retentionBytes: 3 * BATCH_BYTES })
     await log.applyRetention()
-    const again = await bench.open({ recoveryPoint: 0 }, { segmentBytes: 2 * BATCH_BYTES })
+    const again = await fixture.open({ recoveryPoint: 0 }, { segmentBytes: 2 * BATCH_BYTES })
     expect([again.logStartOffset, again.logEndOffset]).to.deep.equal([6, 9])
-    expect(names(bench, '.deleted')).to.deep.equal([])
-    expect(bench.metrics.lost).to.equal(0)
+    expect(names(fixture, '.deleted')).to.deep.equal([])
+    expect(fixture.metrics.lost).to.equal(0)
   })
 
   it('deletes pending files on close and starts no timers afterwards', async () => {
-    const { bench, log } = await filled({ retentionBytes: 3 * BATCH_BYTES })
+    const { fixture, log } = await filled({ retentionBytes: 3 * BATCH_BYTES })
     await log.applyRetention()
     await log.close()
-    expect(names(bench, '.deleted')).to.deep.equal([])
-    expect(bench.time.pending).to.equal(0)
+    expect(names(fixture, '.deleted')).to.deep.equal([])
+    expect(fixture.time.pending).to.equal(0)
   })
 
   it('logs a warning for a file that cannot be deleted and leaves it for the next startup', async () => {
-    const { bench, log } = await filled({ retentionBytes: 3 * BATCH_BYTES })
+    const { fixture, log } = await filled({ retentionBytes: 3 * BATCH_BYTES })
     await log.applyRetention()
-    bench.disk.failNext('remove', /00\.log\.deleted$/, 'EIO')
-    await bench.time.advance(DELAY_MS)
-    expect(bench.logger.texts('warn')).to.deep.equal(['failed to remove the files of a deleted segment'])
+    fixture.disk.failNext('remove', /00\.log\.deleted$/, 'EIO')
+    await fixture.time.advance(DELAY_MS)
+    expect(fixture.logger.texts('warn')).to.deep.equal(['failed to remove the files of a deleted segment'])
     expect(log.offline).to.equal(false)
-    await bench.open()
-    expect(names(bench, '.deleted')).to.deep.equal([])
+    await fixture.open()
+    expect(names(fixture, '.deleted')).to.deep.equal([])
   })
 })

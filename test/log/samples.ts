@@ -1,7 +1,7 @@
 // Sample batches and segments shared by the log tests.
 
 import { FilePool } from '../../broker/log/segment/file-pool.ts'
-import { Segment, type SegmentPlace } from '../../broker/log/segment/segment.ts'
+import { Segment, type SegmentOptions } from '../../broker/log/segment/segment.ts'
 import { buildBatch, type BatchOptions } from '../../src/records/builder.ts'
 import { emptiedBatch } from '../../src/records/filter-batch.ts'
 import { MemoryDisk } from '../../src/testing/memory-disk.ts'
@@ -46,7 +46,7 @@ export async function diskWithDir(): Promise<MemoryDisk> {
   return disk
 }
 
-export function place(disk: MemoryDisk, more: Partial<SegmentPlace> = {}): SegmentPlace {
+export function segmentOptions(disk: MemoryDisk, more: Partial<SegmentOptions> = {}): SegmentOptions {
   return { files: new FilePool(disk), dir: DIR, baseOffset: 100, indexIntervalBytes: 0, preallocates: false, ...more }
 }
 
@@ -54,9 +54,9 @@ export function place(disk: MemoryDisk, more: Partial<SegmentPlace> = {}): Segme
 export async function segmentOf(
   disk: MemoryDisk,
   batches: readonly Uint8Array[],
-  more: Partial<SegmentPlace> = {}
+  more: Partial<SegmentOptions> = {}
 ): Promise<{ readonly segment: Segment; readonly positions: readonly number[] }> {
-  const segment = Segment.createNow(place(disk, more))
+  const segment = Segment.createNow(segmentOptions(disk, more))
   await disk.syncDir(DIR)
   const positions = batches.map((bytes) => {
     const position = segment.sizeBytes

@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import { DamageError } from '../../broker/log/segment/corruption.ts'
+import { CorruptRangeError } from '../../broker/log/segment/corruption.ts'
 import { Segment } from '../../broker/log/segment/segment.ts'
 import type { SegmentRead, SegmentReadRequest } from '../../broker/log/segment/segment-reader.ts'
 import { AssertionError } from '../../src/base/assert.ts'
@@ -10,7 +10,7 @@ import { DiskError } from '../../src/ports.ts'
 import { setLogAppendTime } from '../../src/records/batch.ts'
 import { codecByName } from '../../src/records/compression.ts'
 import type { MemoryDisk } from '../../src/testing/memory-disk.ts'
-import { batch, concat, DIR, diskWithDir, place, segmentOf, type BatchShape } from './samples.ts'
+import { batch, concat, DIR, diskWithDir, segmentOptions, segmentOf, type BatchShape } from './samples.ts'
 
 const LOG = `${DIR}/00000000000000000100.log`
 const INDEX = `${DIR}/00000000000000000100.index`
@@ -30,8 +30,8 @@ const THREE = chain({ records: 3, timestamp: 1000 }, { records: 2, timestamp: 90
 const ALL = { endOffset: Infinity, maxBytes: 1e9, atLeastOneBatch: true }
 
 /** Performs a read that must complete synchronously. */
-function readNow(segment: Segment, wanted: Partial<SegmentReadRequest> & { readonly offset: number }): SegmentRead {
-  const read = segment.read({ ...ALL, ...wanted })
+function readNow(segment: Segment, request: Partial<SegmentReadRequest> & { readonly offset: number }): SegmentRead {
+  const read = segment.read({ ...ALL, ...request })
   if (read instanceof Promise) throw new Error('the read did not complete synchronously')
   return { bytes: Uint8Array.from(read.bytes), nextOffset: read.nextOffset }
 }
@@ -59,7 +59,7 @@ async function seen(segment: Segment): Promise<unknown> {
 
 describe('segment, append', () => {
   it('starts empty', async () => {
-    const segment = Segment.createNow(place(await diskWithDir()))
+    const segment = Segment.createNow(segmentOptions(await diskWithDir()))
     expect(segment).to.include({
       baseOffset: 100,
       nextOffset: 100,
@@ -77,7 +77,7 @@ describe('segment, append', () => {
   it('rejects creating a segment that already exists', async () => {
     const disk = await diskWithDir()
     await segmentOf(disk, THREE)
-    expect(() => Segment.createNow(place(disk)))
+    expect(() => Segment.createNow(segmentOptions(disk)))
       .to.throw(DiskError)
       .with.property('code', 'EEXIST')
     expect(disk.copyOf(LOG)).to.deep.equal(concat(...THREE))
@@ -98,7 +98,7 @@ describe('segment, append', () => {
 
   it('appends a single batch from a larger buffer', async () => {
     const disk = await diskWithDir()
-    const segment = Segment.createNow(place(disk))
+    const segment = Segment.createNow(segmentOptions(disk))
     segment.append(concat(THREE[0]!, THREE[1]!), 0, THREE[0]!.length)
     segment.append(concat(THREE[0]!, THREE[1]!), THREE[0]!.length, THREE[1]!.length)
     expect(disk.copyOf(LOG)).to.deep.equal(concat(THREE[0]!, THREE[1]!))
@@ -162,7 +162,7 @@ describe('segment, append', () => {
     const late = batch(106)
     segment.append(late, 0, late.length)
     disk.losePower()
-    const again = await Segment.open(place(disk))
+    const again = await Segment.open(segmentOptions(disk))
     expect(again).to.include({ needsRecovery: undefined, nextOffset: 106 })
   })
 })
@@ -180,7 +180,7 @@ describe('segment, open', () => {
       )
       const { segment } = await segmentOf(disk, batches, { indexIntervalBytes })
       const before = await seen(segment)
-      const again = await Segment.open(place(disk, { indexIntervalBytes }))
+      const again = await Segment.open(segmentOptions(disk, { indexIntervalBytes }))
       expect(again.needsRecovery).to.equal(undefined)
       expect(await seen(again)).to.deep.equal(before)
       const more = batch(111, { timestamp: 1600 })
@@ -195,7 +195,7 @@ describe('segment, open', () => {
     await segmentOf(one, batches, { indexIntervalBytes: 200 })
     const first = await segmentOf(other, batches.slice(0, 5), { indexIntervalBytes: 200 })
     await first.segment.close()
-    const again = await Segment.open(place(other, { indexIntervalBytes: 200 }))
+    const again = await Segment.open(segmentOptions(other, { indexIntervalBytes: 200 }))
     for (const bytes of batches.slice(5)) again.append(bytes, 0, bytes.length)
     for (const path of [LOG, INDEX, TIME_INDEX]) expect(other.copyOf(path), path).to.deep.equal(one.copyOf(path))
   })
@@ -206,10 +206,10 @@ describe('segment, open', () => {
   })
 
   it('rejects when the .log file is missing', async () => {
-    expect(await faultOf(Segment.open(place(await diskWithDir())))).to.be.instanceOf(DiskError)
+    expect(await faultOf(Segment.open(segmentOptions(await diskWithDir())))).to.be.instanceOf(DiskError)
   })
 
-  const damages: readonly (readonly [string, (disk: MemoryDisk) => Promise<void> | void])[] = [
+  const corruptions: readonly (readonly [string, (disk: MemoryDisk) => Promise<void> | void])[] = [
     ['no offset index', (disk) => disk.remove(INDEX)],
     ['no time index', (disk) => disk.remove(TIME_INDEX)],
     [
@@ -265,12 +265,12 @@ describe('segment, open', () => {
       }
     ]
   ]
-  for (const [what, damage] of damages) {
+  for (const [what, corrupt] of corruptions) {
     it(`needs recovery with ${what}, and recovery repairs it`, async () => {
       const [disk, sound] = [await diskWithDir(), await diskWithDir()]
       await (await segmentOf(disk, THREE)).segment.syncIndexes()
-      await damage(disk)
-      const segment = await Segment.open(place(disk))
+      await corrupt(disk)
+      const segment = await Segment.open(segmentOptions(disk))
       expect(segment.needsRecovery).to.be.a('string')
       expect(() => {
         segment.append(batch(106), 0, batch(106).length)
@@ -279,7 +279,7 @@ describe('segment, open', () => {
       expect(segment.needsRecovery).to.equal(undefined)
       const rest = await segmentOf(sound, what.includes('longer') ? [THREE[0]!] : THREE)
       expect(await seen(segment)).to.deep.equal(await seen(rest.segment))
-      expect((await Segment.open(place(disk))).needsRecovery).to.equal(undefined)
+      expect((await Segment.open(segmentOptions(disk))).needsRecovery).to.equal(undefined)
     })
   }
 })
@@ -292,7 +292,7 @@ describe('segment, recover', () => {
       const disk = await diskWithDir()
       await segmentOf(disk, THREE, { indexIntervalBytes: 80 })
       disk.put(LOG, whole.subarray(0, cut))
-      const segment = await Segment.open(place(disk, { indexIntervalBytes: 80 }))
+      const segment = await Segment.open(segmentOptions(disk, { indexIntervalBytes: 80 }))
       const kept = ends.findLast((end) => end <= cut)!
       if (cut !== kept) expect(segment.needsRecovery, `cut at ${cut}`).to.be.a('string')
       const bases: number[] = []
@@ -316,10 +316,10 @@ describe('segment, recover', () => {
     for (let at = 0; at < whole.length; at++) {
       const disk = await diskWithDir()
       await segmentOf(disk, THREE)
-      const damaged = whole.slice()
-      damaged[at]! ^= 0xff
-      disk.put(LOG, damaged)
-      const segment = await Segment.open(place(disk))
+      const corrupted = whole.slice()
+      corrupted[at]! ^= 0xff
+      disk.put(LOG, corrupted)
+      const segment = await Segment.open(segmentOptions(disk))
       const start = starts.findLast((each) => each <= at)!
       const field = at - start
       const { reason } = await segment.recover()
@@ -331,7 +331,7 @@ describe('segment, recover', () => {
       else expect(reason, `byte ${at}`).to.be.a('string')
       const end = isEpoch ? starts[starts.indexOf(start) + 1]! : start
       if (reason !== undefined && field >= 8) expect(disk.copyOf(LOG), `byte ${at}`).to.have.length(end)
-      const sound = await Segment.open(place(disk))
+      const sound = await Segment.open(segmentOptions(disk))
       expect(sound.needsRecovery, `byte ${at}`).to.equal(undefined)
       expect(sound.nextOffset).to.equal(segment.nextOffset)
     }
@@ -343,18 +343,18 @@ describe('segment, recover', () => {
     // The lowest byte of the third batch's epoch.
     whole[THREE[0]!.length + THREE[1]!.length + 15] = 5
     disk.put(LOG, whole)
-    const segment = await Segment.open(place(disk))
+    const segment = await Segment.open(segmentOptions(disk))
     const { reason } = await segment.recover()
     expect(reason).to.contain('leader epoch 0 is lower than the preceding leader epoch 5')
     expect(segment.nextOffset).to.equal(106)
   })
 
-  it('truncates a batch whose offsets repeat, decrease or exceed the segment\'s range', async () => {
+  it("truncates a batch whose offsets repeat, decrease or exceed the segment's range", async () => {
     for (const wrong of [batch(105), batch(50), batch(100 + 2 ** 31)]) {
       const disk = await diskWithDir()
       await segmentOf(disk, THREE)
       disk.put(LOG, concat(...THREE, wrong, batch(107)))
-      const segment = await Segment.open(place(disk))
+      const segment = await Segment.open(segmentOptions(disk))
       expect(segment.needsRecovery).to.contain('offset')
       const { truncatedBytes, reason } = await segment.recover()
       expect(truncatedBytes).to.equal(wrong.length + batch(107).length)
@@ -368,7 +368,7 @@ describe('segment, recover', () => {
       const disk = await diskWithDir()
       await segmentOf(disk, [])
       disk.put(LOG, wrong)
-      const segment = await Segment.open(place(disk))
+      const segment = await Segment.open(segmentOptions(disk))
       expect(segment.needsRecovery).to.be.a('string')
       expect((await segment.recover()).truncatedBytes).to.equal(wrong.length)
       expect(segment).to.include({ sizeBytes: 0, nextOffset: 100, needsRecovery: undefined })
@@ -379,7 +379,7 @@ describe('segment, recover', () => {
     const disk = await diskWithDir()
     const batches = chain({ valueBytes: 700_000 }, { valueBytes: 700_000 }, { valueBytes: 2_500_000 }, {}, {})
     await segmentOf(disk, batches)
-    const segment = await Segment.open(place(disk))
+    const segment = await Segment.open(segmentOptions(disk))
     let count = 0
     const recovered = await segment.recover({
       onBatch: () => {
@@ -412,7 +412,7 @@ describe('segment, recover', () => {
     const [disk, sound] = [await diskWithDir(), await diskWithDir()]
     await segmentOf(disk, THREE.slice(0, 2))
     disk.put(LOG, concat(THREE[0]!, THREE[1]!, THREE[2]!.subarray(0, 40)))
-    const segment = await Segment.open(place(disk))
+    const segment = await Segment.open(segmentOptions(disk))
     await segment.recover()
     segment.append(THREE[2]!, 0, THREE[2]!.length)
     expect(await seen(segment)).to.deep.equal(await seen((await segmentOf(sound, THREE)).segment))
@@ -437,9 +437,9 @@ describe('segment, read', () => {
               let last = first
               while (last < 4 && fits(last)) last++
               const read = readNow(segment, { offset, endOffset, maxBytes, atLeastOneBatch })
-              const asked = `${offset} to ${endOffset}, ${maxBytes} bytes, ${atLeastOneBatch}`
-              expect(read.bytes, asked).to.deep.equal(concat(...batches.slice(first, last)))
-              expect(read.nextOffset, asked).to.equal(last === first ? offset : ends[last - 1])
+              const label = `${offset} to ${endOffset}, ${maxBytes} bytes, ${atLeastOneBatch}`
+              expect(read.bytes, label).to.deep.equal(concat(...batches.slice(first, last)))
+              expect(read.nextOffset, label).to.equal(last === first ? offset : ends[last - 1])
             }
           }
         }
@@ -494,7 +494,7 @@ describe('segment, read', () => {
     const file = await disk.open(LOG, { create: false })
     file.writeNow([new Uint8Array(20).fill(255)], segment.positionOf(101))
     expect((await segment.read({ ...ALL, offset: 100 })).nextOffset).to.equal(101)
-    expect(await faultOf(Promise.resolve(segment.read({ ...ALL, offset: 101 })))).to.be.instanceOf(DamageError)
+    expect(await faultOf(Promise.resolve(segment.read({ ...ALL, offset: 101 })))).to.be.instanceOf(CorruptRangeError)
   })
 
   it('rejects when the file is shorter than expected', async () => {
@@ -503,7 +503,7 @@ describe('segment, read', () => {
     const file = await disk.open(LOG, { create: false })
     await file.truncate(positions[1]! + 70)
     expect((await segment.read({ ...ALL, offset: 100 })).nextOffset).to.equal(101)
-    expect(await faultOf(Promise.resolve(segment.read({ ...ALL, offset: 101 })))).to.be.instanceOf(DamageError)
+    expect(await faultOf(Promise.resolve(segment.read({ ...ALL, offset: 101 })))).to.be.instanceOf(CorruptRangeError)
   })
 })
 
@@ -586,7 +586,7 @@ describe('segment, truncate', () => {
         const more = batch(200, { timestamp: 2010 })
         for (const each of [segment, expected.segment]) each.append(more, 0, more.length)
         expect(disk.copyOf(INDEX)).to.deep.equal(sound.copyOf(INDEX))
-        expect(await seen(await Segment.open(place(disk)))).to.deep.equal(await seen(expected.segment))
+        expect(await seen(await Segment.open(segmentOptions(disk)))).to.deep.equal(await seen(expected.segment))
       }
     })
   }

@@ -9,7 +9,7 @@ import { errorName } from '../../src/base/error-code.ts'
 import { DiskError } from '../../src/ports.ts'
 import type { DiskOperation } from '../../src/testing/memory-disk.ts'
 import { failureOf } from '../support/failures.ts'
-import { logBench, orders, outline, rawLog, readAll, split, dirBench } from './bench.ts'
+import { createLogFixture, orders, outline, rawLog, readAll, split, createDataDirFixture } from './log-fixture.ts'
 import { batch, type BatchShape } from './samples.ts'
 
 const BATCH_BYTES = batch(0).length
@@ -32,12 +32,12 @@ function roll(log: PartitionLog): void {
 }
 
 /** Creates a log with three batches, two of them flushed, and counts how often it reports going offline. */
-async function offlineBench(more: { readonly cacheBytes?: number } = {}) {
-  const bench = await logBench({
+async function offlineFixture(more: { readonly cacheBytes?: number } = {}) {
+  const fixture = await createLogFixture({
     tailBudget: new TailBudget(more.cacheBytes ?? 2 ** 20),
     flusher: new Flusher(1)
   })
-  const log = await bench.open({}, { segmentBytes: 4 * BATCH_BYTES, fileDeleteDelayMs: 10, retentionBytes: 0 })
+  const log = await fixture.open({}, { segmentBytes: 4 * BATCH_BYTES, fileDeleteDelayMs: 10, retentionBytes: 0 })
   const seen = { offline: 0 }
   log.onOffline = () => {
     seen.offline++
@@ -46,25 +46,25 @@ async function offlineBench(more: { readonly cacheBytes?: number } = {}) {
   append(log)
   await log.flushNow()
   append(log)
-  return { bench, log, seen }
+  return { fixture, log, seen }
 }
 
 async function expectOffline(
-  { bench, log, seen }: Awaited<ReturnType<typeof offlineBench>>,
+  { fixture, log, seen }: Awaited<ReturnType<typeof offlineFixture>>,
   why: string,
   code = 'EIO'
 ): Promise<void> {
-  expect([log.offline, seen.offline, bench.metrics.offline], why).to.deep.equal([true, 1, 1])
-  const told = bench.logger.lines.filter(({ text }) => text === LOGGED)
+  expect([log.offline, seen.offline, fixture.metrics.offline], why).to.deep.equal([true, 1, 1])
+  const reported = fixture.logger.lines.filter(({ text }) => text === LOGGED)
   expect(
-    told.map(({ level, fields }) => [level, fields.topic, fields.partition, fields.code]),
+    reported.map(({ level, fields }) => [level, fields.topic, fields.partition, fields.code]),
     why
   ).to.deep.equal([['error', 'orders', 0, code]])
-  const before = { files: bench.disk.view(), flushedOffset: log.flushedOffset }
+  const before = { files: fixture.disk.view(), flushedOffset: log.flushedOffset }
   expect(append(log), why).to.equal('KAFKA_STORAGE_ERROR')
-  const refused = log.appendReplicated(batch(log.logEndOffset))
-  expect(refused.ok ? '' : errorName(refused.fault.code), why).to.equal('KAFKA_STORAGE_ERROR')
-  expect(refused.ok ? '' : refused.fault.message, why).to.contain('orders-0 is offline')
+  const rejected = log.appendReplicated(batch(log.logEndOffset))
+  expect(rejected.ok ? '' : errorName(rejected.fault.code), why).to.equal('KAFKA_STORAGE_ERROR')
+  expect(rejected.ok ? '' : rejected.fault.message, why).to.contain('orders-0 is offline')
   const all = { offset: 0, endOffset: 100, maxBytes: 10_000, atLeastOneBatch: true }
   expect(await log.read(all), why).to.deep.equal({ bytes: new Uint8Array(0), nextOffset: 0 })
   expect(await failureOf(log.offsetForTimestamp(0)), why).to.be.instanceOf(DiskError)
@@ -73,9 +73,9 @@ async function expectOffline(
   await log.truncateFullyAndStartAt(100)
   log.beginEpoch(50)
   await log.applyRetention()
-  expect({ files: bench.disk.view(), flushedOffset: log.flushedOffset }, why).to.deep.equal(before)
+  expect({ files: fixture.disk.view(), flushedOffset: log.flushedOffset }, why).to.deep.equal(before)
   expect(await log.close(), why).to.equal(false)
-  expect([seen.offline, bench.metrics.offline], why).to.deep.equal([1, 1])
+  expect([seen.offline, fixture.metrics.offline], why).to.deep.equal([1, 1])
 }
 
 describe('partition log, storage faults', () => {
@@ -83,7 +83,7 @@ describe('partition log, storage faults', () => {
     ['append', 'write', /00\.log$/, (log) => append(log)],
     ['append, index', 'write', /00\.index$/, fillIndexes],
     ['append, time index', 'write', /00\.timeindex$/, fillIndexes],
-    ['append of a follower', 'write', /00\.log$/, (log) => log.appendReplicated(batch(3))],
+    ['follower append', 'write', /00\.log$/, (log) => log.appendReplicated(batch(3))],
     ['roll', 'create', /04\.log$/, roll],
     ['roll, index', 'create', /04\.timeindex$/, roll],
     ['flush', 'sync', /00\.log$/, (log) => log.flushNow()],
@@ -107,7 +107,7 @@ describe('partition log, storage faults', () => {
       }
     ],
     [
-      'flush of its index',
+      'flush of a sealed index',
       'sync',
       /00\.index$/,
       async (log) => {
@@ -145,8 +145,8 @@ describe('partition log, storage faults', () => {
       }
     ],
     ['truncation, producers', 'list', /./, (log) => log.truncateTo(1)],
-    ['new start', 'create', /50\.log$/, (log) => log.truncateFullyAndStartAt(50)],
-    ['new start, removal', 'remove', /00\.log$/, (log) => log.truncateFullyAndStartAt(50)],
+    ['log reset', 'create', /50\.log$/, (log) => log.truncateFullyAndStartAt(50)],
+    ['log reset, removal', 'remove', /00\.log$/, (log) => log.truncateFullyAndStartAt(50)],
     [
       'retention',
       'rename',
@@ -168,164 +168,168 @@ describe('partition log, storage faults', () => {
   ]
 
   for (const [what, op, path, act] of FAULTS) {
-    it(`goes offline once on a failed ${what}`, async () => {
+    it(`goes offline once after a disk error (${what})`, async () => {
       for (const code of ['EIO', 'ENOSPC']) {
-        const made = await offlineBench()
-        made.bench.disk.failNext(op, path, code)
-        await act(made.log)
-        await made.bench.time.settle()
-        await expectOffline(made, `${what} ${code}`, code)
-        if (/flush/.test(what)) expect(made.log.flushedOffset, 'a failed fsync does not advance the flushed offset').to.equal(2)
+        const created = await offlineFixture()
+        created.fixture.disk.failNext(op, path, code)
+        await act(created.log)
+        await created.fixture.time.settle()
+        await expectOffline(created, `${what} ${code}`, code)
+        if (/flush/.test(what))
+          expect(created.log.flushedOffset, 'a failed fsync does not advance the flushed offset').to.equal(2)
         // The durable records are still present at the next startup.
-        made.bench.disk.losePower()
-        const again = await (await logBench({}, made.bench.disk)).open({}, { segmentBytes: 4 * BATCH_BYTES })
-        const kept = /truncation/.test(what) ? 1 : /new start|retention/.test(what) ? 0 : made.log.flushedOffset
+        created.fixture.disk.losePower()
+        const again = await (await createLogFixture({}, created.fixture.disk)).open(
+          {},
+          { segmentBytes: 4 * BATCH_BYTES }
+        )
+        const kept = /truncation/.test(what) ? 1 : /log reset|retention/.test(what) ? 0 : created.log.flushedOffset
         expect(split(await readAll(again)).length, `${what} ${code}`).to.be.at.least(kept)
       }
     })
   }
 
   it('never advances the flushed offset after a failed fsync', async () => {
-    const made = await offlineBench()
-    made.bench.disk.failNext('sync', /00\.log$/, 'EIO')
-    await made.log.flushNow()
-    expect(made.log.flushedOffset).to.equal(2)
-    await made.log.flushNow()
-    expect(made.log.flushedOffset).to.equal(2)
+    const created = await offlineFixture()
+    created.fixture.disk.failNext('sync', /00\.log$/, 'EIO')
+    await created.log.flushNow()
+    expect(created.log.flushedOffset).to.equal(2)
+    await created.log.flushNow()
+    expect(created.log.flushedOffset).to.equal(2)
   })
 
   it('does not count a log reset as flushed before it is durable', async () => {
-    const made = await offlineBench()
-    made.bench.disk.failNext('remove', /00\.log$/, 'EIO')
-    await made.log.truncateFullyAndStartAt(50)
-    expect(made.log.flushedOffset).to.be.below(50)
+    const created = await offlineFixture()
+    created.fixture.disk.failNext('remove', /00\.log$/, 'EIO')
+    await created.log.truncateFullyAndStartAt(50)
+    expect(created.log.flushedOffset).to.be.below(50)
   })
 
   it('goes offline on a full disk and truncates the partial write at the next startup', async () => {
-    const made = await offlineBench()
-    const used = made.bench.disk.view().reduce((sum, { size }) => sum + size, 0)
-    made.bench.disk.setCapacity(used + 60)
-    expect(append(made.log, { valueBytes: 100 })).to.equal('KAFKA_STORAGE_ERROR')
-    await expectOffline(made, 'full', 'ENOSPC')
-    made.bench.disk.setCapacity(2 ** 30)
-    const again = await made.bench.open()
+    const created = await offlineFixture()
+    const used = created.fixture.disk.view().reduce((sum, { size }) => sum + size, 0)
+    created.fixture.disk.setCapacity(used + 60)
+    expect(append(created.log, { valueBytes: 100 })).to.equal('KAFKA_STORAGE_ERROR')
+    await expectOffline(created, 'full', 'ENOSPC')
+    created.fixture.disk.setCapacity(2 ** 30)
+    const again = await created.fixture.open()
     expect(outline(await readAll(again))).to.equal('0-0@0 1-1@0 2-2@0')
   })
 
   it('goes offline when a synchronous or asynchronous file read fails', async () => {
     const all = { offset: 0, endOffset: 100, maxBytes: 200_000, atLeastOneBatch: true }
     const nothing = { bytes: new Uint8Array(0), nextOffset: 0 }
-    const now = await offlineBench({ cacheBytes: 0 })
-    now.bench.disk.failNext('read', /00\.log$/, 'EIO')
+    const now = await offlineFixture({ cacheBytes: 0 })
+    now.fixture.disk.failNext('read', /00\.log$/, 'EIO')
     expect(await now.log.read(all)).to.deep.equal(nothing)
     await expectOffline(now, 'synchronous read')
 
-    const later = await offlineBench({ cacheBytes: 0 })
+    const later = await offlineFixture({ cacheBytes: 0 })
     later.log.setConfig({ ...orders().config, segmentBytes: 2 ** 20 })
     append(later.log, { valueBytes: 70_000 })
     const reading = later.log.read({ ...all, offset: 3 })
     expect(reading).to.be.instanceOf(Promise)
     expect((await reading).bytes.length).to.be.above(70_000)
     // The header is readable, but the rest of the batch is not.
-    later.bench.disk.failNext('read', /00\.log$/, 'EIO')
+    later.fixture.disk.failNext('read', /00\.log$/, 'EIO')
     expect(await later.log.read({ ...all, offset: 3 })).to.deep.equal({ ...nothing, nextOffset: 3 })
     await expectOffline(later, 'read later')
 
-    const timestamps = await offlineBench({ cacheBytes: 0 })
-    timestamps.bench.disk.failNext('read', /00\.log$/, 'EIO')
+    const timestamps = await offlineFixture({ cacheBytes: 0 })
+    timestamps.fixture.disk.failNext('read', /00\.log$/, 'EIO')
     expect(await failureOf(timestamps.log.offsetForTimestamp(1))).to.be.instanceOf(DiskError)
     await expectOffline(timestamps, 'timestamps')
   })
 
   it('does not affect other logs, and writes no clean-shutdown file', async () => {
-    const bench = dirBench()
-    const manager = await bench.open()
+    const fixture = createDataDirFixture()
+    const manager = await fixture.open()
     const [bad, good] = [
       await manager.open(orders({ flushMode: 'sync' }, undefined, 0)),
       await manager.open(orders({ flushMode: 'sync' }, undefined, 1))
     ]
-    bench.disk.failNext('sync', /orders-0\/.*\.log$/, 'EIO')
+    fixture.disk.failNext('sync', /orders-0\/.*\.log$/, 'EIO')
     append(bad)
     append(good)
-    await bench.time.settle()
+    await fixture.time.settle()
     expect([bad.offline, bad.flushedOffset, good.offline, good.flushedOffset]).to.deep.equal([true, 0, false, 1])
     expect(append(good)).to.equal('1')
-    await bench.time.settle()
+    await fixture.time.settle()
     expect(good.flushedOffset).to.equal(2)
     await manager.close(5)
-    bench.disk.losePower()
-    const next = await bench.open()
+    fixture.disk.losePower()
+    const next = await fixture.open()
     expect(next.previousBrokerEpoch).to.equal(-1)
     expect((await next.open(orders({}, undefined, 1))).logEndOffset).to.equal(2)
-    expect(outline(rawLog(bench.disk, '/data/orders-1'))).to.equal('0-0@0 1-1@0')
+    expect(outline(rawLog(fixture.disk, '/data/orders-1'))).to.equal('0-0@0 1-1@0')
   })
 
   it('reopens a failed log with all durable records, without treating unsynced records as durable', async () => {
-    const bench = dirBench()
-    const manager = await bench.open()
+    const fixture = createDataDirFixture()
+    const manager = await fixture.open()
     const of = orders({ flushMode: 'sync' })
     const failed = await manager.open(of)
     for (let number = 0; number < 3; number++) append(failed)
-    await bench.time.settle()
+    await fixture.time.settle()
     failed.deleteRecordsBefore(1)
     await failed.saveLogStart()
-    bench.disk.failNext('sync', /\.log$/, 'EIO')
+    fixture.disk.failNext('sync', /\.log$/, 'EIO')
     append(failed)
-    await bench.time.settle()
+    await fixture.time.settle()
     expect([failed.offline, failed.flushedOffset]).to.deep.equal([true, 3])
     const again = await manager.open(of)
     expect(again).to.not.equal(failed)
     expect([again.offline, again.logStartOffset, again.logEndOffset]).to.deep.equal([false, 1, 4])
     expect(append(again)).to.equal('4')
-    await bench.time.settle()
+    await fixture.time.settle()
     expect(again.flushedOffset).to.equal(5)
-    bench.disk.losePower()
-    const next = await (await bench.open()).open(of)
+    fixture.disk.losePower()
+    const next = await (await fixture.open()).open(of)
     expect([next.logStartOffset, next.logEndOffset]).to.deep.equal([1, 5])
   })
 
   // Found by simulator seed 1220. A follower deletes records without comparing them with the leader, which no longer
   // has them.
   it('does not treat records as committed when they reappear because their deletion was not saved', async () => {
-    const bench = dirBench()
-    const manager = await bench.open()
+    const fixture = createDataDirFixture()
+    const manager = await fixture.open()
     const of = orders({ flushMode: 'sync' })
     const failed = await manager.open(of)
     for (let number = 0; number < 3; number++) append(failed)
     failed.deleteRecordsBefore(3)
-    bench.disk.failNext('sync', /\.log$/, 'EIO')
-    await bench.time.settle()
+    fixture.disk.failNext('sync', /\.log$/, 'EIO')
+    await fixture.time.settle()
     expect([failed.offline, failed.highWatermark]).to.deep.equal([true, 3])
     const again = await manager.open(of)
     expect([again.logStartOffset, again.highWatermark, again.logEndOffset]).to.deep.equal([0, 0, 3])
   })
 
   it('does not treat records as compacted when they reappear because their deletion was not saved', async () => {
-    const bench = dirBench()
+    const fixture = createDataDirFixture()
     const compaction = { minDirtyRatio: 0, minLagMs: 0, maxLagMs: Infinity, deleteRetentionMs: 0 }
     const of = orders({ flushMode: 'sync', compaction })
-    const first = await bench.open()
+    const first = await fixture.open()
     const filled = await first.open(of)
     for (let number = 0; number < 3; number++) append(filled)
     await first.close(1)
-    bench.disk.put('/data/cleaner-offset-checkpoint', Buffer.from('0\n1\norders 0 2\n'))
-    const manager = await bench.open()
+    fixture.disk.put('/data/cleaner-offset-checkpoint', Buffer.from('0\n1\norders 0 2\n'))
+    const manager = await fixture.open()
     const failed = await manager.open(of)
     append(failed)
     failed.deleteRecordsBefore(4)
-    bench.disk.failNext('sync', /\.log$/, 'EIO')
-    await bench.time.settle()
+    fixture.disk.failNext('sync', /\.log$/, 'EIO')
+    await fixture.time.settle()
     expect([failed.offline, failed.compaction.cleanedOffset]).to.deep.equal([true, 2])
     const again = await manager.open(of)
     expect([again.highWatermark, again.compaction.cleanedOffset]).to.deep.equal([0, 0])
   })
 
   it('stays online when the log start offset cannot be saved, and saves it later', async () => {
-    const bench = dirBench()
-    const manager = await bench.open()
+    const fixture = createDataDirFixture()
+    const manager = await fixture.open()
     const log = await manager.open(orders())
     append(log)
-    bench.disk.failNext('write', /log-start/, 'ENOSPC')
+    fixture.disk.failNext('write', /log-start/, 'ENOSPC')
     log.deleteRecordsBefore(1)
     await log.saveLogStart()
     expect([log.offline, log.savedLogStart]).to.deep.equal([false, 0])

@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import { giveBack } from '../../broker/log/buffer-pool.ts'
+import { releaseBuffer } from '../../broker/log/buffer-pool.ts'
 import { TailBudget, TailCache } from '../../broker/log/tail-cache.ts'
 
 const BATCH_BYTES = 6_000
@@ -30,13 +30,13 @@ describe('tail cache', () => {
     const read = (offset: number) => cache.read({ offset, endOffset: 999, maxBytes: 1, atLeastOneBatch: true })!.bytes
     append(cache, 0, large)
     const held = read(0)
-    giveBack(read(0))
+    releaseBuffer(read(0))
     const buffers = new Set<ArrayBufferLike>()
     for (let offset = 1; offset < 200; offset++) {
       append(cache, offset, large)
       const bytes = read(offset)
       buffers.add(bytes.buffer)
-      giveBack(bytes)
+      releaseBuffer(bytes)
     }
     expect(buffers.size).to.equal(9)
     expect(held.every((byte) => byte === 0)).to.equal(true)

@@ -5,7 +5,7 @@ import { expect } from 'chai'
 import type { PartitionLog } from '../../broker/log/partition-log.ts'
 import { buildBatch, buildControlBatch, type BatchOptions } from '../../src/records/builder.ts'
 import { batchesIn, recordsOf } from '../../src/records/record.ts'
-import { cleanerOf, logBench, quickDisk, readAll } from './bench.ts'
+import { cleanerOf, createLogFixture, quickDisk, readAll } from './log-fixture.ts'
 
 const COMPACTION = { minDirtyRatio: 0, minLagMs: 0, maxLagMs: 0, deleteRetentionMs: 1_000 }
 const LIMITS = { mapBytesMax: 2 ** 16, ioBytesPerSecond: Infinity, minFreeBytes: 0 }
@@ -22,8 +22,8 @@ const inTransaction = (producerId: number) => ({ producerId, producerEpoch: 0, b
  * transaction.
  */
 async function filled() {
-  const bench = await logBench({}, quickDisk())
-  const log = await bench.open({}, { compaction: COMPACTION })
+  const fixture = await createLogFixture({}, quickDisk())
+  const log = await fixture.open({}, { compaction: COMPACTION })
   log.append(record('key'), 0)
   log.append(record('key', inTransaction(7)), 0)
   log.append(buildControlBatch({ ...inTransaction(7), type: 'ABORT', coordinatorEpoch: 0, timestamp: 1 }), 0)
@@ -32,7 +32,7 @@ async function filled() {
   log.append(record('unreplicated'), 0)
   await log.flushNow()
   log.setHighWatermark(UNREPLICATED)
-  return { bench, log }
+  return { fixture, log }
 }
 
 /** Truncates the last record, calling `act` after each microtask until the truncation finishes. */
@@ -50,8 +50,8 @@ async function duringTruncation(log: PartitionLog, act: () => void): Promise<voi
 
 describe('log during a truncation', () => {
   it('does not let compaction replace a committed record with an aborted record', async () => {
-    const { bench, log } = await filled()
-    const { cleaning } = cleanerOf(bench.deps)
+    const { fixture, log } = await filled()
+    const { cleaning } = cleanerOf(fixture.deps)
     let pass: Promise<unknown> | undefined
     await duringTruncation(log, () => {
       if (log.aborted.within(0, Infinity).length === 0) pass ??= log.compaction.run(cleaning, LIMITS)

@@ -3,7 +3,7 @@
 import { expect } from 'chai'
 
 import { CODECS, codecById, codecByName, type CodecName } from '../../src/records/compression.ts'
-import { ordinaryExpansion } from '../../src/records/decompression-limit.ts'
+import { baseExpansionLimit } from '../../src/records/decompression-limit.ts'
 import { recordsIn } from '../../src/records/record.ts'
 import { seeded } from '../support/numbers.ts'
 import { NOW, hex, message, text } from './samples.ts'
@@ -172,7 +172,7 @@ describe('compression: own output', () => {
   })
 })
 
-describe('compression: data that Kafka\'s Java clients cannot read', () => {
+describe("compression: data that Kafka's Java clients cannot read", () => {
   /** A frame with a match of 25 bytes, followed by zeros as literals. */
   const lz4Ending = (literals: number) =>
     hex(
@@ -292,7 +292,7 @@ describe('compression: bombs and corrupt data', () => {
   })
 
   it('sets the base expansion limit to 100 times the input, clamped to between 1 MiB and 64 MiB', () => {
-    expect([0, 10_485, 10_486, 671_088, 671_089, 2 ** 30].map(ordinaryExpansion)).to.deep.equal([
+    expect([0, 10_485, 10_486, 671_088, 671_089, 2 ** 30].map(baseExpansionLimit)).to.deep.equal([
       MIB,
       MIB,
       1_048_600,

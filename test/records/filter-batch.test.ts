@@ -7,14 +7,14 @@ import { buildBatch, type NewRecord } from '../../src/records/builder.ts'
 import { CODECS } from '../../src/records/compression.ts'
 import { emptiedBatch, filterBatch, type RecordFilter } from '../../src/records/filter-batch.ts'
 import { recordsIn } from '../../src/records/record.ts'
-import { RecordWalk } from '../../src/records/record-walk.ts'
+import { RecordKeyWalker } from '../../src/records/record-key-walker.ts'
 import { seeded } from '../support/numbers.ts'
 import { GOLDEN_RECORDS, NOW, record, resealed, text } from './samples.ts'
 
 const HORIZON = NOW + 86_400_000
 const OPTIONS = { baseOffset: 100, leaderEpoch: 3, producerId: 7, producerEpoch: 1, baseSequence: 40 }
 
-function keeping(keeps: (walk: RecordWalk) => boolean): RecordFilter {
+function keeping(keeps: (walk: RecordKeyWalker) => boolean): RecordFilter {
   return { keeps, horizonMs: HORIZON }
 }
 
@@ -62,7 +62,7 @@ describe('filter batch', () => {
   it('keeps a batch readable when its delete horizon grows it beyond the produce size limit', () => {
     const records = [record(new Uint8Array(64 * 2 ** 20 - 20)), record(null)]
     const bytes = buildBatch(records, { codec: CODECS[3] })
-    expect(new RecordWalk(bytes, 0).bytes.length).to.equal(64 * 2 ** 20)
+    expect(new RecordKeyWalker(bytes, 0).bytes.length).to.equal(64 * 2 ** 20)
     expect([
       ...recordsIn(
         filterBatch(
@@ -149,7 +149,7 @@ describe('RecordKeyWalker', () => {
   it('returns the same fields as the full record decoder', () => {
     for (const codec of CODECS) {
       const bytes = buildBatch(GOLDEN_RECORDS, { ...OPTIONS, codec })
-      const walk = new RecordWalk(bytes, 0)
+      const walk = new RecordKeyWalker(bytes, 0)
       for (const { key, offset, timestamp, value } of recordsIn(bytes)) {
         expect(walk.next()).to.equal(true)
         const found = walk.keyLength < 0 ? null : walk.bytes.slice(walk.keyFrom, walk.keyFrom + walk.keyLength)
@@ -168,6 +168,6 @@ describe('RecordKeyWalker', () => {
     const bytes = resealed(buildBatch([record('value', { key: text('key') })]), (copy) => {
       copy[61] = 0x7e
     })
-    expect(() => new RecordWalk(bytes, 0).next()).to.throw(/record 0 of 1/)
+    expect(() => new RecordKeyWalker(bytes, 0).next()).to.throw(/record 0 of 1/)
   })
 })

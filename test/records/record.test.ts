@@ -24,7 +24,7 @@ function shown(records: Iterable<StoredRecord | NewRecord>): unknown[] {
   }))
 }
 
-function refusal(bytes: Uint8Array): WeirError {
+function rejectionOf(bytes: Uint8Array): WeirError {
   try {
     for (const one of recordsIn(bytes)) expect(one).to.be.an('object')
   } catch (error) {
@@ -121,7 +121,7 @@ describe('record', () => {
 
   it('rejects an incomplete batch after yielding the preceding records', () => {
     for (let end = 1; end < GOLDEN.length; end++) {
-      expect(refusal(GOLDEN.subarray(0, end)).code, `cut to ${end}`).to.equal(ErrorCode.CORRUPT_MESSAGE)
+      expect(rejectionOf(GOLDEN.subarray(0, end)).code, `cut to ${end}`).to.equal(ErrorCode.CORRUPT_MESSAGE)
     }
     const seen: number[] = []
     const torn = new Uint8Array(Buffer.concat([GOLDEN, GOLDEN.subarray(0, 80)]))
@@ -135,25 +135,25 @@ describe('record', () => {
     for (const at of [61, 65, 67, 69, 70]) {
       const bytes = Uint8Array.from(GOLDEN)
       bytes[at] = 0x7e
-      expect(refusal(bytes).code, `byte ${at}`).to.equal(ErrorCode.CORRUPT_MESSAGE)
+      expect(rejectionOf(bytes).code, `byte ${at}`).to.equal(ErrorCode.CORRUPT_MESSAGE)
     }
     const magic = Uint8Array.from(GOLDEN)
     magic[16] = 1
-    expect(refusal(magic).message).to.contain('magic 1')
+    expect(rejectionOf(magic).message).to.contain('magic 1')
     const codec = Uint8Array.from(GOLDEN)
     codec[22] = 6
-    expect(refusal(codec).code).to.equal(ErrorCode.UNSUPPORTED_COMPRESSION_TYPE)
+    expect(rejectionOf(codec).code).to.equal(ErrorCode.UNSUPPORTED_COMPRESSION_TYPE)
     for (const { id, name } of CODECS.slice(1)) {
       const bytes = Uint8Array.from(GOLDEN)
       bytes[22] = id
-      expect(refusal(bytes).message, name).to.contain(name)
+      expect(rejectionOf(bytes).message, name).to.contain(name)
     }
   })
 
   it('does not decompress beyond 128 MiB', () => {
     for (const codec of CODECS.slice(1)) {
       const bytes = buildBatch([record(new Uint8Array(129 * 2 ** 20))], { codec })
-      expect(refusal(bytes).message, codec.name).to.contain('134217728')
+      expect(rejectionOf(bytes).message, codec.name).to.contain('134217728')
     }
   })
 })

@@ -8,10 +8,10 @@ export class AbortedBatches {
   readonly #ranges = new Map<number, AbortedTransaction[]>()
 
   constructor(aborted: readonly AbortedTransaction[]) {
-    for (const one of aborted) {
-      const known = this.#ranges.get(one.producerId)
-      if (known === undefined) this.#ranges.set(one.producerId, [one])
-      else known.push(one)
+    for (const transaction of aborted) {
+      const known = this.#ranges.get(transaction.producerId)
+      if (known === undefined) this.#ranges.set(transaction.producerId, [transaction])
+      else known.push(transaction)
     }
   }
 

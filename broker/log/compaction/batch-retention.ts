@@ -18,7 +18,7 @@ import {
 } from '../../../src/records/batch.ts'
 import { emptiedBatch, filterBatch, withDeleteHorizon, type RecordFilter } from '../../../src/records/filter-batch.ts'
 import { markerAt } from '../../../src/records/record.ts'
-import type { RecordWalk } from '../../../src/records/record-walk.ts'
+import type { RecordKeyWalker } from '../../../src/records/record-key-walker.ts'
 import type { AbortedTransaction } from '../../../src/storage/aborted-index.ts'
 import { AbortedBatches } from './aborted-batches.ts'
 import type { OffsetMap } from './offset-map.ts'
@@ -46,7 +46,7 @@ export interface RetentionRules {
 }
 
 /** The state of a compaction pass, carried from one segment to the next. */
-export interface Pass {
+export interface CompactionPass {
   /** The latest offset of every key in [`mapStart`, `mapEnd`). Earlier passes compacted the log up to `mapStart`. */
   readonly map: OffsetMap
   readonly mapStart: number
@@ -65,7 +65,7 @@ export class BatchRetention implements RecordFilter {
   purgedOffset = 0
   /** The offsets of the retained abort markers. */
   readonly abortMarkers = new Set<number>()
-  readonly #pass: Pass
+  readonly #pass: CompactionPass
   readonly #rules: RetentionRules
   readonly #producerEnds: ReadonlySet<number>
   readonly #aborted: AbortedBatches
@@ -74,7 +74,7 @@ export class BatchRetention implements RecordFilter {
   /** The leader epoch of the previous batch. */
   #epoch: number | undefined
 
-  constructor(pass: Pass, rules: RetentionRules) {
+  constructor(pass: CompactionPass, rules: RetentionRules) {
     this.#pass = pass
     this.#rules = rules
     this.#producerEnds = new Set(rules.producerEnds)
@@ -96,19 +96,20 @@ export class BatchRetention implements RecordFilter {
     const isNeeded = partitionLeaderEpoch(bytes, at) !== this.#epoch || last + 1 === this.#rules.endOffset
     this.#epoch = partitionLeaderEpoch(bytes, at)
     if (isControl(bytes, at)) {
-      const marker = this.#leftOfMarker(bytes, at, isNeeded)
+      const marker = this.#retainedMarker(bytes, at, isNeeded)
       if (marker === undefined) this.purgedOffset = last + 1
       else if (markerAt(bytes, at)?.type === 'ABORT') this.abortMarkers.add(last)
       return marker
     }
     const mustStay = isNeeded || (id >= 0 && this.#producerEnds.has(last))
-    const left = this.#leftOf(bytes, at) ?? (mustStay ? emptiedBatch(bytes, at) : undefined)
+    const retained = this.#retainedBatch(bytes, at) ?? (mustStay ? emptiedBatch(bytes, at) : undefined)
     const { keepsTransaction } = this.#pass
-    if (isTransactional(bytes, at)) keepsTransaction.set(id, left !== undefined || keepsTransaction.get(id) === true)
-    return left
+    if (isTransactional(bytes, at))
+      keepsTransaction.set(id, retained !== undefined || keepsTransaction.get(id) === true)
+    return retained
   }
 
-  #leftOf(bytes: Uint8Array, at: number): Uint8Array | undefined {
+  #retainedBatch(bytes: Uint8Array, at: number): Uint8Array | undefined {
     if (this.#aborted.has(bytes, at)) return undefined
     if (baseOffset(bytes, at) >= this.#pass.mapEnd) return wholeBatch(bytes, at)
     this.#chooseHorizon(bytes, at, false)
@@ -116,7 +117,7 @@ export class BatchRetention implements RecordFilter {
   }
 
   /** Retains a marker as long as any batch of its transaction is retained, or the transaction would appear open. */
-  #leftOfMarker(bytes: Uint8Array, at: number, isNeeded: boolean): Uint8Array | undefined {
+  #retainedMarker(bytes: Uint8Array, at: number, isNeeded: boolean): Uint8Array | undefined {
     const id = producerId(bytes, at)
     const keepsTransaction = this.#pass.keepsTransaction.get(id)
     this.#pass.keepsTransaction.delete(id)
@@ -140,7 +141,7 @@ export class BatchRetention implements RecordFilter {
   }
 
   /** Retains a record if it is the latest one for its key. Records without a key are removed. */
-  keeps({ bytes, hasValue, keyFrom, keyLength, offset }: RecordWalk): boolean {
+  keeps({ bytes, hasValue, keyFrom, keyLength, offset }: RecordKeyWalker): boolean {
     if (offset >= this.#pass.mapEnd) return true
     if (keyLength < 0 || offset < this.#pass.map.get(bytes, keyFrom, keyLength)) return false
     if (hasValue || !this.#canPurge) return true

@@ -12,7 +12,7 @@ export interface CompactionRules {
   readonly maxLagMs: number
 }
 
-export interface SealedSegment {
+export interface CleanableSegment {
   readonly baseOffset: number
   readonly sizeBytes: number
   /** The age of the oldest record in the segment. */
@@ -38,7 +38,7 @@ export interface CleanableRange {
  * truncated.
  */
 export function cleanableRange(
-  segments: readonly SealedSegment[],
+  segments: readonly CleanableSegment[],
   log: {
     readonly activeBase: number
     readonly cleanedOffset: number

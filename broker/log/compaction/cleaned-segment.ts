@@ -17,7 +17,7 @@ const BUFFER_BYTES = 256 * 1024
 /** The file is synced after this many bytes, because one large fsync at the end would delay other logs' fsyncs. */
 const SYNC_BYTES = 16 * 1024 * 1024
 
-export interface CleanedSegmentPlace {
+export interface CleanedSegmentOptions {
   readonly dir: string
   /** The base offsets of the segments to replace. */
   readonly segments: readonly number[]
@@ -30,7 +30,7 @@ export interface CleanedSegmentPlace {
 
 export class CleanedSegment {
   readonly #disk: Disk
-  readonly #place: CleanedSegmentPlace
+  readonly #options: CleanedSegmentOptions
   readonly #segment: Segment
   readonly #buffer = new Uint8Array(BUFFER_BYTES)
   #buffered = 0
@@ -39,25 +39,25 @@ export class CleanedSegment {
   /** The number of bytes written since the last fsync. */
   #unsynced = 0
 
-  private constructor(disk: Disk, place: CleanedSegmentPlace) {
+  private constructor(disk: Disk, options: CleanedSegmentOptions) {
     this.#disk = disk
-    this.#place = place
+    this.#options = options
     this.#segment = Segment.createNow({
       files: new FilePool(disk),
-      dir: place.dir,
-      baseOffset: place.segments[0]!,
+      dir: options.dir,
+      baseOffset: options.segments[0]!,
       suffix: CLEANED_SUFFIX,
-      indexIntervalBytes: place.indexIntervalBytes,
+      indexIntervalBytes: options.indexIntervalBytes,
       preallocates: false
     })
   }
 
   /** Creates the segment files. Rejects with DiskError, whose code is ENOSPC if the volume is low on space. */
-  static async create(disk: Disk, place: CleanedSegmentPlace): Promise<CleanedSegment> {
+  static async create(disk: Disk, options: CleanedSegmentOptions): Promise<CleanedSegment> {
     // A crash or a failed deletion may have left files with the same names.
-    await removeFiles(disk, place)
-    await checkSpace(disk, place)
-    return new CleanedSegment(disk, place)
+    await removeFiles(disk, options)
+    await checkSpace(disk, options)
+    return new CleanedSegment(disk, options)
   }
 
   /** Appends a copy of one or more complete batches. Throws DiskError. */
@@ -90,7 +90,7 @@ export class CleanedSegment {
     if (this.#unsynced >= SYNC_BYTES) {
       this.#unsynced = 0
       await this.#segment.sync()
-      await checkSpace(this.#disk, this.#place)
+      await checkSpace(this.#disk, this.#options)
     }
     const written = this.#written
     this.#written = 0
@@ -101,8 +101,9 @@ export class CleanedSegment {
   async finish(): Promise<void> {
     this.#flush()
     assert(
-      this.#segment.nextOffset === this.#place.endOffset,
-      () => `the cleaned segment ends at offset ${this.#segment.nextOffset}, but the next segment starts at ${this.#place.endOffset}`
+      this.#segment.nextOffset === this.#options.endOffset,
+      () =>
+        `the cleaned segment ends at offset ${this.#segment.nextOffset}, but the next segment starts at ${this.#options.endOffset}`
     )
     await this.#segment.seal()
     await this.#segment.close()
@@ -111,17 +112,17 @@ export class CleanedSegment {
   /** Closes and removes the files. */
   async remove(): Promise<void> {
     await this.#segment.close()
-    await removeFiles(this.#disk, this.#place)
+    await removeFiles(this.#disk, this.#options)
   }
 }
 
-async function removeFiles(disk: Disk, { dir, segments }: CleanedSegmentPlace): Promise<void> {
+async function removeFiles(disk: Disk, { dir, segments }: CleanedSegmentOptions): Promise<void> {
   for (const suffix of [LOG_SUFFIX, INDEX_SUFFIX, TIME_INDEX_SUFFIX] as const) {
     await disk.remove(`${dir}/${offsetFileName(segments[0]!, suffix)}${CLEANED_SUFFIX}`)
   }
 }
 
-async function checkSpace(disk: Disk, { dir, minFreeBytes }: CleanedSegmentPlace): Promise<void> {
+async function checkSpace(disk: Disk, { dir, minFreeBytes }: CleanedSegmentOptions): Promise<void> {
   const { usableBytes } = await disk.space(dir)
   if (usableBytes >= minFreeBytes) return
   throw new DiskError(

@@ -6,7 +6,7 @@ import type { Clock, Timers } from '../../../src/ports.ts'
 /** The longest single sleep. It bounds how long it takes to notice an abort. */
 const SLEEP_MAX_MS = 100
 
-export class IoPace {
+export class IoThrottle {
   readonly #ports: { readonly clock: Clock; readonly timers: Timers }
   readonly #bytesPerSecond: number
   readonly #signal: AbortSignal

@@ -16,7 +16,7 @@ import type { PassLimits, PassResult } from './log-compaction.ts'
 import type { PartitionLog } from '../partition-log.ts'
 import type { SegmentCleaning } from './segment-cleaner.ts'
 
-const PAUSE_MAX_MS = 600_000
+const BACKOFF_MAX_MS = 600_000
 const FAILING = 'weir_log_cleaner_failing'
 
 export interface LogCleanerDependencies {
@@ -35,14 +35,14 @@ export interface LogCleanerDependencies {
   limits(): PassLimits
 }
 
-interface Failure extends HostedLog {
+interface CompactionFailure extends HostedLog {
   readonly attempts: number
   readonly retryMs: number
 }
 
 export class LogCleaner {
   readonly #deps: LogCleanerDependencies
-  readonly #failures = new Map<PartitionLog, Failure>()
+  readonly #failures = new Map<PartitionLog, CompactionFailure>()
   #timer: Timer | undefined
   #round: Promise<void> = Promise.resolve()
   #closed = false
@@ -70,66 +70,66 @@ export class LogCleaner {
   }
 
   async #cleanAll(): Promise<void> {
-    this.#forgetGone()
+    this.#pruneFailures()
     for (const { log } of this.#deps.logs()) log.sealOverdue()
     /** Logs whose pass was aborted. They are skipped until the next round. */
     const aborted = new Set<PartitionLog>()
-    for (let next = this.#dirtiest(aborted); next !== undefined; next = this.#dirtiest(aborted)) {
+    for (let next = this.#findDirtiest(aborted); next !== undefined; next = this.#findDirtiest(aborted)) {
       if (!(await this.#clean(next))) aborted.add(next.log)
     }
     this.#deps.cleaning.end()
   }
 
-  #dirtiest(except: ReadonlySet<PartitionLog>): HostedLog | undefined {
+  #findDirtiest(except: ReadonlySet<PartitionLog>): HostedLog | undefined {
     if (this.#closed) return undefined
     let dirtiest: HostedLog | undefined
     let ratio = 0
-    for (const one of this.#deps.logs()) {
-      const { log } = one
+    for (const hosted of this.#deps.logs()) {
+      const { log } = hosted
       const range = log.offline || except.has(log) ? undefined : log.compaction.range
-      const isLater = (this.#failures.get(log)?.retryMs ?? 0) > this.#deps.clock.monotonicMs()
-      if (range?.isDue !== true || range.dirtyRatio <= ratio || isLater || log.damage.length > 0) continue
-      dirtiest = one
+      const isBackingOff = (this.#failures.get(log)?.retryMs ?? 0) > this.#deps.clock.monotonicMs()
+      if (range?.isDue !== true || range.dirtyRatio <= ratio || isBackingOff || log.corruptRanges.length > 0) continue
+      dirtiest = hosted
       ratio = range.dirtyRatio
     }
     return dirtiest
   }
 
   /** Runs one compaction pass on a log. Resolves with false if the pass was aborted. */
-  async #clean(one: HostedLog): Promise<boolean> {
+  async #clean(hosted: HostedLog): Promise<boolean> {
     const startMs = this.#deps.clock.monotonicMs()
     try {
-      const result = await one.log.compaction.run(this.#deps.cleaning, this.#deps.limits())
+      const result = await hosted.log.compaction.run(this.#deps.cleaning, this.#deps.limits())
       if (result === undefined) return false
-      this.#succeeded(one, result, this.#deps.clock.monotonicMs() - startMs)
+      this.#recordSuccess(hosted, result, this.#deps.clock.monotonicMs() - startMs)
     } catch (error) {
-      this.#failed(one, error)
+      this.#recordFailure(hosted, error)
     }
     return true
   }
 
-  #succeeded({ log, partition, topic }: HostedLog, result: PassResult, durationMs: number): void {
+  #recordSuccess({ log, partition, topic }: HostedLog, result: PassResult, durationMs: number): void {
     const { logger, metrics } = this.#deps
     if (this.#failures.delete(log)) metrics.gauge(FAILING, undefined, { topic, partition: String(partition) })
     metrics.count('weir_log_compacted_bytes_total', result.bytesBefore)
     logger.info('log compacted', { topic, partition, ...result, durationMs: Math.round(durationMs) })
   }
 
-  #failed(one: HostedLog, error: unknown): void {
+  #recordFailure(hosted: HostedLog, error: unknown): void {
     const { clock, intervalMs, logger, metrics, random } = this.#deps
-    const { log, partition, topic } = one
+    const { log, partition, topic } = hosted
     const attempts = (this.#failures.get(log)?.attempts ?? 0) + 1
     const pauseMs = backoffMs({
       attempt: attempts,
       firstMs: intervalMs,
-      maxMs: PAUSE_MAX_MS,
+      maxMs: BACKOFF_MAX_MS,
       unit: random.uint32() / 2 ** 32
     })
-    this.#failures.set(log, { ...one, attempts, retryMs: clock.monotonicMs() + pauseMs })
+    this.#failures.set(log, { ...hosted, attempts, retryMs: clock.monotonicMs() + pauseMs })
     metrics.gauge(FAILING, 1, { topic, partition: String(partition) })
     const fields = { topic, partition, attempts, retryInMs: Math.round(pauseMs) }
     if (error instanceof DiskError) {
-      if (error.code === 'EBADMSG') this.#deps.scrub(one)
+      if (error.code === 'EBADMSG') this.#deps.scrub(hosted)
       logger.warn('log compaction failed, retrying later', {
         ...fields,
         code: error.code,
@@ -145,7 +145,7 @@ export class LogCleaner {
   }
 
   /** Clears the failure state of logs that were deleted or reopened. */
-  #forgetGone(): void {
+  #pruneFailures(): void {
     const open = new Set(Array.from(this.#deps.logs(), ({ log }) => log))
     for (const { log, partition, topic } of this.#failures.values()) {
       if (open.has(log)) continue

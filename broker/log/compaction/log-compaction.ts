@@ -335,7 +335,7 @@ export class LogCompaction {
    * Runs `act` while blocking compaction passes, because both write files with the same names. If a pass is running,
    * aborts the pass and does not run `act`.
    */
-  async insteadOfPass(act: () => Promise<void>): Promise<void> {
+  async runInsteadOfPass(act: () => Promise<void>): Promise<void> {
     if (this.isRunning) return this.abort()
     this.#pass = new AbortController()
     try {
@@ -349,7 +349,11 @@ export class LogCompaction {
    * Replaces `group` with the files written by a `CleanedSegment`, or deletes those files if `isStillValid` returns
    * false. Resolves with the size of the cleaned segment.
    */
-  async replace(group: readonly Segment[], isWanted: () => boolean, onReplaced?: () => Promise<void>): Promise<number> {
+  async replace(
+    group: readonly Segment[],
+    isStillValid: () => boolean,
+    onReplaced?: () => Promise<void>
+  ): Promise<number> {
     const { dir, files } = this.#deps
     const { fileDeleteDelayMs, indexIntervalBytes } = this.#log.config()
     const cleaned = await Segment.open({
@@ -363,7 +367,7 @@ export class LogCompaction {
     let isReplaced = false
     await this.#log.runExclusive(async () => {
       // Retention may have deleted some of the old segments in the meantime.
-      if (!isWanted() || !this.#segments.includes(group)) return
+      if (!isStillValid() || !this.#segments.includes(group)) return
       await cleaned.inheritWriteTime(group, this.#deps.clock.wallMs())
       isReplaced = true
       this.#log.evictBefore(cleaned.nextOffset)

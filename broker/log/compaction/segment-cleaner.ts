@@ -7,14 +7,14 @@ import { assert } from '../../../src/base/assert.ts'
 import { WeirError } from '../../../src/base/error-code.ts'
 import { DiskError, type Clock, type Disk, type Random, type Timers } from '../../../src/ports.ts'
 import { isControl, lastOffset } from '../../../src/records/batch.ts'
-import { RecordWalk } from '../../../src/records/record-walk.ts'
+import { RecordKeyWalker } from '../../../src/records/record-key-walker.ts'
 import { LOG_SUFFIX, offsetFileName } from '../../../src/storage/file-names.ts'
 import type { AbortedTransaction } from '../../../src/storage/aborted-index.ts'
 import { AbortedBatches } from './aborted-batches.ts'
 import { scanBatches, type ScanRequest } from '../segment/batch-scan.ts'
-import { BatchRetention, type Pass, type RetentionRules } from './batch-retention.ts'
+import { BatchRetention, type CompactionPass, type RetentionRules } from './batch-retention.ts'
 import { CleanedSegment } from './cleaned-segment.ts'
-import { IoPace } from './io-throttle.ts'
+import { IoThrottle } from './io-throttle.ts'
 import { OffsetMap } from './offset-map.ts'
 
 export interface KeysRequest {
@@ -72,7 +72,7 @@ export interface CleaningPorts {
 
 export class SegmentCleaner implements SegmentCleaning {
   readonly #ports: CleaningPorts
-  #pass: Pass | undefined
+  #pass: CompactionPass | undefined
 
   constructor(ports: CleaningPorts) {
     this.#ports = ports
@@ -80,7 +80,7 @@ export class SegmentCleaner implements SegmentCleaning {
 
   async readKeys(request: KeysRequest, signal: AbortSignal): Promise<number> {
     const map = new OffsetMap({ ...request, bytesMax: request.mapBytesMax }, this.#ports.random)
-    const pace = new IoPace(this.#ports, request.ioBytesPerSecond, signal)
+    const throttle = new IoThrottle(this.#ports, request.ioBytesPerSecond, signal)
     const aborted = new AbortedBatches(request.aborted)
     let end: number | undefined
     for (const segment of request.segments) {
@@ -89,7 +89,7 @@ export class SegmentCleaner implements SegmentCleaning {
           if (!isControl(bytes, at) && !aborted.has(bytes, at)) end ??= addKeys(map, bytes, at, request.firstOffset)
         },
         chunkDone: async (bytes) => {
-          await pace.spend(bytes)
+          await throttle.spend(bytes)
           return end === undefined
         }
       })
@@ -102,17 +102,17 @@ export class SegmentCleaner implements SegmentCleaning {
   async rewrite(request: RewriteRequest, signal: AbortSignal): Promise<RewriteResult> {
     assert(this.#pass !== undefined, 'readKeys must be called before rewrite')
     const retention = new BatchRetention(this.#pass, request)
-    const pace = new IoPace(this.#ports, request.ioBytesPerSecond, signal)
+    const throttle = new IoThrottle(this.#ports, request.ioBytesPerSecond, signal)
     const cleaned = await CleanedSegment.create(this.#ports.disk, request)
     try {
       for (const segment of request.segments) {
         await this.#scan(request.dir, segment, {
           batch: (bytes, at) => {
-            const left = retention.apply(bytes, at)
-            if (left !== undefined) cleaned.add(left)
+            const retained = retention.apply(bytes, at)
+            if (retained !== undefined) cleaned.add(retained)
           },
           chunkDone: async (bytes) => {
-            await pace.spend(bytes + (await cleaned.write()))
+            await throttle.spend(bytes + (await cleaned.write()))
             return true
           }
         })
@@ -148,7 +148,7 @@ export class SegmentCleaner implements SegmentCleaning {
 /** Adds the keys of a batch to `map`. If the map fills up, returns the offset of the first record that did not fit. */
 function addKeys(map: OffsetMap, bytes: Uint8Array, at: number, firstOffset: number): number | undefined {
   if (lastOffset(bytes, at) < firstOffset) return undefined
-  const walk = new RecordWalk(bytes, at)
+  const walk = new RecordKeyWalker(bytes, at)
   while (walk.next()) {
     const { keyFrom, keyLength, offset } = walk
     if (keyLength >= 0 && offset >= firstOffset && !map.set(walk.bytes, keyFrom, keyLength, offset)) return offset

@@ -6,7 +6,7 @@
 // been lowered.
 
 import type { Disk, Logger } from '../../../src/ports.ts'
-import { decodeOffsets, encodeOffsets, type OffsetEntry } from '../../../src/storage/checkpoint-format.ts'
+import { decodeOffsets, encodeOffsets, type CheckpointEntry } from '../../../src/storage/checkpoint-format.ts'
 import {
   CLEANED_OFFSETS_FILE,
   HIGH_WATERMARKS_FILE,
@@ -110,9 +110,9 @@ export class Checkpoints {
   }
 
   /** Removes the offsets of every partition for which `shouldKeep` returns false. */
-  retainOnly(wanted: (topic: string, partition: number) => boolean): void {
+  retainOnly(request: (topic: string, partition: number) => boolean): void {
     for (const [name, { topic, partition }] of this.#offsets) {
-      if (!wanted(topic, partition)) this.set(name, undefined)
+      if (!request(topic, partition)) this.set(name, undefined)
     }
   }
 
@@ -159,11 +159,11 @@ export class Checkpoints {
   }
 }
 
-function* entriesOf(all: readonly PartitionOffsets[], key: keyof LogOffsets): Iterable<OffsetEntry> {
+function* entriesOf(all: readonly PartitionOffsets[], key: keyof LogOffsets): Iterable<CheckpointEntry> {
   for (const { partition, topic, [key]: offset } of all) if (offset >= 0) yield { topic, partition, offset }
 }
 
-async function readOffsets(disk: Disk, dir: string, file: string, logger: Logger): Promise<readonly OffsetEntry[]> {
+async function readOffsets(disk: Disk, dir: string, file: string, logger: Logger): Promise<readonly CheckpointEntry[]> {
   const text = await readSmallFile(disk, `${dir}/${file}`)
   if (text === undefined) return []
   const decoded = decodeOffsets(text)

@@ -10,7 +10,7 @@ import { RESERVE_FILE } from '../../../src/storage/file-names.ts'
 import { fault, type Fault } from '../../../src/base/error-code.ts'
 
 const MIB = 1024 * 1024
-const AUTO_PART = 20
+const AUTO_DIVISOR = 20
 const AUTO_BYTES_MAX = 256 * MIB
 const RESERVE_BYTES_MAX = MIB
 
@@ -49,7 +49,7 @@ export class FreeSpace {
    * True while followers accept replicated batches. Their threshold is lower than that of leaders, because producers
    * are waiting for the batches that a leader has already accepted.
    */
-  get takesReplicas(): boolean {
+  get acceptsReplicatedBatches(): boolean {
     return this.#freeBytes >= this.reservedBytes
   }
   /** The space that only checkpoints, leader epoch files and other small files may use. */
@@ -58,7 +58,7 @@ export class FreeSpace {
   }
 
   /** Subtracts a write from the free space estimate. Must be called for every append between measurements. */
-  written(bytes: number): void {
+  recordWrite(bytes: number): void {
     this.#writtenBytes += bytes
     this.#freeBytes -= bytes
   }
@@ -66,7 +66,7 @@ export class FreeSpace {
   /**
    * Returns the error for a produce request if disk space is low, otherwise undefined. Kafka clients retry this error.
    */
-  refusal(): Fault | undefined {
+  lowSpaceFault(): Fault | undefined {
     if (!this.isFull) return undefined
     return fault(
       'KAFKA_STORAGE_ERROR',
@@ -88,20 +88,23 @@ export class FreeSpace {
       const { totalBytes, usableBytes } = await disk.space(dir)
       this.#limitBytes = totalBytes > 0 ? this.#limitOf(totalBytes) : 0
       this.#freeBytes = usableBytes - (this.#writtenBytes - before)
-      await this.#keepReserve()
+      await this.#maintainReserve()
     } catch (error) {
       if (!(error instanceof DiskError)) throw error
-      logger.warn('failed to measure free disk space or update the reserve file', { code: error.code, path: error.path })
+      logger.warn('failed to measure free disk space or update the reserve file', {
+        code: error.code,
+        path: error.path
+      })
     }
-    this.#tell()
+    this.#report()
   }
 
   #limitOf(totalBytes: number): number {
     const { minFreeBytes } = this.#deps
-    return minFreeBytes >= 0 ? minFreeBytes : Math.min(Math.floor(totalBytes / AUTO_PART), AUTO_BYTES_MAX)
+    return minFreeBytes >= 0 ? minFreeBytes : Math.min(Math.floor(totalBytes / AUTO_DIVISOR), AUTO_BYTES_MAX)
   }
 
-  async #keepReserve(): Promise<void> {
+  async #maintainReserve(): Promise<void> {
     const { disk, dir, logger } = this.#deps
     const path = `${dir}/${RESERVE_FILE}`
     const bytes = Math.min(RESERVE_BYTES_MAX, Math.floor(this.#limitBytes / 4))
@@ -128,7 +131,7 @@ export class FreeSpace {
     }
   }
 
-  #tell(): void {
+  #report(): void {
     const { logger, metrics } = this.#deps
     const fields = { freeBytes: this.#freeBytes, limitBytes: this.#limitBytes }
     metrics.gauge('weir_log_volume_free_bytes', this.#freeBytes)

@@ -12,7 +12,7 @@ const LOCK_FILE = '.lock'
 /** Error codes that mean this process has no write access to a directory, and so cannot have created entries in it. */
 const NO_ACCESS: ReadonlySet<string> = new Set(['EACCES', 'EPERM', 'EROFS'])
 
-export interface Identity {
+export interface DataDirIdentity {
   readonly clusterId: string
   readonly nodeId: number
   readonly directoryId: string
@@ -37,7 +37,7 @@ export async function lockDirectory(disk: Disk, dir: string): Promise<DiskLock> 
  * with the path of the missing or replaced file, or with undefined if the directory is intact. Must be called while the
  * lock is held.
  */
-export async function ownershipCheck(disk: Disk, dir: string): Promise<() => Promise<string | undefined>> {
+export async function createOwnershipCheck(disk: Disk, dir: string): Promise<() => Promise<string | undefined>> {
   const lock = `${dir}/${LOCK_FILE}`
   const held = await disk.identityOf(lock)
   return async () => {
@@ -57,13 +57,13 @@ export async function ownershipCheck(disk: Disk, dir: string): Promise<() => Pro
 export async function claimDirectory(
   disk: Disk,
   dir: string,
-  wanted: { readonly clusterId: string; readonly nodeId: number },
+  request: { readonly clusterId: string; readonly nodeId: number },
   random: Random
-): Promise<Identity> {
+): Promise<DataDirIdentity> {
   const path = `${dir}/${IDENTITY_FILE}`
   const text = await readSmallFile(disk, path)
   if (text === undefined) {
-    const identity = { ...wanted, directoryId: random.id() }
+    const identity = { ...request, directoryId: random.id() }
     await syncParents(disk, dir)
     await writeSmallFile(
       disk,
@@ -91,21 +91,21 @@ export async function claimDirectory(
   if (found.get('role') === 'controller') {
     throw weirError('KAFKA_STORAGE_ERROR', `${path} belongs to a controller`, 'use a separate data.dir for this broker')
   }
-  if (clusterId !== wanted.clusterId) {
+  if (clusterId !== request.clusterId) {
     throw weirError(
       'INCONSISTENT_CLUSTER_ID',
-      `${path} belongs to cluster.id ${clusterId}, but this node is configured for ${wanted.clusterId}`,
+      `${path} belongs to cluster.id ${clusterId}, but this node is configured for ${request.clusterId}`,
       'correct cluster.id or data.dir'
     )
   }
-  if (nodeId !== String(wanted.nodeId)) {
+  if (nodeId !== String(request.nodeId)) {
     throw weirError(
       'KAFKA_STORAGE_ERROR',
-      `${path} belongs to node.id ${nodeId}, but this node is configured for node.id ${wanted.nodeId}`,
+      `${path} belongs to node.id ${nodeId}, but this node is configured for node.id ${request.nodeId}`,
       'correct node.id or data.dir'
     )
   }
-  return { clusterId, nodeId: wanted.nodeId, directoryId }
+  return { clusterId, nodeId: request.nodeId, directoryId }
 }
 
 /** Makes the directory entries of `dir` and its ancestors durable, stopping at the first inaccessible ancestor. */

@@ -31,7 +31,7 @@ export interface PartitionDirsDependencies {
  *   - `owned`: the directory already had the requested topic id.
  *   - `adopted`: the directory did not have that topic id, and its files must be recovered.
  */
-export type Claimed = 'new' | 'owned' | 'adopted'
+export type ClaimResult = 'new' | 'owned' | 'adopted'
 
 export class PartitionDirs {
   readonly #deps: PartitionDirsDependencies
@@ -93,7 +93,7 @@ export class PartitionDirs {
   }
 
   /** Assigns the directory `name` to `topicId`. Awaits `forgetOffsets` before starting a new log in the directory. */
-  async claim(name: string, topicId: string, forgetOffsets: () => Promise<void>): Promise<Claimed> {
+  async claim(name: string, topicId: string, forgetOffsets: () => Promise<void>): Promise<ClaimResult> {
     const { disk, logger } = this.#deps
     const dir = `${this.#deps.dir}/${name}`
     const path = `${dir}/${PARTITION_METADATA_FILE}`
@@ -113,7 +113,10 @@ export class PartitionDirs {
     if (owner === undefined && files.some((file) => parseOffsetFileName(file)?.suffix === LOG_SUFFIX)) {
       // partition.metadata is written before the first batch, so the file must have been lost. Starting with an empty
       // log would discard a replica that the cluster relies on.
-      logger.error('partition.metadata is missing or corrupt, assuming that the log belongs to this topic', { dir, topicId })
+      logger.error('partition.metadata is missing or corrupt, assuming that the log belongs to this topic', {
+        dir,
+        topicId
+      })
     } else {
       // A directory with neither a topic id nor a log file was still being created when the process crashed.
       if (owner !== undefined) await this.setAside(name, { reason: 'the directory belongs to another topic id', owner })
@@ -155,10 +158,10 @@ export class PartitionDirs {
   async remove(name: string, topicId: string): Promise<void> {
     const { disk, dir } = this.#deps
     const { topic, partition } = parsePartitionDir(name)!
-    const doomed = `${dir}/${suffixedDirName(topic, partition, topicId, 'delete')}`
-    await disk.rename(`${dir}/${name}`, doomed)
+    const deletedDir = `${dir}/${suffixedDirName(topic, partition, topicId, 'delete')}`
+    await disk.rename(`${dir}/${name}`, deletedDir)
     this.#known.delete(name)
     await this.#sync.sync()
-    await disk.remove(doomed)
+    await disk.remove(deletedDir)
   }
 }

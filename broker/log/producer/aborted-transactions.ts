@@ -10,11 +10,11 @@ import { offsetFileName, parseOffsetFileName, TXN_INDEX_SUFFIX } from '../../../
 import { readSmallBytes, writeSmallFile } from '../../../src/storage/small-file.ts'
 import { STALE } from '../segment/file-pool.ts'
 
-interface AbortedPlace {
+interface TxnIndexLocation {
   readonly disk: Disk
   readonly dir: string
 }
-export interface DamagedIndex {
+export interface CorruptTxnIndex {
   readonly path: string
   readonly reason: string
 }
@@ -46,16 +46,18 @@ export class AbortedTransactions {
   within(from: number, end: number): readonly AbortedTransaction[] {
     const found: AbortedTransaction[] = []
     for (let index = this.#firstAt(from); index < this.#all.length; index++) {
-      const one = this.#all[index]!
-      if (one.firstOffset < end) found.push(one)
-      if (one.lastStableOffset >= end) break
+      const entry = this.#all[index]!
+      if (entry.firstOffset < end) found.push(entry)
+      if (entry.lastStableOffset >= end) break
     }
     return found
   }
 
   /** Returns true if the producer's record at `offset` belongs to an aborted transaction. */
   has(producerId: number, offset: number): boolean {
-    return this.within(offset, offset + 1).some((one) => one.producerId === producerId && one.firstOffset <= offset)
+    return this.within(offset, offset + 1).some(
+      (entry) => entry.producerId === producerId && entry.firstOffset <= offset
+    )
   }
 
   /** Returns the index of the first entry whose marker is at or after `offset`. */
@@ -77,50 +79,50 @@ export class AbortedTransactions {
    * those files. Resolves with the corrupt files, which are left untouched. Rejects with DiskError.
    */
   async load(
-    place: AbortedPlace,
+    location: TxnIndexLocation,
     start: number,
     end: number,
     names?: readonly string[]
-  ): Promise<readonly DamagedIndex[]> {
+  ): Promise<readonly CorruptTxnIndex[]> {
     this.#all = []
     this.#generation++
-    const { disk } = place
-    const damaged: DamagedIndex[] = []
-    for (const base of await basesOf(place, names)) {
-      const path = pathOf(place, base)
+    const { disk } = location
+    const corrupt: CorruptTxnIndex[] = []
+    for (const base of await basesOf(location, names)) {
+      const path = pathOf(location, base)
       const { entries, problem } = decodeAborted((await readSmallBytes(disk, path)) ?? new Uint8Array(0))
-      const reason = problem ?? contradiction(entries, base)
+      const reason = problem ?? findInconsistency(entries, base)
       if (reason !== undefined) {
-        damaged.push({ path, reason })
+        corrupt.push({ path, reason })
         continue
       }
       const kept = entries.filter(({ lastOffset }) => lastOffset >= start && lastOffset < end)
       if (kept.length === 0) await disk.remove(path)
       else if (kept.length < entries.length) await writeSmallFile(disk, path, encodeAborted(kept))
-      for (const one of kept) this.add(one)
+      for (const entry of kept) this.add(entry)
     }
-    return damaged
+    return corrupt
   }
 
   /** Durably writes the index file for the segment that spans the offsets [base, end). */
-  async save(place: AbortedPlace, base: number, end: number): Promise<void> {
+  async save(location: TxnIndexLocation, base: number, end: number): Promise<void> {
     const entries = this.#all.slice(this.#firstAt(base), this.#firstAt(end))
-    if (entries.length > 0) await writeSmallFile(place.disk, pathOf(place, base), encodeAborted(entries))
+    if (entries.length > 0) await writeSmallFile(location.disk, pathOf(location, base), encodeAborted(entries))
   }
 
   /** Removes the entries whose markers are at or after `end`. Must be called before any further append. */
-  async truncateTo(place: AbortedPlace, end: number): Promise<void> {
+  async truncateTo(location: TxnIndexLocation, end: number): Promise<void> {
     if (this.#all.length === 0) return
-    const [damaged] = await this.load(place, 0, end)
-    if (damaged !== undefined) throw new DiskError(STALE, damaged.path, `${damaged.path}: ${damaged.reason}`)
+    const [corrupt] = await this.load(location, 0, end)
+    if (corrupt !== undefined) throw new DiskError(STALE, corrupt.path, `${corrupt.path}: ${corrupt.reason}`)
   }
 
   /** Removes the entries whose markers are before `start`, the base offset of the log's first segment. */
-  async deleteBefore(place: AbortedPlace, start: number): Promise<void> {
+  async deleteBefore(location: TxnIndexLocation, start: number): Promise<void> {
     if (this.#all.length === 0) return
     this.#all = this.#all.slice(this.#firstAt(start))
     this.#generation++
-    await removeFiles(place, 0, start)
+    await removeFiles(location, 0, start)
   }
 
   /**
@@ -128,14 +130,14 @@ export class AbortedTransactions {
    * abort `markers`. A crash during the update can leave duplicate entries or entries without a marker, both of which
    * are harmless.
    */
-  async compacted(place: AbortedPlace, base: number, end: number, markers: ReadonlySet<number>): Promise<void> {
+  async compacted(location: TxnIndexLocation, base: number, end: number, markers: ReadonlySet<number>): Promise<void> {
     const [from, to] = [this.#firstAt(base), this.#firstAt(end)]
     if (from === to) return
     const kept = this.#all.slice(from, to).filter(({ lastOffset }) => markers.has(lastOffset))
     this.#all = this.#all.slice(0, from).concat(kept, this.#all.slice(to))
     this.#generation++
-    await this.save(place, base, end)
-    await removeFiles(place, kept.length === 0 ? base : base + 1, end)
+    await this.save(location, base, end)
+    await removeFiles(location, kept.length === 0 ? base : base + 1, end)
   }
 }
 
@@ -143,7 +145,7 @@ export class AbortedTransactions {
  * Returns the reason why the entries are inconsistent, if they are. Kafka's .txnindex format has no checksum, so other
  * corruption goes undetected.
  */
-function contradiction(entries: readonly AbortedTransaction[], base: number): string | undefined {
+function findInconsistency(entries: readonly AbortedTransaction[], base: number): string | undefined {
   if (entries.length === 0) return 'the file is empty'
   const wrong = entries.findIndex(
     ({ firstOffset, lastOffset, lastStableOffset }, index) =>
@@ -155,17 +157,17 @@ function contradiction(entries: readonly AbortedTransaction[], base: number): st
 }
 
 /** Removes the files of the segments with a base offset in [from, end). */
-async function removeFiles(place: AbortedPlace, from: number, end: number): Promise<void> {
-  for (const base of await basesOf(place)) {
-    if (base >= from && base < end) await place.disk.remove(pathOf(place, base))
+async function removeFiles(location: TxnIndexLocation, from: number, end: number): Promise<void> {
+  for (const base of await basesOf(location)) {
+    if (base >= from && base < end) await location.disk.remove(pathOf(location, base))
   }
 }
 
-function pathOf({ dir }: AbortedPlace, base: number): string {
+function pathOf({ dir }: TxnIndexLocation, base: number): string {
   return `${dir}/${offsetFileName(base, TXN_INDEX_SUFFIX)}`
 }
 
-async function basesOf({ dir, disk }: AbortedPlace, names?: readonly string[]): Promise<readonly number[]> {
+async function basesOf({ dir, disk }: TxnIndexLocation, names?: readonly string[]): Promise<readonly number[]> {
   return (names ?? (await disk.list(dir)))
     .map(parseOffsetFileName)
     .filter((file) => file?.suffix === TXN_INDEX_SUFFIX)

@@ -2,7 +2,7 @@
 // reject with DiskError.
 
 import { batchBytes } from '../../../src/records/batch.ts'
-import { DamageError, type Damage } from '../segment/corruption.ts'
+import { CorruptRangeError, type CorruptRange } from '../segment/corruption.ts'
 import { loadSnapshot, removeSnapshots, saveProducers, type SnapshotDependencies } from './producer-snapshots.ts'
 import { ProducerState } from './producer-state.ts'
 import type { Segment } from '../segment/segment.ts'
@@ -77,8 +77,8 @@ export async function reloadProducers(
       (bytes, at) => {
         producers.update(bytes, at, nowMs)
       },
-      (damage) => {
-        if (damage.to.offset > log.logStartOffset) producers.missed(damage.from.offset)
+      (range) => {
+        if (range.to.offset > log.logStartOffset) producers.markIncomplete(range.from.offset)
       }
     )
     await onReplayed?.(segment)
@@ -90,7 +90,7 @@ export async function replay(
   segment: Segment,
   from: number,
   each: (bytes: Uint8Array, at: number) => void,
-  skipped?: (damage: Damage) => void
+  skipped?: (range: CorruptRange) => void
 ): Promise<void> {
   const endOffset = segment.nextOffset
   for (let offset = from; offset < endOffset; ) {
@@ -105,9 +105,9 @@ export async function replay(
       for (let at = 0; at < bytes.length; at += batchBytes(bytes, at)) each(bytes, at)
       offset = nextOffset
     } catch (error) {
-      if (!(error instanceof DamageError)) throw error
-      skipped?.(error.damage)
-      offset = error.damage.to.offset
+      if (!(error instanceof CorruptRangeError)) throw error
+      skipped?.(error.range)
+      offset = error.range.to.offset
     }
   }
 }

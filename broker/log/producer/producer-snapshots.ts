@@ -6,19 +6,19 @@ import { offsetFileName, parseOffsetFileName, SNAPSHOT_SUFFIX } from '../../../s
 import { readSmallBytes, writeSmallFile } from '../../../src/storage/small-file.ts'
 import type { ProducerState } from './producer-state.ts'
 
-interface SnapshotPlace {
+interface SnapshotLocation {
   readonly disk: Disk
   readonly dir: string
 }
 
-export interface SnapshotDependencies extends SnapshotPlace {
+export interface SnapshotDependencies extends SnapshotLocation {
   readonly clock: Clock
   readonly logger: Logger
   readonly topic: string
   readonly partition: number
 }
 
-function pathOf({ dir }: SnapshotPlace, offset: number): string {
+function pathOf({ dir }: SnapshotLocation, offset: number): string {
   return `${dir}/${offsetFileName(offset, SNAPSHOT_SUFFIX)}`
 }
 
@@ -27,13 +27,13 @@ function pathOf({ dir }: SnapshotPlace, offset: number): string {
  * at `end`. Rejects with DiskError.
  */
 export async function saveProducers(
-  place: SnapshotPlace,
+  location: SnapshotLocation,
   producers: ProducerState,
   { base, end }: { readonly base: number; readonly end: number },
   snapshot: Uint8Array
 ): Promise<void> {
-  await producers.aborted.save(place, base, end)
-  await writeSmallFile(place.disk, pathOf(place, end), snapshot)
+  await producers.aborted.save(location, base, end)
+  await writeSmallFile(location.disk, pathOf(location, end), snapshot)
   producers.snapshotOffset = end
 }
 
@@ -51,19 +51,19 @@ function snapshotOffsets(names: readonly string[]): readonly number[] {
  * file `names` to avoid listing the directory. Rejects with DiskError.
  */
 export async function removeSnapshots(
-  place: SnapshotPlace,
-  goes: (offset: number) => boolean,
+  location: SnapshotLocation,
+  shouldRemove: (offset: number) => boolean,
   names?: readonly string[]
 ): Promise<readonly number[]> {
-  const offsets = snapshotOffsets(names ?? (await place.disk.list(place.dir)))
-  for (const offset of offsets) if (goes(offset)) await place.disk.remove(pathOf(place, offset))
-  return offsets.filter((offset) => !goes(offset))
+  const offsets = snapshotOffsets(names ?? (await location.disk.list(location.dir)))
+  for (const offset of offsets) if (shouldRemove(offset)) await location.disk.remove(pathOf(location, offset))
+  return offsets.filter((offset) => !shouldRemove(offset))
 }
 
 /** Deletes the snapshots before `offset` except the newest one, which preserves the state of idle producers. */
-export async function removeOldSnapshots(place: SnapshotPlace, offset: number): Promise<void> {
-  const newest = snapshotOffsets(await place.disk.list(place.dir)).findLast((one) => one < offset)
-  if (newest !== undefined) await removeSnapshots(place, (one) => one < newest)
+export async function removeOldSnapshots(location: SnapshotLocation, offset: number): Promise<void> {
+  const newest = snapshotOffsets(await location.disk.list(location.dir)).findLast((one) => one < offset)
+  if (newest !== undefined) await removeSnapshots(location, (one) => one < newest)
 }
 
 /**
@@ -80,13 +80,13 @@ export async function loadSnapshot(
   for (const offset of offsets.toReversed()) {
     const path = pathOf(deps, offset)
     const bytes = await readSmallBytes(deps.disk, path)
-    const wrong = bytes === undefined ? 'the file is missing' : producers.load(bytes, deps.clock.wallMs())
-    if (wrong === undefined) return offset
+    const problem = bytes === undefined ? 'the file is missing' : producers.load(bytes, deps.clock.wallMs())
+    if (problem === undefined) return offset
     deps.logger.warn('failed to read producer snapshot, falling back to an older one', {
       topic: deps.topic,
       partition: deps.partition,
       path,
-      reason: wrong
+      reason: problem
     })
     await deps.disk.remove(path)
   }

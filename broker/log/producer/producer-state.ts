@@ -69,9 +69,9 @@ interface StoredBatch {
 }
 
 /** The part of a producer's state that is visible outside this module. */
-export type ProducerView = Readonly<Pick<Producer, 'epoch' | 'coordinatorEpoch'>>
+export type ProducerView = Readonly<Pick<TrackedProducer, 'epoch' | 'coordinatorEpoch'>>
 
-interface Producer {
+interface TrackedProducer {
   epoch: number
   /** The latest batches written in `epoch`, oldest first. Empty after a marker that bumps the epoch. */
   batches: StoredBatch[]
@@ -89,7 +89,7 @@ interface AwaitedBatch {
 export class ProducerState {
   readonly #maxProducers: number
   /** The known producers, keyed by id and ordered from least to most recently active. */
-  readonly #producers = new Map<number, Producer>()
+  readonly #producers = new Map<number, TrackedProducer>()
   /** The rejected first batches that are expected to be retried, keyed by producer id. */
   #awaited: Map<number, AwaitedBatch> | undefined
   readonly transactions = new OpenTransactions()
@@ -120,7 +120,7 @@ export class ProducerState {
   }
 
   /** Records that a replay skipped corrupt batches starting at `offset`. */
-  missed(offset: number): void {
+  markIncomplete(offset: number): void {
     this.#unknownFrom ??= Math.min(offset, this.transactions.firstOffset)
   }
 
@@ -132,7 +132,7 @@ export class ProducerState {
 
   /** True if the log contains a transaction marker of a known producer. */
   get hasMarkers(): boolean {
-    for (const one of this.#producers.values()) if (one.coordinatorEpoch !== NO_COORDINATOR_EPOCH) return true
+    for (const producer of this.#producers.values()) if (producer.coordinatorEpoch !== NO_COORDINATOR_EPOCH) return true
     return false
   }
 
@@ -186,8 +186,8 @@ export class ProducerState {
     const epoch = producerEpoch(bytes, at)
     if (known === undefined) {
       const awaited = this.#awaited?.get(id)
-      const isBehind = awaited !== undefined && awaited.epoch === epoch && awaited.sequence < first
-      return isBehind && nowMs <= awaited.untilMs ? outOfOrder(id, first, awaited.sequence) : APPEND
+      const followsAwaited = awaited !== undefined && awaited.epoch === epoch && awaited.sequence < first
+      return followsAwaited && nowMs <= awaited.untilMs ? outOfOrder(id, first, awaited.sequence) : APPEND
     }
     if (epoch < known.epoch) {
       return refuse(
@@ -249,7 +249,7 @@ export class ProducerState {
    * batch would be accepted as the producer's first, and the retry would then fail as out of order, an error from which
    * clients do not recover.
    */
-  awaitFirst(bytes: Uint8Array, at: number, nowMs: number): void {
+  expectRetry(bytes: Uint8Array, at: number, nowMs: number): void {
     const id = producerId(bytes, at)
     if (id < 0 || this.#producers.has(id)) return
     const epoch = producerEpoch(bytes, at)
@@ -302,7 +302,7 @@ export class ProducerState {
     this.#add(id, producer)
   }
 
-  #endTransaction(id: number, producer: Producer, marker: Marker, markerOffset: number): void {
+  #endTransaction(id: number, producer: TrackedProducer, marker: Marker, markerOffset: number): void {
     producer.coordinatorEpoch = marker.coordinatorEpoch
     const firstOffset = this.transactions.end(id, markerOffset)
     if (firstOffset === undefined || marker.type === 'COMMIT') return
@@ -314,7 +314,7 @@ export class ProducerState {
     })
   }
 
-  #add(id: number, producer: Producer): void {
+  #add(id: number, producer: TrackedProducer): void {
     this.#producers.set(id, producer)
     if (this.#producers.size <= this.#maxProducers) return
     for (const oldest of this.#producers.keys()) {

@@ -1,17 +1,18 @@
 // Scrubs and repairs one partition log, synchronized with its flushes, truncations, retention and compaction.
 
 import { DiskError } from '../../../src/ports.ts'
-import type { Damage, KnownEpochs } from '../segment/corruption.ts'
+import type { CorruptRange, KnownEpochs } from '../segment/corruption.ts'
 import { STALE, type FilePool } from '../segment/file-pool.ts'
 import type { LogReader } from '../log-reader.ts'
 import type { LogState } from '../log-state.ts'
 import type { ProducerState } from '../producer/producer-state.ts'
 import type { SegmentList } from '../segment/segment-list.ts'
 import type { SegmentRead, SegmentReadRequest } from '../segment/segment-reader.ts'
-import { SegmentRepair, type FetchCopy, type RepairedLog } from './segment-repair.ts'
+import { SegmentRepair, type FetchCopy, type SegmentRepairDependencies } from './segment-repair.ts'
 
 /** The components of the partition log, captured at the start of a scrub or repair call. */
-export interface HealedLog extends Pick<RepairedLog, 'compaction' | 'logStartOffset' | 'place'> {
+export interface LogRepairDependencies
+  extends Pick<SegmentRepairDependencies, 'compaction' | 'logStartOffset' | 'segmentOptions'> {
   readonly files: FilePool
   readonly epochs: KnownEpochs
   readonly state: LogState
@@ -24,10 +25,10 @@ export interface HealedLog extends Pick<RepairedLog, 'compaction' | 'logStartOff
   flush(): Promise<void>
 }
 
-export class LogHealing {
-  readonly #log: HealedLog
+export class LogRepairer {
+  readonly #log: LogRepairDependencies
 
-  constructor(log: HealedLog) {
+  constructor(log: LogRepairDependencies) {
     this.#log = log
   }
 
@@ -35,22 +36,22 @@ export class LogHealing {
    * Reads from the segment files, bypassing the tail cache. A read at the start of a segment also validates its
    * indexes. An invalid index takes the log offline, so that recovery rebuilds the index.
    */
-  async scrub(wanted: SegmentReadRequest): Promise<SegmentRead> {
-    const { logStartOffset, place, reader, segments } = this.#log
+  async scrub(request: SegmentReadRequest): Promise<SegmentRead> {
+    const { logStartOffset, segmentOptions, reader, segments } = this.#log
     await this.#log.runExclusive(async () => {
-      const segment = segments.find(wanted.offset)
-      const isAtStart = wanted.offset === Math.max(segment.baseOffset, logStartOffset)
+      const segment = segments.find(request.offset)
+      const isAtStart = request.offset === Math.max(segment.baseOffset, logStartOffset)
       const fault = isAtStart ? await segment.indexFault() : undefined
-      if (fault !== undefined) throw new DiskError(STALE, place.dir, fault)
+      if (fault !== undefined) throw new DiskError(STALE, segmentOptions.dir, fault)
     })
-    return reader.read(wanted, false)
+    return reader.read(request, false)
   }
 
   /** See `SegmentRepair.run`. */
-  async repair(damage: Damage, fetch: FetchCopy): Promise<void> {
+  async repair(range: CorruptRange, fetch: FetchCopy): Promise<void> {
     const log = this.#log
-    const segment = log.segments.find(damage.from.offset)
-    if (!segment.damage.includes(damage)) return
+    const segment = log.segments.find(range.from.offset)
+    if (!segment.corruptRanges.includes(range)) return
     const runExclusive = (act: () => Promise<void> | void) =>
       log.runExclusive(async () => {
         if (log.segments.all.includes(segment)) await act()
@@ -61,7 +62,7 @@ export class LogHealing {
       })
       await log.flush()
     }
-    await new SegmentRepair(segment, { ...log, runExclusive, seal }, fetch).run(damage)
+    await new SegmentRepair(segment, { ...log, runExclusive, seal }, fetch).run(range)
   }
 
   /**
@@ -69,8 +70,8 @@ export class LogHealing {
    * log offline so that recovery replays them.
    */
   finish(): void {
-    const { place, producers, state } = this.#log
+    const { segmentOptions, producers, state } = this.#log
     if (producers.isComplete || !state.isOpen) return
-    state.fail(new DiskError(STALE, place.dir, 'the log must be reopened to replay the repaired batches'))
+    state.fail(new DiskError(STALE, segmentOptions.dir, 'the log must be reopened to replay the repaired batches'))
   }
 }

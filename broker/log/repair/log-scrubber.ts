@@ -2,9 +2,9 @@
 // regular read path validates the batches and reports any corruption.
 
 import type { Clock, Metrics, Timer, Timers } from '../../../src/ports.ts'
-import { DamageError } from '../segment/corruption.ts'
+import { CorruptRangeError } from '../segment/corruption.ts'
 import type { HostedLog } from '../hosted-log.ts'
-import { giveBack } from '../buffer-pool.ts'
+import { releaseBuffer } from '../buffer-pool.ts'
 
 /** The delay before the first scrub, which keeps it from competing with broker startup. */
 const FIRST_PASS_MS = 5_000
@@ -26,7 +26,7 @@ export interface LogScrubberDependencies extends ScrubSettings {
 }
 
 /** The scrub position within one log. */
-interface Cursor {
+interface ScrubCursor {
   readonly hosted: HostedLog
   offset: number
   readonly endOffset: number
@@ -38,7 +38,7 @@ export class LogScrubber {
   /**
    * The logs that the current pass has not finished. They are read round-robin, so a large log does not delay others.
    */
-  readonly #unfinished = new Map<HostedLog, Cursor>()
+  readonly #unfinished = new Map<HostedLog, ScrubCursor>()
   #nextPassMs: number
   #timer: Timer | undefined
   #isBusy = false
@@ -97,26 +97,26 @@ export class LogScrubber {
 }
 
 /** Reads the next chunk and advances the cursor. Resolves with the number of bytes read. */
-async function readNext(cursor: Cursor): Promise<number> {
+async function readNext(cursor: ScrubCursor): Promise<number> {
   const {
     endOffset,
     hosted: { log }
   } = cursor
   const offset = Math.max(cursor.offset, log.logStartOffset)
   try {
-    const { bytes, nextOffset } = await log.healing.scrub({
+    const { bytes, nextOffset } = await log.repairer.scrub({
       offset,
       endOffset,
       maxBytes: READ_BYTES,
       atLeastOneBatch: true,
       borrows: true
     })
-    giveBack(bytes)
+    releaseBuffer(bytes)
     cursor.offset = bytes.length === 0 ? endOffset : nextOffset
     return bytes.length
   } catch (error) {
-    if (!(error instanceof DamageError)) throw error
-    cursor.offset = error.damage.to.offset
+    if (!(error instanceof CorruptRangeError)) throw error
+    cursor.offset = error.range.to.offset
     return 0
   }
 }

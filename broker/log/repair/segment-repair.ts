@@ -6,8 +6,8 @@
 
 import { BATCH_HEADER_BYTES, batchBytes, checkBatch, lastOffset, writeBatchHeader } from '../../../src/records/batch.ts'
 import { offsetFault } from '../../../src/storage/batch-format.ts'
-import { CleanedSegment, type CleanedSegmentPlace } from '../compaction/cleaned-segment.ts'
-import { DamageError, epochMismatch, type Damage, type KnownEpochs } from '../segment/corruption.ts'
+import { CleanedSegment, type CleanedSegmentOptions } from '../compaction/cleaned-segment.ts'
+import { CorruptRangeError, epochMismatch, type CorruptRange, type KnownEpochs } from '../segment/corruption.ts'
 import type { FilePool } from '../segment/file-pool.ts'
 import type { LogCompaction } from '../compaction/log-compaction.ts'
 import type { Segment } from '../segment/segment.ts'
@@ -36,11 +36,11 @@ export interface CopyRequest {
 export type FetchCopy = (request: CopyRequest) => Promise<Uint8Array | undefined>
 
 /** The operations that a segment repair needs from the partition log. */
-export interface RepairedLog {
+export interface SegmentRepairDependencies {
   readonly files: FilePool
   readonly epochs: KnownEpochs
   readonly logStartOffset: number
-  readonly place: Omit<CleanedSegmentPlace, 'segments' | 'endOffset'>
+  readonly segmentOptions: Omit<CleanedSegmentOptions, 'segments' | 'endOffset'>
   /**
    * Runs `act` serialized with flushes, truncations and retention. Skips it if the segment was removed or the log is
    * closed.
@@ -48,15 +48,15 @@ export interface RepairedLog {
   runExclusive(act: () => Promise<void> | void): Promise<void>
   /** Rolls the log if this segment is the active one, and flushes the log. */
   seal(): Promise<void>
-  readonly compaction: Pick<LogCompaction, 'insteadOfPass' | 'markDirtyFrom' | 'purgedOffset' | 'replace'>
+  readonly compaction: Pick<LogCompaction, 'runInsteadOfPass' | 'markDirtyFrom' | 'purgedOffset' | 'replace'>
 }
 
 export class SegmentRepair {
   readonly #segment: Segment
-  readonly #log: RepairedLog
+  readonly #log: SegmentRepairDependencies
   readonly #fetch: FetchCopy
 
-  constructor(segment: Segment, log: RepairedLog, fetch: FetchCopy) {
+  constructor(segment: Segment, log: SegmentRepairDependencies, fetch: FetchCopy) {
     this.#segment = segment
     this.#log = log
     this.#fetch = fetch
@@ -66,28 +66,28 @@ export class SegmentRepair {
    * Repairs one corrupt range. The range may remain corrupt if the log changed during the repair. Rejects with
    * CorruptRangeError if no replica has a valid copy, and with DiskError on an I/O failure.
    */
-  async run(damage: Damage): Promise<void> {
+  async run(range: CorruptRange): Promise<void> {
     let sizeBytes = 0
-    for await (const bytes of this.#copyOf(damage)) sizeBytes += bytes.length
-    await this.#log.compaction.markDirtyFrom(damage.from.offset)
-    if (sizeBytes === damage.to.position - damage.from.position) await this.#overwrite(damage)
-    else await this.#log.compaction.insteadOfPass(() => this.#rewrite())
+    for await (const bytes of this.#fetchCopy(range)) sizeBytes += bytes.length
+    await this.#log.compaction.markDirtyFrom(range.from.offset)
+    if (sizeBytes === range.to.position - range.from.position) await this.#overwrite(range)
+    else await this.#log.compaction.runInsteadOfPass(() => this.#rewrite())
   }
 
-  async #overwrite(damage: Damage): Promise<void> {
+  async #overwrite(range: CorruptRange): Promise<void> {
     const segment = this.#segment
-    let { position } = damage.from
-    for await (const bytes of this.#copyOf(damage)) {
-      if (position + bytes.length > damage.to.position) return
+    let { position } = range.from
+    for await (const bytes of this.#fetchCopy(range)) {
+      if (position + bytes.length > range.to.position) return
       await this.#log.runExclusive(() => {
-        if (segment.damage.includes(damage)) segment.overwrite(damage, position, bytes)
+        if (segment.corruptRanges.includes(range)) segment.overwrite(range, position, bytes)
       })
       position += bytes.length
     }
-    if (position < damage.to.position) return
+    if (position < range.to.position) return
     await this.#log.runExclusive(async () => {
       await segment.sync()
-      segment.repaired(damage)
+      segment.markRepaired(range)
     })
   }
 
@@ -95,24 +95,24 @@ export class SegmentRepair {
     await this.#log.seal()
     const segment = this.#segment
     const { baseOffset, generation, nextOffset: endOffset } = segment
-    const { epochs, files, place } = this.#log
+    const { epochs, files, segmentOptions } = this.#log
     const isUnchanged = () => segment.generation === generation && segment.nextOffset === endOffset
-    const fresh = await CleanedSegment.create(files.disk, { ...place, segments: [baseOffset], endOffset })
+    const fresh = await CleanedSegment.create(files.disk, { ...segmentOptions, segments: [baseOffset], endOffset })
     const add = async (bytes: Uint8Array) => {
       if (isUnchanged()) fresh.add(bytes)
       await fresh.write()
     }
     try {
       for (let offset = baseOffset; offset < endOffset && isUnchanged(); ) {
-        const damage = segment.damage.find(({ from }) => from.offset === offset)
-        if (damage === undefined) {
+        const range = segment.corruptRanges.find(({ from }) => from.offset === offset)
+        if (range === undefined) {
           const read = await segment.read({ offset, endOffset, maxBytes: COPY_BYTES, atLeastOneBatch: true }, epochs)
           if (read.bytes.length === 0) return await fresh.remove()
           await add(read.bytes)
           offset = read.nextOffset
         } else {
-          for await (const bytes of this.#copyOf(damage)) await add(bytes)
-          offset = damage.to.offset
+          for await (const bytes of this.#fetchCopy(range)) await add(bytes)
+          offset = range.to.offset
         }
       }
       if (!isUnchanged()) return await fresh.remove()
@@ -125,23 +125,23 @@ export class SegmentRepair {
   }
 
   /** Fetches and validates the batches that replace a corrupt range. */
-  async *#copyOf(damage: Damage): AsyncIterable<Uint8Array> {
+  async *#fetchCopy(range: CorruptRange): AsyncIterable<Uint8Array> {
     const { compaction, epochs, logStartOffset } = this.#log
-    const endOffset = damage.to.offset
+    const endOffset = range.to.offset
     const leaderEpoch = epochs.epochAt(endOffset - 1)
-    let nextOffset = damage.from.offset
+    let nextOffset = range.from.offset
     while (Math.max(nextOffset, logStartOffset) < endOffset) {
       const offset = Math.max(nextOffset, logStartOffset)
       const minCleanedOffset = offset < compaction.purgedOffset ? compaction.purgedOffset : 0
       const bytes = await this.#fetch({ offset, endOffset, leaderEpoch, minCleanedOffset })
-      if (bytes === undefined) throw new DamageError(damage)
+      if (bytes === undefined) throw new CorruptRangeError(range)
       if (bytes.length === 0) break
       for (let at = 0; at < bytes.length; at += batchBytes(bytes, at)) {
         const fault =
           checkBatch(bytes, at, bytes.length) ??
           epochMismatch(bytes, at, epochs) ??
           offsetFault(bytes, at, { nextOffset, segmentBase: this.#segment.baseOffset })
-        if (fault !== undefined || lastOffset(bytes, at) >= endOffset) throw new DamageError(damage)
+        if (fault !== undefined || lastOffset(bytes, at) >= endOffset) throw new CorruptRangeError(range)
         nextOffset = lastOffset(bytes, at) + 1
       }
       yield bytes

@@ -39,7 +39,7 @@ export class HeaderWindow {
    * Synchronously loads the header of the batch at the file `position` and returns its index in `bytes`. Returns -1 if
    * the file ends within the header.
    */
-  now(position: number): number {
+  loadHeader(position: number): number {
     if (this.#find(position) < 0) {
       this.#length = this.#file.readNow(this.bytes, position)
       this.#from = position
@@ -49,30 +49,30 @@ export class HeaderWindow {
 }
 
 /** A boundary between two batches, given as a file position and the offset that follows the preceding batch. */
-export interface Boundary {
+export interface BatchBoundary {
   readonly position: number
   readonly offset: number
 }
 
 export interface ScanRequest {
   /** Where to start scanning. Defaults to the start of the file. */
-  readonly from?: Boundary
+  readonly from?: BatchBoundary
   /**
    * The position at which the batches are known to end. By default the scan runs to the end of the file or to the start
    * of its preallocated space.
    */
   readonly endPosition?: number
   /** An additional check for batches that pass the built-in checks. Returns the reason if the batch is invalid. */
-  fault?(bytes: Uint8Array, at: number, before: Boundary): string | undefined
+  fault?(bytes: Uint8Array, at: number, before: BatchBoundary): string | undefined
   /** Called for each valid batch with its file position. `bytes` is valid only during the call. */
   batch?(bytes: Uint8Array, at: number, position: number): void
   /** Awaited after each chunk with the number of bytes scanned. Resolve with false to stop the scan. */
   chunkDone?(bytes: number): Promise<boolean>
 }
 
-export interface Scanned {
+export interface BatchScanResult {
   /** The boundary after the last valid batch. */
-  readonly end: Boundary
+  readonly end: BatchBoundary
   /** The reason why the batch at `end` is invalid. Undefined if the scan completed or was stopped by the caller. */
   readonly reason: string | undefined
 }
@@ -82,7 +82,7 @@ export interface Scanned {
  * each batch's length and checksum, and checks that offsets increase from `segmentBase` and that leader epochs never
  * decrease. Rejects with DiskError.
  */
-export async function scanBatches(file: DiskFile, segmentBase: number, request: ScanRequest): Promise<Scanned> {
+export async function scanBatches(file: DiskFile, segmentBase: number, request: ScanRequest): Promise<BatchScanResult> {
   const fileBytes = request.endPosition ?? file.size()
   let end = request.from ?? { position: 0, offset: segmentBase }
   let buffer = new Uint8Array(Math.min(CHUNK_BYTES, fileBytes - end.position))
@@ -103,7 +103,9 @@ export async function scanBatches(file: DiskFile, segmentBase: number, request: 
             offsetFault(buffer, at, { nextOffset: end.offset, segmentBase }) ??
             epochFault(partitionLeaderEpoch(buffer, at), epoch) ??
             request.fault?.(buffer, at, end) ??
-            (end.position + batchBytes(buffer, at) > FILE_BYTES_MAX ? 'the batch extends past the 4 GiB segment limit' : undefined))
+            (end.position + batchBytes(buffer, at) > FILE_BYTES_MAX
+              ? 'the batch extends past the 4 GiB segment limit'
+              : undefined))
       if (reason !== undefined) {
         const isWhole = request.endPosition === undefined && isPreallocationAt(file, end.position)
         return { end, reason: isWhole ? undefined : `at position ${end.position}: ${reason}` }

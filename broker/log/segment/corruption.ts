@@ -13,38 +13,38 @@ import {
   partitionLeaderEpoch
 } from '../../../src/records/batch.ts'
 import { headerFault } from '../../../src/storage/batch-format.ts'
-import type { Boundary } from './batch-scan.ts'
+import type { BatchBoundary } from './batch-scan.ts'
 import type { LeaderEpochs } from '../leader-epochs.ts'
 
 const SEARCH_BYTES = 256 * 1024
 
 /** A range of corrupt batches between two valid ones. Its offsets remain part of the log but cannot be read. */
-export interface Damage {
-  readonly from: Boundary
+export interface CorruptRange {
+  readonly from: BatchBoundary
   /** The exclusive end of the range. */
-  readonly to: Boundary
+  readonly to: BatchBoundary
   readonly reason: string
   /** Set by the repair if no other replica has a valid copy. */
   hasNoCopy?: boolean
 }
 
 /** Thrown when a read starts within a corrupt range. */
-export class DamageError extends Error {
-  readonly damage: Damage
+export class CorruptRangeError extends Error {
+  readonly range: CorruptRange
 
-  constructor(damage: Damage) {
-    super(`offsets ${damage.from.offset} to ${damage.to.offset - 1} are corrupt (${damage.reason})`)
+  constructor(range: CorruptRange) {
+    super(`offsets ${range.from.offset} to ${range.to.offset - 1} are corrupt (${range.reason})`)
     this.name = 'CorruptRangeError'
-    this.damage = damage
+    this.range = range
   }
 }
 
 export type KnownEpochs = Pick<LeaderEpochs, 'epochAt'>
 
 /** The known end and leader epochs of a file, against which its batches are validated. */
-export interface Expected {
+export interface SegmentExpectations {
   readonly file: DiskFile
-  readonly end: Boundary
+  readonly end: BatchBoundary
   readonly epochs: KnownEpochs | undefined
 }
 
@@ -65,7 +65,12 @@ export function epochMismatch(bytes: Uint8Array, at: number, epochs: KnownEpochs
  * passed all other checks. An offset gap before the batch is attributed to compaction, unless the batch overlaps the
  * offsets that follow it. Throws DiskError.
  */
-export function placeFault(bytes: Uint8Array, at: number, before: Boundary, expected: Expected): string | undefined {
+export function baseOffsetOrEpochFault(
+  bytes: Uint8Array,
+  at: number,
+  before: BatchBoundary,
+  expected: SegmentExpectations
+): string | undefined {
   if (baseOffset(bytes, at) > before.offset) {
     const size = batchBytes(bytes, at)
     const position = before.position + size
@@ -73,7 +78,8 @@ export function placeFault(bytes: Uint8Array, at: number, before: Boundary, expe
       at + size + BATCH_HEADER_BYTES <= bytes.length ? bytes.subarray(at + size) : headerAt(expected.file, position)
     const isBatch = headerFault(next, 0, expected.end.position - position) === undefined
     const limit = isBatch ? baseOffset(next) : expected.end.offset
-    if (lastOffset(bytes, at) >= limit) return `base offset ${baseOffset(bytes, at)} makes the batch overlap the next one, which starts at offset ${limit}`
+    if (lastOffset(bytes, at) >= limit)
+      return `base offset ${baseOffset(bytes, at)} makes the batch overlap the next one, which starts at offset ${limit}`
   }
   return epochMismatch(bytes, at, expected.epochs)
 }
@@ -86,7 +92,10 @@ export function headerAt(file: DiskFile, position: number): Uint8Array {
 }
 
 /** Finds the first valid batch after the corrupt batch at `from`, if there is one. Rejects with DiskError. */
-export async function nextSoundBatch(from: Boundary, expected: Expected): Promise<Boundary | undefined> {
+export async function findNextValidBatch(
+  from: BatchBoundary,
+  expected: SegmentExpectations
+): Promise<BatchBoundary | undefined> {
   const { end, file } = expected
   const chunk = new Uint8Array(SEARCH_BYTES + BATCH_HEADER_BYTES)
   const claimedEnd = from.position + batchBytes(headerAt(file, from.position))
@@ -104,7 +113,9 @@ export async function nextSoundBatch(from: Boundary, expected: Expected): Promis
       // A batch at the expected end offset was appended later, so there is nothing to validate it against.
       const fault =
         checkBatch(batch, 0, size) ??
-        (offset === end.offset ? undefined : placeFault(batch, 0, { position, offset: from.offset }, expected))
+        (offset === end.offset
+          ? undefined
+          : baseOffsetOrEpochFault(batch, 0, { position, offset: from.offset }, expected))
       if (fault === undefined) return { position, offset }
     }
   }
@@ -112,7 +123,7 @@ export async function nextSoundBatch(from: Boundary, expected: Expected): Promis
 }
 
 /** Returns true if `position` is the start of a batch or of preallocated space, or is the end of the file. */
-function isBatchEnd(position: number, { end, file }: Expected): boolean {
+function isBatchEnd(position: number, { end, file }: SegmentExpectations): boolean {
   const header = headerAt(file, position)
   return (
     position === end.position ||

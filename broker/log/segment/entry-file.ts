@@ -11,18 +11,18 @@ const BLOCK_ENTRIES = 256
 /** A scratch buffer shared by all files, for synchronous reads and writes only. An entry is at most 16 bytes. */
 const block = new Uint8Array(BLOCK_ENTRIES * 16)
 
-export type Entry = readonly [number, number]
+export type IndexEntry = readonly [number, number]
 
-const BEFORE_ALL: Entry = [-1, -1]
+const BEFORE_ALL: IndexEntry = [-1, -1]
 
-function rises(before: Entry, entry: Entry): boolean {
+function isIncreasing(before: IndexEntry, entry: IndexEntry): boolean {
   return entry[0] > before[0] && entry[1] > before[1]
 }
 
 export interface EntryFormat {
   readonly entryBytes: number
   /** Decodes an entry. Never throws; a number that cannot be decoded is returned as NaN. */
-  read(bytes: Uint8Array, entry: number): Entry
+  read(bytes: Uint8Array, entry: number): IndexEntry
   write(into: Uint8Array, first: number, second: number): void
 }
 
@@ -31,8 +31,8 @@ export class EntryFile {
   readonly #format: EntryFormat
   /** The number of entries already written to the file. */
   #written: number
-  #pending: Entry[] | undefined
-  #last: Entry | undefined
+  #pending: IndexEntry[] | undefined
+  #last: IndexEntry | undefined
   /**
    * The last entry appended by this process. The ordering assertion ignores entries read from the file, because those
    * may be corrupt.
@@ -52,11 +52,11 @@ export class EntryFile {
     return this.count * this.#format.entryBytes
   }
   /** The last entry. Like all methods of this class, it can throw DiskError. */
-  get last(): Entry | undefined {
+  get last(): IndexEntry | undefined {
     return (this.#last ??= this.at(this.count - 1))
   }
 
-  at(entry: number): Entry | undefined {
+  at(entry: number): IndexEntry | undefined {
     if (entry < 0) return undefined
     if (entry >= this.#written) return this.#pending?.[entry - this.#written]
     this.#readBlock(entry, 1)
@@ -72,7 +72,7 @@ export class EntryFile {
    * Returns the number of leading entries that satisfy `holds`. This is a binary search, so `holds` must be false for
    * every entry after the first one for which it is false.
    */
-  countWhile(holds: (entry: Entry) => boolean): number {
+  countWhile(holds: (entry: IndexEntry) => boolean): number {
     const { last } = this
     if (last === undefined || holds(last)) return this.count
     let low = 0
@@ -90,8 +90,11 @@ export class EntryFile {
     return low
   }
 
-  append(entry: Entry): void {
-    assert(rises(this.#appended, entry), () => `index entry ${entry.join()} must be greater than the previous entry ${this.#appended.join()}`)
+  append(entry: IndexEntry): void {
+    assert(
+      isIncreasing(this.#appended, entry),
+      () => `index entry ${entry.join()} must be greater than the previous entry ${this.#appended.join()}`
+    )
     this.#appended = entry
     this.#last = entry
     this.#pending ??= []
@@ -112,7 +115,7 @@ export class EntryFile {
    * Truncates the file to its first `count` entries. Searches see the change immediately, and it is durable when the
    * promise resolves.
    */
-  async keep(count: number): Promise<void> {
+  async truncate(count: number): Promise<void> {
     this.#last = undefined
     this.#appended = BEFORE_ALL
     this.#written = Math.min(this.#written, count)
@@ -136,7 +139,7 @@ export class EntryFile {
       if (got < bytes.length) return { rising: first, fault: `${path} is shorter than the expected ${size} bytes` }
       for (let index = 0; index * entryBytes < got; index++) {
         const entry = this.#format.read(bytes, index)
-        if (!rises(before, entry)) {
+        if (!isIncreasing(before, entry)) {
           const problem = entry.some(Number.isNaN) ? 'exceeds 2^53' : 'is not greater than the previous entry'
           return { rising: first + index, fault: `entry ${first + index} of ${path} ${problem}` }
         }
@@ -144,7 +147,10 @@ export class EntryFile {
       }
     }
     const isWhole = size % entryBytes === 0
-    return { rising: count, fault: isWhole ? undefined : `${path} has ${size} bytes, which is not a multiple of ${entryBytes}` }
+    return {
+      rising: count,
+      fault: isWhole ? undefined : `${path} has ${size} bytes, which is not a multiple of ${entryBytes}`
+    }
   }
 
   /** Makes all entries durable. */

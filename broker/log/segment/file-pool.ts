@@ -116,12 +116,12 @@ export class PooledFile implements DiskFile {
     return this.#call((file) => file.read(into, position))
   }
   readNow(into: Uint8Array, position: number): number {
-    return this.#opened().readNow(into, position)
+    return this.#ensureOpen().readNow(into, position)
   }
 
   writeNow(parts: readonly Uint8Array[], position: number): void {
     this.#changes++
-    this.#opened().writeNow(parts, position)
+    this.#ensureOpen().writeNow(parts, position)
   }
 
   async sync(): Promise<void> {
@@ -146,13 +146,13 @@ export class PooledFile implements DiskFile {
 
   /** Throws DiskError if the file is missing or has an unexpected size. */
   confirm(): void {
-    if (!this.#isDeferred) this.make()
+    if (!this.#isDeferred) this.ensureExists()
   }
 
   /** Creates a deferred file, or verifies an existing one. A new file is durable only after its directory is synced. */
-  make(): void {
+  ensureExists(): void {
     if (typeof this.#file !== 'number') return
-    this.#opened()
+    this.#ensureOpen()
     this.release()
   }
 
@@ -182,22 +182,22 @@ export class PooledFile implements DiskFile {
     return this.#pool.calls.run(async () => {
       this.#calls++
       try {
-        return await act(this.#opened())
+        return await act(this.#ensureOpen())
       } finally {
         this.#calls--
       }
     })
   }
 
-  #opened(): DiskFile {
+  #ensureOpen(): DiskFile {
     if (this.#isClosed) throw new DiskError('EBADF', this.#path, `${this.#path}: the file handle is closed`)
-    if (typeof this.#file === 'number') this.#file = this.#created() ?? this.#openAgain(this.#file)
+    if (typeof this.#file === 'number') this.#file = this.#createIfDeferred() ?? this.#reopen(this.#file)
     this.#pool.used(this)
     return this.#file
   }
 
   /** Creates the file if it is deferred. Returns undefined if the file already exists. */
-  #created(): DiskFile | undefined {
+  #createIfDeferred(): DiskFile | undefined {
     if (!this.#isDeferred) return undefined
     let file: DiskFile | undefined
     try {
@@ -209,7 +209,7 @@ export class PooledFile implements DiskFile {
     return file
   }
 
-  #openAgain(sizeBytes: number): DiskFile {
+  #reopen(sizeBytes: number): DiskFile {
     const path = this.#path
     let file: DiskFile
     try {

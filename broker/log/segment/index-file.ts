@@ -11,7 +11,7 @@ import {
   writeOffsetEntry,
   writeTimeEntry
 } from '../../../src/storage/index-format.ts'
-import { EntryFile, type Entry, type EntryFormat } from './entry-file.ts'
+import { EntryFile, type IndexEntry, type EntryFormat } from './entry-file.ts'
 import type { PooledFile } from './file-pool.ts'
 
 const POSITION_MAX = 0xffffffff
@@ -60,10 +60,10 @@ export class OffsetIndex {
 
   /** The last entry, or (base offset, 0) if the index is empty. */
   get last(): OffsetPosition {
-    return this.#named(this.entries.last)
+    return this.#toAbsolute(this.entries.last)
   }
 
-  #named([relative, position]: Entry = [0, 0]): OffsetPosition {
+  #toAbsolute([relative, position]: IndexEntry = [0, 0]): OffsetPosition {
     return { offset: this.#baseOffset + relative, position }
   }
 
@@ -76,7 +76,7 @@ export class OffsetIndex {
    * there is no such entry.
    */
   lookup(offset: number, steps = 0): OffsetPosition {
-    return this.#named(this.entries.at(this.#countBefore(offset + 1) - 1 - steps))
+    return this.#toAbsolute(this.entries.at(this.#countBefore(offset + 1) - 1 - steps))
   }
 
   /** Returns the position of the first entry at or after `offset`, or undefined if there is none. */
@@ -96,7 +96,7 @@ export class OffsetIndex {
 
   /** Removes the entries at or after `offset`. Lookups see the change immediately. */
   async truncateTo(offset: number): Promise<void> {
-    await this.entries.keep(this.#countBefore(offset))
+    await this.entries.truncate(this.#countBefore(offset))
   }
 
   /** Returns the reason if the last entry points past the end of the .log file. */
@@ -123,16 +123,16 @@ export class TimeIndex {
 
   /** The last entry, or (-1, base offset) if the index is empty. */
   get last(): TimestampOffset {
-    return this.#named(this.entries.last)
+    return this.#toAbsolute(this.entries.last)
   }
 
-  #named([timestamp, relative]: Entry = [-1, 0]): TimestampOffset {
+  #toAbsolute([timestamp, relative]: IndexEntry = [-1, 0]): TimestampOffset {
     return { timestamp, offset: this.#baseOffset + relative }
   }
 
   /** Returns the last entry at or before `timestamp`, or (-1, base offset) if there is none. */
   lookup(timestamp: number): TimestampOffset {
-    return this.#named(this.entries.at(this.entries.countWhile(([time]) => time <= timestamp) - 1))
+    return this.#toAbsolute(this.entries.at(this.entries.countWhile(([time]) => time <= timestamp) - 1))
   }
 
   /** Appends an entry, unless `timestamp` is no greater than that of the last entry. */
@@ -145,7 +145,7 @@ export class TimeIndex {
 
   /** Removes the entries at or after `offset`. Lookups see the change immediately. */
   async truncateTo(offset: number): Promise<void> {
-    await this.entries.keep(this.entries.countWhile(([, relative]) => this.#baseOffset + relative < offset))
+    await this.entries.truncate(this.entries.countWhile(([, relative]) => this.#baseOffset + relative < offset))
   }
 
   /** Returns the reason if the last entry points at or past `nextOffset`, the end offset of the segment. */

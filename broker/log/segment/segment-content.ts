@@ -2,14 +2,14 @@
 // state, and reads use it.
 
 import { batchBytes, lastOffset, maxTimestamp, recordCount } from '../../../src/records/batch.ts'
-import type { Boundary } from './batch-scan.ts'
-import type { Damage } from './corruption.ts'
+import type { BatchBoundary } from './batch-scan.ts'
+import type { CorruptRange } from './corruption.ts'
 import type { PooledFile } from './file-pool.ts'
 import { OffsetIndex, TimeIndex } from './index-file.ts'
 
 export type SegmentFiles = readonly [log: PooledFile, index: PooledFile, timeIndex: PooledFile]
 
-const NO_DAMAGE: readonly Damage[] = []
+const NO_CORRUPT_RANGES: readonly CorruptRange[] = []
 
 export class SegmentContent {
   readonly file: PooledFile
@@ -32,7 +32,7 @@ export class SegmentContent {
   generation = 0
   isClosed = false
   /** The known corrupt ranges, ordered by offset. */
-  damage = NO_DAMAGE
+  corruptRanges = NO_CORRUPT_RANGES
 
   constructor([log, index, timeIndex]: SegmentFiles, baseOffset: number, indexIntervalBytes: number) {
     this.file = log
@@ -48,11 +48,11 @@ export class SegmentContent {
   get files(): SegmentFiles {
     return [this.file, this.offsetIndex.entries.file, this.timeIndex.entries.file]
   }
-  get end(): Boundary {
+  get end(): BatchBoundary {
     return { position: this.sizeBytes, offset: this.nextOffset }
   }
 
-  set end({ offset, position }: Boundary) {
+  set end({ offset, position }: BatchBoundary) {
     this.sizeBytes = position
     this.nextOffset = offset
   }
@@ -83,17 +83,17 @@ export class SegmentContent {
     }
   }
 
-  damageAt(offset: number): Damage | undefined {
-    return this.damage.find(({ from, to }) => from.offset <= offset && offset < to.offset)
+  corruptRangeAt(offset: number): CorruptRange | undefined {
+    return this.corruptRanges.find(({ from, to }) => from.offset <= offset && offset < to.offset)
   }
 
-  addDamage(damage: Damage): void {
-    this.damage = [...this.damage, damage].sort((a, b) => a.from.position - b.from.position)
+  addCorruptRange(range: CorruptRange): void {
+    this.corruptRanges = [...this.corruptRanges, range].sort((a, b) => a.from.position - b.from.position)
     this.generation++
   }
 
-  forgetDamage(isGone: (damage: Damage) => boolean): void {
-    if (this.damage.length > 0) this.damage = this.damage.filter((one) => !isGone(one))
+  removeCorruptRanges(shouldRemove: (range: CorruptRange) => boolean): void {
+    if (this.corruptRanges.length > 0) this.corruptRanges = this.corruptRanges.filter((one) => !shouldRemove(one))
     this.generation++
   }
 }

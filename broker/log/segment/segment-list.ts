@@ -131,7 +131,7 @@ export class SegmentList {
     }
     this.#segments.splice(this.#segments.indexOf(old[0]!), old.length, cleaned)
     await this.#retire(old, deleteDelayMs)
-    await cleaned.takeName()
+    await cleaned.renameToFinalNames()
     await disk.syncDir(dir)
   }
 
@@ -144,8 +144,8 @@ export class SegmentList {
     const paths = this.#segments.map((segment) => segment.files()[0]!)
     const names = new Set(await disk.list(dir))
     if (this.#isUnconfirmed) this.#confirm(names)
-    const gone = paths.find((path) => !names.has(path.slice(dir.length + 1)))
-    if (gone !== undefined) throw new DiskError('ENOENT', gone, `${gone} was deleted while the log was in use`)
+    const missing = paths.find((path) => !names.has(path.slice(dir.length + 1)))
+    if (missing !== undefined) throw new DiskError('ENOENT', missing, `${missing} was deleted while the log was in use`)
   }
 
   #confirm(names: ReadonlySet<string>): void {

@@ -15,10 +15,16 @@ import {
 } from '../../../src/records/batch.ts'
 import { walkRecordsIn } from '../../../src/records/record.ts'
 import { headerFault, offsetFault } from '../../../src/storage/batch-format.ts'
-import { HeaderWindow, scanBatches, type Boundary } from './batch-scan.ts'
-import { DamageError, nextSoundBatch, placeFault, type Expected, type KnownEpochs } from './corruption.ts'
+import { HeaderWindow, scanBatches, type BatchBoundary } from './batch-scan.ts'
+import {
+  CorruptRangeError,
+  findNextValidBatch,
+  baseOffsetOrEpochFault,
+  type SegmentExpectations,
+  type KnownEpochs
+} from './corruption.ts'
 import type { TimestampOffset } from './index-file.ts'
-import { borrow } from '../buffer-pool.ts'
+import { borrowBuffer } from '../buffer-pool.ts'
 import type { SegmentContent } from './segment-content.ts'
 
 export interface SegmentReadRequest {
@@ -39,24 +45,24 @@ export interface SegmentRead {
 }
 
 /** The start, size and last offset of a batch. `bytes` is 0 at the end of the file and within a corrupt range. */
-export interface Found extends Boundary {
+export interface BatchLocation extends BatchBoundary {
   readonly bytes: number
   readonly lastOffset: number
 }
 
-interface Range {
-  readonly from: Boundary
+interface ReadRange {
+  readonly from: BatchBoundary
   readonly length: number
 }
 
-const NOTHING = new Uint8Array(0)
+const NO_BYTES = new Uint8Array(0)
 const READ_NOW_BYTES = 64 * 1024
 export const SEARCH_BYTES = 256 * 1024
 /** A scratch buffer shared by all segments, for synchronous searches only. */
 const walkBuffer = new Uint8Array(8 * 1024)
 
 /** Thrown when a segment file is inconsistent at or shortly before `position`. */
-export class Contradiction extends DiskError {
+export class InconsistentSegmentError extends DiskError {
   readonly position: number
 
   constructor(path: string, position: number, reason: string) {
@@ -79,18 +85,20 @@ export class SegmentReader {
    * Finds the batch that contains `offset`, or else the first batch after it. Throws DiskError, including
    * InconsistentSegmentError.
    */
-  find(offset: number): Found {
+  find(offset: number): BatchLocation {
     const content = this.#content
-    const damage = content.damageAt(offset)
-    if (damage !== undefined) return { ...damage.from, bytes: 0, lastOffset: -1 }
+    const corruptRange = content.corruptRangeAt(offset)
+    if (corruptRange !== undefined) return { ...corruptRange.from, bytes: 0, lastOffset: -1 }
     const window = new HeaderWindow(content.file, walkBuffer)
     let { position, offset: nextOffset } = this.boundaryBefore(offset, window)
     let previous = position
     while (position < content.sizeBytes) {
-      const at = window.now(position)
+      const at = window.loadHeader(position)
       this.#check(
         position,
-        at < 0 ? 'the file ends within a batch header' : this.#headerFault(window.bytes, at, { position, offset: nextOffset })
+        at < 0
+          ? 'the file ends within a batch header'
+          : this.#headerFault(window.bytes, at, { position, offset: nextOffset })
       )
       const last = lastOffset(window.bytes, at)
       const bytes = batchBytes(window.bytes, at)
@@ -119,15 +127,15 @@ export class SegmentReader {
   /**
    * Returns a boundary from which a forward scan reaches `offset` without crossing known corruption. Throws DiskError.
    */
-  boundaryBefore(offset: number, window = new HeaderWindow(this.#content.file, walkBuffer)): Boundary {
-    const { baseOffset: segmentBase, damage, offsetIndex, sizeBytes } = this.#content
-    const first = damage.findLast(({ to }) => to.offset <= offset)?.to ?? { position: 0, offset: segmentBase }
+  boundaryBefore(offset: number, window = new HeaderWindow(this.#content.file, walkBuffer)): BatchBoundary {
+    const { baseOffset: segmentBase, corruptRanges, offsetIndex, sizeBytes } = this.#content
+    const first = corruptRanges.findLast(({ to }) => to.offset <= offset)?.to ?? { position: 0, offset: segmentBase }
     // If an index entry and its batch disagree, either may be corrupt. Falling back to an earlier entry handles both
     // cases.
     for (let steps = 0; ; steps = 2 * steps + 1) {
       const { offset: last, position } = offsetIndex.lookup(offset - 1, steps)
       if (position <= first.position) return first
-      const at = window.now(position)
+      const at = window.loadHeader(position)
       const agrees =
         at >= 0 &&
         headerFault(window.bytes, at, sizeBytes - position) === undefined &&
@@ -136,7 +144,7 @@ export class SegmentReader {
     }
   }
 
-  #headerFault(bytes: Uint8Array, at: number, before: Boundary): string | undefined {
+  #headerFault(bytes: Uint8Array, at: number, before: BatchBoundary): string | undefined {
     return (
       headerFault(bytes, at, this.#content.sizeBytes - before.position) ??
       offsetFault(bytes, at, { nextOffset: before.offset, segmentBase: this.#content.baseOffset })
@@ -144,10 +152,10 @@ export class SegmentReader {
   }
 
   #check(position: number, fault: string | undefined): void {
-    if (fault !== undefined) throw new Contradiction(this.#content.file.path, position, fault)
+    if (fault !== undefined) throw new InconsistentSegmentError(this.#content.file.path, position, fault)
   }
 
-  get #expected(): Expected {
+  get #expected(): SegmentExpectations {
     return { file: this.#content.file, end: this.#content.end, epochs: this.#epochs }
   }
 
@@ -156,93 +164,93 @@ export class SegmentReader {
    * and `maxBytes`. Reads of at most 64 KiB are served synchronously from the page cache. Never throws synchronously;
    * DiskError and CorruptRangeError are delivered as rejections.
    */
-  read(wanted: SegmentReadRequest): SegmentRead | Promise<SegmentRead> {
+  read(request: SegmentReadRequest): SegmentRead | Promise<SegmentRead> {
     try {
-      const range = this.#rangeOf(wanted)
-      if (range === undefined) return { bytes: NOTHING, nextOffset: wanted.offset }
-      if (range.length > READ_NOW_BYTES) return this.#readLater(wanted, range)
+      const range = this.#rangeOf(request)
+      if (range === undefined) return { bytes: NO_BYTES, nextOffset: request.offset }
+      if (range.length > READ_NOW_BYTES) return this.#readAsync(request, range)
       const bytes = Buffer.allocUnsafe(range.length)
-      return this.#wholeBatches(wanted, range.from, bytes, this.#content.file.readNow(bytes, range.from.position))
+      return this.#wholeBatches(request, range.from, bytes, this.#content.file.readNow(bytes, range.from.position))
     } catch (error) {
-      return this.#readAgain(wanted, error)
+      return this.#retryRead(request, error)
     }
   }
 
-  #rangeOf(wanted: SegmentReadRequest): Range | undefined {
+  #rangeOf(request: SegmentReadRequest): ReadRange | undefined {
     const content = this.#content
-    if (content.isClosed || wanted.offset >= Math.min(wanted.endOffset, content.nextOffset)) return undefined
-    const damage = content.damageAt(wanted.offset)
-    if (damage !== undefined) throw new DamageError(damage)
-    const from = this.find(wanted.offset)
+    if (content.isClosed || request.offset >= Math.min(request.endOffset, content.nextOffset)) return undefined
+    const corruptRange = content.corruptRangeAt(request.offset)
+    if (corruptRange !== undefined) throw new CorruptRangeError(corruptRange)
+    const from = this.find(request.offset)
     if (from.bytes === 0) return undefined
     // Read the batch even if it appears to end after `endOffset`, because its header may be corrupt.
-    if (from.lastOffset >= wanted.endOffset) return { from, length: from.bytes }
-    if (from.bytes > wanted.maxBytes) return wanted.atLeastOneBatch ? { from, length: from.bytes } : undefined
+    if (from.lastOffset >= request.endOffset) return { from, length: from.bytes }
+    if (from.bytes > request.maxBytes) return request.atLeastOneBatch ? { from, length: from.bytes } : undefined
     const limit = Math.min(
-      content.offsetIndex.positionAtOrAfter(wanted.endOffset) ?? Infinity,
-      content.damage.find((one) => one.from.offset > wanted.offset)?.from.position ?? content.sizeBytes
+      content.offsetIndex.positionAtOrAfter(request.endOffset) ?? Infinity,
+      content.corruptRanges.find((one) => one.from.offset > request.offset)?.from.position ?? content.sizeBytes
     )
-    return { from, length: Math.max(from.bytes, Math.min(wanted.maxBytes, limit - from.position)) }
+    return { from, length: Math.max(from.bytes, Math.min(request.maxBytes, limit - from.position)) }
   }
 
-  async #readLater(wanted: SegmentReadRequest, { from, length }: Range): Promise<SegmentRead> {
+  async #readAsync(request: SegmentReadRequest, { from, length }: ReadRange): Promise<SegmentRead> {
     const { file, generation } = this.#content
-    const bytes = wanted.borrows === true ? borrow(length) : Buffer.allocUnsafe(length)
+    const bytes = request.borrows === true ? borrowBuffer(length) : Buffer.allocUnsafe(length)
     const got = await file.read(bytes, from.position)
-    if (generation !== this.#content.generation) return this.read(wanted)
+    if (generation !== this.#content.generation) return this.read(request)
     try {
-      return this.#wholeBatches(wanted, from, bytes, got)
+      return this.#wholeBatches(request, from, bytes, got)
     } catch (error) {
-      return this.#readAgain(wanted, error)
+      return this.#retryRead(request, error)
     }
   }
 
-  #wholeBatches(wanted: SegmentReadRequest, from: Boundary, bytes: Uint8Array, got: number): SegmentRead {
+  #wholeBatches(request: SegmentReadRequest, from: BatchBoundary, bytes: Uint8Array, got: number): SegmentRead {
     if (got < bytes.length) this.#check(from.position + got, `short read: got ${got} of ${bytes.length} bytes`)
     const expected = this.#expected
     let { offset } = from
     let at = 0
-    while (got - at >= BATCH_HEADER_BYTES && offset < wanted.endOffset) {
+    while (got - at >= BATCH_HEADER_BYTES && offset < request.endOffset) {
       const before = { position: from.position + at, offset }
       this.#check(before.position, this.#headerFault(bytes, at, before))
       if (batchBytes(bytes, at) > got - at) break
-      this.#check(before.position, checkBatch(bytes, at, got) ?? placeFault(bytes, at, before, expected))
-      if (lastOffset(bytes, at) >= wanted.endOffset) break
+      this.#check(before.position, checkBatch(bytes, at, got) ?? baseOffsetOrEpochFault(bytes, at, before, expected))
+      if (lastOffset(bytes, at) >= request.endOffset) break
       offset = lastOffset(bytes, at) + 1
       at += batchBytes(bytes, at)
     }
-    return { bytes: at === got ? bytes : bytes.subarray(0, at), nextOffset: Math.max(offset, wanted.offset) }
+    return { bytes: at === got ? bytes : bytes.subarray(0, at), nextOffset: Math.max(offset, request.offset) }
   }
 
-  async #readAgain(wanted: SegmentReadRequest, error: unknown): Promise<SegmentRead> {
-    await this.#locateDamage(wanted.offset, error)
-    return this.read(wanted)
+  async #retryRead(request: SegmentReadRequest, error: unknown): Promise<SegmentRead> {
+    await this.#locateCorruption(request.offset, error)
+    return this.read(request)
   }
 
   /**
    * Locates and records the corrupt range that caused `error` during a read of `offset`, so that the caller can retry.
    * Rejects with `error` if it was not caused by corruption.
    */
-  async #locateDamage(offset: number, error: unknown): Promise<void> {
-    if (!(error instanceof Contradiction)) throw error
+  async #locateCorruption(offset: number, error: unknown): Promise<void> {
+    if (!(error instanceof InconsistentSegmentError)) throw error
     const content = this.#content
     const { generation } = content
     const expected = {
       ...this.#expected,
-      end: content.damage.find(({ from }) => from.offset > offset)?.from ?? content.end
+      end: content.corruptRanges.find(({ from }) => from.offset > offset)?.from ?? content.end
     }
     const start = this.boundaryBefore(offset)
     let left = error.position - start.position
     const { end: from, reason } = await scanBatches(content.file, content.baseOffset, {
       from: start,
       endPosition: expected.end.position,
-      fault: (bytes, at, before) => placeFault(bytes, at, before, expected),
+      fault: (bytes, at, before) => baseOffsetOrEpochFault(bytes, at, before, expected),
       chunkDone: (bytes) => Promise.resolve((left -= bytes) >= 0)
     })
-    const to = reason === undefined ? undefined : ((await nextSoundBatch(from, expected)) ?? expected.end)
+    const to = reason === undefined ? undefined : ((await findNextValidBatch(from, expected)) ?? expected.end)
     if (generation !== content.generation) return
     if (reason === undefined || to === undefined || to.offset <= from.offset) throw error
-    content.addDamage({ from, to, reason })
+    content.addCorruptRange({ from, to, reason })
   }
 
   /** Returns true if the batch that a time index entry points to has the entry's timestamp. Throws DiskError. */
@@ -251,9 +259,9 @@ export class SegmentReader {
       const found = this.find(offset)
       if (found.lastOffset !== offset) return false
       const window = new HeaderWindow(this.#content.file, walkBuffer)
-      return maxTimestamp(window.bytes, window.now(found.position)) === timestamp
+      return maxTimestamp(window.bytes, window.loadHeader(found.position)) === timestamp
     } catch (error) {
-      if (error instanceof Contradiction) return false
+      if (error instanceof InconsistentSegmentError) return false
       throw error
     }
   }

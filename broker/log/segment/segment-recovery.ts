@@ -4,10 +4,16 @@
 import { assert } from '../../../src/base/assert.ts'
 import { BATCH_HEADER_BYTES, batchBytes, lastOffset, maxTimestamp } from '../../../src/records/batch.ts'
 import { headerFault } from '../../../src/storage/batch-format.ts'
-import { scanBatches, type Boundary } from './batch-scan.ts'
-import { headerAt, nextSoundBatch, placeFault, type Expected, type KnownEpochs } from './corruption.ts'
+import { scanBatches, type BatchBoundary } from './batch-scan.ts'
+import {
+  headerAt,
+  findNextValidBatch,
+  baseOffsetOrEpochFault,
+  type SegmentExpectations,
+  type KnownEpochs
+} from './corruption.ts'
 import type { SegmentContent } from './segment-content.ts'
-import { Contradiction, SegmentReader } from './segment-reader.ts'
+import { InconsistentSegmentError, SegmentReader } from './segment-reader.ts'
 
 const REWRITE_BYTES = 1024 * 1024
 
@@ -26,7 +32,7 @@ export interface RecoveryRequest {
   onBatch?(bytes: Uint8Array, at: number): void
 }
 
-export interface Recovered {
+export interface SegmentRecoveryResult {
   readonly truncatedBytes: number
   /** The reason why the file was truncated, or undefined if it was not. */
   readonly reason: string | undefined
@@ -82,41 +88,51 @@ function readTimestamps(content: SegmentContent): void {
  * The batches from the recovery point onward are rewritten. After a failed fsync the kernel marks their pages as clean,
  * so they remain readable until a reboot, and another fsync would succeed without writing them.
  */
-export async function recoverContent(content: SegmentContent, request: RecoveryRequest): Promise<Recovered> {
+export async function recoverContent(
+  content: SegmentContent,
+  request: RecoveryRequest
+): Promise<SegmentRecoveryResult> {
   const { epochs, nextSegment, recoveryPoint = 0, skipsDurable = false } = request
   const { file } = content
   const fileBytes = file.size()
   const durableEnd = Math.min(recoveryPoint, nextSegment ?? Infinity)
-  const expected: Expected = { file, epochs, end: { position: fileBytes, offset: nextSegment ?? recoveryPoint } }
+  const expected: SegmentExpectations = {
+    file,
+    epochs,
+    end: { position: fileBytes, offset: nextSegment ?? recoveryPoint }
+  }
   await rewind(content, skipsDurable ? recoveryPoint : 0)
-  let doubtful: number | undefined
+  let unsyncedFrom: number | undefined
   for (;;) {
     const { end: from, reason } = await scanBatches(file, content.baseOffset, {
       from: content.end,
       fault: (bytes, at, before) =>
         before.offset >= durableEnd
           ? undefined
-          : placeFault(
+          : baseOffsetOrEpochFault(
               bytes,
               at,
               before,
               lastOffset(bytes, at) < durableEnd ? expected : { ...expected, epochs: undefined }
             ),
       batch: (bytes, at, position) => {
-        if (lastOffset(bytes, at) >= recoveryPoint) doubtful ??= position
+        if (lastOffset(bytes, at) >= recoveryPoint) unsyncedFrom ??= position
         content.appended(bytes, at)
         request.onBatch?.(bytes, at)
       }
     })
-    assert(from.position === content.sizeBytes, () => `the scan ended at position ${from.position}, but the segment size is ${content.sizeBytes}`)
+    assert(
+      from.position === content.sizeBytes,
+      () => `the scan ended at position ${from.position}, but the segment size is ${content.sizeBytes}`
+    )
     if (reason !== undefined && from.offset < durableEnd) {
-      const to = await endOfDamage(from, { durableEnd, isSealed: durableEnd === nextSegment }, expected)
-      content.addDamage({ from, to, reason })
+      const to = await findEndOfCorruption(from, { durableEnd, isSealed: durableEnd === nextSegment }, expected)
+      content.addCorruptRange({ from, to, reason })
       content.end = to
       continue
     }
     if (reason !== undefined) await file.truncate(from.position)
-    if (doubtful !== undefined) await writeAgain(content, doubtful)
+    if (unsyncedFrom !== undefined) await rewriteFrom(content, unsyncedFrom)
     return { truncatedBytes: fileBytes - file.size(), reason }
   }
 }
@@ -125,17 +141,17 @@ export async function recoverContent(content: SegmentContent, request: RecoveryR
 async function rewind(content: SegmentContent, offset: number): Promise<void> {
   const { baseOffset, offsetIndex, timeIndex } = content
   const reader = new SegmentReader(content)
-  content.forgetDamage(() => true)
+  content.removeCorruptRanges(() => true)
   for (const index of [offsetIndex, timeIndex]) {
     if (index.entries.count + index.entries.file.size() === 0) continue
-    await index.entries.keep(offset > baseOffset ? (await index.entries.check()).rising : 0)
+    await index.entries.truncate(offset > baseOffset ? (await index.entries.check()).rising : 0)
     await index.truncateTo(offset)
   }
-  if (timeIndex.entries.count > 0 && !reader.agreesWith(timeIndex.last)) await timeIndex.entries.keep(0)
+  if (timeIndex.entries.count > 0 && !reader.agreesWith(timeIndex.last)) await timeIndex.entries.truncate(0)
   // A crash may have lost more entries from the time index than from the offset index. Timestamps after the last time
   // index entry are unknown, so the scan must start there.
   const from = reader.boundaryBefore(timeIndex.last.offset + 1)
-  await offsetIndex.entries.keep(
+  await offsetIndex.entries.truncate(
     from.position === 0 ? 0 : offsetIndex.entries.countWhile(([, position]) => position <= from.position)
   )
   content.end = from
@@ -148,8 +164,8 @@ async function rewind(content: SegmentContent, offset: number): Promise<void> {
  * Returns the end of the corrupt range that starts at `from`. The range never extends past `durableEnd`, because other
  * replicas may not have the later batches.
  */
-async function endOfDamage(
-  from: Boundary,
+async function findEndOfCorruption(
+  from: BatchBoundary,
   {
     durableEnd,
     isSealed
@@ -157,9 +173,9 @@ async function endOfDamage(
     readonly durableEnd: number
     readonly isSealed: boolean
   },
-  expected: Expected
-): Promise<Boundary> {
-  const next = await nextSoundBatch(from, expected)
+  expected: SegmentExpectations
+): Promise<BatchBoundary> {
+  const next = await findNextValidBatch(from, expected)
   if (next !== undefined && next.offset <= durableEnd) return next
   const { end, file } = expected
   if (isSealed) return end
@@ -171,11 +187,11 @@ async function endOfDamage(
   return { position: Math.min(claimedEnd, next === undefined ? end.position : next.position - 1), offset: durableEnd }
 }
 
-async function writeAgain({ file, sizeBytes: end }: SegmentContent, from: number): Promise<void> {
+async function rewriteFrom({ file, sizeBytes: end }: SegmentContent, from: number): Promise<void> {
   const chunk = new Uint8Array(Math.min(REWRITE_BYTES, end - from))
   for (let position = from; position < end; ) {
     const got = await file.read(chunk.subarray(0, end - position), position)
-    if (got === 0) throw new Contradiction(file.path, position, 'unexpected end of file')
+    if (got === 0) throw new InconsistentSegmentError(file.path, position, 'unexpected end of file')
     file.writeNow([chunk.subarray(0, got)], position)
     position += got
   }

@@ -22,14 +22,20 @@ import {
   type CLEANED_SUFFIX
 } from '../../../src/storage/file-names.ts'
 import type { SegmentSummary } from '../../../src/storage/log-summaries.ts'
-import type { Damage, KnownEpochs } from './corruption.ts'
+import type { CorruptRange, KnownEpochs } from './corruption.ts'
 import type { FilePool, PooledFile } from './file-pool.ts'
 import type { TimestampOffset } from './index-file.ts'
 import { SegmentContent } from './segment-content.ts'
-import { Contradiction, SegmentReader, type SegmentRead, type SegmentReadRequest } from './segment-reader.ts'
-import { indexFault, readTail, recoverContent, type Recovered, type RecoveryRequest } from './segment-recovery.ts'
+import { InconsistentSegmentError, SegmentReader, type SegmentRead, type SegmentReadRequest } from './segment-reader.ts'
+import {
+  indexFault,
+  readTail,
+  recoverContent,
+  type SegmentRecoveryResult,
+  type RecoveryRequest
+} from './segment-recovery.ts'
 
-export interface SegmentPlace {
+export interface SegmentOptions {
   readonly files: FilePool
   readonly dir: string
   readonly baseOffset: number
@@ -52,13 +58,13 @@ function isIndex(kind: number): boolean {
   return KINDS[kind] !== LOG_SUFFIX
 }
 
-function filePaths({ dir, baseOffset }: SegmentPlace, suffix: string): readonly string[] {
+function filePaths({ dir, baseOffset }: SegmentOptions, suffix: string): readonly string[] {
   // join() produces a flat string, whereas a template literal would keep all of its parts in memory.
   return KINDS.map((kind) => [dir, '/', offsetFileName(baseOffset, kind), suffix].join(''))
 }
 
 export class Segment {
-  readonly #place: SegmentPlace
+  readonly #options: SegmentOptions
   readonly #content: SegmentContent
   #needsRecovery: string | undefined
   /** True during a truncation or recovery, when appends are not allowed. */
@@ -70,37 +76,43 @@ export class Segment {
   #lastWriteMs = -1
 
   /** Calls `fileOf` for each file in the order of `KINDS`. If a call throws, the files opened so far are closed. */
-  private constructor(place: SegmentPlace, fileOf: (path: string, kind: number) => PooledFile) {
+  private constructor(options: SegmentOptions, fileOf: (path: string, kind: number) => PooledFile) {
     const files: PooledFile[] = []
     try {
-      for (const path of filePaths(place, place.suffix ?? '')) files.push(fileOf(path, files.length))
+      for (const path of filePaths(options, options.suffix ?? '')) files.push(fileOf(path, files.length))
     } catch (error) {
       for (const file of files) file.close().catch(noop)
       throw error
     }
-    this.#place = place
-    this.#content = new SegmentContent([files[0]!, files[1]!, files[2]!], place.baseOffset, place.indexIntervalBytes)
+    this.#options = options
+    this.#content = new SegmentContent(
+      [files[0]!, files[1]!, files[2]!],
+      options.baseOffset,
+      options.indexIntervalBytes
+    )
   }
 
   /**
    * Synchronously creates an empty segment, which is durable once its directory is synced. Throws DiskError EEXIST if
    * the segment already exists.
    */
-  static createNow(place: SegmentPlace): Segment {
-    return new Segment(place, (path) => place.files.create(path))
+  static createNow(options: SegmentOptions): Segment {
+    return new Segment(options, (path) => options.files.create(path))
   }
 
   /** Creates the first segment of an empty log. Like `createNow`, but defers creating the index files. */
-  static createFirst(place: SegmentPlace): Segment {
-    return new Segment(place, (path, kind) => (isIndex(kind) ? place.files.deferred(path) : place.files.create(path)))
+  static createFirst(options: SegmentOptions): Segment {
+    return new Segment(options, (path, kind) =>
+      isIndex(kind) ? options.files.deferred(path) : options.files.create(path)
+    )
   }
 
   /** Restores a segment from its clean-shutdown `summary` without accessing its files. */
-  static summarized(place: SegmentPlace, summary: SegmentSummary): Segment {
+  static fromSummary(options: SegmentOptions, summary: SegmentSummary): Segment {
     const { baseOffset: _base, sizeBytes, indexBytes, timeIndexBytes, ...known } = summary
     const sizes = [sizeBytes, indexBytes, timeIndexBytes]
-    const segment = new Segment(place, (path, kind) =>
-      isIndex(kind) && sizeBytes === 0 ? place.files.deferred(path) : place.files.known(path, sizes[kind]!)
+    const segment = new Segment(options, (path, kind) =>
+      isIndex(kind) && sizeBytes === 0 ? options.files.deferred(path) : options.files.known(path, sizes[kind]!)
     )
     Object.assign(segment.#content, known)
     segment.#isAsSummarized = true
@@ -112,23 +124,23 @@ export class Segment {
    * read. Sets `needsRecovery` if the files are inconsistent or a `recoveryReason` is given. Rejects with DiskError,
    * whose code is ENOENT if the .log file is missing.
    */
-  static async open(place: SegmentPlace, suspicion?: string): Promise<Segment> {
+  static async open(options: SegmentOptions, recoveryReason?: string): Promise<Segment> {
     let missing: string | undefined
     let log: PooledFile
-    const segment = new Segment(place, (path, kind) => {
-      if (!isIndex(kind)) return (log = place.files.open(path))
+    const segment = new Segment(options, (path, kind) => {
+      if (!isIndex(kind)) return (log = options.files.open(path))
       try {
-        return place.files.open(path)
+        return options.files.open(path)
       } catch (error) {
         if (!(error instanceof DiskError) || error.code !== 'ENOENT') throw error
-        if (log.size() === 0) return place.files.deferred(path)
+        if (log.size() === 0) return options.files.deferred(path)
         missing = `index file ${path} is missing`
-        return place.files.create(path)
+        return options.files.create(path)
       }
     })
     try {
       segment.#needsRecovery =
-        suspicion ?? missing ?? (await segment.indexFault()) ?? (await readTail(segment.#content))
+        recoveryReason ?? missing ?? (await segment.indexFault()) ?? (await readTail(segment.#content))
       return segment
     } catch (error) {
       await segment.close().catch(noop)
@@ -137,7 +149,7 @@ export class Segment {
   }
 
   get baseOffset(): number {
-    return this.#place.baseOffset
+    return this.#options.baseOffset
   }
   get sizeBytes(): number {
     return this.#content.sizeBytes
@@ -178,8 +190,8 @@ export class Segment {
     return this.#needsRecovery
   }
   /** The corrupt ranges found so far by reads and recovery, ordered by offset. */
-  get damage(): readonly Damage[] {
-    return this.#content.damage
+  get corruptRanges(): readonly CorruptRange[] {
+    return this.#content.corruptRanges
   }
   /** A counter that stays constant as long as the segment is only appended to. */
   get generation(): number {
@@ -244,7 +256,7 @@ export class Segment {
     return this.largestTimestamp < 0 ? this.#lastWriteMs : this.largestTimestamp
   }
 
-  written(nowMs: number): void {
+  recordWriteTime(nowMs: number): void {
     if (this.#firstWriteMs < 0) this.#firstWriteMs = nowMs
     this.#lastWriteMs = nowMs
   }
@@ -256,7 +268,7 @@ export class Segment {
 
   /** Loads the last write time from the file's mtime. Uses `nowMs` if the disk does not track modification times. */
   async loadWriteTime(nowMs: number): Promise<void> {
-    const modifiedMs = (await this.#place.files.disk.modifiedMs?.(this.#content.file.path)) ?? nowMs
+    const modifiedMs = (await this.#options.files.disk.modifiedMs?.(this.#content.file.path)) ?? nowMs
     this.#lastWriteMs = Math.max(this.#lastWriteMs, Math.min(modifiedMs, nowMs))
   }
 
@@ -270,7 +282,7 @@ export class Segment {
       if (segment.needsWriteTime) await segment.loadWriteTime(nowMs)
       this.#lastWriteMs = Math.max(this.#lastWriteMs, segment.newestMs)
     }
-    await this.#place.files.disk.setModifiedMs?.(this.#content.file.path, Math.min(this.#lastWriteMs, nowMs))
+    await this.#options.files.disk.setModifiedMs?.(this.#content.file.path, Math.min(this.#lastWriteMs, nowMs))
   }
 
   // ---- append ---------------------------------------------------------------------------------------------
@@ -295,16 +307,17 @@ export class Segment {
 
   #write(bytes: Uint8Array): void {
     const { file, sizeBytes } = this.#content
-    if (sizeBytes === 0) for (const index of this.#content.files.slice(1)) index.make()
+    if (sizeBytes === 0) for (const index of this.#content.files.slice(1)) index.ensureExists()
     this.#isAsSummarized = false
-    const zeros = this.#place.preallocates ? preallocation(sizeBytes, bytes.length, file.size()) : undefined
+    const zeros = this.#options.preallocates ? preallocation(sizeBytes, bytes.length, file.size()) : undefined
     file.writeNow(zeros === undefined ? [bytes] : [bytes, zeros], sizeBytes)
   }
 
   #checkAppend(bytes: Uint8Array, at: number, length: number, next: number): void {
     assert(
       this.#needsRecovery === undefined && !this.#changing && !this.#content.isClosed,
-      () => `cannot append to ${this.#content.file.path}: ${this.#needsRecovery ?? "the segment is closed or being modified"}`
+      () =>
+        `cannot append to ${this.#content.file.path}: ${this.#needsRecovery ?? 'the segment is closed or being modified'}`
     )
     assert(
       length >= BATCH_HEADER_BYTES && length === batchBytes(bytes, at) && at + length <= bytes.length,
@@ -323,7 +336,7 @@ export class Segment {
   // ---- recover and repair ---------------------------------------------------------------------------------
 
   /** Recovers the segment (see `recoverContent`), then syncs its batches and, if it is sealed, its indexes. */
-  async recover(request: RecoveryRequest = {}): Promise<Recovered> {
+  async recover(request: RecoveryRequest = {}): Promise<SegmentRecoveryResult> {
     this.#begin()
     const recovered = await recoverContent(this.#content, request)
     if (request.nextSegment !== undefined) await this.seal()
@@ -334,24 +347,29 @@ export class Segment {
   }
 
   #begin(): void {
-    assert(!this.#changing && !this.#content.isClosed, 'the segment must be open, with no other truncation or recovery in progress')
+    assert(
+      !this.#changing && !this.#content.isClosed,
+      'the segment must be open, with no other truncation or recovery in progress'
+    )
     this.#changing = true
     this.#isAsSummarized = false
     this.#content.generation++
   }
 
   /** Overwrites part of a corrupt range with valid batches. Throws DiskError. */
-  overwrite(damage: Damage, position: number, bytes: Uint8Array): void {
+  overwrite(range: CorruptRange, position: number, bytes: Uint8Array): void {
     assert(
-      this.damage.includes(damage) && position >= damage.from.position && position + bytes.length <= damage.to.position,
+      this.corruptRanges.includes(range) &&
+        position >= range.from.position &&
+        position + bytes.length <= range.to.position,
       'an overwrite must stay within a known corrupt range'
     )
     this.#content.file.writeNow([bytes], position)
   }
 
   /** Makes a corrupt range readable again. It must have been completely overwritten and synced. */
-  repaired(damage: Damage): void {
-    this.#content.forgetDamage((one) => one === damage)
+  markRepaired(range: CorruptRange): void {
+    this.#content.removeCorruptRanges((one) => one === range)
   }
 
   // ---- look up and read -----------------------------------------------------------------------------------
@@ -367,8 +385,8 @@ export class Segment {
   }
 
   /** See `SegmentReader.read`. */
-  read(wanted: SegmentReadRequest, epochs?: KnownEpochs): SegmentRead | Promise<SegmentRead> {
-    return new SegmentReader(this.#content, epochs).read(wanted)
+  read(request: SegmentReadRequest, epochs?: KnownEpochs): SegmentRead | Promise<SegmentRead> {
+    return new SegmentReader(this.#content, epochs).read(request)
   }
 
   /** See `SegmentReader.offsetForTimestamp`. */
@@ -391,13 +409,13 @@ export class Segment {
     if (removed === 0) return 0
     this.#begin()
     content.end = end
-    content.forgetDamage(({ from }) => from.position >= end.position)
+    content.removeCorruptRanges(({ from }) => from.position >= end.position)
     // Truncate the indexes first, so that a crash cannot leave them pointing past the end of the log.
     await content.offsetIndex.truncateTo(end.offset)
     await content.timeIndex.truncateTo(end.offset)
     await content.file.truncate(end.position)
     const fault = await readTail(content)
-    if (fault !== undefined) throw new Contradiction(content.file.path, end.position, fault)
+    if (fault !== undefined) throw new InconsistentSegmentError(content.file.path, end.position, fault)
     this.#changing = false
     return removed
   }
@@ -429,17 +447,17 @@ export class Segment {
   }
 
   /** Renames the files of a cleaned segment to the regular segment file names. */
-  takeName(): Promise<void> {
+  renameToFinalNames(): Promise<void> {
     return this.#rename('')
   }
 
   async #rename(suffix: string): Promise<void> {
-    for (const [kind, path] of filePaths(this.#place, suffix).entries()) await this.#content.files[kind]!.rename(path)
+    for (const [kind, path] of filePaths(this.#options, suffix).entries()) await this.#content.files[kind]!.rename(path)
   }
 
   /** Renames only the .log file, within its directory. */
   renameLog(name: string): Promise<void> {
-    return this.#content.file.rename(`${this.#place.dir}/${name}`)
+    return this.#content.file.rename(`${this.#options.dir}/${name}`)
   }
 
   /** Closes the files without syncing them. Later reads return no batches. Calling it again has no effect. */
@@ -453,6 +471,6 @@ export class Segment {
   /** Closes and deletes the files. The .log file is deleted first, because startup cleans up orphaned indexes. */
   async remove(): Promise<void> {
     await this.close()
-    for (const path of this.files()) await this.#place.files.disk.remove(path)
+    for (const path of this.files()) await this.#options.files.disk.remove(path)
   }
 }

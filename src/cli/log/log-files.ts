@@ -7,7 +7,7 @@ import type { Result } from '../../base/error-code.ts'
 import { BATCH_HEADER_BYTES, batchBytes, checkBatch } from '../../records/batch.ts'
 import { isPreallocation, PREALLOCATION_BYTES_MAX } from '../../records/preallocation.ts'
 import { frameFault, type FrameFault } from '../../storage/batch-format.ts'
-import { decodeEpochs, decodeOffsets, type EpochStart, type OffsetEntry } from '../../storage/checkpoint-format.ts'
+import { decodeEpochs, decodeOffsets, type EpochStart, type CheckpointEntry } from '../../storage/checkpoint-format.ts'
 import { OFFSET_ENTRY_BYTES, readOffsetEntry, readTimeEntry, TIME_ENTRY_BYTES } from '../../storage/index-format.ts'
 import { decodeProducers, type ProducerEntry } from '../../storage/producer-snapshot.ts'
 
@@ -163,7 +163,7 @@ function readIndex<E, T>(
 // ---- small files ------------------------------------------------------------------------------------------
 
 /** Reads a checkpoint file that stores one offset per partition. */
-export function readOffsets(path: string): DecodedEntries<OffsetEntry> {
+export function readOffsets(path: string): DecodedEntries<CheckpointEntry> {
   return entriesIn(decodeOffsets(readFileSync(path, 'utf8')))
 }
 

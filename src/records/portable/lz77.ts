@@ -36,7 +36,7 @@ export function findMatches(
 }
 
 /** Writes into a buffer of fixed size. Throws Error instead of writing past its end. */
-export class Output {
+export class OutputBuffer {
   readonly #bytes: Uint8Array
   #length = 0
 
@@ -62,7 +62,8 @@ export class Output {
 
   /** Copies byte by byte, since a match may overlap its own output. */
   match(distance: number, length: number): void {
-    if (distance < 1 || distance > this.#length) throw new Error(`match distance ${distance} is outside the decompressed data`)
+    if (distance < 1 || distance > this.#length)
+      throw new Error(`match distance ${distance} is outside the decompressed data`)
     const bytes = this.#bytes
     for (let at = this.#reserve(length); at < this.#length; at++) bytes[at] = bytes[at - distance]!
   }
@@ -76,7 +77,7 @@ export class Output {
 }
 
 /** Reads compressed data. Throws Error instead of reading past its end. */
-export class Input {
+export class InputBuffer {
   readonly #bytes: Uint8Array
   #at = 0
 

@@ -76,7 +76,7 @@ export class ProducerLogs {
       this.#decisions.appended(name, batch)
     })
     // Until a repair is over such a log takes no batch, and holds readers of committed records back.
-    if (scanner.next === log.logEndOffset && log.knowsProducers) fold.compare(log)
+    if (scanner.next === log.logEndOffset && log.hasCompleteProducerState) fold.compare(log)
   }
 
   #takeStates({ bytes }: BatchView): void {

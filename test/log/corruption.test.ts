@@ -2,14 +2,14 @@
 
 import { expect } from 'chai'
 
-import { DamageError } from '../../broker/log/segment/corruption.ts'
+import { CorruptRangeError } from '../../broker/log/segment/corruption.ts'
 import type { PartitionLog } from '../../broker/log/partition-log.ts'
 import { readCopy } from '../../broker/replica/read-copy.ts'
 import { Repairs } from '../../broker/replica/repairs.ts'
 import { weirError } from '../../src/base/error-code.ts'
 import { buildBatch, buildControlBatch } from '../../src/records/builder.ts'
 import { failureOf } from '../support/failures.ts'
-import { dirBench, orders, outline, rawLog, readAll, type DirBench } from './bench.ts'
+import { createDataDirFixture, orders, outline, rawLog, readAll, type DataDirFixture } from './log-fixture.ts'
 import { batch, concat, DIR } from './samples.ts'
 
 /** Two segments, each with three batches of two records. The leader epoch changes within both segments. */
@@ -26,30 +26,30 @@ const STARTS = {
   'a crash': ['.kafka_cleanshutdown']
 }
 
-async function stopped(batches: readonly Uint8Array[] = BATCHES, of = LOG): Promise<DirBench> {
-  const bench = dirBench()
-  const manager = await bench.open()
+async function stopped(batches: readonly Uint8Array[] = BATCHES, of = LOG): Promise<DataDirFixture> {
+  const fixture = createDataDirFixture()
+  const manager = await fixture.open()
   expect((await manager.open(of)).appendReplicated(concat(...batches)).ok).to.equal(true)
   await manager.close(1)
-  return bench
+  return fixture
 }
 
-function copyOf({ disk }: DirBench, without: readonly string[] = []): DirBench {
-  const bench = dirBench()
+function copyOf({ disk }: DataDirFixture, without: readonly string[] = []): DataDirFixture {
+  const fixture = createDataDirFixture()
   for (const { path } of disk.view()) {
-    if (!without.some((name) => path.endsWith(name))) bench.disk.put(path, disk.copyOf(path))
+    if (!without.some((name) => path.endsWith(name))) fixture.disk.put(path, disk.copyOf(path))
   }
-  return bench
+  return fixture
 }
 
-function flip({ disk }: DirBench, path: string, at: number, mask = 1): void {
+function flip({ disk }: DataDirFixture, path: string, at: number, mask = 1): void {
   const bytes = disk.copyOf(path)
   bytes[at]! ^= mask
   disk.put(path, bytes)
 }
 
-async function started(bench: DirBench): Promise<PartitionLog> {
-  return (await bench.open()).open(LOG)
+async function started(fixture: DataDirFixture): Promise<PartitionLog> {
+  return (await fixture.open()).open(LOG)
 }
 
 /** Returns, in hex, the first batch served for a read at each offset starting from `first`. */
@@ -62,8 +62,8 @@ async function served(log: PartitionLog, first = 0): Promise<readonly string[]> 
       expect(hex(concat(...BATCHES))).to.contain(hex(bytes))
       found[offset] = hex(bytes.subarray(0, BYTES))
     } catch (error) {
-      if (!(error instanceof DamageError)) throw error
-      found[offset] = 'damaged'
+      if (!(error instanceof CorruptRangeError)) throw error
+      found[offset] = 'corrupted'
     }
   }
   return found
@@ -73,13 +73,16 @@ function hex(bytes: Uint8Array): string {
   return Buffer.from(bytes).toString('hex')
 }
 
-function allBut(...damaged: readonly number[]): readonly string[] {
-  return BATCHES.map((bytes, index) => (damaged.includes(index) ? 'damaged' : hex(bytes))).flatMap((one) => [one, one])
+function allBut(...corrupted: readonly number[]): readonly string[] {
+  return BATCHES.map((bytes, index) => (corrupted.includes(index) ? 'corrupted' : hex(bytes))).flatMap((one) => [
+    one,
+    one
+  ])
 }
 
 async function repair(log: PartitionLog, peer: PartitionLog): Promise<void> {
-  for (const damage of log.damage) {
-    await log.healing.repair(damage, async (request) => {
+  for (const range of log.corruptRanges) {
+    await log.repairer.repair(range, async (request) => {
       const { batches, found } = await readCopy(peer, request)
       return found ? batches : undefined
     })
@@ -95,14 +98,14 @@ describe('a flipped bit in a log', () => {
         // Flipping the low bytes of the base offset, length, epoch and last offset delta produces plausible values.
         for (const mask of [7, 11, 15, 26].includes(at % BYTES) ? [1, 2, 4, 8] : [1 << (at % 8)]) {
           const why = `byte ${at % BYTES} of batch ${Math.floor(at / BYTES)} ^ ${mask}`
-          const bench = copyOf(sound, without)
-          flip(bench, `${FILES[Math.floor(at / 3 / BYTES)]}.log`, at % (3 * BYTES), mask)
-          const log = await started(bench)
+          const fixture = copyOf(sound, without)
+          flip(fixture, `${FILES[Math.floor(at / 3 / BYTES)]}.log`, at % (3 * BYTES), mask)
+          const log = await started(fixture)
           expect(await served(log, at + mask), why).to.deep.equal(allBut(Math.floor(at / BYTES)))
           await repair(log, peer)
           expect(hex(await readAll(log)), why).to.equal(hex(concat(...BATCHES)))
-          bench.disk.losePower()
-          expect(hex(rawLog(bench.disk)), why).to.equal(hex(concat(...BATCHES)))
+          fixture.disk.losePower()
+          expect(hex(rawLog(fixture.disk)), why).to.equal(hex(concat(...BATCHES)))
         }
       }
     })
@@ -112,9 +115,9 @@ describe('a flipped bit in a log', () => {
     const sound = await stopped()
     for (const path of FILES.flatMap((file) => [`${file}.index`, `${file}.timeindex`])) {
       for (let at = 0; at < sound.disk.copyOf(path).length; at++) {
-        const bench = copyOf(sound)
-        flip(bench, path, at, 2)
-        const log = await started(bench)
+        const fixture = copyOf(sound)
+        flip(fixture, path, at, 2)
+        const log = await started(fixture)
         expect(await served(log), `${path} ${at}`).to.deep.equal(allBut())
         for (const index of BATCHES.keys()) {
           expect((await log.offsetForTimestamp(1001 + 10 * index))?.offset, `${path} ${at}`).to.equal(2 * index + 1)
@@ -124,28 +127,28 @@ describe('a flipped bit in a log', () => {
   })
 
   it('is detected by the rate-limited scrubber, including in a later pass', async () => {
-    const bench = await stopped()
-    flip(bench, `${FILES[1]}.log`, 65)
-    const manager = await bench.open({ scrub: { bytesPerSecond: 512 * 1024, intervalMs: 60_000 } })
-    let told: readonly number[] = []
-    manager.onDamage = ({ log }) => {
-      told = log.damage.map(({ from }) => from.offset)
+    const fixture = await stopped()
+    flip(fixture, `${FILES[1]}.log`, 65)
+    const manager = await fixture.open({ scrub: { bytesPerSecond: 512 * 1024, intervalMs: 60_000 } })
+    let reported: readonly number[] = []
+    manager.onCorruption = ({ log }) => {
+      reported = log.corruptRanges.map(({ from }) => from.offset)
     }
     await manager.open(LOG)
-    await bench.time.advance(5_500)
-    expect([told, bench.metrics.counts.get('weir_log_scrubbed_bytes_total')]).to.deep.equal([[], 3 * BYTES])
-    await bench.time.advance(5_000)
-    expect(told).to.deep.equal([6])
-    bench.disk.openNow(`${FILES[0]}.log`).writeNow([Uint8Array.of(0xee)], BYTES + 65)
-    await bench.time.advance(60_000)
-    expect(told).to.deep.equal([2, 6])
+    await fixture.time.advance(5_500)
+    expect([reported, fixture.metrics.counts.get('weir_log_scrubbed_bytes_total')]).to.deep.equal([[], 3 * BYTES])
+    await fixture.time.advance(5_000)
+    expect(reported).to.deep.equal([6])
+    fixture.disk.openNow(`${FILES[0]}.log`).writeNow([Uint8Array.of(0xee)], BYTES + 65)
+    await fixture.time.advance(60_000)
+    expect(reported).to.deep.equal([2, 6])
   })
 
   it('is reported in the metrics until repaired, and readers wait 30 s for a replica that is down', async () => {
-    const bench = await stopped()
-    const peer = await started(copyOf(bench))
-    flip(bench, `${FILES[1]}.log`, 65)
-    const { time, logger, metrics } = bench
+    const fixture = await stopped()
+    const peer = await started(copyOf(fixture))
+    flip(fixture, `${FILES[1]}.log`, 65)
+    const { time, logger, metrics } = fixture
     let isPeerUp = false
     const repairs = new Repairs({
       clock: time,
@@ -156,8 +159,8 @@ describe('a flipped bit in a log', () => {
       readCopy: (_, request) =>
         isPeerUp ? readCopy(peer, request) : Promise.reject(weirError('NETWORK_EXCEPTION', 'broker 2 is down'))
     })
-    const manager = await bench.open()
-    manager.onDamage = (hosted) => {
+    const manager = await fixture.open()
+    manager.onCorruption = (hosted) => {
       repairs.add(hosted)
     }
     const log = await manager.open(LOG)
@@ -179,36 +182,36 @@ describe('a flipped bit in a log', () => {
   })
 
   it('in leader-epoch-checkpoint is reported as the cause, and is resolved by deleting that file', async () => {
-    const bench = copyOf(await stopped(), ['log-summaries'])
-    bench.disk.put(`${DIR}/leader-epoch-checkpoint`, Buffer.from('0\n3\n1 0\n3 4\n4 8\n'))
-    const manager = await bench.open()
+    const fixture = copyOf(await stopped(), ['log-summaries'])
+    fixture.disk.put(`${DIR}/leader-epoch-checkpoint`, Buffer.from('0\n3\n1 0\n3 4\n4 8\n'))
+    const manager = await fixture.open()
     const log = await manager.open(LOG)
     expect(await served(log)).to.deep.equal(allBut(2, 3))
-    expect(log.damage[0]!.reason).to.contain('leader-epoch-checkpoint')
+    expect(log.corruptRanges[0]!.reason).to.contain('leader-epoch-checkpoint')
     await manager.close(1)
-    const next = await started(copyOf(bench, ['log-summaries', 'leader-epoch-checkpoint']))
+    const next = await started(copyOf(fixture, ['log-summaries', 'leader-epoch-checkpoint']))
     expect(await served(next)).to.deep.equal(allBut())
   })
 
   it('is resolved by restoring the segment from a backup while the broker is stopped', async () => {
-    const bench = await stopped()
+    const fixture = await stopped()
     const path = `${FILES[0]}.log`
-    const backup = bench.disk.copyOf(path)
-    flip(bench, path, 65)
-    const manager = await bench.open()
+    const backup = fixture.disk.copyOf(path)
+    flip(fixture, path, 65)
+    const manager = await fixture.open()
     expect(await served(await manager.open(LOG))).to.deep.equal(allBut(0))
     await manager.close(1)
-    bench.disk.put(path, backup)
-    expect(await served(await started(bench))).to.deep.equal(allBut())
+    fixture.disk.put(path, backup)
+    expect(await served(await started(fixture))).to.deep.equal(allBut())
   })
 
   it('goes undetected when it moves a batch within the surrounding compaction gaps', async () => {
     const compacted = orders({ compaction: { minDirtyRatio: 0, minLagMs: 0, maxLagMs: 0, deleteRetentionMs: 1 } })
     const batches = [0, 4, 10].map((offset) => batch(offset, { leaderEpoch: 1 }))
-    const bench = await stopped(batches, compacted)
-    flip(bench, `${FILES[0]}.log`, batches[0]!.length + 7)
-    const log = await (await bench.open()).open(compacted)
-    expect([outline(await readAll(log)), log.damage]).to.deep.equal(['0-0@1 5-5@1 10-10@1', []])
+    const fixture = await stopped(batches, compacted)
+    flip(fixture, `${FILES[0]}.log`, batches[0]!.length + 7)
+    const log = await (await fixture.open()).open(compacted)
+    expect([outline(await readAll(log)), log.corruptRanges]).to.deep.equal(['0-0@1 5-5@1 10-10@1', []])
   })
 
   it('does not cause a record value to be mistaken for a batch', async () => {
@@ -216,52 +219,52 @@ describe('a flipped bit in a log', () => {
       baseOffset: 2,
       leaderEpoch: 1
     })
-    const bench = await stopped([BATCHES[0]!, outer, batch(3, { leaderEpoch: 1, records: 3 })], orders())
-    flip(bench, `${FILES[0]}.log`, BYTES + 9)
-    expect(outline(await readAll(await started(bench), 3))).to.equal('3-5@1')
+    const fixture = await stopped([BATCHES[0]!, outer, batch(3, { leaderEpoch: 1, records: 3 })], orders())
+    flip(fixture, `${FILES[0]}.log`, BYTES + 9)
+    expect(outline(await readAll(await started(fixture), 3))).to.equal('3-5@1')
   })
 })
 
 describe('log repair', () => {
   /** Creates a log in which the last two batches of the first segment and the final batch are overwritten. */
-  async function damaged() {
-    const bench = await stopped()
-    bench.disk.put(`${FILES[0]}.log`, bench.disk.copyOf(`${FILES[0]}.log`).fill(0, BYTES + 30))
-    flip(bench, `${FILES[1]}.log`, 3 * BYTES - 1)
-    const log = await started(bench)
+  async function corrupted() {
+    const fixture = await stopped()
+    fixture.disk.put(`${FILES[0]}.log`, fixture.disk.copyOf(`${FILES[0]}.log`).fill(0, BYTES + 30))
+    flip(fixture, `${FILES[1]}.log`, 3 * BYTES - 1)
+    const log = await started(fixture)
     expect(await served(log)).to.deep.equal(allBut(1, 2, 5))
-    return { bench, log }
+    return { fixture, log }
   }
 
   it('does not copy from a replica that is corrupt at the same offsets, is shorter, or has diverged', async () => {
-    const { log } = await damaged()
+    const { log } = await corrupted()
     for (const peer of [
-      (await damaged()).log,
+      (await corrupted()).log,
       await started(await stopped(BATCHES.slice(0, 2))),
       await started(await stopped([BATCHES[0]!, batch(2, { records: 4, leaderEpoch: 3 })]))
     ]) {
-      expect(await failureOf(repair(log, peer))).to.be.instanceOf(DamageError)
+      expect(await failureOf(repair(log, peer))).to.be.instanceOf(CorruptRangeError)
     }
     expect(await served(log)).to.deep.equal(allBut(1, 2, 5))
   })
 
   it('rewrites segments when the other replica is more compacted', async () => {
-    const { bench, log } = await damaged()
+    const { fixture, log } = await corrupted()
     const peer = await started(
       await stopped([BATCHES[1]!, batch(4, { leaderEpoch: 2 }), BATCHES[4]!, batch(12, { leaderEpoch: 4 })])
     )
     await repair(log, peer)
     const repaired = '0-1@1 2-3@1 4-4@2 5-5@2 6-7@2 8-9@4 11-11@4'
-    expect([log.damage, outline(await readAll(log))]).to.deep.equal([[], repaired])
-    bench.disk.losePower()
-    expect(outline(await readAll(await started(bench)))).to.equal(repaired)
+    expect([log.corruptRanges, outline(await readAll(log))]).to.deep.equal([[], repaired])
+    fixture.disk.losePower()
+    expect(outline(await readAll(await started(fixture)))).to.equal(repaired)
   })
 
   it('is not needed for truncated or deleted records', async () => {
-    const { log } = await damaged()
+    const { log } = await corrupted()
     await log.truncateTo(11)
     log.deleteRecordsBefore(6)
-    expect([log.damage, outline(await readAll(log))]).to.deep.equal([[], '6-7@2 8-9@4'])
+    expect([log.corruptRanges, outline(await readAll(log))]).to.deep.equal([[], '6-7@2 8-9@4'])
   })
 
   it('must finish before read_committed consumers can read past a corrupt transaction marker', async () => {
@@ -271,14 +274,14 @@ describe('log repair', () => {
       buildControlBatch({ ...producer, type, coordinatorEpoch: 0, timestamp: 1, baseOffset: 2 * index + 1 })
     ])
     const sound = await stopped(batches, orders())
-    const bench = copyOf(sound, ['cleanshutdown', '.snapshot', '.txnindex'])
-    flip(bench, `${FILES[0]}.log`, batches[0]!.length + 65)
-    const manager = await bench.open()
+    const fixture = copyOf(sound, ['cleanshutdown', '.snapshot', '.txnindex'])
+    flip(fixture, `${FILES[0]}.log`, batches[0]!.length + 65)
+    const manager = await fixture.open()
     const log = await manager.open(LOG)
     log.setHighWatermark(4)
     expect([log.lastStableOffset, log.append(batch(0), 0).ok]).to.deep.equal([0, false])
     await repair(log, await started(sound))
-    log.healing.finish()
+    log.repairer.finish()
     const again = await manager.open(LOG)
     expect([again.lastStableOffset, again.aborted.within(0, 4).length]).to.deep.equal([4, 1])
   })

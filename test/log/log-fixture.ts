@@ -58,15 +58,15 @@ export function quickDisk(): MemoryDisk {
   return new MemoryDisk({ defer: queueMicrotask })
 }
 
-const ENDLESS: PartitionLogDependencies['space'] = {
+const UNLIMITED_SPACE: PartitionLogDependencies['space'] = {
   isFull: false,
-  takesReplicas: true,
-  written: () => {},
-  refusal: () => undefined,
+  acceptsReplicatedBatches: true,
+  recordWrite: () => {},
+  lowSpaceFault: () => undefined,
   reservedBytes: 0
 }
 
-export interface Bench {
+export interface LogFixture {
   readonly disk: MemoryDisk
   readonly time: FakeTime
   readonly logger: FakeLogger
@@ -76,7 +76,10 @@ export interface Bench {
   open(hints?: Partial<LoadHints>, config?: Partial<LogConfig>): Promise<PartitionLog>
 }
 
-export async function logBench(more: Partial<PartitionLogDependencies> = {}, disk = quickDisk()): Promise<Bench> {
+export async function createLogFixture(
+  more: Partial<PartitionLogDependencies> = {},
+  disk = quickDisk()
+): Promise<LogFixture> {
   await disk.makeDir(DIR)
   await disk.syncDir('/data')
   await disk.syncDir('/')
@@ -94,10 +97,10 @@ export async function logBench(more: Partial<PartitionLogDependencies> = {}, dis
     metrics,
     flusher: new Flusher(1),
     tailBudget: new TailBudget(2 ** 20),
-    space: ENDLESS,
+    space: UNLIMITED_SPACE,
     files: new FilePool(more.disk ?? disk),
     onChange: () => {},
-    onDamage: () => {},
+    onCorruption: () => {},
     lowerRecoveryPoint: () => Promise.resolve(),
     saveLogStart: () => Promise.resolve(),
     saveCheckpoints: () => Promise.resolve(),
@@ -120,7 +123,7 @@ export async function logBench(more: Partial<PartitionLogDependencies> = {}, dis
 
 export const TOPIC_ID = '0123456789abcdef0123456789abcdef'
 
-export interface DirBench {
+export interface DataDirFixture {
   readonly disk: MemoryDisk
   readonly time: FakeTime
   readonly logger: FakeLogger
@@ -136,7 +139,7 @@ export function cleanerOf(ports: Omit<CleaningPorts, 'random'>, mapBytesMax = 2 
   return { cleaning, intervalMs: 15_000, mapBytesMax, ioBytesPerSecond: Infinity }
 }
 
-export function dirBench(disk = quickDisk()): DirBench {
+export function createDataDirFixture(disk = quickDisk()): DataDirFixture {
   const time = new FakeTime()
   const logger = new FakeLogger()
   const metrics = new LogMetrics()

@@ -20,7 +20,16 @@ import {
 import { buildControlBatch } from '../../src/records/builder.ts'
 import { markerAt } from '../../src/records/record.ts'
 import { seeded } from '../support/numbers.ts'
-import { dirBench, endsOf, orders, outline, rawLog, readAll, split, type DirBench } from './bench.ts'
+import {
+  createDataDirFixture,
+  endsOf,
+  orders,
+  outline,
+  rawLog,
+  readAll,
+  split,
+  type DataDirFixture
+} from './log-fixture.ts'
 import { batch, concat } from './samples.ts'
 
 const DATA = '/data/orders-0'
@@ -36,7 +45,7 @@ function isWithin(part: readonly Uint8Array[], whole: readonly Uint8Array[]): bo
 
 const FIRST_TRANSACTIONAL = 4
 
-interface Ended {
+interface CompletedTransaction {
   readonly id: number
   readonly first: number
   readonly marker: number
@@ -46,10 +55,10 @@ interface Ended {
 /** Returns the first offsets of the open transactions by producer id, and the completed transactions. */
 function transactionsIn(history: readonly Uint8Array[]): {
   readonly open: Map<number, number>
-  readonly ended: readonly Ended[]
+  readonly ended: readonly CompletedTransaction[]
 } {
   const open = new Map<number, number>()
-  const ended: Ended[] = []
+  const ended: CompletedTransaction[] = []
   for (const one of history) {
     const id = producerId(one)
     if (!isTransactional(one)) continue
@@ -66,9 +75,9 @@ function transactionsIn(history: readonly Uint8Array[]): {
   return { open, ended }
 }
 
-class Life {
+class RandomScenario {
   readonly #random: () => number
-  readonly #bench: DirBench = dirBench()
+  readonly #fixture: DataDirFixture = createDataDirFixture()
   readonly #config: Partial<LogConfig>
   readonly #done: string[] = []
   #manager!: LogManager
@@ -112,7 +121,7 @@ class Life {
   }
 
   async #start(): Promise<void> {
-    this.#manager = await this.#bench.open({ tailCacheBytes: this.#below(2) * 3_000 })
+    this.#manager = await this.#fixture.open({ tailCacheBytes: this.#below(2) * 3_000 })
     this.#log = await this.#manager.open(orders(this.#config))
   }
 
@@ -128,7 +137,7 @@ class Life {
     else if (dice < 86) await this.#do('retention', () => this.#log.applyRetention())
     else if (dice < 88) this.#deleteRecords()
     else if (dice < 89) await this.#startAnew()
-    else if (dice < 92) await this.#do('time', () => this.#bench.time.advance(5))
+    else if (dice < 92) await this.#do('time', () => this.#fixture.time.advance(5))
     else if (dice < 96) await this.#stop()
     else await this.#losePower()
   }
@@ -239,7 +248,7 @@ class Life {
   async #stop(): Promise<void> {
     const { logStartOffset, logEndOffset, highWatermark } = this.#log
     await this.#do('stop', () => this.#manager.close(7))
-    this.#bench.disk.losePower()
+    this.#fixture.disk.losePower()
     await this.#start()
     expect(this.#manager.previousBrokerEpoch, this.#why).to.equal(7)
     expect([this.#log.logStartOffset, this.#log.logEndOffset, this.#log.highWatermark], this.#why).to.deep.equal([
@@ -254,11 +263,11 @@ class Life {
   async #losePower(): Promise<void> {
     const { flushedOffset } = this.#log
     this.#done.push(`power loss, ${flushedOffset} of ${this.#log.logEndOffset} durable`)
-    this.#bench.disk.losePower()
+    this.#fixture.disk.losePower()
     await this.#start()
     expect(this.#log.logEndOffset, this.#why).to.be.at.least(flushedOffset)
-    expect(this.#bench.metrics.lost, this.#why).to.equal(0)
-    const found = split(rawLog(this.#bench.disk, DATA))
+    expect(this.#fixture.metrics.lost, this.#why).to.equal(0)
+    const found = split(rawLog(this.#fixture.disk, DATA))
     const history = [...this.#cut, this.#model].findLast((one) => found.length === 0 || isWithin(found, one))
     expect(history === undefined, `${this.#why}: ${outline(concat(...found))} was once part of the log`).to.equal(false)
     for (const one of this.#model) {
@@ -271,7 +280,7 @@ class Life {
 
   async #check(): Promise<void> {
     const log = this.#log
-    const raw = split(rawLog(this.#bench.disk, DATA))
+    const raw = split(rawLog(this.#fixture.disk, DATA))
     const first = raw.length === 0 ? Infinity : baseOffset(raw[0]!)
     const expected = this.#model.filter((one) => baseOffset(one) >= first)
     expect(outline(concat(...raw)), this.#why).to.equal(outline(concat(...expected)))
@@ -329,9 +338,9 @@ class Life {
       if (producerId(one) < 0 || isControl(one)) continue
       const check = producers.check(one, 0, 0)
       const isNew = check.ok && check.value === undefined
-      const answer = isNew ? undefined : this.#log.append(Uint8Array.from(one), this.#epoch)
+      const result = isNew ? undefined : this.#log.append(Uint8Array.from(one), this.#epoch)
       if (check.ok && !isNew) {
-        expect(answer?.ok && answer.value, this.#why).to.deep.equal({
+        expect(result?.ok && result.value, this.#why).to.deep.equal({
           baseOffset: baseOffset(one),
           lastOffset: lastOffset(one),
           logAppendTimeMs: -1
@@ -350,7 +359,7 @@ describe('partition log, random scenarios', () => {
   it(`keeps the derived state consistent with the raw log (${SEEDS} seeds)`, async () => {
     for (let seed = 1; seed <= SEEDS; seed++) {
       try {
-        await new Life(seed).run(60)
+        await new RandomScenario(seed).run(60)
       } catch (error) {
         ;(error as Error).message = `seed ${seed}: ${(error as Error).message}`
         throw error

@@ -4,7 +4,7 @@ import { baseOffset, recordCount } from './batch.ts'
 import type { RecordCursor } from './record-cursor.ts'
 import { corruptBatch, cursorOver } from './record.ts'
 
-export class RecordWalk {
+export class RecordKeyWalker {
   readonly #at: number
   readonly #count: number
   readonly #baseOffset: number
@@ -49,7 +49,8 @@ export class RecordWalk {
     this.keyLength = cursor.skipBytes('the key', true)
     this.keyFrom = cursor.at - Math.max(this.keyLength, 0)
     this.hasValue = cursor.skipBytes('the value', true) >= 0
-    if (cursor.fault === undefined && (this.to < cursor.at || this.to > cursor.end)) cursor.fail(`invalid record length ${length}`)
+    if (cursor.fault === undefined && (this.to < cursor.at || this.to > cursor.end))
+      cursor.fail(`invalid record length ${length}`)
     if (cursor.fault !== undefined) {
       throw corruptBatch(this.#at, `record ${this.#index} of ${this.#count}: ${cursor.fault}`)
     }
