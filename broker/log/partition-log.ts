@@ -61,7 +61,10 @@ export interface PartitionLogDependencies
   readonly metrics: Metrics
   readonly flusher: Flusher
   readonly tailBudget: TailBudget
-  readonly space: Pick<FreeSpace, 'isFull' | 'acceptsReplicatedBatches' | 'recordWrite' | 'lowSpaceFault' | 'reservedBytes'>
+  readonly space: Pick<
+    FreeSpace,
+    'isFull' | 'acceptsReplicatedBatches' | 'recordWrite' | 'lowSpaceFault' | 'reservedBytes'
+  >
 }
 
 /**

@@ -70,7 +70,8 @@ export class BatchBuilder {
   }
 
   #baseFor(timestamp: number): number {
-    if (!Number.isSafeInteger(timestamp) || timestamp < -1) throw new RangeError(`invalid record timestamp ${timestamp}: expected an integer from -1 to 2^53−1`)
+    if (!Number.isSafeInteger(timestamp) || timestamp < -1)
+      throw new RangeError(`invalid record timestamp ${timestamp}: expected an integer from -1 to 2^53−1`)
     return this.#count === 0 ? timestamp : this.#baseTimestamp
   }
 

@@ -47,7 +47,8 @@ export function lz4ContentSize(bytes: Uint8Array, maxBytes: number, forJava = fa
     const end = at + (header & 0x7fffffff)
     if (end + blockTrailer > bytes.length) throw new Error('an LZ4 block extends past the end of the data')
     const size = header >= 0x80000000 ? end - at : blockContentSize(bytes, at, end, forJava ? maxBlock : Infinity)
-    if (size > maxBlock) throw new Error(`LZ4 block of ${size} bytes exceeds the frame's maximum block size of ${maxBlock}`)
+    if (size > maxBlock)
+      throw new Error(`LZ4 block of ${size} bytes exceeds the frame's maximum block size of ${maxBlock}`)
     total += size
     if (total > maxBytes) throw tooLarge('lz4', maxBytes)
     at = end + blockTrailer

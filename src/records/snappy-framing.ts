@@ -22,7 +22,8 @@ export function snappyBlocks(bytes: Uint8Array): Uint8Array[] {
     if (at + 4 > bytes.length) throw new Error('the snappy framing is truncated')
     const size = readInt32(bytes, at)
     at += 4
-    if (size <= 0 || at + size > bytes.length) throw new Error(`snappy block size ${size} is invalid or extends past the end of the data`)
+    if (size <= 0 || at + size > bytes.length)
+      throw new Error(`snappy block size ${size} is invalid or extends past the end of the data`)
     blocks.push(bytes.subarray(at, at + size))
     at += size
   }

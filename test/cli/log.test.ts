@@ -205,7 +205,7 @@ describe('weir log', () => {
     await expectCorrupt(gap.partition, 'base offset is 1, expected 0')
     const epoch = copy()
     flip(epoch.logs().at(-1)!, 15)
-    await expectCorrupt(epoch.partition, 'leader epoch 2 behind leader epoch 3')
+    await expectCorrupt(epoch.partition, 'leader epoch 2 is lower than the preceding leader epoch 3')
   })
 
   it('verify detects a missing segment and a missing index', async () => {
@@ -284,14 +284,14 @@ describe('weir log', () => {
     const { broker, logs } = copy()
     const last = logs().at(-1)!
     truncateSync(last, readFileSync(last).length - 5)
-    await expectCorrupt(broker, 'the file has')
+    await expectCorrupt(broker, 'bytes remaining in the file')
     rmSync(join(broker, '.kafka_cleanshutdown'))
     const { code, verdict } = await verify(broker)
     expect(code, JSON.stringify(verdict)).to.equal(0)
     expect(verdict.partitions[0]!.warnings.join()).to.contain('truncated on the next start')
     const first = logs()[0]!
     truncateSync(first, readFileSync(first).length - 5)
-    await expectCorrupt(broker, 'the file has')
+    await expectCorrupt(broker, 'bytes remaining in the file')
   })
 
   it('verify detects a corrupt checkpoint', async () => {

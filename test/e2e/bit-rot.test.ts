@@ -106,7 +106,7 @@ describe('bit rot', () => {
   it('in all copies is an error that names it, and everything else goes on', async () => {
     await filled('all', [1, 2, 3])
     for (const id of [1, 2, 3]) rot(id, 'all', 2)
-    expect(await read('all')).to.match(/^ab CORRUPT_MESSAGE: all-0: offsets 2 to 2 are damaged .* no replica has/)
+    expect(await read('all')).to.match(/^ab CORRUPT_MESSAGE: all-0: offsets 2 to 2 are corrupt .* no replica has/)
     await untilHealth(/health +unhealthy[^]*(offsets 2 to 2 of all-0 on broker \d: no replica has a good copy[^]*){3}/)
     await weir.producer().send({ topic: 'all', value: 'f' })
     expect(await read('all', 3)).to.equal('def')

@@ -69,7 +69,7 @@ describe('a compacted topic', () => {
     const error = (await failureOf(stage.weir.producer().send({ topic: name, value: 'v' }))) as WeirError
     expect([error.name, error.message]).to.deep.equal([
       'INVALID_RECORD',
-      '1 of 1 records have no key, and the topic is compacted (cleanup.policy): nothing was written'
+      '1 of 1 records have no key, but the topic is compacted (cleanup.policy); nothing was written'
     ])
 
     const leader = await stage.cluster.leaderOf(name, 0)

@@ -223,7 +223,7 @@ describe('leader epochs', () => {
       ['', 'line 1'],
       ['1\n0\n', 'line 1'],
       ['0\nx\n', 'line 2'],
-      ['0\n2\n1 1\n', 'announces 2'],
+      ['0\n2\n1 1\n', 'declares 2'],
       ['0\n1\n1\n', 'line 3'],
       ['0\n1\n1 1 1\n', 'line 3'],
       ['0\n1\n-1 1\n', 'line 3'],

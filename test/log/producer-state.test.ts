@@ -289,7 +289,7 @@ describe('producer state, snapshot', () => {
         return bytes
       })
     ).to.contain('count')
-    expect(resealed((bytes) => Uint8Array.from([...bytes, 0]))).to.contain('too many')
+    expect(resealed((bytes) => Uint8Array.from([...bytes, 0]))).to.contain('trailing bytes')
     expect(
       resealed((bytes) => {
         bytes[10] = 0x7f

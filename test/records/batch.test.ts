@@ -82,7 +82,7 @@ describe('batch: setters', () => {
     expect(batch.partitionLeaderEpoch(bytes, 91)).to.equal(2_147_483_647)
     expect(Uint8Array.from(bytes.subarray(0, 91))).to.deep.equal(GOLDEN)
     batch.setBaseOffset(bytes, 91, MAX - 1)
-    expect(batch.checkBatch(bytes, 91, 182)).to.contain('beyond 2^53')
+    expect(batch.checkBatch(bytes, 91, 182)).to.contain('exceeds 2^53')
   })
 
   it('updates the timestamp type, max timestamp and checksum when setting the append time', () => {

@@ -93,7 +93,7 @@ describe('JavaScript fallbacks', () => {
     expect(() => decompressSnappy(Uint8Array.of(4, 0x0e, 1, 0))).to.throw('outside the decompressed data')
     expect(() => decompressSnappy(Uint8Array.of(4, 0x0c, 1))).to.throw('truncated')
     expect(() => decompressSnappy(Uint8Array.of(1, 0x04, 1, 2))).to.throw('more than 1 bytes')
-    expect(() => decompressSnappy(Uint8Array.of(3, 0x04, 1, 2))).to.throw('2 bytes, not 3')
+    expect(() => decompressSnappy(Uint8Array.of(3, 0x04, 1, 2))).to.throw('2 bytes, but declares 3')
     expect(() => decompressLz4(compressLz4(TEXT).subarray(0, 100))).to.throw('extends past the end')
   })
 })

@@ -139,7 +139,7 @@ describe('record', () => {
     }
     const magic = Uint8Array.from(GOLDEN)
     magic[16] = 1
-    expect(rejectionOf(magic).message).to.contain('magic 1')
+    expect(rejectionOf(magic).message).to.contain('magic byte 1')
     const codec = Uint8Array.from(GOLDEN)
     codec[22] = 6
     expect(rejectionOf(codec).code).to.equal(ErrorCode.UNSUPPORTED_COMPRESSION_TYPE)

@@ -266,7 +266,7 @@ describe('validate: records', () => {
   const good = '10 00 00 00 02 6b 02 76 00'
   const malformed: readonly [string, string, string, number?][] = [
     ['length too high by one', '12 00 00 00 02 6b 02 76 00', 'length 9'],
-    ['length too low by one', '0e 00 00 00 02 6b 02 76 00', 'differs from its fields by 1'],
+    ['length too low by one', '0e 00 00 00 02 6b 02 76 00', 'differs from the size of its fields by 1'],
     ['length negative', '01 00 00 00 02 6b 02 76 00', 'length -1'],
     ['unterminated length varint', 'ff ff ff ff ff ff 02 76 00', 'more than 32 bits'],
     ['length below the minimum', '0a 00 00 00 01 01 00', 'length 5'],
@@ -289,7 +289,12 @@ describe('validate: records', () => {
     ['varint of 33 bits', '18 00 00 ff ff ff ff 1f 01 01 00 00 00', 'more than 32 bits'],
     ['timestamp delta beyond 2^53', '1c 00 fe ff ff ff ff ff ff ff ff 01 00 01 01', 'outside the range ±(2^53−1)'],
     ['bytes after the last record', '10 00 00 00 02 6b 02 76 00 00', '1 trailing bytes'],
-    ['the second record truncated', '10 00 00 00 02 6b 02 76 00 10 00 00 02 01', 'record 1 of 2: invalid record length 8', 2],
+    [
+      'the second record truncated',
+      '10 00 00 00 02 6b 02 76 00 10 00 00 02 01',
+      'record 1 of 2: invalid record length 8',
+      2
+    ],
     ['the same offset twice', '10 00 00 00 02 6b 02 76 00 10 00 00 00 02 6b 02 76 00', 'offset delta 0, expected 1', 2]
   ]
 

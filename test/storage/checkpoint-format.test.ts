@@ -76,7 +76,7 @@ describe('small files', () => {
 })
 
 describe('offset checkpoints', () => {
-  it('are written in Kafka\'s format and read back', () => {
+  it("are written in Kafka's format and read back", () => {
     const entries = [
       { topic: 'a-b', partition: 0, offset: 12 },
       { topic: 'a-b', partition: 3, offset: Number.MAX_SAFE_INTEGER },
@@ -103,7 +103,7 @@ describe('offset checkpoints', () => {
       ['0', 'line 2'],
       ['2\n0\n', 'line 1 is "2"'],
       ['0\n-1\n', 'line 2'],
-      ['0\n1\n', 'line 2 announces 1 entries, 0 follow'],
+      ['0\n1\n', 'line 2 declares 1 entries, but 0 follow'],
       ['0\n1\nt 0 1\nt 1 1\n', '2 follow'],
       ['0\n2\nt 0 1\nt 1\n', 'line 4 is "t 1"'],
       ['0\n1\nt 0 1 2\n', 'line 3'],

@@ -194,13 +194,13 @@ for (const [place, make] of BENCHES) {
         const flipped = good.slice()
         flipped[at]! ^= 0x40
         bench.writeFile('snapshots/5-2.snapshot', flipped)
-        await expectRefused(bench, /snapshot .*5-2\.snapshot has a? ?damaged/)
+        await expectRefused(bench, /snapshot .*5-2\.snapshot has a? ?corrupt/)
         if (place !== 'in memory') break
       }
       bench.writeFile('snapshots/5-2.snapshot', good.subarray(0, good.length - 1))
-      await expectRefused(bench, /snapshot .*5-2\.snapshot holds 9 of 10 data bytes/)
+      await expectRefused(bench, /snapshot .*5-2\.snapshot has 9 data bytes, expected 10/)
       bench.writeFile('snapshots/5-2.snapshot', good.subarray(0, 20))
-      await expectRefused(bench, /snapshot .*5-2\.snapshot has 20 bytes, less than its header/)
+      await expectRefused(bench, /snapshot .*5-2\.snapshot has 20 bytes, which is too short for the header/)
       await bench.removeFile('snapshots/5-2.snapshot')
       await expectRefused(bench, /snapshot .*5-2\.snapshot is missing/)
     })

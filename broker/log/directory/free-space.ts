@@ -71,7 +71,7 @@ export class FreeSpace {
     return fault(
       'KAFKA_STORAGE_ERROR',
       `low disk space: the volume of data.dir has ${Math.max(this.#freeBytes, 0)} bytes free, but writes require ` +
-        `at least ${this.#limitBytes} (log.min.free.bytes=${this.#deps.minFreeBytes})`,
+        `at least ${this.#limitBytes} bytes (log.min.free.bytes=${this.#deps.minFreeBytes})`,
       'free up disk space, delete or trim topics, or lower their retention.ms or retention.bytes; writes resume ' +
         'automatically'
     )
