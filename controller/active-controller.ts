@@ -1,14 +1,14 @@
 // The metadata state machine on top of Raft. Every controller applies committed entries to its image. The active
-// controller also takes commands, decides them on the newest state, and replies once the decision is committed.
+// controller also accepts commands, evaluates them against the latest state, and replies once the result is committed.
 //
-//   image          the committed and applied state, which brokers and admins see
-//   speculative    the image plus everything proposed in this term, on which the next command is decided
+//   image          the committed and applied state, which is visible to brokers and admin clients
+//   speculative    the image plus all entries proposed in this term; the next command is evaluated against it
 //
-// One command is one Raft entry, so its records are applied together or not at all. When leadership is lost the
-// speculative image is dropped. Its entries may still be committed, and then arrive through `committed` like all
-// others.
+// Each command produces one Raft entry, so its records are applied atomically. The only exception is a command for a
+// broker that has more partitions than fit in one entry; see `SPLITTABLE_COMMANDS`.
 //
-// The exception is a command about a broker with more partitions than fit in one entry: see `DIVISIBLE`.
+// When leadership is lost, the speculative image is discarded. Its entries may still be committed, in which case they
+// arrive through `committed` like any other entry.
 
 import { assert } from '../src/base/assert.ts'
 import {
@@ -34,12 +34,14 @@ import { handle, type Command, type CommandResult, type Decision, type ReplyOf }
 export interface CommittedEntry {
   readonly index: number
   readonly term: number
-  /** Empty for an entry that the Raft leader added itself, such as the first one of its term. */
+  /**
+   * The encoded records. Empty for a no-op entry that the Raft leader appended, such as the first entry of its term.
+   */
   readonly data: Uint8Array
 }
 
 export interface Leadership {
-  /** Node id of the Raft leader, -1 = unknown. */
+  /** The node id of the Raft leader, or -1 if it is unknown. */
   readonly leaderId: number
   readonly term: number
 }
@@ -48,37 +50,38 @@ export interface ActiveControllerDependencies {
   readonly nodeId: number
   readonly logger: Logger
   readonly metrics: Metrics
-  /** Most commands that may wait for their commit. */
+  /** The maximum number of commands that may be waiting to be committed. */
   readonly queueMax: number
   /**
-   * Appends one entry to the Raft log. False when this node does not lead any more. `committed` is called in a later
-   * turn of the event loop, never from within.
+   * Appends one entry to the Raft log. Returns false if this node is no longer the leader. `committed` is always called
+   * asynchronously, never from within this call.
    */
   propose(data: Uint8Array): boolean
-  /** Index of the last entry in the Raft log. Raft adds empty entries of its own between those proposed here. */
+  /** Returns the last index of the Raft log. Raft may append its own no-op entries between proposed entries. */
   lastIndex(): number
-  /** Resolves when a majority confirmed, after the call, that this node leads. Rejects when it does not lead. */
+  /** Resolves once a majority has confirmed, after this call, that this node is the leader. Rejects if it is not. */
   readBarrier(): Promise<void>
-  /** Called for each record that is decided, proposed or applied: see `RaftKeepAlive`. */
+  /** Called for each record that is generated, proposed or applied. See `RaftKeepAlive`. */
   readonly keepAlive?: () => void
-  /** host:port of a controller, for NOT_CONTROLLER answers. */
+  /** Returns the host:port of a controller, for use in NOT_CONTROLLER responses. */
   addressOf(nodeId: number): string
-  /** Both are called in the turn of the event loop in which the controller becomes active or stops being active. */
+  /** `activated` and `deactivated` are called synchronously when the controller becomes or ceases to be active. */
   activated(term: number): void
   deactivated(): void
-  /** Called for each entry applied, with the image after it. */
+  /** Called for each applied entry, with the resulting image. */
   applied(data: Uint8Array, delta: MetadataDelta, image: MetadataImage): void
   /** Called when a snapshot has replaced the image. */
   restored(image: MetadataImage): void
 }
 
-/** Most bytes of one Raft entry. The Raft store ends the node at an entry above 8 MiB. */
+/** The maximum size of one command's Raft entry. It must stay below 8 MiB, the Raft store's fatal limit. */
 const COMMAND_BYTES_MAX = 7 * 1024 * 1024
 
 /**
- * Commands that change every partition of a broker, at some 50 bytes each, and that no caller can split. When they
- * exceed one entry, the leading records go first, and the command is decided again on the result. A failover may lose
- * the later entries, so each handler orders its records such that the command is then submitted again.
+ * Commands that change every partition of a broker (about 50 bytes each) and that the caller cannot split. If the
+ * records exceed one entry, the leading records are proposed first and the command is evaluated again against the
+ * result. A failover may lose the later entries, so each handler orders its records in a way that causes the command to
+ * be resubmitted.
  */
 const DIVISIBLE: ReadonlySet<Command['kind']> = new Set([
   'registerBroker',
@@ -93,8 +96,8 @@ const DIVISIBLE: ReadonlySet<Command['kind']> = new Set([
 ])
 
 /**
- * NOT_CONTROLLER for a command that was proposed here and not committed yet: it may still take effect. Any other
- * NOT_CONTROLLER means that nothing was done.
+ * The NOT_CONTROLLER error for a command that was proposed but not yet committed, and so may still take effect. Any
+ * other NOT_CONTROLLER error means that the command had no effect.
  */
 export class OutcomeUnknown extends WeirError {}
 
@@ -103,10 +106,10 @@ interface Proposal {
   readonly next: MetadataImage
 }
 
-/** A command whose reply waits until everything up to `offset` is committed. */
+/** A command whose reply is deferred until all entries up to `offset` are committed. */
 interface PendingCommand {
   readonly offset: number
-  /** Set if the command itself made the entry at `offset`; undefined if it only waits for that entry. */
+  /** Set if this command proposed the entry at `offset`. Undefined if the command only waits for that entry. */
   readonly proposal: Proposal | undefined
   answer(): void
   fail(error: WeirError): void
@@ -114,14 +117,14 @@ interface PendingCommand {
 
 type Role =
   | { readonly kind: 'standby' }
-  /** Raft leader whose first entry is not applied yet, so it may not know everything that is committed. */
+  /** This node is the Raft leader but has not applied its term's first entry, so its image may be incomplete. */
   | { readonly kind: 'taking-over' }
   | { readonly kind: 'active'; speculative: MetadataImage }
 
 export class ActiveController {
   readonly #deps: ActiveControllerDependencies
   readonly #pending: Fifo<PendingCommand>
-  /** Raft indexes begin at 1. */
+  /** The initial offset is 0 because Raft indexes start at 1. */
   #image: MetadataImage = { ...EMPTY_IMAGE, offset: 0 }
   #role: Role = { kind: 'standby' }
   #leadership: Leadership = { leaderId: -1, term: 0 }
@@ -132,7 +135,7 @@ export class ActiveController {
     this.#pending = new Fifo(deps.queueMax)
   }
 
-  /** Committed and applied. */
+  /** The committed and applied metadata. */
   get image(): MetadataImage {
     return this.#image
   }
@@ -145,12 +148,12 @@ export class ActiveController {
   get pendingCommands(): number {
     return this.#pending.length
   }
-  /** How many commands were decided without any record. */
+  /** The number of commands so far that produced no records. */
   get commandsWithoutEffect(): number {
     return this.#commandsWithoutEffect
   }
 
-  /** The state on which the next command is decided. It includes proposals that are not committed yet. */
+  /** The state against which the next command is evaluated. It includes proposals that are not committed yet. */
   get latestImage(): MetadataImage {
     return this.#role.kind === 'active' ? this.#role.speculative : this.#image
   }
@@ -158,14 +161,16 @@ export class ActiveController {
   // ---- commands -----------------------------------------------------------------------------------------
 
   /**
-   * Resolves with the reply once the command's records, and everything decided before it, are committed and applied.
-   * Rejects with a WeirError: the refusal of the handler, THROTTLING_QUOTA_EXCEEDED when the queue is full,
-   * INVALID_REQUEST when the command makes too many records, NOT_CONTROLLER when this controller is not active, and its
-   * subclass OutcomeUnknown when it stopped being active while the command waited.
+   * Submits a command. Resolves with the reply once the command's records and all earlier records are committed and
+   * applied. Rejects with a WeirError, which is one of:
+   * - the error that the command handler returned;
+   * - THROTTLING_QUOTA_EXCEEDED if the queue is full;
+   * - INVALID_REQUEST if the records are too large, or `requestId` was used for a different kind of command;
+   * - NOT_CONTROLLER if this controller is not active;
+   * - OutcomeUnknown, a kind of NOT_CONTROLLER, if it stopped being active while the command was pending.
    *
-   * A command with a `requestId` is carried out once, however often it is submitted, also to later active controllers.
-   * If it changed anything, the same id gets the same reply, as long as the image remembers the request. Rejects with
-   * INVALID_REQUEST when the id was used for a command of another kind.
+   * A command with a `requestId` is executed only once, even if it is resubmitted after a failover. If it changed the
+   * metadata, a retry gets the same reply for as long as the image retains the request.
    */
   submit<C extends Command>(command: C, requestId = ''): Promise<ReplyOf<C['kind']>> {
     if (this.#role.kind !== 'active') return Promise.reject(new WeirError(this.notController()))
@@ -173,8 +178,8 @@ export class ActiveController {
       return Promise.reject(
         weirError(
           'THROTTLING_QUOTA_EXCEEDED',
-          `${this.#pending.length} commands wait for their commit (controller.queue.max)`,
-          'try again later'
+          `${this.#pending.length} commands are waiting to be committed, which is the limit (controller.queue.max)`,
+          'retry later'
         )
       )
     }
@@ -197,13 +202,16 @@ export class ActiveController {
         if (result.ok) resolve(result.value.reply)
         else reject(new WeirError(result.fault))
       }
-      // Even a refusal waits, since it may rest on proposed entries that could still be lost.
+      // Errors are deferred too, because they may be based on proposed entries that could still be lost.
       if (role.speculative.offset === this.#image.offset) answer()
       else this.#pending.push({ offset: role.speculative.offset, proposal, answer, fail: reject })
     })
   }
 
-  /** Linearizable: the image includes every command that was answered before the call. Rejects as `submit`. */
+  /**
+   * Performs a linearizable read: the image reflects every command that completed before this call. Rejects with
+   * NOT_CONTROLLER if this controller is not active.
+   */
   async read(): Promise<MetadataImage> {
     if (!this.isActive) throw new WeirError(this.notController())
     await this.#deps.readBarrier()
@@ -218,8 +226,8 @@ export class ActiveController {
     return {
       ...fault(
         'NOT_CONTROLLER',
-        `controller ${nodeId} is not the active one`,
-        known ? `ask controller ${leaderId}` : 'ask again: an election is under way'
+        `controller ${nodeId} is not the active controller`,
+        known ? `send the request to controller ${leaderId}` : 'an election is in progress; retry shortly'
       ),
       leader: known
         ? { id: leaderId, address: this.#deps.addressOf(leaderId), leaderEpoch: this.#leadership.term }
@@ -227,7 +235,7 @@ export class ActiveController {
     }
   }
 
-  /** The result differs from `result` only when a divisible command was decided again. */
+  /** Proposes the records of `result`. The returned result differs from it only if the command had to be split. */
   #proposeDecision<C extends Command>(
     role: { speculative: MetadataImage },
     command: C,
@@ -242,7 +250,8 @@ export class ActiveController {
     if (!first.ok) return { result, proposed: first }
     role.speculative = first.value.next
     const rest = handle(role.speculative, command, this.#deps.keepAlive)
-    // The first reply counts all partitions. A broker epoch, however, is the offset of the entry that registers it.
+    // Keep the first reply, whose counts cover all partitions. The exception is a registration, because the broker
+    // epoch must be the offset of the final entry.
     const keepsReply = rest.ok && command.kind !== 'registerBroker'
     return this.#proposeDecision(
       role,
@@ -260,8 +269,8 @@ export class ActiveController {
     if (data.length > COMMAND_BYTES_MAX) {
       return refuse(
         'INVALID_REQUEST',
-        `the command makes ${data.length} bytes of metadata, at most ${COMMAND_BYTES_MAX} are taken`,
-        'split it'
+        `the request produces ${data.length} bytes of metadata, the limit is ${COMMAND_BYTES_MAX}`,
+        'split it into smaller requests'
       )
     }
     return this.#deps.propose(data) ? ok({ delta, next }) : refuseWith(this.notController())
@@ -276,7 +285,7 @@ export class ActiveController {
 
   // ---- calls from Raft ----------------------------------------------------------------------------------
 
-  /** Called on each change of leader or term, before entries of that term are committed. */
+  /** Called whenever the leader or term changes, before any entries of the new term are committed. */
   leadershipChanged(leadership: Leadership): void {
     const led = this.#role.kind !== 'standby'
     const leads = leadership.leaderId === this.#deps.nodeId
@@ -287,13 +296,16 @@ export class ActiveController {
     if (leads) this.#role = { kind: 'taking-over' }
   }
 
-  /** Called with committed entries, each index once, in order. */
+  /** Applies committed entries. Each entry must be passed exactly once, in index order. */
   committed(entries: readonly CommittedEntry[]): void {
     for (const entry of entries) this.#apply(entry)
   }
 
   #apply(entry: CommittedEntry): void {
-    assert(entry.index === this.#image.offset + 1, () => `entry ${entry.index} follows ${this.#image.offset}`)
+    assert(
+      entry.index === this.#image.offset + 1,
+      () => `entry ${entry.index} must directly follow ${this.#image.offset}`
+    )
     const own = this.#ownProposal(entry)
     const delta = own?.delta ?? new MetadataDelta(this.#image)
     if (own === undefined) {
@@ -304,20 +316,20 @@ export class ActiveController {
     this.#answerUpTo(entry.index)
     if (this.#role.kind === 'taking-over' && entry.term === this.#leadership.term) {
       this.#role = { kind: 'active', speculative: this.#image }
-      this.#deps.logger.info('active controller', { term: entry.term, metadataOffset: entry.index })
+      this.#deps.logger.info('became the active controller', { term: entry.term, metadataOffset: entry.index })
       this.#deps.activated(entry.term)
     }
   }
 
-  /** If the entry was proposed here, the state after it was computed then and need not be computed again. */
+  /** Returns the pending proposal for `entry` if this node proposed it, so that its image need not be recomputed. */
   #ownProposal(entry: CommittedEntry): Proposal | undefined {
     const head = this.#pending.peek()
     if (this.#role.kind !== 'active' || head === undefined || head.offset !== entry.index) return undefined
-    // The command waits for an entry that Raft added itself.
+    // The command is waiting for a no-op entry that Raft appended.
     if (head.proposal === undefined) return undefined
     assert(
       entry.term === this.#leadership.term,
-      () => `entry ${entry.index} of term ${entry.term} is the one proposed here in ${this.#leadership.term}`
+      () => `entry ${entry.index} has term ${entry.term}, but was proposed in term ${this.#leadership.term}`
     )
     return head.proposal
   }
@@ -329,7 +341,7 @@ export class ActiveController {
     }
   }
 
-  /** Called when this node stops. Commands that still wait are rejected as when leadership is lost. */
+  /** Called on shutdown. Pending commands are rejected as if leadership had been lost. */
   close(): void {
     if (this.#role.kind === 'standby') return
     this.#leadership = { leaderId: -1, term: this.#leadership.term }
@@ -351,21 +363,21 @@ export class ActiveController {
 
   // ---- snapshots ----------------------------------------------------------------------------------------
 
-  /** A snapshot of the whole state at the last applied index. */
+  /** Returns a snapshot of the entire state at the last applied index. */
   takeSnapshot(): { readonly index: number; readonly data: Uint8Array } {
     return { index: this.#image.offset, data: encodeSnapshot(this.#image) }
   }
 
-  /** Replaces the state by a snapshot. Throws MetadataCodecError when this release cannot read it. */
+  /** Replaces the state with a snapshot. Throws MetadataCodecError if this release cannot read the snapshot. */
   restore(index: number, data: Uint8Array): void {
-    assert(this.#role.kind !== 'active', 'an active controller has everything committed already')
-    assert(index > this.#image.offset, () => `snapshot ${index} is ahead of ${this.#image.offset}`)
+    assert(this.#role.kind !== 'active', 'an active controller must not restore a snapshot')
+    assert(index > this.#image.offset, () => `snapshot ${index} must be ahead of metadata offset ${this.#image.offset}`)
     this.#image = decodeSnapshot(data, index)
     this.#deps.restored(this.#image)
   }
 }
 
-/** As many of `records` as fit in one entry. */
+/** Returns the longest prefix of `records` that fits in one entry. */
 function leadingRecords(records: Iterable<MetadataRecord>): readonly MetadataRecord[] {
   const leading: MetadataRecord[] = []
   let bytes = 0
@@ -377,9 +389,9 @@ function leadingRecords(records: Iterable<MetadataRecord>): readonly MetadataRec
   return leading
 }
 
-// ---- requests with an id --------------------------------------------------------------------------------------
+// ---- request deduplication ------------------------------------------------------------------------------------
 
-/** The reply that was given to this request before; undefined when it is new. */
+/** Returns the stored reply if this request has already been executed, and undefined otherwise. */
 function replayedReply<K extends Command['kind']>(
   image: MetadataImage,
   command: Command & { readonly kind: K },
@@ -390,14 +402,14 @@ function replayedReply<K extends Command['kind']>(
   if (answered.command !== command.kind) {
     return refuse(
       'INVALID_REQUEST',
-      `request id ${requestId} was used for ${answered.command}, now for ${command.kind}`,
-      'use each id for one request'
+      `request id ${requestId} was already used for ${answered.command} and cannot be reused for ${command.kind}`,
+      'use a new id for each request'
     )
   }
   return ok({ reply: (JSON.parse(answered.reply) ?? undefined) as ReplyOf<K>, records: [] })
 }
 
-/** The records of a decision, and one more with the reply, for when the request is sent again. */
+/** Returns the records of a decision, followed by a record that stores the reply for retries of the request. */
 function withReplyRecord(
   { records, reply }: Decision<unknown>,
   command: Command,

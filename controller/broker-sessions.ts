@@ -1,19 +1,19 @@
-// Detects failed brokers on the active controller, on monotonic time. Sessions are not replicated: a new active
-// controller begins a new session for every broker.
+// Detects failed brokers on the active controller, using the monotonic clock. Sessions are not replicated; a newly
+// active controller starts a fresh session for every broker.
 //
-// A broker counts as failed, and is fenced, when one of these happens:
-// - no heartbeat came within the session timeout
-// - its stream was lost, and the same incarnation opened no other within the grace period
-// - other brokers could not reach it: one is enough while it has no stream here, two are needed while it has one but is
-//   silent
+// A broker is considered failed, and is fenced, in any of these cases:
+// - No heartbeat arrived within the session timeout.
+// - Its stream was lost, and the same incarnation did not reconnect within the grace period.
+// - Other brokers report it as unreachable. One report is enough if it has no stream to this controller. Two are
+//   required if it has a stream but has stopped sending heartbeats.
 
 import type { Clock, Logger, Timer, Timers } from '../src/ports.ts'
 import type { DamagedRange } from '../src/rpc/messages.ts'
 import type { BrokerLimits } from './state/replica-capacity.ts'
 
-/** Interval of the session checks. If one comes later than another interval, this process was stalled. */
+/** The interval between session checks. A check that is late by more than this means that the process stalled. */
 const TICK_MS = 50
-/** Most reports of other brokers kept for one broker. */
+/** The maximum number of unreachability reports that are kept per broker. */
 const REPORTERS_MAX = 16
 
 export interface SessionsDependencies {
@@ -21,27 +21,27 @@ export interface SessionsDependencies {
   readonly timers: Timers
   readonly logger: Logger
   readonly sessionTimeoutMs: number
-  /** Whether a lost stream and reports of other brokers are hints that a broker failed. */
+  /** If true, a lost stream and reports from other brokers are treated as evidence that a broker has failed. */
   readonly hints: boolean
   readonly graceMs: number
-  /** Called when a broker counts as failed, and again at each check, also while it is fenced. */
+  /** Called when a broker is considered failed, and again on every later check, even if it is already fenced. */
   expire(brokerId: number, brokerEpoch: number, reason: string): void
   /** Called for each heartbeat. See `responsive`. */
   onHeartbeat(brokerId: number, isResponsive: boolean): void
 }
 
-/** State of a broker's data directory, as it reports it. */
+/** The state of a broker's data directory, as reported by the broker. */
 export interface BrokerStorage {
-  /** The broker takes no records for lack of space. */
+  /** True if the broker is rejecting produce requests because its disk is full. */
   readonly full: boolean
-  /** Most replicas that it can hold; 0 = no known limit. */
+  /** The maximum number of replicas that the broker can host, or 0 if no limit is known. */
   readonly replicasMax: number
-  /** Replicas whose log has failed and is not open again yet. */
+  /** The number of replicas whose log has failed and has not been reopened yet. */
   readonly failedReplicas: number
   readonly damaged: readonly DamagedRange[]
 }
 
-/** As many as a broker reports. They are scanned periodically, and listed in every DescribeCluster. */
+/** The same limit that brokers apply. The ranges are scanned periodically and listed in every DescribeCluster. */
 const DAMAGED_RANGES_MAX = 100
 const UNKNOWN_STORAGE: BrokerStorage = { full: false, replicasMax: 0, failedReplicas: 0, damaged: [] }
 
@@ -49,21 +49,21 @@ interface Session {
   readonly brokerId: number
   readonly brokerEpoch: number
   lastContactMs: number
-  /** Its last heartbeat said that it receives our responses, and no stream was opened or lost since. */
+  /** True if the last heartbeat confirmed that responses reach the broker, and no stream was opened or lost since. */
   receivesResponses: boolean
-  /** Metadata offset that the broker has applied, as it last said; -1 = not known yet. */
+  /** The metadata offset that the broker last reported as applied, or -1 if it is not known yet. */
   metadataOffset: number
-  /** As of its last heartbeat. */
+  /** The storage state from the broker's last heartbeat. */
   storage: BrokerStorage
-  /** When its volume became full; undefined while it has space. */
+  /** The time at which the broker's disk became full, or undefined while it has space. */
   fullSinceMs: number | undefined
-  /** When it last said that it is full. */
+  /** The time at which the broker last reported a full disk. */
   lastFullMs: number
-  /** Open streams of this registration. There may be two for a moment while the broker reconnects. */
+  /** The number of open streams of this registration. There may briefly be two while the broker reconnects. */
   streams: number
-  /** Id of the reporting broker → time of its last report. */
+  /** Maps the id of each broker that reported this broker as unreachable to the time of its last report. */
   readonly reports: Map<number, number>
-  /** The brokers that it is disconnected from, as of its last heartbeat. */
+  /** The brokers that this broker cannot reach, according to its last heartbeat. */
   disconnectedPeers: readonly number[]
 }
 
@@ -77,12 +77,12 @@ export class BrokerSessions {
   readonly #deps: SessionsDependencies
   readonly #sessions = new Map<number, Session>()
   readonly #waiters = new Set<Waiter>()
-  /** Timers that check a suspected broker after the grace period. */
+  /** Timers that re-check a suspected broker after the grace period. */
   readonly #scheduledChecks = new Set<Timer>()
   #timer: Timer | undefined
   #running = false
   #dueMs = 0
-  /** Ignore lost connections and reports until then: this process was stalled and may have caused them. */
+  /** Lost connections and reports are ignored until this time, because a stall of this process may have caused them. */
   #ignoreHintsUntilMs = -1
 
   constructor(deps: SessionsDependencies) {
@@ -96,7 +96,7 @@ export class BrokerSessions {
     this.#schedule()
   }
 
-  /** Called when it stops being active. Forgets all sessions. */
+  /** Called when this controller stops being active. Discards all sessions. */
   end(): void {
     this.#running = false
     if (this.#timer !== undefined) this.#deps.timers.cancel(this.#timer)
@@ -108,11 +108,11 @@ export class BrokerSessions {
     this.#waiters.clear()
   }
 
-  // ---- what is heard ------------------------------------------------------------------------------------
+  // ---- events -------------------------------------------------------------------------------------------
 
   /**
-   * Begins a new session for a registration, unless it has one. The broker may be fenced. Ignored while this controller
-   * is not active, since the session would be outdated by the next `begin`.
+   * Creates a session for a registration unless one exists. The broker may be fenced. Does nothing while this
+   * controller is not active, because the session would be stale by the next `start`.
    */
   started(brokerId: number, brokerEpoch: number): void {
     if (!this.#running || this.#sessions.get(brokerId)?.brokerEpoch === brokerEpoch) return
@@ -131,13 +131,13 @@ export class BrokerSessions {
     })
   }
 
-  /** The broker was unregistered, or registers anew. */
+  /** Removes the session of a broker that was unregistered. */
   ended(brokerId: number): void {
     this.#sessions.delete(brokerId)
     this.#checkWaiters()
   }
 
-  /** The broker was fenced: `whenAt` waits for it no longer. */
+  /** Called when a broker is fenced, so that `waitForOffset` stops waiting for it. */
   fenced(brokerId: number): void {
     for (const waiter of this.#waiters) waiter.brokers.delete(brokerId)
     this.#checkWaiters()
@@ -152,7 +152,7 @@ export class BrokerSessions {
     session.reports.clear()
   }
 
-  /** One stream of this registration was lost. */
+  /** Called when one of the broker's streams is lost. */
   disconnected(brokerId: number, brokerEpoch: number): void {
     const session = this.#current(brokerId, brokerEpoch)
     if (session === undefined) return
@@ -171,7 +171,7 @@ export class BrokerSessions {
     this.#deps.onHeartbeat(brokerId, session.receivesResponses)
   }
 
-  /** Comes with each heartbeat. */
+  /** Records the storage state from a heartbeat. */
   storage(brokerId: number, brokerEpoch: number, storage: BrokerStorage): void {
     const session = this.#current(brokerId, brokerEpoch)
     if (session === undefined) return
@@ -181,13 +181,13 @@ export class BrokerSessions {
     session.fullSinceMs = storage.full ? (session.fullSinceMs ?? this.#nowMs()) : undefined
   }
 
-  /** Comes with each heartbeat. Only brokers with a session are kept, which bounds the list. */
+  /** Records the unreachable peers from a heartbeat. Peers without a session are dropped, which bounds the list. */
   setDisconnectedPeers(brokerId: number, brokerEpoch: number, peers: readonly number[]): void {
     const session = this.#current(brokerId, brokerEpoch)
     if (session !== undefined) session.disconnectedPeers = [...new Set(peers.filter((id) => this.#sessions.has(id)))]
   }
 
-  /** Broker `reporterId` says that it cannot reach `brokerId`. */
+  /** Records that broker `reporterId` cannot reach broker `brokerId`. */
   unreachable(brokerId: number, reporterId: number): void {
     const session = this.#sessions.get(brokerId)
     if (session === undefined || brokerId === reporterId) return
@@ -196,13 +196,13 @@ export class BrokerSessions {
     if (session.streams === 0) this.#scheduleCheck(session, `unreachable for broker ${reporterId}`)
   }
 
-  // ---- what is known ------------------------------------------------------------------------------------
+  // ---- queries ------------------------------------------------------------------------------------------
 
-  /** Metadata offset that the broker has applied, -1 = unknown. */
+  /** Returns the metadata offset that the broker has applied, or -1 if it is unknown. */
   metadataOffset(brokerId: number): number {
     return this.#sessions.get(brokerId)?.metadataOffset ?? -1
   }
-  /** Limits for the placement of new partitions. */
+  /** Returns the broker limits that constrain the placement of new partitions. */
   limits(): BrokerLimits {
     const limited = [...this.#sessions.values()].filter(({ storage }) => storage.replicasMax > 0)
     return {
@@ -219,19 +219,19 @@ export class BrokerSessions {
   damaged(brokerId: number): readonly DamagedRange[] {
     return this.#sessions.get(brokerId)?.storage.damaged ?? []
   }
-  /** Brokers whose volume was full at some time within the last so many ms. */
+  /** Returns the brokers whose disk was full at any time in the last `ms` milliseconds. */
   fullWithin(ms: number): readonly number[] {
     return [...this.#sessions.values()]
       .filter(({ lastFullMs }) => this.#nowMs() - lastFullMs <= ms)
       .map(({ brokerId }) => brokerId)
   }
-  /** Brokers whose volume has been full for at least so many ms. */
+  /** Returns the brokers whose disk has been full for at least `ms` milliseconds. */
   fullFor(ms: number): readonly number[] {
     return [...this.#sessions.values()]
       .filter(({ fullSinceMs }) => fullSinceMs !== undefined && this.#nowMs() - fullSinceMs >= ms)
       .map(({ brokerId }) => brokerId)
   }
-  /** Whether the broker was heard within the session timeout. A new session counts as contact. */
+  /** True if the broker was in contact within the session timeout. Creating a session counts as contact. */
   isHeard(brokerId: number): boolean {
     const session = this.#sessions.get(brokerId)
     return session !== undefined && this.#nowMs() - session.lastContactMs < this.#deps.sessionTimeoutMs
@@ -239,16 +239,14 @@ export class BrokerSessions {
   isConnected(brokerId: number): boolean {
     return (this.#sessions.get(brokerId)?.streams ?? 0) > 0
   }
-  /** Brokers that exchange messages with this controller in both directions at present. They may be fenced. */
+  /** Returns the brokers that currently have a working two-way connection to this controller. They may be fenced. */
   responsive(): readonly number[] {
     return [...this.#sessions.values()]
       .filter((session) => session.receivesResponses && !this.#isSilent(session))
       .map(({ brokerId }) => brokerId)
   }
 
-  /**
-   * Resolves when each of `brokers` has applied `offset`, is fenced or has no session any more, or after `timeoutMs`.
-   */
+  /** Resolves when each of `brokers` has applied `offset`, been fenced or lost its session, or after `timeoutMs`. */
   whenAt(offset: number, brokers: Iterable<number>, timeoutMs: number): Promise<void> {
     return new Promise((resolve) => {
       const waiter: Waiter = {
@@ -281,14 +279,14 @@ export class BrokerSessions {
     }
   }
 
-  // ---- deciding -----------------------------------------------------------------------------------------
+  // ---- failure detection --------------------------------------------------------------------------------
 
   #current(brokerId: number, brokerEpoch: number): Session | undefined {
     const session = this.#sessions.get(brokerId)
     return session?.brokerEpoch === brokerEpoch ? session : undefined
   }
 
-  /** Checks the broker again after the grace period, since the same incarnation may reconnect meanwhile. */
+  /** Re-checks the broker after the grace period, which gives the same incarnation time to reconnect. */
   #scheduleCheck(session: Session, reason: string): void {
     if (!this.#deps.hints) return
     const heardMs = session.lastContactMs
@@ -297,7 +295,7 @@ export class BrokerSessions {
       const stillThere = this.#sessions.get(session.brokerId) === session
       if (!stillThere || session.streams > 0 || session.lastContactMs > heardMs) return
       const nowMs = this.#nowMs()
-      // An overdue session check means that this process was stalled. That check has to run first.
+      // If the periodic session check is overdue, this process has stalled. Let that check run first.
       if (nowMs >= this.#ignoreHintsUntilMs && nowMs - this.#dueMs <= TICK_MS) this.#expire(session, reason)
     })
     this.#scheduledChecks.add(timer)
@@ -315,9 +313,8 @@ export class BrokerSessions {
     const lateMs = nowMs - this.#dueMs
     this.#schedule()
     if (lateMs > TICK_MS) {
-      // Heartbeats of that time may still be unread in our sockets, so time in which this process was stalled does not
-      // count.
-      this.#deps.logger.warn('this controller stood still: sessions are extended', { stallMs: Math.round(lateMs) })
+      // Do not count the stall against the brokers, because their heartbeats may still be unread in the socket buffers.
+      this.#deps.logger.warn('controller stalled, extending broker sessions', { stallMs: Math.round(lateMs) })
       this.#ignoreHintsUntilMs = nowMs + this.#deps.sessionTimeoutMs
       for (const session of this.#sessions.values()) {
         session.lastContactMs = Math.min(session.lastContactMs + lateMs, nowMs)
@@ -335,8 +332,8 @@ export class BrokerSessions {
     for (const [reporterId, atMs] of session.reports) {
       if (nowMs - atMs > sessionTimeoutMs) session.reports.delete(reporterId)
     }
-    // A broker that still sends heartbeats here is not fenced because of reports: it would be unfenced at once, and so
-    // on.
+    // Reports alone do not fence a broker that still sends heartbeats. Its next heartbeat would unfence it, and it
+    // would flap between the two states.
     const silent = this.#isSilent(session)
     if (this.#deps.hints && silent && session.reports.size >= 2 && nowMs >= this.#ignoreHintsUntilMs) {
       this.#expire(session, 'unreachable for two brokers')

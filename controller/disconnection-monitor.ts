@@ -1,5 +1,5 @@
-// Finds the pairs of brokers that cannot reach each other, from their heartbeats, and moves leaderships and ISRs away
-// from them. Its state exists only on the active controller.
+// Uses heartbeats to detect pairs of brokers that cannot reach each other, and changes leaders and ISRs to work around
+// them. Runs only on the active controller.
 
 import type { ErrorBoundary } from '../src/error-boundary.ts'
 import type { MetadataImage } from '../src/metadata/image.ts'
@@ -8,8 +8,8 @@ import type { Disconnections } from './state/disconnected-brokers.ts'
 
 const CHECK_MS = 200
 /**
- * Number of consecutive checks that must find a disconnection. Brokers notice one fault up to a round of pings apart,
- * and a decision on the first report alone could leave the isolated broker in charge.
+ * The number of consecutive checks that must find a disconnection before it is acted on. Brokers notice the same
+ * failure up to one ping interval apart, so acting on the first report could leave the isolated broker as the leader.
  */
 const CHECKS_MIN = 3
 
@@ -17,9 +17,9 @@ export interface DisconnectionMonitorDependencies {
   readonly boundary: ErrorBoundary
   readonly logger: Logger
   image(): MetadataImage
-  /** The brokers that `brokerId` named as disconnected in its last heartbeat. */
+  /** Returns the brokers that `brokerId` reported as unreachable in its last heartbeat. */
   reportedBy(brokerId: number): readonly number[]
-  /** Submits the command. Resolves with false when it was not committed. */
+  /** Submits the `avoidDisconnections` command. Resolves with false if the command was not committed. */
   avoid(disconnections: Disconnections): Promise<boolean>
 }
 
@@ -27,7 +27,7 @@ export class DisconnectionMonitor {
   readonly #deps: DisconnectionMonitorDependencies
   #timer: Timer | undefined
   #checks = 0
-  /** The input of the last command. It visits every partition, so it is repeated only after a change. */
+  /** The input of the last command. The command scans every partition, so it is resubmitted only if this changes. */
   #handled: { readonly pairs: string; readonly offset: number } | undefined
 
   constructor(deps: DisconnectionMonitorDependencies) {
@@ -42,7 +42,7 @@ export class DisconnectionMonitor {
     })
   }
 
-  /** Called when it stops being active. */
+  /** Called when this controller stops being active. */
   end(): void {
     if (this.#timer !== undefined) this.#deps.boundary.cancel(this.#timer)
     this.#checks = 0
@@ -50,8 +50,8 @@ export class DisconnectionMonitor {
   }
 
   /**
-   * Only pairs of unfenced brokers that name each other. A broker that is paused or overloaded is named by others but
-   * names nobody; its session decides about it.
+   * Returns the pairs of unfenced brokers that both report each other as unreachable. One-sided reports are ignored:
+   * they suggest a paused or overloaded broker, which the session timeout handles.
    */
   current(): Disconnections {
     const { brokers } = this.#deps.image()

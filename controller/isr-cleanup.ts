@@ -1,13 +1,13 @@
-// Completes the fencing of brokers that stayed in an ISR because none of its other members was responsive. They are
-// removed as soon as one is, since the high watermark waits for them. Its state exists only on the active controller.
+// Removes fenced brokers that were kept in an ISR because no other member was responsive. They are removed once another
+// member becomes responsive, because they hold back the high watermark. Runs only on the active controller.
 
 import type { ErrorBoundary } from '../src/error-boundary.ts'
 import type { MetadataImage } from '../src/metadata/image.ts'
 import type { Clock } from '../src/ports.ts'
 
 /**
- * The first broker to return may be the faulty one, so the others get this many session timeouts to return too. Each
- * may still spend five heartbeat intervals on a controller that does not respond.
+ * The number of session timeouts to wait for the other ISR members after the first one returns, since that one may be
+ * the faulty broker. Each of them may still spend five heartbeat intervals on an unresponsive controller.
  */
 const RETURN_WAIT_SESSIONS = 3
 
@@ -16,20 +16,20 @@ export interface IsrCleanupDependencies {
   readonly clock: Clock
   readonly sessionTimeoutMs: number
   image(): MetadataImage
-  /** Submits `removeFencedPeers`. Resolves with false when it was not committed. */
+  /** Submits the `removeFencedPeers` command. Resolves with false if the command was not committed. */
   removeFencedPeers(brokerId: number): Promise<boolean>
 }
 
 export class IsrCleanup {
   readonly #deps: IsrCleanupDependencies
-  /** Brokers that may share an ISR with fenced brokers → the earliest time to remove those, monotonic ms. */
+  /** Maps each broker that may share an ISR with fenced brokers to the earliest time to remove them (monotonic ms). */
   readonly #dueMs = new Map<number, number>()
 
   constructor(deps: IsrCleanupDependencies) {
     this.#deps = deps
   }
 
-  /** Schedules a cleanup for every broker but `responsive`, whose ISRs have no fenced members. */
+  /** Schedules a cleanup for every broker except those in `responsive`, whose ISRs have no fenced members. */
   scheduleExcept(responsive: readonly number[]): void {
     for (const id of this.#deps.image().brokers.keys()) if (!responsive.includes(id)) this.#schedule(id)
   }

@@ -1,5 +1,5 @@
-// Collects where the logs of replicas end after a recovery of the quorum, and asks for the elections that need this.
-// Reports are not replicated: brokers repeat them until a partition has its leader.
+// Collects the log end offsets that replicas report after a quorum recovery, and triggers the leader elections that
+// depend on them. The reports are not replicated, because brokers resend them until the partition has a leader.
 
 import { partitionOf } from '../src/metadata/image.ts'
 import { awaitsLogEnds } from '../src/metadata/recovered-partition.ts'
@@ -24,7 +24,7 @@ export class LogEndElections {
     this.#logger = logger
   }
 
-  /** Rejects as `ActiveController.submit` does. */
+  /** Records a broker's report and elects leaders where possible. Rejects as `ActiveController.submit` does. */
   async report({ brokerId, brokerEpoch, logEnds }: ReportLogEndsRequest): Promise<void> {
     const changed = new Map<string, Reported>()
     for (const { topicId, partition, ...end } of logEnds) {
@@ -36,7 +36,7 @@ export class LogEndElections {
       changed.set(key, reported)
     }
     const partitions = await this.#controller.submit({ kind: 'electNewestLogs', partitions: [...changed.values()] })
-    if (partitions > 0) this.#logger.info('the replicas with the newest logs lead', { partitions })
+    if (partitions > 0) this.#logger.info('elected the most up-to-date replicas as leaders', { partitions })
     for (const [key, { topicId, partition }] of changed) {
       if (!this.#waitsFor(brokerId, topicId, partition)) this.#reported.delete(key)
     }

@@ -1,5 +1,5 @@
-// Background work of the active controller: keeps a session for every broker, fences failed brokers, gives a new
-// cluster its id, balances leaderships, and moves them away from brokers that cannot reach each other.
+// Runs the background tasks of the active controller: tracking broker sessions, fencing failed brokers, assigning the
+// id of a new cluster, rebalancing leaders, and moving leadership away from brokers that cannot reach each other.
 
 import { WeirError } from '../src/base/error-code.ts'
 import { ErrorBoundary, type BoundaryDependencies } from '../src/error-boundary.ts'
@@ -18,7 +18,7 @@ export interface MaintenanceDependencies extends BoundaryDependencies {
   readonly logger: Logger
   readonly metrics: Metrics
   readonly sessionTimeoutMs: number
-  /** Whether a lost stream and reports of other brokers are hints that a broker failed. */
+  /** If true, a lost stream and reports from other brokers are treated as evidence that a broker has failed. */
   readonly fenceOnHints: boolean
   readonly graceMs: number
   readonly rebalanceDelayMs: number
@@ -32,7 +32,7 @@ export class Maintenance {
   readonly #rebalancer: PreferredLeaderRebalancer
   readonly #disconnections: DisconnectionMonitor
   readonly #isrCleanup: IsrCleanup
-  /** Brokers for which a fence command is under way. */
+  /** The brokers for which a fence command is in flight. */
   readonly #fencing = new Set<number>()
 
   constructor(deps: MaintenanceDependencies) {
@@ -113,7 +113,7 @@ export class Maintenance {
     this.#boundary.spawn(this.#submit({ kind: 'formCluster', clusterId: this.#deps.clusterId }))
   }
 
-  /** Called when it stops being active. */
+  /** Called when this controller stops being active. */
   end(): void {
     this.#deps.metrics.gauge('weir_controller_active', 0)
     this.sessions.end()
@@ -121,7 +121,7 @@ export class Maintenance {
     this.#disconnections.end()
   }
 
-  /** Called for each committed entry while this controller is active. Sessions follow the registrations of brokers. */
+  /** Keeps sessions in step with broker registrations. Called for each committed entry on the active controller. */
   committed(delta: MetadataDelta): void {
     for (const id of delta.changedBrokers) {
       const broker = this.#deps.controller().image.brokers.get(id)
@@ -138,7 +138,7 @@ export class Maintenance {
   #fence(brokerId: number, brokerEpoch: number, reason: string): void {
     const controller = this.#deps.controller()
     if (this.#fencing.has(brokerId) || controller.image.brokers.get(brokerId)?.fenced !== false) return
-    this.#deps.logger.warn('broker is fenced', { broker: brokerId, brokerEpoch, reason })
+    this.#deps.logger.warn('fencing broker', { broker: brokerId, brokerEpoch, reason })
     this.#deps.metrics.count('weir_broker_fences_total')
     this.#fencing.add(brokerId)
     const responsive = this.sessions.responsive()
@@ -150,14 +150,14 @@ export class Maintenance {
     )
   }
 
-  /** Resolves with false when the command is refused. It is submitted again by the next check. */
+  /** Submits a command, and resolves with false if it is rejected. The next periodic check then resubmits it. */
   async #submit(command: Command): Promise<boolean> {
     try {
       await this.#deps.controller().submit(command)
       return true
     } catch (error) {
       if (!(error instanceof WeirError)) throw error
-      this.#deps.logger.debug('own decision not taken', { code: error.name, reason: error.message })
+      this.#deps.logger.debug('maintenance command rejected', { code: error.name, reason: error.message })
       return false
     }
   }

@@ -1,17 +1,18 @@
-// Sends committed metadata to brokers, without gaps: each has a reader on a ring of recent entries. A broker that is
-// further behind than the ring gets a whole image first.
+// Streams committed metadata to brokers without gaps. Each broker has a reader on a ring buffer of recent entries. A
+// broker that lags behind the start of the ring first receives a full image.
 //
-// A large batch is sent in parts: a broker that receives nothing for a few heartbeats takes the controller for dead.
+// A large batch is sent in parts, because a broker that receives nothing for a few heartbeats considers the controller
+// dead.
 //
-// Standby controllers keep the ring as well, so that brokers continue where they were after a failover.
+// Standby controllers maintain the ring too, so that brokers can resume from their current offset after a failover.
 
 import { assert } from '../src/base/assert.ts'
 import { encodeRecords, splitRecords } from '../src/metadata/codec.ts'
 import { recordsOf, type MetadataImage } from '../src/metadata/image.ts'
 
 /**
- * Records of the metadata offsets (fromOffset, toOffset]. With `image` they are the whole image at toOffset, and
- * fromOffset is -1.
+ * The records for the metadata offsets (fromOffset, toOffset]. If `image` is true, the records are the full image at
+ * `toOffset`, and `fromOffset` is -1.
  */
 export interface FeedBatch {
   readonly fromOffset: number
@@ -20,21 +21,21 @@ export interface FeedBatch {
   readonly records: readonly Uint8Array[]
 }
 
-/** Some consecutive records of a batch. */
+/** A slice of consecutive records from a batch. */
 export interface FeedPart extends FeedBatch {
   /** Number of records in the earlier parts of the batch. */
   readonly recordsBefore: number
   readonly hasMore: boolean
 }
 
-/** A part is closed once it has this many bytes. */
+/** The target size of a part. No more records are added once a part reaches this size. */
 export const PART_BYTES = 256 * 1024
 
 export interface FeedLimits {
-  /** Most entries and bytes kept for brokers that lag. A broker further behind gets an image. */
+  /** The capacity of the ring, in entries and in bytes. A broker that lags by more receives a full image. */
   readonly ringEntriesMax: number
   readonly ringBytesMax: number
-  /** A batch is closed once it has this many bytes. */
+  /** The target size of a batch. No more entries are added once a batch reaches this size. */
   readonly batchBytes: number
 }
 
@@ -50,18 +51,18 @@ interface Entry {
   readonly bytes: number
 }
 
-/** Replaces a dropped entry, so that its memory is freed at once. */
+/** A placeholder for an evicted entry, which lets the entry's records be garbage-collected immediately. */
 const DROPPED: Entry = { offset: -1, records: [], bytes: 0 }
 
 export class MetadataFeed {
   readonly #limits: FeedLimits
-  /** Entries with consecutive offsets. Those before `#from` are dropped and removed later. */
+  /** Entries with consecutive offsets. The slots before `#from` are evicted and are removed from the array lazily. */
   #entries: Entry[] = []
   #from = 0
   #bytes = 0
   #end: number
   #image: MetadataImage
-  /** The encoded records of `#image`, once they were needed. */
+  /** A lazily computed cache of the encoded records of `#image`. */
   #encoded: readonly Uint8Array[] | undefined
   readonly #readers = new Set<FeedReader>()
 
@@ -75,9 +76,9 @@ export class MetadataFeed {
     return this.#end
   }
 
-  /** Adds a committed entry, with the image after it. `flush` sends it to the readers. */
+  /** Adds a committed entry and the resulting image. Readers receive the entry on the next `flush`. */
   append(data: Uint8Array, image: MetadataImage): void {
-    assert(image.offset === this.#end + 1, () => `feed entry ${image.offset} follows ${this.#end}`)
+    assert(image.offset === this.#end + 1, () => `feed entry ${image.offset} must directly follow ${this.#end}`)
     this.#entries.push({ offset: image.offset, records: splitRecords(data), bytes: data.length })
     this.#bytes += data.length
     this.#end = image.offset
@@ -94,7 +95,7 @@ export class MetadataFeed {
     }
   }
 
-  /** Called when a snapshot has replaced the state, so that the entries in between are unknown. */
+  /** Clears the ring after a snapshot has replaced the state, because the intervening entries are unknown. */
   restart(image: MetadataImage): void {
     this.#entries = []
     this.#from = 0
@@ -104,17 +105,17 @@ export class MetadataFeed {
     this.#encoded = undefined
   }
 
-  /** Sends new entries to all readers. Called once after several calls of `append`. */
+  /** Sends new entries to all readers. Call it once after a series of `append` calls. */
   flush(): void {
     for (const reader of this.#readers) reader.pump()
   }
 
   /**
-   * Makes a reader for a broker that has everything up to `offset` (-1 = nothing). `send` takes one part, and returns
-   * false when no more may come before `resume`. By default each batch is a single part.
+   * Creates a reader for a broker that has all metadata up to `offset`, or none if `offset` is -1. `send` is called for
+   * each part, and returns false to pause the reader until `resume`. By default, each batch is sent as one part.
    */
   open(offset: number, send: (part: FeedPart) => boolean, partBytes = Infinity): FeedReader {
-    assert(offset <= this.#end, () => `reader at ${offset} is not ahead of ${this.#end}`)
+    assert(offset <= this.#end, () => `reader offset ${offset} must not exceed end offset ${this.#end}`)
     const next = (after: number) => {
       const batch = this.#next(after)
       return batch === undefined ? [] : partsOf(batch, partBytes)
@@ -144,14 +145,14 @@ export class MetadataFeed {
     return { fromOffset: after, toOffset: to, image: false, records }
   }
 
-  /** Encoded once for all brokers that connect at the same time. */
+  /** Returns the encoded image. The result is cached, so brokers that connect at the same time share it. */
   #imageRecords(): readonly Uint8Array[] {
     this.#encoded ??= encodeRecords(recordsOf(this.#image))
     return this.#encoded
   }
 }
 
-/** At least one part, even without records. */
+/** Splits a batch into parts. An empty batch yields one empty part. */
 function partsOf(batch: FeedBatch, partBytes: number): FeedPart[] {
   const { records } = batch
   const parts: FeedPart[] = []
@@ -166,12 +167,12 @@ function partsOf(batch: FeedBatch, partBytes: number): FeedPart[] {
 
 export class FeedReader {
   readonly #send: (part: FeedPart) => boolean
-  /** The parts of the batch after an offset; none when there is no batch yet. */
+  /** Returns the parts of the next batch after an offset, or an empty array if there are no newer entries. */
   readonly #next: (after: number) => FeedPart[]
   readonly #leave: () => void
   #cursor: number
   #blocked = false
-  /** The rest of the current batch. Empty unless `#blocked`. */
+  /** The unsent parts of the current batch. Empty unless `#blocked` is set. */
   #unsent: FeedPart[] = []
 
   constructor(
@@ -186,17 +187,17 @@ export class FeedReader {
     this.#leave = leave
   }
 
-  /** `send` returned false and `resume` was not called yet. */
+  /** True if `send` returned false and `resume` has not been called since. */
   get blocked(): boolean {
     return this.#blocked
   }
 
-  /** Metadata offset up to which everything was sent. */
+  /** The metadata offset up to which all records have been sent. */
   get cursor(): number {
     return this.#cursor
   }
 
-  /** Sends all there is. True when at least one part was sent. */
+  /** Sends parts until none are left or the reader is paused. Returns true if at least one part was sent. */
   pump(): boolean {
     let sent = false
     while (!this.#blocked) {

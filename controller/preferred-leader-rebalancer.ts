@@ -1,17 +1,17 @@
-// Moves leaderships back to preferred leaders that were unfenced for long enough, and away from brokers whose volume is
-// full or whose replica is damaged. Its state exists only on the active controller.
+// Moves leadership back to preferred leaders that have been unfenced for long enough, and away from brokers with a full
+// disk or a corrupt replica. Runs only on the active controller.
 
 import type { MetadataImage } from '../src/metadata/image.ts'
 import type { Clock, Timer, Timers } from '../src/ports.ts'
 import type { DamagedReplica } from './state/corrupt-replicas.ts'
 
-/** Most leaderships moved by one command. The others follow at the next check. */
+/** The maximum number of leader changes per command. Any remaining partitions are handled by the next check. */
 const MOVES_MAX = 500
 const FULL_CHECK_MS = 500
 /**
- * How long a volume must be full before leaderships move, and how long other volumes must have had space to take them.
- * Brokers that share one notice at different moments that it is full, and that it has space again; they must not hand
- * leaderships to each other.
+ * How long a disk must be full before leadership moves away (FULL_MS), and how long the new leader's disk must have had
+ * space (SPACE_MS). Brokers that share a disk notice changes in free space at different times, and these delays keep
+ * them from passing leadership back and forth.
  */
 const FULL_MS = 2_000
 const SPACE_MS = 3_000
@@ -19,17 +19,17 @@ const SPACE_MS = 3_000
 export interface RebalancerDependencies {
   readonly clock: Clock
   readonly timers: Timers
-  /** How long a broker must have been unfenced before it takes leaderships; 0 = they never move back. */
+  /** How long a broker must have been unfenced before leadership moves back to it. 0 disables rebalancing. */
   readonly delayMs: number
   image(): MetadataImage
-  /** Brokers whose volume has been full for at least so many ms. */
+  /** Returns the brokers whose disk has been full for at least `ms` milliseconds. */
   fullFor(ms: number): readonly number[]
-  /** Brokers whose volume was full at some time within the last so many ms. */
+  /** Returns the brokers whose disk was full at any time in the last `ms` milliseconds. */
   fullWithin(ms: number): readonly number[]
-  /** Brokers that cannot reach some other broker. */
+  /** Returns the brokers that cannot reach at least one other broker. */
   disconnected(): Iterable<number>
   rebalance(brokers: readonly number[], max: number): void
-  /** Moves the leaderships of the `full` brokers to others, but to none of `notTo`. */
+  /** Moves leadership away from the brokers in `full`, to brokers that are not in `excluded`. */
   leaveFullBrokers(full: readonly number[], notTo: readonly number[]): void
   damaged(): readonly (DamagedReplica & { readonly noGoodCopy: boolean })[]
   leaveDamagedReplicas(damaged: readonly DamagedReplica[]): void
@@ -37,9 +37,9 @@ export interface RebalancerDependencies {
 
 export class PreferredLeaderRebalancer {
   readonly #deps: RebalancerDependencies
-  /** Broker id → epoch of its registration, and since when this controller has seen it unfenced. */
+  /** Maps each broker id to its broker epoch and to the time since which this controller has seen it unfenced. */
   readonly #unfencedSince = new Map<number, { readonly epoch: number; readonly atMs: number }>()
-  /** Topics in which every preferred leader leads: nothing is to do until they change. */
+  /** The last topic map in which every partition had its preferred leader. The scan is skipped until it changes. */
   #balanced: MetadataImage['topics'] | undefined
   #timer: Timer | undefined
   #fullTimer: Timer | undefined
@@ -54,7 +54,7 @@ export class PreferredLeaderRebalancer {
     this.#scheduleFullCheck()
   }
 
-  /** Called when it stops being active. */
+  /** Called when this controller stops being active. */
   end(): void {
     if (this.#timer !== undefined) this.#deps.timers.cancel(this.#timer)
     if (this.#fullTimer !== undefined) this.#deps.timers.cancel(this.#fullTimer)
@@ -84,7 +84,7 @@ export class PreferredLeaderRebalancer {
     const nowMs = this.#deps.clock.monotonicMs()
     const ready: number[] = []
     const image = this.#deps.image()
-    // Damage that all replicas have may stay for long, and no other leader is better.
+    // Ignore corruption that affects all replicas. It may persist for a long time, and no other leader would be better.
     const repairing = this.#deps.damaged().filter(({ noGoodCopy }) => !noGoodCopy)
     const unfit = new Set([
       ...this.#deps.fullFor(0),

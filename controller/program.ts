@@ -1,4 +1,4 @@
-// A controller as a program: what the process around it needs to know.
+// Describes the controller to the generic node launcher: its configuration keys, startup and health check.
 
 import { CONTROLLER_KEYS } from '../src/config/keys.ts'
 import type { NodeProgram } from '../src/node/run.ts'

@@ -1,9 +1,10 @@
-// Makes the store of a stopped controller the seed of a new quorum, after a majority has lost its disks.
+// Turns the store of a stopped controller into the seed of a new quorum, after a majority of controllers lost their
+// disks.
 //
-// A recovery has a RECOVERY EPOCH, a number above every term and index of the old quorum; it is 0 in a quorum that was
-// never recovered. The seed's log becomes one snapshot with that number as its term and index, and the seed gives up
-// its vote, so that it bootstraps with empty stores as in a first start (raft/bootstrap.ts). recovery-gate.ts keeps
-// stores of different recovery epochs apart.
+// Each recovery has a RECOVERY EPOCH, which is a number above every term and index of the old quorum. It is 0 in a
+// quorum that has never been recovered. The seed's log is replaced by a snapshot with the epoch as its term and index.
+// The seed also becomes non-voting, so that it bootstraps together with the empty stores as in a first start (see
+// raft/bootstrap.ts). recovery-gate.ts keeps stores with different recovery epochs from communicating.
 
 import { weirError } from '../src/base/error-code.ts'
 import { decodeRecord, splitRecords } from '../src/metadata/codec.ts'
@@ -21,7 +22,7 @@ export { votersHash } from './raft-transport.ts'
 
 /** The start of 2025, in seconds since the Unix epoch. */
 const CLOCK_ZERO = 1_735_689_600
-/** Leader epochs have 31 bits. A wrong clock must not use them up, nor a recovery leave too few. */
+/** Leader epochs have only 31 bits. These limits keep a wrong clock or a recovery from exhausting them. */
 const CLOCK_MAX = 1_000_000_000
 const EPOCH_MAX = 2_000_000_000
 
@@ -34,9 +35,9 @@ export interface RecoveryPlan {
 }
 
 /**
- * Holds the directory's lock while it asks `confirm`, and changes nothing unless that says true. After a crash the
- * store is as it was, or recovered, or it refuses to start until this has run again. Rejects as `RaftStore.open` does,
- * and with INVALID_REQUEST when there is nothing to recover from.
+ * Recovers the quorum from the store in `options.dir`. Holds the directory lock while it calls `confirm`, and changes
+ * nothing unless that resolves with true. A crash leaves the store unchanged, fully recovered, or unable to start until
+ * the recovery is run again. Rejects as `RaftStore.open` does, and with INVALID_REQUEST if the store has no metadata.
  */
 export async function recoverQuorum(
   options: RaftStoreOptions,
@@ -45,13 +46,13 @@ export async function recoverQuorum(
 ): Promise<RecoveryPlan & { readonly recovered: boolean }> {
   const empty = weirError(
     'INVALID_REQUEST',
-    `data.dir ${options.dir} holds no metadata`,
-    'run this on a controller that has kept its disk'
+    `data.dir ${options.dir} contains no metadata`,
+    'run this command on a controller that still has its data'
   )
   if (!(await options.disk.exists(identityPathIn(options.dir)))) throw empty
   const store = await RaftStore.open({ ...options, forRecovery: true })
   try {
-    // Fail on a full volume, and do not wait for space.
+    // If the disk is full, fail instead of waiting for space.
     store.stopWaiting()
     const image = imageOf(store.loaded)
     if (image.clusterId === '') throw empty
@@ -66,7 +67,7 @@ export async function recoverQuorum(
   }
 }
 
-/** Applies all entries: those behind the saved commit index may have been committed as well. */
+/** Applies all entries, including those after the saved commit index, because they may have been committed too. */
 function imageOf({ snapshot, entries }: Loaded): MetadataImage {
   let image = snapshot === undefined ? EMPTY_IMAGE : decodeSnapshot(snapshot.data, snapshot.index)
   for (const { index, data } of entries) {
@@ -78,13 +79,16 @@ function imageOf({ snapshot, entries }: Loaded): MetadataImage {
   return image
 }
 
-/** The clock tells apart two recoveries that do not know of each other, as from two survivors of one quorum. */
+/**
+ * Chooses the recovery epoch. Using the clock gives different epochs to independent recoveries, such as from two
+ * survivors of the same quorum.
+ */
 function nextEpoch(highest: number, wallMs: number): number {
   const epoch = Math.max(highest + RECOVERY_GAP, Math.min(Math.floor(wallMs / 1000) - CLOCK_ZERO, CLOCK_MAX))
   if (epoch <= EPOCH_MAX) return epoch
   throw weirError(
     'INVALID_REQUEST',
-    `a recovery would need epoch ${epoch}, and the highest is ${EPOCH_MAX}`,
-    'copy the records to a new cluster while the brokers run'
+    `the recovery would need epoch ${epoch}, but the maximum is ${EPOCH_MAX}`,
+    'copy the records to a new cluster while the brokers are still running'
   )
 }

@@ -1,14 +1,14 @@
-// Converts Raft messages to protocol messages and back. A snapshot is sent as chunks, in order, on one stream.
+// Converts between Raft messages and their wire format. A snapshot is sent as ordered chunks on a single stream.
 
 import type { RaftMessage, RaftSnapshotChunk } from '../src/rpc/messages.ts'
 import { isMessageKind, type Message, type MessageFields, type MessageKind, type Snapshot } from './raft/types.ts'
 
 const CHUNK_BYTES = 256 * 1024
 const SNAPSHOT_BYTES_MAX = 1024 * 1024 * 1024
-/** What the protocol calls a bootstrap probe. It also has the older names `mark` and `voiceless`. */
+/** The wire name of a bootstrap probe. Likewise, `storeId` and `nonVoting` are `mark` and `voiceless` on the wire. */
 const BOOTSTRAP_PROBE = 'census'
 
-/** Gives more than one message only for a snapshot. Entry data is not copied. */
+/** Encodes a message. Only a snapshot yields more than one wire message. Entry data is not copied. */
 export function encodeMessage(message: Message): RaftMessage[] {
   if (message.kind !== 'snapshot') return [encodeFields(message.kind, message, null)]
   const { index, term, data } = message.snapshot
@@ -50,20 +50,20 @@ function encodeFields(kind: MessageKind, message: MessageFields, snapshot: RaftS
   }
 }
 
-/** Joins the chunks of a snapshot that arrives on one stream. */
+/** Reassembles a snapshot from the chunks that arrive on one stream. */
 export class SnapshotAssembly {
   #parts: Uint8Array[] = []
   #bytes = 0
   #first: RaftSnapshotChunk | undefined
 
-  /** Returns the snapshot with its last chunk. A chunk out of order drops what was received so far. */
+  /** Adds a chunk, and returns the snapshot if it is complete. An out-of-order chunk discards the partial snapshot. */
   add(chunk: RaftSnapshotChunk): Snapshot | undefined {
     if (chunk.position === 0) this.#begin(chunk)
     if (!this.#follows(chunk)) {
       this.#begin(undefined)
       return undefined
     }
-    // Copied, since a view would keep the whole received buffer in memory.
+    // Copy the data, because a view would keep the entire receive buffer in memory.
     this.#parts.push(new Uint8Array(chunk.data))
     this.#bytes += chunk.data.length
     if (!chunk.done) return undefined
@@ -102,14 +102,14 @@ function joined(parts: readonly Uint8Array[], bytes: number): Uint8Array {
   return data
 }
 
-/** Undefined for a chunk that is not the last, and for a kind that this release does not know. Entry data is copied. */
+/** Decodes a message and copies its entry data. Returns undefined for an incomplete snapshot or an unknown kind. */
 export function decodeMessage(encoded: RaftMessage, assembly: SnapshotAssembly): Message | undefined {
   const { from, to, term, index, logTerm, commit, reject, rejectHint, hintTerm, context } = encoded
   const kind = encoded.kind === BOOTSTRAP_PROBE ? 'bootstrap-probe' : encoded.kind
   if (!isMessageKind(kind)) return undefined
-  // Copied, since the entries stay in the Raft log, and a view would keep the whole received buffer in memory.
+  // Copy the data, because the entries stay in the Raft log and a view would keep the entire receive buffer in memory.
   const entries = encoded.entries.map((entry) => ({ ...entry, data: new Uint8Array(entry.data) }))
-  // It has every property already: V8 is slow to add one to the copy that a spread makes.
+  // Define every property up front, because V8 is slow to add a property to an object created by a spread.
   const fields = {
     from,
     to,

@@ -1,6 +1,6 @@
-// Runs the Raft core on real ports. Timers become ticks, and each Ready is persisted, sent and applied, one at a time.
-// Proposals of one turn of the event loop share one Ready, and so one synced write. A failed write of Raft state ends
-// the node.
+// Connects the Raft core to timers, storage and the network. Each Ready is persisted, sent and applied before the next
+// one starts. Proposals from the same event loop iteration share one Ready, and therefore one fsync. If a write of Raft
+// state fails, the node exits.
 
 import { deferred, withTimeout, type Deferred } from '../src/base/async.ts'
 import { weirError } from '../src/base/error-code.ts'
@@ -14,12 +14,12 @@ import type { RaftStore } from './store/raft-store.ts'
 const TUNING = {
   maxInflightMessages: 64,
   maxAppendBytes: 1024 * 1024,
-  /** Entries kept before a snapshot's end, so that a slow follower need not take the whole snapshot. */
+  /** The number of entries kept after compaction, so that a slow follower can catch up without a snapshot. */
   tailEntries: 1_000
 }
 const READ_TIMEOUT_MS = 2_000
 const PENDING_READS_MAX = 10_000
-/** A non-voting node logs every so many ticks what it waits for. */
+/** The interval, in ticks, at which a non-voting node logs what it is waiting for. */
 const REMINDER_TICKS = 500
 
 export interface RaftDriverDependencies {
@@ -61,12 +61,12 @@ export class RaftDriver {
   #applied: SnapshotMeta = { index: 0, term: 0 }
   #bytesSinceSnapshot = 0
   #snapshotIndex: number
-  /** This node's own snapshot that is being written, while the loop goes on. */
+  /** The background write of a local snapshot, if one is in progress. */
   #snapshotting: Promise<void> | undefined
   #running = false
   #scheduled = false
   #stopped = deferred<void>()
-  /** Set by `close` and after a failed write. Ticks, messages and Readys are ignored from then on. */
+  /** Set by `close` or after a failed write. From then on, ticks, messages and Ready batches are ignored. */
   #closed = false
 
   constructor(deps: RaftDriverDependencies, stateMachine: StateMachine) {
@@ -110,20 +110,20 @@ export class RaftDriver {
   status(): ReturnType<RaftNode['status']> {
     return this.#node.status()
   }
-  /** The part of `status` that is cheap to read. */
+  /** The subset of `status` that is cheap to read. */
   get raft(): Pick<RaftNode, 'term' | 'role' | 'commit'> {
     return this.#node
   }
 
-  /** Index of the last entry in the log, committed or not. */
+  /** The index of the last entry in the log, which may be uncommitted. */
   get lastIndex(): number {
     return this.#node.last
   }
 
   /**
-   * Appends one entry to the Raft log. False when this node does not lead, or leads in another term than the state
-   * machine knows, since `data` was decided on the log of that term. It is committed in a later turn of the event loop,
-   * never from within.
+   * Appends one entry to the Raft log. Returns false if this node is not the leader. Also returns false if the state
+   * machine has not seen the current term yet, because `data` was then derived from the log of an earlier term. The
+   * entry is always committed asynchronously, never from within this call.
    */
   propose(data: Uint8Array): boolean {
     if (this.#closed || this.#node.term !== this.#leadership.term) return false
@@ -132,7 +132,10 @@ export class RaftDriver {
     return taken !== undefined
   }
 
-  /** Resolves when a majority confirmed, after the call, that this node leads. Rejects with NOT_CONTROLLER. */
+  /**
+   * Resolves once a majority has confirmed, after this call, that this node is the leader (ReadIndex). Rejects with
+   * NOT_CONTROLLER otherwise.
+   */
   readBarrier(): Promise<void> {
     const context = ++this.#lastRead
     const full = this.#closed || this.#reads.size >= PENDING_READS_MAX
@@ -145,7 +148,7 @@ export class RaftDriver {
     })
   }
 
-  /** Transfers leadership to voter `to`. False when this node does not lead, or `to` may not. */
+  /** Starts a leadership transfer. Returns false if this node is not the leader or `to` is not a voting follower. */
   transfer(to: number): boolean {
     if (this.#closed) return false
     const begun = this.#orDie(() => this.#node.transfer(to))
@@ -153,7 +156,7 @@ export class RaftDriver {
     return begun
   }
 
-  /** Takes messages of other controllers. */
+  /** Processes messages from other controllers. */
   step(messages: readonly Message[]): void {
     if (this.#closed) return
     const node = this.#node
@@ -161,19 +164,19 @@ export class RaftDriver {
     this.#orDie(() => {
       for (const message of messages) node.step(message)
     })
-    // A new cluster has no leader to wait for.
+    // A new cluster has no leader yet, so the first voter campaigns without waiting for the election timeout.
     if (isNew && node.canVote && node.term === 0 && this.#deps.nodeId === this.#deps.voters[0]) {
       this.#orDie(() => {
         node.campaign()
       })
     }
     const fromLeader = messages.some(({ kind, term }) => isOfLeader(kind) && term === node.term)
-    // A deposed leader whose write hangs needs a tick to stand down.
+    // Do not postpone ticks on a deposed leader: if its write is blocked, it needs a tick to step down.
     this.#ticker.changed(fromLeader && this.#leadership.leaderId !== this.#deps.nodeId)
     this.#schedule()
   }
 
-  /** The connection from `nodeId` to this node broke. */
+  /** Called when the connection from `nodeId` to this node is lost. */
   connectionLost(nodeId: number): void {
     if (this.#closed) return
     this.#orDie(() => {
@@ -198,7 +201,7 @@ export class RaftDriver {
     this.#schedule()
   }
 
-  /** Resolves when no write is under way any more. */
+  /** Stops the driver and resolves when all pending writes have finished. */
   async close(): Promise<void> {
     this.#stop()
     this.#deps.store.stopWaiting()
@@ -217,14 +220,19 @@ export class RaftDriver {
     this.#reads.clear()
   }
 
-  /** After a failed write the content of the disk is unknown, so this node must send nothing more. */
+  /**
+   * Shuts the node down. After a failed write the state on disk is unknown, so the node must not send anything else.
+   */
   #die(error: unknown): void {
     if (this.#closed) return
     this.#stop()
-    this.#deps.die('the Raft state could not be written or applied', error)
+    this.#deps.die('failed to persist or apply Raft state', error)
   }
 
-  /** Requests and streams call the Raft node. It must not go on after a broken invariant, as they would. */
+  /**
+   * Calls into the Raft node, and shuts the node down if that throws. The callers are request and stream handlers,
+   * which would otherwise catch the error and let Raft continue with a broken invariant.
+   */
   #orDie<T>(change: () => T): T {
     try {
       return change()
@@ -243,26 +251,28 @@ export class RaftDriver {
     this.#schedule()
   }
 
-  /** Logs from time to time why this node takes no part in elections. */
+  /** Periodically logs why this node is not yet a voter. */
   #logWhyNonVoting(): void {
     if (this.#node.canVote || ++this.#nonVotingTicks % REMINDER_TICKS !== 0) return
     const { leaderId, unheard, replaced } = this.#node.status()
     const waitsFor =
       leaderId > 0
-        ? 'to catch up with the leader'
+        ? 'catching up with the leader'
         : replaced.length > 0
-          ? 'a leader: a data.dir was emptied. If this cluster never worked, empty those of all ' +
-            'controllers; else start the controllers that have their data. If no majority has, run ' +
-            '`weir quorum recover` on one that has, and empty the others'
-          : 'all controllers: the first start of a cluster needs each of them, later a majority will do'
-    this.#deps.logger.warn('no vote yet', {
+          ? 'a leader, because a data.dir was emptied. If this cluster has never worked, empty the data.dir of all ' +
+            'controllers. Otherwise start the controllers that still have their data. If they are not a majority, run ' +
+            '`weir quorum recover` on one of them and empty the data.dir of the others'
+          : 'all controllers: the first start of a cluster needs every controller, later starts need only a majority'
+    this.#deps.logger.warn('controller is not a voter yet', {
       waitsFor,
       unheard: unheard.join(),
       replaced: replaced.join()
     })
   }
 
-  /** Runs the loop in a later turn of the event loop, so that everything of this turn shares one Ready. */
+  /**
+   * Schedules the Ready loop for a later event loop iteration, so that all work from this iteration shares one Ready.
+   */
   #schedule(): void {
     if (this.#running || this.#scheduled || this.#closed || !this.#node.hasReady()) return
     this.#scheduled = true
@@ -286,7 +296,7 @@ export class RaftDriver {
   }
 
   async #handle(ready: Ready): Promise<void> {
-    if (ready.voterState?.canVote === true) this.#deps.logger.info('this controller may vote')
+    if (ready.voterState?.canVote === true) this.#deps.logger.info('controller became a voter')
     if (ready.immediate.length > 0) this.#deps.send(ready.immediate)
     this.#reportLeadership(ready)
     if (this.#needsSync(ready)) {
@@ -312,7 +322,7 @@ export class RaftDriver {
     this.#snapshotIfDue()
   }
 
-  /** A commit index need not be durable, since the node learns it again from the leader. */
+  /** True if `ready` must be written to disk. A new commit index alone need not be, since the leader resends it. */
   #needsSync(ready: Ready): boolean {
     if (ready.entries.length > 0 || ready.snapshot !== undefined || ready.voterState !== undefined) return true
     const { hardState } = ready
@@ -326,21 +336,21 @@ export class RaftDriver {
     if (leaderId === this.#leadership.leaderId && ready.term === this.#leadership.term) return
     this.#leadership = { leaderId, term: ready.term }
     this.#deps.metrics.gauge('weir_raft_term', ready.term)
-    this.#deps.logger.info('raft', { role: ready.role, term: ready.term, leaderId })
+    this.#deps.logger.info('Raft role changed', { role: ready.role, term: ready.term, leaderId })
     this.#stateMachine.leadershipChanged(this.#leadership)
     if (leaderId !== this.#deps.nodeId) this.#refuseReads()
   }
 
   /**
-   * Reports a change of leadership while a write is under way, which may take long on a full volume. Another controller
-   * may lead by now, and brokers must find it.
+   * Reports the loss of leadership to the state machine without waiting for the current write, which can block for a
+   * long time on a full disk. Another controller may be the leader by now, and brokers must be redirected to it.
    */
   #standDownWhileWriting(): void {
     const { leaderId, term } = this.#leadership
     const { role, term: now } = this.#node
     if (!this.#running || leaderId !== this.#deps.nodeId || (role === 'leader' && term === now)) return
     this.#leadership = { leaderId: -1, term }
-    this.#deps.logger.info('raft', { role, term, leaderId: -1 })
+    this.#deps.logger.info('Raft role changed', { role, term, leaderId: -1 })
     this.#stateMachine.leadershipChanged(this.#leadership)
     this.#refuseReads()
   }
@@ -353,7 +363,7 @@ export class RaftDriver {
     this.#deps.metrics.gauge('weir_raft_commit_index', last.index)
   }
 
-  /** Takes the snapshot now and writes it while the loop goes on, so that heartbeats and votes do not wait for it. */
+  /** Takes a snapshot if one is due. It is written in the background, so that it does not delay heartbeats or votes. */
   #snapshotIfDue(): void {
     const entries = this.#applied.index - this.#snapshotIndex
     const due = this.#bytesSinceSnapshot >= this.#deps.snapshotBytes || entries >= this.#deps.snapshotEntries
@@ -373,15 +383,21 @@ export class RaftDriver {
   async #saveSnapshot(snapshot: Snapshot): Promise<void> {
     const keepFrom = Math.max(1, snapshot.index + 1 - this.#tuning.tailEntries)
     if (!(await this.#deps.store.compactTo(snapshot, keepFrom))) {
-      this.#deps.logger.warn('no space for a snapshot: the next one is tried later', { bytes: snapshot.data.length })
+      this.#deps.logger.warn('not enough disk space for a metadata snapshot, will retry later', {
+        bytes: snapshot.data.length
+      })
       return
     }
     if (this.#closed) return
     this.#node.compact(snapshot)
-    this.#deps.logger.info('snapshot', { metadataOffset: snapshot.index, bytes: snapshot.data.length })
+    this.#deps.logger.info('wrote metadata snapshot', { metadataOffset: snapshot.index, bytes: snapshot.data.length })
   }
 }
 
 function notLeading() {
-  return weirError('NOT_CONTROLLER', 'this controller could not prove that it is the active one', 'ask again')
+  return weirError(
+    'NOT_CONTROLLER',
+    'this controller could not confirm that it is the active controller',
+    'retry the request'
+  )
 }

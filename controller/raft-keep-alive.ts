@@ -1,11 +1,12 @@
-// Heartbeats from within long work, while timers cannot fire. To fence a broker of many partitions may take longer than
-// the election timeout: without them each new leader would try it, be deposed meanwhile, and lose its proposal.
+// Sends Raft heartbeats from inside long synchronous work, when timers cannot fire. Fencing a broker with many
+// partitions can take longer than the election timeout. Without these heartbeats, each new leader would start that
+// work, be deposed before finishing it, and lose its proposal.
 
 import type { Clock } from '../src/ports.ts'
 import type { RaftNode } from './raft/node.ts'
 import { plainMessage, type Message } from './raft/types.ts'
 
-/** Calls between two looks at the clock. */
+/** The number of `step` calls between two reads of the clock. */
 const STEPS = 128
 
 export interface RaftKeepAliveDependencies {
@@ -27,12 +28,12 @@ export class RaftKeepAlive {
     this.#deps = deps
   }
 
-  /** Must be told all that the Raft core sends. */
+  /** Must be called with every message that the Raft core sends. */
   sent(messages: readonly Message[]): void {
     this.#lastReply = messages.findLast(({ kind }) => kind === 'heartbeat-reply') ?? this.#lastReply
   }
 
-  /** Call it for each item of a long loop. */
+  /** Sends keep-alive messages if they are due. Call it once per iteration of a long loop. */
   step(): void {
     if (++this.#steps % STEPS !== 0) return
     const nowMs = this.#deps.clock.monotonicMs()
@@ -41,7 +42,7 @@ export class RaftKeepAlive {
     this.#deps.send(this.#messages())
   }
 
-  /** They tell nothing new: the heartbeat commits nothing and confirms no read, and the reply is a duplicate. */
+  /** Returns messages that change no Raft state: heartbeats with no commit index or read round, or a repeated reply. */
   #messages(): readonly Message[] {
     const { nodeId, voters } = this.#deps
     const { role, term } = this.#deps.raft()

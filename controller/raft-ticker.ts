@@ -1,11 +1,11 @@
-// Gives the Raft core its ticks. To wake up is most of what an idle controller costs, so ticks in which nothing can
-// happen are given together with the next one that matters.
+// Drives the ticks of the Raft core. Wake-ups are most of an idle controller's CPU cost, so ticks that cannot trigger
+// anything are batched with the next tick that can.
 
 import type { Timer, Timers } from '../src/ports.ts'
 import type { RaftNode } from './raft/node.ts'
 import type { Role } from './raft/types.ts'
 
-/** Ticks in one heartbeat interval. */
+/** The number of ticks per heartbeat interval. */
 export const HEARTBEAT_TICKS = 3
 
 export interface RaftTickerDependencies {
@@ -18,7 +18,7 @@ export interface RaftTickerDependencies {
 export class RaftTicker {
   readonly #deps: RaftTickerDependencies
   #timer: Timer | undefined
-  /** Ticks that the timer gives, and the role for which that was decided. */
+  /** The number of ticks that the pending timer delivers. `#role` is the node's role when the timer was set. */
   #ticks = 1
   #role: Role = 'follower'
 
@@ -36,13 +36,14 @@ export class RaftTicker {
   }
 
   /**
-   * Must be called when the node has taken messages or hints. A follower sleeps until the next heartbeat is overdue,
-   * and no longer: a stall of this process must count as a few ticks only, or it would cause an election.
+   * Adjusts the timer. Must be called after the node has processed messages or a lost connection. A follower sleeps
+   * only until the next heartbeat is overdue, so that a stall of this process counts as just a few ticks and does not
+   * trigger an election.
    */
   changed(fromLeader: boolean): void {
     if (this.#timer === undefined) return
     const { node } = this.#deps
-    // With a steady beat the next tick would be half a tick away on average.
+    // Subtract half a tick, which is the average time until the next tick of a fixed-rate timer.
     if (fromLeader && node.hasJustHeardLeader) this.#sleep(HEARTBEAT_TICKS + 1, 0.5)
     else if (this.#ticks > 1 && !this.#maySleepOn()) this.#sleep(1, 0.5)
   }

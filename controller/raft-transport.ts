@@ -1,5 +1,5 @@
-// Sends and receives Raft messages: one stream to each other voter, opened again after a loss. Lost messages do no
-// harm, since Raft sends them again. A snapshot is sent in chunks on the same stream.
+// Sends and receives Raft messages over one stream per peer, reconnecting when a stream is lost. Lost messages are
+// harmless because Raft retransmits them. Snapshots are sent in chunks on the same stream.
 
 import { LogThrottle } from '../src/base/log-throttle.ts'
 import type { Clock, Logger, MessageStream, Network, Peer } from '../src/ports.ts'
@@ -10,10 +10,10 @@ import type { Message } from './raft/types.ts'
 import type { RecoveryGate } from './recovery-gate.ts'
 
 const RECONNECT_MS = 30
-/** Bytes of entries after which an envelope is closed, far below the largest message allowed. */
+/** The target size of the entries in one envelope, which is well below the maximum message size. */
 const ENVELOPE_BYTES = 512 * 1024
 const UNREACHABLE_LOG_MS = 30_000
-/** Minimum time between two log lines about the same reason, as a refused controller reconnects at once. */
+/** The minimum interval between log lines with the same reason, since a rejected controller reconnects immediately. */
 const REFUSAL_LOG_MS = 10_000
 const JOINED_RECOVERY = 'this controller has joined a recovered quorum'
 
@@ -24,15 +24,15 @@ export interface RaftTransportDependencies {
   readonly clock: Clock
   readonly network: Network
   readonly logger: Logger
-  /** Default: a quorum that is never recovered. */
+  /** If omitted, the recovery epoch is always 0. */
   readonly recovery?: RecoveryGate
-  /** Told to the other controllers: the volume of data.dir is nearly full. */
+  /** True if the disk of `data.dir` is nearly full. The value is sent to the other controllers. */
   isNearlyFull(): boolean
-  /** host:port of a controller; empty = not known yet. */
+  /** Returns the host:port of a controller, or an empty string if it is not known yet. */
   addressOf(nodeId: number): string
   receive(messages: readonly Message[]): void
   unreachable(nodeId: number): void
-  /** The stream from controller `nodeId` to this one broke, so that controller may have died. */
+  /** Called when the stream from controller `nodeId` is lost, which suggests that the controller has failed. */
   connectionLost(nodeId: number): void
   snapshotSent(nodeId: number, ok: boolean): void
 }
@@ -41,17 +41,17 @@ interface Link {
   readonly to: number
   peer: Peer | undefined
   stream: MessageStream<RaftEnvelope, RaftReceipt> | undefined
-  /** The stream's buffer is full. New messages are dropped until it has drained. */
+  /** True while the stream's buffer is full. New messages are dropped until it drains. */
   blocked: boolean
-  /** Chunks of a snapshot that are still to be sent. Heartbeats are sent between them. */
+  /** The snapshot chunks that remain to be sent. Heartbeats are interleaved with them. */
   chunks: RaftMessage[]
-  /** A snapshot was sent on this stream. If the stream breaks, it may not have arrived. */
+  /** True if a snapshot was sent on this stream. If the stream is lost, the snapshot may not have arrived. */
   carriedSnapshot: boolean
-  /** Time of the next attempt to connect, monotonic ms. */
+  /** The earliest time for the next connection attempt, in monotonic milliseconds. */
   retryAtMs: number
-  /** What the last envelope says of this controller's volume. */
+  /** The `nearlyFull` flag that was sent in the last envelope. */
   nearlyFull: boolean
-  /** What the hello of this stream says. */
+  /** The recovery epoch that was sent in this stream's hello message. */
   recoveryEpoch: number
 }
 
@@ -61,7 +61,7 @@ export class RaftTransport {
   readonly #unreachableLog = new LogThrottle<number>(UNREACHABLE_LOG_MS)
   readonly #lastHeardMs = new Map<number, number>()
   readonly #nearlyFull = new Set<number>()
-  /** Streams that other controllers opened to this one, with the sender's id once its hello was accepted. */
+  /** Maps each incoming stream to the id of its sender, or to undefined until its hello has been accepted. */
   readonly #accepted = new Map<MessageStream<RaftReceipt, RaftEnvelope>, number | undefined>()
   #refusal = { last: '', atMs: 0 }
   #closed = false
@@ -84,17 +84,17 @@ export class RaftTransport {
     }
   }
 
-  /** When a controller was last heard, monotonic ms. */
+  /** Returns the time of the last message from a controller, in monotonic milliseconds. */
   lastHeardMs(nodeId: number): number | undefined {
     return this.#lastHeardMs.get(nodeId)
   }
 
-  /** Whether a controller has an open stream to this one. */
+  /** True if controller `nodeId` has an open stream to this controller. */
   isConnected(nodeId: number): boolean {
     return [...this.#accepted.values()].includes(nodeId)
   }
 
-  /** Whether the volume of a controller was nearly full when that one was last heard. */
+  /** True if the disk of a controller was nearly full according to its last message. */
   isNearlyFull(nodeId: number): boolean {
     return nodeId === this.#deps.nodeId ? this.#deps.isNearlyFull() : this.#nearlyFull.has(nodeId)
   }
@@ -144,7 +144,7 @@ export class RaftTransport {
     link.carriedSnapshot = false
     stream.handle({
       message: () => {
-        /* receipts say nothing */
+        /* Receipts carry no information. */
       },
       drain: () => {
         if (link.stream !== stream) return
@@ -187,7 +187,7 @@ export class RaftTransport {
     }
   }
 
-  /** Takes the stream that another controller opened. */
+  /** Accepts a stream that another controller has opened. */
   accept(stream: MessageStream<RaftReceipt, RaftEnvelope>): void {
     let from: number | undefined
     let recoveryEpoch = 0
@@ -233,12 +233,12 @@ export class RaftTransport {
 
   #check(hello: RaftHello): string | undefined {
     const { nodeId, clusterId, voters } = this.#deps
-    if (hello.clusterId !== clusterId) return `cluster.id ${hello.clusterId} is not ${clusterId}`
-    if (hello.to !== nodeId) return `looks for controller ${hello.to}, this is ${nodeId}: check controllers=`
+    if (hello.clusterId !== clusterId) return `the peer has cluster.id ${hello.clusterId}, expected ${clusterId}`
+    if (hello.to !== nodeId) return `the peer expected controller ${hello.to} but reached ${nodeId}: check controllers=`
     if (hello.votersHash !== quorumName(voters, hello.recoveryEpoch ?? 0)) {
-      return 'its list of controllers differs from ours: check controllers='
+      return 'the peer has a different list of controllers: check controllers='
     }
-    return voters.includes(hello.from) ? this.#deps.recovery?.admit(hello) : `controller ${hello.from} is no voter`
+    return voters.includes(hello.from) ? this.#deps.recovery?.admit(hello) : `controller ${hello.from} is not a voter`
   }
 
   #logRefusal(from: number | undefined, reason: string): void {
@@ -246,20 +246,20 @@ export class RaftTransport {
     const { last } = this.#refusal
     if (last === reason && nowMs - this.#refusal.atMs < REFUSAL_LOG_MS) return
     this.#refusal = { last: reason, atMs: nowMs }
-    this.#deps.logger.error('controller refused', { from, reason })
+    this.#deps.logger.error('rejected connection from controller', { from, reason })
   }
 
   close(): void {
     this.#closed = true
     for (const link of this.#links.values()) {
-      link.stream?.destroy('controller stops')
+      link.stream?.destroy('controller is shutting down')
       link.peer?.close()
     }
     for (const stream of this.#accepted.keys()) stream.end()
   }
 }
 
-/** Sends chunks of the snapshot until the stream's buffer is full, one in each envelope. */
+/** Sends snapshot chunks, one per envelope, until the stream's buffer is full. */
 function sendChunks(link: Link): void {
   while (!link.blocked && link.chunks.length > 0) {
     const chunk = link.chunks.shift()!
@@ -267,7 +267,7 @@ function sendChunks(link: Link): void {
   }
 }
 
-/** The messages of each envelope. */
+/** Encodes messages and groups them into envelopes of about ENVELOPE_BYTES. */
 function envelopes(messages: readonly Message[]): readonly RaftMessage[][] {
   const all: RaftMessage[][] = []
   let room = 0
@@ -284,12 +284,12 @@ function envelopes(messages: readonly Message[]): readonly RaftMessage[][] {
   return all
 }
 
-/** Has the recovery epoch in it, so that releases that know nothing of recoveries refuse a recovered controller. */
+/** Identifies the quorum. It includes the recovery epoch, so that releases without recovery reject a recovered peer. */
 function quorumName(voters: readonly number[], recoveryEpoch: number): string {
   return recoveryEpoch === 0 ? votersHash(voters) : `${votersHash(voters)}@${recoveryEpoch}`
 }
 
-/** Equal on two controllers if their sets of voters are equal: the sorted ids. */
+/** Returns the sorted voter ids as a string, which is equal on two controllers if they have the same voters. */
 export function votersHash(voters: readonly number[]): string {
   return [...voters].sort((a, b) => a - b).join(',')
 }

@@ -1,5 +1,5 @@
-// Keeps the controllers of a recovered quorum apart from those of the quorum before it. quorum-recovery.ts says what a
-// recovery epoch is.
+// Prevents the controllers of a recovered quorum from communicating with those of the previous quorum. See
+// quorum-recovery.ts for the definition of a recovery epoch.
 
 import type { Logger } from '../src/ports.ts'
 import type { RaftHello } from '../src/rpc/messages.ts'
@@ -27,28 +27,35 @@ export class RecoveryGate {
     return this.#deps.status().canVote
   }
 
-  /** Why the sender of `hello` is refused; undefined when it is not. An empty store joins a later recovery. */
+  /**
+   * Returns the reason for rejecting the sender of `hello`, or undefined to accept it. If the local store is empty, it
+   * adopts the sender's newer recovery epoch.
+   */
   admit({ from, recoveryEpoch = 0, canVote }: RaftHello): string | undefined {
     if (recoveryEpoch === this.epoch) return undefined
     if (recoveryEpoch < this.epoch) {
-      return `it has not joined recovery ${this.epoch} of the quorum, which it does only with an empty data.dir`
+      return `the peer has not joined quorum recovery ${this.epoch}; restart it with an empty data.dir`
     }
     const own = this.#deps.status()
     if (!own.canVote && own.last === 0) {
-      this.#deps.logger.info('joins a recovered quorum', { recoveryEpoch, from })
+      this.#deps.logger.info('joining recovered quorum', { recoveryEpoch, from })
       this.#deps.store.joinRecovery(recoveryEpoch).catch((error: unknown) => {
-        this.#deps.die('the recovery epoch could not be written', error)
+        this.#deps.die('failed to persist the recovery epoch', error)
       })
       return undefined
     }
-    const reason = `controller ${from} is of recovery ${recoveryEpoch} of the quorum, and this data.dir is from before`
-    // A voter proves that an empty store has taken this one's place. Two such old stores could elect a second leader.
-    // A seed that waits proves nothing: it may have been recovered by mistake, beside a quorum that works.
+    const reason = `controller ${from} belongs to quorum recovery ${recoveryEpoch}, but this data.dir predates that recovery`
+    // Exit only if the peer is a voter. That proves that an empty store has replaced this one, and two such stale
+    // stores could elect a second leader. A non-voting seed proves nothing, since it may have been recovered by mistake
+    // while the old quorum still works.
     if (canVote === true) this.#deps.die(`${reason}: start this controller with an empty data.dir`)
     return reason
   }
 
-  /** False for the campaign of a store that lacks the seed's snapshot: the empty stores alone are a majority. */
+  /**
+   * Returns false for a vote request from a store that lacks the seed's snapshot. Otherwise the empty stores, which
+   * form a majority, could elect a leader that has no metadata.
+   */
   passes({ kind, logTerm }: Message): boolean {
     return (kind !== 'pre-vote' && kind !== 'vote') || logTerm >= this.epoch
   }

@@ -1,4 +1,4 @@
-// Composition root of a controller: makes its parts, connects them, and starts and stops them in order.
+// The composition root of a controller. It creates and wires the components, and starts and stops them in order.
 
 import { WeirError, weirError } from '../src/base/error-code.ts'
 import { formatValue, type ControllerConfig, type NodeAddress } from '../src/config/keys.ts'
@@ -45,33 +45,35 @@ const POLL_MS = 5
 
 export interface ControllerStatus {
   readonly active: boolean
-  /** Raft leader as far as this node knows, -1 = unknown. */
+  /** The id of the Raft leader as far as this node knows, or -1 if it is unknown. */
   readonly leaderId: number
   readonly term: number
-  /** Last applied metadata offset. */
+  /** The last applied metadata offset. */
   readonly metadataOffset: number
 }
 
 export interface RunningController {
   readonly id: number
-  /** host:port of the gRPC listener. */
+  /** The host:port of the gRPC listener. */
   readonly address: string
   status(): ControllerStatus
   readonly authorizeHttpRequest: HttpAuthorizer
-  /** Transfers Raft leadership if this node has it, ends all streams and closes the store. */
+  /** Transfers Raft leadership if this node is the leader, then closes all streams and the store. */
   close(): Promise<void>
 }
 
 export interface ControllerOptions {
-  /** Addresses of the voters. Default: `config.controllers`. Tests learn the ports only later. */
+  /**
+   * Returns the voters' addresses. Defaults to `config.controllers`. Used by tests that learn the ports after startup.
+   */
   readonly controllers?: () => readonly NodeAddress[]
-  /** Called before the controller starts, for checkers that watch its parts. */
+  /** Called before the controller starts, so that test checkers can observe its components. */
   readonly observe?: (inside: { readonly controller: ActiveController; readonly driver: RaftDriver }) => void
 }
 
 /**
- * Rejects when this node is not one of the voters, when its data directory belongs to another node, is in use or
- * damaged, or when the address cannot be bound.
+ * Starts a controller. Rejects if this node is not one of the voters, if its data directory is in use, is corrupt or
+ * belongs to another node, or if the listen address cannot be bound.
  */
 export async function startController(
   config: ControllerConfig,
@@ -84,8 +86,8 @@ export async function startController(
   if (!voters.includes(nodeId)) {
     throw weirError(
       'INVALID_CONFIG',
-      `node.id=${nodeId} is none of controllers=${formatValue(config.controllers)}`,
-      'correct one of the two: `controllers` is the same on every controller'
+      `node.id=${nodeId} is not listed in controllers=${formatValue(config.controllers)}`,
+      'correct node.id or `controllers`; `controllers` must be the same on every controller'
     )
   }
   const store = await RaftStore.open({
@@ -413,11 +415,11 @@ function dataDirectory(config: ControllerConfig, ports: Ports, store: RaftStore)
     metrics: ports.metrics,
     lostFile: () => store.lostFile(),
     measured: (space) => store.measured(space),
-    // Its votes and acknowledgements are lost, so it must send nothing more.
+    // The node has lost its votes and acknowledgments, so it must not send anything else.
     onLost: (path) => {
       ports.die(
-        `${path} was removed or replaced while this controller ran. Started again with an empty data.dir it ` +
-          'votes when it has caught up with the other controllers; with a part of its files left it refuses to start'
+        `${path} was removed or replaced while this controller was running. Restart it with an empty data.dir, and it ` +
+          'will vote again once it has caught up. It cannot start from a partial data.dir'
       )
     }
   })
@@ -437,7 +439,7 @@ async function stop(parts: Parts, ports: Ports, listener: Listener, store: RaftS
   await store.close()
 }
 
-/** Transfers leadership to the most advanced voter that was heard lately, so that no election is needed. */
+/** Transfers leadership to the most up-to-date voter that is in recent contact, to avoid an election timeout. */
 async function handOver({ config, driver, controller, transport, delays }: Parts, clock: Clock): Promise<void> {
   const nodeId = config['node.id']
   if (controller.leadership.leaderId !== nodeId) return

@@ -1,22 +1,25 @@
-// Lets a standby take over from an active controller that brokers cannot reach. Raft does not notice that fault while
-// the controllers reach each other, and those brokers would not serve for as long as it lasts.
+// Lets a standby take over from an active controller that brokers cannot reach. Raft does not detect this failure while
+// the controllers can reach each other, and the affected brokers would be unavailable for as long as it lasts.
 //
-// Such a broker keeps asking the standbys for the active controller, so they can tell it from one that is down.
-// Whether it is fenced does not matter: if only the responses are lost, its requests may keep its session alive.
+// Such a stranded broker keeps asking the standbys for the active controller, which distinguishes it from a broker that
+// is down. Whether it is fenced is irrelevant: if only responses are lost, its requests may keep its session alive.
 
 import type { MetadataImage } from '../src/metadata/image.ts'
 import type { Clock, Logger } from '../src/ports.ts'
 
-/** A broker is stranded when one process was redirected this often and for this long to the same active controller. */
+/** A broker is stranded once the same process has been redirected this many times, over this long, within one term. */
 const REDIRECTS_MIN = 3
 const STRANDED_AFTER_MS = 2_000
-/** A broker that has not asked for this long no longer counts, ms. */
+/** A broker's redirects are discarded if there has been no new one for this long. */
 const FORGET_AFTER_MS = 5_000
-/** Least time between two requests to take over while more brokers are stranded than served, ms. */
+/** The minimum interval between takeover requests while most brokers are stranded. */
 const URGENT_INTERVAL_MS = 3_000
-/** The same for fewer. The others may not reach this controller, and leadership must not go back and forth. */
+/**
+ * The minimum interval between takeover requests otherwise. It is long to keep leadership from flapping, since the
+ * other brokers may be unable to reach this controller.
+ */
 const INTERVAL_MS = 300_000
-/** A takeover may not help, so the urgent interval doubles with each, until no broker is stranded for this long, ms. */
+/** The urgent interval doubles with each takeover, and is reset once no broker has been stranded for this long. */
 const BACKOFF_RESET_MS = 60_000
 
 export interface StrandedBrokersDependencies {
@@ -26,7 +29,7 @@ export interface StrandedBrokersDependencies {
     readonly image: MetadataImage
     readonly leadership: { readonly leaderId: number; readonly term: number }
   }
-  /** Asks the active controller to transfer its leadership to this one. */
+  /** Requests a leadership transfer from the active controller to this controller. */
   takeOver(leaderId: number): void
 }
 
@@ -40,18 +43,18 @@ interface Redirects {
 
 export class StrandedBrokers {
   readonly #deps: StrandedBrokersDependencies
-  /** By the id of a registered broker. */
+  /** The recent redirects of each registered broker, keyed by broker id. */
   readonly #redirects = new Map<number, Redirects>()
   #requestedMs = -Infinity
   #lastStrandedMs = -Infinity
-  /** Requests to take over since the backoff was reset. */
+  /** The number of takeover requests since the backoff was reset. */
   #requests = 0
 
   constructor(deps: StrandedBrokersDependencies) {
     this.#deps = deps
   }
 
-  /** Called when this standby sends a broker to the active controller. */
+  /** Called when this standby redirects a broker to the active controller. */
   redirected(brokerId: number, incarnationId: string | undefined): void {
     const {
       clock,

@@ -1,56 +1,68 @@
-// Which stores may vote. A controller whose data directory was emptied has forgotten its votes and acknowledgements. If
-// it went on as a voter, a term could get two leaders and a committed entry could be lost. So a new store begins as
-// NON-VOTING: it grants no vote, does not campaign, and no leader counts its replies for commits, reads or
-// check-quorum. It does take entries and snapshots, as every follower does. Each store has an id, drawn at random when
-// its directory is made, which tells it from earlier stores of the same node. There are n voters, of which q are a
-// majority. A store may vote after either of two events.
+// Decides which Raft stores may vote.
 //
-// (1) The bootstrap of a new cluster. Non-voting stores tell each other their ids in `bootstrap-probe` messages. A
-//     store that knows the ids of all n fixes this list as its VOTER SET: it saves the list, tells it to the others,
-//     and never fixes another. It becomes a voter when all n have fixed the same list, or when a store that may vote
-//     already has fixed it. Each store fixes one list only, so two different lists have no store in common. Unless
-//     every directory is emptied in between there is one bootstrap, and its members were empty and had promised nothing
-//     when they fixed the list. A store that is made later is in no list that can be completed, since the others have
-//     fixed another one and tell it so. Hence the first start needs all voters once; later starts need a majority. The
-//     list survives a power loss at any moment of the bootstrap.
+// A controller whose data directory was emptied has lost its votes and acknowledgments. If it continued as a voter, a
+// term could have two leaders and a committed entry could be lost. A new store therefore starts as NON-VOTING: it
+// grants no votes and does not campaign, and leaders do not count its replies for commits, reads or CheckQuorum. It
+// accepts entries and snapshots like any other follower. Each store has a random id, generated when its directory is
+// created, which distinguishes it from earlier stores of the same node.
 //
-// (2) A promotion by the leader of a cluster that exists already. Leader L of term t, hearing from non-voting store b,
-//     appends an empty entry e. Once e is committed (by q voters, so without b) and b has acknowledged e durably, L
-//     says so in an append that names the id of b. From then on b is a voter in term t, and its vote in t counts as
-//     given to L. Why this is safe: let w be the store that was lost. Messages of w may still arrive, and all its
-//     promises were made before e existed.
-//     - The vote of w elects nobody in a term T > t. Such a candidate C asked before e existed, so its log ends before
-//       e. It needs q - 1 votes besides w's, from n - 1 others, of whom q hold e. As 2q - 1 > n - 1, one of them, m,
-//       holds e and votes for C. If m voted after it stored e, it refused, since e is newer than C's log. If it voted
-//       before, m was in term T > t and would not have taken e from L. (Should m be emptied meanwhile, it may not vote,
-//       and when it may again it holds e again.) So above t only the votes of b can elect anybody, and up to t b does
-//       not vote.
-//     - What w's acknowledgements helped, or may yet help, to commit in a term up to t is in L's log before e, by
-//       Raft's own argument for w as a voter that stopped; and b holds all of L's log up to e. In a term above t w
-//       acknowledged nothing: the leader of that term would have been elected before e existed, by a voter that holds
-//       e, as above.
-//     - What b acknowledged to leaders of terms below t, it acknowledged as a non-voting store: nobody counted it.
-//     An acknowledgement of w that reaches L late carries the id of w. L starts over with a follower whose store id
-//     changed, and counts for each store only what that store acknowledged. A store that was lost before it became a
-//     voter had promised nothing.
+// In what follows, there are n voters and q of them form a majority. A store becomes a voter in one of two ways.
 //
-// Limits. A majority of stores that may vote must be left: with two voters neither can be replaced, with three one at a
-// time. A directory restored from a backup has its old id and may vote, which nobody notices: never do that. If a store
-// is emptied after all have exchanged their ids and before all have fixed the voter set, a matter of milliseconds in
-// the very first start, the lists differ for ever and no store becomes a voter. `replaced` in the status names that
-// store. Such a cluster never had a leader, so all its directories may be emptied.
+// (1) Bootstrap of a new cluster
+//
+// Non-voting stores exchange their ids in `bootstrap-probe` messages. A store that knows all n ids freezes that list as
+// its VOTER SET: it persists the list, sends it to the others, and never adopts a different one. The store becomes a
+// voter when all n stores have frozen the same list, or when a store that is already a voter has frozen that list.
+//
+// Each store freezes only one list, so two different completed lists have no store in common. Unless every directory is
+// emptied in between, there is only one bootstrap, and its members were empty and had cast no votes when they froze the
+// list. A store that is created later cannot be in a list that completes, because the other stores have frozen a
+// different list and reply with it. Hence the first start needs all voters, while later starts need only a majority.
+// The list survives a power loss at any point of the bootstrap.
+//
+// (2) Promotion by the leader of an existing cluster
+//
+// When leader L of term t receives a reply from non-voting store b, it appends an empty entry e. Once e is committed
+// (by q voters, which excludes b) and b has durably acknowledged e, L sends an append that carries the id of b. From
+// then on b is a voter in term t, and it records L as its vote for t.
+//
+// To see why this is safe, let w be the store that was lost. Messages from w may still arrive, but w cast all its votes
+// and sent all its acknowledgments before e existed.
+// - The vote of w cannot elect a leader in a term T > t. A candidate C that has this vote requested it before e
+// existed,
+//   so the log of C ends before e. C needs q - 1 more votes from the n - 1 other nodes, q of which hold e. Because
+//   2q - 1 > n - 1, some node m both holds e and votes for C. If m voted after storing e, it rejected C, because e is
+//   newer than the log of C. If m voted before, it was in term T > t and would not have accepted e from L. (If m is
+//   emptied in the meantime, it cannot vote until it holds e again.) So above term t only the votes of b can elect a
+//   leader, and up to term t, b does not vote.
+// - Every entry that an acknowledgment from w helped, or may still help, to commit in a term up to t precedes e in the
+//   log of L. This is Raft's own argument, with w as a voter that has stopped. Store b holds the entire log of L up to
+//   e. Store w acknowledged nothing in a term above t, because the leader of such a term would have been elected
+//   before e existed by a voter that holds e, which is impossible as shown above.
+// - Store b was non-voting when it acknowledged entries to leaders of terms below t, so no leader counted those.
+//
+// A late acknowledgment from w carries the id of w. When the store id of a follower changes, L resets the progress of
+// that follower, so each store is credited only with its own acknowledgments. A store that was lost before it became a
+// voter never counted toward a majority.
+//
+// Limitations
+// - A majority of voting stores must remain. With two voters neither can be replaced; with three, one at a time.
+// - A directory restored from a backup keeps its old id and may vote, and this cannot be detected. Never restore one.
+// - If a store is emptied after all stores have exchanged ids but before all have frozen the voter set (a window of
+//   milliseconds during the very first start), the lists differ permanently and no store becomes a voter. The status
+//   field `replaced` names that store. Such a cluster never had a leader, so all its directories can safely be emptied.
 
 import { becomeVoter, send, type RaftState } from './state.ts'
 import type { Entry, InitialVoter, Message } from './types.ts'
 
 const NO_DATA = new Uint8Array()
 
-/** A cluster of one node bootstraps at once: there is nobody to ask. */
+/** Completes the bootstrap immediately in a single-node cluster, which has no peers to probe. */
 export function beginBootstrap(state: RaftState): void {
   if (!state.voterState.canVote && state.settings.peers.length === 0) fixVoterSet(state)
 }
 
-/** While this node is non-voting it probes all others once per heartbeat interval. */
+/** Probes all peers once per heartbeat interval while this node is non-voting. */
 export function tickBootstrap(state: RaftState): void {
   const { bootstrap, settings } = state
   if (state.voterState.canVote || ++bootstrap.elapsed < settings.heartbeatTicks) return
@@ -74,7 +86,7 @@ export function handleBootstrapProbe(state: RaftState, message: Message): void {
   if (nonVoting && state.voterState.canVote) sendProbe(state, from)
 }
 
-/** `unheard` and `replaced` of the status. */
+/** Computes the `unheard` and `replaced` fields of `RaftStatus`. */
 export function missingVoters({
   voterState,
   bootstrap,
@@ -100,7 +112,7 @@ function fixVoterSet(state: RaftState): void {
   else sendProbes(state)
 }
 
-/** Whether the sender of a probe has fixed the same voter set as this node. */
+/** True if the sender of a probe has frozen the same voter set as this node. */
 function hasSameVoterSet({ voterState: { initialVoters } }: RaftState, { entries }: Message): boolean {
   return (
     initialVoters.length > 0 &&

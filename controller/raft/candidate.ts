@@ -1,15 +1,13 @@
-// Elections: this node's rounds of pre-votes and votes, and its replies to those of others.
+// Leader election: runs this node's pre-vote and vote rounds, and replies to vote requests from other nodes.
 
 import { tally } from './quorum.ts'
 import { becomeCandidate, becomeFollower, becomeLeader, becomePreCandidate, send, type RaftState } from './state.ts'
 import type { Message } from './types.ts'
 
-/**
- * `context` of a vote that is granted in spite of a leader's lease, because the leader itself asked for the election.
- */
+/** The `context` of a vote request that overrides the leader lease, because the leader is transferring leadership. */
 const TRANSFER = 1
 
-/** Begins a round of votes. A transfer skips the pre-votes, since the leader wants to step down. */
+/** Starts an election. A leadership transfer skips the pre-vote round, because the leader requested the election. */
 export function campaign(state: RaftState, transfer: boolean): void {
   if (state.role === 'leader' || !canCampaign(state)) return
   if (transfer) {
@@ -22,7 +20,7 @@ export function campaign(state: RaftState, transfer: boolean): void {
   countVotes(state)
 }
 
-/** Grants or rejects a vote or pre-vote. The message's term has been checked already. */
+/** Grants or rejects a vote or pre-vote. The caller has already checked the term of the message. */
 export function handleVoteRequest(state: RaftState, message: Message): void {
   const { from, term, index, logTerm } = message
   const preVote = message.kind === 'pre-vote'
@@ -32,18 +30,18 @@ export function handleVoteRequest(state: RaftState, message: Message): void {
     send(state, reply, from, { reject: true })
     return
   }
-  // A pre-vote is granted for the future term it asks about. It binds nobody and does not reset the election timer.
+  // A pre-vote is granted for the requested future term. It is not binding and does not reset the election timer.
   send(state, reply, from, { term })
   if (preVote) return
   state.vote = from
   state.electionElapsed = 0
 }
 
-/** A reply to the round under way; replies to earlier rounds are ignored. */
+/** Counts a reply that belongs to the current voting round. Replies to earlier rounds are ignored. */
 export function handleVoteReply(state: RaftState, message: Message): void {
   const expected = message.kind === 'pre-vote-reply' ? 'pre-candidate' : 'candidate'
   if (state.role !== expected) return
-  // A pre-vote that was granted in an earlier round was for another term.
+  // Ignore a pre-vote that was granted in an earlier round, for a different term.
   if (expected === 'pre-candidate' && !message.reject && message.term !== state.term + 1) return
   if (!state.votes.has(message.from)) state.votes.set(message.from, !message.reject)
   countVotes(state)
@@ -64,7 +62,7 @@ function requestVotes(state: RaftState, transfer: boolean): void {
   countVotes(state)
 }
 
-/** A node may campaign if it may vote and no received snapshot waits to be made durable and restored. */
+/** True if this node is a voter and has no received snapshot that still has to be persisted and restored. */
 function canCampaign({ log, voterState }: RaftState): boolean {
   return voterState.canVote && log.pendingSnapshot === undefined
 }

@@ -1,10 +1,11 @@
-// Handles what a leader sends: appends, heartbeats, snapshots. Replies are sent once the state they rest on is durable.
+// Handles appends, heartbeats and snapshots from the leader. A reply is sent only after the state that it acknowledges
+// is durable.
 
 import { assert } from '../../src/base/assert.ts'
 import { answer, becomeFollower, becomeVoter, type RaftState } from './state.ts'
 import type { Message, SnapshotMessage } from './types.ts'
 
-/** The sender leads the current term, so this node follows it, whatever its role was. */
+/** Makes this node a follower of `from`, the leader of the current term, regardless of its previous role. */
 export function followLeader(state: RaftState, from: number): void {
   assert(state.role !== 'leader', () => `two leaders in term ${state.term}: ${state.settings.id} and ${from}`)
   assert(
@@ -20,7 +21,7 @@ export function handleAppend(state: RaftState, message: Message): void {
   const { from, index, logTerm, entries, commit, storeId } = message
   if (!state.voterState.canVote && storeId !== 0 && storeId === state.voterState.storeId) acceptPromotion(state, from)
   if (index < log.committed) {
-    // A stale message. The leader has everything that is committed here.
+    // The message is stale. Reply with the local commit index, since the leader has all committed entries.
     answer(state, 'append-reply', from, { index: log.committed })
     return
   }
@@ -30,27 +31,28 @@ export function handleAppend(state: RaftState, message: Message): void {
     return
   }
   const matched = log.merge(index, entries)
-  // Commit only what this message proved to match: the rest of this log may be from another leader.
+  // Commit only up to the last entry that is known to match. Later local entries may come from a different leader.
   log.commitTo(Math.min(commit, matched))
   answer(state, 'append-reply', from, { index: matched })
 }
 
-/** The leader says that this store has caught up. The vote of this term counts as given to that leader. */
+/** Becomes a voter after the leader has confirmed that this store caught up. Records the leader as this term's vote. */
 function acceptPromotion(state: RaftState, leader: number): void {
   becomeVoter(state, [])
   state.vote = leader
 }
 
 /**
- * A leader never sends a commit index above what this node acknowledged. But an earlier store of this node may have
- * made that acknowledgement, so a non-voting store ignores the index.
+ * Advances the commit index and replies to the heartbeat. A leader never sends a commit index above the index that this
+ * node acknowledged. That acknowledgment may have come from an earlier store of this node, however, so a non-voting
+ * store ignores the commit index.
  */
 export function handleHeartbeat(state: RaftState, message: Message): void {
   if (state.voterState.canVote) state.log.commitTo(message.commit)
   answer(state, 'heartbeat-reply', message.from, { context: message.context })
 }
 
-/** Replies with the last index that surely matches the leader's log, whether the snapshot was needed or not. */
+/** Installs the snapshot if it is needed, and replies with the last index that is known to match the leader's log. */
 export function handleSnapshot(state: RaftState, message: SnapshotMessage): void {
   const { log } = state
   const { from, snapshot } = message

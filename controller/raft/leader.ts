@@ -1,4 +1,4 @@
-// What a leader does: replicate, advance the commit index, check its quorum, confirm reads, hand over leadership.
+// The Raft leader: log replication, the commit index, CheckQuorum, ReadIndex and leadership transfer.
 
 import { assert } from '../../src/base/assert.ts'
 import { entryBytes } from './log.ts'
@@ -7,12 +7,12 @@ import { majorityOf, majorityReached } from './quorum.ts'
 import { becomeFollower, send, type Leadership, type RaftState } from './state.ts'
 import { snapshotMessage, type Message } from './types.ts'
 
-/** Election timeouts after which a snapshot without any reply or report counts as lost. */
+/** The number of election timeouts after which an unacknowledged snapshot is considered lost. */
 const SNAPSHOT_ELECTIONS = 10
 
-/** To be called only while this node leads. */
+/** Returns the leader-only state. Must be called only while this node is the leader. */
 export function leadershipOf(state: RaftState): Leadership {
-  assert(state.leadership !== undefined, () => `node ${state.settings.id} leads`)
+  assert(state.leadership !== undefined, () => `node ${state.settings.id} must be the leader`)
   return state.leadership
 }
 
@@ -36,7 +36,7 @@ export function tickLeader(state: RaftState): void {
   if (leadership.heartbeatElapsed >= heartbeatTicks) sendHeartbeats(state)
 }
 
-/** Whether a majority of voters, this node included, was heard since the last check. Begins the next period. */
+/** Returns true if a majority of voters, including this node, was active since the last check. Resets the flags. */
 function checkQuorum(state: RaftState): boolean {
   const { followers } = leadershipOf(state)
   let active = 1
@@ -50,7 +50,7 @@ function checkQuorum(state: RaftState): boolean {
 function sendHeartbeats(state: RaftState): void {
   const leadership = leadershipOf(state)
   leadership.heartbeatElapsed = 0
-  // The next heartbeat repeats a round that was lost.
+  // Each heartbeat carries the latest ReadIndex round, in case an earlier heartbeat was lost.
   const context = leadership.reads.length > 0 ? leadership.readRound : 0
   for (const follower of leadership.followers.values()) {
     send(state, 'heartbeat', follower.id, { commit: Math.min(follower.match, state.log.committed), context })
@@ -59,7 +59,7 @@ function sendHeartbeats(state: RaftState): void {
 
 // ---- replication --------------------------------------------------------------------------------------------
 
-/** Sends the entries proposed and the commit index reached since the last Ready. */
+/** Sends followers the entries that were proposed since the last Ready, and the current commit index. */
 export function flushAppends(state: RaftState): void {
   const leadership = leadershipOf(state)
   if (!leadership.appendPending) return
@@ -75,8 +75,9 @@ function sendAll(state: RaftState, follower: Progress): void {
 }
 
 /**
- * Sends one append, or the snapshot when the entries that the follower needs are compacted away. False when nothing may
- * or need be sent. `evenEmpty`: send it without entries too, for the commit index or to probe the follower's log.
+ * Sends one append, or the snapshot if the entries that the follower needs have been compacted. Returns false if
+ * nothing was sent. With `evenEmpty`, the append is sent even without entries, to carry the commit index or to probe
+ * the follower's log.
  */
 function sendAppend(state: RaftState, follower: Progress, evenEmpty: boolean): boolean {
   const { log, settings } = state
@@ -97,9 +98,9 @@ function sendAppend(state: RaftState, follower: Progress, evenEmpty: boolean): b
 
 function sendSnapshot(state: RaftState, follower: Progress): boolean {
   const { snapshot } = state.log
-  // A snapshot for a dead node would be sent again and again.
+  // Skip inactive followers, or the snapshot would be sent to a dead node over and over.
   if (!follower.recentActive) return false
-  assert(snapshot !== undefined, () => `entry ${follower.next} is compacted, so there is a snapshot`)
+  assert(snapshot !== undefined, () => `a snapshot must exist because entry ${follower.next} is compacted`)
   state.outbox.push(snapshotMessage(state.settings.id, follower.id, state.term, snapshot))
   follower.toSnapshot(snapshot.index)
   return true
@@ -108,7 +109,7 @@ function sendSnapshot(state: RaftState, follower: Progress): boolean {
 export function handleAppendReply(state: RaftState, message: Message): void {
   const follower = followerOf(state, message.from)
   if (noteReply(state, follower, message) && message.reject) {
-    // The rejected append was meant for the store before this one.
+    // The rejected append was based on the progress of the follower's previous store.
     sendAppend(state, follower, true)
     return
   }
@@ -121,21 +122,21 @@ export function handleAppendReply(state: RaftState, message: Message): void {
   noteMatch(state, follower, message.index)
 }
 
-/** Like a reply to an append, it says that the follower has everything up to `index`. */
+/** Handles a snapshot reply, which acknowledges all entries up to `message.index` just as an append reply does. */
 export function handleSnapshotReply(state: RaftState, message: Message): void {
   const follower = followerOf(state, message.from)
   noteReply(state, follower, message)
   noteMatch(state, follower, message.index)
 }
 
-/** Notes that the follower is alive, and which store it has. True when that is another store than before. */
+/** Marks the follower as active and records its store id. Returns true if the store id has changed. */
 function noteReply(state: RaftState, follower: Progress, { storeId, nonVoting }: Message): boolean {
   const { log, term } = state
   const leadership = leadershipOf(state)
   const changed = follower.identifyStore(storeId, !nonVoting, log.last + 1)
   follower.recentActive = true
   if (!follower.canVote && follower.promotionIndex === 0 && leadership.transferee === 0) {
-    // The store may vote once it has this entry and a majority of the others has it too: see bootstrap.ts.
+    // The store is promoted to voter once this entry is committed and the store has it too. See bootstrap.ts.
     log.append([{ index: log.last + 1, term, data: new Uint8Array() }])
     follower.promotionIndex = log.last
     leadership.appendPending = true
@@ -145,7 +146,10 @@ function noteReply(state: RaftState, follower: Progress, { storeId, nonVoting }:
 
 function noteMatch(state: RaftState, follower: Progress, index: number): void {
   const { log } = state
-  assert(index <= log.last, () => `${follower.id} acknowledged ${index}, behind the end ${log.last} of this log`)
+  assert(
+    index <= log.last,
+    () => `follower ${follower.id} acknowledged index ${index}, but the last index is ${log.last}`
+  )
   const { paused } = follower
   const advanced = follower.acknowledge(index)
   const found = follower.state === 'probe' && follower.match === index
@@ -159,8 +163,9 @@ function noteMatch(state: RaftState, follower: Progress, index: number): void {
 }
 
 /**
- * Commits what a majority has on disk; of this node, too, only what is durable counts. Entries of earlier terms are
- * never committed by counting: they commit together with one of the current term.
+ * Commits the entries that are durable on a majority, counting only durable entries for the leader too. Entries from
+ * earlier terms are never committed by counting replicas; they commit together with an entry from the current term.
+ * Returns true if the commit index advanced.
  */
 export function advanceCommit(state: RaftState): boolean {
   const { log } = state
@@ -200,7 +205,7 @@ export function snapshotReported(state: RaftState, id: number, ok: boolean): voi
 
 // ---- reads --------------------------------------------------------------------------------------------------
 
-/** Reads of one turn share one round of heartbeats, which is sent after the last of them was requested. */
+/** Queues a ReadIndex request. All requests made before the next Ready share one round of heartbeats. */
 export function readIndex(state: RaftState, context: number): void {
   const leadership = leadershipOf(state)
   const open = leadership.readRoundOpen
@@ -208,7 +213,7 @@ export function readIndex(state: RaftState, context: number): void {
     leadership.readRound++
     leadership.readRoundOpen = true
   }
-  // Until the first entry of this term is committed, this leader may not know all that earlier ones committed.
+  // Until the first entry of its term is committed, the leader's commit index may lag behind that of earlier leaders.
   const index = Math.max(state.log.committed, leadership.firstIndex)
   leadership.reads.push({ context, index, round: leadership.readRound })
   if (!open) sendHeartbeats(state)
@@ -228,7 +233,10 @@ function confirmReads(state: RaftState): void {
 
 // ---- transfer -----------------------------------------------------------------------------------------------
 
-/** False when `to` is no follower that may vote. Proposals are refused meanwhile, for one election timeout at most. */
+/**
+ * Starts a leadership transfer. Returns false if `to` is not a voting follower. Proposals are rejected during the
+ * transfer, which lasts at most one election timeout.
+ */
 export function transfer(state: RaftState, to: number): boolean {
   const leadership = leadershipOf(state)
   const follower = leadership.followers.get(to)
@@ -241,7 +249,7 @@ export function transfer(state: RaftState, to: number): boolean {
   return true
 }
 
-/** Tells the target of a transfer to campaign at once, as soon as it has the whole log. */
+/** Sends `timeout-now` to the transfer target once it has the entire log, so that it campaigns immediately. */
 function completeTransfer(state: RaftState, follower: Progress): void {
   if (leadershipOf(state).transferee !== follower.id || follower.match !== state.log.last) return
   send(state, 'timeout-now', follower.id)
@@ -249,6 +257,6 @@ function completeTransfer(state: RaftState, follower: Progress): void {
 
 function followerOf(state: RaftState, id: number): Progress {
   const follower = leadershipOf(state).followers.get(id)
-  assert(follower !== undefined, () => `${id} is a follower of ${state.settings.id}`)
+  assert(follower !== undefined, () => `node ${id} must be a follower of node ${state.settings.id}`)
   return follower
 }

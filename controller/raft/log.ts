@@ -1,10 +1,12 @@
-// The tail of the Raft log in memory, and its indexes. Invariants: compacted ≤ applied ≤ committed ≤ last, and
-// applied ≤ stable ≤ last. An entry counts as applied once `advance` has confirmed it or a snapshot covers it.
+// The in-memory tail of the Raft log and its indexes.
+//
+// Invariants: compacted ≤ applied ≤ committed ≤ last, and applied ≤ stable ≤ last. An entry is considered applied once
+// `advance` has confirmed it or a snapshot covers it.
 
 import { assert } from '../../src/base/assert.ts'
 import type { Entry, Snapshot, SnapshotMeta } from './types.ts'
 
-/** Most bytes that index, term and framing of one entry take in a message. */
+/** An upper bound on the bytes that the index, term and framing of one entry occupy in a message. */
 const ENTRY_OVERHEAD_BYTES = 24
 
 export function entryBytes(entry: Entry): number {
@@ -12,19 +14,19 @@ export function entryBytes(entry: Entry): number {
 }
 
 export class RaftLog {
-  /** Contiguous entries from `compacted` + 1 on. */
+  /** Contiguous entries, starting at index `compacted` + 1. */
   #entries: Entry[]
-  /** The last entry that was compacted away; 0/0 when none was. */
+  /** The index and term of the last compacted entry. Both are 0 if the log has never been compacted. */
   #compacted: SnapshotMeta
   #committed: number
   #applied: number
   #stable: number
-  /** The newest snapshot, for followers that are too far behind. */
+  /** The latest snapshot, which is sent to followers that need compacted entries. */
   #snapshot: Snapshot | undefined
-  /** Received from the leader and not yet durable and restored. */
+  /** A snapshot received from the leader that has not been persisted and restored yet. */
   #pendingSnapshot: Snapshot | undefined
 
-  /** Takes what is on disk; entries that the snapshot covers are left out. */
+  /** Initializes the log from persisted state. Entries that the snapshot covers are dropped. */
   constructor(snapshot: Snapshot | undefined, entries: readonly Entry[], commit: number, applied: number) {
     this.#snapshot = snapshot
     this.#pendingSnapshot = undefined
@@ -36,7 +38,7 @@ export class RaftLog {
     this.#stable = this.last
     this.#applied = Math.max(applied, this.#compacted.index)
     this.#committed = Math.max(commit, this.#applied)
-    assert(this.#committed <= this.last, `commit ${this.#committed} is in the log, which ends at ${this.last}`)
+    assert(this.#committed <= this.last, `commit index ${this.#committed} must not exceed last index ${this.last}`)
     this.#check()
   }
 
@@ -65,7 +67,7 @@ export class RaftLog {
     return this.#pendingSnapshot
   }
 
-  /** Undefined when the entry is compacted away or does not exist yet. */
+  /** Returns the term of the entry at `index`, or undefined if the entry is compacted or does not exist yet. */
   termAt(index: number): number | undefined {
     if (index === this.#compacted.index) return this.#compacted.term
     return this.#entries[index - this.#compacted.index - 1]?.term
@@ -75,20 +77,18 @@ export class RaftLog {
     return this.termAt(index) === term
   }
 
-  /**
-   * Whether a log whose last entry is (index, term) is at least as up to date as this one, as Raft's vote rule has it.
-   */
+  /** True if a log whose last entry is (index, term) is at least as up-to-date as this log (Raft paper, 5.4.1). */
   isUpToDate(index: number, term: number): boolean {
     return term > this.lastTerm || (term === this.lastTerm && index >= this.last)
   }
 
-  /** Entries [from, to]; none of them may be compacted. */
+  /** Returns the entries in the inclusive range [from, to], which must not be compacted. */
   slice(from: number, to: number): readonly Entry[] {
-    assert(from > this.compacted, `entry ${from} is behind the compacted ${this.compacted}`)
+    assert(from > this.compacted, `entry ${from} must be after the last compacted index ${this.compacted}`)
     return this.#entries.slice(from - this.compacted - 1, Math.max(to - this.compacted, 0))
   }
 
-  /** Entries from `from` on, up to `maxBytes` in all, but at least one if there is any. */
+  /** Returns up to `maxBytes` of entries starting at `from`. The first entry is returned even if it is larger. */
   sliceBytes(from: number, maxBytes: number): readonly Entry[] {
     let bytes = 0
     let to = from - 1
@@ -100,7 +100,7 @@ export class RaftLog {
     return this.slice(from, to)
   }
 
-  /** The highest index ≤ `index` whose term is ≤ `term`; hint term 0 when the terms there are compacted away. */
+  /** Returns the highest index ≤ `index` whose term is ≤ `term`. The returned term is 0 if that entry is compacted. */
   conflictHint(index: number, term: number): { readonly index: number; readonly term: number } {
     for (let at = Math.min(index, this.last); at >= this.compacted; at--) {
       const own = this.termAt(at)!
@@ -109,23 +109,27 @@ export class RaftLog {
     return { index: Math.max(Math.min(index, this.compacted - 1), 0), term: 0 }
   }
 
-  /** Appends entries behind the last one. */
+  /** Appends entries to the end of the log. */
   append(entries: readonly Entry[]): void {
     for (const entry of entries) {
-      assert(entry.index === this.last + 1, () => `entry ${entry.index} follows ${this.last}`)
-      assert(entry.term >= this.lastTerm, () => `term ${entry.term} of ${entry.index} not below ${this.lastTerm}`)
+      assert(entry.index === this.last + 1, () => `entry ${entry.index} must directly follow last index ${this.last}`)
+      assert(
+        entry.term >= this.lastTerm,
+        () => `term ${entry.term} of entry ${entry.index} must be at least ${this.lastTerm}`
+      )
       this.#entries.push(entry)
     }
     this.#check()
   }
 
   /**
-   * Takes the leader's entries that follow `prev`, which matches. Truncates only where terms conflict, never because a
-   * stale message ends earlier than this log. Returns the last index that is now known to match.
+   * Merges the leader's entries that follow index `prev`, where both logs must match. The log is truncated only where
+   * terms conflict, never because a stale message ends before this log does. Returns the last index that is now known
+   * to match.
    */
   merge(prev: number, entries: readonly Entry[]): number {
     entries.forEach((entry, at) => {
-      assert(entry.index === prev + 1 + at, () => `entry ${entry.index} follows ${prev + at}`)
+      assert(entry.index === prev + 1 + at, () => `entry ${entry.index} must directly follow entry ${prev + at}`)
     })
     const fresh = entries.findIndex(({ index, term }) => index > this.compacted && !this.matches(index, term))
     if (fresh >= 0) {
@@ -136,16 +140,16 @@ export class RaftLog {
     return prev + entries.length
   }
 
-  /** False when `index` was committed already. */
+  /** Advances the commit index. Returns false if `index` was already committed. */
   commitTo(index: number): boolean {
     if (index <= this.#committed) return false
-    assert(index <= this.last, () => `commit ${index} is in the log, which ends at ${this.last}: it lost entries`)
+    assert(index <= this.last, () => `commit index ${index} exceeds last index ${this.last}: the log lost entries`)
     this.#committed = index
     this.#check()
     return true
   }
 
-  /** Entries not yet durable. */
+  /** Returns the entries that are not durable yet. */
   unstable(): readonly Entry[] {
     return this.slice(this.#stable + 1, this.last)
   }
@@ -154,7 +158,7 @@ export class RaftLog {
     return this.#stable < this.last
   }
 
-  /** The last entry that is committed and durable on this node, and so may be applied. */
+  /** The highest index that can be applied, because it is both committed and durable on this node. */
   get applicable(): number {
     return Math.min(this.#committed, this.#stable)
   }
@@ -164,8 +168,9 @@ export class RaftLog {
   }
 
   /**
-   * `entries` are durable. Some may have been replaced meanwhile, which shows in their terms; those do not count. While
-   * a received snapshot is pending none counts, since persisting it drops the log on disk.
+   * Marks `entries` as durable. Entries that were overwritten during the write have a different term now and are
+   * ignored. While a received snapshot is pending, all entries are ignored, because persisting the snapshot discards
+   * the log on disk.
    */
   stabilize(entries: readonly Entry[]): void {
     if (this.#pendingSnapshot !== undefined) return
@@ -179,9 +184,12 @@ export class RaftLog {
     this.#check()
   }
 
-  /** Replaces the whole log by a snapshot of the leader, which is ahead of the commit index. */
+  /** Replaces the entire log with a snapshot from the leader, which must be ahead of the commit index. */
   install(snapshot: Snapshot): void {
-    assert(snapshot.index > this.#committed, () => `snapshot ${snapshot.index} is ahead of commit ${this.#committed}`)
+    assert(
+      snapshot.index > this.#committed,
+      () => `snapshot index ${snapshot.index} must exceed commit index ${this.#committed}`
+    )
     this.#entries = []
     this.#compacted = { index: snapshot.index, term: snapshot.term }
     this.#snapshot = snapshot
@@ -192,17 +200,23 @@ export class RaftLog {
     this.#check()
   }
 
-  /** `snapshot` is durable and restored. A newer one that came meanwhile stays pending. */
+  /** Marks `snapshot` as persisted and restored. A newer snapshot that arrived in the meantime stays pending. */
   snapshotDone(snapshot: Snapshot): void {
     if (this.#pendingSnapshot?.index === snapshot.index) this.#pendingSnapshot = undefined
   }
 
-  /** This node's own snapshot, up to an applied entry, is durable. Keeps `tail` entries before its end. */
+  /** Compacts the log after a local snapshot has become durable. Keeps the last `tail` entries that it covers. */
   compact(snapshot: Snapshot, tail: number): void {
-    assert(snapshot.index <= this.#applied, () => `snapshot ${snapshot.index} is of applied ${this.#applied}`)
+    assert(
+      snapshot.index <= this.#applied,
+      () => `snapshot index ${snapshot.index} must not exceed applied index ${this.#applied}`
+    )
     if (snapshot.index < (this.#snapshot?.index ?? 0)) return
     const own = this.termAt(snapshot.index)
-    assert(own === snapshot.term, () => `snapshot ${snapshot.index}/${snapshot.term} is of this log, which has ${own}`)
+    assert(
+      own === snapshot.term,
+      () => `snapshot ${snapshot.index} has term ${snapshot.term}, but the log has term ${own}`
+    )
     this.#snapshot = snapshot
     const upTo = snapshot.index - tail
     if (upTo > this.compacted) {
@@ -214,7 +228,7 @@ export class RaftLog {
   }
 
   #truncate(from: number): void {
-    assert(from > this.#committed, () => `entry ${from} is committed (${this.#committed}) and must not be replaced`)
+    assert(from > this.#committed, () => `cannot overwrite entry ${from}: the commit index is ${this.#committed}`)
     this.#entries.length = from - this.compacted - 1
     this.#stable = Math.min(this.#stable, from - 1)
     this.#check()
@@ -230,7 +244,7 @@ export class RaftLog {
     assert(
       ordered,
       () =>
-        `compacted ${this.compacted} ≤ applied ${this.#applied} ≤ committed ${this.#committed}, ` +
+        `expected compacted ${this.compacted} ≤ applied ${this.#applied} ≤ committed ${this.#committed}, ` +
         `applied ≤ stable ${this.#stable} ≤ last ${this.last}`
     )
   }

@@ -1,6 +1,6 @@
-// A Raft node without I/O, driven as the one of etcd: `tick` and `step` change its state, `ready` says what to persist,
-// send and apply, and `advance` confirms that this was done. One Ready is worked on at a time, while messages and ticks
-// may come at any moment.
+// A Raft node that performs no I/O, with the same interface as etcd/raft. `tick` and `step` change its state, `ready`
+// returns what to persist, send and apply, and `advance` confirms that this work is done. Only one Ready is outstanding
+// at a time, but messages and ticks may arrive at any moment.
 
 import { assert } from '../../src/base/assert.ts'
 import { campaign, handleVoteReply, handleVoteRequest, isTransferVote } from './candidate.ts'
@@ -22,34 +22,37 @@ import { RaftLog } from './log.ts'
 import { becomeFollower, inLease, initialState, send, type RaftSettings, type RaftState } from './state.ts'
 import type { Entry, HardState, Message, MessageKind, RaftStatus, Ready, Role, Snapshot, VoterState } from './types.ts'
 
-/** Entries before a snapshot's end that stay in memory, so that a slow follower need not take the whole snapshot. */
+/** The number of entries kept in memory after compaction, so that a slow follower can catch up without a snapshot. */
 const TAIL_ENTRIES = 1_000
 
 const VOTING: VoterState = { storeId: 0, canVote: true, initialVoters: [] }
 
 export interface RaftOptions {
-  /** >= 1, one of `voters`. */
+  /** The id of this node. It must be at least 1 and must be listed in `voters`. */
   readonly id: number
   readonly voters: readonly number[]
-  /** A follower without a leader campaigns after a random time of one to two electionTicks. Above heartbeatTicks. */
+  /**
+   * The election timeout in ticks, which must exceed `heartbeatTicks`. A follower without a leader campaigns after a
+   * random delay of one to two election timeouts.
+   */
   readonly electionTicks: number
   readonly heartbeatTicks: number
-  /** Appends with entries that one follower may have unacknowledged. */
+  /** The maximum number of unacknowledged, non-empty appends per follower. */
   readonly maxInflightMessages: number
-  /** Size limit of the entries in one append, with 24 bytes of framing each. A larger entry is sent alone. */
+  /** The maximum size of the entries in one append, counting 24 bytes of framing each. A larger entry is sent alone. */
   readonly maxAppendBytes: number
-  /** Uniform integer in [0, bound). */
+  /** Returns a uniformly distributed integer in [0, bound). */
   readonly random: (bound: number) => number
   readonly hardState: HardState
-  /** Default: a voter, with store id 0. */
+  /** Defaults to a voter with store id 0. */
   readonly voterState?: VoterState
-  /** The newest one on disk, with its data, since followers may need it. */
+  /** The latest snapshot on disk. It includes the data, because followers may need it. */
   readonly snapshot: Snapshot | undefined
-  /** All entries on disk; those that the snapshot covers are ignored. */
+  /** All entries on disk. Entries that the snapshot covers are ignored. */
   readonly entries: readonly Entry[]
-  /** Index of the last entry that the state machine has, at least the snapshot's. */
+  /** The index of the last entry applied to the state machine. It is at least the index of the snapshot. */
   readonly applied: number
-  /** Default 1 000. */
+  /** The number of entries to keep in memory after compaction. Defaults to 1,000. */
   readonly tailEntries?: number
 }
 
@@ -57,25 +60,28 @@ export class RaftNode {
   readonly #state: RaftState
   readonly #tailEntries: number
   readonly #voters: ReadonlySet<number>
-  /** As of the last Ready. */
+  /** The voter state at the time of the last Ready. */
   #savedVoterState: VoterState
-  /** Taken by `ready` and not advanced yet. */
+  /** The Ready that `ready` returned and that has not been passed to `advance` yet. */
   #outstanding: Ready | undefined
-  /** As of the last Ready. */
+  /** The hard state at the time of the last Ready. */
   #saved: HardState
-  /** As of the last Ready. */
+  /** The role, leader and term that the last Ready reported. */
   #reported: { readonly role: string; readonly leaderId: number; readonly term: number }
 
   constructor(options: RaftOptions) {
     const { id, voters, hardState, electionTicks, heartbeatTicks, random } = options
     this.#voters = new Set(voters)
-    assert(id >= 1 && this.#voters.has(id), `node ${id} is one of the voters ${voters.join(', ')}`)
+    assert(id >= 1 && this.#voters.has(id), `node ${id} must be one of the voters ${voters.join(', ')}`)
     assert(
       heartbeatTicks >= 1 && electionTicks > heartbeatTicks,
-      `electionTicks ${electionTicks} > heartbeatTicks ${heartbeatTicks} >= 1`
+      `expected electionTicks ${electionTicks} > heartbeatTicks ${heartbeatTicks} >= 1`
     )
     const log = new RaftLog(options.snapshot, options.entries, hardState.commit, options.applied)
-    assert(hardState.term >= log.lastTerm, `term ${hardState.term} is not below ${log.lastTerm} of the last entry`)
+    assert(
+      hardState.term >= log.lastTerm,
+      `current term ${hardState.term} must be at least the last log term ${log.lastTerm}`
+    )
     const peers = [...this.#voters].filter((voter) => voter !== id)
     const { maxInflightMessages, maxAppendBytes } = options
     const settings = {
@@ -111,8 +117,8 @@ export class RaftNode {
   }
 
   /**
-   * Takes a message of a peer. Messages may be lost, repeated and reordered. Their buffers belong to the node from now
-   * on.
+   * Processes a message from a peer. Messages may be lost, duplicated or reordered. The node takes ownership of the
+   * message's buffers.
    */
   step(message: Message): void {
     const { settings } = this.#state
@@ -121,26 +127,29 @@ export class RaftNode {
       handleBootstrapProbe(this.#state, message)
       return
     }
-    // A non-voting node takes no part in elections: it only follows.
+    // A non-voting node does not take part in elections. It only processes messages from a leader.
     if (!this.#state.voterState.canVote && !isOfLeader(message.kind)) return
     if (passesTermGate(this.#state, message)) dispatch(this.#state, message)
   }
 
   /**
-   * Appends one entry for each buffer; none is empty, and they belong to the node from now on. Undefined when this node
-   * does not lead or transfers its leadership.
+   * Appends one entry for each buffer. The buffers must not be empty, and the node takes ownership of them. Returns
+   * undefined if this node is not the leader or is transferring leadership.
    */
   propose(datas: readonly Uint8Array[]): { first: number; last: number; term: number } | undefined {
     const { log, leadership, term } = this.#state
     if (leadership === undefined || leadership.transferee !== 0) return undefined
-    assert(datas.length > 0 && datas.every((data) => data.length > 0), 'a proposal has data')
+    assert(datas.length > 0 && datas.every((data) => data.length > 0), 'a proposal must not be empty')
     const first = log.last + 1
     log.append(datas.map((data, at) => ({ index: first + at, term, data })))
     leadership.appendPending = true
     return { first, last: log.last, term }
   }
 
-  /** Confirmed in `reads` of a later Ready, unless leadership is lost before. False when this node does not lead. */
+  /**
+   * Requests a linearizable read, which a later Ready confirms in `reads` unless leadership is lost first. Returns
+   * false if this node is not the leader.
+   */
   readIndex(context: number): boolean {
     if (this.#state.leadership === undefined) return false
     readIndex(this.#state, context)
@@ -148,30 +157,31 @@ export class RaftNode {
   }
 
   /**
-   * Transfers leadership to another voter, and gives up after an election timeout. False when this node does not lead,
-   * or `to` may not.
+   * Starts a leadership transfer, which is aborted after one election timeout. Returns false if this node is not the
+   * leader or `to` is not a voting follower.
    */
   transfer(to: number): boolean {
     return this.#state.leadership !== undefined && transfer(this.#state, to)
   }
 
   /**
-   * The connection of leader `id` broke, which hints that it is gone. Its lease ends on this node. The other voters
-   * campaign one after the other, in the order of their ids after the leader's, so that votes do not split. A leader
-   * that is alive ends this with its next message. The rules for granting votes do not change.
+   * Reports that the connection from leader `id` was lost, which suggests that the leader has failed. Its lease expires
+   * on this node. To avoid a split vote, the remaining voters campaign one at a time in id order, starting after the
+   * leader's id. If the leader is alive, its next message cancels the election. The rules for granting votes do not
+   * change.
    */
   leaderLost(id: number): void {
     const state = this.#state
     const { settings } = state
     if (state.role !== 'follower' || state.leaderId !== id) return
-    // If the leader was silent or reported lost before, this report must not delay the election that is due already.
+    // If the lease had already expired, this report must not postpone the election that is already scheduled.
     const latest = state.electionElapsed < settings.electionTicks ? Infinity : state.electionTimeout
     state.electionElapsed = Math.max(state.electionElapsed, settings.electionTicks)
     const turn = state.electionElapsed + 1 + campaignOrder(id, settings) * Math.ceil(settings.electionTicks / 3)
     state.electionTimeout = Math.min(latest, turn)
   }
 
-  /** Campaigns now, as if the election timer had expired. */
+  /** Starts an election immediately, as if the election timer had expired. */
   campaign(): void {
     campaign(this.#state, false)
   }
@@ -193,9 +203,9 @@ export class RaftNode {
     )
   }
 
-  /** Takes everything there is to do. The next Ready may be taken only after `advance`. */
+  /** Returns all pending work. The caller must call `advance` before calling this method again. */
   ready(): Ready {
-    assert(this.#outstanding === undefined, 'the last Ready was advanced')
+    assert(this.#outstanding === undefined, 'advance() must be called before the next ready()')
     const state = this.#state
     const { log, role, leaderId, term, vote, leadership } = state
     if (leadership !== undefined) {
@@ -225,9 +235,9 @@ export class RaftNode {
     return ready
   }
 
-  /** Everything in `ready` is durable and applied. */
+  /** Confirms that everything in `ready` has been persisted and applied. */
   advance(ready: Ready): void {
-    assert(this.#outstanding === ready, 'the Ready that was taken last is advanced')
+    assert(this.#outstanding === ready, 'advance() must be called with the outstanding Ready')
     this.#outstanding = undefined
     const { log, role } = this.#state
     if (ready.snapshot !== undefined) log.snapshotDone(ready.snapshot)
@@ -238,18 +248,18 @@ export class RaftNode {
   }
 
   /**
-   * A snapshot of the state machine, up to an applied entry, is durable. Keeps a tail of entries for slow followers.
+   * Compacts the log after a snapshot of the state machine has become durable. Keeps some entries for slow followers.
    */
   compact(snapshot: Snapshot): void {
     this.#state.log.compact(snapshot, this.#tailEntries)
   }
 
-  /** The transport could not send to voter `id`. */
+  /** Reports that the transport failed to send a message to voter `id`. */
   reportUnreachable(id: number): void {
     if (this.#state.leadership?.followers.has(id) === true) markUnreachable(this.#state, id)
   }
 
-  /** The transport delivered a snapshot to voter `id`, or failed to. */
+  /** Reports whether the transport delivered a snapshot to voter `id`. */
   reportSnapshot(id: number, ok: boolean): void {
     if (this.#state.leadership?.followers.has(id) === true) snapshotReported(this.#state, id, ok)
   }
@@ -267,19 +277,19 @@ export class RaftNode {
   get last(): number {
     return this.#state.log.last
   }
-  /** Whether this node may vote and lead. */
+  /** True if this node may vote and become leader. */
   get canVote(): boolean {
     return this.#state.voterState.canVote
   }
 
-  /** A leader needs no tick before its next heartbeat or check of the quorum; 1 for the other roles. */
+  /** The number of ticks until the leader's next heartbeat or quorum check. Always 1 for the other roles. */
   get ticksUntilDue(): number {
     const { electionElapsed, leadership, settings } = this.#state
     if (leadership === undefined) return 1
     return Math.min(settings.heartbeatTicks - leadership.heartbeatElapsed, settings.electionTicks - electionElapsed)
   }
 
-  /** Whether this is a voting follower that has had no tick since the last message of its leader. */
+  /** True if this node is a voting follower and no tick has elapsed since the last message from its leader. */
   get hasJustHeardLeader(): boolean {
     const { electionElapsed, leaderId, role } = this.#state
     return role === 'follower' && leaderId !== 0 && electionElapsed === 0 && this.canVote
@@ -315,20 +325,23 @@ export class RaftNode {
   }
 }
 
-/** Moves this node to a newer term, or replies to a message of an older one. False when nothing is left to do. */
+/**
+ * Compares the term of a message with the current term. Steps down on a newer term and rejects an older one. Returns
+ * true if the message needs further processing.
+ */
 function passesTermGate(state: RaftState, message: Message): boolean {
   const { kind, from, term } = message
   if (term > state.term) {
     const asksVote = kind === 'pre-vote' || kind === 'vote'
     if (asksVote && inLease(state) && !isTransferVote(message)) return false
-    // A pre-vote asks about a term that no node has entered yet.
+    // A pre-vote refers to a future term, so it must not change the current term.
     if (kind === 'pre-vote' || (kind === 'pre-vote-reply' && !message.reject)) return true
     becomeFollower(state, term, isOfLeader(kind) ? from : 0)
     return true
   }
   if (term === state.term) return true
-  // A sender that is behind must learn the newer term, or it could neither lead nor be elected. A leader learns it from
-  // any append-reply, a candidate from a rejection.
+  // Tell a stale sender the current term, or it could neither lead nor be elected. A leader learns the term from any
+  // append reply, and a candidate learns it from a rejection.
   if (isOfLeader(kind)) send(state, 'append-reply', from)
   else if (kind === 'pre-vote') send(state, 'pre-vote-reply', from, { reject: true })
   else if (kind === 'vote') send(state, 'vote-reply', from, { reject: true })
@@ -336,7 +349,7 @@ function passesTermGate(state: RaftState, message: Message): boolean {
 }
 
 /**
- * How many voters campaign before this one when leader `id` is lost; ids are taken as a ring that begins after `id`.
+ * Returns how many voters campaign before this node after leader `id` is lost. Ids form a ring that starts after `id`.
  */
 function campaignOrder(id: number, { id: own, voters }: RaftSettings): number {
   const before = (one: number) => (id < own ? id < one && one < own : one > id || one < own)

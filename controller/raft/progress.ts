@@ -1,13 +1,15 @@
-// What a leader knows of one follower, and how much it may send to it: states probe, replicate and snapshot, and a
-// window of appends in flight. Invariant: match < next.
+// Tracks the leader's view of one follower, as `Progress` does in etcd/raft: the replication state (probe, replicate or
+// snapshot) and the window of in-flight appends. Invariant: match < next.
 
 import { assert } from '../../src/base/assert.ts'
 import type { FollowerState, FollowerStatus } from './types.ts'
 
 export interface WindowLimits {
-  /** Appends with entries that may be unacknowledged, >= 1. */
+  /** The maximum number of unacknowledged, non-empty appends. Must be at least 1. */
   readonly messages: number
-  /** Bytes of entries that may be unacknowledged; one append may always be, whatever its size. */
+  /**
+   * The maximum size of unacknowledged entries, in bytes. A single append is always allowed, regardless of its size.
+   */
   readonly bytes: number
 }
 
@@ -22,26 +24,26 @@ export class Progress {
   #state: FollowerState = 'probe'
   #match = 0
   #next: number
-  /** State probe: a message was sent and not answered yet. */
+  /** True while a message sent in the probe state is waiting for its reply. */
   #probing = false
-  /** Appends in flight, oldest first; empty unless the state is replicate. */
+  /** The in-flight appends, oldest first. Empty unless the state is replicate. */
   #window: InflightAppend[] = []
   #windowBytes = 0
-  /** Index of the snapshot under way; 0 = none. */
+  /** The index of the snapshot that is being sent, or 0 if there is none. */
   #snapshotIndex = 0
   #snapshotTicks = 0
-  /** The follower replied since the leader last checked its quorum. */
+  /** True if the follower has replied since the leader's last quorum check. */
   recentActive = false
-  /** Newest round of read-index that it acknowledged while it could vote. */
+  /** The latest ReadIndex round that the follower acknowledged as a voter. */
   readRound = 0
-  /** Store that replies for this voter; 0 = not known. */
+  /** The id of the follower's store, or 0 if it is not known yet. */
   #storeId = 0
   #canVote = true
-  /** Entry that a non-voting store must acknowledge before it may vote; 0 = none appended yet. */
+  /** The index that a non-voting store must acknowledge to be promoted to voter, or 0 if no such entry exists yet. */
   promotionIndex = 0
 
   constructor(id: number, next: number, limits: WindowLimits) {
-    assert(next >= 1 && limits.messages >= 1, `next ${next} and window ${limits.messages} are positive`)
+    assert(next >= 1 && limits.messages >= 1, `next index ${next} and window size ${limits.messages} must be positive`)
     this.id = id
     this.#next = next
     this.#limits = limits
@@ -63,7 +65,7 @@ export class Progress {
   get canVote(): boolean {
     return this.#canVote
   }
-  /** The matching index as it counts toward commits. */
+  /** The match index that counts toward the commit index. It is 0 for a non-voting follower. */
   get countedMatch(): number {
     return this.#canVote ? this.#match : 0
   }
@@ -75,7 +77,7 @@ export class Progress {
     )
   }
 
-  /** Whether appends with entries must wait. */
+  /** True if no entries may be sent to the follower right now. */
   get paused(): boolean {
     switch (this.#state) {
       case 'probe':
@@ -99,8 +101,8 @@ export class Progress {
   }
 
   /**
-   * Notes which store replied, and whether it may vote. A store with another id holds nothing of what was acknowledged
-   * before, so it is probed from `next` on. True when the id changed.
+   * Records which store replied and whether it is a voter. A store with a different id has none of the previously
+   * acknowledged entries, so probing restarts at `next`. Returns true if the id changed.
    */
   identifyStore(storeId: number, canVote: boolean, next: number): boolean {
     const changed = this.#storeId !== storeId && this.#storeId !== 0
@@ -110,22 +112,22 @@ export class Progress {
       this.promotionIndex = 0
       this.#enter('probe', next)
     }
-    // A voter never becomes non-voting again; a message that says so is stale.
+    // A voter never becomes non-voting again, so a message that claims otherwise is stale.
     this.#canVote = canVote || (this.#canVote && this.#storeId === storeId && storeId !== 0)
     this.#storeId = storeId
     return changed
   }
 
-  /** Id of the store that may vote from now on, because it has the promotion entry and that is committed; else 0. */
+  /** Returns the store id if the follower has its promotion entry and that entry is committed. Otherwise returns 0. */
   promotable(committed: number): number {
     const { promotionIndex } = this
     const isDue = !this.#canVote && promotionIndex > 0 && Math.min(this.#match, committed) >= promotionIndex
     return isDue ? this.#storeId : 0
   }
 
-  /** Notes that the entries from `next` to `last` were sent; for an empty append `last` is next − 1. */
+  /** Records that the entries from `next` to `last` were sent. For an empty append, `last` is `next` − 1. */
   sent(last: number, bytes: number): void {
-    assert(this.#state !== 'snapshot', `nothing is appended to ${this.id} while it takes a snapshot`)
+    assert(this.#state !== 'snapshot', `cannot send entries to follower ${this.id} while it receives a snapshot`)
     if (this.#state === 'probe') {
       this.#probing = true
       return
@@ -136,7 +138,7 @@ export class Progress {
     this.#windowBytes += bytes
   }
 
-  /** The follower has everything up to `index`. False when that was known already. */
+  /** Records that the follower has all entries up to `index`. Returns false if that was already known. */
   acknowledge(index: number): boolean {
     const advanced = index > this.#match
     if (advanced) {
@@ -148,8 +150,8 @@ export class Progress {
   }
 
   /**
-   * The follower rejected the append that follows entry `rejected`; its log matches up to `best` at most. False when
-   * the reply is stale, that is when an earlier reply has already settled the matter.
+   * Handles the rejection of the append whose previous entry was `rejected`. The follower's log matches at most up to
+   * index `best`. Returns false if the rejection is stale because an earlier reply already updated the progress.
    */
   reject(rejected: number, best: number): boolean {
     if (this.#state === 'replicate') {
@@ -163,17 +165,17 @@ export class Progress {
     return true
   }
 
-  /** The follower replied: a probe may be sent again. */
+  /** Allows the next probe to be sent. Called when the follower replies to a heartbeat. */
   resume(): void {
     this.#probing = false
   }
 
-  /** From now on one message is sent at a time; after a snapshot was sent, the entry behind it comes first. */
+  /** Switches to sending one message at a time. After a snapshot, probing starts at the entry that follows it. */
   toProbe(): void {
     this.#enter('probe', Math.max(this.#match, this.#snapshotIndex) + 1)
   }
 
-  /** The snapshot did not arrive. Nothing is sent until the follower replies to something. */
+  /** Records that the snapshot was not delivered. Replication is paused until the follower's next reply. */
   snapshotFailed(): void {
     this.#enter('probe', this.#match + 1)
     this.#probing = true
@@ -188,7 +190,7 @@ export class Progress {
     this.#snapshotIndex = index
   }
 
-  /** Ticks since the snapshot was sent; 0 when none is under way. */
+  /** Counts one tick and returns the number of ticks since the snapshot was sent, or 0 if none is being sent. */
   tickSnapshot(): number {
     if (this.#state === 'snapshot') this.#snapshotTicks++
     return this.#snapshotTicks
@@ -202,6 +204,9 @@ export class Progress {
     this.#windowBytes = 0
     this.#snapshotIndex = 0
     this.#snapshotTicks = 0
-    assert(this.#match < this.#next, () => `match ${this.#match} < next ${this.#next} of ${this.id}`)
+    assert(
+      this.#match < this.#next,
+      () => `match ${this.#match} must be below next ${this.#next} for follower ${this.id}`
+    )
   }
 }

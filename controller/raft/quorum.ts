@@ -1,21 +1,21 @@
-// Majorities of a fixed set of voters: of votes, of acknowledged indexes, of who was heard.
+// Majority calculations for a fixed set of voters.
 
 import { assert } from '../../src/base/assert.ts'
 
 export type VoteResult = 'won' | 'lost' | 'pending'
 
-/** More than half of `voters`. */
+/** Returns the smallest number that is more than half of `voters`. */
 export function majorityOf(voters: number): number {
   return Math.floor(voters / 2) + 1
 }
 
-/** The highest value that a majority has reached; `reached` holds one value per voter. */
+/** Returns the highest value that a majority has reached. `reached` holds one value per voter. */
 export function majorityReached(reached: readonly number[]): number {
-  assert(reached.length > 0, 'a quorum has voters')
+  assert(reached.length > 0, 'a quorum must have at least one voter')
   return [...reached].sort((left, right) => right - left)[majorityOf(reached.length) - 1]!
 }
 
-/** Counts votes: `granted` by voter id, of `voters` voters in all. */
+/** Returns the outcome of an election among `voters` voters. `votes` maps a voter id to true if it granted its vote. */
 export function tally(voters: number, votes: ReadonlyMap<number, boolean>): VoteResult {
   let granted = 0
   for (const vote of votes.values()) if (vote) granted++

@@ -14,51 +14,53 @@ import {
   type VoterState
 } from './types.ts'
 
-/** Limit of the bytes in flight to one follower, as a number of appends of full size. */
+/** The limit on in-flight bytes per follower, as a multiple of `maxAppendBytes`. */
 const WINDOW_APPENDS = 8
 
 export interface RaftSettings {
   readonly id: number
-  /** All voters, this node included. They never change. */
+  /** The ids of all voters, including this node. The set never changes. */
   readonly voters: readonly number[]
-  /** All voters but this node. */
+  /** The ids of all voters except this node. */
   readonly peers: readonly number[]
   readonly electionTicks: number
   readonly heartbeatTicks: number
   readonly maxInflightMessages: number
   readonly maxAppendBytes: number
-  /** Uniform integer in [0, bound). */
+  /** Returns a uniformly distributed integer in [0, bound). */
   random(bound: number): number
 }
 
 export interface PendingRead extends ConfirmedRead {
-  /** Confirmed when a majority has acknowledged this round. */
+  /** The read is confirmed once a majority has acknowledged this round of heartbeats. */
   readonly round: number
 }
 
-/** State that only a leader has, made anew for each term in which this node leads. */
+/** The volatile state of a leader. It is re-created after each election that this node wins. */
 export interface Leadership {
   readonly followers: ReadonlyMap<number, Progress>
-  /** First entry of the term. Until it is committed nothing counts as committed and no read is answered. */
+  /**
+   * The index of the first entry of this term. No entry is committed and no read is served until this entry commits.
+   */
   readonly firstIndex: number
-  /** Target of the leadership transfer under way; 0 = none. */
+  /** The target of the leadership transfer in progress, or 0 if there is none. */
   transferee: number
   transferElapsed: number
   heartbeatElapsed: number
-  /** The next Ready must send appends, for new entries or a new commit index. */
+  /** True if the next Ready must send appends, because there are new entries or the commit index has advanced. */
   appendPending: boolean
-  /** Oldest first. */
+  /** Unconfirmed ReadIndex requests, oldest first. */
   reads: PendingRead[]
   readRound: number
-  /** The heartbeats of `readRound` were not sent yet, so further reads may join this round. */
+  /** True until the heartbeats for `readRound` are sent. Until then, further reads can share that round. */
   readRoundOpen: boolean
 }
 
-/** What a non-voting node has learnt from the bootstrap probes of others; not kept on disk. */
+/** The information that a non-voting node has collected from bootstrap probes. It is not persisted. */
 export interface Bootstrap {
-  /** By node id. */
+  /** The store id of each peer, keyed by node id. */
   readonly storeIds: Map<number, number>
-  /** Nodes that have fixed the same voter set as this one. */
+  /** The peers that have frozen the same voter set as this node. */
   readonly agreed: Set<number>
   /** Ticks since this node last sent probes. */
   elapsed: number
@@ -68,23 +70,23 @@ export interface RaftState {
   readonly settings: RaftSettings
   readonly log: RaftLog
   term: number
-  /** 0 = none in this term. */
+  /** The node that this node voted for in the current term, or 0 if it has not voted. */
   vote: number
   voterState: VoterState
   readonly bootstrap: Bootstrap
   role: Role
-  /** 0 = unknown. */
+  /** The id of the current leader, or 0 if it is unknown. */
   leaderId: number
-  /** Ticks since the election timer was reset; for a leader, since it last checked its quorum. */
+  /** Ticks since the election timer was reset. On a leader, ticks since the last quorum check. */
   electionElapsed: number
-  /** In [electionTicks, 2 * electionTicks). */
+  /** The randomized election timeout, in the range [electionTicks, 2 * electionTicks). */
   electionTimeout: number
-  /** Replies in this round of votes, by node id, this node's own vote included: true = granted. */
+  /** The votes of the current round by node id, including this node's own vote. True means granted. */
   votes: Map<number, boolean>
   leadership: Leadership | undefined
-  /** Messages to send once the state of this turn is durable. */
+  /** Messages that may be sent only after the state in the next Ready is durable. */
   outbox: Message[]
-  /** A leader's appends and heartbeats, which need not wait for its disk. */
+  /** The leader's appends and heartbeats, which may be sent in parallel with its own disk write. */
   immediate: Message[]
   confirmedReads: ConfirmedRead[]
 }
@@ -115,7 +117,7 @@ export function initialState(
   }
 }
 
-/** Queues a message of the current term, or of `fields.term`. */
+/** Queues a message. Its term is `fields.term` if that is set, and the current term otherwise. */
 export function send(
   state: RaftState,
   kind: PlainMessage['kind'],
@@ -127,7 +129,7 @@ export function send(
   queue.push(plainMessage(kind, state.settings.id, to, fields.term ?? state.term, fields))
 }
 
-/** Queues a reply to a leader, with the id of this store and whether it may vote: only then does the reply count. */
+/** Queues a reply to the leader. The reply includes the store id and voter status, as only voters' replies count. */
 export function answer(
   state: RaftState,
   kind: 'append-reply' | 'heartbeat-reply' | 'snapshot-reply',
@@ -138,37 +140,39 @@ export function answer(
   send(state, kind, to, { storeId, nonVoting: !canVote, ...fields })
 }
 
-/** From now on this node may vote and campaign. Its election timer starts over. */
+/** Allows this node to vote and campaign, and resets its election timer. */
 export function becomeVoter(state: RaftState, initialVoters: readonly InitialVoter[]): void {
   state.voterState = { storeId: state.voterState.storeId, canVote: true, initialVoters }
   state.electionElapsed = 0
 }
 
-/** Keeps the vote unless the term grows: a vote is valid for its whole term. */
+/**
+ * Becomes a follower. The vote is cleared only if the term increases, because a vote is binding for its entire term.
+ */
 export function becomeFollower(state: RaftState, term: number, leaderId: number): void {
-  assert(term >= state.term, () => `term ${term} is not below ${state.term}`)
+  assert(term >= state.term, () => `term must not decrease from ${state.term} to ${term}`)
   enterTerm(state, term)
   enterRole(state, 'follower', leaderId)
 }
 
-/** Neither term nor vote change, so that a pre-vote disturbs no leader. */
+/** Becomes a pre-candidate. The term and vote do not change, so a pre-vote cannot disrupt a working leader. */
 export function becomePreCandidate(state: RaftState): void {
-  assert(state.role !== 'leader', 'a leader does not campaign')
+  assert(state.role !== 'leader', 'invalid transition from leader to pre-candidate')
   enterRole(state, 'pre-candidate', 0)
   state.votes.set(state.settings.id, true)
 }
 
 export function becomeCandidate(state: RaftState): void {
-  assert(state.role !== 'leader', 'a leader does not campaign')
+  assert(state.role !== 'leader', 'invalid transition from leader to candidate')
   enterTerm(state, state.term + 1)
   enterRole(state, 'candidate', 0)
   state.vote = state.settings.id
   state.votes.set(state.settings.id, true)
 }
 
-/** Begins the term with an empty entry. Once that is committed, so is everything before it. */
+/** Becomes the leader and appends an empty entry. Committing that entry also commits all earlier entries. */
 export function becomeLeader(state: RaftState): Leadership {
-  assert(state.role === 'candidate', () => `a ${state.role} does not become leader`)
+  assert(state.role === 'candidate', () => `invalid transition from ${state.role} to leader`)
   const { settings, log } = state
   enterRole(state, 'leader', settings.id)
   const limits = { messages: settings.maxInflightMessages, bytes: WINDOW_APPENDS * settings.maxAppendBytes }
@@ -189,7 +193,7 @@ export function becomeLeader(state: RaftState): Leadership {
   return leadership
 }
 
-/** Whether a leader was heard within the election timeout. Votes for others are refused meanwhile. */
+/** True if the leader was in contact within the election timeout. Vote requests are ignored during this lease. */
 export function inLease(state: RaftState): boolean {
   return state.leaderId !== 0 && state.electionElapsed < state.settings.electionTicks
 }

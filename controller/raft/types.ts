@@ -1,36 +1,36 @@
-// Values that go into and come out of the Raft core: entries, hard state, snapshots, messages, the Ready of one turn.
+// The input and output types of the Raft core: entries, hard state, snapshots, messages and Ready.
 
-/** One slot of the Raft log. Indexes and terms begin at 1. Empty data is the entry a leader begins its term with. */
+/** An entry of the Raft log. Indexes and terms start at 1. An entry without data is a no-op appended by a leader. */
 export interface Entry {
   readonly index: number
   readonly term: number
   readonly data: Uint8Array
 }
 
-/** What must survive a crash beside the entries. */
+/** The Raft state that is persisted in addition to the log entries. */
 export interface HardState {
-  /** Highest term seen; 0 on a new node. */
+  /** The highest term that this node has seen. It is 0 on a new node. */
   readonly term: number
-  /** The node voted for in `term`; 0 = none. Node ids are >= 1. */
+  /** The node that this node voted for in `term`, or 0 if it has not voted. Node ids start at 1. */
   readonly vote: number
-  /** May lag after a crash: it is learned again from the leader. */
+  /** The commit index. It may be stale after a crash, in which case the node learns it again from the leader. */
   readonly commit: number
 }
 
-/** A member of the voter set that the bootstrap fixed. */
+/** A member of the voter set that was frozen during the bootstrap. */
 export interface InitialVoter {
   readonly id: number
-  /** As in VoterState. */
+  /** See `VoterState.storeId`. */
   readonly storeId: number
 }
 
-/** Whether a store may vote; bootstrap.ts has the rules. Must survive a crash like the hard state. */
+/** Records whether a store may vote; see bootstrap.ts for the rules. It is persisted like the hard state. */
 export interface VoterState {
-  /** Random id of this store, drawn when its directory is made. 0 in tests only. */
+  /** The random id of this store, generated when its directory is created. It is 0 only in tests. */
   readonly storeId: number
-  /** The store may vote and lead, and its acknowledgements count. Never turns false again. */
+  /** True if the store may vote and lead, and its acknowledgments count. Once true, it never becomes false. */
   readonly canVote: boolean
-  /** The voter set that this store fixed in the bootstrap, itself included, by node id; empty = none. */
+  /** The voter set that this store froze during the bootstrap, including itself, sorted by node id. May be empty. */
   readonly initialVoters: readonly InitialVoter[]
 }
 
@@ -63,53 +63,58 @@ export const MESSAGE_KINDS = [
 
 export type MessageKind = (typeof MESSAGE_KINDS)[number]
 
-/** Fields of every message. Those that a kind does not use are 0, false or empty: all messages have one shape. */
+/** The fields of every message. Unused fields are 0, false or empty, so that all messages have the same shape. */
 export interface MessageFields {
   readonly from: number
   readonly to: number
-  /** Term of the sender. In a pre-vote and the reply that grants it: the term in which the sender would campaign. */
+  /** The sender's term. In a pre-vote and in the reply that grants it, the term in which the election would be held. */
   readonly term: number
   /**
-   * append: the entry before `entries`. append-reply: the last entry known to match, or the one that was rejected.
-   * snapshot-reply: the last entry known to match. vote, pre-vote: the sender's last entry.
+   * A log index whose meaning depends on the message kind:
+   * - append: the entry that precedes `entries` (prevLogIndex).
+   * - append-reply: the last entry known to match, or the prevLogIndex of the rejected append.
+   * - snapshot-reply: the last entry known to match.
+   * - vote, pre-vote: the sender's last entry (lastLogIndex).
    */
   readonly index: number
-  /** append: term of the entry at `index`. vote, pre-vote: term of the sender's last entry. */
+  /** In an append, the term of the entry at `index`. In a vote or pre-vote, the term of the sender's last entry. */
   readonly logTerm: number
-  /** append, heartbeat: how far the receiver may commit. */
+  /** In an append or heartbeat, the index up to which the receiver may commit. */
   readonly commit: number
-  /** Replies to append, vote and pre-vote: the request is rejected. */
+  /** In a reply to an append, vote or pre-vote, true if the request was rejected. */
   readonly reject: boolean
   /**
-   * append-reply that rejects: the highest index at which the logs may match, and the sender's term there (0 =
-   * unknown).
+   * In a rejecting append-reply, the highest index at which the logs may match. `hintTerm` is the sender's term at that
+   * index, or 0 if it is unknown.
    */
   readonly rejectHint: number
   readonly hintTerm: number
   /**
-   * heartbeat and its reply: round of read-index (0 = none). vote: 1 in a leadership transfer, which ignores leases.
+   * In a heartbeat and its reply, the ReadIndex round, or 0 for none. In a vote, 1 marks a leadership transfer, which
+   * overrides the leader lease.
    */
   readonly context: number
   /**
-   * append. bootstrap-probe: `index` and `term` of each hold node id and store id of one initial voter, without data.
+   * In an append, the entries to replicate. In a bootstrap-probe, one empty entry per initial voter, with the node id
+   * in `index` and the store id in `term`.
    */
   readonly entries: readonly Entry[]
   /**
-   * bootstrap-probe and replies to a leader: the sender's store. append: the store that may vote from now on (0 =
-   * none).
+   * In a bootstrap-probe or a reply to the leader, the sender's store id. In an append, the id of the store that is
+   * promoted to voter, or 0 for none.
    */
   readonly storeId: number
-  /** bootstrap-probe and replies to a leader: the sender's store may not vote. */
+  /** In a bootstrap-probe or a reply to the leader, true if the sender's store is not a voter. */
   readonly nonVoting: boolean
 }
 
-/** Any kind but a snapshot. */
+/** A message of any kind except `snapshot`. */
 export interface PlainMessage extends MessageFields {
   readonly kind: Exclude<MessageKind, 'snapshot'>
   readonly snapshot: undefined
 }
 
-/** Carries the whole snapshot; the transport cuts it into chunks. */
+/** A message that carries an entire snapshot. The transport splits the snapshot into chunks. */
 export interface SnapshotMessage extends MessageFields {
   readonly kind: 'snapshot'
   readonly snapshot: Snapshot
@@ -117,34 +122,37 @@ export interface SnapshotMessage extends MessageFields {
 
 export type Message = PlainMessage | SnapshotMessage
 
-/** A read-index request that may be answered now. */
+/** A ReadIndex request that a majority has confirmed and that can now be served. */
 export interface ConfirmedRead {
-  /** As given to `readIndex`. */
+  /** The value that was passed to `readIndex`. */
   readonly context: number
-  /** Commit index when the read was requested. It is applied once this Ready's `committed` are. */
+  /** The commit index at the time of the request. Applying this Ready's `committed` entries reaches this index. */
   readonly index: number
 }
 
-/** The work of one turn: send `immediate`; persist `snapshot`, `entries`, `hardState`; send `messages`; apply. */
+/**
+ * A batch of work for the caller. In order: send `immediate`; persist `snapshot`, `entries`, `hardState` and
+ * `voterState`; send `messages`; apply `committed`.
+ */
 export interface Ready {
-  /** To persist; undefined when nothing changed since the last Ready. */
+  /** The hard state to persist, or undefined if it has not changed since the last Ready. */
   readonly hardState: HardState | undefined
-  /** To persist; undefined when nothing changed since the last Ready. */
+  /** The voter state to persist, or undefined if it has not changed since the last Ready. */
   readonly voterState: VoterState | undefined
-  /** To persist; they replace everything from entries[0].index on. */
+  /** The entries to persist. They replace all stored entries starting at `entries[0].index`. */
   readonly entries: readonly Entry[]
-  /** Received from the leader: to persist before `entries`, since it replaces the whole log, and to restore from. */
+  /** A snapshot from the leader to persist and restore. Persist it before `entries`, because it replaces the log. */
   readonly snapshot: Snapshot | undefined
-  /** May be sent only after hardState, voterState, entries and snapshot of this Ready are durable. */
+  /** Messages to send only after `hardState`, `voterState`, `entries` and `snapshot` are durable. */
   readonly messages: readonly Message[]
-  /** Appends and heartbeats of a leader, which may be sent before this Ready is durable. */
+  /** The leader's appends and heartbeats, which may be sent before this Ready is durable. */
   readonly immediate: readonly Message[]
-  /** To apply, in order, after `snapshot`; all of them were stable before this Ready. */
+  /** The entries to apply, in order, after restoring `snapshot`. They were all durable before this Ready. */
   readonly committed: readonly Entry[]
-  /** To answer after `committed` is applied. */
+  /** The reads to serve after `committed` has been applied. */
   readonly reads: readonly ConfirmedRead[]
   readonly role: Role
-  /** 0 = unknown. */
+  /** The id of the current leader, or 0 if it is unknown. */
   readonly leaderId: number
   readonly term: number
 }
@@ -153,14 +161,14 @@ export type FollowerState = 'probe' | 'replicate' | 'snapshot'
 
 export interface FollowerStatus {
   readonly id: number
-  /** Highest entry known to be durable there. */
+  /** The highest index that is known to be durable on the follower. */
   readonly match: number
-  /** The entry to send next. */
+  /** The index of the next entry to send to the follower. */
   readonly next: number
   readonly state: FollowerState
-  /** The leader heard from it since it last checked its quorum. */
+  /** True if the follower has replied since the leader's last quorum check. */
   readonly recentActive: boolean
-  /** Whether its store may vote, as far as the leader knows. */
+  /** True if the follower's store is a voter, as far as the leader knows. */
   readonly canVote: boolean
 }
 
@@ -168,20 +176,21 @@ export interface RaftStatus {
   readonly id: number
   readonly term: number
   readonly role: Role
-  /** 0 = unknown. */
+  /** The id of the current leader, or 0 if it is unknown. */
   readonly leaderId: number
   readonly commit: number
   readonly applied: number
   readonly stable: number
   readonly last: number
-  /** Target of the leadership transfer under way; 0 = none. */
+  /** The target of the leadership transfer in progress, or 0 if there is none. */
   readonly transferee: number
-  /** Whether this node may vote and lead. */
+  /** True if this node may vote and become leader. */
   readonly canVote: boolean
-  /** Of a non-voting node: voters it has not heard from, and voters whose store is not the one in the voter set. */
+  /** On a non-voting node, the peers from which no bootstrap probe has arrived. */
   readonly unheard: readonly number[]
+  /** On a non-voting node, the peers whose store id differs from the id in the frozen voter set. */
   readonly replaced: readonly number[]
-  /** Empty unless this node leads. */
+  /** The progress of each follower. Empty unless this node is the leader. */
   readonly followers: readonly FollowerStatus[]
 }
 
@@ -191,7 +200,7 @@ export function isMessageKind(kind: string): kind is MessageKind {
 
 const NO_ENTRIES: readonly Entry[] = []
 
-/** `fields` are those that this kind uses. */
+/** Creates a message. Fields that are missing from `fields` default to 0, false or empty. */
 export function plainMessage(
   kind: PlainMessage['kind'],
   from: number,
@@ -222,7 +231,7 @@ export function snapshotMessage(from: number, to: number, term: number, snapshot
   return { ...plainMessage('snapshot-reply', from, to, term), kind: 'snapshot', snapshot }
 }
 
-/** One line for traces and logs: `1→2 append t3 prev 4/2 commit 3 [5/3 6/3]`. */
+/** Formats a message as one line for traces and logs, for example `1→2 append t3 prev 4/2 commit 3 [5/3 6/3]`. */
 export function describe(message: Message): string {
   return `${message.from}→${message.to} ${message.kind} t${message.term}${detail(message)}`
 }

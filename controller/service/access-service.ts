@@ -1,4 +1,4 @@
-// Admin service: access control lists, and quotas.
+// The Admin RPCs for ACLs and quotas.
 
 import type { Authorizer, AclDecision } from '../../src/access/authorizer.ts'
 import { valueOf, weirError } from '../../src/base/error-code.ts'
@@ -26,7 +26,7 @@ const EVERYTHING: WireAcl = {
 export interface AccessServiceDependencies {
   readonly controller: ActiveController
   readonly forwarder: Forwarder
-  /** Undefined when nobody is refused anything. */
+  /** Undefined if authorization is disabled. */
   readonly authorizer: Authorizer | undefined
 }
 
@@ -74,7 +74,7 @@ export function accessService(deps: AccessServiceDependencies): readonly Handler
     forwarder.active(methods.admin.explainAccess, async (request) => {
       const authorizer = enforced(deps, [])
       const { host, operation, principal, resourceName, resourceType } = request
-      // The same names as in a list.
+      // Validate the request by the same rules as an ACL.
       valueOf(
         aclOf({
           resourceType,
@@ -127,13 +127,15 @@ export function accessService(deps: AccessServiceDependencies): readonly Handler
   ]
 }
 
-/** Lists that nobody obeys would only look like security. */
+/**
+ * Returns the authorizer. Throws if authorization is disabled, since unenforced ACLs would only appear to be secure.
+ */
 function enforced({ authorizer }: AccessServiceDependencies, items: readonly unknown[]): Authorizer {
   bounded(items)
   if (authorizer !== undefined) return authorizer
   throw weirError(
     'SECURITY_DISABLED',
-    'ACLs are not in force here: nobody is refused anything',
+    'ACLs are not enforced because authorization is disabled',
     'set super.users on every node'
   )
 }

@@ -1,4 +1,5 @@
-// Logs the outcome of Admin requests on the active controller: one audit line for each resource, also after retries.
+// Writes the audit log for Admin requests on the active controller: one line per resource, even if a request is
+// retried.
 
 import type { Access } from '../../src/access/authorizer.ts'
 import { assert } from '../../src/base/assert.ts'
@@ -24,7 +25,7 @@ export class AdminAudit {
   readonly #controller: ActiveController
   readonly #access: Access
   readonly #timers: Timers
-  /** The latest requests whose changes this node has logged, oldest first. */
+  /** The ids of the most recent requests that this node has logged, oldest first. */
   readonly #loggedIds = new Set<string>()
 
   constructor(controller: ActiveController, access: Access, timers: Timers) {
@@ -35,7 +36,7 @@ export class AdminAudit {
 
   audited<Req, Res>(path: string, handle: Handle<Req, Res>): Handle<Req, Res> {
     const split = ADMIN_CHANGES.get(path)
-    assert(split !== undefined, () => `${path} is in the table of controller/service/admin-changes.ts`)
+    assert(split !== undefined, () => `${path} is missing from the table in controller/service/admin-changes.ts`)
     const method = path.slice(path.lastIndexOf('/') + 1)
     const controller = this.#controller
     return async (request, caller) => {
@@ -43,7 +44,7 @@ export class AdminAudit {
       if (validateOnly) return handle(request, caller)
       const { commandsWithoutEffect, latestImage, leadership } = controller
       const isRepeat = latestImage.requests.has(requestId)
-      // The image already has the changes of a repeated request, so it cannot tell what existed before.
+      // The image already includes the changes of a retried request, so it does not show the state before the request.
       const before = { image: isRepeat ? EMPTY_IMAGE : latestImage, activeControllerId: leadership.leaderId }
       const log = async (changes: Iterable<ResourceChange>, failure: Fault | undefined, onlyFailures = false) => {
         const seen = new Set<string>()
@@ -60,7 +61,7 @@ export class AdminAudit {
           this.#access.audit(caller.principal, { ...change, method, fault, isRepeat })
         }
       }
-      // Handlers submit their command before they first wait, so no other request is counted here.
+      // Handlers submit their command before their first await, so the counter cannot include another request.
       const handled = handle(request, caller)
       const hasNoEffect = !isRepeat && controller.commandsWithoutEffect > commandsWithoutEffect
       const response = await handled.catch(async (error: unknown) => {
@@ -86,7 +87,10 @@ export class AdminAudit {
   }
 }
 
-/** A rejected request may have far more items than any limit allows. Every Admin request has at most one list. */
+/**
+ * Splits a request in slices, since a rejected request may far exceed the item limits. An Admin request has at most one
+ * list.
+ */
 function* splitLazily(request: object, split: (part: object) => readonly ResourceChange[]): Iterable<ResourceChange> {
   const list = Object.entries(request).find((entry): entry is [string, unknown[]] => Array.isArray(entry[1]))
   if (list === undefined) return yield* split(request)
@@ -96,7 +100,7 @@ function* splitLazily(request: object, split: (part: object) => readonly Resourc
   }
 }
 
-/** Whether nothing was done here, and the next active controller decides the request. */
+/** True if the request had no effect on this controller and will be handled by the next active controller. */
 function isRedirect(error: WeirError, hasNoEffect: boolean): boolean {
   return error.code === ErrorCode.NOT_CONTROLLER && (hasNoEffect || !(error instanceof OutcomeUnknown))
 }

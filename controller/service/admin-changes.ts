@@ -1,4 +1,4 @@
-// Splits each Admin request that changes something into the resources that it concerns, for the audit log.
+// Splits each mutating Admin request into the resources that it affects, for the audit log.
 
 import { aclKey, aclOf } from '../../src/metadata/acl.ts'
 import type { MetadataImage } from '../../src/metadata/image.ts'
@@ -9,17 +9,17 @@ import { methods } from '../../src/rpc/protos.ts'
 export interface ResourceChange {
   readonly resource: string
   readonly request?: unknown
-  /** Absent when the response has no status for each resource. */
+  /** Absent if the response has no per-resource status. */
   readonly status?: Status | null | undefined
 }
 
 export interface ChangeContext {
-  /** The state when the request arrived. */
+  /** The metadata at the time the request arrived. */
   readonly image: MetadataImage
   readonly activeControllerId: number
 }
 
-/** `response` is undefined when the request failed as a whole. */
+/** Returns the changes that a request makes. `response` is undefined if the entire request failed. */
 export type SplitChanges<Req, Res> = (
   request: Req,
   response: Res | undefined,
@@ -44,7 +44,7 @@ function exists(acl: Acl, { acls }: MetadataImage): boolean {
   return parsed.ok && acls.has(aclKey(parsed.value))
 }
 
-/** By method path. */
+/** The split function of each mutating Admin method, keyed by method path. */
 export const ADMIN_CHANGES: ReadonlyMap<string, SplitChanges<unknown, unknown>> = new Map([
   row(admin.createTopics, ({ topics }, response) =>
     topics.map(({ name, ...request }, index) => ({

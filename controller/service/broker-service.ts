@@ -1,5 +1,5 @@
-// The gRPC service for brokers: registration, the stream of heartbeats and metadata, ISR changes, blocks of producer
-// ids. A standby refuses with NOT_CONTROLLER and names the active controller.
+// The gRPC service that brokers call for registration, heartbeats, metadata, ISR changes and producer id blocks. A
+// standby controller responds with NOT_CONTROLLER and the address of the active controller.
 
 import { fault, WeirError, weirError, type Fault } from '../../src/base/error-code.ts'
 import { streamBoundary, type BoundaryDependencies } from '../../src/error-boundary.ts'
@@ -21,9 +21,9 @@ import { PART_BYTES, type FeedPart, type FeedReader, type MetadataFeed } from '.
 import { canTransferAny } from '../state/commands.ts'
 import type { StrandedBrokers } from '../stranded-brokers.ts'
 
-/** Most partitions in one request. */
+/** The maximum number of partitions in one request. */
 const PARTITIONS_MAX = 10_000
-/** Longest wait until the other brokers know the new leaders. */
+/** How long a controlled shutdown waits, at most, for the other brokers to learn the new leaders. */
 const DRAIN_WAIT_MS = 2_000
 
 export interface BrokerServiceDependencies extends BoundaryDependencies {
@@ -33,9 +33,9 @@ export interface BrokerServiceDependencies extends BoundaryDependencies {
   readonly feed: MetadataFeed
   readonly nodeId: number
   readonly logger: Logger
-  /** Open streams, which are ended when this controller stops being active. */
+  /** The open broker streams. They are closed when this controller stops being active. */
   readonly brokerStreams: Set<BrokerStream>
-  /** Metadata offsets below `epoch` are those of a quorum that was lost. */
+  /** The recovery epoch. Metadata offsets below it belong to the quorum that was lost. */
   readonly recovery: { readonly epoch: number }
 }
 
@@ -94,8 +94,8 @@ function checkCount(partitions: readonly unknown[]): void {
   if (partitions.length <= PARTITIONS_MAX) return
   throw weirError(
     'INVALID_REQUEST',
-    `${partitions.length} partitions in one request, at most ${PARTITIONS_MAX} are taken`,
-    'split it'
+    `the request has ${partitions.length} partitions, the limit is ${PARTITIONS_MAX}`,
+    'split it into smaller requests'
   )
 }
 
@@ -126,7 +126,7 @@ export class BrokerStream {
   #broker: { readonly id: number; readonly epoch: number } | undefined
   #reader: FeedReader | undefined
   #ended = false
-  /** A command about this broker was submitted and is not done yet; only one runs at a time. */
+  /** True while a command for this broker is in flight. Only one runs at a time. */
   #submitting = false
   #shouldShutdown = false
 
@@ -154,7 +154,7 @@ export class BrokerStream {
     })
   }
 
-  /** Ends the stream with NOT_CONTROLLER, so that the broker looks for the active controller. */
+  /** Closes the stream with NOT_CONTROLLER, which makes the broker reconnect to the active controller. */
   redirect(): void {
     this.#refuse(this.#deps.controller.notController())
   }
@@ -166,12 +166,13 @@ export class BrokerStream {
       this.#deps.stranded.redirected(brokerId, message.incarnationId)
       return this.redirect()
     }
-    // A running broker would delete the replicas that the new quorum does not know. One that starts sets them aside.
+    // A running broker would delete the replicas that the recovered quorum does not know. On startup, it moves them
+    // aside instead.
     if (metadataOffset >= 0 && metadataOffset < this.#deps.recovery.epoch) {
       return this.#refuse(
         fault(
           'INCONSISTENT_CLUSTER_ID',
-          `its metadata, at offset ${metadataOffset}, are from before the quorum was recovered: start it again`
+          `the broker's metadata (offset ${metadataOffset}) predates the quorum recovery; restart the broker`
         )
       )
     }
@@ -183,8 +184,8 @@ export class BrokerStream {
       return this.#refuse(
         fault(
           'INVALID_REQUEST',
-          `metadata offset ${metadataOffset} is ahead of ${feed.endOffset}`,
-          'find the active controller again'
+          `the broker's metadata offset ${metadataOffset} is ahead of this controller's offset ${feed.endOffset}`,
+          'reconnect to the active controller'
         )
       )
     }
@@ -226,8 +227,8 @@ export class BrokerStream {
   }
 
   /**
-   * Moves the broker's leaderships away. Tells it to shut down once it leads nothing that another broker could take
-   * over, and all other brokers know the new leaders.
+   * Performs a controlled shutdown. Moves leadership away from the broker, and tells it to shut down once it leads no
+   * partition that another broker could take over and the other brokers have learned the new leaders.
    */
   async #drain(brokerId: number): Promise<void> {
     const { controller, sessions } = this.#deps
@@ -251,7 +252,7 @@ export class BrokerStream {
       act()
         .catch((error: unknown) => {
           if (!(error instanceof WeirError)) throw error
-          this.#deps.logger.debug('decision about a broker not taken', {
+          this.#deps.logger.debug('broker state change rejected', {
             broker: this.#broker!.id,
             code: error.name,
             reason: error.message
@@ -263,15 +264,15 @@ export class BrokerStream {
     )
   }
 
-  // ---- answers --------------------------------------------------------------------------------------------
+  // ---- responses ------------------------------------------------------------------------------------------
 
   #send(part: FeedPart): boolean {
     return this.#stream.send(this.#response(part))
   }
 
   /**
-   * Sends an empty batch, which shows that this controller is alive and whether the broker is fenced. Not needed while
-   * earlier batches are still on their way.
+   * Sends an empty batch, which tells the broker that this controller is alive and whether the broker is fenced. It is
+   * skipped while the stream is under backpressure from earlier batches.
    */
   #sendHeartbeat(): void {
     if (this.#reader!.blocked) return
@@ -293,11 +294,7 @@ export class BrokerStream {
 
   #refuseStale(brokerId: number, brokerEpoch: number): void {
     this.#refuse(
-      fault(
-        'STALE_BROKER_EPOCH',
-        `broker epoch ${brokerEpoch} of broker ${brokerId} is not the current one`,
-        'register again'
-      )
+      fault('STALE_BROKER_EPOCH', `broker epoch ${brokerEpoch} of broker ${brokerId} is stale`, 'register again')
     )
   }
 

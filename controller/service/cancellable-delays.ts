@@ -1,4 +1,4 @@
-// Delays within requests. All end at once when the node stops.
+// Delays for request handlers. All pending delays resolve immediately when the node shuts down.
 
 import type { Timer, Timers } from '../../src/ports.ts'
 
@@ -15,7 +15,7 @@ export class CancellableDelays {
     return this.#closed
   }
 
-  /** Resolves after `delayMs`, or at once when this is closed. */
+  /** Resolves after `delayMs`, or as soon as `close` is called. */
   for(delayMs: number): Promise<void> {
     if (this.#closed) return Promise.resolve()
     return new Promise((resolve) => {

@@ -1,4 +1,4 @@
-// Admin service: describes the cluster and its controllers, elects leaders, drains brokers.
+// The Admin RPCs that describe the cluster and the quorum, elect leaders, and drain brokers.
 
 import type { Access } from '../../src/access/authorizer.ts'
 import { isLoopback } from '../../src/base/address.ts'
@@ -34,7 +34,7 @@ export interface Quorum {
     readonly commit: number
     readonly last: number
     readonly leaderId: number
-    /** Target of the leadership transfer under way; 0 = none. */
+    /** The target of the leadership transfer in progress, or 0 if there is none. */
     readonly transferee: number
     readonly followers: readonly { readonly id: number; readonly match: number; readonly canVote: boolean }[]
   }
@@ -50,15 +50,15 @@ export interface ClusterServiceDependencies {
   readonly forwarder: Forwarder
   readonly clock: Clock
   readonly delays: CancellableDelays
-  /** A controller that is disconnected, or was not heard for this long, is shown as unknown. */
+  /** A controller that is disconnected, or has been silent for longer than this, is reported with role `unknown`. */
   readonly electionTimeoutMs: number
-  /** Whether nodes take connections from everybody. */
+  /** True if nodes accept connections without authentication. */
   readonly isOpen: boolean
   controllers(): readonly NodeAddress[]
   isConnected(nodeId: number): boolean
-  /** When a controller was last heard, on the monotonic clock; undefined = never. */
+  /** Returns the time of the last message from a controller in monotonic ms, or undefined if there was none. */
   lastHeardMs(nodeId: number): number | undefined
-  /** Whether the volume of a controller's data.dir was nearly full when it was heard last. */
+  /** True if the disk of a controller was nearly full according to its last message. */
   isNearlyFull(nodeId: number): boolean
 }
 
@@ -194,7 +194,7 @@ function describeQuorum(deps: ClusterServiceDependencies): DescribeQuorumRespons
   }
 }
 
-/** Resolves when `to` leads. Rejects when Raft gives the transfer up, or after half of the caller's timeout. */
+/** Resolves when `to` is the leader. Rejects if Raft aborts the transfer or half of the caller's timeout elapses. */
 async function transfer(
   deps: ClusterServiceDependencies,
   to: number,
@@ -203,7 +203,11 @@ async function transfer(
   const { nodeId, controller, quorum, clock, delays } = deps
   if (to === nodeId) return { leaderId: to }
   if (!deps.controllers().some(({ id }) => id === to)) {
-    throw weirError('INVALID_REQUEST', `controller ${to} is not one of the voters`, '`weir quorum status` shows them')
+    throw weirError(
+      'INVALID_REQUEST',
+      `controller ${to} is not one of the voters`,
+      'run `weir quorum status` to list them'
+    )
   }
   if (!quorum.transfer(to)) throw new WeirError(controller.notController())
   const deadlineMs = clock.monotonicMs() + timeoutMs / 2
@@ -212,8 +216,8 @@ async function transfer(
     if (givenUp || delays.closed || clock.monotonicMs() >= deadlineMs) {
       throw weirError(
         'REQUEST_TIMED_OUT',
-        `controller ${to} did not take over in time`,
-        'it may be down or far behind: see `weir quorum status`'
+        `timed out transferring leadership to controller ${to}`,
+        'it may be down or lagging; check `weir quorum status`'
       )
     }
     await delays.for(POLL_MS)

@@ -1,4 +1,4 @@
-// Admin service: configuration of topics and brokers.
+// The Admin RPCs that describe and alter the configuration of topics and brokers.
 
 import type { Access } from '../../src/access/authorizer.ts'
 import { runAuthorized } from '../../src/access/batch-authorization.ts'

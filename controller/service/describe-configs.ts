@@ -1,4 +1,4 @@
-// Describes the configuration of topics and brokers: every key with its value and its source.
+// Describes the configuration of a topic or broker, listing every key with its value and its source.
 
 import { ok, refuse, type Result } from '../../src/base/error-code.ts'
 import {
@@ -48,7 +48,11 @@ async function valuesOf(
   if (resource.scope === TOPIC_SCOPE) {
     const topic = topicByName(image, resource.name)
     if (topic === undefined) {
-      return refuse('UNKNOWN_TOPIC_OR_PARTITION', `there is no topic ${resource.name}`, '`weir topic list`')
+      return refuse(
+        'UNKNOWN_TOPIC_OR_PARTITION',
+        `topic ${resource.name} does not exist`,
+        'run `weir topic list` to list the topics'
+      )
     }
     const set = image.configs.topics.get(topic.id) ?? NO_CONFIGS
     return ok(describeValues(ADMIN_KEYS.topic, [['topic', set]]))
@@ -58,7 +62,11 @@ async function valuesOf(
   if (resource.name === '') return ok(describeValues(ADMIN_KEYS.broker, [cluster, common]))
   const broker = /^\d{1,10}$/.test(resource.name) ? image.brokers.get(Number(resource.name)) : undefined
   if (broker === undefined) {
-    return refuse('BROKER_ID_NOT_REGISTERED', `broker ${resource.name} is not registered`, '`weir node list`')
+    return refuse(
+      'BROKER_ID_NOT_REGISTERED',
+      `broker ${resource.name} is not registered`,
+      'run `weir node list` to list the brokers'
+    )
   }
   const files = await filesOf(deps.network, broker)
   if (!files.ok) return files
@@ -67,7 +75,7 @@ async function valuesOf(
   return ok(describeValues(ADMIN_KEYS.broker, [own, cluster, ['static', files.value], named, common]))
 }
 
-/** The values in a broker's configuration files, which only the broker itself knows. */
+/** Fetches the static configuration from a broker, because only the broker can read its own configuration files. */
 async function filesOf(network: Network, { id, address }: BrokerImage): Promise<Result<ConfigEntries>> {
   const peer = network.dial(address)
   try {
@@ -77,8 +85,8 @@ async function filesOf(network: Network, { id, address }: BrokerImage): Promise<
     if (!(error instanceof NetworkError)) throw error
     return refuse(
       'BROKER_NOT_AVAILABLE',
-      `broker ${id} does not tell its configuration: ${error.message}`,
-      '`weir node list` shows if it is up'
+      `failed to fetch the configuration of broker ${id}: ${error.message}`,
+      'run `weir node list` to check that the broker is up'
     )
   } finally {
     peer.close()

@@ -1,4 +1,5 @@
-// Admin.ElectLeaders. A long list is prepared and answered over several turns of the event loop, and decided in one.
+// Implements Admin.ElectLeaders. For a long list of partitions, deduplication and building the response yield to the
+// event loop, but the elections themselves run as a single command.
 
 import { weirError } from '../../src/base/error-code.ts'
 import { getOrCreate } from '../../src/base/maps.ts'
@@ -18,8 +19,8 @@ export async function electLeaders(
   if (partitions.length > PARTITIONS_MAX) {
     throw weirError(
       'INVALID_REQUEST',
-      `${partitions.length} partitions in one request, at most ${PARTITIONS_MAX} are taken`,
-      'split it'
+      `the request has ${partitions.length} partitions, the limit is ${PARTITIONS_MAX}`,
+      'split it into smaller requests'
     )
   }
   const seen = new StringMap<Set<number>>()
@@ -39,7 +40,10 @@ export async function electLeaders(
   return { partitions: elected }
 }
 
-/** A long list also pauses at both of its ends, since the decision and the audit work through all of it. */
+/**
+ * True if the loop should yield at `index`. A long list also yields at its first and last item, because the command and
+ * the audit log each process the entire list.
+ */
 function endsTurn(index: number, { length }: readonly unknown[]): boolean {
   return length > PARTITIONS_PER_TURN && (index % PARTITIONS_PER_TURN === 0 || index === length - 1)
 }

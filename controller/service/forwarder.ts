@@ -1,6 +1,6 @@
-// Runs admin calls on the active controller. Every controller accepts them: a standby forwards them, and if there is no
-// active controller it waits for an election within the caller's deadline. A call that may have been carried out is
-// repeated only under its request id.
+// Routes Admin requests to the active controller. Any controller accepts them: a standby forwards them, and if there is
+// no active controller, it waits for an election until the caller's deadline. A request that may already have been
+// executed is retried only if it has a request id.
 
 import { ACTIONS, actionsOf, type ActionName } from '../../src/access/actions.ts'
 import type { Access } from '../../src/access/authorizer.ts'
@@ -26,10 +26,13 @@ import { checkNestedItems } from './nested-items.ts'
 const RETRY_MS = 20
 const REQUEST_ID = /^[A-Za-z0-9_-]{1,64}$/
 const PRINCIPAL_CHARS_MAX = 250
-/** Subtracted from the caller's deadline, so that our reply arrives before it. */
+/** Subtracted from the caller's timeout, so that the response arrives before the caller's deadline. */
 const MARGIN_MS = 30
 
-/** Sent by a standby with the calls of its own clients. Only the certificate of a controller makes them believed. */
+/**
+ * Marks a request that a standby forwards for its own client. Its principal is trusted only if the standby presents a
+ * controller certificate.
+ */
 const NO_BROKER = { brokerId: -1, brokerEpoch: -1 }
 
 export interface ForwardDependencies {
@@ -38,7 +41,7 @@ export interface ForwardDependencies {
   readonly clock: Clock
   readonly timers: Timers
   readonly access: Access
-  /** Closed before the listener, so that no call waits for an election while the node stops. */
+  /** Closed before the listener, so that no request keeps waiting for an election during shutdown. */
   readonly delays: CancellableDelays
 }
 
@@ -57,16 +60,16 @@ export class Forwarder {
   }
 
   /**
-   * A handler that runs on the active controller, whichever controller gets the call. It runs again if that one is lost
-   * meanwhile, which must do no harm.
+   * Returns a handler that runs `handle` on the active controller, regardless of which controller receives the request.
+   * The request is retried after a failover, so `handle` must be safe to repeat.
    */
   active<Req, Res>(method: Method<Req, Res>, handle: Handle<Req, Res>): Handler {
     return this.#handler(method, handle, () => true)
   }
 
   /**
-   * As `active`, for requests that change something. They are repeated only with a request id, for which `handle` must
-   * carry them out once.
+   * Like `active`, but for mutating requests. A request is retried only if it has a request id, and `handle` must
+   * execute each id only once.
    */
   idempotent<Req extends WithRequestId, Res>(method: Method<Req, Res>, handle: Handle<Req, Res>): Handler {
     const checked: Handle<Req, Res> = async (request, caller) => {
@@ -98,7 +101,7 @@ export class Forwarder {
           throw weirError(
             'REQUEST_TIMED_OUT',
             'no active controller was found before the deadline',
-            '`weir cluster health` shows which controllers are down'
+            'run `weir cluster health` to see which controllers are down'
           )
         }
         await delays.for(RETRY_MS)
@@ -107,13 +110,13 @@ export class Forwarder {
   }
 
   /**
-   * Refuses who may not do what the method does to the cluster. Methods that are about topics check each of them. Logs
-   * what was changed.
+   * Wraps `handle` with authorization of cluster-level actions and with audit logging of changes. Methods that act on
+   * topics authorize each topic themselves.
    */
   #guarded<Req, Res>(path: string, handle: Handle<Req, Res>): Handle<Req, Res> {
     const { access } = this.#deps
     const actions = actionsOf(path)
-    assert(actions.length > 0, () => `${path} is in the table of src/access/actions.ts`)
+    assert(actions.length > 0, () => `${path} is missing from the table in src/access/actions.ts`)
     const [whole] = actions.length === 1 && ACTIONS[actions[0]!].resource === 'CLUSTER' ? actions : []
     const isChange = actions.some((action) => !isDescription(action))
     const run = isChange ? this.#audit.audited(path, handle) : handle
@@ -124,11 +127,11 @@ export class Forwarder {
     }
   }
 
-  /** Gives each user their own request ids: a repeated request gets the first response, which names resources. */
+  /** Scopes the request id to the principal, so that reusing another user's id cannot reveal that user's response. */
   #withScopedId<Req>(request: Req, who: Principal): Req {
     const { access, controller } = this.#deps
     const { requestId = '' } = request as Partial<WithRequestId>
-    // An id that is known as it is was stored before ACLs were enforced, or by an earlier release.
+    // Keep an id that is already stored unscoped, which happened before ACLs were enforced or in an earlier release.
     if (!access.isEnforced || requestId === '' || controller.latestImage.requests.has(requestId)) return request
     return { ...request, requestId: `${requestId} ${principalText(who).slice(0, PRINCIPAL_CHARS_MAX)}` }
   }
@@ -138,7 +141,7 @@ export class Forwarder {
     this.#peers.clear()
   }
 
-  /** Undefined when the call was certainly not carried out and may be sent again. */
+  /** Makes one attempt. Returns undefined if the request was definitely not executed and can be retried. */
   async #attempt<Req, Res>(
     method: Method<Req, Res>,
     request: Req,
@@ -152,7 +155,7 @@ export class Forwarder {
       const address = controller.notController().leader?.address ?? ''
       const leftMs = deadlineMs - clock.monotonicMs()
       if (address === '' || leftMs <= 0) return undefined
-      // A call that came from a broker goes on as it came, unless this node has verified for whom it is.
+      // Pass on a broker's forwarding information unchanged, unless this node has already verified the principal.
       const forwarded =
         caller.node === undefined && caller.forwarded !== undefined
           ? caller.forwarded
@@ -166,9 +169,9 @@ export class Forwarder {
   }
 
   /**
-   * The client for whom a broker forwards the call, if a broker does. Only a registered broker is believed. After any
-   * other statement the client counts as anonymous, and never as the node that forwards: that may have more rights.
-   * Where certificates say who calls, this was decided before.
+   * Returns the client on whose behalf a request was forwarded. Only a registered broker is trusted to name the
+   * principal. Otherwise the client is treated as anonymous, never as the forwarding node, which may have more
+   * permissions. If nodes authenticate with certificates, the principal has already been resolved.
    */
   #originalCaller(caller: Caller): Caller {
     const { forwarded } = caller
@@ -196,13 +199,13 @@ function isDescription(action: ActionName): boolean {
   return ACTIONS[action].operation.startsWith('DESCRIBE')
 }
 
-/** False when there is no id. Throws INVALID_REQUEST for a malformed one. */
+/** Returns false if the request id is empty. Throws INVALID_REQUEST if it is malformed. */
 function isRequestId(requestId: string): boolean {
   if (requestId === '' || REQUEST_ID.test(requestId)) return requestId !== ''
   throw weirError(
     'INVALID_REQUEST',
-    `request id ${JSON.stringify(requestId.slice(0, 100))} is not ${REQUEST_ID.source}`,
-    'send a shorter one, of letters, digits, - and _, or none'
+    `invalid request id ${JSON.stringify(requestId.slice(0, 100))}: it must match ${REQUEST_ID.source}`,
+    'use at most 64 letters, digits, hyphens and underscores, or omit the id'
   )
 }
 
@@ -210,11 +213,11 @@ function isResultUnknown(error: unknown): error is Error {
   return error instanceof OutcomeUnknown || error instanceof NetworkError
 }
 
-/** The call may have been carried out before the active controller or the connection to it was lost. */
+/** Returns the error for a request that may have been executed before the active controller became unreachable. */
 function resultUnknownError(error: Error): WeirError {
   return weirError(
     'NETWORK_EXCEPTION',
-    `the active controller was lost during the call: ${error.message}`,
-    'look whether it was carried out, then retry'
+    `the active controller was lost during the request: ${error.message}`,
+    'check whether the request took effect before retrying it'
   )
 }

@@ -1,14 +1,14 @@
-// Limits the lists within the items of an administrative request, which the controller decides in one turn.
+// Limits the size of nested lists in an Admin request, because the controller processes a request synchronously.
 
 import { weirError } from '../../src/base/error-code.ts'
 
-/** More than every setting of 1,000 topics, plus an assignment for each partition that one request may create. */
+/** Enough for every setting of 1,000 topics, plus an assignment for each partition that one request may create. */
 const NESTED_ITEMS_MAX = 65_000
 
-/** Throws INVALID_REQUEST when there are too many. Lists of broker ids do not count: they cost little to check. */
+/** Throws INVALID_REQUEST if there are too many nested items. Broker ids are cheap to check and are not counted. */
 export function checkNestedItems(request: object): void {
   const items = Object.values(request).find((value) => Array.isArray(value)) as readonly unknown[] | undefined
-  // A longer list is rejected, or has no nested lists.
+  // A longer top-level list is either rejected by its handler or has no nested lists.
   if (items === undefined || items.length > NESTED_ITEMS_MAX) return
   let count = 0
   for (const item of items) {
@@ -20,7 +20,7 @@ export function checkNestedItems(request: object): void {
   if (count <= NESTED_ITEMS_MAX) return
   throw weirError(
     'INVALID_REQUEST',
-    `${count} settings, assignments or credentials in one request: at most ${NESTED_ITEMS_MAX}`,
-    'split it'
+    `the request has ${count} settings, assignments or credentials, the limit is ${NESTED_ITEMS_MAX}`,
+    'split it into smaller requests'
   )
 }

@@ -1,4 +1,4 @@
-// The Node service of a controller: its own state, which needs no quorum.
+// The Node service of a controller. It reports the controller's local state and works without a quorum.
 
 import type { Access } from '../../src/access/authorizer.ts'
 import { WeirError } from '../../src/base/error-code.ts'

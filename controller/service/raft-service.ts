@@ -1,4 +1,4 @@
-// The gRPC service that takes Raft messages of other controllers.
+// The gRPC service that receives Raft messages from other controllers.
 
 import { stream, type Handler } from '../../src/ports.ts'
 import { methods } from '../../src/rpc/protos.ts'

@@ -1,4 +1,4 @@
-// Admin service: reassigns partitions to other brokers, and decommissions brokers.
+// The Admin RPCs that reassign partitions and decommission brokers.
 
 import { OPEN_ACCESS } from '../../src/access/authorizer.ts'
 import { weirError } from '../../src/base/error-code.ts'
@@ -12,10 +12,7 @@ import type { ActiveController } from '../active-controller.ts'
 import type { Forwarder } from './forwarder.ts'
 import { resolveTopics } from './resolve-topics.ts'
 
-/**
- * Most partitions in one request. Enough for a plan of a whole cluster, while its command still fits into one Raft
- * entry.
- */
+/** The maximum number of partitions in one request. It allows a cluster-wide plan and still fits in one Raft entry. */
 const MOVES_MAX = 10_000
 
 export interface ReassignmentServiceDependencies {
@@ -34,8 +31,8 @@ export function reassignmentService({
       if (moves.length > MOVES_MAX) {
         throw weirError(
           'INVALID_REQUEST',
-          `${moves.length} partitions in one request, at most ${MOVES_MAX} are taken`,
-          'split it'
+          `the request has ${moves.length} partitions, the limit is ${MOVES_MAX}`,
+          'split it into smaller requests'
         )
       }
       const results = await controller.submit({ kind: 'movePartitions', moves }, requestId)
@@ -48,7 +45,7 @@ export function reassignmentService({
       }
     }),
     forwarder.active(methods.admin.listMoves, async ({ topics }, { principal }) => ({
-      // Who may see the cluster may see what moves in it.
+      // Permission to describe the cluster covers all reassignments, so topics are not authorized individually.
       moves: resolveTopics(OPEN_ACCESS, principal, await controller.read(), topics).flatMap(movesOf)
     })),
     forwarder.idempotent(methods.admin.decommissionBroker, ({ id, requestId }) =>

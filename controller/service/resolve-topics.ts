@@ -1,4 +1,4 @@
-// Finds the topics that a request names.
+// Resolves the topic names in a request.
 
 import type { Access } from '../../src/access/authorizer.ts'
 import { findTopic, visibleTopics } from '../../src/access/visible-topics.ts'
@@ -7,7 +7,10 @@ import type { Principal } from '../../src/base/principal.ts'
 import type { MetadataImage, TopicImage } from '../../src/metadata/image.ts'
 import { checkRepeatedTopics } from '../../src/metadata/repeated-names.ts'
 
-/** No names = all that `who` may see. Throws when one of them does not exist, or is not for `who`. */
+/**
+ * Returns the named topics, or all topics that `principal` may describe if `names` is empty. Throws if a named topic
+ * does not exist or `principal` is not authorized to describe it.
+ */
 export function resolveTopics(
   access: Access,
   who: Principal,

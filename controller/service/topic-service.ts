@@ -1,4 +1,4 @@
-// Admin service: topics, partitions and configuration.
+// The Admin RPCs that create, delete, describe and list topics, and add partitions.
 
 import type { ActionName } from '../../src/access/actions.ts'
 import type { Access } from '../../src/access/authorizer.ts'
@@ -27,7 +27,7 @@ import type { ActiveController } from '../active-controller.ts'
 import type { BrokerSessions } from '../broker-sessions.ts'
 import type { Forwarder } from './forwarder.ts'
 
-/** Longest wait until the brokers know a change. */
+/** The maximum time to wait for brokers to apply a change. */
 const CATCH_UP_MS = 1_000
 const MUTATIONS = 'controller_mutation_rate'
 
@@ -43,18 +43,14 @@ export interface TopicServiceDependencies {
 
 export function topicService(deps: TopicServiceDependencies): readonly Handler[] {
   const { access, controller, forwarder, quotas } = deps
-  /** Why `who` may not change partitions now. */
+  /** Returns an error if `principal` is not authorized for `action` or has exceeded its mutation quota. */
   const changeFault = (who: Principal, action: ActionName, name: string): Fault | undefined =>
     access.authorize(who, action, name) ??
     (quotas.delayMs({ principal: who }, MUTATIONS) === 0
       ? undefined
-      : fault(
-          'THROTTLING_QUOTA_EXCEEDED',
-          `${who.name} changes more partitions than ${MUTATIONS} allows`,
-          'retry later'
-        ))
+      : fault('THROTTLING_QUOTA_EXCEEDED', `user ${who.name} has exceeded the ${MUTATIONS} quota`, 'retry later'))
   const awaitBrokers = () => brokersCaughtUp(deps)
-  /** Charges the partitions that the topics have gained or lost since `before`. */
+  /** Charges the mutation quota for the partitions that were added or deleted since `before`. */
   const chargeChanges = (principal: Principal, before: MetadataImage, results: readonly TopicResult[]) => {
     const countIn = (image: MetadataImage, name: string) => topicByName(image, name)?.partitions.length ?? 0
     for (const { fault: refused, name } of results) {
@@ -132,8 +128,8 @@ export function topicService(deps: TopicServiceDependencies): readonly Handler[]
 }
 
 /**
- * Waits until the connected brokers have applied the change, so that a new topic can be written to as soon as its
- * creation is answered.
+ * Waits until the connected brokers have applied the current metadata, so that a client can produce to a new topic as
+ * soon as it receives the response.
  */
 export async function brokersCaughtUp({
   controller,

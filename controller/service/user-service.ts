@@ -1,4 +1,4 @@
-// Admin service: users and how they log in.
+// The Admin RPCs that manage users and their SCRAM credentials.
 
 import { weirError } from '../../src/base/error-code.ts'
 import type { Handler } from '../../src/ports.ts'
@@ -7,9 +7,9 @@ import { statusOf } from '../../src/rpc/status-codec.ts'
 import type { ActiveController } from '../active-controller.ts'
 import type { Forwarder } from './forwarder.ts'
 
-/** Most users in one request. */
+/** The maximum number of users in one request. */
 const USERS_MAX = 1_000
-/** There are two mechanisms, so a longer list is rejected for one of its first three credentials. */
+/** There are only two mechanisms, so a longer list of credentials always has an error in its first three items. */
 const CREDENTIALS_READ = 3
 
 const base64 = (bytes: Uint8Array): string => Buffer.from(bytes).toString('base64')
@@ -24,7 +24,11 @@ export function userService({
   return [
     forwarder.idempotent(methods.admin.alterUsers, async ({ requestId, users }) => {
       if (users.length > USERS_MAX) {
-        throw weirError('INVALID_REQUEST', `${users.length} users in one request, at most ${USERS_MAX}`, 'split it')
+        throw weirError(
+          'INVALID_REQUEST',
+          `the request has ${users.length} users, the limit is ${USERS_MAX}`,
+          'split it into smaller requests'
+        )
       }
       const results = await controller.submit(
         {

@@ -1,4 +1,4 @@
-// The commands that add and remove access control lists.
+// The commands that create and delete ACLs.
 
 import { fault, type Fault } from '../../src/base/error-code.ts'
 import { getOrCreate } from '../../src/base/maps.ts'
@@ -18,7 +18,7 @@ export interface DeleteAcls {
   readonly filters: readonly AclFilter[]
 }
 
-/** A fault for each that was not added, null for the others. */
+/** Creates ACLs. The reply has one item per ACL: null on success, or the error. */
 export function createAcls(image: MetadataImage, { acls }: CreateAcls): CommandResult<readonly (Fault | null)[]> {
   const added = new Map<string, Acl>()
   const reply = acls.map((acl) => {
@@ -27,8 +27,8 @@ export function createAcls(image: MetadataImage, { acls }: CreateAcls): CommandR
     if (image.acls.size + added.size >= ACLS_MAX) {
       return fault(
         'POLICY_VIOLATION',
-        `there are ${ACLS_MAX} ACLs, the most there can be`,
-        'name many resources at once, by * or by what their names begin with'
+        `the cluster has reached the limit of ${ACLS_MAX} ACLs`,
+        'use wildcard or prefixed ACLs to cover many resources at once'
       )
     }
     added.set(key, acl)
@@ -40,7 +40,7 @@ export function createAcls(image: MetadataImage, { acls }: CreateAcls): CommandR
   )
 }
 
-/** What each filter has removed. */
+/** Deletes the ACLs that match any filter. The reply lists the deleted ACLs for each filter. */
 export function deleteAcls(image: MetadataImage, { filters }: DeleteAcls): CommandResult<readonly (readonly Acl[])[]> {
   const all = [...image.acls.values()]
   const [byName, byPrincipal] = [new Map<string, Acl[]>(), new Map<string, Acl[]>()]

@@ -1,6 +1,6 @@
-// AlterPartition: a partition leader proposes another ISR. The change is a compare-and-set on leader epoch, partition
-// epoch and the broker epochs of the members. The order of the checks decides which error a stale leader gets (KIP-497,
-// KIP-903).
+// Handles AlterPartition, with which a partition leader proposes a new ISR. The change is a compare-and-set on the
+// leader epoch, the partition epoch and the members' broker epochs. The order of the checks determines which error a
+// stale leader receives (KIP-497, KIP-903).
 
 import { fault, refuseWith, type Fault } from '../../src/base/error-code.ts'
 import { withChange, type MetadataImage, type PartitionImage } from '../../src/metadata/image.ts'
@@ -35,7 +35,7 @@ export interface AlterPartitionResult {
   readonly topicId: string
   readonly partition: number
   readonly fault: Fault | undefined
-  /** State after the change; undefined with a fault. */
+  /** The state after the change, or undefined if there is an error. */
   readonly image: PartitionImage | undefined
 }
 
@@ -51,7 +51,7 @@ export function alterPartition(
     const { topicId, partition } = proposal
     const name = `${topicId}/${partition}`
     const refused = seen.has(name)
-      ? fault('INVALID_REQUEST', `partition ${partition} of ${topicId} is named twice`)
+      ? fault('INVALID_REQUEST', `partition ${partition} of ${topicId} appears more than once in the request`)
       : checkTarget(image, proposal)
     seen.add(name)
     if (refused !== undefined) return { topicId, partition, fault: refused, image: undefined }
@@ -72,7 +72,7 @@ export function alterPartition(
 
 function checkTarget(image: MetadataImage, { topicId, partition }: IsrProposal): Fault | undefined {
   const topic = image.topics.get(topicId)
-  if (topic === undefined) return fault('UNKNOWN_TOPIC_ID', `there is no topic with id ${topicId}`)
+  if (topic === undefined) return fault('UNKNOWN_TOPIC_ID', `topic id ${topicId} does not exist`)
   if (topic.partitions[partition] === undefined) {
     return fault('UNKNOWN_TOPIC_OR_PARTITION', `topic ${topic.name} has no partition ${partition}`)
   }
@@ -80,8 +80,8 @@ function checkTarget(image: MetadataImage, { topicId, partition }: IsrProposal):
 }
 
 /**
- * Whether the partition has the proposed ISR already: the proposal changes nothing, or repeats one whose reply was lost
- * (KAFKA-14144). True only for the leader of this epoch, and never for a partition epoch ahead of ours.
+ * True if the partition already has the proposed ISR, because the proposal is a no-op or a retry after a lost response
+ * (KAFKA-14144). The sender must be the current leader, and its partition epoch must not be ahead of the controller's.
  */
 function isAnswered(old: PartitionImage, proposal: IsrProposal, senderId: number): boolean {
   const asked = proposal.newIsr.map(({ brokerId }) => brokerId)
@@ -101,21 +101,28 @@ function checkEpochs(old: PartitionImage, proposal: IsrProposal, senderId: numbe
   if (leaderEpoch > old.leaderEpoch || partitionEpoch > old.partitionEpoch) {
     return fault(
       'NOT_CONTROLLER',
-      `epochs (${leaderEpoch}, ${partitionEpoch}) are ahead of (${old.leaderEpoch}, ${old.partitionEpoch}) here`,
-      'ask the active controller'
+      `leader and partition epochs (${leaderEpoch}, ${partitionEpoch}) are ahead of this controller's ` +
+        `(${old.leaderEpoch}, ${old.partitionEpoch})`,
+      'send the request to the active controller'
     )
   }
   if (leaderEpoch < old.leaderEpoch) {
-    return fault('FENCED_LEADER_EPOCH', `leader epoch ${leaderEpoch} is over, ${old.leaderEpoch} is current`)
+    return fault(
+      'FENCED_LEADER_EPOCH',
+      `leader epoch ${leaderEpoch} is older than the current epoch ${old.leaderEpoch}`
+    )
   }
   if (senderId !== old.leader) {
-    return fault('INVALID_REQUEST', `broker ${senderId} does not lead this partition, ${old.leader} does`)
+    return fault(
+      'INVALID_REQUEST',
+      `broker ${senderId} is not the leader of this partition, the leader is ${old.leader}`
+    )
   }
   if (partitionEpoch < old.partitionEpoch) {
     return fault(
       'INVALID_UPDATE_VERSION',
-      `partition epoch ${partitionEpoch} is over, ${old.partitionEpoch} is current`,
-      'wait for the metadata'
+      `partition epoch ${partitionEpoch} is older than the current epoch ${old.partitionEpoch}`,
+      'retry after the next metadata update'
     )
   }
   return undefined
@@ -129,13 +136,13 @@ function checkIsr(
 ): Fault | undefined {
   const asked = newIsr.map(({ brokerId }) => brokerId)
   const text = `ISR [${asked.join(', ')}]`
-  if (new Set(asked).size !== asked.length) return fault('INVALID_REQUEST', `${text} names a broker twice`)
+  if (new Set(asked).size !== asked.length) return fault('INVALID_REQUEST', `${text} contains a duplicate broker`)
   if (!asked.every((id) => old.replicas.includes(id))) {
-    return fault('INVALID_REQUEST', `${text} is no part of the replicas [${old.replicas.join(', ')}]`)
+    return fault('INVALID_REQUEST', `${text} is not a subset of the replicas [${old.replicas.join(', ')}]`)
   }
-  if (!asked.includes(leaderId)) return fault('INVALID_REQUEST', `${text} is without the leader ${leaderId}`)
+  if (!asked.includes(leaderId)) return fault('INVALID_REQUEST', `${text} does not contain the leader ${leaderId}`)
   if (old.leaderRecovering && asked.length > 1) {
-    return fault('INVALID_REQUEST', `${text}: a recovering leader first asks for an ISR of its own`)
+    return fault('INVALID_REQUEST', `${text} must contain only the leader while the leader is recovering`)
   }
   for (const member of newIsr) {
     const reason = ineligible(image, member, old.isr)
@@ -152,9 +159,9 @@ function ineligible(
   const broker = image.brokers.get(brokerId)
   if (broker === undefined) return 'is not registered'
   if (broker.fenced) return 'is fenced'
-  // A draining member may stay, since it can hand over only once other replicas are in sync.
+  // A draining broker may stay in the ISR, because it can hand over leadership only once other replicas are in sync.
   if (broker.draining && !isr.includes(brokerId)) return 'is draining'
-  // A follower that restarted has a new broker epoch, and the progress of the old process proves nothing for it.
+  // A restarted follower has a new broker epoch, and the progress of its previous process no longer applies.
   if (broker.epoch !== brokerEpoch) return `has broker epoch ${broker.epoch}, not ${brokerEpoch}`
   return undefined
 }

@@ -1,8 +1,9 @@
-// Commands that register, fence, drain and unregister brokers. When a broker is taken out, its state, its leaderships
-// and the ISRs that it leaves change together in one Raft entry (invariant M8), unless they are too many for one.
+// The commands that register, fence, drain and unregister brokers. When a broker is taken out of service, its state and
+// all resulting leader and ISR changes are written in one Raft entry (invariant M8), unless they do not fit.
 //
-// The order of the records matters for that case: a broker is fenced first and unfenced last. After a failover between
-// two entries it is therefore fenced, the new controller completes its removal, and its next heartbeat unfences it.
+// If they need several entries, record order matters: a broker is fenced first and unfenced last. A failover between
+// two entries therefore leaves the broker fenced. The new controller completes its removal from the partitions, and the
+// broker's next heartbeat unfences it.
 
 import { refuse, refuseWith, type Refused } from '../../src/base/error-code.ts'
 import { REGISTRATION_TOPIC_IDS_MAX } from '../../src/base/size-limits.ts'
@@ -14,7 +15,7 @@ import { accept, type CommandResult, type KeepAlive } from './command-result.ts'
 
 const ID_LENGTH_MAX = 64
 const ADDRESS_LENGTH_MAX = 255
-/** It may have several listeners. */
+/** Higher than ADDRESS_LENGTH_MAX, because the value may list several Kafka listeners. */
 const KAFKA_ADDRESS_LENGTH_MAX = 2_000
 
 export interface RegisterBroker {
@@ -27,9 +28,9 @@ export interface RegisterBroker {
   readonly kafkaAddress: string
   readonly rack: string
   readonly directoryId: string
-  /** The broker has replicas on disk or metadata in memory. */
+  /** True if the broker has replicas on disk or metadata in memory. */
   readonly hasState: boolean
-  /** Some of the topics that it has. */
+  /** A sample of the ids of the topics that the broker has. */
   readonly topicIds: readonly string[]
 }
 
@@ -38,9 +39,8 @@ export interface RegisterReply {
 }
 
 /**
- * Sent by a broker process when it starts. The same incarnation keeps its epoch. A new incarnation gets a new epoch,
- * and the old one loses its leaderships and ISR memberships in the same entry, since the new one may have lost the
- * data.
+ * Registers a broker process. A retry from the same incarnation keeps its broker epoch. A new incarnation gets a new
+ * epoch, and because it may have lost data, the same entry removes the broker as a leader and ISR member.
  */
 export function registerBroker(
   image: MetadataImage,
@@ -56,8 +56,8 @@ export function registerBroker(
   if (diskLost && !before.fenced) {
     return refuse(
       'DUPLICATE_BROKER_REGISTRATION',
-      `broker ${brokerId} is active with another data directory (${before.directoryId}, not ${directoryId})`,
-      `give one of the two another node.id, or wait until broker ${brokerId} is fenced`
+      `broker ${brokerId} is already active with another data directory (${before.directoryId}, not ${directoryId})`,
+      `give one of the two brokers a different node.id, or wait until broker ${brokerId} is fenced`
     )
   }
   const brokerEpoch = image.offset + 1
@@ -82,8 +82,8 @@ function checkRegistration(image: MetadataImage, command: RegisterBroker): Refus
   if (clusterId !== image.clusterId) {
     return refuse(
       'INCONSISTENT_CLUSTER_ID',
-      `broker ${brokerId} is of cluster ${clusterId.slice(0, ID_LENGTH_MAX)}, this is ${image.clusterId}`,
-      'correct cluster.id or controllers'
+      `broker ${brokerId} belongs to cluster ${clusterId.slice(0, ID_LENGTH_MAX)}, but this is cluster ${image.clusterId}`,
+      'correct the cluster.id or controllers setting'
     )
   }
   const tooLong =
@@ -93,8 +93,8 @@ function checkRegistration(image: MetadataImage, command: RegisterBroker): Refus
   if (brokerId < 0 || incarnationId === '' || address === '' || tooLong) {
     return refuse(
       'INVALID_REQUEST',
-      `registration of broker ${brokerId}: id from 0, incarnation id, rack ` +
-        `and directory id up to ${ID_LENGTH_MAX}, addresses up to ${ADDRESS_LENGTH_MAX} characters`
+      `invalid registration of broker ${brokerId}: the id must not be negative, the incarnation id and address are ` +
+        `required, ids and rack may have up to ${ID_LENGTH_MAX} characters, and addresses up to ${ADDRESS_LENGTH_MAX}`
     )
   }
   if (command.topicIds.length > REGISTRATION_TOPIC_IDS_MAX) {
@@ -108,10 +108,10 @@ function checkRegistration(image: MetadataImage, command: RegisterBroker): Refus
 }
 
 /**
- * A broker gives up every replica that the metadata do not assign to it, so they must be the metadata that created its
- * replicas. Neither cluster.id nor offsets prove that: controllers that start empty reuse both. Directory ids and topic
- * ids are random, so a quorum that knows one of them shares its history with the broker. A rejection stores nothing,
- * so the next attempt is rejected too.
+ * Rejects a broker whose data was not created under this quorum's metadata, because a broker drops every replica that
+ * the metadata does not assign to it. Neither `cluster.id` nor offsets prove a shared history, since controllers that
+ * restart empty reuse both. Directory ids and topic ids are random, so knowing one of them does prove it. A rejection
+ * stores nothing, so retries are rejected too.
  */
 function checkSameHistory(image: MetadataImage, command: RegisterBroker): Refused | undefined {
   const { brokerId, directoryId, hasState, topicIds } = command
@@ -122,19 +122,19 @@ function checkSameHistory(image: MetadataImage, command: RegisterBroker): Refuse
     `broker ${brokerId} has data, but the controllers know neither its data directory nor any of its topics. They may ` +
       `have lost their disks, or belong to another cluster with cluster.id ${image.clusterId}. Its replicas are ` +
       'unchanged. Check the setting controllers, and start the controllers with their original disks, or run ' +
-      '`weir quorum recover` on one that still has its disk. To give up the data instead, start this broker with an ' +
+      '`weir quorum recover` on one that still has its disk. To discard the data instead, start this broker with an ' +
       'empty data.dir'
   )
 }
 
 // ---- fence and unfence ----------------------------------------------------------------------------------
 
-/** Takes a broker out of service. If it is fenced already, this only completes an interrupted command. */
+/** Takes a broker out of service. If the broker is already fenced, this only completes an interrupted command. */
 export interface FenceBroker {
   readonly kind: 'fenceBroker'
   readonly brokerId: number
   readonly brokerEpoch: number
-  /** See `Removal`. Not set when the broker itself asks to be fenced, since its data directory has failed. */
+  /** See `RemovalOptions`. Omitted when the broker requests its own fencing because its data directory has failed. */
   readonly responsive?: readonly number[]
 }
 
@@ -150,7 +150,7 @@ export function fenceBroker(
   ])
 }
 
-/** Lets a broker serve again. Submitted once the broker's metadata include its own registration. */
+/** Returns a broker to service. Submitted once the broker has applied the metadata up to its own registration. */
 export interface UnfenceBroker {
   readonly kind: 'unfenceBroker'
   readonly brokerId: number
@@ -167,9 +167,9 @@ export function unfenceBroker(
     !broker.fenced
       ? []
       : [
-          // Also while it drains: a draining broker keeps leading partitions that no other broker can lead.
+          // This also applies to a draining broker, which keeps leading partitions that no other broker can lead.
           ...electWhereLeaderless(image, brokerId, keepAlive),
-          // It may have stayed in the ISRs of partitions that have got a leader since.
+          // A draining broker may still be in the ISR of partitions that have gained a leader in the meantime.
           ...(broker.draining ? transferLeaderships(image, brokerId, keepAlive).records : []),
           { kind: 'brokerChange', brokerId, brokerEpoch, fenced: false }
         ]
@@ -188,7 +188,7 @@ function withBroker(
 
 // ---- drain, resume, unregister --------------------------------------------------------------------------
 
-/** May be repeated: each time it moves the leaderships that can be moved by then. */
+/** Moves leadership away from a broker. It can be repeated, and moves whichever partitions can move at that time. */
 export interface DrainBroker {
   readonly kind: 'drainBroker'
   readonly brokerId: number
@@ -226,7 +226,7 @@ export function resumeBroker(
   ])
 }
 
-/** Removes a fenced broker. Replicas assigned to it stay assigned, and are back if it registers again. */
+/** Removes a fenced broker. Its replicas stay assigned to it and come back online if it registers again. */
 export interface UnregisterBroker {
   readonly kind: 'unregisterBroker'
   readonly brokerId: number
@@ -258,7 +258,7 @@ export interface AllocateProducerIds {
   readonly brokerEpoch: number
 }
 
-/** The ids [first, first + count) belong to this broker and are never given to another. */
+/** The producer ids in [first, first + count), which are allocated exclusively to one broker. */
 export interface ProducerIdBlock {
   readonly first: number
   readonly count: number

@@ -1,4 +1,4 @@
-// Checks that a request names a registered broker, and comes from its current registration.
+// Checks that a request comes from a registered broker and carries its current broker epoch.
 
 import { fault, refuse, type Fault, type Refused } from '../../src/base/error-code.ts'
 import type { MetadataImage } from '../../src/metadata/image.ts'
@@ -11,18 +11,18 @@ export function checkBrokerEpoch(image: MetadataImage, brokerId: number, brokerE
   if (broker.epoch !== brokerEpoch) {
     return fault(
       'STALE_BROKER_EPOCH',
-      `broker epoch ${brokerEpoch} of broker ${brokerId} is not the current ${broker.epoch}`,
-      'another process registered under this id; register again'
+      `broker epoch ${brokerEpoch} of broker ${brokerId} does not match the current epoch ${broker.epoch}`,
+      'another process has registered with this id; register again'
     )
   }
   return undefined
 }
 
-/** Refuses a command of an admin that names an unregistered broker. */
+/** Returns the error for an admin command that refers to an unregistered broker. */
 export function notRegistered(brokerId: number): Refused {
   return refuse(
     'BROKER_ID_NOT_REGISTERED',
     `broker ${brokerId} is not registered`,
-    '`weir node list` shows the brokers'
+    'run `weir node list` to list the brokers'
   )
 }

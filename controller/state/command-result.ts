@@ -3,18 +3,20 @@
 import { ok, type Result } from '../../src/base/error-code.ts'
 import type { MetadataRecord } from '../../src/metadata/records.ts'
 
-/** Without records nothing needs to be committed, but the reply still waits for earlier commands. */
+/** The outcome of an accepted command. Even if it has no records, the reply waits for earlier commands to commit. */
 export interface Decision<Reply> {
   readonly reply: Reply
   readonly records: readonly MetadataRecord[]
 }
 
-/** Refuses the command as a whole. Commands about many items never do: their reply has a fault for each item. */
+/** A decision, or an error that rejects the entire command. Batch commands report per-item errors in the reply. */
 export type CommandResult<Reply> = Result<Decision<Reply>>
 
 export function accept<Reply>(reply: Reply, records: readonly MetadataRecord[]): CommandResult<Reply> {
   return ok({ reply, records })
 }
 
-/** Called for each partition by a handler that may change all of them: see `RaftKeepAlive`. It decides nothing. */
+/**
+ * Called once per partition by handlers that scan all partitions. It does not affect the result; see `RaftKeepAlive`.
+ */
 export type KeepAlive = () => void

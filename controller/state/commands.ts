@@ -1,7 +1,7 @@
-// All commands of the active controller, and the function that handles them: (image, command) → reply and records.
+// The commands of the active controller, and the function that dispatches them: (image, command) → reply and records.
 //
-// Handlers are pure: they use no clock, no state, and no random numbers but the seeds and ids in the command. Their
-// decisions take effect when the records are committed and replayed (src/metadata/delta.ts).
+// Handlers are pure functions. They use no clock and no mutable state, and their only randomness comes from the seeds
+// and ids in the command. A decision takes effect when its records are committed and replayed (src/metadata/delta.ts).
 
 import { noop } from '../../src/base/async.ts'
 import type { MetadataImage } from '../../src/metadata/image.ts'
@@ -36,7 +36,7 @@ export type { AlterPartitionResult, IsrProposal } from './alter-partition.ts'
 export type { CreateTopicResult, CreateTopics, NewTopic, TopicResult } from './topic-commands.ts'
 export { canTransferAny, type ElectResult } from './leadership.ts'
 
-/** Submitted by the first active controller of a new cluster, which has its id from then on. */
+/** Sets the cluster id. Submitted by the first active controller of a new cluster. */
 export interface FormCluster {
   readonly kind: 'formCluster'
   readonly clusterId: string
@@ -82,7 +82,7 @@ export type Command = CommandOf<CommandKind>
 type HandledBy<K extends CommandKind> = ReturnType<(typeof HANDLERS)[K]>
 export type ReplyOf<K extends CommandKind> = Extract<HandledBy<K>, { readonly ok: true }>['value']['reply']
 
-/** `image` must include the effect of all earlier commands, committed or not. */
+/** Evaluates a command. `image` must include the effects of all earlier commands, even uncommitted ones. */
 export function handle<C extends Command>(
   image: MetadataImage,
   command: C,

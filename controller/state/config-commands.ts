@@ -1,5 +1,6 @@
-// Commands that change the configuration of topics, brokers and the cluster. A broker uses the new values as soon as it
-// has replayed the records.
+// The command that changes the configuration of topics and brokers. A broker applies a topic setting as soon as it has
+// replayed the record. Broker and cluster-wide settings are stored, but brokers do not read them: the only keys
+// accepted there are Kafka's fixed keys, each with its single supported value.
 
 import { fault, ok, refuse, refuseWith, type Fault, type Result } from '../../src/base/error-code.ts'
 import { ADMIN_KEYS, checkTopicConfigs, plainTopicValue } from '../../src/config/admin-keys.ts'
@@ -13,7 +14,7 @@ import { accept, type CommandResult } from './command-result.ts'
 
 export interface ConfigAlteration {
   readonly scope: ConfigScope
-  /** Name of the topic, or id of the broker. Empty = the default for all brokers. */
+  /** The topic name or broker id. For the broker scope, an empty name selects the cluster-wide default. */
   readonly name: string
   readonly set: readonly { readonly key: string; readonly value: string }[]
   /** Keys to reset to their default. */
@@ -39,7 +40,7 @@ export function alterConfigs(image: MetadataImage, command: AlterConfigs): Comma
     const { scope, name } = resource
     const key = `${scope}/${name}`
     const change = seen.has(key)
-      ? refuse('INVALID_REQUEST', `${scope} ${name} is named twice`)
+      ? refuse('INVALID_REQUEST', `${scope} ${name} appears more than once in the request`)
       : scope === 'topic'
         ? alterTopic(image, resource)
         : alterBroker(image, resource)
@@ -58,7 +59,7 @@ function alterTopic(image: MetadataImage, resource: ConfigAlteration): Result<re
   const after = altered(before, { ...resource, set })
   if (topic === undefined) {
     return refuseWith(
-      checkTopicConfigs(after) ?? fault('UNKNOWN_TOPIC_OR_PARTITION', `there is no topic ${resource.name}`)
+      checkTopicConfigs(after) ?? fault('UNKNOWN_TOPIC_OR_PARTITION', `topic ${resource.name} does not exist`)
     )
   }
   const isCoordinators = coordinatorTopic(image, topic.name) !== undefined
@@ -68,7 +69,7 @@ function alterTopic(image: MetadataImage, resource: ConfigAlteration): Result<re
     (isCoordinators ? compactionFault(topic.name, after) : undefined)
   if (bad !== undefined) return refuseWith(bad)
   const records: MetadataRecord[] = differences('topic', topic.id, before, after)
-  // Now that any replica may lead, leaderless partitions elect at once and do not wait for an admin.
+  // If unclean elections were just enabled, elect leaders for the leaderless partitions right away.
   const allowed = (entries: ConfigEntries) => topicSetting(entries, 'unclean.leader.election.enable')
   if (allowed(after) && !allowed(before)) records.push(...electUncleanly(image, topic))
   return ok(records)
@@ -101,7 +102,7 @@ function checkBrokerKey(name: string, value: string | undefined): Fault | undefi
   if (key.dynamic !== true) {
     return fault(
       'INVALID_CONFIG',
-      `${name} is read when a broker starts`,
+      `${name} cannot be changed dynamically`,
       "set it in the broker's configuration file and restart the broker"
     )
   }
@@ -109,7 +110,7 @@ function checkBrokerKey(name: string, value: string | undefined): Fault | undefi
   return parsed?.ok === false ? parsed.fault : undefined
 }
 
-/** To unset an unknown key is an error, since it is probably misspelt. To unset a key that is not set is none. */
+/** Rejects unsetting an unknown key, which is probably misspelled. Unsetting a known key that is not set is allowed. */
 function checkUnset(resource: ConfigAlteration, check: (key: string) => Fault | undefined): Fault | undefined {
   const setKeys = new Set(resource.set.map(({ key }) => key))
   for (const key of resource.unset) {

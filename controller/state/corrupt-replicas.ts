@@ -1,5 +1,6 @@
-// Lets a good copy lead while the leader of a partition has damaged records. That one stays in the ISR: it has all
-// other records, takes new ones, and may hold the only good copy of what is damaged elsewhere.
+// Moves leadership from a replica with corrupt records to an intact replica. The corrupt replica stays in the ISR,
+// because it has all other records, keeps replicating, and may hold the only intact copy of records that are corrupt
+// elsewhere.
 
 import { topicByName, type MetadataImage } from '../../src/metadata/image.ts'
 import type { PartitionChangeRecord } from '../../src/metadata/records.ts'
@@ -15,7 +16,7 @@ export interface DamagedReplica {
 
 export interface LeaveDamagedReplicas {
   readonly kind: 'leaveDamagedReplicas'
-  /** Those of all brokers. */
+  /** The corrupt replicas of all brokers. */
   readonly damaged: readonly DamagedReplica[]
 }
 
@@ -23,7 +24,7 @@ function isDamaged(damaged: readonly DamagedReplica[], { brokerId, partition, to
   return damaged.some((one) => one.brokerId === brokerId && one.partition === partition && one.topic === topic)
 }
 
-/** A leadership stays if all other ISR members are damaged, too. The reply is the number moved. */
+/** The reply is the number of leaders changed. A leader is kept if all other ISR members are corrupt too. */
 export function leaveDamagedReplicas(image: MetadataImage, { damaged }: LeaveDamagedReplicas): CommandResult<number> {
   const active = activeIn(image)
   const changes = new Map<string, PartitionChangeRecord>()

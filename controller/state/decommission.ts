@@ -1,4 +1,4 @@
-// Removes a broker from the cluster for good: moves all its replicas to other brokers, then unregisters it.
+// Permanently removes a broker from the cluster by reassigning all its replicas and then unregistering it.
 
 import { ok, refuse, type Result } from '../../src/base/error-code.ts'
 import type { BrokerImage, MetadataImage, PartitionImage, TopicImage } from '../../src/metadata/image.ts'
@@ -11,27 +11,29 @@ import { beginReassignment } from './reassignment-commands.ts'
 import { accept, type CommandResult } from './command-result.ts'
 import { Placement } from './placement.ts'
 
-/** Most partitions of one broker that are reassigned at a time. */
+/** The maximum number of a broker's partitions that are reassigned concurrently. */
 const MOVING_MAX = 1_000
-/** Most leaderless partitions named in one reply. */
+/** The maximum number of leaderless partitions listed in one reply. */
 const LEADERLESS_MAX = 20
 
 /**
- * Moves replicas off a broker, which gets no new ones meanwhile. Must be repeated until no replica is left. Then a
- * broker that is fenced is unregistered.
+ * Moves replicas off a broker and stops new ones from being placed on it. The caller must repeat the command until no
+ * replicas are left. At that point the broker is unregistered, provided that it is fenced.
  */
 export interface DecommissionBroker {
   readonly kind: 'decommissionBroker'
   readonly brokerId: number
-  /** Breaks ties of placement. */
+  /** The random seed that breaks ties in replica placement. */
   readonly seed: number
 }
 
 export interface DecommissionReply {
-  /** Partitions that still have a replica on the broker. */
+  /** The number of partitions that still have a replica on the broker. */
   readonly remaining: number
   readonly forgotten: boolean
-  /** How many of them have no leader. Their replicas cannot be copied, so they cannot move. */
+  /**
+   * The number of remaining partitions that have no leader. They cannot move, because there is nothing to copy from.
+   */
   readonly leaderless: number
   readonly firstLeaderless: readonly LeaderlessPartition[]
 }
@@ -109,8 +111,8 @@ function moveOff(
     if (target === undefined) {
       return refuse(
         'INVALID_REPLICATION_FACTOR',
-        `${topic.name}-${partition} has ${targetReplicas(state).length} replicas, and no other active broker is free`,
-        'start another broker, or move the partition to fewer with `weir partition move`'
+        `${topic.name}-${partition} has ${targetReplicas(state).length} replicas, and no active broker is available for a replacement`,
+        'start another broker, or reduce the number of replicas with `weir partition move`'
       )
     }
     const change = beginReassignment(image, state, target)
@@ -120,7 +122,7 @@ function moveOff(
   return ok(records)
 }
 
-/** An internal topic goes on with fewer replicas, and gets them back when there is another broker. */
+/** Drops the replica without a replacement, for internal topics only. They regain it when another broker joins. */
 function withFewer({ name }: TopicImage, state: PartitionImage, brokerId: number): readonly number[] | undefined {
   const others = targetReplicas(state).filter((id) => id !== brokerId)
   return isInternalTopic(name) && others.length > 0 ? others : undefined

@@ -1,8 +1,9 @@
-// Keeps partitions writable while some brokers cannot reach each other, although the controller reaches all of them.
+// Keeps partitions writable during a partial network partition, in which some brokers cannot reach each other but all
+// of them can reach the controller.
 //
-// A leadership moves to an ISR member that reaches more replicas, and members that the leader does not reach leave the
-// ISR. These are clean elections: every ISR member has all committed records. A leader readmits no broker that it is
-// disconnected from, so the former leader cannot be elected again while the fault lasts.
+// Leadership moves to an ISR member that can reach more replicas, and members that the leader cannot reach are removed
+// from the ISR. These are clean elections, because every ISR member has all committed records. A leader never adds an
+// unreachable broker back to the ISR, so the former leader cannot be re-elected until the network recovers.
 
 import { topicSetting } from '../../src/config/keys.ts'
 import { NO_CONFIGS, type MetadataImage, type PartitionImage } from '../../src/metadata/image.ts'
@@ -11,7 +12,7 @@ import { accept, type CommandResult, type KeepAlive } from './command-result.ts'
 import { activeIn, unfencedIn } from './election.ts'
 import { changePartitions, type Change } from './leadership.ts'
 
-/** Broker id → the brokers that it is disconnected from. Symmetric, and without empty entries. */
+/** Maps each broker id to the brokers that it cannot reach. The relation is symmetric, and no list is empty. */
 export type Disconnections = ReadonlyMap<number, readonly number[]>
 
 export interface AvoidDisconnections {
@@ -19,7 +20,7 @@ export interface AvoidDisconnections {
   readonly disconnections: Disconnections
 }
 
-/** The reply is the number of partitions changed. */
+/** Changes the leaders and ISRs that `disconnections` affects. The reply is the number of partitions changed. */
 export function avoidDisconnections(
   image: MetadataImage,
   { disconnections }: AvoidDisconnections,
@@ -45,20 +46,22 @@ function decide(
   const reachedBy = (id: number, among: readonly number[]) => among.filter((other) => !lostBy(id).includes(other))
   const unfenced = old.replicas.filter(unfencedIn(image))
   const reach = (id: number) => reachedBy(id, unfenced).length
-  // With equal reach, as with two replicas, the broker that has lost more peers in the whole cluster is the faulty one.
+  // On a tie, as always with two replicas, prefer the broker that has lost fewer peers across the whole cluster.
   const betterFirst = (a: number, b: number) => reach(b) - reach(a) || lostBy(a).length - lostBy(b).length
   const remaining = reachedBy(old.leader, old.isr).filter(unfencedIn(image))
   const canCommit = remaining.length >= minIsr
-  // While the leader can commit, a member that it reaches does not take over. The former leader would stay in the ISR,
-  // and could be elected again because of a full disk or a corrupt replica.
+  // While the leader can still commit, do not move leadership to a member that it can reach. The former leader would
+  // stay in the ISR, and a full disk or a corrupt replica could get it elected again.
   const best = old.replicas
     .filter((id) => old.isr.includes(id) && activeIn(image)(id))
     .filter((id) => !canCommit || (reach(id) >= minIsr && !remaining.includes(id)))
     .sort(betterFirst)[0]
   if (best !== undefined && betterFirst(best, old.leader) < 0) {
-    // Even a member that cannot commit yet is the better leader: a replica that is added later can catch up with it.
+    // This member is the better leader even if it cannot commit yet, because a replica added later can catch up with
+    // it.
     return { leader: best, isr: reach(best) >= minIsr ? reachedBy(best, old.isr) : old.isr }
   }
-  // An ISR below min.insync.replicas would commit nothing either, and would rule out a later election.
+  // Do not shrink the ISR below min.insync.replicas. It could still not commit, and a later election would be
+  // impossible.
   return canCommit ? { isr: remaining } : undefined
 }

@@ -1,17 +1,17 @@
 // Elects partition leaders.
 //
-// A clean election takes the first assigned replica that is in the ISR and may lead. An unclean election, if configured
-// or requested, takes the first assigned replica that may lead, in sync or not. The other replicas then truncate their
-// logs to its log, so acknowledged records may be lost.
+// A clean election chooses the first assigned replica that is in the ISR and eligible to lead. An unclean election, if
+// enabled or requested, chooses the first eligible replica even if it is not in the ISR. The other replicas then
+// truncate their logs to match the new leader, so acknowledged records may be lost.
 
 import { topicSetting } from '../../src/config/keys.ts'
 import { isActive, NO_CONFIGS, type MetadataImage, type PartitionImage } from '../../src/metadata/image.ts'
 
-/** Whether a broker may take a leadership. */
+/** Returns true if a broker is eligible to become a leader. */
 export type CanLead = (brokerId: number) => boolean
 
 export interface Elected {
-  /** -1 = no replica can lead. */
+  /** The broker id of the new leader, or -1 if no replica is eligible. */
   readonly leader: number
   readonly unclean: boolean
 }
@@ -28,12 +28,12 @@ export function electLeader(
   return uncleanAllowed && first !== undefined ? { leader: first, unclean: true } : { leader: -1, unclean: false }
 }
 
-/** Accepts the brokers that are registered, unfenced and not draining in `image`. */
+/** Returns a predicate for the brokers that are registered, unfenced and not draining in `image`. */
 export function activeIn(image: MetadataImage): CanLead {
   return (brokerId) => isActive(image.brokers.get(brokerId))
 }
 
-/** Accepts the brokers that are registered and unfenced in `image`. They may be draining. */
+/** Returns a predicate for the brokers that are registered and unfenced in `image`, including draining brokers. */
 export function unfencedIn(image: MetadataImage): (brokerId: number) => boolean {
   return (brokerId) => image.brokers.get(brokerId)?.fenced === false
 }

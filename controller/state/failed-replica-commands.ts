@@ -1,5 +1,5 @@
-// Handles replicas whose log failed on a broker that works otherwise. It is like the failure of a log directory in
-// Kafka, but for single partitions.
+// Handles replicas whose log has failed on an otherwise healthy broker. This is the per-partition equivalent of a log
+// directory failure in Kafka.
 
 import { refuseWith } from '../../src/base/error-code.ts'
 import type { MetadataImage, PartitionImage, TopicImage } from '../../src/metadata/image.ts'
@@ -19,14 +19,14 @@ export interface FailReplicas {
 interface FailedReplica {
   readonly topicId: string
   readonly partition: number
-  /** Its files were deleted: it comes back empty. */
+  /** True if the replica's files were deleted, so it will come back empty. */
   readonly lost?: boolean
 }
 
 /**
- * The reply holds, for each replica, the first leader epoch in which it may serve again; -1 when it is not assigned to
- * the broker. Each partition gets a new leader epoch, even if another broker leads it: earlier acknowledgements of the
- * replica must not count for the log with which it comes back.
+ * Takes failed replicas out of service. For each replica, the reply has the first leader epoch in which it may serve
+ * again, or -1 if it is not assigned to the broker. Every partition gets a new leader epoch, even if another broker
+ * leads it, because the replica's earlier acknowledgments do not apply to the log that it comes back with.
  */
 export function failReplicas(image: MetadataImage, command: FailReplicas): CommandResult<readonly number[]> {
   const stale = checkBrokerEpoch(image, command.brokerId, command.brokerEpoch)
@@ -44,9 +44,10 @@ export function failReplicas(image: MetadataImage, command: FailReplicas): Comma
 }
 
 /**
- * The last member of an ISR stays in it and remains leader, since no other replica has all acknowledged records. Once
- * its files are deleted no replica has them: the partition has no leader until an unclean election. A leader
- * also gives way to fenced members, since its log may come back shorter than theirs.
+ * Returns the change that removes a failed replica from a partition. The last ISR member stays in the ISR and remains
+ * the leader, because no other replica has all acknowledged records. If its files were deleted, no replica has them,
+ * and the partition has no leader until an unclean election. A failed leader also steps down in favor of fenced ISR
+ * members, because its log may come back shorter than theirs.
  */
 function without(
   image: MetadataImage,

@@ -1,5 +1,5 @@
-// The topics of coordinators, such as `__consumer_offsets`. A broker asks for one by CreateTopics when a client first
-// needs that coordinator, and again when the topic could have more replicas.
+// Special cases of topic creation for coordinator topics such as `__consumer_offsets`. A broker sends CreateTopics for
+// such a topic when a client first needs the coordinator, and again whenever the topic could have more replicas.
 
 import { fault, type Fault } from '../../src/base/error-code.ts'
 import { plainTopicValue } from '../../src/config/admin-keys.ts'
@@ -13,12 +13,12 @@ import type { Placement } from './placement.ts'
 import { beginReassignment } from './reassignment-commands.ts'
 import type { ReplicaCapacity } from './replica-capacity.ts'
 
-/** The topic that a client made under the name of an internal one: a new one takes its place. */
+/** Returns the ordinary topic that a client created under an internal name, if any. The internal topic replaces it. */
 export function replacedTopic(image: MetadataImage, name: string): TopicImage | undefined {
   return isInternalTopic(name) && coordinatorTopic(image, name) === undefined ? topicByName(image, name) : undefined
 }
 
-/** The configuration for a new topic: internal ones are compacted, whoever makes them. */
+/** Returns the configuration of a new topic. Internal topics default to compaction, regardless of who creates them. */
 export function newTopicConfigs(
   name: string,
   configs: readonly { readonly key: string; readonly value: string }[]
@@ -33,14 +33,14 @@ export function compactionFault(name: string, configs: ConfigEntries): Fault | u
   if (!isInternalTopic(name) || configs.get(key) === value) return undefined
   return fault(
     'INVALID_CONFIG',
-    `${key}=${configs.get(key) ?? 'delete'} for ${name}: it would lose committed state`,
-    `${key} is ${value} there, always`
+    `${key}=${configs.get(key) ?? 'delete'} is not allowed for ${name} because committed state would be lost`,
+    `use ${key}=${value}`
   )
 }
 
 /**
- * More replicas for an internal topic that was made before `replicationFactor` brokers had joined, as far as there are
- * active brokers now.
+ * Adds replicas to an internal topic that was created before `replicationFactor` brokers had joined. The number of
+ * replicas is limited by the brokers that are currently active.
  */
 export function addReplicas(
   image: MetadataImage,

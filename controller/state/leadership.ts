@@ -1,5 +1,5 @@
-// Leader and ISR changes: when a broker comes, goes or drains, to balance leaders, and when an admin requests
-// elections.
+// Computes leader and ISR changes for brokers that join, leave or drain, for leader rebalancing, and for elections that
+// an admin requests.
 
 import { fault, ok, refuse, type Fault, type Result } from '../../src/base/error-code.ts'
 import { topicSetting } from '../../src/config/keys.ts'
@@ -15,7 +15,7 @@ import { awaitsLogEnds } from '../../src/metadata/recovered-partition.ts'
 import { activeIn, electLeader, uncleanElectionEnabled, unfencedIn, type CanLead, type Elected } from './election.ts'
 import { accept, type CommandResult, type Decision, type KeepAlive } from './command-result.ts'
 
-/** Changes to one partition. A missing field leaves its value as it is. */
+/** The changes to one partition. Absent fields are left unchanged. */
 export type Change = Omit<PartitionChangeRecord, 'kind' | 'topicId' | 'partition' | 'partitionEpoch'>
 
 export function partitionChange(topic: TopicImage, partition: number, change: Change): PartitionChangeRecord {
@@ -23,27 +23,27 @@ export function partitionChange(topic: TopicImage, partition: number, change: Ch
   return { kind: 'partitionChange', topicId: topic.id, partition, partitionEpoch, ...change }
 }
 
-/** Makes `elected` the leader. An unclean leader starts with an ISR of its own, since no other replica has its log. */
+/** Returns the change that makes `elected` the leader. After an unclean election, the ISR contains only the leader. */
 export function electedChange(elected: Elected, isr: readonly number[] | undefined): Change {
   if (elected.unclean) return { leader: elected.leader, isr: [elected.leader], leaderRecovering: true }
   return isr === undefined ? { leader: elected.leader } : { leader: elected.leader, isr }
 }
 
 export interface Removal {
-  /** The broker leaves an ISR even as its last member. Only an unclean election gives that partition a leader again. */
+  /** If true, the broker leaves an ISR even as its last member. That partition then needs an unclean election. */
   readonly diskLost: boolean
-  /** A new process of the broker has registered. See `resumesAlone`. */
+  /** True if a new incarnation of the broker has registered. See `canResumeAlone`. */
   readonly restarted?: boolean
   /**
-   * If set, the broker leaves only the ISRs that keep one of these brokers, unfenced. The members of another ISR may
-   * all be failing, or cut off from this controller, and it is unknown which of them will return.
+   * If set, the broker is removed only from ISRs in which one of these brokers remains and is unfenced. In any other
+   * ISR, all members may be failing or cut off from this controller, and it is unknown which of them will return.
    */
   readonly responsive?: readonly number[] | undefined
 }
 
 /**
- * Removes `brokerId` from all leaderships, and from the ISRs that have other members. The last member of an ISR stays
- * in it, since it alone has all acknowledged records: the partition has no leader until that broker is back.
+ * Removes `brokerId` as the leader of all its partitions, and from every ISR that has other members. The last member
+ * stays in the ISR because only it has all acknowledged records. That partition has no leader until the broker returns.
  */
 export function removeFromPartitions(
   image: MetadataImage,
@@ -69,16 +69,17 @@ export function removeFromPartitions(
     const shrunk = isr.length < old.isr.length ? isr : undefined
     if (!leads) return shrunk === undefined ? undefined : { isr: shrunk }
     const elected = electLeader({ replicas: old.replicas, isr }, canLead, uncleanElectionEnabled(image, topic.id))
-    // The ISR of a leaderless partition ends with its last leader.
+    // By convention, the last element of a leaderless partition's ISR is its most recent leader.
     const isKeptLeaderless = elected.leader === -1 && shrunk === undefined && others.length > 0
     return electedChange(elected, isKeptLeaderless ? [...others, brokerId] : shrunk)
   })
 }
 
 /**
- * Whether a restarted broker becomes the only member of the ISR instead of leaving it: it led last, and all other
- * members are fenced. Otherwise the partition would wait for every member, even one that never returns. With
- * flush.mode=replicated it does wait, since only a member that has not restarted is sure to have all committed records.
+ * True if a restarted broker should become the only ISR member instead of leaving the ISR. This requires that it was
+ * the last leader and that all other members are fenced. Without this rule, the partition would wait for every member,
+ * including one that never returns. With flush.mode=replicated it must wait, because only a member that has not
+ * restarted is certain to have all committed records.
  */
 function resumesAlone(image: MetadataImage, topic: TopicImage, old: PartitionImage, brokerId: number): boolean {
   const lastLeader = old.leader === -1 ? old.isr.at(-1) : old.leader
@@ -89,7 +90,7 @@ function resumesAlone(image: MetadataImage, topic: TopicImage, old: PartitionIma
   )
 }
 
-/** Removes the fenced brokers from the ISRs of `brokerId`, which is responsive. See `Removal`. */
+/** Removes fenced brokers from every ISR that contains `brokerId`, a responsive broker. See `RemovalOptions`. */
 export interface RemoveFencedPeers {
   readonly kind: 'removeFencedPeers'
   readonly brokerId: number
@@ -108,14 +109,14 @@ export function removeFencedPeers(
       : changePartitions(image, (_topic, old) => {
           keepAlive()
           if (!old.isr.includes(brokerId)) return undefined
-          // The leader is fenced only between the entries of a divided command.
+          // Keep the leader. It can be fenced only between the entries of a command that was split.
           const isr = old.isr.filter((id) => id === old.leader || isUnfenced(id))
           return isr.length < old.isr.length ? { isr } : undefined
         })
   )
 }
 
-/** Makes `brokerId`, which may lead from now on, leader of the leaderless partitions in whose ISR it is. */
+/** Elects `brokerId`, which has just become eligible, for each leaderless partition that it is allowed to lead. */
 export function electWhereLeaderless(
   image: MetadataImage,
   brokerId: number,
@@ -130,15 +131,15 @@ export function electWhereLeaderless(
 }
 
 export interface DrainReply {
-  /** Leaderships moved to other brokers. */
+  /** The number of partitions whose leadership moved to another broker. */
   readonly moved: number
-  /** Leaderships that no other broker can take yet. */
+  /** The number of partitions that the broker still leads because no other broker is eligible yet. */
   readonly remaining: number
 }
 
 /**
- * Moves leaderships of `brokerId` to other ISR members, and removes it from the ISRs of partitions that another broker
- * leads. It stays in the ISR of a leaderless partition, since the other members may never return.
+ * Moves leadership from `brokerId` to other ISR members, and removes it from the ISR of each partition that another
+ * broker leads. It stays in the ISR of a leaderless partition, because the other members may never return.
  */
 export function transferLeaderships(
   image: MetadataImage,
@@ -164,7 +165,7 @@ export function transferLeaderships(
   return { reply: { moved, remaining }, records }
 }
 
-/** Whether any partition that `brokerId` leads has another active replica, in sync or not. */
+/** True if any partition that `brokerId` leads has another replica on an active broker, whether in sync or not. */
 export function canTransferAny(image: MetadataImage, brokerId: number): boolean {
   const active = activeIn(image)
   for (const { partitions } of image.topics.values()) {
@@ -183,13 +184,13 @@ export function electUncleanly(image: MetadataImage, topic: TopicImage): Partiti
   })
 }
 
-// ---- elections asked for --------------------------------------------------------------------------------
+// ---- requested elections --------------------------------------------------------------------------------
 
 export interface ElectLeaders {
   readonly kind: 'electLeaders'
-  /** Without repetitions. Empty = all partitions that need an election. */
+  /** The partitions, without duplicates. An empty list selects all partitions that need an election. */
   readonly partitions: readonly { readonly topic: string; readonly partition: number }[]
-  /** True: a leaderless partition takes any active replica as leader. False: the preferred leader takes over. */
+  /** If true, elect any active replica for a leaderless partition. If false, elect the preferred leader. */
   readonly unclean: boolean
 }
 
@@ -213,7 +214,7 @@ export function electLeaders(
     const topic = topicByName(image, name)
     const old = topic?.partitions[partition]
     if (topic === undefined || old === undefined) {
-      const unknown = fault('UNKNOWN_TOPIC_OR_PARTITION', `there is no partition ${partition} of topic ${name}`)
+      const unknown = fault('UNKNOWN_TOPIC_OR_PARTITION', `partition ${partition} of topic ${name} does not exist`)
       reply.push({ topic: name, partition, fault: unknown })
       continue
     }
@@ -227,13 +228,13 @@ export function electLeaders(
 function electPreferred(old: PartitionImage, canLead: CanLead): Result<Change> {
   const preferred = old.replicas[0]!
   if (old.leader === preferred) {
-    return refuse('ELECTION_NOT_NEEDED', `the preferred leader ${preferred} leads`)
+    return refuse('ELECTION_NOT_NEEDED', `the preferred leader ${preferred} is already the leader`)
   }
   if (!old.isr.includes(preferred) || !canLead(preferred)) {
     return refuse(
       'PREFERRED_LEADER_NOT_AVAILABLE',
       `the preferred leader ${preferred} is ${canLead(preferred) ? 'not in the ISR' : 'fenced or draining'}`,
-      'elect again once it is in sync'
+      'retry once it is active and in sync'
     )
   }
   return ok({ leader: preferred })
@@ -241,7 +242,7 @@ function electPreferred(old: PartitionImage, canLead: CanLead): Result<Change> {
 
 function electAnyReplica(old: PartitionImage, canLead: CanLead): Result<Change> {
   if (old.leader !== -1) {
-    return refuse('ELECTION_NOT_NEEDED', `broker ${old.leader} leads`)
+    return refuse('ELECTION_NOT_NEEDED', `the partition already has a leader, broker ${old.leader}`)
   }
   const elected = electLeader(old, canLead, true)
   if (elected.leader === -1) {
@@ -256,13 +257,13 @@ function electAnyReplica(old: PartitionImage, canLead: CanLead): Result<Change> 
 
 export interface RebalanceLeaders {
   readonly kind: 'rebalanceLeaders'
-  /** Brokers that have been unfenced long enough to take leaderships. */
+  /** The brokers that have been unfenced for long enough to become leaders again. */
   readonly brokers: readonly number[]
-  /** Most leaderships that this command may move. */
+  /** The maximum number of leaders that this command may change. */
   readonly max: number
 }
 
-/** Moves up to `max` leaderships back to preferred leaders. The reply is the number moved. */
+/** Moves leadership of up to `max` partitions back to their preferred leaders. The reply is the number moved. */
 export function rebalanceLeaders(image: MetadataImage, command: RebalanceLeaders): CommandResult<number> {
   const active = activeIn(image)
   const canLead: CanLead = (id) => command.brokers.includes(id) && active(id)
@@ -277,15 +278,15 @@ export function rebalanceLeaders(image: MetadataImage, command: RebalanceLeaders
   return accept(records.length, records)
 }
 
-/** Moves leaderships away from brokers whose volumes are full, to other ISR members. */
+/** Moves leadership from brokers whose disks are full to other ISR members. */
 export interface LeaveFullBrokers {
   readonly kind: 'leaveFullBrokers'
   readonly full: readonly number[]
-  /** Brokers that may have no space either. */
+  /** Brokers that must not become leaders, because their disks were full recently. */
   readonly notTo: readonly number[]
 }
 
-/** A leadership stays if no other ISR member has space. The reply is the number moved. */
+/** The reply is the number of leaders changed. A leader is kept if no other ISR member has disk space. */
 export function leaveFullBrokers(
   image: MetadataImage,
   { full, notTo }: LeaveFullBrokers,
@@ -302,7 +303,7 @@ export function leaveFullBrokers(
   return accept(records.length, records)
 }
 
-// ---- walking --------------------------------------------------------------------------------------------
+// ---- iteration ------------------------------------------------------------------------------------------
 
 export function changePartitions(
   image: MetadataImage,

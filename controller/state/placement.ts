@@ -1,20 +1,22 @@
-// Places the replicas of new partitions. Spreads the leaders of each topic and all replicas evenly over the brokers,
-// the replicas of each partition over racks, and what a broker leads over those that would lead it next. The same seed
-// and image give the same placement.
+// Assigns the replicas of new partitions to brokers. It balances each topic's leaders and all replicas across brokers,
+// and spreads each partition's replicas across racks. It also varies the second replica, so that the partitions of a
+// failed leader move to different brokers. The same seed and image always produce the same placement.
 
 import { assert } from '../../src/base/assert.ts'
 import type { BrokerImage, MetadataImage } from '../../src/metadata/image.ts'
 import { countsOf, countsOfCluster, type ReplicaCounts } from './replica-counts.ts'
 
-/** Longest list of replicas that an error message repeats. */
+/** The maximum number of replicas that an error message lists. */
 const SHOWN_REPLICAS_MAX = 20
 
 interface BrokerLoad {
   readonly id: number
   readonly rack: string
-  /** A broker that cannot serve now takes replicas only when there are too few others. */
+  /** False if the broker is fenced or draining. Such a broker gets replicas only if there are too few others. */
   readonly active: boolean
-  /** The least is chosen first: 1 takes no records for lack of space, 2 cannot serve now. */
+  /**
+   * 0 for a healthy broker, 1 if its disk is full, 2 if it is inactive. Brokers with a lower value are chosen first.
+   */
   readonly reluctance: 0 | 1 | 2
   topicLeaders: number
   topicReplicas: number
@@ -24,11 +26,11 @@ interface BrokerLoad {
 
 export class Placement {
   readonly #loads: readonly BrokerLoad[]
-  /** Partitions of the topic by preferred leader and successor, the second replica, as `1 2`. */
+  /** Counts the current topic's partitions for each pair of preferred leader and second replica, keyed like `1 2`. */
   readonly #successions = new Map<string, number>()
   #seed: number
 
-  /** `seed`: any integer; `full`: brokers that take no records for lack of space. */
+  /** `seed` can be any integer. `full` lists the brokers whose disks are full. */
   constructor(image: MetadataImage, seed: number, full: readonly number[] = []) {
     this.#seed = seed | 0
     const counts = countsOfCluster(image)
@@ -42,7 +44,7 @@ export class Placement {
     return this.#loads.filter(({ active }) => active).length
   }
 
-  /** Begins with a topic. `assignments` are the replicas of the partitions that it has already. */
+  /** Starts placing partitions for a topic. `assignments` holds the replicas of the topic's existing partitions. */
   beginTopic(assignments: readonly (readonly number[])[]): void {
     const counts = countsOf(assignments)
     for (const broker of this.#loads) {
@@ -53,9 +55,14 @@ export class Placement {
     for (const replicas of assignments) this.#countSuccession(replicas)
   }
 
-  /** Chooses the replicas of one more partition, preferred leader first. Needs 1 <= replicationFactor <= brokers. */
+  /**
+   * Returns the replicas for the next partition, preferred leader first. Requires 1 <= replicationFactor <= brokers.
+   */
   next(replicationFactor: number): number[] {
-    assert(replicationFactor >= 1 && replicationFactor <= this.brokers, 'replication factor fits the brokers')
+    assert(
+      replicationFactor >= 1 && replicationFactor <= this.brokers,
+      'the replication factor must be between 1 and the number of brokers'
+    )
     const order = this.#shuffled()
     const leader = leastBy(order, (broker) => [
       broker.reluctance,
@@ -83,7 +90,7 @@ export class Placement {
     return this.#withSuccessor(chosen)
   }
 
-  /** The ids of `chosen`. Of the followers, the successor of fewest partitions with this leader comes first. */
+  /** Returns the broker ids, leader first. The follower that is least often second to this leader comes second. */
   #withSuccessor([leader, ...followers]: readonly BrokerLoad[]): number[] {
     const ids = [leader!.id]
     if (followers.length > 0) {
@@ -103,7 +110,7 @@ export class Placement {
     this.#successions.set(succession, (this.#successions.get(succession) ?? 0) + 1)
   }
 
-  /** `replicas` with another active broker in the place of `goneId`; undefined when there is none. */
+  /** Returns `replicas` with `removedId` replaced by another active broker, or undefined if none is available. */
   replace(replicas: readonly number[], goneId: number): number[] | undefined {
     const free = this.#shuffled().filter(({ id, active }) => active && id !== goneId && !replicas.includes(id))
     if (free.length === 0) return undefined
@@ -117,8 +124,8 @@ export class Placement {
   }
 
   /**
-   * `replicas` with other active brokers added up to `replicationFactor`, as far as there are any. If so, the least
-   * loaded of them all becomes the preferred leader.
+   * Extends `replicas` with active brokers, up to `replicationFactor` if enough are available. If any are added, the
+   * least loaded replica becomes the preferred leader.
    */
   extend(replicas: readonly number[], replicationFactor: number): readonly number[] {
     const chosen = this.#loads.filter(({ id }) => replicas.includes(id))
@@ -144,7 +151,7 @@ export class Placement {
     return this.#withSuccessor([leader, ...chosen.filter((broker) => broker !== leader)])
   }
 
-  /** A new random order for each partition, so that partitions with the same leader have different followers. */
+  /** Returns the brokers in a new random order, so that partitions with the same leader get different followers. */
   #shuffled(): BrokerLoad[] {
     const order = [...this.#loads]
     for (let last = order.length - 1; last > 0; last--) {
@@ -156,7 +163,7 @@ export class Placement {
     return order
   }
 
-  /** Uniform integer in [0, bound), by mulberry32, which is good enough to break ties. */
+  /** Returns a uniformly distributed integer in [0, bound). It uses mulberry32, which is good enough to break ties. */
   #below(bound: number): number {
     this.#seed = (this.#seed + 0x6d2b79f5) | 0
     let mixed = Math.imul(this.#seed ^ (this.#seed >>> 15), this.#seed | 1)
@@ -165,15 +172,15 @@ export class Placement {
   }
 }
 
-/** Says why a partition cannot have these replicas; undefined when it can. */
+/** Returns the reason why `replicas` is not a valid assignment, or undefined if it is valid. */
 export function replicasFault(image: MetadataImage, replicas: readonly number[]): string | undefined {
   if (replicas.length === 0) return 'has no replicas'
   if (replicas.length > Math.max(image.brokers.size, SHOWN_REPLICAS_MAX)) {
     return `has ${replicas.length} replicas, but only ${image.brokers.size} brokers are registered`
   }
-  if (new Set(replicas).size !== replicas.length) return `names a broker twice in [${replicas.join(', ')}]`
+  if (new Set(replicas).size !== replicas.length) return `has a duplicate broker in [${replicas.join(', ')}]`
   const unknown = replicas.find((id) => !image.brokers.has(id))
-  return unknown === undefined ? undefined : `names broker ${unknown}, which is not registered`
+  return unknown === undefined ? undefined : `includes broker ${unknown}, which is not registered`
 }
 
 function loadOf(broker: BrokerImage, full: readonly number[], cluster: ReplicaCounts): BrokerLoad {
@@ -191,7 +198,7 @@ function loadOf(broker: BrokerImage, full: readonly number[], cluster: ReplicaCo
   }
 }
 
-/** The best of `free` for one more replica beside `chosen`: in another rack if possible, then the least loaded. */
+/** Chooses the next replica from `free`, preferring a rack that `chosen` does not use, and then the lowest load. */
 function chooseFollower(chosen: readonly BrokerLoad[], free: readonly BrokerLoad[]): BrokerLoad {
   return leastBy(free, (broker) => [
     broker.reluctance,
@@ -201,14 +208,14 @@ function chooseFollower(chosen: readonly BrokerLoad[], free: readonly BrokerLoad
   ])
 }
 
-/** The first broker with the smallest key, compared element by element. */
+/** Returns the first broker with the smallest key. Keys are compared element by element. */
 function leastBy(loads: readonly BrokerLoad[], key: (broker: BrokerLoad) => readonly number[]): BrokerLoad {
   let best: { broker: BrokerLoad; key: readonly number[] } | undefined
   for (const broker of loads) {
     const candidate = { broker, key: key(broker) }
     if (best === undefined || isLess(candidate.key, best.key)) best = candidate
   }
-  assert(best !== undefined, 'a broker to choose')
+  assert(best !== undefined, 'there must be at least one broker to choose from')
   return best.broker
 }
 

@@ -1,4 +1,4 @@
-// The command that sets limits of users, client ids and addresses.
+// The command that sets quotas for users, client ids and IP addresses.
 
 import { fault, type Fault } from '../../src/base/error-code.ts'
 import type { MetadataImage } from '../../src/metadata/image.ts'
@@ -20,7 +20,7 @@ export interface AlterQuotas {
   readonly validateOnly: boolean
 }
 
-/** A fault for each that was refused as a whole, null for the others. */
+/** Alters quotas. The reply has one item per entity: null on success, or the error that rejected all its changes. */
 export function alterQuotas(
   image: MetadataImage,
   { quotas, validateOnly }: AlterQuotas
@@ -45,15 +45,17 @@ function alterationFault(image: MetadataImage, { entity, set, unset }: QuotaAlte
   const named = [...set.map(({ key }) => key), ...unset]
   const unknown = named.find((key) => !keys.includes(key))
   if (unknown !== undefined) {
-    return fault('INVALID_REQUEST', `${unknown.slice(0, 100)} is no limit here: there is ${keys.join(', ')}`)
+    return fault(
+      'INVALID_REQUEST',
+      `invalid quota ${unknown.slice(0, 100)} for this entity: expected one of ${keys.join(', ')}`
+    )
   }
-  if (new Set(named).size < named.length) return fault('INVALID_REQUEST', 'a limit is named twice')
+  if (new Set(named).size < named.length)
+    return fault('INVALID_REQUEST', 'a quota key appears more than once for the same entity')
   const bad = set.find(({ value }) => !(value > 0) || value > Number.MAX_SAFE_INTEGER)
-  if (bad !== undefined) return fault('INVALID_REQUEST', `${bad.key}=${bad.value}: more than 0 is expected`)
+  if (bad !== undefined)
+    return fault('INVALID_REQUEST', `invalid quota ${bad.key}=${bad.value}: expected a positive number below 2^53`)
   return set.length > 0 && !image.quotas.has(quotaKey(entity)) && image.quotas.size >= ENTITIES_MAX
-    ? fault(
-        'POLICY_VIOLATION',
-        `there are quotas for ${ENTITIES_MAX} users, clients and addresses, the most there can be`
-      )
+    ? fault('POLICY_VIOLATION', `the cluster has reached the limit of ${ENTITIES_MAX} quota entities`)
     : undefined
 }

@@ -1,6 +1,6 @@
-// Reassignment of partitions to other brokers (KIP-455). The new replicas follow until all are in the ISR; then the old
-// ones are removed, in one step. The partition's state holds everything about a reassignment, so any later active
-// controller continues it.
+// Reassigns partitions to other brokers (KIP-455). The new replicas join as followers, and once all of them are in the
+// ISR, the old replicas are removed in one step. A reassignment is stored entirely in the partition's state, so it
+// continues after a controller failover.
 
 import { ok, refuse, type Fault, type Result } from '../../src/base/error-code.ts'
 import { topicByName, type MetadataImage, type PartitionImage } from '../../src/metadata/image.ts'
@@ -14,7 +14,7 @@ import { replicasFault } from './placement.ts'
 export interface PartitionMove {
   readonly topic: string
   readonly partition: number
-  /** Target replicas, preferred leader first. Empty = cancel the reassignment under way. */
+  /** The target replicas, preferred leader first. An empty list cancels the reassignment in progress. */
   readonly replicas: readonly number[]
 }
 
@@ -38,9 +38,9 @@ export function movePartitions(image: MetadataImage, command: MovePartitions): C
     const key = `${name}/${partition}`
     const change =
       topic === undefined || old === undefined
-        ? refuse('UNKNOWN_TOPIC_OR_PARTITION', `there is no partition ${partition} of topic ${name}`)
+        ? refuse('UNKNOWN_TOPIC_OR_PARTITION', `partition ${partition} of topic ${name} does not exist`)
         : seen.has(key)
-          ? refuse('INVALID_REQUEST', `partition ${partition} of ${name} is named twice`)
+          ? refuse('INVALID_REQUEST', `partition ${partition} of ${name} appears more than once in the request`)
           : replicas.length === 0
             ? cancelReassignment(image, old)
             : beginReassignment(image, old, replicas)
@@ -52,17 +52,18 @@ export function movePartitions(image: MetadataImage, command: MovePartitions): C
   return accept(reply, records)
 }
 
-/** The change is empty when the partition has these replicas, or is being reassigned to them, already. */
+/** Returns the change that starts a reassignment. It is empty if `target` already is the partition's target. */
 export function beginReassignment(
   image: MetadataImage,
   old: PartitionImage,
   target: readonly number[]
 ): Result<Change> {
   const reason = replicasFault(image, target)
-  if (reason !== undefined) return refuse('INVALID_REPLICA_ASSIGNMENT', `the new place ${reason}`)
+  if (reason !== undefined) return refuse('INVALID_REPLICA_ASSIGNMENT', `the target assignment ${reason}`)
   if (target.join() === targetReplicas(old).join()) return ok({})
   const isUnfenced = unfencedIn(image)
-  // This move would complete at once, and delete the only available copies in favor of brokers that may never return.
+  // This move would complete immediately and delete the only available copies in favor of brokers that may never
+  // return.
   if (target.every((id) => old.isr.includes(id) && !isUnfenced(id)) && old.isr.some(isUnfenced)) {
     return refuse(
       'INVALID_REPLICA_ASSIGNMENT',
@@ -81,22 +82,22 @@ export function beginReassignment(
 }
 
 function cancelReassignment(image: MetadataImage, old: PartitionImage): Result<Change> {
-  if (!isReassigning(old)) return refuse('NO_REASSIGNMENT_IN_PROGRESS', 'the partition does not move')
+  if (!isReassigning(old)) return refuse('NO_REASSIGNMENT_IN_PROGRESS', 'the partition is not being reassigned')
   const replicas = originalReplicas(old)
   const inSync = replicas.filter((id) => old.isr.includes(id))
-  // A fenced member may never return, so no other member is given up for it.
+  // A fenced ISR member may never return, so do not remove other ISR members if only fenced ones would remain.
   const isSafe = inSync.some(unfencedIn(image)) || (inSync.length > 0 && inSync.length === old.isr.length)
   if (isSafe) return ok(withReplicas(image, old, replicas))
   return refuse(
     'INVALID_REPLICA_ASSIGNMENT',
-    `none of the replicas ${replicas.join(', ')} from before the move is in sync: acknowledged records would be lost`,
-    'let the move end, or start one of these brokers'
+    `none of the original replicas ${replicas.join(', ')} is in sync: acknowledged records would be lost`,
+    'let the reassignment finish, or start one of these brokers'
   )
 }
 
 /**
- * The change that completes the reassignment of a partition with this state; undefined while a target replica is not in
- * sync. Must be called after each change that may add a replica to the ISR of such a partition.
+ * Returns the change that completes a partition's reassignment, or undefined while a target replica is not in sync.
+ * Must be called after every change that may add a replica to the ISR of a partition that is being reassigned.
  */
 export function completion(image: MetadataImage, state: PartitionImage): Change | undefined {
   const target = targetReplicas(state)
@@ -105,9 +106,9 @@ export function completion(image: MetadataImage, state: PartitionImage): Change 
 }
 
 /**
- * Leaves the partition with these replicas only. If one is removed a new leader epoch begins. Otherwise, if that
- * replica came back with an empty log before the leader knew of its removal, its earlier acknowledgements would still
- * count, and it would be in sync without the records.
+ * Returns the change that leaves the partition with exactly `replicas`. Removing a replica starts a new leader epoch.
+ * Otherwise, if that replica were added back with an empty log before the leader learned of its removal, its earlier
+ * acknowledgments would still count, and it would appear in sync without having the records.
  */
 function withReplicas(image: MetadataImage, state: PartitionImage, replicas: readonly number[]): Change {
   const change: Change = {

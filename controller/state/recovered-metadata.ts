@@ -1,4 +1,5 @@
-// The metadata with which a recovered quorum begins, and the first election of each partition after that.
+// Builds the initial metadata of a recovered quorum, and runs each partition's first leader election after the
+// recovery.
 
 import { ANY_NAME, withDeletedNames } from '../../src/metadata/deleted-topic-names.ts'
 import { isActive, type MetadataImage, type PartitionImage } from '../../src/metadata/image.ts'
@@ -9,8 +10,9 @@ import { accept, type CommandResult } from './command-result.ts'
 import { electedChange, partitionChange } from './leadership.ts'
 
 /**
- * `epoch` must lie above every metadata offset of the old quorum. An entry raises an epoch by one at most and gives out
- * one block of producer ids at most, so none of those in the result has been used.
+ * Returns the image that the recovered quorum starts from. `epoch` must exceed every metadata offset of the old quorum.
+ * Each entry increments an epoch by at most one and allocates at most one producer id block, so the epochs and producer
+ * ids in the result have never been used.
  */
 export function recoveredImage(image: MetadataImage, epoch: number): MetadataImage {
   const recovered = (old: PartitionImage): PartitionImage => ({
@@ -26,7 +28,7 @@ export function recoveredImage(image: MetadataImage, epoch: number): MetadataIma
     ...image,
     offset: epoch,
     nextProducerId: epoch * PRODUCER_ID_BLOCK,
-    // The survivor may have missed topics of any name.
+    // The surviving controller may have missed the creation of a topic with any name.
     deletedTopicNames: withDeletedNames(image.deletedTopicNames, [ANY_NAME]),
     brokers: new Map([...image.brokers].map(([id, broker]) => [id, { ...broker, fenced: true }])),
     topics: new Map(
@@ -35,7 +37,7 @@ export function recoveredImage(image: MetadataImage, epoch: number): MetadataIma
   }
 }
 
-/** Where the log of one replica ends. It holds as long as `brokerEpoch` and `leaderEpoch` are the current ones. */
+/** The end of one replica's log. The report is valid only while `brokerEpoch` and `leaderEpoch` are current. */
 export interface ReportedLogEnd {
   readonly brokerEpoch: number
   readonly leaderEpoch: number
@@ -45,19 +47,19 @@ export interface ReportedLogEnd {
 
 export interface ElectNewestLogs {
   readonly kind: 'electNewestLogs'
-  /** Each at most once. */
+  /** The partitions to elect leaders for, without duplicates. */
   readonly partitions: readonly {
     readonly topicId: string
     readonly partition: number
-    /** By broker id. */
+    /** The reported log ends, keyed by broker id. */
     readonly ends: ReadonlyMap<number, ReportedLogEnd>
   }[]
 }
 
 /**
- * Elects the replica with the highest last epoch, and of those the longest log. Every leader had all records that were
- * acknowledged before its epoch, so this log has them all. Any replica may be that one, so all must have reported. The
- * reply is the number of elections.
+ * Elects the replica with the highest last epoch, breaking ties by the longest log. Every leader had all records that
+ * were acknowledged before its epoch, so this replica has all acknowledged records. Any replica could be the winner, so
+ * all of them must have reported. The reply is the number of leaders elected.
  */
 export function electNewestLogs(image: MetadataImage, command: ElectNewestLogs): CommandResult<number> {
   const records: PartitionChangeRecord[] = []
@@ -68,10 +70,10 @@ export function electNewestLogs(image: MetadataImage, command: ElectNewestLogs):
     const hasReported = (id: number) =>
       ends.get(id)?.leaderEpoch === old.leaderEpoch && ends.get(id)?.brokerEpoch === image.brokers.get(id)?.epoch
     if (!old.replicas.every(hasReported)) continue
-    // The sort is stable, so the preferred replica wins among equals.
+    // The sort is stable, so the preferred replica wins a tie.
     const leader = old.replicas.toSorted((a, b) => newestFirst(ends.get(a)!, ends.get(b)!))[0]!
     if (!isActive(image.brokers.get(leader))) continue
-    // As after an unclean election, the leader begins with an ISR of its own.
+    // As after an unclean election, the ISR initially contains only the leader.
     records.push(partitionChange(topic, partition, electedChange({ leader, unclean: true }, undefined)))
   }
   return accept(records.length, records)

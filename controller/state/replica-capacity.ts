@@ -1,14 +1,14 @@
-// What brokers can hold: a number of replicas, and records while the volume has space.
+// Enforces each broker's limit on the number of replicas (max.replicas) when partitions are created.
 
 import { fault, type Fault } from '../../src/base/error-code.ts'
 import type { MetadataImage } from '../../src/metadata/image.ts'
 import { countsOf, countsOfCluster } from './replica-counts.ts'
 
-/** As the brokers report them in their heartbeats. */
+/** The limits that brokers report in their heartbeats. */
 export interface BrokerLimits {
-  /** Broker id → most replicas that it can hold. Brokers without a limit are missing. */
+  /** Maps a broker id to the maximum number of replicas that it can host. Brokers without a limit are absent. */
   readonly replicas: ReadonlyMap<number, number>
-  /** Ids of brokers that take no records for lack of space. */
+  /** The ids of the brokers whose disks are full. */
   readonly full: readonly number[]
 }
 
@@ -24,7 +24,9 @@ export class ReplicaCapacity {
     for (const [id, { replicas }] of countsOfCluster(image)) this.#held.set(id, replicas)
   }
 
-  /** Adds the replicas of new partitions to the count. Refuses all of them when one broker would exceed its limit. */
+  /**
+   * Reserves capacity for new partitions. If any broker would exceed its limit, reserves nothing and returns an error.
+   */
   reserve(assignment: readonly (readonly number[])[]): Fault | undefined {
     if (this.#limits.size === 0) return undefined
     const more = countsOf(assignment)
@@ -34,8 +36,8 @@ export class ReplicaCapacity {
       if (held + count <= limit) continue
       return fault(
         'POLICY_VIOLATION',
-        `broker ${id} has ${held} replicas and would get ${count} more: at most max.replicas=${limit}`,
-        'raise it and start the broker again, add brokers, or ask for fewer partitions'
+        `broker ${id} has ${held} replicas, and ${count} more would exceed max.replicas=${limit}`,
+        'raise max.replicas and restart the broker, add brokers, or request fewer partitions'
       )
     }
     for (const [id, { replicas }] of more) this.#held.set(id, (this.#held.get(id) ?? 0) + replicas)

@@ -1,16 +1,16 @@
-// How many replicas each broker has or is about to get. A topic that has not changed is not counted again, so a new
-// topic needs no walk over all partitions.
+// Counts the replicas that each broker has or is about to receive. Counts are cached per topic, so creating a topic
+// does not require a scan of all partitions.
 
 import type { MetadataImage, TopicImage } from '../../src/metadata/image.ts'
 import { targetReplicas } from '../../src/metadata/reassignment.ts'
 
-/** `leaders`: those of the replicas that are preferred leaders. */
+/** The number of replicas on a broker, and how many of them are preferred leaders. */
 export interface ReplicaCount {
   replicas: number
   leaders: number
 }
 
-/** By broker id. Brokers without replicas are missing. */
+/** Replica counts keyed by broker id. Brokers without replicas are absent. */
 export type ReplicaCounts = ReadonlyMap<number, Readonly<ReplicaCount>>
 
 const counted = new WeakMap<TopicImage, ReplicaCounts>()
@@ -25,7 +25,7 @@ export function countsOfCluster(image: MetadataImage): ReplicaCounts {
   return sums
 }
 
-/** `assignment`: the replicas of each partition, preferred leader first. */
+/** Counts the replicas in `assignment`, which lists the replicas of each partition, preferred leader first. */
 export function countsOf(assignment: readonly (readonly number[])[]): ReplicaCounts {
   const counts = new Map<number, ReplicaCount>()
   for (const ids of assignment) for (const id of ids) add(counts, id, 1, id === ids[0] ? 1 : 0)

@@ -14,22 +14,22 @@ import { accept, type CommandResult } from './command-result.ts'
 import { addReplicas, compactionFault, newTopicConfigs, replacedTopic } from './internal-topic-commands.ts'
 import { Placement, replicasFault } from './placement.ts'
 
-/** Most partitions of one topic, and most that one command may create: its Raft entry then has about 1 MiB. */
+/** The maximum number of partitions per topic and per command. A command of this size makes an entry of about 1 MiB. */
 export const PARTITIONS_MAX = 10_000
 
 export interface NewTopic {
   readonly name: string
-  /** 32 hex digits, never used before. */
+  /** A new, unique id of 32 hex digits. */
   readonly topicId: string
-  /** 0 = the default. */
+  /** The number of partitions, or 0 for the default. */
   readonly partitions: number
   /**
-   * 0 = the default, or the number of brokers if that is lower. An internal topic also takes fewer than asked for, and
-   * gets the others when it is asked for again.
+   * The replication factor, or 0 for the default, which is capped at the number of brokers. For an internal topic an
+   * explicit value is capped too, and the missing replicas are added when the request is repeated.
    */
   readonly replicationFactor: number
   readonly configs: readonly { readonly key: string; readonly value: string }[]
-  /** Empty = chosen by placement. */
+  /** An explicit replica assignment, or empty for automatic placement. */
   readonly assignment: Assignment
 }
 
@@ -38,23 +38,23 @@ export interface CreateTopics {
   readonly topics: readonly NewTopic[]
   readonly validateOnly: boolean
   readonly defaults: { readonly partitions: number; readonly replicationFactor: number }
-  /** Most partitions in the whole cluster (max.partitions). */
+  /** The maximum number of partitions in the cluster (max.partitions). */
   readonly partitionsMax: number
   readonly limits?: BrokerLimits
-  /** Breaks ties of placement. */
+  /** The random seed that breaks ties in replica placement. */
   readonly seed: number
 }
 
 export interface CreateTopicResult {
   readonly name: string
   readonly fault: Fault | undefined
-  /** Empty and 0 with a fault. */
+  /** If there is an error, `topicId` is empty and the counts are 0. */
   readonly topicId: string
   readonly partitions: number
   readonly replicationFactor: number
 }
 
-/** State shared by all creations of one command: limits, names used so far, and the load of the brokers. */
+/** The state shared by all topics of one command: the limits, the names used so far, and the load of the brokers. */
 interface CreationBatch {
   readonly image: MetadataImage
   readonly placement: Placement
@@ -106,7 +106,7 @@ export function createTopics(image: MetadataImage, command: CreateTopics): Comma
   return accept(reply, command.validateOnly ? [] : records)
 }
 
-/** Replicas of each partition, preferred leader first. */
+/** The replicas of each partition, preferred leader first. */
 type Assignment = readonly (readonly number[])[]
 
 interface Creation {
@@ -142,9 +142,10 @@ function createTopic(batch: CreationBatch, topic: NewTopic, defaults: CreateTopi
 }
 
 /**
- * A partition begins at leader epoch 0, as in Kafka, unless its topic's name was used before. Some clients ignore
- * metadata with a lower epoch than they know for a name, so it then begins at the metadata offset of its creation. That
- * is above all earlier epochs, since no entry of the metadata log raises an epoch by more than one.
+ * Returns the initial leader epoch of a new partition. It is 0, as in Kafka, unless the topic name was used before.
+ * Some clients ignore metadata whose epoch is lower than the one they cached for that name, so the epoch then starts at
+ * the metadata offset of the creation. That exceeds all earlier epochs, since no entry increments an epoch by more than
+ * one.
  */
 function firstLeaderEpoch(image: MetadataImage, name: string, replaced?: TopicImage): number {
   return replaced !== undefined || mayHaveExisted(image.deletedTopicNames, name) ? image.offset + 1 : 0
@@ -182,8 +183,8 @@ function checkName(
   const bad = topicNameFault(name)
   if (bad !== undefined) return bad
   const exists = image.topicIdByName.has(name) && replaced === undefined
-  if (exists) return fault('TOPIC_ALREADY_EXISTS', `topic ${name} exists`)
-  if (takenNames.has(name)) return fault('INVALID_REQUEST', `topic ${name} is named twice`)
+  if (exists) return fault('TOPIC_ALREADY_EXISTS', `topic ${name} already exists`)
+  if (takenNames.has(name)) return fault('INVALID_REQUEST', `topic ${name} appears more than once in the request`)
   return collisions.check(name)
 }
 
@@ -194,15 +195,19 @@ function assign(batch: CreationBatch, topic: NewTopic, defaults: CreateTopics['d
   const mayHaveFewer = topic.replicationFactor === 0 || isInternalTopic(topic.name)
   const factor = mayHaveFewer ? Math.min(wanted, placement.brokers) : wanted
   if (partitions < 1 || partitions > PARTITIONS_MAX) {
-    return refuse('INVALID_PARTITIONS', `${partitions} partitions: from 1 to ${PARTITIONS_MAX}`)
+    return refuse('INVALID_PARTITIONS', `invalid partition count ${partitions}: expected 1 to ${PARTITIONS_MAX}`)
   }
   if (placement.activeBrokers === 0) {
-    return refuse('INVALID_REPLICATION_FACTOR', 'no broker is active', 'start brokers; `weir node list` shows them')
+    return refuse(
+      'INVALID_REPLICATION_FACTOR',
+      'no broker is active',
+      'start a broker, and check its state with `weir node list`'
+    )
   }
   if (factor < 1 || factor > placement.brokers) {
     return refuse(
       'INVALID_REPLICATION_FACTOR',
-      `replication factor ${factor}: from 1 to ${placement.brokers}, the number of brokers`
+      `invalid replication factor ${factor}: expected 1 to ${placement.brokers}, the number of brokers`
     )
   }
   const full = reservePartitions(batch, partitions)
@@ -217,23 +222,23 @@ function checkAssignment(batch: CreationBatch, topic: NewTopic): Result<Assignme
   if (topic.partitions !== 0 && topic.partitions !== assignment.length) {
     return refuse(
       'INVALID_REQUEST',
-      `${topic.partitions} partitions, but an assignment of ${assignment.length}`,
-      'give one of them'
+      `the partition count is ${topic.partitions}, but the assignment has ${assignment.length} partitions`,
+      'specify either the partition count or the assignment'
     )
   }
   if (topic.replicationFactor !== 0 && topic.replicationFactor !== factor) {
     return refuse(
       'INVALID_REQUEST',
-      `replication factor ${topic.replicationFactor}, but an assignment of ${factor}`,
-      'give one of them'
+      `the replication factor is ${topic.replicationFactor}, but the assignment has ${factor} replicas`,
+      'specify either the replication factor or the assignment'
     )
   }
   for (const [partition, replicas] of assignment.entries()) {
     const reason = assignmentFault(batch, replicas, factor)
-    if (reason !== undefined) return refuse('INVALID_REPLICA_ASSIGNMENT', `partition ${partition}: ${reason}`)
+    if (reason !== undefined) return refuse('INVALID_REPLICA_ASSIGNMENT', `partition ${partition} ${reason}`)
   }
   if (assignment.length > PARTITIONS_MAX) {
-    return refuse('INVALID_PARTITIONS', `${assignment.length} partitions: from 1 to ${PARTITIONS_MAX}`)
+    return refuse('INVALID_PARTITIONS', `invalid partition count ${assignment.length}: expected 1 to ${PARTITIONS_MAX}`)
   }
   const full = reservePartitions(batch, assignment.length)
   return full === undefined ? ok(assignment) : refuseWith(full)
@@ -246,18 +251,22 @@ function assignmentFault(
 ): string | undefined {
   const wrong = replicasFault(image, replicas)
   if (wrong !== undefined) return wrong
-  if (replicas.length !== factor) return `has ${replicas.length} replicas, partition 0 has ${factor}`
-  return replicas.some(active) ? undefined : `none of the brokers [${replicas.join(', ')}] is active`
+  if (replicas.length !== factor) return `has ${replicas.length} replicas, but partition 0 has ${factor}`
+  return replicas.some(active) ? undefined : `has no active broker in [${replicas.join(', ')}]`
 }
 
 function reservePartitions(batch: CreationBatch, partitions: number): Fault | undefined {
   if (batch.commandPartitions + partitions > PARTITIONS_MAX) {
-    return fault('INVALID_PARTITIONS', `more than ${PARTITIONS_MAX} new partitions in one request`, 'send several')
+    return fault(
+      'INVALID_PARTITIONS',
+      `the request creates more than ${PARTITIONS_MAX} partitions`,
+      'split it into smaller requests'
+    )
   }
   if (batch.clusterPartitions + partitions > batch.clusterMax) {
     return fault(
       'POLICY_VIOLATION',
-      `${batch.clusterPartitions} partitions and ${partitions} more are above max.partitions=${batch.clusterMax}`,
+      `the cluster has ${batch.clusterPartitions} partitions, and ${partitions} more would exceed max.partitions=${batch.clusterMax}`,
       'delete topics, or raise max.partitions on the controllers'
     )
   }
@@ -283,9 +292,9 @@ export function deleteTopics(image: MetadataImage, command: DeleteTopics): Comma
   const seen = new Set<string>()
   const reply = command.names.map((name): TopicResult => {
     const topic = topicByName(image, name)
-    if (topic === undefined) return { name, fault: fault('UNKNOWN_TOPIC_OR_PARTITION', `there is no topic ${name}`) }
+    if (topic === undefined) return { name, fault: fault('UNKNOWN_TOPIC_OR_PARTITION', `topic ${name} does not exist`) }
     if (coordinatorTopic(image, name) !== undefined) {
-      return { name, fault: fault('INVALID_TOPIC_EXCEPTION', `topic ${name} is internal: committed state would go`) }
+      return { name, fault: fault('INVALID_TOPIC_EXCEPTION', `topic ${name} is internal and cannot be deleted`) }
     }
     if (!seen.has(name)) records.push({ kind: 'removeTopic', topicId: topic.id })
     seen.add(name)
@@ -306,7 +315,7 @@ export interface AddPartitions {
 interface PartitionIncrease {
   readonly name: string
   readonly total: number
-  /** Of the new partitions; none = chosen by placement. */
+  /** The replicas of the new partitions. If absent or empty, they are placed automatically. */
   readonly assignment?: Assignment
 }
 
@@ -317,7 +326,7 @@ export function addPartitions(image: MetadataImage, command: AddPartitions): Com
     const topic = topicByName(image, name)
     const bad =
       topic === undefined
-        ? fault('UNKNOWN_TOPIC_OR_PARTITION', `there is no topic ${name}`)
+        ? fault('UNKNOWN_TOPIC_OR_PARTITION', `topic ${name} does not exist`)
         : (checkIncrease(batch, topic, total) ?? checkNewReplicas(batch, topic, total, assignment))
     if (topic === undefined || bad !== undefined) return { name, fault: bad }
     batch.takenNames.add(name)
@@ -347,31 +356,32 @@ function checkNewReplicas(
   const count = total - partitions.length
   const wrong =
     assignment.length !== count
-      ? `it has ${assignment.length} partitions, ${count} are new`
+      ? `covers ${assignment.length} partitions, but ${count} are being added`
       : assignment
           .map((replicas) => assignmentFault(batch, replicas, targetReplicas(partitions[0]!).length))
           .find((reason) => reason !== undefined)
-  return wrong === undefined ? undefined : fault('INVALID_REPLICA_ASSIGNMENT', `the assignment: ${wrong}`)
+  return wrong === undefined ? undefined : fault('INVALID_REPLICA_ASSIGNMENT', `the assignment ${wrong}`)
 }
 
 function checkIncrease(batch: CreationBatch, topic: TopicImage, total: number): Fault | undefined {
-  if (batch.takenNames.has(topic.name)) return fault('INVALID_REQUEST', `topic ${topic.name} is named twice`)
+  if (batch.takenNames.has(topic.name))
+    return fault('INVALID_REQUEST', `topic ${topic.name} appears more than once in the request`)
   if (coordinatorTopic(batch.image, topic.name) !== undefined) {
     return fault(
       'INVALID_TOPIC_EXCEPTION',
-      `${topic.name} is internal: with more partitions its coordinators would not find their state`
+      `cannot add partitions to internal topic ${topic.name}: its coordinators would no longer find their state`
     )
   }
   const now = topic.partitions.length
   if (total <= now || total > PARTITIONS_MAX) {
     return fault(
       'INVALID_PARTITIONS',
-      `topic ${topic.name} has ${now} partitions, asked for ${total}: more than it has, up to ${PARTITIONS_MAX}`,
-      'partitions cannot be taken away'
+      `topic ${topic.name} has ${now} partitions, so the new count must be ${now + 1} to ${PARTITIONS_MAX}, got ${total}`,
+      'the number of partitions can only be increased'
     )
   }
   if (batch.placement.activeBrokers === 0) {
-    return fault('INVALID_REPLICATION_FACTOR', 'no broker is active', 'start brokers')
+    return fault('INVALID_REPLICATION_FACTOR', 'no broker is active', 'start a broker')
   }
   return reservePartitions(batch, total - now)
 }

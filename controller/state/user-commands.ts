@@ -1,16 +1,16 @@
-// The command that lets users log in, changes their passwords, and removes them.
+// The command that creates, changes and deletes the SCRAM credentials of users.
 
 import { fault, type Fault } from '../../src/base/error-code.ts'
 import type { MetadataImage } from '../../src/metadata/image.ts'
 import type { MetadataRecord, ScramCredential, ScramMechanism } from '../../src/metadata/records.ts'
 import { accept, type CommandResult } from './command-result.ts'
 
-/** As in Kafka. */
+/** The allowed range of SCRAM iterations, which is the same as in Kafka. */
 const ITERATIONS_MIN = 4_096
 const ITERATIONS_MAX = 16_384
 const NAME_BYTES_MAX = 255
 const USERS_MAX = 10_000
-/** The size of a salt or key whose base64 form still fits in a metadata record. */
+/** The maximum size of a salt or key, chosen so that its base64 encoding fits in a metadata record. */
 const SECRET_BYTES_MAX = 24_573
 
 export interface UserAlteration {
@@ -29,7 +29,7 @@ export interface AlterUserResult {
   readonly fault: Fault | undefined
 }
 
-/** Of one user all changes are made, or none. */
+/** Alters credentials. The changes for each user are applied atomically. */
 export function alterUsers(image: MetadataImage, { users }: AlterUsers): CommandResult<readonly AlterUserResult[]> {
   const records: MetadataRecord[] = []
   const seen = new Set<string>()
@@ -38,9 +38,9 @@ export function alterUsers(image: MetadataImage, { users }: AlterUsers): Command
     const { remove, set, user } = alteration
     const isNew = !image.users.has(user) && set.length > 0
     const wrong = seen.has(user)
-      ? fault('DUPLICATE_RESOURCE', `user ${user} is named twice`)
+      ? fault('DUPLICATE_RESOURCE', `user ${user} appears more than once in the request`)
       : isNew && left <= 0
-        ? fault('POLICY_VIOLATION', `there are ${USERS_MAX} users, the most there can be`)
+        ? fault('POLICY_VIOLATION', `the cluster has reached the limit of ${USERS_MAX} users`)
         : alterationFault(image, alteration)
     seen.add(user)
     if (wrong !== undefined) return { user, fault: wrong }
@@ -67,24 +67,28 @@ export function alterUsers(image: MetadataImage, { users }: AlterUsers): Command
 function alterationFault(image: MetadataImage, { remove, set, user }: UserAlteration): Fault | undefined {
   const bytes = Buffer.byteLength(user)
   if (bytes === 0 || bytes > NAME_BYTES_MAX) {
-    return fault('UNACCEPTABLE_CREDENTIAL', `the name of a user has ${bytes} bytes: 1 to ${NAME_BYTES_MAX}`)
+    return fault('UNACCEPTABLE_CREDENTIAL', `the user name has ${bytes} bytes, expected 1 to ${NAME_BYTES_MAX}`)
   }
-  // In Kafka's order: each deletion, then each credential.
+  // Validate in the same order as Kafka: deletions first, then new credentials.
   const seen = new Set<string>()
   for (const [index, mechanism] of [...remove, ...set.map((one) => one.mechanism)].entries()) {
-    if (seen.has(mechanism)) return fault('DUPLICATE_RESOURCE', `a mechanism of user ${user} is named twice`)
+    if (seen.has(mechanism)) return fault('DUPLICATE_RESOURCE', `a mechanism appears more than once for user ${user}`)
     seen.add(mechanism)
     if (mechanism !== 'SCRAM-SHA-256' && mechanism !== 'SCRAM-SHA-512') {
-      return fault('UNSUPPORTED_SASL_MECHANISM', `there is no mechanism ${mechanism}`, 'SCRAM-SHA-256 or SCRAM-SHA-512')
+      return fault(
+        'UNSUPPORTED_SASL_MECHANISM',
+        `unsupported mechanism ${mechanism}`,
+        'use SCRAM-SHA-256 or SCRAM-SHA-512'
+      )
     }
     if (index < remove.length && image.users.get(user)?.has(mechanism) !== true) {
-      return fault('RESOURCE_NOT_FOUND', `user ${user} does not log in by ${mechanism}`)
+      return fault('RESOURCE_NOT_FOUND', `user ${user} has no ${mechanism} credential`)
     }
     const iterations = set[index - remove.length]?.iterations
     if (iterations !== undefined && (iterations < ITERATIONS_MIN || iterations > ITERATIONS_MAX)) {
       return fault(
         'UNACCEPTABLE_CREDENTIAL',
-        `${iterations} iterations: ${ITERATIONS_MIN} to ${ITERATIONS_MAX} are accepted`
+        `invalid iteration count ${iterations}: expected ${ITERATIONS_MIN} to ${ITERATIONS_MAX}`
       )
     }
   }
@@ -100,6 +104,6 @@ function alterationFault(image: MetadataImage, { remove, set, user }: UserAltera
     )
   }
   return set.some(({ salt, serverKey, storedKey }) => salt === '' || serverKey === '' || storedKey === '')
-    ? fault('UNACCEPTABLE_CREDENTIAL', `the credential of user ${user} is not whole`)
+    ? fault('UNACCEPTABLE_CREDENTIAL', `the credential of user ${user} has an empty salt or key`)
     : undefined
 }

@@ -1,5 +1,5 @@
-// Says which controller a data directory belongs to: takes its lock, and reads and writes `meta.properties`. That file
-// is written last in a new directory, so a directory that has it was once complete.
+// Locks a controller's data directory, and reads and writes `meta.properties`, which identifies the directory's owner.
+// The file is written last when a directory is initialized, so its presence proves that initialization completed.
 
 import { weirError, type WeirError } from '../../src/base/error-code.ts'
 import { DiskError, type Disk, type DiskLock } from '../../src/ports.ts'
@@ -10,11 +10,11 @@ import { readSmallFile, writeSmallFile } from '../../src/storage/small-file.ts'
 export interface Identity {
   readonly clusterId: string
   readonly nodeId: number
-  /** Identifies the set of voters, which never changes in the life of a cluster. */
+  /** Identifies the set of voters, which never changes during the lifetime of a cluster. */
   readonly votersHash: string
-  /** Random id, drawn when the directory is made. */
+  /** A random id, generated when the directory is created. */
   readonly directoryId: string
-  /** See controller/quorum-recovery.ts; 0 = the quorum was never recovered. */
+  /** The recovery epoch (see controller/quorum-recovery.ts), or 0 if the quorum has never been recovered. */
   readonly recoveryEpoch: number
 }
 
@@ -23,7 +23,7 @@ export type WantedIdentity = Omit<Identity, 'directoryId' | 'recoveryEpoch'>
 const VERSION = '1'
 const ROLE = 'controller'
 
-/** Rejects with WeirError KAFKA_STORAGE_ERROR when another process uses `dir`. */
+/** Locks the data directory. Rejects with KAFKA_STORAGE_ERROR if another process holds the lock. */
 export async function lockDirectory(disk: Disk, dir: string): Promise<DiskLock> {
   const path = lockPathIn(dir)
   try {
@@ -33,14 +33,15 @@ export async function lockDirectory(disk: Disk, dir: string): Promise<DiskLock> 
     throw weirError(
       'KAFKA_STORAGE_ERROR',
       `data.dir ${dir} is in use: another process holds ${path}`,
-      'stop that process, or give this controller a data.dir of its own'
+      'stop that process, or configure a different data.dir for this controller'
     )
   }
 }
 
 /**
- * Undefined when `dir` has no identity yet. Rejects with WeirError INCONSISTENT_CLUSTER_ID, or KAFKA_STORAGE_ERROR when
- * `dir` belongs to another node, role or set of voters, or when the file is damaged.
+ * Reads the identity file, or returns undefined if `dir` has none yet. Rejects with INCONSISTENT_CLUSTER_ID if `dir`
+ * belongs to another cluster. Rejects with KAFKA_STORAGE_ERROR if it belongs to another node, role or set of voters, or
+ * if the file is corrupt.
  */
 export async function readIdentity(disk: Disk, dir: string, wanted: WantedIdentity): Promise<Identity | undefined> {
   const path = identityPathIn(dir)
@@ -49,7 +50,8 @@ export async function readIdentity(disk: Disk, dir: string, wanted: WantedIdenti
   const found = new Map(parseProperties(text))
   const directoryId = found.get('directory.id')
   const recoveryEpoch = Number(found.get('recovery.epoch') ?? 0)
-  // The other lines are compared with the settings below. Files of older releases have no directory.check.
+  // `directory.check` is optional because older releases did not write it. The remaining properties are validated
+  // against the configuration below.
   const whole =
     text.endsWith('\n') &&
     directoryId !== undefined &&
@@ -57,9 +59,9 @@ export async function readIdentity(disk: Disk, dir: string, wanted: WantedIdenti
   if (found.get('version') !== VERSION || !whole) {
     throw weirError(
       'KAFKA_STORAGE_ERROR',
-      `${path} is not an identity file of version ${VERSION}`,
-      'restore the file from a backup; without one, treat the directory as lost: start with an empty data.dir while ' +
-        'all other controllers run'
+      `${path} is not a valid version ${VERSION} identity file`,
+      'restore the file from a backup, or treat the directory as lost and start with an empty data.dir while ' +
+        'all other controllers are running'
     )
   }
   const expected = [
@@ -74,7 +76,7 @@ export async function readIdentity(disk: Disk, dir: string, wanted: WantedIdenti
   return { ...wanted, directoryId, recoveryEpoch }
 }
 
-/** Resolves when the file is durable. */
+/** Writes the identity file and resolves when it is durable. */
 export function writeIdentity(disk: Disk, dir: string, identity: Identity): Promise<void> {
   return writeSmallFile(
     disk,
@@ -106,7 +108,7 @@ export function identityPathIn(dir: string): string {
 }
 
 function mismatch(path: string, name: string, found: string | undefined, wanted: string): WeirError {
-  const what = `${path} says ${name}=${found ?? '(nothing)'}, this controller is configured for ${name}=${wanted}`
+  const what = `${path} contains ${name}=${found ?? '(nothing)'}, but this controller is configured for ${name}=${wanted}`
   switch (name) {
     case 'cluster.id':
       return weirError('INCONSISTENT_CLUSTER_ID', what, 'correct cluster.id or data.dir')
@@ -114,7 +116,7 @@ function mismatch(path: string, name: string, found: string | undefined, wanted:
       return weirError(
         'KAFKA_STORAGE_ERROR',
         what,
-        'the set of controllers cannot change after the first start: restore the setting controllers as it was'
+        'the set of controllers cannot change after the first start; restore the original value of `controllers`'
       )
     default:
       return weirError('KAFKA_STORAGE_ERROR', what, `correct ${name === 'role' ? 'data.dir' : `${name} or data.dir`}`)

@@ -1,19 +1,18 @@
-// Lets a controller outlast a full volume: failed writes are repeated until there is space, and nothing is acknowledged
-// meanwhile. A reserve file is deleted first, which gives enough space to go on for a while.
+// Lets a controller survive a full disk. A failed write is retried until space is available, and nothing is
+// acknowledged in the meantime. Before waiting, the controller deletes a reserve file, which frees enough space to
+// continue for a while.
 
 import { DiskError, type Disk, type DiskSpace, type Logger, type Timer, type Timers } from '../../src/ports.ts'
 
 const RETRY_MS = 500
 /**
- * Size of the reserve. LevelDB copies its log, of some 4 MiB, whenever it opens; the rest is for thousands of metadata
- * changes.
+ * The size of the reserve file. LevelDB needs about 4 MiB to copy its log each time it opens, and the rest is enough
+ * for thousands of metadata changes.
  */
 const RESERVE_BYTES = 8 * 1024 * 1024
-/**
- * The reserve is made only if the volume has this many times its size free, and not before the tenth measurement, so
- * that it delays no start.
- */
+/** The reserve file is created only if the free space is at least this multiple of its size. */
 const RESERVE_PART = 8
+/** The reserve file is created only after this many free-space measurements, so that it does not delay startup. */
 const MEASUREMENTS = 10
 const PIECE_BYTES = 1024 * 1024
 const FULL: ReadonlySet<string> = new Set(['ENOSPC', 'EDQUOT'])
@@ -24,7 +23,7 @@ export function isForLackOfSpace(error: unknown): error is DiskError {
 
 export interface FullVolumeDependencies {
   readonly disk: Disk
-  /** data.dir */
+  /** The controller's `data.dir`. */
   readonly dir: string
   readonly timers: Timers
   readonly logger: Logger
@@ -34,7 +33,7 @@ export class FullVolume {
   readonly #deps: FullVolumeDependencies
   #measured = 0
   #isReserved = false
-  /** Callbacks of operations that wait for space. */
+  /** The wake-up callbacks of the operations that are waiting for disk space. */
   readonly #waiting = new Map<Timer, () => void>()
   #isFull = false
   #closed = false
@@ -44,8 +43,8 @@ export class FullVolume {
   }
 
   /**
-   * Repeats `act` until it does not fail for lack of space. `renew` runs before each repetition and may fail for the
-   * same reason. After `close` such a failure is final.
+   * Runs `operation`, and retries it for as long as it fails because the disk is full. `renew` runs before each retry
+   * and may fail for the same reason. After `close`, failures are no longer retried.
    */
   async retry<T>(act: () => Promise<T>, renew: () => Promise<void> = () => Promise.resolve()): Promise<T> {
     for (let mustRenew = false; ; mustRenew = true) {
@@ -61,9 +60,7 @@ export class FullVolume {
     }
   }
 
-  /**
-   * Must be called every second or so with the free space. Makes the reserve, and makes it again after it was used up.
-   */
+  /** Creates the reserve file if it is missing and there is enough free space. Must be called about once per second. */
   async measured({ usableBytes }: DiskSpace): Promise<void> {
     if (this.#isReserved || this.#isFull || this.#closed || usableBytes < RESERVE_BYTES * RESERVE_PART) return
     if (++this.#measured < MEASUREMENTS) return
@@ -79,7 +76,7 @@ export class FullVolume {
     }
   }
 
-  /** Operations that wait for space fail now. */
+  /** Stops retrying. Operations that are waiting for space get one last attempt. */
   close(): void {
     this.#closed = true
     for (const [timer, wake] of this.#waiting) {
@@ -93,12 +90,14 @@ export class FullVolume {
     return `${this.#deps.dir}/reserve`
   }
 
-  /** Deletes the reserve if there is one, so that the caller can try again at once. Otherwise waits for a while. */
+  /**
+   * Deletes the reserve file so that the caller can retry immediately. If there is none, waits for RETRY_MS instead.
+   */
   async #makeSpace(error: DiskError): Promise<void> {
     const { disk, logger, timers } = this.#deps
     if (!this.#isFull) {
       this.#isFull = true
-      logger.error('the volume of data.dir is full: this controller takes no changes until it has space', {
+      logger.error('disk of data.dir is full, metadata changes are blocked until space is available', {
         code: error.code,
         path: error.path,
         reason: error.message
@@ -122,6 +121,6 @@ export class FullVolume {
   #recovered(): void {
     if (!this.#isFull) return
     this.#isFull = false
-    this.#deps.logger.info('this controller has space again and takes changes')
+    this.#deps.logger.info('disk space is available again, accepting metadata changes')
   }
 }

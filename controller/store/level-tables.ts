@@ -1,7 +1,7 @@
-// Checks LevelDB's table files before LevelDB opens them, as it does not verify their checksums. A flipped bit would
-// give it a wrong value, or end the process by an assertion without a useful message.
+// Verifies the checksums of LevelDB's table files before LevelDB opens them, because LevelDB does not. A flipped bit
+// would otherwise yield a wrong value, or abort the process with an unhelpful assertion failure.
 //
-// A table ends with a footer that gives the position of two blocks. Their entries give the positions of all others.
+// A table ends with a footer that points to the index and metaindex blocks, whose entries point to all other blocks.
 
 import { ByteReader } from '../../src/base/bytes.ts'
 import type { Disk } from '../../src/ports.ts'
@@ -9,7 +9,7 @@ import { crc32c } from '../../src/records/crc32c.ts'
 
 const FOOTER_BYTES = 48
 const MAGIC = [0x57, 0xfb, 0x80, 0x8b, 0x24, 0x75, 0x47, 0xdb]
-/** Each block is followed by its compression type, and by the checksum of block and type. */
+/** Each block is followed by its compression type and by a checksum that covers the block and the type. */
 const KIND_BYTES = 1
 const CRC_BYTES = 4
 const PLAIN = 0
@@ -20,8 +20,8 @@ interface Block {
 }
 
 /**
- * Renames damaged tables in `dir` to *.damaged. LevelDB then refuses to open if it needs one of them. It does not need
- * a table that a crash left half-written. Rejects with DiskError.
+ * Renames the corrupt tables in `dir` to *.damaged. LevelDB then fails to open if it needs one of them; it never needs
+ * a table that was only partially written before a crash. Rejects with DiskError if the disk fails.
  */
 export async function setDamagedTablesAside(disk: Disk, dir: string): Promise<void> {
   if (!(await disk.exists(dir))) return
@@ -51,7 +51,7 @@ function isSound(table: Uint8Array): boolean {
   )
 }
 
-/** Reads offset and length of a block, then the block; undefined when it is damaged. */
+/** Reads a block handle (offset and length) and returns the block, or undefined if the block is corrupt. */
 function nextBlock(table: Uint8Array, place: ByteReader): Block | undefined {
   const offset = place.uvarint()
   const reader = new ByteReader(table, offset, offset + place.uvarint() + KIND_BYTES + CRC_BYTES)
@@ -69,7 +69,7 @@ function masked(crc: number): number {
   return (((crc >>> 15) | (crc << 17)) + 0xa282ead8) >>> 0
 }
 
-/** Whether every block named by the entries of `index` is intact. */
+/** True if every block that the entries of `index` point to is intact. */
 function allSound(table: Uint8Array, index: Uint8Array): boolean {
   const [a, b, c, d] = index.subarray(-4)
   const restarts = (a! | (b! << 8) | (c! << 16) | (d! << 24)) >>> 0

@@ -1,5 +1,5 @@
-// Reads a Raft store and checks all of it: every value, a log without gaps that ends where the state record says, the
-// snapshot before it, and that nothing is older than the rollback guard's record.
+// Loads and validates a Raft store. It verifies every checksum, that the log is contiguous and ends where the state
+// record says, that the snapshot matches the log, and that the store is not older than the rollback guard's record.
 
 import { ok, refuse, type Result } from '../../src/base/error-code.ts'
 import type { KeyValueStore, Logger } from '../../src/ports.ts'
@@ -12,11 +12,11 @@ export interface Loaded {
   readonly hardState: HardState
   readonly voterState: VoterState
   readonly snapshot: Snapshot | undefined
-  /** Without gaps, from the oldest entry kept, which may lie before the snapshot's end, to the last. */
+  /** All stored entries, without gaps. The oldest entries may also be covered by the snapshot. */
   readonly entries: readonly Entry[]
 }
 
-/** Entries read at a time, which bounds the memory needed. */
+/** The number of entries per LevelDB read, which bounds memory use. */
 const PAGE_ENTRIES = 64
 
 export const EMPTY_STATE: StoreState = {
@@ -29,7 +29,7 @@ export const EMPTY_STATE: StoreState = {
   voterState: { canVote: false, initialVoters: [] }
 }
 
-/** What the rollback guard records for this state. */
+/** Returns the record that the rollback guard stores for `state`. */
 export function guardRecordOf(state: StoreState): GuardRecord {
   const {
     sequence,
@@ -40,7 +40,7 @@ export function guardRecordOf(state: StoreState): GuardRecord {
   return { sequence, term, vote, lastIndex, lastTerm }
 }
 
-/** The state record; EMPTY_STATE for a new store. A fault when it is damaged or older than `guard`. */
+/** Loads the state record, or EMPTY_STATE for a new store. Returns an error if it is corrupt or older than `guard`. */
 export async function loadState(kv: KeyValueStore, guard: GuardRecord): Promise<Result<StoreState>> {
   const value = await kv.get(STATE_KEY)
   const decoded = value === undefined ? ok(EMPTY_STATE) : decodeState(value)
@@ -50,20 +50,20 @@ export async function loadState(kv: KeyValueStore, guard: GuardRecord): Promise<
 }
 
 /**
- * The store may be ahead of the guard's record, since a power loss may come between the two writes, but never behind.
- * The sequence number shows this even when the log became shorter, or its last term lower, because a conflicting tail
- * was replaced.
+ * Describes how the store contradicts the guard's record, or returns undefined if it does not. The store may be ahead
+ * of the record, because power can fail between the two writes, but it must never be behind. Comparing sequence numbers
+ * works even if overwriting conflicting entries has shortened the log or lowered its last term.
  */
 function guardFault(found: GuardRecord, guard: GuardRecord): string | undefined {
-  const both = `LevelDB has ${show(found)}, the file witness recorded ${show(guard)}`
-  if (found.sequence < guard.sequence) return `it lost writes that this controller had promised: ${both}`
-  if (found.term < guard.term) return `its term fell: ${both}`
+  const both = `LevelDB has ${show(found)}, but the witness file has ${show(guard)}`
+  if (found.sequence < guard.sequence) return `acknowledged writes were lost: ${both}`
+  if (found.term < guard.term) return `the term has decreased: ${both}`
   const differs =
     found.vote !== guard.vote ||
     found.term !== guard.term ||
     found.lastIndex !== guard.lastIndex ||
     found.lastTerm !== guard.lastTerm
-  if (found.sequence === guard.sequence && differs) return `the file witness belongs to another LevelDB: ${both}`
+  if (found.sequence === guard.sequence && differs) return `the witness file belongs to another LevelDB: ${both}`
   return undefined
 }
 
@@ -75,7 +75,8 @@ function show(record: GuardRecord): string {
 }
 
 /**
- * Reads the entries [state.firstIndex, state.lastIndex]. A fault when one is missing, damaged, surplus or out of order.
+ * Loads the entries in [state.firstIndex, state.lastIndex]. Returns an error if an entry is missing, corrupt,
+ * unexpected or out of order.
  */
 export async function loadEntries(kv: KeyValueStore, state: StoreState): Promise<Result<readonly Entry[]>> {
   const entries: Entry[] = []
@@ -85,17 +86,19 @@ export async function loadEntries(kv: KeyValueStore, state: StoreState): Promise
     const page = await kv.range(entryKey(next), END_KEY, PAGE_ENTRIES)
     for (const { key, value } of page) {
       const index = indexOfKey(key)
-      if (index === undefined) return damaged(`LevelDB holds a foreign key of ${key.length} bytes`)
-      if (index > state.lastIndex) return damaged(`entry ${index} lies behind the last one, ${state.lastIndex}`)
-      if (index !== next) return damaged(`entry ${next} is missing (the next one found is ${index})`)
+      if (index === undefined) return damaged(`LevelDB contains an unknown key of ${key.length} bytes`)
+      if (index > state.lastIndex) return damaged(`entry ${index} is beyond the last index ${state.lastIndex}`)
+      if (index !== next) return damaged(`entry ${next} is missing (the next stored entry is ${index})`)
       const stored = decodeEntry(index, value)
       if (!stored.ok) return stored
       const { entry, previousTerm } = stored.value
       if (previousTerm !== (term ?? previousTerm)) {
-        return damaged(`entry ${index} follows one of term ${previousTerm}, but the one before is of term ${term}`)
+        return damaged(
+          `entry ${index} expects a previous entry of term ${previousTerm}, but that entry has term ${term}`
+        )
       }
       if (entry.term < previousTerm || entry.term > state.hardState.term) {
-        return damaged(`entry ${index} is of term ${entry.term}, outside [${previousTerm}, ${state.hardState.term}]`)
+        return damaged(`entry ${index} has term ${entry.term}, outside [${previousTerm}, ${state.hardState.term}]`)
       }
       term = entry.term
       entries.push(entry)
@@ -103,17 +106,17 @@ export async function loadEntries(kv: KeyValueStore, state: StoreState): Promise
     }
     if (page.length < PAGE_ENTRIES) break
   }
-  if (next !== state.lastIndex + 1) return damaged(`entry ${next} is missing, up to the last one, ${state.lastIndex}`)
+  if (next !== state.lastIndex + 1) return damaged(`entry ${next} is missing (the last index is ${state.lastIndex})`)
   const lastTerm = entries.at(-1)?.term ?? state.snapshot.term
   if (lastTerm !== state.lastTerm) {
-    return damaged(`the last entry, ${state.lastIndex}, is of term ${lastTerm}, not ${state.lastTerm}`)
+    return damaged(`the last entry, ${state.lastIndex}, has term ${lastTerm}, expected ${state.lastTerm}`)
   }
   return ok(entries)
 }
 
 /**
- * Reads the snapshot before the log. If that is damaged, the previous one is used, provided that the log still reaches
- * back to it. A fault when neither can be used.
+ * Loads the snapshot that the state record refers to. If that snapshot is corrupt, falls back to an older one, provided
+ * that the log still has all entries after it. Returns an error if no snapshot is usable.
  */
 export async function loadSnapshot(
   files: SnapshotFiles,
@@ -122,10 +125,11 @@ export async function loadSnapshot(
   logger: Logger
 ): Promise<Result<Snapshot | undefined>> {
   const wanted = state.snapshot
-  if (wanted.index === 0) return state.firstIndex === 1 ? ok(undefined) : damaged('the log has no beginning')
+  if (wanted.index === 0)
+    return state.firstIndex === 1 ? ok(undefined) : damaged('the log is compacted but there is no snapshot')
   const termAt = (index: number): number | undefined => entries[index - state.firstIndex]?.term
   if ((termAt(wanted.index) ?? wanted.term) !== wanted.term) {
-    return damaged(`entry ${wanted.index} is of term ${termAt(wanted.index)}, its snapshot of term ${wanted.term}`)
+    return damaged(`entry ${wanted.index} has term ${termAt(wanted.index)}, but its snapshot has term ${wanted.term}`)
   }
   const newest = await files.read(wanted)
   if (newest.ok) return newest
@@ -137,7 +141,7 @@ export async function loadSnapshot(
     if (!usable) continue
     const read = await files.read(older)
     if (!read.ok) continue
-    logger.warn('snapshot damaged, an older one and the log make up for it', {
+    logger.warn('snapshot is corrupt, recovering from an older snapshot and the log', {
       damage: newest.fault.message,
       used: files.pathOf(older)
     })

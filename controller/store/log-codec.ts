@@ -1,25 +1,23 @@
-// Encodes keys and values of the Raft store in LevelDB. Each value holds a CRC-32C, and each entry its index and term,
-// because LevelDB may return a damaged value, or that of another key, without an error.
+// Encodes the LevelDB keys and values of the Raft store. Every value includes a CRC-32C, and every entry includes its
+// index and term, because LevelDB can return a corrupt value, or the value of another key, without reporting an error.
 
 import { refuse, ok, type Result } from '../../src/base/error-code.ts'
 import { readInt64, readUint32, writeInt32, writeInt64 } from '../../src/base/int64.ts'
 import { crc32c } from '../../src/records/crc32c.ts'
 import type { Entry, InitialVoter, HardState, SnapshotMeta, VoterState } from '../raft/types.ts'
 
-/**
- * The state record, with everything but the entries. Each write replaces it, so it always describes the log as it is.
- */
+/** The state record, which holds everything except the entries. Every write replaces it atomically with the entries. */
 export interface StoreState {
-  /** Sequence number of this write, from 1. */
+  /** The sequence number of the write that stored this record, starting at 1. */
   readonly sequence: number
   readonly hardState: HardState
-  /** Without the store id, which is derived from the directory's. */
+  /** The voter state without the store id, which is derived from the directory id. */
   readonly voterState: Omit<VoterState, 'storeId'>
-  /** Index of the first entry kept; last index + 1 when there is none. */
+  /** The index of the first stored entry, or `lastIndex` + 1 if the log is empty. */
   readonly firstIndex: number
   readonly lastIndex: number
   readonly lastTerm: number
-  /** The snapshot before the log; index 0 when there is none. */
+  /** The index and term of the latest snapshot. The index is 0 if there is no snapshot. */
   readonly snapshot: SnapshotMeta
 }
 
@@ -35,10 +33,10 @@ const ENTRY_OVERHEAD_BYTES = HEADER_BYTES + 24
 
 export const STATE_KEY = key(STATE_KIND, 0)
 
-/** Greater than every key of this store. */
+/** A key that sorts after every key of this store. */
 export const END_KEY = key(0xff, 0)
 
-/** Keys sort as their indexes do. */
+/** Returns the key of the entry at `index`. Keys sort in index order. */
 export function entryKey(index: number): Uint8Array {
   return key(ENTRY_KIND, index)
 }
@@ -53,13 +51,13 @@ function key(kind: number, index: number): Uint8Array {
 export interface StoredEntry {
   readonly entry: Entry
   /**
-   * Term of the entry before. An intact value of an earlier history, which was overwritten since, does not fit its
-   * neighbours and is noticed.
+   * The term of the previous entry. It reveals a stale value that has a valid checksum but was later overwritten,
+   * because such a value does not match its neighbors.
    */
   readonly previousTerm: number
 }
 
-/** Copies `entry.data`. */
+/** Encodes an entry as a LevelDB value. Copies `entry.data`. */
 export function encodeEntry({ entry, previousTerm }: StoredEntry): Uint8Array {
   const value = new Uint8Array(ENTRY_OVERHEAD_BYTES + entry.data.length)
   writeInt64(value, entry.index, HEADER_BYTES)
@@ -74,14 +72,14 @@ export function decodeEntry(index: number, value: Uint8Array): Result<StoredEntr
   const wrong = valueFault(value, ENTRY_OVERHEAD_BYTES)
   if (wrong !== undefined) return refuse('KAFKA_STORAGE_ERROR', `entry ${index} ${wrong}`)
   const found = readInt64(value, HEADER_BYTES)
-  if (found !== index) return refuse('KAFKA_STORAGE_ERROR', `the key of entry ${index} holds entry ${found}`)
+  if (found !== index) return refuse('KAFKA_STORAGE_ERROR', `the key of entry ${index} contains entry ${found}`)
   return ok({
     entry: { index, term: readInt64(value, HEADER_BYTES + 8), data: value.subarray(ENTRY_OVERHEAD_BYTES) },
     previousTerm: readInt64(value, HEADER_BYTES + 16)
   })
 }
 
-/** Index in the key of an entry; undefined for any other key. */
+/** Returns the index encoded in an entry key, or undefined for any other key. */
 export function indexOfKey(bytes: Uint8Array): number | undefined {
   return bytes.length === KEY_BYTES && bytes[0] === ENTRY_KIND ? readInt64(bytes, 1) : undefined
 }
@@ -131,7 +129,7 @@ export function decodeState(value: Uint8Array): Result<StoreState> {
   })
 }
 
-/** Fills in version and checksum. */
+/** Writes the version and the checksum into the header of `value`. */
 function withChecksum(value: Uint8Array): Uint8Array {
   value[4] = VERSION
   writeInt32(value, crc32c(value.subarray(4)), 0)
@@ -139,9 +137,9 @@ function withChecksum(value: Uint8Array): Uint8Array {
 }
 
 function valueFault(value: Uint8Array, leastBytes: number): string | undefined {
-  if (value.length < leastBytes) return `has ${value.length} bytes, less than ${leastBytes}`
+  if (value.length < leastBytes) return `has ${value.length} bytes, expected at least ${leastBytes}`
   const wanted = readUint32(value, 0)
   const found = crc32c(value.subarray(4))
-  if (wanted !== found) return `has CRC-32C ${found.toString(16)}, not ${wanted.toString(16)} as written`
-  return value[4] === VERSION ? undefined : `is of version ${value[4]}; this release reads version ${VERSION}`
+  if (wanted !== found) return `has CRC-32C ${found.toString(16)}, expected ${wanted.toString(16)}`
+  return value[4] === VERSION ? undefined : `has version ${value[4]}, but this release supports only version ${VERSION}`
 }

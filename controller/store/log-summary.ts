@@ -1,4 +1,4 @@
-// Keeps terms and sizes of the stored log entries in memory, to check writes and to know how many bytes the log has.
+// Keeps the term and size of each stored log entry in memory, to validate writes and to track the size of the log.
 
 import { assert } from '../../src/base/assert.ts'
 
@@ -8,7 +8,7 @@ export class LogSummary {
   readonly #sizes: number[] = []
   #bytes = 0
 
-  /** An empty log whose next entry has index `firstIndex`. */
+  /** Creates the summary of an empty log whose next entry has index `firstIndex`. */
   constructor(firstIndex: number) {
     this.#firstIndex = firstIndex
   }
@@ -16,28 +16,31 @@ export class LogSummary {
   get firstIndex(): number {
     return this.#firstIndex
   }
-  /** firstIndex − 1 when the log is empty. */
+  /** The index of the last entry, or `firstIndex` − 1 if the log is empty. */
   get lastIndex(): number {
     return this.#firstIndex + this.#terms.length - 1
   }
-  /** Data bytes of all entries. */
+  /** The total size of the data of all entries, in bytes. */
   get bytes(): number {
     return this.#bytes
   }
 
-  /** Undefined outside [firstIndex, lastIndex]. */
+  /** Returns the term of the entry at `index`, or undefined outside [firstIndex, lastIndex]. */
   termAt(index: number): number | undefined {
     return this.#terms[index - this.#firstIndex]
   }
 
   append(entry: { readonly index: number; readonly term: number; readonly data: Uint8Array }): void {
-    assert(entry.index === this.lastIndex + 1, () => `entry ${entry.index} after ${this.lastIndex}`)
+    assert(
+      entry.index === this.lastIndex + 1,
+      () => `entry ${entry.index} must directly follow entry ${this.lastIndex}`
+    )
     this.#terms.push(entry.term)
     this.#sizes.push(entry.data.length)
     this.#bytes += entry.data.length
   }
 
-  /** Drops the entries from `index` on. */
+  /** Drops the entry at `index` and all later entries. */
   truncateFrom(index: number): void {
     const keep = Math.max(index - this.#firstIndex, 0)
     for (const size of this.#sizes.splice(keep)) this.#bytes -= size
@@ -52,7 +55,7 @@ export class LogSummary {
     this.#firstIndex = index
   }
 
-  /** Drops all entries. The next one has index `firstIndex`. */
+  /** Drops all entries. The next entry to be appended has index `firstIndex`. */
   restartAt(firstIndex: number): void {
     this.truncateFrom(this.#firstIndex)
     this.#firstIndex = firstIndex

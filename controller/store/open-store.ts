@@ -1,4 +1,4 @@
-// Opens and checks all parts of a Raft store, in an order that a crash may interrupt anywhere.
+// Opens and validates all components of a Raft store. The steps are ordered so that a crash at any point is safe.
 
 import { dirname } from 'node:path'
 
@@ -28,28 +28,28 @@ import { RollbackGuard, guardPathIn } from './rollback-guard.ts'
 export interface RaftStoreOptions {
   readonly disk: Disk
   readonly openKeyValueStore: OpenKeyValueStore
-  /** Data directory of this controller, used by no other process. */
+  /** The data directory of this controller. No other process may use it. */
   readonly dir: string
   readonly nodeId: number
   readonly clusterId: string
-  /** Identifies the set of voters; one line of text. */
+  /** A single line of text that identifies the set of voters. */
   readonly votersHash: string
   readonly logger: Logger
   readonly timers: Timers
-  /** Draws the id of a new directory. */
+  /** Generates the id of a new directory. */
   readonly random: Pick<Random, 'id'>
-  /** Also opens a store whose recovery was interrupted. */
+  /** If true, the store is opened even if an earlier quorum recovery was interrupted. */
   readonly forRecovery?: boolean
 }
 
-/** The parts of an open store. */
+/** The components of an open store. */
 export interface StoreParts {
   readonly kv: KeyValueStore
   readonly guard: RollbackGuard
   readonly snapshots: SnapshotFiles
   readonly lock: DiskLock
   readonly volume: FullVolume
-  /** Path → identity of the files that stay open with the store. */
+  /** Maps the path of each file that the store keeps open to its file identity, to detect removal or replacement. */
   readonly held: ReadonlyMap<string, string | undefined>
 }
 
@@ -63,14 +63,14 @@ export interface OpenedStore {
 
 type Checked = Pick<OpenedStore, 'state'> & { readonly loaded: Omit<Loaded, 'voterState'> }
 
-/** Compacted entries left by a crash that are deleted at a time. */
+/** The batch size for deleting compacted entries that were left behind by a crash. */
 const DELETE_BATCH = 64
-/** Hexadecimal digits of the directory id that make the store id: 48 bits, which a number holds exactly. */
+/** The number of hex digits of the directory id that form the store id. 48 bits fit exactly in a JavaScript number. */
 const STORE_ID_DIGITS = 12
-/** With these errors a parent directory is not ours, so this process did not make it. */
+/** Error codes that show that a parent directory is not writable, so this process cannot have created it. */
 const NOT_OURS: ReadonlySet<string> = new Set(['EACCES', 'EPERM', 'EROFS'])
 
-/** Rejects as RaftStore.open does. Nothing stays open then. */
+/** Opens the store. Rejects with the same errors as `RaftStore.open`, after closing everything that it opened. */
 export async function openStore(options: RaftStoreOptions): Promise<OpenedStore> {
   const { disk, dir } = options
   await disk.makeDir(dir)
@@ -97,19 +97,19 @@ export async function openStore(options: RaftStoreOptions): Promise<OpenedStore>
     if (state.lastIndex > 0 && state.lastTerm < recoveryEpoch && options.forRecovery !== true) {
       throw weirError(
         'KAFKA_STORAGE_ERROR',
-        `the recovery of the quorum in ${dir} was interrupted`,
+        `quorum recovery in ${dir} was interrupted`,
         'run `weir quorum recover` again'
       )
     }
     const directoryId = identity?.directoryId ?? (await claimDirectory(options, state))
-    // Also in an old directory: the process that made it may have been killed before its names were durable.
+    // Sync an existing directory too: the process that created it may have been killed before syncing its entries.
     await disk.syncDir(dir)
     const voterState = { storeId: storeIdOf(directoryId), ...state.voterState }
     const parts = { kv, guard, snapshots, lock, volume, held: await identities(disk, dir) }
     return { parts, directoryId, recoveryEpoch, state, loaded: { ...loaded, voterState } }
   } catch (error) {
     for (const step of undo.toReversed()) await step()
-    // Files that contradict each other count as damaged state.
+    // LevelDB reports inconsistent files as EBADMSG, which means that the state is corrupt.
     if (error instanceof DiskError && error.code === 'EBADMSG') throw damagedState(dir, error.message)
     throw error
   }
@@ -120,7 +120,7 @@ async function identities(disk: Disk, dir: string): Promise<ReadonlyMap<string, 
   return new Map(await Promise.all(paths.map(async (path) => [path, await disk.identityOf(path)] as const)))
 }
 
-/** Syncs the parents of `dir`, as far up as this process may have made directories. */
+/** Syncs every ancestor of `dir` that this process may have created. */
 async function syncParents(disk: Disk, dir: string): Promise<void> {
   for (let parent = dirname(dir), child = dir; parent !== child; child = parent, parent = dirname(parent)) {
     try {
@@ -133,19 +133,19 @@ async function syncParents(disk: Disk, dir: string): Promise<void> {
 }
 
 /**
- * In a new directory the rollback guard's file is made first and the identity last, so a directory with an identity
- * must have that file.
+ * Opens the rollback guard, or creates it in a new directory. The guard file is created before the identity file, so a
+ * directory that has an identity must also have a guard file.
  */
 async function openGuard({ disk, dir }: RaftStoreOptions, isNew: boolean): Promise<RollbackGuard> {
   const found = await RollbackGuard.open(disk, dir)
   if (found !== undefined) return found
-  if (!isNew) throw damagedState(dir, 'the witness file is missing, so what this controller promised is unknown')
+  if (!isNew) throw damagedState(dir, 'the witness file is missing, so lost votes or log entries cannot be detected')
   return RollbackGuard.create(disk, dir, guardRecordOf(EMPTY_STATE))
 }
 
 /**
- * Opens LevelDB. It cannot open what a power loss during its very first start leaves. If nothing was ever promised,
- * that is deleted and LevelDB starts empty.
+ * Opens LevelDB. A power loss during LevelDB's very first start can leave files that it cannot open. If the store has
+ * never acknowledged a write, those files are deleted and LevelDB starts empty.
  */
 async function openLevel({ disk, dir, openKeyValueStore }: RaftStoreOptions, isNew: boolean): Promise<KeyValueStore> {
   const path = `${dir}/meta`
@@ -167,14 +167,14 @@ async function checkStore(
   const entries = orDamaged(dir, await loadEntries(kv, state))
   const snapshot = orDamaged(dir, await loadSnapshot(snapshots, state, entries, logger))
   if (state.hardState.commit > state.lastIndex) {
-    throw damagedState(dir, `entries up to ${state.hardState.commit} are committed, the last one is ${state.lastIndex}`)
+    throw damagedState(dir, `the commit index ${state.hardState.commit} exceeds the last index ${state.lastIndex}`)
   }
   await deleteCompacted(kv, state.firstIndex)
   for (const meta of await snapshots.list()) {
     if (meta.index > state.snapshot.index) await snapshots.remove(meta)
   }
-  // From here on the node acts on this state. So it must be durable, as after a kill it may be in the page cache only,
-  // and the rollback guard must have recorded it.
+  // The node is about to act on this state, so the state must be durable and recorded by the rollback guard. After the
+  // process was killed, the last write may exist only in the page cache.
   if (state.sequence > guard.current.sequence) {
     await kv.write([{ kind: 'put', key: STATE_KEY, value: encodeState(state) }], 'sync')
     await guard.write(guardRecordOf(state))
@@ -187,7 +187,7 @@ function orDamaged<T>(dir: string, result: Result<T>): T {
   return result.value
 }
 
-/** Deletes entries before `firstIndex`. A compaction first moves `firstIndex` and deletes the entries later. */
+/** Deletes the entries before `firstIndex`. They can remain after a crash, since compaction deletes them last. */
 async function deleteCompacted(kv: KeyValueStore, firstIndex: number): Promise<void> {
   for (;;) {
     const page = await kv.range(entryKey(0), entryKey(firstIndex), DELETE_BATCH)
@@ -199,16 +199,16 @@ async function deleteCompacted(kv: KeyValueStore, firstIndex: number): Promise<v
   }
 }
 
-/** The store id as Raft uses it: practically unique, and never 0. */
+/** Derives the Raft store id from the directory id. The result is practically unique and never 0. */
 function storeIdOf(directoryId: string): number {
   return 1 + Number.parseInt(directoryId.slice(0, STORE_ID_DIGITS), 16)
 }
 
-/** Writes the identity of a new directory. */
+/** Writes the identity file of a new directory and returns the directory id. */
 async function claimDirectory(options: RaftStoreOptions, state: StoreState): Promise<string> {
   const { disk, dir, nodeId, clusterId, votersHash, random } = options
   if (state.sequence > 0) {
-    throw damagedState(dir, 'it has been used, but meta.properties, which says by whom, is missing')
+    throw damagedState(dir, 'the directory contains data, but its identity file meta.properties is missing')
   }
   const directoryId = random.id()
   await syncParents(disk, dir)

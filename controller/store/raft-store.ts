@@ -1,5 +1,5 @@
-// Stores Raft's state durably: hard state and log in LevelDB, snapshots in files, and a rollback guard beside them.
-// Only after `save` has resolved may a vote or an acknowledgement leave this node.
+// Persists Raft state: the hard state and the log in LevelDB, snapshots in files, and a rollback guard in a separate
+// file. The node may send a vote or an acknowledgment only after `save` has resolved.
 
 import { assert } from '../../src/base/assert.ts'
 import { SerialQueue } from '../../src/base/async.ts'
@@ -13,31 +13,31 @@ import { STATE_KEY, encodeEntry, encodeState, entryKey, type StoreState } from '
 import { LogSummary } from './log-summary.ts'
 import { openStore, type OpenedStore, type RaftStoreOptions, type StoreParts } from './open-store.ts'
 
-/** Most data bytes of one entry, and of the entries in one LevelDB batch. */
+/** The maximum data size of one entry, and of all entries in one LevelDB batch. */
 export const ENTRY_BYTES_MAX = 8 * 1024 * 1024
-/** Compacted entries deleted at a time, so that other writes can go between. */
+/** The number of compacted entries that are deleted per batch. Other writes can run between batches. */
 const DELETE_BATCH = 1_000
 
 export interface Change {
   readonly hardState: HardState | undefined
   readonly voterState?: VoterState | undefined
-  /** Ascending without gaps. They replace everything stored from the first one's index on. */
+  /** Entries with consecutive indexes. They replace all stored entries starting at the first of these indexes. */
   readonly entries: readonly Entry[]
-  /** Received from the leader. The log continues behind it, with the entries stored there if they match it. */
+  /** A snapshot received from the leader. Stored entries after the snapshot are kept only if the log matches it. */
   readonly snapshot: Snapshot | undefined
 }
 
 export class RaftStore {
-  /** Content of the store when it was opened. */
+  /** The contents of the store at the time it was opened. */
   readonly loaded: Loaded
-  /** Id of the data directory, drawn when it was made. */
+  /** The id of the data directory, generated when the directory was created. */
   readonly directoryId: string
   readonly #disk: Disk
   readonly #dir: string
   readonly #parts: StoreParts
   readonly #log: LogSummary
   readonly #writes = new SerialQueue()
-  /** Runs one compaction at a time, beside `#writes`. */
+  /** Runs one compaction at a time, concurrently with `#writes`. */
   readonly #compactions = new SerialQueue()
   #state: StoreState
   #identity: Identity
@@ -58,28 +58,30 @@ export class RaftStore {
   }
 
   /**
-   * Opens the store in `dir`, or makes a new one, and checks all of it. Rejects with WeirError: KAFKA_STORAGE_ERROR
-   * when the directory is in use, belongs to another controller, is damaged, or is older than the rollback guard's
-   * record; INCONSISTENT_CLUSTER_ID. Rejects with DiskError when the disk fails.
+   * Opens and validates the store in `dir`, or creates a new store. Rejects with:
+   * - KAFKA_STORAGE_ERROR if the directory is in use, belongs to another controller, is corrupt, or has lost writes;
+   * - INCONSISTENT_CLUSTER_ID if the directory belongs to another cluster;
+   * - DiskError if the disk fails.
    */
   static async open(options: RaftStoreOptions): Promise<RaftStore> {
     return new RaftStore(options, await openStore(options))
   }
 
-  /** Data bytes of all entries on disk, also of those that the snapshot covers. */
+  /** The total data size of all entries on disk, including entries that the snapshot covers. */
   get logBytes(): number {
     return this.#log.bytes
   }
 
-  /** The hard state that is on disk now. */
+  /** The hard state that is currently on disk. */
   get saved(): HardState {
     return this.#state.hardState
   }
 
   /**
-   * Resolves when `change` is durable in LevelDB and recorded by the rollback guard. Calls run in order. The bytes of
-   * entries and snapshot must not change until then. Waits for space on a full volume. After a rejection (DiskError)
-   * the content of the disk is unknown and every later call rejects: the node must end.
+   * Resolves when `change` is durable in LevelDB and recorded by the rollback guard. The caller must not modify the
+   * entry and snapshot buffers until then. Calls run in order, and wait for space if the disk is full.
+   *
+   * After a rejection (DiskError), the state on disk is unknown. Every later call rejects, and the node must exit.
    */
   save(change: Change): Promise<void> {
     return this.#writes.run(() => this.#guarded(() => this.#save(change)))
@@ -90,15 +92,16 @@ export class RaftStore {
     return this.#identity.recoveryEpoch
   }
 
-  /** Sets `recoveryEpoch` at once. It is durable before any later `save` is. Rejects as `save`. */
+  /** Updates `recoveryEpoch` immediately and persists it before any later `save`. Rejects as `save` does. */
   joinRecovery(recoveryEpoch: number): Promise<void> {
     this.#identity = { ...this.#identity, recoveryEpoch }
     return this.#writes.run(() => this.#guarded(() => writeIdentity(this.#disk, this.#dir, this.#identity)))
   }
 
   /**
-   * Replaces the log by a snapshot of `data` and gives up the vote, in one write. The epoch goes first: the old quorum
-   * must never meet this log. No Raft node may use the store. Rejects as `save`.
+   * Atomically replaces the log with a snapshot of `data` and makes the store non-voting. The recovery epoch is
+   * persisted first, so that this log can never be replicated to the old quorum. The store must not be in use by a Raft
+   * node. Rejects as `save` does.
    */
   async becomeSeed(epoch: number, data: Uint8Array): Promise<void> {
     await this.joinRecovery(epoch)
@@ -111,9 +114,9 @@ export class RaftStore {
   }
 
   /**
-   * Makes a snapshot of applied entries durable, then drops the entries before `keepFrom`, which is at most the
-   * snapshot's index + 1. Saves go on meanwhile. Does nothing when there is a newer snapshot. False when the volume has
-   * no space for the snapshot. Rejects as `save`.
+   * Persists a snapshot of applied entries, then deletes the entries before `keepFrom`, which must be at most the
+   * snapshot's index + 1. Saves can run concurrently. Does nothing if a newer snapshot exists. Returns false if the
+   * disk has no space for the snapshot. Rejects as `save` does.
    */
   compactTo(snapshot: Snapshot, keepFrom: number): Promise<boolean> {
     return this.#compactions.run(async () => {
@@ -128,8 +131,8 @@ export class RaftStore {
   }
 
   /**
-   * Path of a file that was removed or replaced while the store is open, so that durable state is lost; undefined =
-   * none. See KeyValueStore.lostFile.
+   * Returns the path of a file that was removed or replaced while the store was open, which means that durable state is
+   * lost. Returns undefined if all files are in place. See `KeyValueStore.lostFile`.
    */
   async lostFile(): Promise<string | undefined> {
     const { kv, held, snapshots } = this.#parts
@@ -144,17 +147,19 @@ export class RaftStore {
     return kv.lostFile()
   }
 
-  /** Must be called every second or so with the free space of the volume. Rejects with DiskError. */
+  /**
+   * Maintains the reserve file. Must be called about once per second with the free space. May reject with DiskError.
+   */
   measured(space: DiskSpace): Promise<void> {
     return this.#parts.volume.measured(space)
   }
 
-  /** Rejects the calls that wait for space on a full volume. */
+  /** Stops waiting for disk space, so that pending and future calls reject if the disk is full. */
   stopWaiting(): void {
     this.#parts.volume.close()
   }
 
-  /** Resolves when running calls have ended and everything is released. Later calls reject. */
+  /** Waits for running calls to finish, then closes all files and releases the lock. Later calls reject. */
   async close(): Promise<void> {
     if (this.#closed) return
     this.#closed = true
@@ -170,17 +175,17 @@ export class RaftStore {
     }
   }
 
-  // ---- one write at a time --------------------------------------------------------------------------------
+  // ---- serialized writes ----------------------------------------------------------------------------------
 
-  /** After a failed write the content of the disk is unknown, so no other write may follow. */
+  /** Runs `task` unless the store is closed or an earlier write failed, which leaves the state on disk unknown. */
   async #guarded<T>(task: () => Promise<T>): Promise<T> {
     if (this.#closed) throw weirError('KAFKA_STORAGE_ERROR', `the Raft store in ${this.#dir} is closed`)
     if (this.#failure !== undefined) {
       throw new WeirError(
         fault(
           'KAFKA_STORAGE_ERROR',
-          `the Raft store in ${this.#dir} failed before, so what it holds is unknown`,
-          'see the first failure; restart this controller once its disk is well'
+          `an earlier write to the Raft store in ${this.#dir} failed, so its state is unknown`,
+          'check the log for the first failure, fix the disk, and restart this controller'
         ),
         this.#failure
       )
@@ -204,14 +209,13 @@ export class RaftStore {
     const meta = snapshot ?? this.#state.snapshot
     if (entries.length > 0) this.#checkEntries(entries, hardState, meta)
     const last = entries.at(-1)?.index ?? this.#log.lastIndex
-    assert(hardState.commit <= last, () => `commit ${hardState.commit} within a log that ends with ${last}`)
+    assert(hardState.commit <= last, () => `commit index ${hardState.commit} must not exceed last index ${last}`)
     for (const group of groups(entries)) {
       this.#append(group, meta, ops)
       await this.#write(ops, hardState, voterState, meta)
       ops = []
     }
-    // Written after LevelDB, never at the same time: if a crash came in between, a record ahead of LevelDB would refuse
-    // the next start.
+    // Write the guard strictly after LevelDB. If a crash left the guard ahead of LevelDB, the next start would fail.
     await this.#parts.guard.write(guardRecordOf(this.#state))
     if (snapshot === undefined) return
     await this.#deleteCompacted(from, Math.min(this.#log.firstIndex, lastBefore + 1), (task) => task())
@@ -222,17 +226,20 @@ export class RaftStore {
     if (snapshot.index <= this.#state.snapshot.index) return
     assert(
       this.#log.termAt(snapshot.index) === snapshot.term,
-      () => `snapshot ${snapshot.index}-${snapshot.term} is of an entry of the log`
+      () => `snapshot ${snapshot.index}-${snapshot.term} must match an entry in the log`
     )
-    assert(keepFrom <= snapshot.index + 1, () => `entries from ${keepFrom} on do not continue ${snapshot.index}`)
+    assert(
+      keepFrom <= snapshot.index + 1,
+      () => `keeping entries from ${keepFrom} would leave a gap after snapshot ${snapshot.index}`
+    )
     this.#log.dropBefore(keepFrom)
     await this.#write([], this.#state.hardState, this.#state.voterState, snapshot)
     await this.#parts.guard.write(guardRecordOf(this.#state))
   }
 
   /**
-   * Writes the snapshot file. False when the volume is full: the log can do without a snapshot, and needs the reserve
-   * more.
+   * Writes the snapshot file. Returns false if the disk is full, without using the reserve file: the snapshot is
+   * optional, and the log needs the reserved space more.
    */
   async #hasSpaceFor(snapshot: Snapshot): Promise<boolean> {
     try {
@@ -245,13 +252,13 @@ export class RaftStore {
   }
 
   /**
-   * Lets the log begin behind a received snapshot. The operations returned delete the entries there if they do not
-   * match it.
+   * Writes a received snapshot and makes the log start after it. If the log does not match the snapshot, returns the
+   * operations that delete the entries after the snapshot.
    */
   async #install(snapshot: Snapshot): Promise<KvOp[]> {
     assert(
       snapshot.index > this.#state.snapshot.index,
-      () => `snapshot ${snapshot.index} after ${this.#state.snapshot.index}`
+      () => `snapshot ${snapshot.index} must be newer than snapshot ${this.#state.snapshot.index}`
     )
     await this.#parts.volume.retry(() => this.#parts.snapshots.write(snapshot))
     if (this.#log.termAt(snapshot.index) === snapshot.term) {
@@ -263,7 +270,7 @@ export class RaftStore {
     return ops
   }
 
-  /** Adds to `ops` the operations that store `group` and delete all entries behind it. */
+  /** Adds operations to `ops` that store `group` and delete all entries after it. */
   #append(group: readonly Entry[], snapshot: SnapshotMeta, ops: KvOp[]): void {
     const first = group[0]
     if (first === undefined) return
@@ -278,7 +285,7 @@ export class RaftStore {
     for (const op of deletes(this.#log.lastIndex + 1, end)) ops.push(op)
   }
 
-  /** Writes one synced batch: `ops`, and the state record that describes the log after them. */
+  /** Writes `ops` and the resulting state record in one synced batch. */
   async #write(
     ops: readonly KvOp[],
     hardState: HardState,
@@ -288,8 +295,8 @@ export class RaftStore {
     const { firstIndex, lastIndex } = this.#log
     const state: StoreState = {
       sequence: this.#state.sequence + 1,
-      // Between two groups of one save the log may end before the commit index. A snapshot covers only committed
-      // entries.
+      // Clamp the commit index: between two batches of one save the log may end before it, and it is never below the
+      // snapshot index, because a snapshot covers only committed entries.
       hardState: { ...hardState, commit: Math.max(index, Math.min(hardState.commit, lastIndex)) },
       firstIndex,
       lastIndex,
@@ -301,23 +308,23 @@ export class RaftStore {
     this.#state = state
   }
 
-  // ---- checks: a broken promise is a programmer error, and must not reach the disk --------------------------
+  // ---- invariants: a violation is a programmer error and must not reach the disk ----------------------------
 
   #checkHardState(next: HardState): void {
     const { term, vote } = this.#state.hardState
-    assert(next.term >= term, () => `term ${next.term} after ${term}`)
+    assert(next.term >= term, () => `term must not decrease from ${term} to ${next.term}`)
     assert(
       next.term > term || vote === 0 || next.vote === vote,
-      () => `vote for ${next.vote} after one for ${vote} in term ${term}`
+      () => `cannot vote for ${next.vote} after voting for ${vote} in term ${term}`
     )
   }
 
   #checkVoterState(next: StoreState['voterState']): void {
     const { canVote, initialVoters } = this.#state.voterState
-    assert(next.canVote || !canVote, 'a voter never becomes non-voting again')
+    assert(next.canVote || !canVote, 'a voter must not become non-voting')
     assert(
       next.canVote || initialVoters.length === 0 || next.initialVoters === initialVoters,
-      'the voter set is fixed once'
+      'the voter set must not change once it is frozen'
     )
   }
 
@@ -327,27 +334,27 @@ export class RaftStore {
     assert(
       from > Math.max(commit, snapshot.index) && from <= this.#log.lastIndex + 1,
       () =>
-        `entry ${from} continues a log that is committed up to ${commit}, has snapshot ${snapshot.index} ` +
-        `and ends with ${this.#log.lastIndex}`
+        `entry ${from} cannot be written to a log with commit index ${commit}, snapshot index ${snapshot.index} ` +
+        `and last index ${this.#log.lastIndex}`
     )
     let previous = this.#log.termAt(from - 1) ?? snapshot.term
     for (const [at, entry] of entries.entries()) {
-      assert(entry.index === from + at, () => `entry ${entry.index} follows ${from + at - 1}`)
+      assert(entry.index === from + at, () => `entry ${entry.index} must directly follow entry ${from + at - 1}`)
       assert(
         entry.term >= previous && entry.term <= term,
-        () => `entry ${entry.index} of term ${entry.term} in [${previous}, ${term}]`
+        () => `term ${entry.term} of entry ${entry.index} must be in [${previous}, ${term}]`
       )
       assert(
         entry.data.length <= ENTRY_BYTES_MAX,
-        () => `entry ${entry.index} of ${entry.data.length} bytes within ${ENTRY_BYTES_MAX}`
+        () => `entry ${entry.index} has ${entry.data.length} bytes, the limit is ${ENTRY_BYTES_MAX}`
       )
       previous = entry.term
     }
   }
 
-  // ---- tidying ----------------------------------------------------------------------------------------------
+  // ---- cleanup ----------------------------------------------------------------------------------------------
 
-  /** Deletes the compacted entries [from, to). If a crash interrupts this, the next `open` completes it. */
+  /** Deletes the compacted entries in [from, to). If a crash interrupts the deletion, the next `open` completes it. */
   async #deleteCompacted(from: number, to: number, run: (task: () => Promise<void>) => Promise<void>): Promise<void> {
     for (let at = from; at < to; at += DELETE_BATCH) {
       const ops = deletes(at, Math.min(at + DELETE_BATCH, to))
@@ -355,7 +362,7 @@ export class RaftStore {
     }
   }
 
-  /** Keeps the newest snapshot and the one before it. */
+  /** Deletes all snapshots except the two most recent. */
   async #pruneSnapshots(): Promise<void> {
     const { snapshots } = this.#parts
     const older = (await snapshots.list()).filter(({ index }) => index < this.#state.snapshot.index)
@@ -369,7 +376,9 @@ function deletes(from: number, to: number): KvOp[] {
   return ops
 }
 
-/** Splits entries into groups of at most ENTRY_BYTES_MAX data bytes; one empty group when there are none. */
+/**
+ * Splits entries into groups of at most ENTRY_BYTES_MAX data bytes. Returns one empty group if there are no entries.
+ */
 function groups(entries: readonly Entry[]): readonly (readonly Entry[])[] {
   const all: Entry[][] = []
   let group: Entry[] = []

@@ -1,6 +1,6 @@
-// A LevelDB store that outlasts a full volume. After a failed write LevelDB accepts no further one, or loses later ones
-// behind half a record. So the store is closed, opened again once there is space, checked for all durable writes, and
-// given the same batch again.
+// A LevelDB wrapper that survives a full disk. After a failed write, LevelDB either rejects all further writes or loses
+// those that follow the partial record. The wrapper therefore closes the store, reopens it once there is space,
+// verifies that no durable write was lost, and retries the batch.
 
 import { DiskError, type KeyValueStore, type KvEntry, type KvOp } from '../../src/ports.ts'
 import type { FullVolume } from './full-volume.ts'
@@ -9,11 +9,11 @@ export interface ReopeningStoreDependencies {
   readonly volume: FullVolume
   /** Opens the store again after it was closed. */
   open(): Promise<KeyValueStore>
-  /** Rejects when the store lacks a durable write. */
+  /** Rejects if the reopened store has lost a durable write. */
   check(kv: KeyValueStore): Promise<void>
 }
 
-/** The caller must not start a write before the last one has ended. */
+/** The caller must not start a write until the previous write has finished. */
 export class ReopeningStore implements KeyValueStore {
   readonly #deps: ReopeningStoreDependencies
   #kv: KeyValueStore
@@ -23,7 +23,7 @@ export class ReopeningStore implements KeyValueStore {
     this.#kv = kv
   }
 
-  /** Waits while the volume is full. */
+  /** Opens the store. If the disk is full, waits until space is available. */
   static async open(deps: ReopeningStoreDependencies): Promise<ReopeningStore> {
     return new ReopeningStore(deps, await deps.volume.retry(() => deps.open()))
   }
@@ -36,7 +36,7 @@ export class ReopeningStore implements KeyValueStore {
     return this.#kv.range(from, to, limit)
   }
 
-  /** A batch may be written twice, which does no harm, as it only says which keys to put and delete. */
+  /** A retry may apply the batch twice. That is safe, because puts and deletes are idempotent. */
   write(batch: readonly KvOp[], durability: 'sync' | 'lazy'): Promise<void> {
     return this.#deps.volume.retry(
       () => this.#kv.write(batch, durability),
@@ -55,7 +55,7 @@ export class ReopeningStore implements KeyValueStore {
     try {
       await this.#kv.close()
     } catch (error) {
-      // Writes that failed are repeated, or were never acknowledged.
+      // A disk error on close is harmless: the failed writes are either retried or were never acknowledged.
       if (!(error instanceof DiskError)) throw error
     }
     this.#kv = await this.#deps.open()

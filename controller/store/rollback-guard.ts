@@ -1,6 +1,6 @@
-// Detects a LevelDB that lost synced writes, which it can do without an error: for example it opens a truncated
-// MANIFEST with fewer keys. The file `witness` beside it records the newest write. A store that is behind this file
-// must not vote.
+// Detects that LevelDB has lost synced writes. LevelDB can do so silently: with a truncated MANIFEST, for example, it
+// opens with fewer keys. A separate file named `witness` records the latest write, and a store that is older than this
+// record must not vote.
 
 import { assert } from '../../src/base/assert.ts'
 import { readInt32, readInt64, readUint32, writeInt32, writeInt64 } from '../../src/base/int64.ts'
@@ -10,22 +10,19 @@ import { writeSmallFile } from '../../src/storage/small-file.ts'
 import { damagedState } from './damaged-state.ts'
 
 const SLOT_BYTES = 512
-/**
- * Distance between the two slots. Each has a page of its own, so that a page torn by a power loss damages one slot at
- * most.
- */
+/** The distance between the two slots. Each slot has its own page, so a torn write corrupts at most one of them. */
 const SLOT_STRIDE = 4096
 const FILE_BYTES = SLOT_STRIDE + SLOT_BYTES
 const MAGIC = 0x57495431
 const VERSION = 1
 const CRC_AT = SLOT_BYTES - 4
 
-/** The newest durable write, which LevelDB must have. All zero before the first one. */
+/** Describes the latest durable write, which LevelDB must contain. All fields are 0 before the first write. */
 export interface GuardRecord {
-  /** Sequence number of the store's write, rising. */
+  /** The sequence number of the write, which increases with every write to the store. */
   readonly sequence: number
   readonly term: number
-  /** As in HardState. */
+  /** See `HardState.vote`. */
   readonly vote: number
   readonly lastIndex: number
   readonly lastTerm: number
@@ -35,7 +32,7 @@ export class RollbackGuard {
   readonly #file: DiskFile
   readonly #slot = new Uint8Array(SLOT_BYTES)
   #current: GuardRecord
-  /** The slot that holds `#current`. The next record is written to the other one. */
+  /** The slot that holds `#current`. The next record is written to the other slot. */
   #at: 0 | 1
 
   private constructor(file: DiskFile, current: GuardRecord, at: 0 | 1) {
@@ -45,8 +42,8 @@ export class RollbackGuard {
   }
 
   /**
-   * Undefined when there is no file. Rejects with WeirError KAFKA_STORAGE_ERROR when neither slot is valid, with
-   * DiskError when reading fails.
+   * Opens the witness file, or returns undefined if it does not exist. Rejects with KAFKA_STORAGE_ERROR if neither slot
+   * is valid, and with DiskError if the disk fails.
    */
   static async open(disk: Disk, dir: string): Promise<RollbackGuard | undefined> {
     let file: DiskFile
@@ -63,12 +60,12 @@ export class RollbackGuard {
       if (current === undefined) {
         throw damagedState(
           dir,
-          `both slots of ${guardPathIn(dir)} are garbage, so what this controller promised is unknown`
+          `both slots of ${guardPathIn(dir)} are corrupt, so lost votes or log entries cannot be detected`
         )
       }
       const guard = new RollbackGuard(file, current, at)
-      // Written again, since the slot just read may be in the page cache only. If the sync fails, the next record goes
-      // to the other slot.
+      // Rewrite and sync the slot that was just read, because it may exist only in the page cache. The next record
+      // overwrites the other slot, so this one must be durable first.
       await guard.#put(current, at)
       return guard
     } catch (error) {
@@ -77,13 +74,13 @@ export class RollbackGuard {
     }
   }
 
-  /** Creates the file for an empty store. After a power loss it is there complete or not at all. */
+  /** Atomically creates the witness file for an empty store. */
   static async create(disk: Disk, dir: string, none: GuardRecord): Promise<RollbackGuard> {
     const bytes = new Uint8Array(FILE_BYTES)
     encodeSlot(bytes.subarray(0, SLOT_BYTES), none)
     await writeSmallFile(disk, guardPathIn(dir), bytes)
     const opened = await RollbackGuard.open(disk, dir)
-    assert(opened !== undefined, 'the witness just written')
+    assert(opened !== undefined, 'the witness file must exist after it was written')
     return opened
   }
 
@@ -92,13 +89,13 @@ export class RollbackGuard {
   }
 
   /**
-   * Resolves when `next`, with a higher sequence number, is durable. After a rejection (DiskError) this object is
-   * unusable.
+   * Writes `next`, which must have a higher sequence number, and resolves when it is durable. After a rejection
+   * (DiskError), the guard must not be used again.
    */
   async write(next: GuardRecord): Promise<void> {
     assert(
       next.sequence > this.#current.sequence,
-      () => `witness sequence ${next.sequence} after ${this.#current.sequence}`
+      () => `witness sequence ${next.sequence} must be greater than ${this.#current.sequence}`
     )
     const at = this.#at === 0 ? 1 : 0
     await this.#put(next, at)

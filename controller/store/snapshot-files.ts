@@ -1,5 +1,5 @@
-// Stores snapshots of the metadata image, each in a file snapshots/<index>-<term>.snapshot. A file with such a name is
-// complete and durable; one that a crash left half-written has another name.
+// Stores snapshots of the metadata image as files named snapshots/<index>-<term>.snapshot. A snapshot is written under
+// a temporary name and then renamed, so a file with the final name is always complete and durable.
 
 import { refuse, ok, type Result } from '../../src/base/error-code.ts'
 import { DiskError, type Disk } from '../../src/ports.ts'
@@ -19,7 +19,7 @@ export class SnapshotFiles {
     this.#dir = dir
   }
 
-  /** Makes `dir` if it is missing, and removes half-written files. */
+  /** Creates `dir` if it does not exist, and removes partially written files. */
   static async open(disk: Disk, dir: string): Promise<SnapshotFiles> {
     await disk.makeDir(dir)
     for (const name of await disk.list(dir)) {
@@ -32,30 +32,30 @@ export class SnapshotFiles {
     return `${this.#dir}/${meta.index}-${meta.term}.snapshot`
   }
 
-  /** Resolves when the file is durable under its name. Rejects with DiskError; it may be tried again. */
+  /** Resolves when the file is durable under its final name. After a DiskError, the call may be retried. */
   async write(snapshot: Snapshot): Promise<void> {
     const path = this.pathOf(snapshot)
     try {
       await writeSmallFile(this.#disk, path, encodeSnapshotHeader(snapshot), snapshot.data)
     } catch (error) {
-      // Remove the part that was written: smaller writes may need the last free space.
+      // Remove the partial file, because smaller writes may need the remaining free space.
       if (error instanceof DiskError) await this.#disk.remove(path + TEMPORARY_SUFFIX)
       throw error
     }
   }
 
-  /** A missing or damaged file gives a fault that names it. Rejects with DiskError when reading fails. */
+  /** Reads a snapshot. Returns an error if the file is missing or corrupt. Rejects with DiskError if the read fails. */
   async read(meta: SnapshotMeta): Promise<Result<Snapshot>> {
     const path = this.pathOf(meta)
     const bytes = await readSmallBytes(this.#disk, path, FILE_BYTES_MAX)
     if (bytes === undefined) return refuse('KAFKA_STORAGE_ERROR', `snapshot ${path} is missing`)
     const { index, term, data, problem } = decodeSnapshot(bytes)
     const wrong =
-      problem ?? (index === meta.index && term === meta.term ? undefined : `holds snapshot ${index}-${term}`)
+      problem ?? (index === meta.index && term === meta.term ? undefined : `contains snapshot ${index}-${term}`)
     return wrong === undefined ? ok({ index, term, data }) : refuse('KAFKA_STORAGE_ERROR', `snapshot ${path} ${wrong}`)
   }
 
-  /** Newest first. */
+  /** Lists the stored snapshots, newest first. */
   async list(): Promise<readonly SnapshotMeta[]> {
     const metas = (await this.#disk.list(this.#dir)).flatMap((name): SnapshotMeta[] => {
       const match = /^(\d{1,16})-(\d{1,16})\.snapshot$/.exec(name)

@@ -1,10 +1,10 @@
-// Access control lists as Kafka has them: who may do what with which resource, and from where.
+// Kafka-compatible access control lists (ACLs): their types, validation and filter matching.
 
 import { refuse, type Result } from '../base/error-code.ts'
 
-/** Kafka's numbers. Its brokers read and write them as one byte. */
+/** The codes that the Kafka protocol uses for resource types. Each is encoded as one byte. */
 export const RESOURCE_TYPES = { TOPIC: 2, GROUP: 3, CLUSTER: 4, TRANSACTIONAL_ID: 5, DELEGATION_TOKEN: 6, USER: 7 }
-/** PREFIXED: the name of the resource is the beginning of many. */
+/** With PREFIXED, an ACL applies to every resource whose name starts with the ACL's resource name. */
 export const PATTERN_TYPES = { LITERAL: 3, PREFIXED: 4 }
 export const OPERATIONS = {
   ALL: 2,
@@ -29,7 +29,7 @@ export type PatternType = keyof typeof PATTERN_TYPES
 export type Operation = keyof typeof OPERATIONS
 export type Permission = keyof typeof PERMISSIONS
 
-/** Stands for every name, every principal of a type, and every host. */
+/** Matches any resource name, any principal of a given type, or any host. */
 export const WILDCARD = '*'
 /** Name of the only resource of type CLUSTER. */
 export const CLUSTER_NAME = 'kafka-cluster'
@@ -38,25 +38,28 @@ export interface Acl {
   readonly resourceType: ResourceType
   readonly resourceName: string
   readonly patternType: PatternType
-  /** `User:alice`, or `User:*` for everybody. */
+  /** A principal such as `User:alice`, or `User:*` for all users. */
   readonly principal: string
-  /** Address, or `*`. */
+  /** The client's IP address, or `*` for any host. */
   readonly host: string
   readonly operation: Operation
   readonly permission: Permission
 }
 
-/** Equal for equal lists only. */
+/** Returns a string that uniquely identifies an ACL, for use as a map key. */
 export function aclKey(acl: Acl): string {
   const { host, operation, patternType, permission, principal, resourceName, resourceType } = acl
   return JSON.stringify([resourceType, resourceName, patternType, principal, host, operation, permission])
 }
 
-// ---- reading ----------------------------------------------------------------------------------------------
+// ---- parsing ----------------------------------------------------------------------------------------------
 
 type Texts = { readonly [Name in keyof Acl]: string }
 
-/** Undefined fields match everything. MATCH: every list that concerns the name. */
+/**
+ * Selects ACLs. An undefined field matches any value. The pattern type MATCH selects all literal, prefixed and wildcard
+ * ACLs that apply to the resource name.
+ */
 export type AclFilter = Partial<Omit<Acl, 'patternType'>> & { readonly patternType?: PatternType | 'MATCH' }
 
 const NAME_BYTES_MAX = 1_024
@@ -71,16 +74,18 @@ export function aclOf(given: Texts): Result<Acl> {
     nameFault(given, PERMISSIONS, 'permission') ??
     (resourceType !== 'CLUSTER' || resourceName === CLUSTER_NAME
       ? undefined
-      : `the cluster has the name ${CLUSTER_NAME}`) ??
-    (resourceName === '' || host === '' ? 'the resource and the host need a name; * stands for all' : undefined) ??
+      : `the name of the CLUSTER resource must be ${CLUSTER_NAME}`) ??
+    (resourceName === '' || host === ''
+      ? 'the resource name and host must not be empty; use * to match all'
+      : undefined) ??
     (PRINCIPAL.test(principal)
       ? undefined
-      : `${JSON.stringify(principal.slice(0, 100))} is no principal, like User:alice`) ??
+      : `invalid principal ${JSON.stringify(principal.slice(0, 100))}: expected TYPE:NAME, such as User:alice`) ??
     [resourceName, principal, host].map(lengthFault).find((one) => one !== undefined)
   return wrong === undefined ? { ok: true, value: { ...given } as Acl } : refuse('INVALID_REQUEST', wrong)
 }
 
-/** Empty fields match everything. */
+/** Parses and validates an ACL filter. An empty field matches any value. */
 export function aclFilterOf(given: Texts): Result<AclFilter> {
   const set = Object.fromEntries(Object.entries(given).filter(([, value]) => value !== '')) as Partial<Texts>
   const wrong =
@@ -99,12 +104,12 @@ function nameFault(
   const value = given[field]
   return value === undefined || Object.hasOwn(names, value)
     ? undefined
-    : `${field} ${JSON.stringify(value.slice(0, 100))}: one of ${Object.keys(names).join(', ')}`
+    : `invalid ${field} ${JSON.stringify(value.slice(0, 100))}: expected one of ${Object.keys(names).join(', ')}`
 }
 
 function lengthFault(name: string): string | undefined {
   const bytes = Buffer.byteLength(name)
-  return bytes <= NAME_BYTES_MAX ? undefined : `a name of ${bytes} bytes: at most ${NAME_BYTES_MAX}`
+  return bytes <= NAME_BYTES_MAX ? undefined : `a name in the ACL has ${bytes} bytes, the limit is ${NAME_BYTES_MAX}`
 }
 
 export function matchesAcl(filter: AclFilter, acl: Acl): boolean {

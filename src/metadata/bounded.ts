@@ -1,11 +1,15 @@
-// Limits how many items an administrative request may have.
+// Limits the number of items in an admin request.
 
 import { weirError } from '../base/error-code.ts'
 
 const ITEMS_MAX = 1_000
 
-/** Throws INVALID_REQUEST when there are too many. */
+/** Throws INVALID_REQUEST if there are more than ITEMS_MAX items. */
 export function bounded(items: readonly unknown[]): void {
   if (items.length <= ITEMS_MAX) return
-  throw weirError('INVALID_REQUEST', `${items.length} items in one request, at most ${ITEMS_MAX} are taken`, 'split it')
+  throw weirError(
+    'INVALID_REQUEST',
+    `the request has ${items.length} items, the limit is ${ITEMS_MAX}`,
+    'split it into smaller requests'
+  )
 }

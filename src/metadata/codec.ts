@@ -1,17 +1,17 @@
-// Encodes and decodes metadata records, from one table of record kinds and their fields, and joins the records of one
-// Raft entry.
+// Encodes and decodes metadata records, driven by a table of record kinds and their fields. Also packs records into
+// Raft entries.
 //
-// A record holds its kind (1 byte), its version (1 byte), and its fields in table order. Numbers of kinds are never
-// reused. A new field is added at the end and raises the version. Older records are read without it, and an older
-// release refuses a version that it does not know.
+// A record consists of its kind (1 byte), its version (1 byte), and its fields in table order. Kind numbers are never
+// reused. To add a field, append it and increment the version. Older records are read with a default for the new field,
+// and an older release rejects a version that it does not know.
 
 import { ByteReader, ByteWriter } from '../base/bytes.ts'
 import { OPERATIONS, PATTERN_TYPES, PERMISSIONS, RESOURCE_TYPES, type Acl } from './acl.ts'
 import type { ConfigScope, MetadataRecord, RecordKind, ScramMechanism } from './records.ts'
 
 /**
- * Thrown for metadata that this release cannot read, because they are damaged or from a newer release. A node must not
- * go on without them.
+ * Thrown when metadata cannot be read because it is corrupt or was written by a newer release. The node cannot continue
+ * without it.
  */
 export class MetadataCodecError extends Error {
   readonly code: 'UNKNOWN_KIND' | 'UNKNOWN_VERSION' | 'MALFORMED'
@@ -25,12 +25,12 @@ export class MetadataCodecError extends Error {
 interface Field<T> {
   write(to: ByteWriter, value: T): void
   read(from: ByteReader): T
-  /** First version of the record that has this field. When an older one is read the field gets the value `absent`. */
+  /** The first record version that has this field. When an older version is read, the field is set to `absent`. */
   readonly since?: number
   readonly absent?: T
 }
 
-/** Ids, partition numbers and partition epochs: 32 bits, from −1 up. */
+/** A 32-bit integer of at least −1, used for ids, partition numbers and partition epochs. */
 const int: Field<number> = {
   write: (to, value) => {
     to.varint(value)
@@ -49,7 +49,7 @@ const flag: Field<boolean> = {
   },
   read: (from) => {
     const byte = from.uint8()
-    if (byte > 1) from.fail(`flag ${byte} is neither 0 nor 1`)
+    if (byte > 1) from.fail(`invalid boolean ${byte}: expected 0 or 1`)
     return byte === 1
   }
 }
@@ -60,9 +60,9 @@ const text: Field<string> = {
   read: (from) => from.string()
 }
 let lastTopicId = ''
-/** Thousands of records in a row may name the same topic. They share one string. */
+/** Reuses the previous topic id string if it is equal, since thousands of consecutive records may share a topic. */
 const topicId: Field<string> = { ...text, read: (from) => (lastTopicId = from.stringLike(lastTopicId)) }
-/** Text as long as a Raft entry may be. */
+/** A string whose length is limited only by the size of a Raft entry. */
 const longText: Field<string> = {
   write: (to, value) => {
     const bytes = Buffer.from(value)
@@ -104,7 +104,7 @@ const nullableText: Field<string | null> = {
   },
   read: (from) => (flag.read(from) ? from.string() : null)
 }
-/** One of the names in a table, as its number. */
+/** Returns a field that encodes an enum name as its one-byte code from `numbers`. */
 function named<Name extends string>(numbers: Readonly<Record<Name, number>>): Field<Name> {
   const names = new Map(Object.entries<number>(numbers).map(([name, number]) => [number, name as Name]))
   return {
@@ -114,7 +114,7 @@ function named<Name extends string>(numbers: Readonly<Record<Name, number>>): Fi
     read: (from) => {
       const number = from.uint8()
       const name = names.get(number)
-      if (name === undefined) from.fail(`${number} is none of ${[...names.keys()].join(', ')}`)
+      if (name === undefined) from.fail(`invalid enum value ${number}: expected one of ${[...names.keys()].join(', ')}`)
       return name ?? names.values().next().value!
     }
   }
@@ -221,7 +221,7 @@ const SCHEMAS: Schemas = {
 /** All record kinds. */
 export const RECORD_KINDS = Object.keys(SCHEMAS) as readonly RecordKind[]
 
-/** The table without the types that tie each field to its record. */
+/** A record schema without the static types that tie each field to its record kind. */
 interface LooseSchema {
   readonly kind: RecordKind
   readonly number: number
@@ -241,12 +241,12 @@ const SCHEMA_BY_KIND = new Map<RecordKind, LooseSchema>(
 )
 const SCHEMA_BY_NUMBER = new Map([...SCHEMA_BY_KIND.values()].map((schema) => [schema.number, schema]))
 
-/** Throws RangeError when a text is longer than 32767 bytes. Texts of admins and brokers are checked before. */
+/** Encodes a record. Throws RangeError if a string exceeds 32,767 bytes, so callers must validate external input. */
 export function encodeRecord(record: MetadataRecord): Uint8Array {
   return encodeRecords([record])[0]!
 }
 
-/** As `encodeRecord`, as views of one buffer: one for each would cost more than the encoding. */
+/** Encodes records as views of one shared buffer, since allocating a buffer per record costs more than encoding it. */
 export function encodeRecords(records: Iterable<MetadataRecord>): readonly Uint8Array[] {
   const to = new ByteWriter()
   const ends = [0]
@@ -266,20 +266,23 @@ function writeRecord(to: ByteWriter, record: MetadataRecord): void {
   for (const [name, field] of schema.fields) field.write(to, values[name])
 }
 
-/** Throws MetadataCodecError. The record holds no view of `bytes`. */
+/** Decodes a record. The result does not reference `bytes`. Throws MetadataCodecError if the record is unreadable. */
 export function decodeRecord(bytes: Uint8Array): MetadataRecord {
   const from = new ByteReader(bytes)
   const number = from.uint8()
   const version = from.uint8()
-  if (from.fault !== undefined) throw new MetadataCodecError('MALFORMED', `metadata record: ${from.fault}`)
+  if (from.fault !== undefined) throw new MetadataCodecError('MALFORMED', `malformed metadata record: ${from.fault}`)
   const schema = SCHEMA_BY_NUMBER.get(number)
   if (schema === undefined) {
-    throw new MetadataCodecError('UNKNOWN_KIND', `metadata record of kind ${number}: written by a newer release?`)
+    throw new MetadataCodecError(
+      'UNKNOWN_KIND',
+      `unknown metadata record kind ${number}; it may have been written by a newer release`
+    )
   }
   if (version > schema.version) {
     throw new MetadataCodecError(
       'UNKNOWN_VERSION',
-      `metadata record ${schema.kind} of version ${version}, this release reads up to ${schema.version}`
+      `metadata record ${schema.kind} has version ${version}, but this release supports up to ${schema.version}`
     )
   }
   const record: Record<string, unknown> = { kind: schema.kind }
@@ -287,12 +290,13 @@ export function decodeRecord(bytes: Uint8Array): MetadataRecord {
     const value = (field.since ?? 0) > version ? field.absent : field.read(from)
     if (value !== undefined) record[name] = value
   }
-  const wrong = from.fault ?? (from.remaining > 0 ? `${from.remaining} bytes too many` : undefined)
-  if (wrong !== undefined) throw new MetadataCodecError('MALFORMED', `metadata record ${schema.kind}: ${wrong}`)
+  const wrong = from.fault ?? (from.remaining > 0 ? `${from.remaining} unexpected trailing bytes` : undefined)
+  if (wrong !== undefined)
+    throw new MetadataCodecError('MALFORMED', `malformed metadata record ${schema.kind}: ${wrong}`)
   return record as unknown as MetadataRecord
 }
 
-/** Joins encoded records into the data of one Raft entry or snapshot. No records give no bytes. */
+/** Joins encoded records into the data of one Raft entry or snapshot. An empty list yields an empty buffer. */
 export function joinRecords(records: Iterable<Uint8Array>): Uint8Array {
   const to = new ByteWriter()
   for (const record of records) {
@@ -302,11 +306,11 @@ export function joinRecords(records: Iterable<Uint8Array>): Uint8Array {
   return to.finish()
 }
 
-/** The reverse of `joinRecords`. The records are views of `bytes`. Throws MetadataCodecError. */
+/** Reverses `joinRecords`. The records are views of `bytes`. Throws MetadataCodecError if the data is malformed. */
 export function splitRecords(bytes: Uint8Array): Uint8Array[] {
   const from = new ByteReader(bytes)
   const records: Uint8Array[] = []
   while (from.fault === undefined && from.remaining > 0) records.push(from.bytes(from.uvarint()))
-  if (from.fault !== undefined) throw new MetadataCodecError('MALFORMED', `metadata records: ${from.fault}`)
+  if (from.fault !== undefined) throw new MetadataCodecError('MALFORMED', `malformed metadata records: ${from.fault}`)
   return records
 }

@@ -1,5 +1,5 @@
-// The topics in which coordinators keep their state, such as `__consumer_offsets`: compacted, so that the newest state
-// of each group stays for ever.
+// Looks up the internal topics in which coordinators store their state, such as `__consumer_offsets`. These topics are
+// compacted, so the latest state for each key is retained indefinitely.
 
 import { topicByName, type MetadataImage, type TopicImage } from './image.ts'
 import { isInternalTopic } from './topic-name.ts'
@@ -7,9 +7,9 @@ import { isInternalTopic } from './topic-name.ts'
 export const COORDINATOR_POLICY = { key: 'cleanup.policy', value: 'compact' } as const
 
 /**
- * The internal topic `name`, if a coordinator may keep its state there. Undefined when it is missing, and when a client
- * made it with the settings of any other topic, which would delete the state by age: releases without groups allowed
- * that.
+ * Returns the internal topic `name` if a coordinator can store its state there. Returns undefined if the topic does not
+ * exist or is not compacted, since retention would then delete the state. Releases without consumer groups allowed
+ * clients to create such a topic.
  */
 export function coordinatorTopic(image: MetadataImage, name: string): TopicImage | undefined {
   const topic = isInternalTopic(name) ? topicByName(image, name) : undefined

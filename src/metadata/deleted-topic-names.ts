@@ -1,18 +1,18 @@
-// The names of the most recently deleted topics. A topic that is created under one of them must begin above the leader
-// epochs that clients may remember for that name.
+// Tracks the names of recently deleted topics. A topic that reuses one of these names must start at a leader epoch
+// above any that clients may have cached for the name.
 //
-// The names have no record of their own: they follow from the records that remove topics. Snapshots and images list
-// each as a topic that is created and removed at once, which earlier releases replay without any effect.
+// The names have no record kind; they are derived from `removeTopic` records. Snapshots and full images encode each
+// name as a topic that is created and immediately removed, which has no effect when an older release replays it.
 
 import { hashOf } from './hash.ts'
 import type { MetadataRecord } from './records.ts'
 
-/** Oldest first. */
+/** The names of deleted topics, oldest first. */
 export type DeletedTopicNames = ReadonlySet<string>
 
 const NAMES_MAX = 10_000
 
-/** Stands for every name, when the deletions are unknown. No topic has this name. It is evicted like any other. */
+/** A marker that matches every name, used when the deleted names are unknown. It is evicted like any other name. */
 export const ANY_NAME = '*'
 
 export function withDeletedNames(names: DeletedTopicNames, deleted: readonly string[]): DeletedTopicNames {
@@ -42,7 +42,7 @@ export function* deletedNameRecords(names: DeletedTopicNames): Generator<Metadat
   }
 }
 
-/** The id in the records of a deleted name, which also serves as their checksum. Real topic ids are longer. */
+/** Returns the topic id for the records of a deleted name. It doubles as a checksum and is shorter than a real id. */
 export function placeholderTopicId(name: string): string {
   return hashOf([Buffer.from(name)])
 }

@@ -1,5 +1,5 @@
-// Applies records to an image, which gives the next image. Metadata change in no other way, on controllers and brokers.
-// The two images share everything unchanged, and the delta lists what did change.
+// Applies metadata records to an image to produce the next image. This is the only way that metadata changes, on both
+// controllers and brokers. The new image shares all unchanged data with the old one, and the delta lists the changes.
 
 import { assert, unreachable } from '../base/assert.ts'
 import { aclKey, type Acl } from './acl.ts'
@@ -26,11 +26,11 @@ import type {
   ScramMechanism
 } from './records.ts'
 
-/** Most requests that are remembered, and most characters of their ids and replies in all. */
+/** Limits on the request deduplication cache: the number of requests, and the total length of their ids and replies. */
 const REQUESTS_MAX = 1_000
 const REQUEST_CHARS_MAX = 1024 * 1024
 
-/** A topic that is being changed: a copy of its partitions, and the numbers of those that changed. */
+/** A topic that is being modified. It holds a copy of the partitions and the numbers of the changed partitions. */
 interface TopicDraft {
   readonly id: string
   readonly name: string
@@ -39,16 +39,16 @@ interface TopicDraft {
 }
 
 /**
- * Used once: made for the image `base`, given records by `replay`, and finished by `apply`. Records that contradict the
- * state, such as an unknown topic or a skipped partition epoch, fail an assertion, since this node's state would differ
- * from that of others.
+ * A single-use set of changes to the image `base`. Pass it records with `replay`, then call `apply`. A record that
+ * contradicts the state, for example by naming an unknown topic or skipping a partition epoch, fails an assertion,
+ * because this node's metadata would otherwise diverge from that of other nodes.
  */
 export class MetadataDelta {
   readonly base: MetadataImage
   readonly #drafts = new Map<string, TopicDraft>()
   readonly #deletedTopics = new Map<string, TopicImage>()
   readonly #removedNames = new Set<string>()
-  /** In the order of the records, and also of topics that were not in `base`. */
+  /** The names of removed topics in record order, including topics that were not in `base`. */
   readonly #deletedNames: string[] = []
   readonly #brokers = new Map<number, BrokerImage | undefined>()
   readonly #topicConfigs = new Map<string, Map<string, string>>()
@@ -71,7 +71,7 @@ export class MetadataDelta {
   get changedTopicIds(): Iterable<string> {
     return this.#drafts.keys()
   }
-  /** Numbers of the new and changed partitions of a topic. */
+  /** Returns the numbers of the new and changed partitions of a topic. */
   changedPartitions(topicId: string): ReadonlySet<number> {
     return this.#drafts.get(topicId)?.touched ?? NONE
   }
@@ -83,7 +83,7 @@ export class MetadataDelta {
   get changedBrokers(): Iterable<number> {
     return this.#brokers.keys()
   }
-  /** Ids of topics whose own configuration changed. */
+  /** Ids of topics whose topic-level configuration changed. */
   get changedTopicConfigs(): Iterable<string> {
     return this.#topicConfigs.keys()
   }
@@ -97,11 +97,11 @@ export class MetadataDelta {
   replay(record: MetadataRecord): void {
     switch (record.kind) {
       case 'clusterId':
-        assert(this.#clusterId === '' || this.#clusterId === record.clusterId, 'a cluster keeps its id')
+        assert(this.#clusterId === '' || this.#clusterId === record.clusterId, 'the cluster id must not change')
         this.#clusterId = record.clusterId
         return
       case 'topic':
-        assert(this.#topic(record.topicId) === undefined, () => `topic id ${record.topicId} is new`)
+        assert(this.#topic(record.topicId) === undefined, () => `topic id ${record.topicId} already exists`)
         this.#drafts.set(record.topicId, {
           id: record.topicId,
           name: record.name,
@@ -144,13 +144,13 @@ export class MetadataDelta {
         this.#brokers.set(this.#registered(record).id, undefined)
         return
       case 'producerIds':
-        assert(record.nextProducerId >= this.#nextProducerId, 'producer ids are never given twice')
+        assert(record.nextProducerId >= this.#nextProducerId, 'the next producer id must not decrease')
         this.#nextProducerId = record.nextProducerId
         return
       case 'request': {
         const { requestId, command, reply } = record
         this.#requests ??= new Map(this.base.requests)
-        assert(!this.#requests.has(requestId), () => `request ${requestId} is carried out once`)
+        assert(!this.#requests.has(requestId), () => `request ${requestId} was already applied`)
         this.#requests.set(requestId, { command, reply })
         return
       }
@@ -162,7 +162,7 @@ export class MetadataDelta {
       case 'removeCredential': {
         const { mechanism, user } = record
         const existed = draftOf(this.#users, user, this.base.users.get(user)).delete(mechanism)
-        assert(existed, () => `user ${user} logs in by ${mechanism}`)
+        assert(existed, () => `user ${user} has no ${mechanism} credential to remove`)
         return
       }
       case 'acl': {
@@ -185,9 +185,9 @@ export class MetadataDelta {
     }
   }
 
-  /** The image after all replayed records, at metadata offset `offset`. */
+  /** Returns the image that results from all replayed records, at metadata offset `offset`. */
   apply(offset: number): MetadataImage {
-    assert(offset >= this.base.offset, () => `offset ${offset} >= ${this.base.offset}`)
+    assert(offset >= this.base.offset, () => `metadata offset must not decrease from ${this.base.offset} to ${offset}`)
     const { topics, topicIdByName } = this.#applyTopics()
     const brokers = this.#brokers.size === 0 ? this.base.brokers : patched(this.base.brokers, this.#brokers)
     return {
@@ -206,9 +206,7 @@ export class MetadataDelta {
     }
   }
 
-  /**
-   * A delta that leads from `base` to the state of `next`. Needed when a reader's feed starts over with a whole image.
-   */
+  /** Returns a delta that transforms `base` into `next`. Used when the metadata feed restarts with a full image. */
   static between(base: MetadataImage, next: MetadataImage): MetadataDelta {
     const delta = new MetadataDelta(base)
     for (const record of difference(base, next)) delta.replay(record)
@@ -227,7 +225,7 @@ export class MetadataDelta {
     let draft = this.#drafts.get(topicId)
     if (draft === undefined) {
       const topic = this.#topic(topicId)
-      assert(topic !== undefined, () => `topic id ${topicId} exists`)
+      assert(topic !== undefined, () => `topic id ${topicId} does not exist`)
       draft = { id: topic.id, name: topic.name, partitions: [...topic.partitions], touched: new Set() }
       this.#drafts.set(topicId, draft)
     }
@@ -238,7 +236,7 @@ export class MetadataDelta {
     const draft = this.#draft(topicId)
     assert(
       partition >= 0 && partition <= draft.partitions.length,
-      () => `partition ${partition} of ${topicId} follows the ${draft.partitions.length} before it`
+      () => `partition ${partition} of topic ${topicId} must be between 0 and ${draft.partitions.length}`
     )
     draft.partitions[partition] = image
     draft.touched.add(partition)
@@ -246,11 +244,11 @@ export class MetadataDelta {
 
   #changePartition(record: PartitionChangeRecord): void {
     const old = this.#topic(record.topicId)?.partitions[record.partition]
-    assert(old !== undefined, () => `partition ${record.topicId}-${record.partition} exists`)
+    assert(old !== undefined, () => `partition ${record.topicId}-${record.partition} does not exist`)
     assert(
       record.partitionEpoch === old.partitionEpoch + 1,
       () =>
-        `partition epoch ${record.partitionEpoch} of ${record.topicId}-${record.partition} follows ` +
+        `partition epoch ${record.partitionEpoch} of ${record.topicId}-${record.partition} must directly follow ` +
         `${old.partitionEpoch}`
     )
     this.#setPartition(record.topicId, record.partition, withChange(old, record))
@@ -258,7 +256,7 @@ export class MetadataDelta {
 
   #removeTopic(topicId: string): void {
     const topic = this.#topic(topicId)
-    assert(topic !== undefined, () => `topic id ${topicId} exists`)
+    assert(topic !== undefined, () => `topic id ${topicId} does not exist`)
     this.#drafts.delete(topicId)
     this.#deletedNames.push(topic.name)
     const inBase = this.base.topics.get(topicId)
@@ -281,7 +279,7 @@ export class MetadataDelta {
     const nextNames = new Map(topicIdByName)
     for (const name of this.#removedNames) nextNames.delete(name)
     for (const { id, name } of created) {
-      assert(!nextNames.has(name), () => `topic name ${name} is free`)
+      assert(!nextNames.has(name), () => `topic name ${name} is already in use`)
       nextNames.set(name, id)
     }
     return { topics: nextTopics, topicIdByName: nextNames }
@@ -297,7 +295,7 @@ export class MetadataDelta {
     const broker = this.#broker(record.brokerId)
     assert(
       broker !== undefined && broker.epoch === record.brokerEpoch,
-      () => `broker ${record.brokerId} is registered with epoch ${record.brokerEpoch}`
+      () => `broker ${record.brokerId} is not registered with epoch ${record.brokerEpoch}`
     )
     return broker
   }
@@ -305,7 +303,10 @@ export class MetadataDelta {
   #register(record: RegisterBrokerRecord): void {
     const { kind: _kind, brokerId: id, brokerEpoch: epoch, ...told } = record
     const before = this.#broker(id)
-    assert(before === undefined || epoch >= before.epoch, () => `broker epoch ${epoch} of ${id} does not fall`)
+    assert(
+      before === undefined || epoch >= before.epoch,
+      () => `the epoch of broker ${id} must not decrease to ${epoch}`
+    )
     this.#brokers.set(id, { id, epoch, ...told, fenced: true, draining: false })
   }
 
@@ -320,7 +321,7 @@ export class MetadataDelta {
   #configDraft({ scope, name }: ConfigRecord): Map<string, string> {
     const { topics, brokers, cluster } = this.base.configs
     if (scope === 'topic') {
-      assert(this.#topic(name) !== undefined, () => `topic id ${name} exists`)
+      assert(this.#topic(name) !== undefined, () => `topic id ${name} does not exist`)
       return draftOf(this.#topicConfigs, name, topics.get(name))
     }
     if (name !== '') return draftOf(this.#brokerConfigs, Number(name), brokers.get(Number(name)))
@@ -363,7 +364,7 @@ function emptyIsGone<K, Entries extends ReadonlyMap<unknown, unknown>>(
   return new Map([...drafts].map(([key, entries]) => [key, entries.size === 0 ? undefined : entries]))
 }
 
-/** Drops the oldest requests until the limits are met, but never the newest one. */
+/** Evicts the oldest requests until the cache is within its limits. The newest request is always kept. */
 function newest(requests: Map<string, AnsweredRequest> | undefined): ReadonlyMap<string, AnsweredRequest> | undefined {
   if (requests === undefined) return undefined
   let chars = 0
@@ -376,7 +377,7 @@ function newest(requests: Map<string, AnsweredRequest> | undefined): ReadonlyMap
   return requests
 }
 
-/** Copies `map` with `changes` applied; undefined removes a key. */
+/** Returns a copy of `map` with `changes` applied. An undefined value removes the key. */
 function patched<K, V>(map: ReadonlyMap<K, V>, changes: ReadonlyMap<K, V | undefined>): ReadonlyMap<K, V> {
   if (changes.size === 0) return map
   const next = new Map(map)
@@ -421,7 +422,7 @@ function* difference(base: MetadataImage, next: MetadataImage): Generator<Metada
   for (const entity of new Set([...base.quotas.keys(), ...next.quotas.keys()])) {
     yield* quotaDifference(entity, base.quotas.get(entity), next.quotas.get(entity))
   }
-  // Requests that `next` has dropped are dropped here by the same limits.
+  // Requests that were evicted from `next` need no record, because `apply` evicts them by the same limits.
   for (const [requestId, answered] of next.requests) {
     if (!base.requests.has(requestId)) yield { kind: 'request', requestId, ...answered }
   }
@@ -433,7 +434,7 @@ function* topicDifference(old: TopicImage | undefined, next: TopicImage): Genera
     return
   }
   for (const [partition, image] of next.partitions.entries()) {
-    // Each change raises the partition epoch, so partitions with the same epoch are equal.
+    // Every change increments the partition epoch, so partitions with the same epoch are equal.
     if (old.partitions[partition]?.partitionEpoch !== image.partitionEpoch) {
       yield { kind: 'partition', topicId: next.id, partition, ...image }
     }

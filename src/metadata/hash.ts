@@ -1,6 +1,6 @@
-// A hash of metadata that finds corruption. It is not safe against deliberate collisions.
+// A non-cryptographic hash for detecting corrupt metadata.
 
-/** 16 hex digits: two FNV-1a lanes of 32 bits with different seeds. */
+/** Returns 16 hex digits, computed from two 32-bit FNV-1a lanes with different seeds. */
 export function hashOf(chunks: Iterable<Uint8Array>): string {
   let high = 0x811c9dc5
   let low = 0x9747b28c

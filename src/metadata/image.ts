@@ -1,4 +1,5 @@
-// The immutable state of the cluster's metadata at one metadata offset; its conversion to records, and its hash.
+// The metadata image, which is the immutable state of the cluster's metadata at one offset. Also converts an image to
+// records and computes its hash.
 
 import type { Acl } from './acl.ts'
 import { encodeRecords } from './codec.ts'
@@ -17,19 +18,19 @@ export type { PartitionImage } from './records.ts'
 
 export interface BrokerImage {
   readonly id: number
-  /** Identifies the registration: the metadata offset of its record. It rises with each new process of this broker. */
+  /** The broker epoch, which is the metadata offset of the registration record. It increases with every restart. */
   readonly epoch: number
   readonly incarnationId: string
-  /** host:port of the gRPC listener, as clients and other brokers see it. */
+  /** The host:port of the gRPC listener, as advertised to clients and other brokers. */
   readonly address: string
-  /** host:port of /metrics and /health, empty = none. */
+  /** The host:port that serves /metrics and /health, or empty if there is none. */
   readonly httpAddress: string
-  /** host:port of the Kafka listener, as clients see it; empty = none. */
+  /** The host:port of the Kafka listener, as advertised to clients, or empty if there is none. */
   readonly kafkaAddress: string
   readonly rack: string
-  /** A fenced broker leads no partition and joins no ISR. */
+  /** A fenced broker cannot lead a partition or join an ISR. */
   readonly fenced: boolean
-  /** A draining broker takes no leadership and joins no ISR. */
+  /** A draining broker cannot become the leader of more partitions or join an ISR. */
   readonly draining: boolean
   readonly directoryId: string
 }
@@ -37,52 +38,52 @@ export interface BrokerImage {
 export interface TopicImage {
   readonly id: string
   readonly name: string
-  /** Index = partition number. */
+  /** The topic's partitions, indexed by partition number. */
   readonly partitions: readonly PartitionImage[]
 }
 
 export type ConfigEntries = ReadonlyMap<string, string>
 
-/** Only values that were set; an absent map or key means the default. */
+/** The explicitly set configuration values. A missing map or key means that the default applies. */
 export interface ConfigsImage {
-  /** By topic id. */
+  /** Topic configuration, keyed by topic id. */
   readonly topics: ReadonlyMap<string, ConfigEntries>
-  /** By broker id. */
+  /** Broker configuration, keyed by broker id. */
   readonly brokers: ReadonlyMap<number, ConfigEntries>
-  /** Defaults of the whole cluster. */
+  /** The cluster-wide defaults for brokers. */
   readonly cluster: ConfigEntries
 }
 
-/** How a user logs in: at least one way. */
+/** A user's SCRAM credentials, keyed by mechanism. Every user has at least one. */
 export type UserCredentials = ReadonlyMap<ScramMechanism, ScramCredential>
 
-/** The reply to an admin's request that changed something. */
+/** The stored reply to an admin request that changed the metadata. */
 export interface AnsweredRequest {
   readonly command: string
-  /** JSON. */
+  /** The reply, encoded as JSON. */
   readonly reply: string
 }
 
-/** Uses maps only, never plain objects, since `__proto__` is a valid topic name. */
+/** The cluster's metadata at one offset. It uses Maps, not plain objects, because `__proto__` is a valid topic name. */
 export interface MetadataImage {
-  /** Metadata offset of the last record in it, -1 = nothing yet. */
+  /** The metadata offset of the last record in the image, or -1 if the image is empty. */
   readonly offset: number
   readonly clusterId: string
   readonly brokers: ReadonlyMap<number, BrokerImage>
-  /** By topic id. */
+  /** All topics, keyed by topic id. */
   readonly topics: ReadonlyMap<string, TopicImage>
   readonly topicIdByName: ReadonlyMap<string, string>
   readonly deletedTopicNames: DeletedTopicNames
   readonly configs: ConfigsImage
-  /** By name. */
+  /** Credentials, keyed by user name. */
   readonly users: ReadonlyMap<string, UserCredentials>
-  /** By `aclKey`. */
+  /** All ACLs, keyed by `aclKey`. */
   readonly acls: ReadonlyMap<string, Acl>
-  /** Limits by name, for each entity that has some. */
+  /** The quota values of each entity that has any, keyed by quota name. */
   readonly quotas: ReadonlyMap<QuotaEntityKey, ConfigEntries>
-  /** All producer ids below this one are allocated. */
+  /** The lowest producer id that has not been allocated yet. */
   readonly nextProducerId: number
-  /** The newest requests that had a request id, by that id, oldest first. */
+  /** The most recent requests that had a request id, keyed by that id, oldest first. Used to deduplicate retries. */
   readonly requests: ReadonlyMap<string, AnsweredRequest>
 }
 
@@ -112,7 +113,7 @@ export function partitionOf(image: MetadataImage, topicId: string, partition: nu
   return image.topics.get(topicId)?.partitions[partition]
 }
 
-/** The partition after `change`. */
+/** Returns the state of the partition after applying `change`. */
 export function withChange(
   old: PartitionImage,
   change: Omit<PartitionChangeRecord, 'kind' | 'topicId' | 'partition'>
@@ -129,7 +130,7 @@ export function withChange(
   }
 }
 
-/** Whether a broker may lead partitions and join ISRs. */
+/** True if the broker is registered, unfenced and not draining, so it may become a leader and join ISRs. */
 export function isActive(broker: BrokerImage | undefined): broker is BrokerImage {
   return broker !== undefined && !broker.fenced && !broker.draining
 }
@@ -137,11 +138,12 @@ export function isActive(broker: BrokerImage | undefined): broker is BrokerImage
 // ---- image to records -----------------------------------------------------------------------------------
 
 /**
- * The shortest list of records that makes `image` from nothing, in a fixed order, so that equal images give equal
- * records.
+ * Returns the minimal list of records that rebuilds `image` from an empty image. The order is deterministic, so equal
+ * images produce equal records.
  */
 export function recordsOf(image: MetadataImage): MetadataRecord[] {
-  // These come first, so that a snapshot that is cut short always lacks something that its hash covers.
+  // Deleted names come first because the image hash does not cover them. That way, truncating a snapshot always removes
+  // something that the hash does cover.
   const records = [...deletedNameRecords(image.deletedTopicNames)]
   if (image.clusterId !== '') records.push({ kind: 'clusterId', clusterId: image.clusterId })
   if (image.nextProducerId > 0) records.push({ kind: 'producerIds', nextProducerId: image.nextProducerId })
@@ -195,8 +197,8 @@ function configRecords(scope: 'topic' | 'broker', name: string, entries: ConfigE
 }
 
 /**
- * Hash of the metadata as 16 hex digits. It covers neither the offset nor the deleted topic names: releases that do not
- * keep those must compute the same hash for a snapshot.
+ * Returns a hash of the metadata as 16 hex digits. The hash excludes the offset. It also excludes the deleted topic
+ * names, because releases that do not track them must compute the same hash for a snapshot.
  */
 export function imageHash(image: MetadataImage): string {
   return hashOf(encodeRecords(recordsOf({ ...image, deletedTopicNames: new Set() })))

@@ -1,14 +1,15 @@
-// Works out what a metadata change means for one broker: which replicas it must delete, stop, lead, follow or update.
+// Determines which of its replicas a broker must delete, stop, lead, follow or update after a metadata change.
 
 import type { MetadataDelta } from './delta.ts'
 import type { MetadataImage, TopicImage } from './image.ts'
 import type { PartitionImage } from './records.ts'
 
 /**
- * - `delete`: the topic is deleted, or the broker is no replica of the partition any more: its data are deleted.
- * - `stop`: still a replica, but the partition has no leader: it neither leads nor follows.
- * - `lead`, `follow`: in a leader epoch that is new to this broker.
- * - `update`: same leader epoch, but another ISR or replica set. This must not reset anything (KAFKA-13790).
+ * The action that a broker must take for one replica:
+ * - `delete`: the topic was deleted, or the broker is no longer a replica. The broker deletes its data.
+ * - `stop`: the broker is still a replica, but the partition has no leader.
+ * - `lead`, `follow`: the broker becomes the leader or a follower in a leader epoch that is new to it.
+ * - `update`: the ISR or replica set changed within a leader epoch. This must not reset any state (KAFKA-13790).
  */
 export type LocalChangeKind = 'delete' | 'stop' | 'lead' | 'follow' | 'update'
 
@@ -17,15 +18,15 @@ export interface LocalChange {
   readonly topicId: string
   readonly topic: string
   readonly partition: number
-  /** State to act on; for `delete` the last known one. */
+  /** The partition state to act on. For a deleted topic, this is the last known state. */
   readonly image: PartitionImage
 }
 
 const ORDER: readonly LocalChangeKind[] = ['delete', 'stop', 'lead', 'follow', 'update']
 
 /**
- * Sorted so that deletions come first, which frees the directory for a topic that was created again under the same
- * name.
+ * Returns the changes for `brokerId`. Deletions come first, to free the directory for a topic that was re-created under
+ * the same name.
  */
 export function localChanges(
   brokerId: number,

@@ -1,8 +1,8 @@
-// Quotas as Kafka has them: limits of users, of client ids, of both together, and of addresses.
+// Kafka-compatible quota entities. A quota applies to a user, a client id, a combination of both, or an IP address.
 
 import { refuse, type Result } from '../base/error-code.ts'
 
-/** Each part is a name, null for the default of all names without a limit of their own, or missing. */
+/** The subject of a quota. Each field is a name, null for the default entity, or absent if it does not apply. */
 export interface QuotaEntity {
   readonly user?: string | null
   readonly clientId?: string | null
@@ -11,17 +11,17 @@ export interface QuotaEntity {
 
 export type QuotaEntityKey = string
 
-/** Equal for equal entities only. */
+/** Returns a string that uniquely identifies an entity, for use as a map key. */
 export function quotaKey({ clientId, ip, user }: QuotaEntity): QuotaEntityKey {
   return JSON.stringify({ user, clientId, ip })
 }
 
-/** The reverse of `quotaKey`. */
+/** Parses a key that `quotaKey` returned. */
 export function quotaEntity(key: QuotaEntityKey): QuotaEntity {
   return JSON.parse(key) as QuotaEntity
 }
 
-/** Kafka's names. Limits of addresses have no other, and others not this one. */
+/** Kafka's names of the quotas for users and client ids. IP addresses support only IP_QUOTA_KEY. */
 export const QUOTA_KEYS = [
   'producer_byte_rate',
   'consumer_byte_rate',
@@ -34,7 +34,7 @@ export function quotaKeysFor(isAddress: boolean): readonly string[] {
   return isAddress ? [IP_QUOTA_KEY] : QUOTA_KEYS
 }
 
-/** Kafka's name of each part. */
+/** Maps Kafka's entity type names to the fields of QuotaEntity. */
 const PARTS = { user: 'user', 'client-id': 'clientId', ip: 'ip' } as const
 const NAME_BYTES_MAX = 255
 
@@ -50,17 +50,20 @@ export function quotaEntityOf(parts: readonly QuotaPart[]): Result<QuotaEntity> 
     if (part === undefined || part in entity) {
       return refuse(
         'INVALID_REQUEST',
-        `a quota is for ${Object.keys(PARTS).join(', ')}, each at most once, not for ` +
+        `a quota entity may have each of the types ${Object.keys(PARTS).join(', ')} at most once, got ` +
           JSON.stringify(type.slice(0, 100))
       )
     }
     if (name !== null && (name === '' || Buffer.byteLength(name) > NAME_BYTES_MAX)) {
-      return refuse('INVALID_REQUEST', `a name in a quota has 1 to ${NAME_BYTES_MAX} bytes`)
+      return refuse('INVALID_REQUEST', `a quota entity name must be 1 to ${NAME_BYTES_MAX} bytes long`)
     }
     entity[part] = name
   }
   if (parts.length === 0 || (parts.length > 1 && 'ip' in entity)) {
-    return refuse('INVALID_REQUEST', 'a quota is for a user, a client id, both together, or an address')
+    return refuse(
+      'INVALID_REQUEST',
+      'a quota entity must be a user, a client id, a user and a client id, or an IP address'
+    )
   }
   return { ok: true, value: entity }
 }

@@ -1,6 +1,6 @@
-// Reads the reassignment of a partition from its state. `replicas` holds both the original and the target replicas,
-// `adding` those that are not original, `removing` those that are not in the target. A replica is in both lists if one
-// reassignment added it and a later one replaced that before it was complete.
+// Derives the state of a reassignment from a partition's replica lists. `replicas` holds both the original and the
+// target replicas, `adding` lists the replicas that are not original, and `removing` lists the replicas that are not in
+// the target. A replica is in both lists if it was added by a reassignment that was superseded before it completed.
 
 import type { PartitionImage } from './records.ts'
 
@@ -10,22 +10,24 @@ export function isReassigning({ adding, removing }: Replicas): boolean {
   return adding.length > 0 || removing.length > 0
 }
 
-/** Replicas that the partition returns to when the reassignment is cancelled. */
+/** Returns the replicas that the partition reverts to if the reassignment is canceled. */
 export function originalReplicas({ replicas, adding }: Replicas): readonly number[] {
   return adding.length === 0 ? replicas : replicas.filter((id) => !adding.includes(id))
 }
 
-/** Replicas after the reassignment, preferred leader first. */
+/** Returns the replicas that the partition has after the reassignment, preferred leader first. */
 export function targetReplicas({ replicas, removing }: Replicas): readonly number[] {
   return removing.length === 0 ? replicas : replicas.filter((id) => !removing.includes(id))
 }
 
-/** Replicas that the partition should have now: during a reassignment the smaller of original and target. */
+/** Returns the replication factor. During a reassignment, this is the lower of the original and the target factor. */
 export function replicationFactor(partition: Replicas): number {
   return Math.min(originalReplicas(partition).length, targetReplicas(partition).length)
 }
 
-/** The lowest and the highest of a topic, whose partitions may differ after reassignments. */
+/**
+ * Returns the lowest and highest replication factor among a topic's partitions, which reassignments can make differ.
+ */
 export function replicationFactorRange(partitions: readonly Replicas[]): {
   readonly replicationFactor: number
   readonly maxReplicationFactor: number

@@ -1,29 +1,31 @@
-// The metadata records, one for each kind of change to the cluster's metadata, and the state of a partition.
+// Defines the metadata records, one for each kind of change to the cluster's metadata, and the state of a partition.
 //
-// Only `replay` in delta.ts applies records. The meaning of a record does not depend on its place in the log, except
-// that it follows the earlier ones.
+// Records are applied only by `MetadataDelta.replay`. Their order matters, but their offsets in the log do not.
 
 import type { Acl } from './acl.ts'
 import type { QuotaEntityKey } from './quota.ts'
 
-/** State of one partition. `replicas` is in order of preference, the preferred leader first. */
+/** The state of one partition. `replicas` is in order of preference, with the preferred leader first. */
 export interface PartitionImage {
   readonly replicas: readonly number[]
   readonly isr: readonly number[]
-  /** Broker id, -1 = no leader. */
+  /** The broker id of the leader, or -1 if the partition has no leader. */
   readonly leader: number
-  /** Rises by one with each record that sets the leader, even to the same broker. */
+  /** Incremented by every record that sets the leader, even if it sets the same broker again. */
   readonly leaderEpoch: number
-  /** Rises by one with each change. ISR changes are compare-and-set on it. */
+  /** Incremented by every change to the partition. An ISR change is a compare-and-set on this epoch. */
   readonly partitionEpoch: number
-  /** Members of `replicas` that a reassignment adds, and those that it removes. */
+  /** The members of `replicas` that a reassignment is adding. `removing` lists the members that it is removing. */
   readonly adding: readonly number[]
   readonly removing: readonly number[]
-  /** The leader was elected uncleanly and has not yet proposed an ISR of its own. */
+  /** True if the leader was elected uncleanly and has not yet proposed an ISR that contains only itself. */
   readonly leaderRecovering: boolean
 }
 
-/** With `topic` the name is a topic id. With `broker` it is a broker id, or empty for the default of all brokers. */
+/**
+ * The scope of a setting. For `topic`, the resource name is a topic id. For `broker`, it is a broker id, or empty for
+ * the cluster-wide default.
+ */
 export type ConfigScope = 'topic' | 'broker'
 
 export interface ClusterIdRecord {
@@ -36,23 +38,20 @@ export interface TopicRecord {
   readonly name: string
 }
 
-/**
- * A new partition, or the whole state of an existing one. New partitions of a topic come in the order of their numbers.
- */
+/** Creates a partition or replaces its entire state. A topic's partitions must be created in ascending order. */
 export interface PartitionRecord extends PartitionImage {
   readonly kind: 'partition'
   readonly topicId: string
   readonly partition: number
 }
 
-/** Changes to one partition. An absent field stays as it is. Setting the leader raises the leader epoch. */
+/** Changes one partition. Absent fields are left unchanged. Setting the leader increments the leader epoch. */
 export interface PartitionChangeRecord {
   readonly kind: 'partitionChange'
   readonly topicId: string
   readonly partition: number
   /**
-   * The epoch after this change, exactly one above the one before, so that a lost or repeated record is noticed at
-   * once.
+   * The partition epoch after this change. It must be the previous epoch + 1, which exposes a lost or repeated record.
    */
   readonly partitionEpoch: number
   readonly isr?: readonly number[]
@@ -69,7 +68,7 @@ export interface RemoveTopicRecord {
   readonly topicId: string
 }
 
-/** Sets one key; null = reset to the default. */
+/** Sets one configuration key. A null value resets the key to its default. */
 export interface ConfigRecord {
   readonly kind: 'config'
   readonly scope: ConfigScope
@@ -78,7 +77,7 @@ export interface ConfigRecord {
   readonly value: string | null
 }
 
-/** A broker process registered. It is fenced until a BrokerChangeRecord says otherwise. */
+/** Registers a broker process. The broker stays fenced until a BrokerChangeRecord unfences it. */
 export interface RegisterBrokerRecord {
   readonly kind: 'registerBroker'
   readonly brokerId: number
@@ -106,29 +105,29 @@ export interface UnregisterBrokerRecord {
   readonly brokerEpoch: number
 }
 
-/** All producer ids below `nextProducerId` are allocated. */
+/** Records that all producer ids below `nextProducerId` have been allocated. */
 export interface ProducerIdsRecord {
   readonly kind: 'producerIds'
   readonly nextProducerId: number
 }
 
 /**
- * The reply to an admin's request. It is the last record of the entry that the request made. If the request is sent
- * again it gets this reply. Only the newest are remembered.
+ * Stores the reply to an admin request, so that a retry with the same request id gets the same reply. This is the last
+ * record in the request's Raft entry. The image keeps only the most recent requests.
  */
 export interface RequestRecord {
   readonly kind: 'request'
-  /** Chosen by the caller. */
+  /** The id that the client chose for the request. */
   readonly requestId: string
-  /** Kind of the command. */
+  /** The kind of the controller command. */
   readonly command: string
-  /** JSON. */
+  /** The reply, encoded as JSON. */
   readonly reply: string
 }
 
 export type ScramMechanism = 'SCRAM-SHA-256' | 'SCRAM-SHA-512'
 
-/** By which a user proves a password that nobody else has (RFC 5802). Bytes are in base64. */
+/** A stored SCRAM credential (RFC 5802). The password itself is not kept. The salt and keys are base64-encoded. */
 export interface ScramCredential {
   readonly iterations: number
   readonly salt: string
@@ -136,7 +135,7 @@ export interface ScramCredential {
   readonly serverKey: string
 }
 
-/** Lets a user log in, or changes the password. */
+/** Creates or replaces a user's credential for one SCRAM mechanism. */
 export interface CredentialRecord extends ScramCredential {
   readonly kind: 'credential'
   readonly user: string
@@ -156,7 +155,7 @@ export interface RemoveAclRecord extends Acl {
   readonly kind: 'removeAcl'
 }
 
-/** Sets one limit; null = none. */
+/** Sets one quota value of an entity. A null value removes the quota. */
 export interface QuotaRecord {
   readonly kind: 'quota'
   readonly entity: QuotaEntityKey

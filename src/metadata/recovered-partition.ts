@@ -1,9 +1,12 @@
-// The state in which `weir quorum recover` leaves a partition. The ISR that the surviving controller knew may be out of
-// date, so the partition has none, and no leader until all replicas have said where their logs end.
+// Recognizes the state in which `weir quorum recover` leaves a partition. The ISR known to the surviving controller may
+// be stale, so the partition has an empty ISR, and has no leader until all replicas have reported their log end
+// offsets.
 
 import type { PartitionImage } from './records.ts'
 
-/** A recovery skips at least so many metadata offsets: more than the survivor can have missed. */
+/**
+ * The minimum number of metadata offsets that a recovery skips. It exceeds what the surviving controller can lag by.
+ */
 export const RECOVERY_GAP = 10_000_000
 
 export function awaitsLogEnds({ isr, leader, leaderEpoch, leaderRecovering }: PartitionImage): boolean {

@@ -1,7 +1,7 @@
-// Encodes a whole image, as Raft snapshots hold it, and decodes it.
+// Encodes a metadata image as the data of a Raft snapshot, and decodes it.
 //
-// A snapshot holds its version (1 byte), the hash of the image (16 hex digits), and the records of the image. If the
-// decoded image has another hash, the snapshot is refused. Each deleted topic name has a hash of its own.
+// A snapshot consists of its version (1 byte), the hash of the image (16 hex digits), and the records of the image. The
+// snapshot is rejected if the decoded image has a different hash. Each deleted topic name has its own checksum.
 
 import { ByteReader, ByteWriter } from '../base/bytes.ts'
 import { MetadataCodecError, decodeRecord, encodeRecords, joinRecords, splitRecords } from './codec.ts'
@@ -20,16 +20,16 @@ export function encodeSnapshot(image: MetadataImage): Uint8Array {
   return to.finish()
 }
 
-/** `offset` is the metadata offset at which the snapshot was taken. Throws MetadataCodecError. */
+/** Decodes a snapshot that was taken at metadata offset `offset`. Throws MetadataCodecError if it is unreadable. */
 export function decodeSnapshot(bytes: Uint8Array, offset: number): MetadataImage {
   const from = new ByteReader(bytes)
   const version = from.uint8()
   const hash = from.utf8(HASH_LENGTH)
-  if (from.fault !== undefined) throw new MetadataCodecError('MALFORMED', `metadata snapshot: ${from.fault}`)
+  if (from.fault !== undefined) throw new MetadataCodecError('MALFORMED', `malformed metadata snapshot: ${from.fault}`)
   if (version !== VERSION) {
     throw new MetadataCodecError(
       'UNKNOWN_VERSION',
-      `metadata snapshot of version ${version}, this release reads ${VERSION}`
+      `metadata snapshot has version ${version}, but this release supports only version ${VERSION}`
     )
   }
   const delta = new MetadataDelta(EMPTY_IMAGE)
@@ -41,10 +41,16 @@ export function decodeSnapshot(bytes: Uint8Array, offset: number): MetadataImage
   }
   const image = delta.apply(offset)
   if ([...image.deletedTopicNames].map(placeholderTopicId).join() !== removedIds.join()) {
-    throw new MetadataCodecError('MALFORMED', `metadata snapshot at ${offset}: a deleted topic name is corrupt`)
+    throw new MetadataCodecError(
+      'MALFORMED',
+      `metadata snapshot at offset ${offset} contains a corrupt deleted topic name`
+    )
   }
   if (imageHash(image) !== hash) {
-    throw new MetadataCodecError('MALFORMED', `metadata snapshot at ${offset}: hash ${imageHash(image)}, not ${hash}`)
+    throw new MetadataCodecError(
+      'MALFORMED',
+      `metadata snapshot at offset ${offset} has hash ${imageHash(image)}, expected ${hash}`
+    )
   }
   return image
 }

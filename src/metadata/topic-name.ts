@@ -1,48 +1,48 @@
-// Checks topic names, which are also names of directories and parts of metrics.
+// Validates topic names, which also appear in directory names and metrics.
 
 import { fault, type Fault } from '../base/error-code.ts'
 
 const LENGTH_MAX = 249
-/** Where groups keep their members and committed offsets. */
+/** The internal topic that stores group membership and committed offsets. */
 export const OFFSETS_TOPIC = '__consumer_offsets'
-/** Where transactions keep how far they are. */
+/** The internal topic that stores the state of transactions. */
 export const TRANSACTIONS_TOPIC = '__transaction_state'
-/** Topics in which Kafka's coordinators keep their state: they make these themselves, with settings of their own. */
+/** The topics in which Kafka's coordinators store their state. Coordinators create them with dedicated settings. */
 const INTERNAL: ReadonlySet<string> = new Set([OFFSETS_TOPIC, TRANSACTIONS_TOPIC, '__share_group_state'])
 
-/** True for a topic that no client makes by merely naming it. */
+/** True if `name` is reserved for a coordinator. Such a topic is never auto-created with default settings. */
 export function isInternalTopic(name: string): boolean {
   return INTERNAL.has(name)
 }
 
-/** For whoever writes to a topic of a coordinator, or deletes its records. */
+/** Returns the error for a client that tries to produce to an internal topic or to delete its records. */
 export function internalTopicFault(name: string): Fault {
-  return fault('INVALID_TOPIC_EXCEPTION', `topic ${name} is internal: clients only read it`)
+  return fault('INVALID_TOPIC_EXCEPTION', `topic ${name} is internal and read-only for clients`)
 }
 
-/** Undefined when `name` is one. */
+/** Returns an error if `name` is not a valid topic name. */
 export function topicNameFault(name: string): Fault | undefined {
   if (/^[A-Za-z0-9._-]+$/.test(name) && name.length <= LENGTH_MAX && name !== '.' && name !== '..') return undefined
   return fault(
     'INVALID_TOPIC_EXCEPTION',
-    `topic name ${JSON.stringify(name.slice(0, LENGTH_MAX))} is not ` +
-      `1 to ${LENGTH_MAX} of [A-Za-z0-9._-], other than . and ..`
+    `invalid topic name ${JSON.stringify(name.slice(0, LENGTH_MAX))}: ` +
+      `expected 1 to ${LENGTH_MAX} characters from [A-Za-z0-9._-], other than "." and ".."`
   )
 }
 
-/** In names of metrics both `.` and `_` become an underscore (KAFKA-2337). */
+/** Detects topic names that collide in metric names, where both `.` and `_` become an underscore (KAFKA-2337). */
 export class TopicCollisions {
   readonly #byFolded = new Map<string, string>()
   #unread: Iterable<string>
 
-  /** `existing` is read when the first name with one of these characters is checked. */
+  /** `existing` is read lazily, the first time that a name containing `.` or `_` is checked. */
   constructor(existing: Iterable<string>) {
     this.#unread = existing
   }
 
   add(name: string): void {
     const folded = name.replaceAll('.', '_')
-    // Topics of earlier releases may collide already. Then every name differs from one of them.
+    // Topics created by earlier releases may already collide. Store '' for them, so that every such name is rejected.
     this.#byFolded.set(folded, this.#byFolded.has(folded) ? '' : name)
   }
 
