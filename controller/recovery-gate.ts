@@ -44,7 +44,7 @@ export class RecoveryGate {
       })
       return undefined
     }
-    const reason = `controller ${from} belongs to quorum recovery ${recoveryEpoch}, but this data.dir predates that recovery`
+    const reason = `controller ${from} belongs to quorum recovery ${recoveryEpoch}, which this data.dir predates`
     // Exit only if the peer is a voter. That proves that an empty store has replaced this one, and two such stale
     // stores could elect a second leader. A non-voting seed proves nothing, since it may have been recovered by mistake
     // while the old quorum still works.

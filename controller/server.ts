@@ -418,8 +418,8 @@ function dataDirectory(config: ControllerConfig, ports: Ports, store: RaftStore)
     // The node has lost its votes and acknowledgments, so it must not send anything else.
     onLost: (path) => {
       ports.die(
-        `${path} was removed or replaced while this controller was running. Restart it with an empty data.dir, and it ` +
-          'will vote again once it has caught up. It cannot start from a partial data.dir'
+        `${path} was removed or replaced while this controller was running. Restart it with an empty data.dir; ` +
+          'it votes again once it has caught up. It cannot start from a partial data.dir'
       )
     }
   })

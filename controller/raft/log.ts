@@ -228,7 +228,10 @@ export class RaftLog {
   }
 
   #truncate(from: number): void {
-    assert(from > this.#committed, () => `cannot overwrite entry ${from}: the commit index is ${this.#committed}`)
+    assert(
+      from > this.#committed,
+      () => `cannot overwrite entry ${from}, which is committed (commit index ${this.#committed})`
+    )
     this.#entries.length = from - this.compacted - 1
     this.#stable = Math.min(this.#stable, from - 1)
     this.#check()

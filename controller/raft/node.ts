@@ -205,7 +205,7 @@ export class RaftNode {
 
   /** Returns all pending work. The caller must call `advance` before calling this method again. */
   ready(): Ready {
-    assert(this.#outstanding === undefined, 'advance() must be called before the next ready()')
+    assert(this.#outstanding === undefined, 'the previous Ready must be advanced before ready() is called again')
     const state = this.#state
     const { log, role, leaderId, term, vote, leadership } = state
     if (leadership !== undefined) {
@@ -237,7 +237,7 @@ export class RaftNode {
 
   /** Confirms that everything in `ready` has been persisted and applied. */
   advance(ready: Ready): void {
-    assert(this.#outstanding === ready, 'advance() must be called with the outstanding Ready')
+    assert(this.#outstanding === ready, 'advance() must be called with the last Ready')
     this.#outstanding = undefined
     const { log, role } = this.#state
     if (ready.snapshot !== undefined) log.snapshotDone(ready.snapshot)

@@ -82,7 +82,7 @@ function checkRegistration(image: MetadataImage, command: RegisterBroker): Refus
   if (clusterId !== image.clusterId) {
     return refuse(
       'INCONSISTENT_CLUSTER_ID',
-      `broker ${brokerId} belongs to cluster ${clusterId.slice(0, ID_LENGTH_MAX)}, but this is cluster ${image.clusterId}`,
+      `broker ${brokerId} belongs to cluster ${clusterId.slice(0, ID_LENGTH_MAX)}, expected ${image.clusterId}`,
       'correct the cluster.id or controllers setting'
     )
   }
@@ -119,8 +119,8 @@ function checkSameHistory(image: MetadataImage, command: RegisterBroker): Refuse
   if (topicIds.some((topicId) => image.topics.has(topicId))) return undefined
   return refuse(
     'INCONSISTENT_CLUSTER_ID',
-    `broker ${brokerId} has data, but the controllers know neither its data directory nor any of its topics. They may ` +
-      `have lost their disks, or belong to another cluster with cluster.id ${image.clusterId}. Its replicas are ` +
+    `broker ${brokerId} has data, but the controllers know neither its data directory nor any of its topics. They ` +
+      `may have lost their disks, or belong to another cluster with cluster.id ${image.clusterId}. Its replicas are ` +
       'unchanged. Check the setting controllers, and start the controllers with their original disks, or run ' +
       '`weir quorum recover` on one that still has its disk. To discard the data instead, start this broker with an ' +
       'empty data.dir'

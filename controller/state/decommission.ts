@@ -111,7 +111,8 @@ function moveOff(
     if (target === undefined) {
       return refuse(
         'INVALID_REPLICATION_FACTOR',
-        `${topic.name}-${partition} has ${targetReplicas(state).length} replicas, and no active broker is available for a replacement`,
+        `${topic.name}-${partition} has ${targetReplicas(state).length} replicas, ` +
+          'and no other active broker is available to replace this one',
         'start another broker, or reduce the number of replicas with `weir partition move`'
       )
     }

@@ -266,7 +266,8 @@ function reservePartitions(batch: CreationBatch, partitions: number): Fault | un
   if (batch.clusterPartitions + partitions > batch.clusterMax) {
     return fault(
       'POLICY_VIOLATION',
-      `the cluster has ${batch.clusterPartitions} partitions, and ${partitions} more would exceed max.partitions=${batch.clusterMax}`,
+      `the cluster has ${batch.clusterPartitions} partitions, ` +
+        `and ${partitions} more would exceed max.partitions=${batch.clusterMax}`,
       'delete topics, or raise max.partitions on the controllers'
     )
   }
@@ -376,7 +377,8 @@ function checkIncrease(batch: CreationBatch, topic: TopicImage, total: number): 
   if (total <= now || total > PARTITIONS_MAX) {
     return fault(
       'INVALID_PARTITIONS',
-      `topic ${topic.name} has ${now} partitions, so the new count must be ${now + 1} to ${PARTITIONS_MAX}, got ${total}`,
+      `invalid partition count ${total} for topic ${topic.name}: ` +
+        `it must be above the current ${now} and at most ${PARTITIONS_MAX}`,
       'the number of partitions can only be increased'
     )
   }

@@ -108,7 +108,7 @@ export function identityPathIn(dir: string): string {
 }
 
 function mismatch(path: string, name: string, found: string | undefined, wanted: string): WeirError {
-  const what = `${path} contains ${name}=${found ?? '(nothing)'}, but this controller is configured for ${name}=${wanted}`
+  const what = `${path} contains ${name}=${found ?? '(nothing)'}, but the configuration requires ${name}=${wanted}`
   switch (name) {
     case 'cluster.id':
       return weirError('INCONSISTENT_CLUSTER_ID', what, 'correct cluster.id or data.dir')

@@ -1,4 +1,4 @@
-// The active controller on a simulated Raft log: the test decides what is committed, when, and which node leads.
+// Tests the active controller on a simulated Raft log. Each test controls what is committed and which node leads.
 
 import { expect } from 'chai'
 
@@ -65,14 +65,14 @@ class Bench {
     this.log.push({ index: this.log.length + 1, term: this.term, data })
   }
 
-  /** Commits what is in the log, up to `index`. */
+  /** Commits the log up to `index`. */
   commit(index = this.log.length): void {
     const entries = this.log.slice(this.#committed, index)
     this.#committed = index
     this.controller.committed(entries)
   }
 
-  /** Wins the election of the next term; `commit` makes it active. */
+  /** Wins the election for the next term. The controller becomes active on the next `commit`. */
   elect(): this {
     this.term++
     this.leads = true
@@ -93,7 +93,7 @@ class Bench {
     return this
   }
 
-  /** Another controller leads; uncommitted entries are truncated. */
+  /** Loses leadership to another controller, which truncates the uncommitted entries. */
   depose(leaderId: number): void {
     this.term++
     this.leads = false
@@ -104,7 +104,7 @@ class Bench {
     this.log.length = this.#committed
   }
 
-  /** A follower that begins with a snapshot. */
+  /** Creates a follower that starts from a snapshot. */
   restore(index: number, data: Uint8Array): void {
     for (let at = 1; at <= index; at++) this.log.push({ index: at, term: 0, data: new Uint8Array(0) })
     this.#committed = index
@@ -112,7 +112,7 @@ class Bench {
   }
 }
 
-/** Brokers 1 to 3 active. */
+/** Returns an active controller with brokers 1 to 3 registered and unfenced. */
 async function activeBench(queueMax?: number): Promise<Bench> {
   const bench = new Bench(queueMax).active()
   bench.commit()
@@ -126,7 +126,7 @@ async function activeBench(queueMax?: number): Promise<Bench> {
   return bench
 }
 
-/** Shows whether a promise is settled, without waiting for it. */
+/** Wraps a promise so that a test can check whether it has settled without awaiting it. */
 function watched<T>(promise: Promise<T>): { state: string; readonly promise: Promise<T> } {
   const watch = { state: 'waits', promise }
   promise.then(
@@ -148,7 +148,7 @@ const create = (name: string) => creation([{ ...newTopic(name), topicId: name.pa
 
 describe('active controller', () => {
   describe('commands', () => {
-    it('a reply waits for the commit of its entry', async () => {
+    it('replies only after the entry is committed', async () => {
       const bench = await activeBench()
       const reply = watched(bench.controller.submit(create('a')))
       await turn()
@@ -159,7 +159,7 @@ describe('active controller', () => {
       expect(topicByName(bench.controller.image, 'a')).to.not.equal(undefined)
     })
 
-    it('a reply waits for the commit of its entry also when Raft adds entries of its own', async () => {
+    it('replies only after the entry is committed, even when Raft appends no-op entries', async () => {
       const bench = await activeBench()
       bench.append(new Uint8Array(0))
       const first = watched(bench.controller.submit(create('a')))
@@ -174,16 +174,16 @@ describe('active controller', () => {
       expect(bench.controller.image.brokers.get(1)!.epoch).to.equal(bench.log.length)
     })
 
-    it('a second creation of a name is decided on the first, committed or not', async () => {
+    it('rejects a duplicate topic name even if the first creation is not committed yet', async () => {
       const bench = await activeBench()
       const replies = [bench.controller.submit(create('a')), bench.controller.submit(create('a'))]
       bench.commit()
       const [first, second] = await Promise.all(replies)
       expect(first![0]!.fault).to.equal(undefined)
-      expect(second![0]!.fault!.message).to.equal('topic a exists')
+      expect(second![0]!.fault!.message).to.equal('topic a already exists')
     })
 
-    it('a refusal waits for the commit of the entries on which it is based', async () => {
+    it('defers an error until the entries that caused it are committed', async () => {
       const bench = await activeBench()
       const epoch = bench.controller.image.brokers.get(1)!.epoch
       void bench.controller.submit({ ...registration(1), incarnationId: 'next' })
@@ -196,7 +196,7 @@ describe('active controller', () => {
       expect(await refused.promise).to.include({ name: 'STALE_BROKER_EPOCH' })
     })
 
-    it('a refusal that is based on a lost entry is not sent', async () => {
+    it('does not return an error that was caused by a lost entry', async () => {
       const bench = await activeBench()
       const epoch = bench.controller.image.brokers.get(1)!.epoch
       const lost = failureOf(bench.controller.submit({ ...registration(1), incarnationId: 'next' }))
@@ -206,7 +206,7 @@ describe('active controller', () => {
       expect(await refused).to.include({ name: 'NOT_CONTROLLER' })
     })
 
-    it('a reply without records is given at once when nothing waits', async () => {
+    it('replies immediately to a command without records when nothing is pending', async () => {
       const bench = await activeBench()
       const { length } = bench.log
       const epoch = bench.controller.image.brokers.get(1)!.epoch
@@ -216,7 +216,7 @@ describe('active controller', () => {
       expect(bench.log.length).to.equal(length)
     })
 
-    it('replies come in the order of the commands', async () => {
+    it('replies in the order in which commands were submitted', async () => {
       const bench = await activeBench()
       const order: string[] = []
       for (const name of ['a', 'b', 'a', 'c']) {
@@ -229,13 +229,13 @@ describe('active controller', () => {
       expect(order).to.deep.equal(['a', 'b', 'a refused', 'c'])
     })
 
-    it('refuses when the queue is full, and takes commands again later', async () => {
+    it('rejects commands while the queue is full, and accepts them again later', async () => {
       const bench = await activeBench(3)
       const replies = ['a', 'b', 'c'].map((name) => bench.controller.submit(create(name)))
       const { length } = bench.log
       expect(await failureOf(bench.controller.submit(create('d')))).to.include({
         name: 'THROTTLING_QUOTA_EXCEEDED',
-        message: '3 commands wait for their commit (controller.queue.max)'
+        message: '3 commands are waiting to be committed, which is the limit (controller.queue.max)'
       })
       expect(bench.log.length).to.equal(length)
       expect(bench.controller.pendingCommands).to.equal(3)
@@ -254,7 +254,7 @@ describe('active controller', () => {
         bench.commit()
         return reply
       }
-      // Long ids make 600 partitions as large as 400,000 with real ones.
+      // With long topic ids, 600 partitions take as much space as 400,000 partitions with real ids.
       for (const name of ['a', 'b', 'c']) {
         const assignment = Array.from({ length: 200 }, () => [1])
         await run(creation([{ ...newTopic(name), topicId: name.padEnd(30_000, 'x'), assignment }]))
@@ -276,20 +276,20 @@ describe('active controller', () => {
       expect(Math.max(...bench.log.map(({ data }) => data.length))).to.be.at.most(7 * 1024 * 1024)
     })
 
-    it('refuses a command whose entry is too large, and leaves no trace of it', async () => {
+    it('rejects a command whose entry is too large, without changing any state', async () => {
       const bench = await activeBench()
       const topics = Array.from({ length: 150 }, (_unset, at) => newTopic(`t${at}`))
       const endless = topics.map((topic) => ({ ...topic, topicId: topic.topicId.padEnd(30_000, 'x') }))
       const { length } = bench.log
       const failure = await failureOf(bench.controller.submit(creation(endless)))
-      expect(failure).to.include({ name: 'INVALID_REQUEST', hint: 'split it' })
+      expect(failure).to.include({ name: 'INVALID_REQUEST', hint: 'split it into smaller requests' })
       expect(bench.log.length).to.equal(length)
       const reply = bench.controller.submit(creation(topics))
       bench.commit()
       expect((await reply).every(({ fault }) => fault === undefined)).to.equal(true)
     })
 
-    it('refuses when Raft does not lead any more, and leaves no trace of the command', async () => {
+    it('rejects a command after Raft leadership is lost, without changing any state', async () => {
       const bench = await activeBench()
       bench.leads = false
       expect(await failureOf(bench.controller.submit(create('a')))).to.include({ name: 'NOT_CONTROLLER' })
@@ -299,7 +299,7 @@ describe('active controller', () => {
       expect((await reply)[0]!.fault).to.equal(undefined)
     })
 
-    it('every entry raises the offset of the image by one, whoever proposed it', async () => {
+    it('increments the image offset for every entry, regardless of who proposed it', async () => {
       const bench = await activeBench()
       void bench.controller.submit(create('a'))
       bench.commit()
@@ -315,7 +315,7 @@ describe('active controller', () => {
     /** A retry has a different topic id. */
     const retry = (name: string) => creation([{ ...newTopic(name), topicId: 'r'.repeat(32) }])
 
-    it('are carried out once while the first one waits, and both get its reply after the commit', async () => {
+    it('are executed once if retried while pending, and both attempts get the reply after the commit', async () => {
       const bench = await activeBench()
       const { length } = bench.log
       const first = watched(bench.controller.submit(create('a'), 'q1'))
@@ -328,7 +328,7 @@ describe('active controller', () => {
       expect(topicIdOf(await second.promise)).to.equal('a'.padEnd(32, '-'))
     })
 
-    it('get the reply of the first one later, though the topic is gone', async () => {
+    it('get the original reply even after the topic was deleted', async () => {
       const bench = await activeBench()
       void bench.controller.submit(create('a'), 'q1')
       void bench.controller.submit({ kind: 'deleteTopics', names: ['a'] }, 'q2')
@@ -342,7 +342,7 @@ describe('active controller', () => {
       expect(topicByName(bench.controller.image, 'a')).to.equal(undefined)
     })
 
-    it('are known to the next active controller, from the log and from a snapshot', async () => {
+    it('are deduplicated by the next active controller, from the log or from a snapshot', async () => {
       const bench = await activeBench()
       const lost = failureOf(bench.controller.submit(create('a'), 'q1'))
       bench.depose(2)
@@ -360,7 +360,7 @@ describe('active controller', () => {
       expect(topicIdOf(await fromSnapshot.controller.submit(retry('a'), 'q1'))).to.equal('a'.padEnd(32, '-'))
     })
 
-    it('whose entry was lost with its leader are carried out anew', async () => {
+    it('are executed again if their entry was lost in a failover', async () => {
       const bench = await activeBench()
       const lost = failureOf(bench.controller.submit(create('a'), 'q1'))
       bench.depose(2)
@@ -372,28 +372,28 @@ describe('active controller', () => {
       expect(topicIdOf(await reply)).to.equal('r'.repeat(32))
     })
 
-    it('that changed nothing are decided anew', async () => {
+    it('are evaluated again if they changed nothing', async () => {
       const bench = await activeBench()
       void bench.controller.submit(create('a'))
       bench.commit()
-      expect((await bench.controller.submit(retry('a'), 'q1'))[0]!.fault!.message).to.equal('topic a exists')
+      expect((await bench.controller.submit(retry('a'), 'q1'))[0]!.fault!.message).to.equal('topic a already exists')
       void bench.controller.submit({ kind: 'deleteTopics', names: ['a'] })
       const again = bench.controller.submit(retry('a'), 'q1')
       bench.commit()
       expect((await again)[0]!.fault).to.equal(undefined)
     })
 
-    it('refuse an id that belongs to another command', async () => {
+    it('are rejected if the id was used for a different kind of command', async () => {
       const bench = await activeBench()
       void bench.controller.submit(create('a'), 'q1')
       bench.commit()
       expect(await failureOf(bench.controller.submit({ kind: 'deleteTopics', names: ['a'] }, 'q1'))).to.include({
         name: 'INVALID_REQUEST',
-        message: 'request id q1 was used for createTopics, now for deleteTopics'
+        message: 'request id q1 was already used for createTopics and cannot be reused for deleteTopics'
       })
     })
 
-    it('without a reply value are remembered as well', async () => {
+    it('are deduplicated even if they have no reply value', async () => {
       const bench = await activeBench()
       void bench.controller.submit({ kind: 'drainBroker', brokerId: 1 }, 'q1')
       void bench.controller.submit({ kind: 'resumeBroker', brokerId: 1 }, 'q2')
@@ -407,7 +407,7 @@ describe('active controller', () => {
   })
 
   describe('leadership', () => {
-    it('is active once an entry of its own term is applied, not before', async () => {
+    it('becomes active only after an entry of its own term is applied', async () => {
       const bench = new Bench().elect()
       expect(bench.controller.isActive).to.equal(false)
       expect(await failureOf(bench.controller.submit(create('a')))).to.include({ name: 'NOT_CONTROLLER' })
@@ -416,7 +416,7 @@ describe('active controller', () => {
       expect(bench.events).to.deep.equal(['activated 1'])
     })
 
-    it('applies the entries of earlier terms before it is active', async () => {
+    it('applies the entries of earlier terms before it becomes active', async () => {
       const bench = await activeBench()
       const lost = failureOf(bench.controller.submit(create('a')))
       bench.depose(2)
@@ -429,7 +429,7 @@ describe('active controller', () => {
       bench.commit()
       expect(bench.controller.isActive).to.equal(true)
       const again = bench.controller.submit(create('a'))
-      expect((await again)[0]!.fault!.message).to.equal('topic a exists')
+      expect((await again)[0]!.fault!.message).to.equal('topic a already exists')
     })
 
     it('drops entries that were proposed and then truncated', async () => {
@@ -444,7 +444,7 @@ describe('active controller', () => {
       expect((await reply)[0]!.fault).to.equal(undefined)
     })
 
-    it('rejects waiting commands when it is lost, names the leader, and says that the outcome is unknown', async () => {
+    it('rejects pending commands with OutcomeUnknown and the new leader when leadership is lost', async () => {
       const bench = await activeBench()
       const failures = ['a', 'b'].map((name) => failureOf(bench.controller.submit(create(name))))
       bench.depose(3)
@@ -452,8 +452,8 @@ describe('active controller', () => {
         expect(failure).to.be.instanceOf(OutcomeUnknown)
         expect((failure as WeirError).fault()).to.deep.equal({
           code: 41,
-          message: 'controller 1 is not the active one',
-          hint: 'ask controller 3',
+          message: 'controller 1 is not the active controller',
+          hint: 'send the request to controller 3',
           leader: { id: 3, address: 'c3:1', leaderEpoch: 2 }
         })
       }
@@ -461,18 +461,18 @@ describe('active controller', () => {
       expect(bench.controller.pendingCommands).to.equal(0)
     })
 
-    it('commands that arrive while it is not active are certainly not carried out', async () => {
+    it('rejects commands with a definite NOT_CONTROLLER while it is not active', async () => {
       const bench = new Bench()
       bench.controller.leadershipChanged({ leaderId: -1, term: 4 })
       const failure = await failureOf(bench.controller.submit(create('a')))
       expect(failure).to.be.instanceOf(WeirError).and.not.instanceOf(OutcomeUnknown)
       expect((failure as WeirError).fault()).to.deep.include({
-        hint: 'ask again: an election is under way',
+        hint: 'an election is in progress; retry shortly',
         leader: { id: -1, address: '', leaderEpoch: 4 }
       })
     })
 
-    it('when it is lost and won again at once, the controller starts again', async () => {
+    it('deactivates and reactivates when leadership is lost and immediately regained', async () => {
       const bench = await activeBench()
       const lost = failureOf(bench.controller.submit(create('a')))
       bench.cut()
@@ -483,7 +483,7 @@ describe('active controller', () => {
       expect(bench.events).to.deep.equal(['activated 1', 'deactivated', 'activated 2'])
     })
 
-    it('a repeated notification changes nothing', async () => {
+    it('ignores a repeated notification', async () => {
       const bench = await activeBench()
       const reply = watched(bench.controller.submit(create('a')))
       bench.controller.leadershipChanged({ leaderId: 1, term: 1 })
@@ -492,13 +492,13 @@ describe('active controller', () => {
       expect(bench.events).to.deep.equal(['activated 1'])
     })
 
-    it('when it is lost before the controller was active, nothing is reported', () => {
+    it('reports nothing if leadership is lost before the controller became active', () => {
       const bench = new Bench().elect()
       bench.depose(2)
       expect(bench.events).to.deep.equal([])
     })
 
-    it('close rejects waiting commands, and does nothing on a standby', async () => {
+    it('rejects pending commands on close, which does nothing on a standby', async () => {
       const bench = await activeBench()
       const lost = failureOf(bench.controller.submit(create('a')))
       bench.controller.close()
@@ -513,7 +513,7 @@ describe('active controller', () => {
   })
 
   describe('reads', () => {
-    it('wait until a majority confirms that this controller leads', async () => {
+    it('wait until a majority confirms that this controller is the leader', async () => {
       const bench = await activeBench()
       const read = watched(bench.controller.read())
       await turn()
@@ -524,7 +524,7 @@ describe('active controller', () => {
       expect(topicByName(await read.promise, 'a')).to.not.equal(undefined)
     })
 
-    it('are refused by a standby, and when leadership is lost meanwhile', async () => {
+    it('are rejected on a standby, and when leadership is lost while they wait', async () => {
       expect(await failureOf(new Bench().controller.read())).to.include({ name: 'NOT_CONTROLLER' })
       const bench = await activeBench()
       const read = failureOf(bench.controller.read())
@@ -549,7 +549,7 @@ describe('active controller', () => {
       expect(other.events).to.deep.equal(['restored'])
     })
 
-    it('are followed by the entries behind them', async () => {
+    it('are followed by the entries after the snapshot index', async () => {
       const bench = await activeBench()
       const { index, data } = bench.controller.takeSnapshot()
       void bench.controller.submit(create('a'))
@@ -577,7 +577,7 @@ describe('active controller', () => {
     })
   })
 
-  it('refuses a gap in the log', () => {
+  it('rejects a gap in the log', () => {
     const data = joinRecords([encodeRecord({ kind: 'clusterId', clusterId: 'c' })])
     expect(
       throwing(() => {
@@ -588,7 +588,7 @@ describe('active controller', () => {
 })
 
 describe('a command that changes many partitions', () => {
-  it('lets heartbeats out while it is decided, replayed, encoded and joined, and while others apply it', async () => {
+  it('keeps sending heartbeats while the command is evaluated, replayed, encoded and applied', async () => {
     const bench = await activeBench()
     void bench.controller.submit(creation([{ ...newTopic('many'), partitions: 500 }]))
     bench.commit()

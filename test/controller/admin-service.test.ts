@@ -1,4 +1,4 @@
-// Admin requests to complete controllers: topics, configuration, cluster, quorum, and forwarding by a standby.
+// Tests Admin requests against complete controllers: topics, configuration, cluster, quorum, and forwarding.
 
 import { expect } from 'chai'
 
@@ -48,7 +48,7 @@ describe('admin service', () => {
       })
     })
 
-    it('are refused one by one when they are invalid', async () => {
+    it('are rejected individually when they are invalid', async () => {
       await alone()
       await brokers(1)
       const { topics } = await bench.call(admin.createTopics, {
@@ -65,7 +65,7 @@ describe('admin service', () => {
       ])
     })
 
-    it('are only validated when the request says so', async () => {
+    it('are not created when validateOnly is set', async () => {
       await alone()
       await brokers(1)
       const { topics } = await bench.call(admin.createTopics, {
@@ -89,7 +89,7 @@ describe('admin service', () => {
       expect((await bench.create('c', { partitions: 2 })).status!.name).to.equal('NONE')
     })
 
-    it('are confirmed when the brokers have applied them, or after the longest wait', async () => {
+    it('are acknowledged once the brokers have applied them, or after the maximum wait', async () => {
       await alone()
       const [quick, slow] = await brokers(1, 2)
       const before = bench.time.monotonicMs()
@@ -100,7 +100,7 @@ describe('admin service', () => {
       expect([...quick!.image.topicIdByName.keys()]).to.deep.equal(['a'])
     })
 
-    it('grow, are listed by name, described and deleted', async () => {
+    it('can be given more partitions, listed in name order, described and deleted', async () => {
       await alone()
       await brokers(1, 2)
       for (const name of ['b', 'a']) await bench.create(name, { configs: [{ key: 'retention.ms', value: '5' }] })
@@ -134,7 +134,7 @@ describe('admin service', () => {
       expect((await bench.call(admin.listTopics, {})).topics.map(({ name }) => name)).to.deep.equal(['b'])
     })
 
-    it('are refused when the items of a request have more than 65,000 settings in all', async () => {
+    it('are rejected when a request has more than 65,000 settings in total', async () => {
       await alone()
       const alter = (count: number) =>
         bench.call(admin.alterConfigs, {
@@ -145,11 +145,11 @@ describe('admin service', () => {
       expect((await alter(65_000)).resources).to.have.length(1)
       expect(await failureOf(alter(65_001))).to.include({
         name: 'INVALID_REQUEST',
-        message: '65001 settings, assignments or credentials in one request: at most 65000'
+        message: 'the request has 65001 settings, assignments or credentials, the limit is 65000'
       })
     })
 
-    it('are refused when a request has more than 1,000 items', async () => {
+    it('are rejected when a request has more than 1,000 items', async () => {
       await alone()
       const names = Array.from({ length: 1_001 }, (_unset, at) => `t${at}`)
       const resources = names.map((name) => resource(TOPIC, name))
@@ -179,8 +179,8 @@ describe('admin service', () => {
       for (const call of calls) {
         expect(await failureOf(call())).to.include({
           name: 'INVALID_REQUEST',
-          message: '1001 items in one request, at most 1000 are taken',
-          hint: 'split it'
+          message: 'the request has 1001 items, the limit is 1000',
+          hint: 'split it into smaller requests'
         })
       }
     })
@@ -210,7 +210,7 @@ describe('admin service', () => {
       return `${value} ${source}`
     }
 
-    it('of a topic: lists every key with its value and default', async () => {
+    it('lists every topic setting with its value and default', async () => {
       await alone()
       await brokers(1)
       await bench.create('a')
@@ -229,7 +229,7 @@ describe('admin service', () => {
       })
     })
 
-    it('of a topic: an invalid change is refused and changes nothing', async () => {
+    it('rejects an invalid topic setting and changes nothing', async () => {
       await alone()
       await brokers(1)
       await bench.create('a')
@@ -242,7 +242,7 @@ describe('admin service', () => {
       expect((await describeOf(TOPIC, 'x')).status!.name).to.equal('UNKNOWN_TOPIC_OR_PARTITION')
     })
 
-    it('of a topic: settings that only Kafka has can be set and cleared, except to a misleading value', async () => {
+    it('sets and clears Kafka-only topic settings, but rejects misleading values', async () => {
       await alone()
       await brokers(1)
       await bench.create('a', { configs: [{ key: 'preallocate', value: 'false' }] })
@@ -254,7 +254,7 @@ describe('admin service', () => {
       expect(await alter(BROKER, '1', { 'leader.replication.throttled.rate': '5' })).to.equal('INVALID_CONFIG')
     })
 
-    it('of a broker: comes from its own configuration file, so the request is sent to the broker', async () => {
+    it('fetches the static configuration of a broker from that broker', async () => {
       await alone({ 'num.partitions': '4' })
       await brokers(1, 2)
       const listener = await bench.network
@@ -337,7 +337,7 @@ describe('admin service', () => {
       expect(await failureOf(list(['b', 'x'], false))).to.include({ name: 'UNKNOWN_TOPIC_OR_PARTITION' })
     })
 
-    it('elects preferred leaders, and refuses too many at once', async () => {
+    it('elects preferred leaders, and rejects too many partitions in one request', async () => {
       await alone({ 'leader.rebalance.delay.ms': '0' })
       const [first] = await brokers(1, 2)
       await bench.create('a', { assignment: [{ brokers: [1, 2] }] })
@@ -376,7 +376,7 @@ describe('admin service', () => {
       })
     })
 
-    it('moves leaderships back to a preferred leader that was unfenced for long enough', async () => {
+    it('moves leadership back to a preferred leader that has been unfenced for long enough', async () => {
       await alone({ 'leader.rebalance.delay.ms': '2000' })
       const [first, second] = await brokers(1, 2)
       const { topicId } = await bench.create('a', { assignment: [{ brokers: [1, 2] }] })
@@ -416,7 +416,7 @@ describe('admin service', () => {
       await bench.time.advance(300)
     })
 
-    it('is described: its leader, and the log end and last contact of each voter', async () => {
+    it('describes the leader, and the match index and last contact of each voter', async () => {
       const active = bench.activeNode!
       const [standby, other] = bench.standbys
       await other!.kill()
@@ -437,7 +437,7 @@ describe('admin service', () => {
       expect(of(other!).lastContactMs).to.be.within(1_000, 1_100)
     })
 
-    it('transfers leadership to a voter, whichever controller gets the request', async () => {
+    it('transfers leadership to a voter, regardless of which controller receives the request', async () => {
       const [standby, other] = bench.standbys
       expect(await bench.call(admin.transferLeadership, { to: other!.id }, standby)).to.deep.equal({
         leaderId: other!.id
@@ -446,7 +446,7 @@ describe('admin service', () => {
       expect(await bench.call(admin.transferLeadership, { to: other!.id })).to.deep.equal({ leaderId: other!.id })
     })
 
-    it('does not transfer it to an unknown or dead controller, and keeps working', async () => {
+    it('rejects a transfer to an unknown or dead controller, and keeps working', async () => {
       const active = bench.activeNode!
       expect(await failureOf(bench.call(admin.transferLeadership, { to: 9 }))).to.include({
         name: 'INVALID_REQUEST',
@@ -457,9 +457,9 @@ describe('admin service', () => {
       const startMs = bench.time.monotonicMs()
       expect(await failureOf(bench.call(admin.transferLeadership, { to: dead.id }))).to.include({
         name: 'REQUEST_TIMED_OUT',
-        message: `controller ${dead.id} did not take over in time`
+        message: `timed out transferring leadership to controller ${dead.id}`
       })
-      // It fails as soon as Raft gives up the transfer, before the caller's timeout.
+      // The request fails as soon as Raft aborts the transfer, before the caller's timeout.
       expect(bench.time.monotonicMs() - startMs).to.be.below(400)
       expect(bench.activeNode).to.equal(active)
       await bench.broker(1)
@@ -467,13 +467,13 @@ describe('admin service', () => {
     })
   })
 
-  describe('on a standby', () => {
+  describe('a request to a standby', () => {
     beforeEach(async () => {
       bench = await new ControllerBench(3).start()
       await bench.time.advance(300)
     })
 
-    it('is forwarded, and refusals come back complete', async () => {
+    it('is forwarded, and errors are returned with all their details', async () => {
       await bench.broker(1)
       const [standby] = bench.standbys
       const { topics } = await bench.call(
@@ -489,11 +489,11 @@ describe('admin service', () => {
       expect((await bench.call(admin.listTopics, {}, standby)).topics.map(({ name }) => name)).to.deep.equal(['a'])
       expect(await failureOf(bench.call(admin.drainBroker, { requestId: '', id: 9 }, standby))).to.include({
         name: 'BROKER_ID_NOT_REGISTERED',
-        hint: '`weir node list` shows the brokers'
+        hint: 'run `weir node list` to list the brokers'
       })
     })
 
-    it('waits for an election to end', async () => {
+    it('waits for an election to finish', async () => {
       const [standby, other] = bench.standbys
       await bench.activeNode!.kill()
       await other!.kill()
@@ -505,7 +505,7 @@ describe('admin service', () => {
       expect(await bench.time.result(call)).to.deep.equal({ topics: [] })
     })
 
-    it('is not repeated when the active one is lost during the call', async () => {
+    it('is not retried when the active controller is lost during the request', async () => {
       const active = bench.activeNode!
       const [standby] = bench.standbys
       const broker = await bench.broker(1)
@@ -522,19 +522,19 @@ describe('admin service', () => {
           5_000
         )
       )
-      // The command is committed, but its reply waits until the broker has applied it.
+      // The command is committed, but the response is deferred until the broker has applied it.
       await bench.time.advance(20)
       await active.kill()
       expect(await bench.time.result(call)).to.include({
         name: 'NETWORK_EXCEPTION',
         retriable: true,
-        hint: 'look whether it was carried out, then retry'
+        hint: 'check whether the request took effect before retrying it'
       })
       await bench.active()
       expect((await bench.call(admin.listTopics, {})).topics.map(({ name }) => name)).to.deep.equal(['a'])
     })
 
-    it('is repeated with its request id when the active one is lost, and carried out once', async () => {
+    it('is retried if it has a request id when the active controller is lost, and is executed once', async () => {
       const active = bench.activeNode!
       const [standby] = bench.standbys
       const broker = await bench.broker(1)
@@ -561,7 +561,7 @@ describe('admin service', () => {
       )
     })
 
-    it('refuses a malformed request id', async () => {
+    it('is rejected if its request id is malformed', async () => {
       for (const requestId of ['x'.repeat(65), 'a b', 'ü']) {
         expect(await failureOf(bench.call(admin.deleteTopics, { requestId, names: ['a'] }))).to.include({
           name: 'INVALID_REQUEST'
@@ -569,11 +569,11 @@ describe('admin service', () => {
       }
     })
 
-    it('is not repeated when the active one loses its leadership during the call', async () => {
+    it('is not retried when the active controller loses leadership during the request', async () => {
       const active = bench.activeNode!
       await bench.broker(1)
       const [standby, other] = bench.standbys
-      // No majority is reached, so the command waits for its commit. The standby still reaches the active one.
+      // Without a majority, the command cannot commit. The standby can still reach the active controller.
       for (const node of [standby!, other!]) bench.network.cut(active.name, node.name)
       const call = failureOf(
         bench.network
@@ -581,12 +581,12 @@ describe('admin service', () => {
           .dial(active.address)
           .call(admin.createTopics, { requestId: '', topics: [topic('a')], validateOnly: false }, 5_000)
       )
-      await bench.time.until('it gave up', () => !active.isActive)
+      await bench.time.until('the active controller steps down', () => !active.isActive)
       expect(await bench.time.result(call)).to.include({ name: 'NETWORK_EXCEPTION' })
       bench.network.healAll()
     })
 
-    it('is tried again when it certainly was not carried out, as during a leadership transfer', async () => {
+    it('is retried when it definitely was not executed, such as during a leadership transfer', async () => {
       await bench.broker(1)
       const [standby, other] = bench.standbys
       const peer = bench.network.node('app').dial(bench.activeNode!.address)
@@ -600,7 +600,7 @@ describe('admin service', () => {
       expect(await bench.active()).to.equal(other)
     })
 
-    it("ends before the caller's deadline when there is no majority, and leaves no timer", async () => {
+    it("fails before the caller's deadline when there is no majority, and leaks no timer", async () => {
       const [standby, other] = bench.standbys
       await bench.activeNode!.kill()
       await other!.kill()
@@ -611,7 +611,7 @@ describe('admin service', () => {
       expect(bench.time.monotonicMs() - startMs).to.be.within(600, 700)
     })
 
-    it('ends at once when the standby stops', async () => {
+    it('fails immediately when the standby shuts down', async () => {
       const [standby, other] = bench.standbys
       await bench.activeNode!.kill()
       await other!.kill()

@@ -1,4 +1,5 @@
-// Requests of brokers to controllers: registration, heartbeats and metadata, drains, ISR changes, producer ids.
+// Tests the broker-facing service: registration, heartbeats, metadata, controlled shutdown, ISR changes and producer
+// ids.
 
 import { expect } from 'chai'
 
@@ -27,7 +28,7 @@ describe('broker service', () => {
   const statuses = ({ responses }: FakeBroker) => responses.map(({ status }) => status!.name)
 
   describe('registration', () => {
-    it('assigns an epoch; a repeated request gets the same one, a new incarnation a higher one', async () => {
+    it('assigns the same epoch to a retry, and a higher epoch to a new incarnation', async () => {
       await alone()
       const broker = await bench.registered(1)
       const { epoch } = broker
@@ -36,7 +37,7 @@ describe('broker service', () => {
       expect(broker.epoch).to.be.greaterThan(epoch)
     })
 
-    it('is refused by a standby, which names the active controller', async () => {
+    it('is rejected by a standby, which returns the active controller', async () => {
       bench = await new ControllerBench(3).start()
       await bench.time.advance(200)
       const active = bench.activeNode!
@@ -52,7 +53,7 @@ describe('broker service', () => {
       })
     })
 
-    it('of a broker of another cluster is refused', async () => {
+    it('is rejected for a broker from another cluster', async () => {
       await alone()
       const failure = await failureOf(
         bench.call(methods.brokerLink.register, {
@@ -74,7 +75,7 @@ describe('broker service', () => {
   })
 
   describe('the stream', () => {
-    it('is refused for another process with the same broker epoch, as one from a lost quorum may have', async () => {
+    it('is rejected for a different process with the same broker epoch, which can happen after a quorum loss', async () => {
       await alone()
       const broker = await bench.registered(1)
       broker.heartbeatFields = { incarnationId: 'of a lost quorum' }
@@ -83,12 +84,12 @@ describe('broker service', () => {
       expect(broker.responses.map(({ status }) => status?.code)).to.deep.equal([ErrorCode.STALE_BROKER_EPOCH])
     })
 
-    it('begins with an image, and unfences only when the broker acts on its own registration', async () => {
+    it('starts with a full image, and unfences the broker only after it has applied its own registration', async () => {
       await alone()
       const broker = await bench.registered(1)
       expect(await states()).to.deep.equal(['1 starting'])
       broker.open()
-      // It never reports that it has applied the metadata with its own registration.
+      // The broker never reports that it has applied its own registration.
       broker.heartbeatFields = { metadataOffset: broker.epoch - 1 }
       await bench.time.advance(1_000)
       expect(broker.responses.length).to.equal(11)
@@ -102,7 +103,7 @@ describe('broker service', () => {
       expect(await states()).to.deep.equal(['1 active'])
     })
 
-    it('does not unfence a broker while it misses the responses', async () => {
+    it('does not unfence a broker that is not receiving responses', async () => {
       await alone()
       const broker = await bench.registered(1)
       broker.heartbeatFields = { missesResponses: true }
@@ -114,7 +115,7 @@ describe('broker service', () => {
       expect(await states()).to.deep.equal(['1 active'])
     })
 
-    it('answers each heartbeat, with or without new metadata', async () => {
+    it('responds to each heartbeat, with or without new metadata', async () => {
       await alone()
       const broker = await bench.broker(1)
       await bench.time.advance(200)
@@ -135,7 +136,7 @@ describe('broker service', () => {
       }
     })
 
-    it('sends metadata changes to every broker at once', async () => {
+    it('sends metadata changes to every broker immediately', async () => {
       await alone()
       const brokers = [await bench.broker(1), await bench.broker(2)]
       await bench.time.advance(200)
@@ -145,12 +146,12 @@ describe('broker service', () => {
       for (const { image } of brokers) expect([...image.topicIdByName.keys()]).to.deep.equal(['a'])
     })
 
-    it('refuses an outdated broker epoch, when it opens and later', async () => {
+    it('rejects a stale broker epoch, both when it opens and later', async () => {
       await alone()
       const broker = await bench.broker(1)
       await broker.register()
       await bench.time.advance(200)
-      // Heartbeats with the new epoch on the stream of the old registration, whose broker is fixed when it opens.
+      // Send the new epoch on the old registration's stream, which stays bound to the epoch that it was opened with.
       expect(statuses(broker).at(-1)).to.equal('STALE_BROKER_EPOCH')
       expect(broker.closed).to.equal(true)
       broker.responses = []
@@ -162,7 +163,7 @@ describe('broker service', () => {
       expect(broker.closed).to.equal(true)
     })
 
-    it('refuses a broker with newer metadata than this controller has', async () => {
+    it("rejects a broker whose metadata is newer than the controller's", async () => {
       await alone()
       const broker = await bench.registered(1)
       broker.heartbeatFields = { metadataOffset: 99 }
@@ -172,7 +173,7 @@ describe('broker service', () => {
       expect(broker.closed).to.equal(true)
     })
 
-    it('is refused and closed by a standby, which names the active controller', async () => {
+    it('is rejected and closed by a standby, which returns the active controller', async () => {
       bench = await new ControllerBench(3).start()
       const broker = await bench.registered(1)
       await bench.time.advance(200)
@@ -186,7 +187,7 @@ describe('broker service', () => {
       expect(broker.closed).to.equal(true)
     })
 
-    it('is ended when its controller is no longer active', async () => {
+    it('is closed when its controller stops being active', async () => {
       bench = await new ControllerBench(3).start()
       const broker = await bench.broker(1)
       const [next] = bench.standbys
@@ -196,7 +197,7 @@ describe('broker service', () => {
       expect(broker.closed).to.equal(true)
     })
 
-    it('whose broker reads slowly continues without a gap later, and carries no heartbeats until then', async () => {
+    it('pauses for a slow broker, sends no heartbeats meanwhile, and resumes without a gap', async () => {
       await alone()
       const broker = await bench.broker(1)
       await bench.time.advance(200)
@@ -231,7 +232,7 @@ describe('broker service', () => {
   })
 
   describe('loss of a broker', () => {
-    it('moves its leaderships within the grace period when its connection breaks', async () => {
+    it('moves leadership within the grace period when the connection is lost', async () => {
       await alone()
       const brokers = [await bench.broker(1), await bench.broker(2), await bench.broker(3)]
       await bench.create('a', { partitions: 3, replicationFactor: 3 })
@@ -249,7 +250,7 @@ describe('broker service', () => {
       }
     })
 
-    it('moves them after the session timeout when it freezes', async () => {
+    it('moves leadership after the session timeout when the broker freezes', async () => {
       await alone()
       const brokers = [await bench.broker(1), await bench.broker(2)]
       await bench.time.advance(100)
@@ -258,10 +259,10 @@ describe('broker service', () => {
       expect(brokers[1]!.image.brokers.get(1)!.fenced).to.equal(false)
       await bench.time.advance(170)
       expect(brokers[1]!.image.brokers.get(1)!.fenced).to.equal(true)
-      expect(bench.nodes[0]!.ports.logger.lines.filter(({ text }) => text === 'broker is fenced').length).to.equal(1)
+      expect(bench.nodes[0]!.ports.logger.lines.filter(({ text }) => text === 'fencing broker').length).to.equal(1)
     })
 
-    it('a frozen broker is unfenced by its first heartbeats when it runs again', async () => {
+    it('unfences a frozen broker when its heartbeats resume', async () => {
       await alone()
       const brokers = [await bench.broker(1), await bench.broker(2)]
       brokers[0]!.freeze()
@@ -271,7 +272,7 @@ describe('broker service', () => {
       expect(brokers[1]!.image.brokers.get(1)!.fenced).to.equal(false)
     })
 
-    it('a broker that reconnects in time keeps its leaderships', async () => {
+    it('does not move leadership from a broker that reconnects in time', async () => {
       await alone()
       const broker = await bench.broker(1)
       await bench.time.advance(150)
@@ -284,7 +285,7 @@ describe('broker service', () => {
       expect(broker.image.offset).to.equal(offset)
     })
 
-    it('reports of other brokers fence an isolated broker before its session ends', async () => {
+    it('fences an isolated broker before its session expires when other brokers report it', async () => {
       await alone()
       const brokers = [await bench.broker(1), await bench.broker(2), await bench.broker(3)]
       await bench.time.advance(100)
@@ -310,7 +311,7 @@ describe('broker service', () => {
       expect(broker.last!.fenced).to.equal(false)
     })
 
-    it('want_shutdown moves the leaderships, and is granted once all other brokers have the new metadata', async () => {
+    it('want_shutdown moves leadership, and is granted once all other brokers have the new metadata', async () => {
       await alone()
       const brokers = [await bench.broker(1), await bench.broker(2), await bench.broker(3)]
       await bench.create('a', { partitions: 6, replicationFactor: 3 })
@@ -330,7 +331,7 @@ describe('broker service', () => {
       expect(brokers[0]!.last!.shouldShutdown).to.equal(true)
     })
 
-    it('want_shutdown does not wait for a broker that is fenced meanwhile', async () => {
+    it('want_shutdown does not wait for a broker that is fenced in the meantime', async () => {
       await alone()
       const brokers = [await bench.broker(1), await bench.broker(2)]
       await bench.time.advance(200)
@@ -344,7 +345,7 @@ describe('broker service', () => {
       expect(brokers[0]!.last!.shouldShutdown).to.equal(true)
     })
 
-    it('want_shutdown of the only broker is granted although nothing can be moved', async () => {
+    it('want_shutdown is granted to the only broker although no leadership can move', async () => {
       await alone()
       const broker = await bench.broker(1)
       broker.heartbeatFields = { wantShutdown: true }
@@ -354,7 +355,7 @@ describe('broker service', () => {
   })
 
   describe('requests', () => {
-    it('AlterPartitions has a result for each partition', async () => {
+    it('AlterPartitions returns a result for each partition', async () => {
       await alone()
       const brokers = [await bench.broker(1), await bench.broker(2)]
       const { topicId } = await bench.create('a', { assignment: [{ brokers: [1, 2] }] })
@@ -377,7 +378,7 @@ describe('broker service', () => {
       expect(brokers[1]!.image.topics.get(topicId)!.partitions[0]!.isr).to.deep.equal([1])
     })
 
-    it('AlterPartitions of a former incarnation, or with too many partitions, is refused', async () => {
+    it('AlterPartitions is rejected from a previous incarnation, or with too many partitions', async () => {
       await alone()
       const broker = await bench.broker(1)
       const ask = (brokerEpoch: number, count: number) =>
@@ -397,11 +398,11 @@ describe('broker service', () => {
       expect(await ask(broker.epoch - 1, 1)).to.include({ name: 'STALE_BROKER_EPOCH' })
       expect(await ask(broker.epoch, 10_001)).to.include({
         name: 'INVALID_REQUEST',
-        message: '10001 partitions in one request, at most 10000 are taken'
+        message: 'the request has 10001 partitions, the limit is 10000'
       })
     })
 
-    it('blocks of producer ids never overlap, also after a failover', async () => {
+    it('producer id blocks never overlap, even after a failover', async () => {
       bench = await new ControllerBench(3).start()
       const broker = await bench.broker(1)
       const ask = () =>
@@ -421,7 +422,7 @@ describe('broker service', () => {
     })
   })
 
-  it('a broker far behind gets an image, one close behind the missing records, from any controller', async () => {
+  it('any controller sends a full image to a broker that lags far, and only the missing records otherwise', async () => {
     bench = await new ControllerBench(3).start()
     const ahead = await bench.broker(1)
     const behind = await bench.broker(2)

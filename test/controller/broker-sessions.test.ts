@@ -1,4 +1,4 @@
-// Checks which broker counts as failed, and when, to the millisecond on virtual time.
+// Tests exactly when a broker is considered failed, using virtual time.
 
 import { expect } from 'chai'
 
@@ -8,7 +8,7 @@ import { FakeTime } from '../support/fake-time.ts'
 
 const TIMEOUT_MS = 700
 const GRACE_MS = 20
-/** Longest wait for the next check of the sessions. */
+/** The maximum time until the next session check. */
 const LOOK_MS = 50
 
 describe('broker sessions', () => {
@@ -38,7 +38,7 @@ describe('broker sessions', () => {
     make()
   })
 
-  /** Heartbeats of `ids` every 100 ms. */
+  /** Sends a heartbeat for each of `ids` every 100 ms. */
   const beat = async (ids: readonly number[], ms: number) => {
     for (let passed = 0; passed < ms; passed += 100) {
       for (const id of ids) sessions.heartbeat(id, 10, 10)
@@ -46,7 +46,7 @@ describe('broker sessions', () => {
     }
   }
 
-  it('keeps only the first 100 damaged ranges of a heartbeat', () => {
+  it('keeps only the first 100 corrupt ranges of a heartbeat', () => {
     const damaged = Array.from({ length: 101 }, (_, partition) => ({
       topic: 'a',
       partition,
@@ -59,7 +59,7 @@ describe('broker sessions', () => {
     expect(sessions.damaged(1)).to.deep.equal(damaged.slice(0, 100))
   })
 
-  it('counts a broker as responsive while heartbeats and responses pass on one stream', async () => {
+  it('considers a broker responsive while heartbeats and responses flow on the same stream', async () => {
     const ids = [1, 2, 3, 4, 5]
     for (const id of [...ids, 6]) sessions.started(id, 10)
     for (const id of ids) sessions.connected(id, 10)
@@ -73,7 +73,7 @@ describe('broker sessions', () => {
   })
 
   describe('session timeout', () => {
-    it('fences a broker that sends no heartbeat for the timeout, and no other', async () => {
+    it('fences only the broker that sends no heartbeat within the timeout', async () => {
       for (const id of [1, 2]) {
         sessions.started(id, 10)
         sessions.connected(id, 10)
@@ -103,7 +103,7 @@ describe('broker sessions', () => {
       expect(sessions.metadataOffset(1)).to.equal(-1)
     })
 
-    it('a repeated registration keeps its session, a new one starts another', async () => {
+    it('keeps the session for a repeated registration, and starts a new session for a new one', async () => {
       sessions.started(1, 10)
       await time.advance(600)
       sessions.started(1, 10)
@@ -114,7 +114,7 @@ describe('broker sessions', () => {
       expect(expired).to.deep.equal(['1/10 session timeout'])
     })
 
-    it('an unregistered broker is forgotten', async () => {
+    it('discards the session of an unregistered broker', async () => {
       sessions.started(1, 10)
       sessions.ended(1)
       await time.advance(2 * TIMEOUT_MS)
@@ -128,7 +128,7 @@ describe('broker sessions', () => {
       sessions.connected(1, 10)
     })
 
-    it('fences after the grace', async () => {
+    it('fences the broker after the grace period', async () => {
       sessions.disconnected(1, 10)
       await time.advance(GRACE_MS - 1)
       expect(expired).to.deep.equal([])
@@ -136,7 +136,7 @@ describe('broker sessions', () => {
       expect(expired).to.deep.equal(['1/10 connection lost'])
     })
 
-    it('does not fence the same incarnation when it is back in time', async () => {
+    it('does not fence an incarnation that reconnects in time', async () => {
       sessions.disconnected(1, 10)
       await time.advance(GRACE_MS - 1)
       sessions.connected(1, 10)
@@ -145,7 +145,7 @@ describe('broker sessions', () => {
       expect(sessions.isConnected(1)).to.equal(true)
     })
 
-    it('does not fence while another stream of it is open', async () => {
+    it('does not fence a broker that has another open stream', async () => {
       sessions.connected(1, 10)
       sessions.disconnected(1, 10)
       await beat([1], 1_000)
@@ -155,7 +155,7 @@ describe('broker sessions', () => {
       expect(expired).to.deep.equal(['1/10 connection lost'])
     })
 
-    it('does not fence a later registration for the stream of an earlier one', async () => {
+    it('does not fence a new registration when the stream of an earlier one is lost', async () => {
       sessions.started(1, 30)
       sessions.disconnected(1, 10)
       await time.advance(100)
@@ -184,13 +184,13 @@ describe('broker sessions', () => {
       }
     })
 
-    it('one is ignored while the broker has a stream here', async () => {
+    it('ignores one report while the broker has a stream to the controller', async () => {
       sessions.unreachable(1, 2)
       await beat([2, 3], 600)
       expect(expired).to.deep.equal([])
     })
 
-    it('one is enough when the broker has no stream here, after the grace period', async () => {
+    it('fences a broker without a stream after one report and the grace period', async () => {
       make()
       sessions.started(1, 10)
       sessions.unreachable(1, 2)
@@ -200,7 +200,7 @@ describe('broker sessions', () => {
       expect(expired).to.deep.equal(['1/10 unreachable for broker 2'])
     })
 
-    it('two are enough as soon as the broker is silent here too', async () => {
+    it('fences a broker after two reports once its heartbeats stop', async () => {
       await beat([1, 2, 3], 300)
       sessions.heartbeat(1, 10, 10)
       sessions.unreachable(1, 2)
@@ -211,7 +211,7 @@ describe('broker sessions', () => {
       expect(expired).to.deep.equal(['1/10 unreachable for two brokers'])
     })
 
-    it('two are ignored while the broker sends heartbeats here', async () => {
+    it('ignores two reports while the broker sends heartbeats', async () => {
       for (let at = 0; at < 20; at++) {
         for (const id of [1, 2, 3]) sessions.heartbeat(id, 10, 10)
         sessions.unreachable(1, 2)
@@ -221,7 +221,7 @@ describe('broker sessions', () => {
       expect(expired).to.deep.equal([])
     })
 
-    it('the same reporter counts once, and no broker reports itself', async () => {
+    it('counts each reporter once, and ignores a broker that reports itself', async () => {
       sessions.unreachable(1, 2)
       sessions.unreachable(1, 2)
       sessions.unreachable(1, 1)
@@ -229,7 +229,7 @@ describe('broker sessions', () => {
       expect(expired).to.deep.equal([])
     })
 
-    it('old reports and reports from before a new connection do not count', async () => {
+    it('ignores expired reports and reports from before a reconnect', async () => {
       sessions.unreachable(1, 2)
       sessions.connected(1, 10)
       sessions.unreachable(1, 3)
@@ -245,7 +245,7 @@ describe('broker sessions', () => {
       expect(expired).to.deep.equal([])
     })
 
-    it('those about an unknown broker are dropped', async () => {
+    it('ignores reports about an unknown broker', async () => {
       sessions.unreachable(9, 2)
       await time.advance(100)
       expect(expired).to.deep.equal([])
@@ -259,28 +259,28 @@ describe('broker sessions', () => {
       sessions.heartbeat(1, 10, 10)
     })
 
-    it('does not count as silence of the brokers', async () => {
+    it('does not count toward the session timeout', async () => {
       await time.advance(100)
       time.standStill(5_000)
       await time.advance(500)
       expect(expired).to.deep.equal([])
     })
 
-    it('extends a session by its own length and no more', async () => {
+    it('extends a session by exactly the length of the stall', async () => {
       await time.advance(100)
       time.standStill(5_000)
       await time.advance(TIMEOUT_MS - 100 + LOOK_MS)
       expect(expired).to.deep.equal(['1/10 session timeout'])
     })
 
-    it('does not extend the session of a broker that was heard at its end', async () => {
+    it('does not extend the session of a broker whose heartbeat arrived at the end of the stall', async () => {
       time.standStill(5_000)
       sessions.heartbeat(1, 10, 10)
       await time.advance(TIMEOUT_MS + LOOK_MS)
       expect(expired).to.deep.equal(['1/10 session timeout'])
     })
 
-    it('makes this controller ignore streams that were lost meanwhile', async () => {
+    it('makes the controller ignore streams that were lost during the stall', async () => {
       await time.advance(100)
       sessions.disconnected(1, 10)
       time.standStill(400)
@@ -288,7 +288,7 @@ describe('broker sessions', () => {
       expect(expired).to.deep.equal([])
     })
 
-    it('makes this controller ignore hints for a session timeout', async () => {
+    it('makes the controller ignore failure hints for one session timeout', async () => {
       await time.advance(100)
       time.standStill(400)
       await time.advance(LOOK_MS)
@@ -310,7 +310,7 @@ describe('broker sessions', () => {
       for (const id of [1, 2]) sessions.started(id, 10)
     })
 
-    it('ends when all brokers have applied the offset', async () => {
+    it('resolves when all brokers have applied the offset', async () => {
       wait(20, [1, 2])
       sessions.heartbeat(1, 10, 25)
       await time.settle()
@@ -321,7 +321,7 @@ describe('broker sessions', () => {
       expect(time.pending).to.equal(1)
     })
 
-    it('does not wait for fenced brokers, or unknown ones', async () => {
+    it('does not wait for fenced or unknown brokers', async () => {
       wait(20, [1, 2, 9])
       sessions.fenced(2)
       sessions.ended(1)
@@ -329,13 +329,13 @@ describe('broker sessions', () => {
       expect(done).to.equal(true)
     })
 
-    it('ends at once when there is no broker to wait for', async () => {
+    it('resolves immediately when there is no broker to wait for', async () => {
       wait(20, [])
       await time.settle()
       expect(done).to.equal(true)
     })
 
-    it('ends after the timeout, and when this controller is no longer active', async () => {
+    it('resolves after the timeout, or when the controller stops being active', async () => {
       wait(20, [1])
       await time.advance(999)
       expect(done).to.equal(false)
@@ -349,7 +349,7 @@ describe('broker sessions', () => {
     })
   })
 
-  it('end forgets everything and leaves no timer, whatever was under way', async () => {
+  it('discards all state and cancels all timers on stop', async () => {
     sessions.started(1, 10)
     sessions.connected(1, 10)
     sessions.heartbeat(1, 10, 10)
@@ -364,7 +364,7 @@ describe('broker sessions', () => {
     expect(expired).to.deep.equal([])
   })
 
-  it('begin after end starts with new sessions, also if a broker registered in between', async () => {
+  it('starts with new sessions after a restart, even if a broker registered while it was stopped', async () => {
     sessions.end()
     sessions.started(1, 10)
     await time.advance(5_000)

@@ -1,4 +1,5 @@
-// Complete controllers on fake ports with a client, and fake brokers that register, send heartbeats and apply metadata.
+// A test fixture with complete controllers on fake ports, a client, and fake brokers that register, send heartbeats and
+// apply metadata.
 
 import { startController, type RunningController } from '../../controller/server.ts'
 import { loadConfig } from '../../src/config/config.ts'
@@ -26,7 +27,7 @@ export class ControllerBench {
     this.nodes = Array.from({ length: count }, (_unset, at) => new ControllerNode(this, at + 1, list, settings))
   }
 
-  /** Starts the controllers, and waits for an active one. */
+  /** Starts the controllers and waits until one of them is active. */
   async start(): Promise<this> {
     for (const node of this.nodes) await node.start()
     await this.active()
@@ -128,28 +129,28 @@ export class ControllerNode {
     this.server = await time.result(startController(config, this.ports))
   }
 
-  /** Stops the controller as SIGTERM does. */
+  /** Shuts the controller down gracefully, as SIGTERM does. */
   async stop(): Promise<void> {
     const { server } = this
     this.server = undefined
     if (server !== undefined) await this.#bench.time.result(server.close())
   }
 
-  /** Ends the controller as kill -9 does: it sends nothing more. Its timers still fire, without effect. */
+  /** Simulates kill -9. The controller sends nothing more; its timers still fire but have no effect. */
   async kill(): Promise<void> {
     this.#bench.network.kill(this.name)
     await this.stop()
   }
 }
 
-/** After `open` it sends heartbeats every 100 ms, and applies the metadata. It throws when there is a gap. */
+/** A broker that, after `open`, sends a heartbeat every 100 ms and applies metadata. It throws on a metadata gap. */
 export class FakeBroker {
   readonly id: number
   epoch = -1
   image: MetadataImage = EMPTY_IMAGE
   responses: WatchResponse[] = []
   closed: boolean | undefined
-  /** Fields of the next heartbeats. */
+  /** Overrides fields of subsequent heartbeats. */
   heartbeatFields: Partial<WatchRequest> = {}
   readonly #bench: ControllerBench
   readonly #network: Network
@@ -167,7 +168,7 @@ export class FakeBroker {
     return this.responses.at(-1)
   }
 
-  /** Starts a new process of this broker. */
+  /** Registers a new incarnation of this broker. */
   async register(on?: ControllerNode): Promise<void> {
     this.#incarnation++
     const peer = this.#network.dial((on ?? this.#bench.activeNode!).address)
@@ -212,7 +213,7 @@ export class FakeBroker {
     this.beat()
   }
 
-  /** Sends a heartbeat now, and the following ones at their interval. */
+  /** Sends a heartbeat now and schedules the next one. */
   beat(): void {
     if (this.#timer !== undefined) this.#bench.time.cancel(this.#timer)
     this.#stream!.send({
@@ -236,13 +237,13 @@ export class FakeBroker {
     })
   }
 
-  /** The process ends, which closes its connection. */
+  /** Simulates the exit of the process, which closes its connection. */
   kill(): void {
     this.#stream?.destroy('killed')
     this.#closed()
   }
 
-  /** The process is stopped, but its connection stays open. */
+  /** Simulates SIGSTOP: heartbeats stop, but the connection stays open. */
   freeze(): void {
     if (this.#timer !== undefined) this.#bench.time.cancel(this.#timer)
   }

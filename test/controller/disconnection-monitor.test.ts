@@ -1,4 +1,4 @@
-// What the active controller logs about brokers that cannot reach each other.
+// Tests what the active controller logs about brokers that cannot reach each other.
 
 import { expect } from 'chai'
 
@@ -9,7 +9,7 @@ import { FakeTime } from '../support/fake-time.ts'
 import { StateCluster } from './state/cluster.ts'
 
 describe('disconnection monitor', () => {
-  it('logs the brokers that name each other, once', async () => {
+  it('logs brokers that report each other as unreachable only once', async () => {
     const [time, logger, { image }] = [new FakeTime(), new FakeLogger(), new StateCluster().brokers(1, 2, 3)]
     const reports = new Map([
       [1, [2, 3]],

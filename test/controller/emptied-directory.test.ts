@@ -1,4 +1,4 @@
-// Controllers whose data directory was emptied, and the first start of a cluster.
+// Tests the first start of a cluster, and controllers whose data directory was emptied.
 
 import { expect } from 'chai'
 
@@ -19,14 +19,14 @@ describe('controllers with an emptied data directory', () => {
   }
   const canVote = () => bench.nodes.filter(({ running }) => running).map(({ driver }) => driver.status().canVote)
 
-  it('the first start waits for all controllers, and logs that; later starts need a majority', async () => {
+  it('the first start waits for all controllers and logs why, but later starts need only a majority', async () => {
     bench = new RaftBench(3)
     const [first, second, third] = bench.nodes
     await first!.start()
     await second!.start()
     await bench.time.advance(20_000)
     expect(bench.leader).to.equal(undefined)
-    const warnings = first!.ports.logger.lines.filter(({ text }) => text === 'no vote yet')
+    const warnings = first!.ports.logger.lines.filter(({ text }) => text === 'controller is not a voter yet')
     expect(warnings.length).to.equal(2)
     expect(warnings[0]!.fields).to.include({ unheard: '3', replaced: '' })
     await third!.start()
@@ -53,13 +53,13 @@ describe('controllers with an emptied data directory', () => {
     }
   })
 
-  it('an emptied follower gets the whole log from the leader, and may vote again', async () => {
+  it('an emptied follower receives the entire log from the leader and becomes a voter again', async () => {
     bench = await new RaftBench(3, { snapshotEntries: 5 }).start()
     const leader = await bench.elected()
     for (const word of ['a', 'b', 'c', 'd', 'e', 'f', 'g']) await bench.commit(word)
     const [follower, other] = bench.others(leader)
     await lost(follower!)
-    await bench.time.until('it may vote', () => follower!.driver.status().canVote)
+    await bench.time.until('the follower is a voter', () => follower!.driver.status().canVote)
     expect(bench.leader).to.equal(leader)
     expect(follower!.applied).to.deep.equal(leader.applied)
     await leader.powerLoss()
@@ -73,7 +73,7 @@ describe('controllers with an emptied data directory', () => {
     const leader = await bench.elected()
     await bench.commit('a')
     await lost(leader)
-    await bench.time.until('it may vote', () => leader.driver.status().canVote)
+    await bench.time.until('the former leader is a voter', () => leader.driver.status().canVote)
     expect(leader.applied).to.deep.equal(['a'])
     await bench.commit('b')
   })
@@ -98,7 +98,7 @@ describe('controllers with an emptied data directory', () => {
     for (const { applied } of bench.nodes) expect(applied).to.deep.equal(['a', 'b', 'c'])
   })
 
-  it('of five, two may be emptied at once', async () => {
+  it('two of five controllers can be emptied at the same time', async () => {
     bench = await new RaftBench(5).start()
     const leader = await bench.elected()
     await bench.commit('a')
@@ -121,7 +121,7 @@ describe('controllers with an emptied data directory', () => {
     await emptied!.powerLoss()
     await emptied!.start()
     await bench.time.advance(5_000)
-    // The leader cannot keep its leadership either: it hears no majority of stores that may vote.
+    // The leader must step down too, because it has no contact with a majority of voting stores.
     expect(canVote()).to.deep.equal([1, 2, 3].filter((id) => id !== other!.id).map((id) => id !== emptied!.id))
     expect(bench.leader).to.equal(undefined)
     await other!.start()

@@ -1,5 +1,5 @@
-// Commands with request ids during random failovers of the controller: each is carried out once, and every attempt gets
-// the reply of the one that was committed.
+// Tests commands with request ids under random controller failovers. Each command must be executed once, and every
+// attempt must get the reply of the attempt that was committed.
 
 import { expect } from 'chai'
 
@@ -19,7 +19,7 @@ const turn = () =>
     setImmediate(resolve)
   })
 
-/** Three controllers on one log, which has the leader's entries. Entries before `committed` are never truncated. */
+/** Three controllers that share the leader's log. Entries before `committed` are never truncated. */
 class Quorum {
   readonly log: CommittedEntry[] = new StateCluster().brokers(1, 2, 3).log.map(({ offset, records }) => ({
     index: offset,
@@ -29,7 +29,7 @@ class Quorum {
   committed = this.log.length
   term = 0
   leader = 0
-  /** Applied entries, and the newest term known, by node id − 1. */
+  /** The number of applied entries and the latest known term of each node, indexed by node id − 1. */
   readonly applied = [0, 0, 0]
   readonly knows = [0, 0, 0]
   readonly nodes = [1, 2, 3].map(
@@ -41,7 +41,7 @@ class Quorum {
         queueMax: 100,
         addressOf: () => 'c:1',
         propose: (data) => {
-          // A deposed leader that does not know it yet appends to its own log only, and those entries are lost.
+          // A leader that has not noticed that it was deposed appends only to its own log, and those entries are lost.
           if (this.leader === id) this.log.push({ index: this.log.length + 1, term: this.term, data })
           return true
         },
@@ -54,7 +54,7 @@ class Quorum {
       })
   )
 
-  /** `kept`: number of uncommitted entries that the new leader has. */
+  /** Elects a new leader, which has the first `kept` uncommitted entries. */
   elect(id: number, kept: number): void {
     this.log.length = Math.min(this.log.length, this.committed + kept)
     this.term++
@@ -83,14 +83,14 @@ class Quorum {
 }
 
 describe('controllers during failovers', () => {
-  it('carry each command out once and answer it once', async () => {
+  it('execute each command exactly once and give every attempt the same reply', async () => {
     let unanswered = 0
     for (let seed = 1; seed <= SEEDS; seed++) {
       const random = seeded(seed)
       const below = (bound: number) => Math.floor(random() * bound)
       const quorum = new Quorum()
       let [submitted, answered] = [0, 0]
-      /** Sends the command to one controller after the other, as a client without a response does. */
+      /** Sends the command to each controller in turn, like a client that gets no response. */
       const insist = async <C extends Command>(command: C, requestId: string): Promise<ReplyOf<C['kind']>> => {
         for (;;) {
           await turn()

@@ -1,4 +1,4 @@
-// Checks when leaderships leave a broker whose volume is full: only if another replica has had space for a while.
+// Tests that leadership leaves a broker with a full disk only if another replica has had space for a while.
 
 import { expect } from 'chai'
 
@@ -20,7 +20,7 @@ function bench() {
     graceMs: 20,
     onHeartbeat: () => {},
     expire: () => {
-      /* nobody is silent here */
+      /* No session expires in these tests. */
     }
   })
   const rebalancer = new PreferredLeaderRebalancer({
@@ -29,7 +29,7 @@ function bench() {
     delayMs: 0,
     image: () => EMPTY_IMAGE,
     rebalance: () => {
-      /* never asked */
+      /* Never called in these tests. */
     },
     fullFor: (ms) => sessions.fullFor(ms),
     fullWithin: (ms) => sessions.fullWithin(ms),
@@ -44,7 +44,7 @@ function bench() {
   sessions.begin()
   rebalancer.begin()
   for (const id of [1, 2, 3]) sessions.started(id, 10)
-  /** Sends heartbeats for `ms`, in which these brokers report a full volume. */
+  /** Sends heartbeats for `ms` milliseconds, in which the given brokers report a full disk. */
   const beat = async (full: readonly number[], ms: number) => {
     for (let passed = 0; passed < ms; passed += 100) {
       for (const id of [1, 2, 3]) {
@@ -57,8 +57,8 @@ function bench() {
   return { moves, beat }
 }
 
-describe('full brokers', () => {
-  it('lose their leaderships after two seconds when others have space', async () => {
+describe('brokers with a full disk', () => {
+  it('lose leadership after two seconds when other brokers have space', async () => {
     const { moves, beat } = bench()
     await beat([2], 1_900)
     expect(moves).to.deep.equal([])
@@ -66,7 +66,7 @@ describe('full brokers', () => {
     expect(moves[0]).to.equal('2 to 1,3')
   })
 
-  it('keep their leaderships when they share a volume, in whatever order they report it full or free', async () => {
+  it('keep leadership when they share a disk, regardless of the order in which they report it full or free', async () => {
     const { moves, beat } = bench()
     await beat([1], 1_000)
     await beat([1, 3], 500)

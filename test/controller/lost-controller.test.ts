@@ -1,4 +1,4 @@
-// Requests that change nothing are repeated when the controller that ran them is lost.
+// Tests that read-only requests are retried when the controller that is handling them is lost.
 
 import { expect } from 'chai'
 
@@ -21,10 +21,10 @@ const TIMEOUT_MS = 5_000
 const caller = { principal: ANONYMOUS, timeoutMs: TIMEOUT_MS }
 const never = () =>
   new Promise<never>(() => {
-    /* it dies before */
+    /* The controller dies before it responds. */
   })
 
-describe('a controller lost during a call', () => {
+describe('a controller lost during a request', () => {
   let time: FakeTime
   let network: FakeNetwork
 
@@ -36,7 +36,7 @@ describe('a controller lost during a call', () => {
 
   const serve = (node: string, ...handlers: readonly Handler[]) => network.node(node).listen(`${node}:1`, handlers)
 
-  it('a broker repeats the request at the next one, unless it may have changed something', async () => {
+  it('a broker retries the request on the next controller, unless it may have changed something', async () => {
     const topics = () => Promise.resolve({ topics: [] })
     await serve('second', unary(listTopics, topics), unary(createTopics, topics))
     const link = new ControllerLink({
@@ -60,7 +60,7 @@ describe('a controller lost during a call', () => {
     expect(await time.result(created)).to.include({ name: 'NETWORK_EXCEPTION' })
   })
 
-  it('a standby that forwarded the request answers it when it becomes active', async () => {
+  it('a standby that forwarded the request handles it itself after becoming active', async () => {
     const controller = {
       isActive: false,
       notController: () => ({

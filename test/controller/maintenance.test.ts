@@ -1,5 +1,5 @@
-// The background work of the active controller, on a Raft log that commits at once: which commands it submits by itself
-// and when, and the effect on the leader of a topic.
+// Tests the background tasks of the active controller on a Raft log that commits immediately: which commands it submits
+// and when, and how they affect the leader of a topic.
 
 import { expect } from 'chai'
 
@@ -16,21 +16,21 @@ import { creation, newTopic, registration } from './state/cluster.ts'
 
 const SESSION_MS = 600
 const REBALANCE_MS = 2_000
-/** Time between two checks of the sessions, ms. */
+/** The interval between session checks, in milliseconds. */
 const CHECK_MS = 50
 const HEARTBEAT_MS = 100
 
 class Bench {
   readonly time = new FakeTime()
   readonly logger = new FakeLogger()
-  /** Kinds of the commands that this controller submitted to itself. */
+  /** The kinds of the commands that the maintenance tasks have submitted. */
   readonly submitted: string[] = []
   readonly metrics = new Map<string, number>()
   readonly controller: ActiveController
   readonly maintenance: Maintenance
-  /** Storage of each broker that sends heartbeats. */
+  /** The storage state of each broker that sends heartbeats. */
   readonly beating = new Map<number, BrokerStorage>()
-  /** False: entries are not committed. */
+  /** If false, proposed entries are not committed. */
   commits = true
   readonly #log: CommittedEntry[] = []
   #committed = 0
@@ -104,7 +104,7 @@ class Bench {
     })
   }
 
-  /** Commits only the next entry. The others are lost in a failover. */
+  /** Commits only the next entry, and loses the remaining entries in a failover. */
   async failOverAfterOneEntry(): Promise<void> {
     expect(this.#log.length - this.#committed, 'uncommitted entries').to.be.above(1)
     this.#log.length = this.#committed + 1
@@ -143,7 +143,7 @@ class Bench {
     await time.result(controller.submit({ kind: 'unfenceBroker', brokerId: id, brokerEpoch }))
   }
 
-  /** Brokers 1 to 3, and topic `t` of one partition on them, which broker 1 leads. */
+  /** Creates brokers 1 to 3 and a topic `t` with one partition on all of them, led by broker 1. */
   async cluster(): Promise<this> {
     await this.elect()
     for (const id of [1, 2, 3]) await this.join(id)
@@ -152,7 +152,7 @@ class Bench {
     return this
   }
 
-  /** Lets time pass while brokers send heartbeats. */
+  /** Advances time while the brokers send heartbeats. */
   async pass(ms: number): Promise<void> {
     for (let passed = 0; passed < ms; passed += HEARTBEAT_MS) {
       for (const [id, storage] of this.beating) {
@@ -174,7 +174,7 @@ class Bench {
     return this.controller.image.brokers.get(id)!.fenced
   }
 
-  /** Puts a broker that was fenced back into the ISR, as the leader of `t` would ask. */
+  /** Adds a previously fenced broker back to the ISR, as the leader of `t` would. */
   async rejoin(id: number): Promise<void> {
     await this.join(id)
     const { controller, time } = this
@@ -198,7 +198,7 @@ class Bench {
 }
 
 describe('controller maintenance', () => {
-  it('gives a new cluster its id, once', async () => {
+  it('assigns the id of a new cluster only once', async () => {
     const bench = await new Bench().elect()
     expect(bench.controller.image.clusterId).to.equal('c')
     await bench.depose()
@@ -214,7 +214,7 @@ describe('controller maintenance', () => {
   })
 
   describe('a failover between the entries of one command', () => {
-    /** Broker 1 is the only replica of more partitions than one entry can change, since their topic ids are long. */
+    /** Makes broker 1 the only replica of more partitions than one entry can change, by using long topic ids. */
     async function largeBroker() {
       const bench = await new Bench().elect()
       await bench.join(1)
@@ -261,7 +261,7 @@ describe('controller maintenance', () => {
     }
   })
 
-  describe('brokers that fall silent together', () => {
+  describe('brokers whose heartbeats stop at the same time', () => {
     async function allSilent() {
       const bench = await new Bench().cluster()
       const storage = bench.beating.get(1)!
@@ -302,7 +302,7 @@ describe('controller maintenance', () => {
       expect(bench.isr).to.deep.equal([2])
     })
 
-    it('leave the ISR with the next heartbeat of a member that was only late', async () => {
+    it('leave the ISR on the next heartbeat of a member that was merely late', async () => {
       const bench = await new Bench().cluster()
       const storage = bench.beating.get(1)!
       await bench.pass(2 * SESSION_MS)
@@ -326,7 +326,7 @@ describe('controller maintenance', () => {
       expect([bench.submitted, bench.isr]).to.deep.equal([['fenceBroker'], [2, 3]])
     })
 
-    it('fences a silent broker after the session timeout, and moves its leaderships', async () => {
+    it('fences a silent broker after the session timeout, and moves leadership away from it', async () => {
       const bench = await new Bench().cluster()
       await bench.pass(1_000)
       bench.beating.delete(1)
@@ -352,13 +352,13 @@ describe('controller maintenance', () => {
       expect(bench.metrics.get('weir_broker_fences_total')).to.equal(1)
     })
 
-    it('submits a command again when it was refused', async () => {
+    it('resubmits a command that was rejected', async () => {
       const bench = await new Bench({}, 1).cluster()
       bench.commits = false
       const other = bench.controller.submit({ kind: 'drainBroker', brokerId: 3 })
       bench.beating.delete(1)
       await bench.pass(1_000)
-      expect(bench.logger.lines.find(({ text }) => text === 'own decision not taken')?.fields).to.include({
+      expect(bench.logger.lines.find(({ text }) => text === 'maintenance command rejected')?.fields).to.include({
         code: 'THROTTLING_QUOTA_EXCEEDED'
       })
       bench.commits = true
@@ -368,7 +368,7 @@ describe('controller maintenance', () => {
       expect(bench.isFenced(1)).to.equal(true)
     })
 
-    it('gives every broker a whole session timeout when this controller becomes active', async () => {
+    it('gives every broker a full session timeout when this controller becomes active', async () => {
       const bench = await new Bench().cluster()
       await bench.depose()
       bench.beating.clear()
@@ -380,7 +380,7 @@ describe('controller maintenance', () => {
       expect([1, 2, 3].map((id) => bench.isFenced(id))).to.deep.equal([true, true, true])
     })
 
-    it('does nothing more once another controller is active', async () => {
+    it('stops once another controller is active', async () => {
       const bench = await new Bench().cluster()
       await bench.depose()
       await bench.pass(10_000)
@@ -411,7 +411,7 @@ describe('controller maintenance', () => {
   })
 
   describe('preferred leaders', () => {
-    /** Broker 1 was fenced and is back in the ISR; broker 2 leads. */
+    /** Sets up a state in which broker 2 leads, and broker 1 is back in the ISR after being fenced. */
     const afterRestart = async (more: Partial<MaintenanceDependencies> = {}): Promise<Bench> => {
       const bench = await new Bench(more).cluster()
       bench.beating.delete(1)
@@ -421,16 +421,17 @@ describe('controller maintenance', () => {
       return bench
     }
 
-    it('get their leaderships back after the delay, not before', async () => {
+    it('regain leadership only after the delay', async () => {
       const bench = await afterRestart()
       await bench.pass(REBALANCE_MS - HEARTBEAT_MS)
       expect(bench.leader).to.equal(2)
-      // Seen unfenced by the next check, and ready by the one after the delay: each comes a quarter of the delay later.
+      // Checks run every quarter of the delay. One check must see the broker unfenced, and another must follow the
+      // delay.
       await bench.pass(REBALANCE_MS / 2 + HEARTBEAT_MS)
       expect(bench.leader).to.equal(1)
     })
 
-    it('wait for the whole delay again when they restart', async () => {
+    it('wait for the full delay again after a restart', async () => {
       const bench = await afterRestart()
       await bench.pass(REBALANCE_MS / 2)
       await bench.rejoin(1)
@@ -438,22 +439,22 @@ describe('controller maintenance', () => {
       expect(bench.leader).to.equal(2)
     })
 
-    it('get nothing back when the delay is 0', async () => {
+    it('do not regain leadership when the delay is 0', async () => {
       const bench = await afterRestart({ rebalanceDelayMs: 0 })
       await bench.pass(60_000)
       expect(bench.leader).to.equal(2)
     })
   })
 
-  describe('brokers with a full volume', () => {
+  describe('brokers with a full disk', () => {
     const full = { full: true, replicasMax: 0, failedReplicas: 0, damaged: [] }
     const free = { full: false, replicasMax: 0, failedReplicas: 0, damaged: [] }
 
-    it('lose their leaderships after 2 s, to a broker that has space', async () => {
+    it('lose leadership after 2 s to a broker that has space', async () => {
       const bench = await new Bench().cluster()
       bench.beating.set(1, full)
       await bench.pass(1_000)
-      // Broker 2 is the next in order, but its volume has just become full, too.
+      // Broker 2 is next in order, but its disk has just become full too.
       bench.beating.set(2, full)
       await bench.pass(900)
       expect(bench.leader).to.equal(1)
@@ -461,14 +462,14 @@ describe('controller maintenance', () => {
       expect(bench.leader).to.equal(3)
     })
 
-    it('keep them when no other replica has space', async () => {
+    it('keep leadership when no other replica has space', async () => {
       const bench = await new Bench().cluster()
       for (const id of [1, 2, 3]) bench.beating.set(id, full)
       await bench.pass(10_000)
       expect(bench.leader).to.equal(1)
     })
 
-    it('get them back once they have had space for the delay', async () => {
+    it('regain leadership once they have had space for the rebalance delay', async () => {
       const bench = await new Bench().cluster()
       bench.beating.set(1, full)
       await bench.pass(10_000)

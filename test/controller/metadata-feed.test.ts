@@ -1,4 +1,4 @@
-// The feed of committed metadata: every reader sees every record once, in order, or begins with an image.
+// Tests the metadata feed. Every reader must receive each record once and in order, or start from a full image.
 
 import { expect } from 'chai'
 
@@ -10,7 +10,7 @@ import type { MetadataRecord } from '../../src/metadata/records.ts'
 
 const topic = (name: string): MetadataRecord => ({ kind: 'topic', topicId: name.padEnd(32, '-'), name })
 
-/** A feed of the records that commands write, with the image at each offset. */
+/** A feed of the records that commands produce, along with the image at each offset. */
 class Source {
   image: MetadataImage = { ...EMPTY_IMAGE, offset: 0 }
   readonly feed: MetadataFeed
@@ -26,13 +26,13 @@ class Source {
     this.feed.append(joinRecords(records.map(encodeRecord)), this.image)
   }
 
-  /** Creates `count` topics, each in an entry of its own. */
+  /** Creates `count` topics, each in a separate entry. */
   topics(count: number): void {
     for (let at = 0; at < count; at++) this.commit(topic(`t${this.image.offset + 1}`))
   }
 }
 
-/** A reader that applies what it gets, as a broker does. It throws when there is a gap. */
+/** A reader that applies the records it receives, as a broker does. It throws on a gap. */
 class Reader {
   image: MetadataImage
   readonly batches: FeedBatch[] = []
@@ -63,7 +63,7 @@ const same = (a: MetadataImage, b: MetadataImage) => {
 }
 
 describe('metadata feed', () => {
-  it('gives a new reader an image, then the records after it', () => {
+  it('sends a new reader a full image, followed by later records', () => {
     const source = new Source()
     source.topics(3)
     const reader = new Reader(source)
@@ -75,7 +75,7 @@ describe('metadata feed', () => {
     same(reader.image, source.image)
   })
 
-  it('gives a reader whose offset is within the ring only the missing records', () => {
+  it('sends only the missing records to a reader whose offset is within the ring', () => {
     const source = new Source()
     source.topics(2)
     const then = source.image
@@ -90,7 +90,7 @@ describe('metadata feed', () => {
     ['entries', { ringEntriesMax: 4 }],
     ['bytes', { ringBytesMax: 4 * 45 }]
   ] as const) {
-    it(`gives an image to a reader whose offset is before the ring, which is limited by ${what}`, () => {
+    it(`sends a full image to a reader whose offset was evicted by the limit on ${what}`, () => {
       const source = new Source(limits)
       const images = [source.image]
       for (let at = 0; at < 10; at++) {
@@ -121,7 +121,7 @@ describe('metadata feed', () => {
     same(reader.image, source.image)
   })
 
-  it('ends a batch at its size limit, but never within an entry', () => {
+  it('cuts a batch at its size limit, but never within an entry', () => {
     const source = new Source({ batchBytes: 1 })
     source.commit(topic('a'), topic('b'))
     source.commit(topic('c'), topic('d'))
@@ -140,7 +140,7 @@ describe('metadata feed', () => {
     expect(reader.image.offset).to.equal(1)
   })
 
-  it('stops at a full reader and goes on without a gap', () => {
+  it('pauses for a blocked reader and resumes without a gap', () => {
     const source = new Source()
     const slow = new Reader(source, source.image)
     const quick = new Reader(source, source.image)
@@ -159,7 +159,7 @@ describe('metadata feed', () => {
     same(slow.image, source.image)
   })
 
-  it('gives a reader that was full for too long an image', () => {
+  it('sends a full image to a reader that was blocked for too long', () => {
     const source = new Source({ ringEntriesMax: 3 })
     const reader = new Reader(source, source.image)
     reader.full = true
@@ -186,7 +186,7 @@ describe('metadata feed', () => {
     expect(third.batches[0]!.records.length).to.equal(6)
   })
 
-  it('gives every reader an image after a snapshot was restored, also one within the old ring', () => {
+  it('sends every reader a full image after a snapshot is restored, even a reader within the old ring', () => {
     const source = new Source()
     source.topics(5)
     const then = source.image
@@ -200,7 +200,7 @@ describe('metadata feed', () => {
     same(reader.image, source.image)
   })
 
-  it('gives a closed reader nothing more', () => {
+  it('sends nothing to a closed reader', () => {
     const source = new Source()
     const reader = new Reader(source, source.image)
     reader.reader.close()
@@ -209,9 +209,9 @@ describe('metadata feed', () => {
     expect(reader.batches).to.deep.equal([])
   })
 
-  it('refuses entries behind a gap, and readers beyond the last offset', () => {
+  it('rejects an entry after a gap, and a reader beyond the last offset', () => {
     const source = new Source()
     expect(() => source.feed.append(new Uint8Array(0), { ...source.image, offset: 5 })).to.throw('feed entry 5')
-    expect(() => source.feed.open(3, () => true)).to.throw('reader at 3')
+    expect(() => source.feed.open(3, () => true)).to.throw('reader offset 3')
   })
 })

@@ -1,5 +1,5 @@
-// Every admin request arrives at the active controller with the principal of its client, whichever listener of a broker
-// it came through.
+// Tests that every admin request reaches the active controller with its client's principal, regardless of which broker
+// listener received it.
 
 import { expect } from 'chai'
 
@@ -59,7 +59,7 @@ describe('the principal of an admin request', () => {
     await startController('active', true)
   })
 
-  /** Records the sender of every call, and refuses the call. */
+  /** Records the caller of every request, and rejects the request. */
   const startController = (name: string, isActive: boolean) => {
     const controller = {
       isActive,
@@ -102,7 +102,7 @@ describe('the principal of an admin request', () => {
       { brokerId: 1, brokerEpoch: () => brokerEpoch }
     )
 
-  it('arrives from the gRPC listener, for every method', async () => {
+  it('is forwarded by the gRPC listener for every method', async () => {
     const caller: Caller = {
       principal: ALICE,
       peer: 'app',
@@ -121,7 +121,7 @@ describe('the principal of an admin request', () => {
     expect(arrived).to.deep.equal(Object.values(methods.admin).map(({ path }) => ({ path, principal: ALICE })))
   })
 
-  it('arrives from the Kafka listener, for every API that the controller carries out', async () => {
+  it('is forwarded by the Kafka listener for every API that the controller handles', async () => {
     const send = await connectToKafkaListener()
     const named = { name: 'a', topicId: '0'.repeat(32) }
     const resources = [{ resourceType: 2, resourceName: 'a', configs: [] }]
@@ -160,7 +160,7 @@ describe('the principal of an admin request', () => {
     )
   })
 
-  /** Sends requests on a connection whose client is Alice. */
+  /** Sends requests on a connection that is authenticated as Alice. */
   const connectToKafkaListener = async () => {
     let connection: ConnectionHandlers | undefined
     const tcp: Ports['tcp'] = {
@@ -215,13 +215,13 @@ describe('the principal of an admin request', () => {
     return arrived.at(-1)!.principal
   }
 
-  it('arrives through a standby', async () => {
+  it('is forwarded by a standby', async () => {
     await startController('standby', false)
     const asked = callsOfBroker('standby').listTopics({}, { principal: ALICE, timeoutMs: TIMEOUT_MS })
     expect(await principalAtController(asked)).to.equal(ALICE)
   })
 
-  it('is accepted from registered brokers only, and is anonymous otherwise', async () => {
+  it('is trusted only from registered brokers, and is anonymous otherwise', async () => {
     for (const epoch of [-1, EPOCH - 1, EPOCH + 1]) {
       brokerEpoch = epoch
       const asked = callsOfBroker().listTopics({}, { principal: ALICE, timeoutMs: TIMEOUT_MS })

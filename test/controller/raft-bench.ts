@@ -1,5 +1,5 @@
-// Raft voters without metadata. Each has the real driver, transport and store on fake ports, and a list of strings as
-// its state machine.
+// A test fixture of Raft voters without metadata. Each voter runs the real driver, transport and store on fake ports,
+// and uses a list of strings as its state machine.
 
 import type { CommittedEntry, Leadership } from '../../controller/active-controller.ts'
 import { RaftDriver, type RaftDriverDependencies } from '../../controller/raft-driver.ts'
@@ -35,7 +35,7 @@ export class RaftBench {
     return this.nodes[id - 1]!
   }
 
-  /** The leader of the newest term that any node knows. */
+  /** The running leader with the highest term, if any. */
   get leader(): Voter | undefined {
     return this.nodes
       .filter(({ running, leads }) => running && leads)
@@ -43,7 +43,7 @@ export class RaftBench {
   }
 
   async elected(): Promise<Voter> {
-    await this.time.until('somebody leads', () => this.leader !== undefined)
+    await this.time.until('a leader is elected', () => this.leader !== undefined)
     return this.leader!
   }
 
@@ -56,11 +56,15 @@ export class RaftBench {
     for (const other of this.others(node)) this.network.cut(node.name, other.name)
   }
 
-  /** Proposes an entry on the leader, and waits until all running nodes, or those in `on`, have applied it. */
+  /**
+   * Proposes an entry on the leader, and waits until the nodes in `on` (default: all running nodes) have applied it.
+   */
   async commit(content: string, on: readonly Voter[] = this.nodes.filter(({ running }) => running)): Promise<void> {
     const leader = await this.elected()
-    if (!leader.driver.propose(bytes(content))) throw new Error(`${leader.name} took no proposal`)
-    await this.time.until(`${content} is everywhere`, () => on.every(({ applied }) => applied.includes(content)))
+    if (!leader.driver.propose(bytes(content))) throw new Error(`${leader.name} rejected the proposal`)
+    await this.time.until(`${content} is applied on all nodes`, () =>
+      on.every(({ applied }) => applied.includes(content))
+    )
   }
 
   async stop(): Promise<void> {
@@ -76,7 +80,7 @@ export class Voter {
   readonly #bench: RaftBench
   readonly #voters: readonly number[]
   readonly #options: DriverOptions
-  /** Of this run. */
+  /** The fields below are reset on every start. */
   ports!: FakePorts
   driver!: RaftDriver
   transport!: RaftTransport
@@ -84,7 +88,7 @@ export class Voter {
   leadership: Leadership = { leaderId: -1, term: 0 }
   applied: string[] = []
   running = false
-  /** Changes written in this run, and messages sent, by index of the run. */
+  /** The changes saved and the messages sent since the last start. */
   saves: Change[] = []
   sent: Message[] = []
   restores = 0
@@ -193,7 +197,7 @@ export class Voter {
     this.running = true
   }
 
-  /** Stops the node as SIGTERM does, without a leadership transfer. */
+  /** Shuts the node down gracefully, without a leadership transfer. */
   async stop(): Promise<void> {
     this.running = false
     this.transport.close()
@@ -202,7 +206,7 @@ export class Voter {
     await this.#bench.time.result(this.store.close())
   }
 
-  /** Ends the node as a power loss does: what was not synced is lost. */
+  /** Simulates a power loss, which discards all unsynced writes. */
   async powerLoss(): Promise<void> {
     this.running = false
     this.#bench.network.kill(this.name)

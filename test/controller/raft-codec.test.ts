@@ -1,4 +1,4 @@
-// Encoding of Raft messages. A snapshot is only received when all its chunks arrive in order.
+// Tests the encoding of Raft messages. A snapshot is delivered only if all its chunks arrive in order.
 
 import { expect } from 'chai'
 
@@ -15,7 +15,7 @@ import { methods } from '../../src/rpc/protos.ts'
 
 const CHUNK_BYTES = 256 * 1024
 
-/** Encodes and decodes a message, as a stream does. */
+/** Encodes and decodes messages, as a stream does. */
 function carried(messages: readonly RaftMessage[]): readonly RaftMessage[] {
   const { exchange } = methods.raft
   return exchange.decodeRequest(exchange.encodeRequest({ hello: null, messages, nearlyFull: false })).messages
@@ -26,7 +26,7 @@ function snapshotOf(bytes: number, index = 7): SnapshotMessage {
   return snapshotMessage(1, 2, 5, { index, term: 4, data })
 }
 
-/** The messages that a receiver decodes from these chunks. */
+/** Returns the messages that a receiver decodes from `chunks`. */
 function received(chunks: readonly RaftMessage[]): Message[] {
   const assembly = new SnapshotAssembly()
   return carried(chunks)
@@ -37,7 +37,7 @@ function received(chunks: readonly RaftMessage[]): Message[] {
 describe('raft codec', () => {
   for (const kind of MESSAGE_KINDS) {
     if (kind === 'snapshot') continue
-    it(`carries ${kind} unchanged`, () => {
+    it(`round-trips a ${kind} message`, () => {
       const data = Uint8Array.of(1, 2, 3)
       const message = plainMessage(kind, 1, 2, 2 ** 53 - 1, {
         index: 2 ** 40,
@@ -70,14 +70,14 @@ describe('raft codec', () => {
     expect(message!.entries[0]!.data.buffer.byteLength).to.equal(3)
   })
 
-  it('ignores a message kind of a later release', () => {
+  it('ignores a message kind from a newer release', () => {
     const [encoded] = encodeMessage(plainMessage('heartbeat', 1, 2, 1))
     expect(decodeMessage({ ...encoded!, kind: 'gossip' }, new SnapshotAssembly())).to.equal(undefined)
   })
 
   describe('snapshots', () => {
     for (const bytes of [0, 1, CHUNK_BYTES - 1, CHUNK_BYTES, CHUNK_BYTES + 1, 3 * CHUNK_BYTES]) {
-      it(`of ${bytes} bytes arrive whole`, () => {
+      it(`of ${bytes} bytes arrive intact`, () => {
         const message = snapshotOf(bytes)
         const chunks = encodeMessage(message)
         expect(chunks.length).to.equal(Math.max(1, Math.ceil(bytes / CHUNK_BYTES)))
@@ -90,16 +90,16 @@ describe('raft codec', () => {
     const parts = () => encodeMessage(snapshotOf(3 * CHUNK_BYTES + 5))
     const wrongs: readonly [string, (chunks: RaftMessage[]) => RaftMessage[]][] = [
       ['a chunk is missing', ([a, , c, d]) => [a!, c!, d!]],
-      ['the first is missing', ([, b, c, d]) => [b!, c!, d!]],
-      ['the last is missing', ([a, b, c]) => [a!, b!, c!]],
-      ['two are swapped', ([a, b, c, d]) => [a!, c!, b!, d!]],
-      ['one comes twice', ([a, b, c, d]) => [a!, b!, b!, c!, d!]],
+      ['the first chunk is missing', ([, b, c, d]) => [b!, c!, d!]],
+      ['the last chunk is missing', ([a, b, c]) => [a!, b!, c!]],
+      ['two chunks are swapped', ([a, b, c, d]) => [a!, c!, b!, d!]],
+      ['a chunk is duplicated', ([a, b, c, d]) => [a!, b!, b!, c!, d!]],
       [
-        'one is of another snapshot',
+        'a chunk belongs to another snapshot',
         ([a, , c, d]) => [a!, encodeMessage(snapshotOf(3 * CHUNK_BYTES + 5, 8))[1]!, c!, d!]
       ],
       [
-        'the last is too long',
+        'the last chunk is too long',
         ([a, b, c, d]) => [
           a!,
           b!,
@@ -111,7 +111,7 @@ describe('raft codec', () => {
         ]
       ],
       [
-        'the last is too short',
+        'the last chunk is too short',
         ([a, b, c, d]) => [
           a!,
           b!,
@@ -123,14 +123,14 @@ describe('raft codec', () => {
         ]
       ],
       [
-        'it claims to be larger than any',
+        'the declared size exceeds the limit',
         ([a, b, c, d]) =>
           [a!, b!, c!, d!].map((chunk) => ({
             ...chunk,
             snapshot: { ...chunk.snapshot!, totalBytes: 2 ** 31 }
           }))
       ],
-      ['it carries no chunk', ([a]) => [{ ...a!, snapshot: null }]]
+      ['the message has no chunk', ([a]) => [{ ...a!, snapshot: null }]]
     ]
     for (const [what, change] of wrongs) {
       it(`are dropped when ${what}`, () => {
@@ -138,7 +138,7 @@ describe('raft codec', () => {
       })
     }
 
-    it('arrive after an interrupted one', () => {
+    it('arrive after an interrupted snapshot', () => {
       const [a, b] = encodeMessage(snapshotOf(3 * CHUNK_BYTES, 8))
       expect(received([a!, b!, ...parts()])).to.deep.equal([snapshotOf(3 * CHUNK_BYTES + 5)])
     })

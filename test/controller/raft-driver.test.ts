@@ -1,4 +1,4 @@
-// The Raft driver of three voters: elections, replication, restarts, snapshots, failed writes and full volumes.
+// Tests the Raft driver with three voters: elections, replication, restarts, snapshots, failed writes and full disks.
 
 import { expect } from 'chai'
 
@@ -15,7 +15,7 @@ describe('raft driver', () => {
     bench = await new RaftBench(count, options).start()
     return bench.elected()
   }
-  /** Checks that no timer is left. */
+  /** Checks that no timer has leaked. */
   afterEach(async () => {
     await bench.stop()
     await bench.time.advance(0)
@@ -23,7 +23,7 @@ describe('raft driver', () => {
     expect(bench.network.open).to.equal(0)
   })
 
-  it('elects one leader within a few election timeouts, which all nodes know', async () => {
+  it('elects a single leader, known to all nodes, within a few election timeouts', async () => {
     const leader = await begin(3)
     expect(bench.time.monotonicMs() - 1_000).to.be.below(1_000)
     await bench.time.advance(200)
@@ -33,18 +33,18 @@ describe('raft driver', () => {
     expect(leader.leadership.term).to.equal(1)
   })
 
-  it('needs no election timeout for the first leader of a new cluster', async () => {
+  it('elects the first leader of a new cluster without waiting for an election timeout', async () => {
     await begin(3)
     expect(bench.time.monotonicMs() - 1_000).to.be.below(150)
   })
 
-  it('wakes an idle quorum little more than once for each heartbeat', async () => {
+  it('wakes an idle quorum about once per heartbeat', async () => {
     await begin(3)
     await bench.time.advance(500)
     let wakeUps = 0
     for (const timers of new Set(bench.nodes.map(({ ports }) => ports.timers))) {
       const after = timers.after.bind(timers)
-      // Shorter timers are those of the fake network.
+      // The shorter timers belong to the fake network.
       timers.after = (delayMs, fire) =>
         after(delayMs, () => {
           if (delayMs > 5) wakeUps++
@@ -62,7 +62,7 @@ describe('raft driver', () => {
     for (const { applied } of bench.nodes) expect(applied).to.deep.equal(words)
   })
 
-  it('writes the proposals of one turn with one sync', async () => {
+  it('writes the proposals of one event loop iteration with a single sync', async () => {
     const leader = await begin(3)
     await bench.commit('first')
     leader.saves = []
@@ -73,7 +73,7 @@ describe('raft driver', () => {
     )
   })
 
-  it('does not write when only the commit index moved', async () => {
+  it('does not write when only the commit index changes', async () => {
     const leader = await begin(3)
     await bench.commit('a')
     await bench.time.advance(500)
@@ -87,7 +87,7 @@ describe('raft driver', () => {
     expect(leader.store.saved.commit).to.be.below(leader.driver.status().commit)
   })
 
-  it('writes nothing and sends heartbeats only when idle', async () => {
+  it('writes nothing and sends only heartbeats when idle', async () => {
     const leader = await begin(3)
     await bench.commit('a')
     await bench.time.advance(500)
@@ -97,11 +97,11 @@ describe('raft driver', () => {
     }
     await bench.time.advance(4_500)
     for (const node of bench.nodes) expect(node.saves).to.deep.equal([])
-    // One to each follower every 45 ms.
+    // Each follower gets one heartbeat every 45 ms.
     expect(leader.sent.map(({ kind }) => kind)).to.deep.equal(Array.from({ length: 200 }, () => 'heartbeat'))
   })
 
-  it('ends the node when a call from a stream breaks an invariant, although the stream contains errors', async () => {
+  it('shuts the node down when a call from a stream breaks an invariant, even though the stream catches errors', async () => {
     const leader = await begin(1)
     injectBug(RaftNode.prototype, 'leaderLost')
     expect(() => {
@@ -111,7 +111,7 @@ describe('raft driver', () => {
     expect(leader.ports.deaths).to.have.length(1)
   })
 
-  it('refuses proposals and transfers on a follower', async () => {
+  it('rejects proposals and transfers on a follower', async () => {
     const leader = await begin(3)
     await bench.time.advance(100)
     for (const node of bench.others(leader)) {
@@ -122,7 +122,7 @@ describe('raft driver', () => {
     expect(leader.driver.transfer(9)).to.equal(false)
   })
 
-  it('transfers leadership at once', async () => {
+  it('transfers leadership immediately', async () => {
     const leader = await begin(3)
     await bench.commit('a')
     const [next] = bench.others(leader)
@@ -134,7 +134,7 @@ describe('raft driver', () => {
     await bench.commit('b')
   })
 
-  it('survives the restart of every node at once, with everything committed', async () => {
+  it('keeps all committed entries when every node restarts at the same time', async () => {
     await begin(3)
     for (const word of ['a', 'b', 'c']) await bench.commit(word)
     const term = bench.leader!.leadership.term
@@ -153,7 +153,7 @@ describe('raft driver', () => {
     await bench.time.until('another leads', () => bench.leader !== undefined)
     await bench.commit('b')
     await leader.start()
-    await bench.time.until('it caught up', () => leader.applied.join() === 'a,b')
+    await bench.time.until('the node has caught up', () => leader.applied.join() === 'a,b')
   })
 
   it('an isolated leader steps down, and its uncommitted entries are lost', async () => {
@@ -161,14 +161,14 @@ describe('raft driver', () => {
     await bench.commit('a')
     bench.isolate(leader)
     expect(leader.driver.propose(bytes('lost'))).to.equal(true)
-    await bench.time.until('it gave up', () => !leader.leads)
+    await bench.time.until('the leader steps down', () => !leader.leads)
     expect(leader.driver.propose(bytes('x'))).to.equal(false)
     await bench.commit('b', bench.others(leader))
     bench.network.healAll()
-    await bench.time.until('it caught up', () => leader.applied.join() === 'a,b')
+    await bench.time.until('the node has caught up', () => leader.applied.join() === 'a,b')
   })
 
-  it('refuses proposals while the state machine is still in an earlier term', async () => {
+  it('rejects proposals while the state machine is still in an earlier term', async () => {
     const leader = await begin(3)
     await bench.commit('a')
     const { term } = leader.leadership
@@ -180,7 +180,7 @@ describe('raft driver', () => {
       })
     leader.driver.propose(bytes('b'))
     await bench.time.until('it writes', () => release !== undefined)
-    // During the write the node loses the leadership and wins it again.
+    // During the write, the node loses leadership and regains it.
     leader.driver.step([
       plainMessage('heartbeat', other!.id, leader.id, term + 1),
       plainMessage('timeout-now', other!.id, leader.id, term + 1),
@@ -226,7 +226,7 @@ describe('raft driver', () => {
   describe('snapshots', () => {
     const words = (count: number) => Array.from({ length: count }, (_unset, at) => `word ${at}`)
 
-    it('are taken after a number of entries, and the log keeps the last ones', async () => {
+    it('are taken after a number of entries, and the log keeps the most recent entries', async () => {
       const leader = await begin(1, { snapshotEntries: 50 })
       const all = words(1_300)
       for (const word of all) leader.driver.propose(bytes(word))
@@ -250,16 +250,16 @@ describe('raft driver', () => {
     it('are taken after a number of bytes', async () => {
       const leader = await begin(1, { snapshotBytes: 1_000 })
       await bench.commit('x'.repeat(990))
-      expect(leader.ports.logger.texts('info')).to.not.include('snapshot')
+      expect(leader.ports.logger.texts('info')).to.not.include('wrote metadata snapshot')
       await bench.commit('y'.repeat(10))
       await bench.time.settle()
-      expect(leader.ports.logger.texts('info').filter((line) => line === 'snapshot').length).to.equal(1)
+      expect(leader.ports.logger.texts('info').filter((line) => line === 'wrote metadata snapshot').length).to.equal(1)
       await bench.commit('z'.repeat(990))
       await bench.time.settle()
-      expect(leader.ports.logger.texts('info').filter((line) => line === 'snapshot').length).to.equal(1)
+      expect(leader.ports.logger.texts('info').filter((line) => line === 'wrote metadata snapshot').length).to.equal(1)
     })
 
-    it('do not hold up commits while they are written', async () => {
+    it('do not block commits while they are written', async () => {
       const leader = await begin(3, { snapshotEntries: 3 })
       let release: (() => void) | undefined
       let begun = 0
@@ -272,12 +272,12 @@ describe('raft driver', () => {
         return compactTo(snapshot, keepFrom)
       }
       for (const word of words(20)) await bench.commit(word)
-      expect(leader.ports.logger.texts('info')).to.not.include('snapshot')
+      expect(leader.ports.logger.texts('info')).to.not.include('wrote metadata snapshot')
       expect(bench.leader).to.equal(leader)
       expect(begun).to.equal(1)
       release!()
       await bench.time.settle()
-      expect(leader.ports.logger.texts('info')).to.include('snapshot')
+      expect(leader.ports.logger.texts('info')).to.include('wrote metadata snapshot')
     })
 
     it('are sent to a follower that needs compacted entries', async () => {
@@ -289,21 +289,21 @@ describe('raft driver', () => {
       for (const word of all) leader.driver.propose(bytes(word))
       await bench.time.until('all are applied', () => other!.applied.length === all.length + 1)
       await slow!.start()
-      await bench.time.until('it caught up', () => slow!.applied.length === all.length + 1)
+      await bench.time.until('the follower has caught up', () => slow!.applied.length === all.length + 1)
       expect(slow!.restores).to.equal(1)
       await bench.commit('b')
       expect(slow!.applied).to.deep.equal(leader.applied)
       await slow!.powerLoss()
       await slow!.start()
-      await bench.time.until('it has it all again', () => slow!.applied.length === all.length + 2)
+      await bench.time.until('the follower has caught up again', () => slow!.applied.length === all.length + 2)
       expect(slow!.applied).to.deep.equal(leader.applied)
     })
 
-    it('of many chunks arrive also when the stream breaks on the way', async () => {
+    it('with many chunks arrive even if the stream is interrupted', async () => {
       const leader = await begin(3, { snapshotEntries: 400 })
       const [slow, other] = bench.others(leader)
       await slow!.powerLoss()
-      // 2.4 MB in ten chunks.
+      // The snapshot is 2.4 MB, which makes ten chunks.
       const all = Array.from({ length: 1_200 }, (_unset, at) => `${at} `.padEnd(2_000, 'x'))
       for (const word of all) leader.driver.propose(bytes(word))
       await bench.time.until('all are applied', () => other!.applied.length === all.length)
@@ -319,9 +319,9 @@ describe('raft driver', () => {
       }
       await slow!.start()
       const startMs = bench.time.monotonicMs()
-      await bench.time.until('it caught up', () => slow!.applied.length === all.length)
+      await bench.time.until('the follower has caught up', () => slow!.applied.length === all.length)
       expect(chunks).to.be.greaterThan(10)
-      // The snapshot was sent again as soon as the stream broke, before Raft's own timeout.
+      // The snapshot was resent as soon as the stream was lost, without waiting for Raft's own timeout.
       expect(bench.time.monotonicMs() - startMs).to.be.below(1_000)
       expect(slow!.applied).to.deep.equal(leader.applied)
     })
@@ -336,13 +336,13 @@ describe('raft driver', () => {
         }
       ],
       [
-        'of the witness',
+        'of the witness file',
         (data) => {
           data.disk.failNext('sync', /witness/, 'EIO')
         }
       ]
     ] as const satisfies [string, (data: RaftBench['nodes'][number]['data']) => void][]) {
-      it(`${what} ends the node, which sends nothing more`, async () => {
+      it(`${what} shuts the node down before it sends anything else`, async () => {
         const leader = await begin(3)
         await bench.commit('a')
         const [follower] = bench.others(leader)
@@ -357,14 +357,14 @@ describe('raft driver', () => {
         await bench.time.advance(2_000)
         expect(follower!.sent.length).to.equal(length)
         expect(follower!.ports.deaths.map(({ reason }) => reason)).to.deep.equal([
-          'the Raft state could not be written or applied'
+          'failed to persist or apply Raft state'
         ])
         expect(bench.leader!.applied).to.deep.equal(['a', 'b'])
         await follower!.powerLoss()
       })
     }
 
-    it('of a snapshot ends the node too', async () => {
+    it('of a snapshot also shuts the node down', async () => {
       const leader = await begin(1, { snapshotEntries: 5 })
       leader.data.disk.failNext('sync', /snapshot/, 'EIO')
       for (let at = 0; at < 6; at++) leader.driver.propose(bytes(`w${at}`))
@@ -374,16 +374,16 @@ describe('raft driver', () => {
     })
   })
 
-  describe('a full volume', () => {
+  describe('a full disk', () => {
     const level = '/data/meta'
 
-    it('makes a leader step down, loses no acknowledged entry, and is over once there is space', async () => {
+    it('makes the leader step down, loses no acknowledged entry, and recovers once there is space', async () => {
       const leader = await begin(3)
       await bench.commit('a')
       leader.data.stores.setFull(level, true)
       leader.driver.propose(bytes('b'))
       const startMs = bench.time.monotonicMs()
-      await bench.time.until('it stands down', () => !leader.leads)
+      await bench.time.until('the leader steps down', () => !leader.leads)
       await bench.time.until('another leads', () => bench.leader !== undefined)
       expect(bench.time.monotonicMs() - startMs).to.be.below(3_000)
       leader.sent = []
@@ -393,17 +393,17 @@ describe('raft driver', () => {
       expect(leader.ports.logger.texts('error')).to.have.length(1)
       leader.data.stores.setFull(level, false)
       const freeMs = bench.time.monotonicMs()
-      await bench.time.until('it caught up', () => leader.applied.at(-1) === 'c')
+      await bench.time.until('the node has caught up', () => leader.applied.at(-1) === 'c')
       expect(bench.time.monotonicMs() - freeMs).to.be.below(2_000)
       expect(leader.ports.deaths).to.deep.equal([])
       await bench.commit('d')
       await leader.powerLoss()
       await leader.start()
-      await bench.time.until('it has all again', () => leader.applied.at(-1) === 'd')
+      await bench.time.until('the node has caught up again', () => leader.applied.at(-1) === 'd')
       expect(leader.applied).to.deep.equal(bench.others(leader)[0]!.applied)
     })
 
-    it('of all voters loses nothing, and all continue once there is space', async () => {
+    it('on all voters loses nothing, and all of them resume once there is space', async () => {
       const leader = await begin(3)
       await bench.commit('a')
       for (const { data } of bench.nodes) data.stores.setFull(level, true)
@@ -424,13 +424,15 @@ describe('raft driver', () => {
       leader.data.disk.failNext('sync', /snapshot/, 'ENOSPC')
       for (let at = 0; at < 6; at++) leader.driver.propose(bytes(`w${at}`))
       await bench.time.until('it tried', () => leader.ports.logger.texts('warn').length > 0)
-      expect(leader.ports.logger.texts('info')).to.not.include('snapshot')
+      expect(leader.ports.logger.texts('info')).to.not.include('wrote metadata snapshot')
       for (let at = 0; at < 6; at++) await bench.commit(`x${at}`)
-      await bench.time.until('it has one', () => leader.ports.logger.texts('info').includes('snapshot'))
+      await bench.time.until('a snapshot is written', () =>
+        leader.ports.logger.texts('info').includes('wrote metadata snapshot')
+      )
       expect(leader.ports.deaths).to.deep.equal([])
     })
 
-    it('does not block a start or a stop for ever', async () => {
+    it('does not block startup or shutdown indefinitely', async () => {
       const leader = await begin(3)
       const [follower] = bench.others(leader)
       follower!.data.stores.setFull(level, true)
@@ -442,7 +444,7 @@ describe('raft driver', () => {
         follower!.data.stores.setFull(level, false)
       })
       await starting
-      await bench.time.until('it caught up', () => follower!.applied.at(-1) === 'b')
+      await bench.time.until('the follower has caught up', () => follower!.applied.at(-1) === 'b')
     })
   })
 

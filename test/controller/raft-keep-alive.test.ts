@@ -1,4 +1,4 @@
-// What a controller sends while one turn of its event loop takes a second.
+// Tests what a controller sends while its event loop is blocked for a second.
 
 import { expect } from 'chai'
 
@@ -28,12 +28,12 @@ function sentDuringWork(role: Role, before: readonly Message[] = []): readonly (
 }
 
 describe('a busy controller', () => {
-  it('that leads sends heartbeats at their interval, which commit nothing and confirm no read', () => {
+  it('as leader sends heartbeats on schedule, which commit nothing and confirm no read', () => {
     const beat = [2, 3].map((to) => plainMessage('heartbeat', 1, to, 5, { commit: 0, context: 0 }))
     expect(sentDuringWork('leader')).to.deep.equal(Array.from({ length: 17 }, () => beat))
   })
 
-  it('that follows repeats its last reply to a heartbeat, unless that is of another term', () => {
+  it('as follower repeats its last heartbeat reply, unless that reply is from another term', () => {
     const reply = plainMessage('heartbeat-reply', 1, 2, 5, { context: 7, storeId: 9 })
     expect(sentDuringWork('follower', [reply, plainMessage('append-reply', 1, 2, 5, {})])).to.deep.equal(
       Array.from({ length: 17 }, () => [reply])

@@ -1,4 +1,4 @@
-// The streams between controllers: refused peers, broken and full streams, and the time when a peer was last heard.
+// Tests the streams between controllers: rejected peers, lost streams, backpressure, and the time of last contact.
 
 import { expect } from 'chai'
 
@@ -82,7 +82,7 @@ describe('raft transport', () => {
     expect(a.events).to.deep.equal([])
   })
 
-  it('reports when each controller was last heard', async () => {
+  it('reports the time of the last message from each controller', async () => {
     const [a, b] = [await side(1), await side(2)]
     expect(b.transport.lastHeardMs(1)).to.equal(undefined)
     await time.advance(500)
@@ -95,7 +95,7 @@ describe('raft transport', () => {
     expect(b.transport.lastHeardMs(3)).to.equal(undefined)
   })
 
-  it('logs a controller that it cannot reach, every 30 s', async () => {
+  it('logs an unreachable controller every 30 s', async () => {
     const a = await side(1, { addressOf: () => 'mistyped:1' })
     for (let second = 0; second < 40; second++) {
       a.transport.send([heartbeat(1, 2)])
@@ -106,15 +106,19 @@ describe('raft transport', () => {
     )
   })
 
-  describe('refuses', () => {
+  describe('rejects', () => {
     const refusals: readonly [string, Partial<RaftTransportDependencies>, string][] = [
-      ['a controller of another cluster', { clusterId: 'x' }, 'cluster.id x is not c'],
-      ['one with other voters', { voters: [1, 2] }, 'its list of controllers differs from ours: check controllers='],
-      ['one that is no voter here', { nodeId: 4, voters: [1, 2, 3] }, 'controller 4 is no voter'],
+      ['a controller from another cluster', { clusterId: 'x' }, 'the peer has cluster.id x, expected c'],
       [
-        'one that looks for another',
+        'a controller with different voters',
+        { voters: [1, 2] },
+        'the peer has a different list of controllers: check controllers='
+      ],
+      ['a controller that is not a voter', { nodeId: 4, voters: [1, 2, 3] }, 'controller 4 is not a voter'],
+      [
+        'a controller that meant to reach a different node',
         { addressOf: () => 'c2:1', voters: [1, 3, 2] },
-        'looks for controller 3, this is 2: check controllers='
+        'the peer expected controller 3 but reached 2: check controllers='
       ]
     ]
     for (const [what, more, reason] of refusals) {
@@ -122,11 +126,13 @@ describe('raft transport', () => {
         const b = await side(2)
         const from = more.nodeId ?? 1
         const a = await side(from, more)
-        const to = what.includes('looks') ? 3 : 2
+        const to = what.includes('different node') ? 3 : 2
         a.transport.send([heartbeat(from, to)])
         await time.settle()
         expect(b.received).to.deep.equal([])
-        expect(b.logger.lines).to.deep.equal([{ level: 'error', text: 'controller refused', fields: { from, reason } }])
+        expect(b.logger.lines).to.deep.equal([
+          { level: 'error', text: 'rejected connection from controller', fields: { from, reason } }
+        ])
         expect(b.transport.lastHeardMs(from)).to.equal(undefined)
         expect(a.events).to.deep.equal([`unreachable ${to}`])
       })
@@ -155,7 +161,7 @@ describe('raft transport', () => {
       expect(terms(b)).to.deep.equal([8])
     })
 
-    it('logs a refusal once in ten seconds, however often it comes', async () => {
+    it('logs a repeated rejection only once every ten seconds', async () => {
       const b = await side(2)
       const a = await side(1, { clusterId: 'x' })
       for (let at = 0; at < 100; at++) {
@@ -171,7 +177,7 @@ describe('raft transport', () => {
   })
 
   describe('a broken stream', () => {
-    it('is opened again by the next message after a pause, during which messages are dropped', async () => {
+    it('is reopened by the next message after a backoff, during which messages are dropped', async () => {
       const [a, b] = [await side(1), await side(2)]
       a.transport.send([heartbeat(1, 2, 1)])
       await time.settle()
@@ -187,7 +193,7 @@ describe('raft transport', () => {
       expect(terms(b)).to.deep.equal([1, 3])
     })
 
-    it('is tried again while the peer is down, and works once the peer is up', async () => {
+    it('is retried while the peer is down, and works once the peer is up', async () => {
       const a = await side(1)
       for (let at = 0; at < 10; at++) {
         a.transport.send([heartbeat(1, 2)])
@@ -215,7 +221,7 @@ describe('raft transport', () => {
       expect(a.events).to.deep.equal(['unreachable 2', 'snapshot 2 false', 'unreachable 2'])
     })
 
-    it('reports a snapshot that cannot be sent at once as failed', async () => {
+    it('reports a snapshot as failed if it cannot be sent immediately', async () => {
       const a = await side(1, { addressOf: () => '' })
       a.transport.send([snapshotMessage(1, 2, 1, { index: 5, term: 1, data: new Uint8Array(10) })])
       expect(a.events).to.deep.equal(['unreachable 2', 'snapshot 2 false'])
@@ -311,7 +317,7 @@ describe('raft transport', () => {
     })
   })
 
-  it('sends nothing after close, and ends the streams of its peers', async () => {
+  it('sends nothing after close, and closes the streams from its peers', async () => {
     const [a, b] = [await side(1), await side(2)]
     a.transport.send([heartbeat(1, 2, 1)])
     await time.settle()

@@ -1,4 +1,4 @@
-// What a controller does when it meets one of another recovery of the quorum.
+// Tests how a controller treats a peer with a different recovery epoch.
 
 import { expect } from 'chai'
 
@@ -7,7 +7,7 @@ import { RecoveryGate } from '../../controller/recovery-gate.ts'
 import { FakeLogger } from '../support/fake-ports.ts'
 
 describe('recovery gate', () => {
-  /** This store is of recovery 50. */
+  /** Passes a peer's hello to a gate whose own recovery epoch is 50. */
   function meet(own: { canVote: boolean; last: number }, other: { recoveryEpoch?: number; canVote?: boolean }) {
     let died = false
     const store = {
@@ -31,20 +31,20 @@ describe('recovery gate', () => {
   const VOTER = { canVote: true, last: 55 }
   const REFUSED = { admitted: false, died: false, epoch: 50 }
 
-  it('lets only an empty store join, and only a later recovery', () => {
+  it('joins a recovery only if the store is empty and the recovery is newer', () => {
     expect(meet(EMPTY, { recoveryEpoch: 60 })).to.include({ admitted: true, died: false, epoch: 60 })
     expect(meet(EMPTY, {})).to.include(REFUSED)
     expect(meet({ canVote: false, last: 50 }, { recoveryEpoch: 60 })).to.include(REFUSED)
     expect(meet({ canVote: true, last: 0 }, { recoveryEpoch: 60 })).to.include(REFUSED)
   })
 
-  it('ends a controller for a later quorum that has formed, not for a seed that waits or an earlier quorum', () => {
+  it('shuts down for a voter of a newer quorum, but not for a non-voting seed or an older quorum', () => {
     expect(meet(VOTER, { recoveryEpoch: 60, canVote: true })).to.include({ ...REFUSED, died: true })
     expect(meet(VOTER, { recoveryEpoch: 60, canVote: false })).to.include(REFUSED)
     expect(meet(VOTER, { recoveryEpoch: 40, canVote: true })).to.include(REFUSED)
   })
 
-  it('drops the campaign of a store without the snapshot of the seed', () => {
+  it("drops vote requests from a store that lacks the seed's snapshot", () => {
     const { gate } = meet(EMPTY, { recoveryEpoch: 50 })
     const passing = (logTerm: number) =>
       (['pre-vote', 'vote', 'append'] as const).filter((kind) => gate.passes(plainMessage(kind, 2, 1, 51, { logTerm })))

@@ -1,4 +1,4 @@
-// Complete controllers from start to close, on in-memory ports.
+// Tests complete controllers from startup to shutdown, on in-memory ports.
 
 import { expect } from 'chai'
 
@@ -20,8 +20,8 @@ describe('controller', () => {
     expect(bench.network.unexpected).to.deep.equal([])
   })
 
-  describe('a single one', () => {
-    it('forms a cluster, registers brokers, creates topics, and has all of it after a restart', async () => {
+  describe('a single controller', () => {
+    it('forms a cluster, registers brokers, creates topics, and retains all of it after a restart', async () => {
       bench = await new ControllerBench(1).start()
       const [node] = bench.nodes
       const broker = await bench.broker(1)
@@ -30,7 +30,7 @@ describe('controller', () => {
       expect(created.topicId).to.match(/^[0-9a-f]{32}$/)
       const before = await bench.call(methods.admin.describeCluster, {})
       expect(before).to.include({ clusterId: 'c', controllerId: 1 })
-      await bench.time.until('the broker knows', () => broker.image.offset === before.metadataOffset)
+      await bench.time.until('the broker has applied the metadata', () => broker.image.offset === before.metadataOffset)
       const records = recordsOf(broker.image)
       broker.kill()
       await node!.stop()
@@ -44,7 +44,7 @@ describe('controller', () => {
       expect(recordsOf(broker.image)).to.deep.equal(records)
     })
 
-    it('keeps everything that it has confirmed over a power loss', async () => {
+    it('keeps all acknowledged changes across a power loss', async () => {
       bench = await new ControllerBench(1).start()
       const [node] = bench.nodes
       await bench.broker(1)
@@ -85,7 +85,7 @@ describe('controller', () => {
       await node!.stop()
     })
 
-    it('ends pending calls and streams at once when it is closed', async () => {
+    it('terminates pending requests and streams immediately when it is closed', async () => {
       bench = await new ControllerBench(1).start()
       const [node] = bench.nodes
       const broker = await bench.broker(1)
@@ -128,7 +128,7 @@ describe('controller', () => {
       expect(bench.nodes.filter(({ isActive }) => isActive).length).to.equal(1)
     })
 
-    it('report whose volume is nearly full, for as long as it is', async () => {
+    it('report a nearly full disk for as long as the condition lasts', async () => {
       bench = await new ControllerBench(3).start()
       await bench.active()
       const nearlyFull = async () =>
@@ -149,7 +149,7 @@ describe('controller', () => {
       }
     })
 
-    it('stop when their files are deleted, while the others continue', async () => {
+    it('exit when their files are deleted, while the others continue', async () => {
       bench = await new ControllerBench(3).start()
       const active = await bench.active()
       await active.data.disk.remove('/data/witness')
@@ -170,7 +170,7 @@ describe('controller', () => {
       expect(bench.time.monotonicMs() - startMs).to.be.below(60)
     })
 
-    it('keep brokers unfenced over a failover, without an image and without a gap', async () => {
+    it('keep brokers unfenced across a failover, without a full image or a gap', async () => {
       bench = await new ControllerBench(3).start()
       const broker = await bench.broker(1)
       await bench.create('a')
@@ -197,14 +197,15 @@ describe('controller', () => {
       }
       await bench.time.advance(1_000)
       expect(bench.activeNode!.server!.status().metadataOffset).to.equal(offset)
-      // Ten heartbeats of three brokers and their answers; 22 rounds to two followers and their answers.
+      // Expect ten heartbeats from each of three brokers, 22 Raft heartbeats to each of two followers, and all
+      // responses.
       expect(sent.get(methods.brokerLink.watch.path)).to.be.within(54, 66)
       expect(sent.get(methods.raft.exchange.path)).to.be.within(84, 96)
       expect([...sent.keys()].length).to.equal(2)
     })
   })
 
-  describe('a start that fails', () => {
+  describe('a failed start', () => {
     beforeEach(() => {
       bench = new ControllerBench(1)
     })
@@ -220,7 +221,7 @@ describe('controller', () => {
         }
       })
 
-    it('because the address is in use releases the data directory', async () => {
+    it('releases the data directory if the address is in use', async () => {
       const [node] = bench.nodes
       const listener = await bench.network.node('other').listen('c1:1', [])
       expect(await failureOf(node!.start())).to.include({ code: 'EADDRINUSE' })
@@ -229,14 +230,17 @@ describe('controller', () => {
       await bench.active()
     })
 
-    it('because this node is not a voter gives the reason', async () => {
+    it('reports that this node is not a voter', async () => {
       const [node] = bench.nodes
       await node!.start()
       const failure = await failureOf(startController(config({ controllers: '2@c2:1,3@c3:1' }), node!.ports))
-      expect(failure).to.include({ name: 'INVALID_CONFIG', message: 'node.id=1 is none of controllers=2@c2:1,3@c3:1' })
+      expect(failure).to.include({
+        name: 'INVALID_CONFIG',
+        message: 'node.id=1 is not listed in controllers=2@c2:1,3@c3:1'
+      })
     })
 
-    it('because the directory belongs to another cluster gives the reason', async () => {
+    it('reports that the directory belongs to another cluster', async () => {
       const [node] = bench.nodes
       await node!.start()
       await node!.stop()
@@ -251,7 +255,7 @@ describe('controller', () => {
       ['controllers', '0@a:1,1@b:1', 'ids from 1 to 2147483647'],
       ['controllers', '1@a:1,1@b:1', 'distinct ids']
     ] as const) {
-      it(`because of ${key}=${value} gives the reason`, () => {
+      it(`reports the invalid setting ${key}=${value}`, () => {
         const failure = throwing(() => config({ [key]: value })) as ConfigError
         expect(failure.faults).to.deep.equal([`flag --${key}: ${key}="${value}": expected ${expected}`])
       })

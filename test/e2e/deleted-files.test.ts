@@ -91,7 +91,7 @@ describe('files deleted under running nodes', () => {
     await controller.ready()
     await until(() =>
       Promise.resolve(
-        readFileSync(controller.logFile, 'utf8').slice(before).includes('this controller may vote')
+        readFileSync(controller.logFile, 'utf8').slice(before).includes('controller became a voter')
           ? undefined
           : 'it has no vote'
       )

@@ -92,7 +92,7 @@ describe('weir quorum recover', () => {
     }
     expect((await recover(['--yes', '--format', 'json'])).json()).to.include({ recovered: true })
     await cluster.controller(3).start()
-    await died(cluster.brokers.slice(1), 'from before the quorum was recovered')
+    await died(cluster.brokers.slice(1), 'predates the quorum recovery')
 
     await cluster.broker(1).start()
     await cluster.ready()

@@ -1,4 +1,4 @@
-// Metadata records are the same after encoding and decoding, and bytes that are no records are refused.
+// Tests that metadata records survive an encode and decode round trip, and that invalid bytes are rejected.
 
 import { expect } from 'chai'
 
@@ -16,7 +16,7 @@ import { EACH_KIND, samplesFor } from './samples.ts'
 
 describe('metadata codec', () => {
   for (const kind of RECORD_KINDS) {
-    it(`gives back every ${kind} record`, () => {
+    it(`round-trips every ${kind} record`, () => {
       const { record } = samplesFor(seeded(7))
       for (let run = 0; run < 300; run++) {
         const original = record(kind)
@@ -25,27 +25,27 @@ describe('metadata codec', () => {
     })
   }
 
-  it('has an example of every kind, so that the tests of images cover them all', () => {
+  it('has a sample of every record kind, so that the image tests cover them all', () => {
     expect(new Set(EACH_KIND.map(({ kind }) => kind))).to.deep.equal(new Set(RECORD_KINDS))
   })
 
-  it('refuses unknown kinds and versions by name', () => {
+  it('rejects unknown kinds and versions with distinct error codes', () => {
     const bytes = encodeRecord({ kind: 'removeTopic', topicId: 't' })
     expect(codeOf(Uint8Array.of(99, 0))).to.equal('UNKNOWN_KIND')
     expect(codeOf(Uint8Array.of(bytes[0]!, 1, ...bytes.subarray(2)))).to.equal('UNKNOWN_VERSION')
   })
 
-  it('reads a record of an older version, without the fields that came later', () => {
+  it('reads a record of an older version, using defaults for newer fields', () => {
     const registered = EACH_KIND.find(({ kind }) => kind === 'registerBroker')!
     const bytes = encodeRecord({ ...registered, kafkaAddress: '' } as MetadataRecord)
-    // Version 0 ended before the Kafka address, whose length takes two bytes.
+    // Version 0 has no Kafka address. An empty address takes two bytes for its length.
     expect(decodeRecord(Uint8Array.of(bytes[0]!, 0, ...bytes.subarray(2, -2)))).to.deep.equal({
       ...registered,
       kafkaAddress: ''
     })
   })
 
-  it('refuses a record cut at any byte, and one with bytes too many', () => {
+  it('rejects a record that is truncated at any byte or has trailing bytes', () => {
     for (const original of EACH_KIND) {
       const bytes = encodeRecord(original)
       for (let length = 0; length < bytes.length; length++) {

@@ -1,4 +1,4 @@
-// Images: replay, sharing, what a delta lists, snapshots that lose nothing, differences that lead from one to another.
+// Tests metadata images: replay, structural sharing, the changes that a delta lists, snapshots, and image differences.
 
 import { expect } from 'chai'
 
@@ -26,7 +26,7 @@ const partition = (index: number, more: Partial<PartitionRecord> = {}): Partitio
 })
 
 describe('metadata image', () => {
-  it('holds what the records say', () => {
+  it('reflects the replayed records', () => {
     const image = replayed(EACH_KIND)
     expect(image.clusterId).to.equal('c')
     expect([...image.brokers.keys()]).to.deep.equal([1, 2])
@@ -42,7 +42,7 @@ describe('metadata image', () => {
     expect(image.nextProducerId).to.equal(2000)
   })
 
-  it('raises the leader epoch only when the leader is set, to the same broker too', () => {
+  it('increments the leader epoch only when the leader is set, even to the same broker', () => {
     const base = replayed([{ kind: 'topic', topicId: 't', name: 't' }, partition(0)])
     const isrOnly = replayed(
       [
@@ -74,25 +74,25 @@ describe('metadata image', () => {
 
   const base: readonly MetadataRecord[] = [...EACH_KIND, { kind: 'topic', topicId: 't', name: 't' }, partition(0)]
   const contradictions: Record<string, MetadataRecord> = {
-    'another cluster id': { kind: 'clusterId', clusterId: 'other' },
-    'a topic id used before': { kind: 'topic', topicId: 't', name: 'u' },
-    'a partition of no topic': partition(0, { topicId: 'none' }),
-    'a partition number left out': partition(2),
+    'a different cluster id': { kind: 'clusterId', clusterId: 'other' },
+    'a duplicate topic id': { kind: 'topic', topicId: 't', name: 'u' },
+    'a partition of an unknown topic': partition(0, { topicId: 'none' }),
+    'a skipped partition number': partition(2),
     'a change replayed twice': { kind: 'partitionChange', topicId: 't', partition: 0, partitionEpoch: 0, isr: [1] },
-    'a change left out': { kind: 'partitionChange', topicId: 't', partition: 0, partitionEpoch: 2, isr: [1] },
-    'the removal of no topic': { kind: 'removeTopic', topicId: 'none' },
-    'configuration of no topic': { kind: 'config', scope: 'topic', name: 'none', key: 'k', value: 'v' },
-    'a change of another broker epoch': { kind: 'brokerChange', brokerId: 1, brokerEpoch: 9, fenced: true },
-    'producer ids given twice': { kind: 'producerIds', nextProducerId: 1000 },
-    'a request carried out twice': { kind: 'request', requestId: 'r1', command: 'createTopics', reply: '[]' }
+    'a skipped change': { kind: 'partitionChange', topicId: 't', partition: 0, partitionEpoch: 2, isr: [1] },
+    'the removal of an unknown topic': { kind: 'removeTopic', topicId: 'none' },
+    'the configuration of an unknown topic': { kind: 'config', scope: 'topic', name: 'none', key: 'k', value: 'v' },
+    'a change with the wrong broker epoch': { kind: 'brokerChange', brokerId: 1, brokerEpoch: 9, fenced: true },
+    'producer ids allocated twice': { kind: 'producerIds', nextProducerId: 1000 },
+    'a request applied twice': { kind: 'request', requestId: 'r1', command: 'createTopics', reply: '[]' }
   }
   for (const [name, record] of Object.entries(contradictions)) {
-    it(`ends on ${name}`, () => {
+    it(`throws on ${name}`, () => {
       expect(() => replayed([record], replayed(base))).to.throw(AssertionError)
     })
   }
 
-  it('ends on a name that two topics have', () => {
+  it('throws when two topics have the same name', () => {
     expect(() => replayed([{ kind: 'topic', topicId: 'x', name: 't' }], replayed(base))).to.throw(AssertionError)
   })
 
@@ -107,7 +107,7 @@ describe('metadata image', () => {
     expect(next.topicIdByName.get('t')).to.equal('x')
   })
 
-  it('remembers the newest requests, by number and by size, and forgets the same ones in a difference', () => {
+  it('evicts old requests by count and by size, and evicts the same requests when applying a difference', () => {
     const request = (at: number, reply = '[]'): MetadataRecord => ({
       kind: 'request',
       requestId: `q${at}`,
@@ -124,7 +124,7 @@ describe('metadata image', () => {
     expect(replayed([request(1003, 'x'.repeat(2_000_000))], large).requests.size).to.equal(1)
   })
 
-  it('shares what a change does not touch', () => {
+  it('shares unchanged data with the previous image', () => {
     const before = replayed(base)
     const after = replayed(
       [
@@ -178,7 +178,7 @@ describe('metadata snapshot', () => {
     }
   })
 
-  it('has a hash that tells images apart and knows equal ones', () => {
+  it('has a hash that differs for different images and matches for equal images', () => {
     const hashes = new Set<string>()
     let image = EMPTY_IMAGE
     for (const record of EACH_KIND) {
@@ -189,7 +189,7 @@ describe('metadata snapshot', () => {
     expect(hashes.size).to.be.greaterThan(12)
   })
 
-  it('refuses damage at any byte', () => {
+  it('rejects corruption at any byte', () => {
     const bytes = encodeSnapshot(replayed(EACH_KIND))
     for (let at = 0; at < bytes.length; at++) {
       const damaged = bytes.slice()
@@ -199,7 +199,7 @@ describe('metadata snapshot', () => {
     }
   })
 
-  it('leads from any image to any later one by their difference', () => {
+  it('transforms any image into any later image by applying their difference', () => {
     const images = EACH_KIND.map((_, end) => replayed(EACH_KIND.slice(0, end + 1)))
     for (const [position, from] of images.entries()) {
       for (const to of images.slice(position)) {
@@ -209,7 +209,7 @@ describe('metadata snapshot', () => {
     }
   })
 
-  it('finds nothing changed between equal images', () => {
+  it('finds no changes between equal images', () => {
     const image = replayed(EACH_KIND)
     const delta = MetadataDelta.between(image, decodeSnapshot(encodeSnapshot(image), image.offset))
     expect([...delta.changedTopicIds, ...delta.changedBrokers, ...delta.deletedTopics.keys()]).to.deep.equal([])

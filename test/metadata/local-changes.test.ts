@@ -1,4 +1,4 @@
-// Checks what one broker must do after a metadata change, by a table of states before and after.
+// Tests the actions that a broker must take after a metadata change, using a table of before and after states.
 
 import { expect } from 'chai'
 
@@ -27,7 +27,7 @@ const partition = (index: number, image: PartitionImage): MetadataRecord => ({
   ...image
 })
 
-/** The kinds that broker `id` gets when partition 0 goes from `before` to `after`. */
+/** Returns the change kinds for broker `id` when partition 0 changes from `before` to `after`. */
 function kinds(id: number, before: PartitionImage | undefined, after: PartitionImage): string[] {
   const previous = before === undefined ? replayed([]) : replayed([topic, partition(0, before)])
   const delta = new MetadataDelta(previous)
@@ -40,17 +40,41 @@ describe('local changes', () => {
   const table: readonly [string, number, PartitionImage | undefined, PartitionImage, string[]][] = [
     ['a new partition to lead', 1, undefined, state({}), ['lead']],
     ['a new partition to follow', 2, undefined, state({}), ['follow']],
-    ['a new partition elsewhere', 4, undefined, state({}), []],
-    ['a new leader here', 2, state({}), state({ leader: 2, leaderEpoch: 6, partitionEpoch: 10 }), ['lead']],
-    ['a new leader elsewhere', 1, state({}), state({ leader: 2, leaderEpoch: 6, partitionEpoch: 10 }), ['follow']],
+    ['a new partition on other brokers', 4, undefined, state({}), []],
+    [
+      'this broker becomes the leader',
+      2,
+      state({}),
+      state({ leader: 2, leaderEpoch: 6, partitionEpoch: 10 }),
+      ['lead']
+    ],
+    [
+      'another broker becomes the leader',
+      1,
+      state({}),
+      state({ leader: 2, leaderEpoch: 6, partitionEpoch: 10 }),
+      ['follow']
+    ],
     ['the same leader in a new epoch', 1, state({}), state({ leaderEpoch: 6, partitionEpoch: 10 }), ['lead']],
     ['a follower under the same leader in a new epoch', 2, state({}), state({ leaderEpoch: 6 }), ['follow']],
-    ['another ISR in the same epoch', 1, state({}), state({ isr: [1], partitionEpoch: 10 }), ['update']],
-    ['another ISR, seen by a follower', 2, state({}), state({ isr: [1], partitionEpoch: 10 }), ['update']],
-    ['no leader any more', 1, state({}), state({ leader: -1, leaderEpoch: 6, partitionEpoch: 10 }), ['stop']],
-    ['another ISR without a leader', 2, state({ leader: -1 }), state({ leader: -1, isr: [2] }), ['update']],
-    ['no replica any more', 3, state({}), state({ replicas: [1, 2], isr: [1, 2], partitionEpoch: 10 }), ['delete']],
-    ['a replica added', 4, state({}), state({ replicas: [1, 2, 3, 4], adding: [4], partitionEpoch: 10 }), ['follow']]
+    ['an ISR change in the same epoch', 1, state({}), state({ isr: [1], partitionEpoch: 10 }), ['update']],
+    ['an ISR change on a follower', 2, state({}), state({ isr: [1], partitionEpoch: 10 }), ['update']],
+    [
+      'the partition loses its leader',
+      1,
+      state({}),
+      state({ leader: -1, leaderEpoch: 6, partitionEpoch: 10 }),
+      ['stop']
+    ],
+    ['an ISR change without a leader', 2, state({ leader: -1 }), state({ leader: -1, isr: [2] }), ['update']],
+    ['the replica is removed', 3, state({}), state({ replicas: [1, 2], isr: [1, 2], partitionEpoch: 10 }), ['delete']],
+    [
+      'the replica is added',
+      4,
+      state({}),
+      state({ replicas: [1, 2, 3, 4], adding: [4], partitionEpoch: 10 }),
+      ['follow']
+    ]
   ]
   for (const [name, id, before, after, expected] of table) {
     it(`${name}: ${expected.join() || 'nothing'}`, () => {
@@ -58,7 +82,7 @@ describe('local changes', () => {
     })
   }
 
-  it('deletes first, then leads, then follows, when a topic comes back under its name', () => {
+  it('orders changes as delete, lead, follow when a topic is re-created under the same name', () => {
     const previous = replayed([topic, partition(0, state({}))])
     const delta = new MetadataDelta(previous)
     delta.replay({ kind: 'topic', topicId: 'new', name: 'other' })
@@ -76,7 +100,7 @@ describe('local changes', () => {
     ])
   })
 
-  it('names nothing for partitions of a changed topic that were left alone', () => {
+  it('returns nothing for the unchanged partitions of a changed topic', () => {
     const previous = replayed([topic, partition(0, state({})), partition(1, state({}))])
     const delta = new MetadataDelta(previous)
     delta.replay({ kind: 'partitionChange', topicId: 't', partition: 1, partitionEpoch: 10, leader: 2 })

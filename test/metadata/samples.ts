@@ -10,7 +10,7 @@ type Body<K extends RecordKind> = Omit<Extract<MetadataRecord, { kind: K }>, 'ki
 
 const TEXTS = ['', 'a', '__proto__', 'constructor', 'ünïcode ✓', '\u{feff}x', 'x'.repeat(300)]
 
-/** Values that a field may have, edge cases first. */
+/** Returns generators of field values, which favor edge cases. */
 export function samplesFor(random: () => number) {
   const below = (bound: number) => Math.floor(random() * bound)
   const text = () => TEXTS[below(TEXTS.length)]!
@@ -110,7 +110,7 @@ const READS: Acl = {
   permission: 'ALLOW'
 }
 
-/** One record of each kind in an order that replays: topic `t1` stays, `t2` goes. */
+/** One record of each kind, in a valid replay order. Topic `t1` remains, and topic `t2` is deleted. */
 export const EACH_KIND: readonly MetadataRecord[] = [
   { kind: 'clusterId', clusterId: 'c' },
   {

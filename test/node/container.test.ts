@@ -38,7 +38,7 @@ describe('a node without --config', () => {
         WEIR_CONTROLLERS: '1@127.0.0.1:1'
       }
     })
-    expect(String(stderr)).to.contain(`data.dir ${dir} holds no metadata`)
+    expect(String(stderr)).to.contain(`data.dir ${dir} contains no metadata`)
   })
 })
 

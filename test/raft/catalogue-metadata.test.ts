@@ -171,7 +171,7 @@ describe('known metadata failures', () => {
     commit()
     expect(controller.isActive).to.equal(true)
     const [result] = await controller.submit(creation([newTopic('a')]))
-    expect(result!.fault!.message).to.equal('topic a exists')
+    expect(result!.fault!.message).to.equal('topic a already exists')
   })
 
   it("C06 a broker that is too slow for the feed's ring gets an image, without gaps or repetitions", () => {

@@ -28,7 +28,7 @@ describe('RaftLog', () => {
 
   it('refuses a log with a gap, and a commit index behind its end', () => {
     expect(() => new RaftLog(snapshot(5, 2), entries(7, 3), 5, 5)).to.throw('gap')
-    expect(() => new RaftLog(undefined, entries(1, 1), 2, 0)).to.throw('commit 2')
+    expect(() => new RaftLog(undefined, entries(1, 1), 2, 0)).to.throw('commit index 2')
   })
 
   it('truncates at a conflict, but not for a stale message', () => {
@@ -94,7 +94,7 @@ describe('RaftLog', () => {
     log.compact(snapshot(2, 1), 0)
     expect(log.snapshot?.index).to.equal(4)
     expect(() => log.compact(snapshot(5, 2), 0)).to.throw('applied')
-    expect(() => log.compact(snapshot(4, 1), 0)).to.throw('of this log')
+    expect(() => log.compact(snapshot(4, 1), 0)).to.throw('but the log has term')
   })
 
   it('hints at the last entry of no later term', () => {

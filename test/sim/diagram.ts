@@ -14,12 +14,12 @@ const LEGEND = '| serves, L leads the controllers, : starts or is fenced, . is d
 const TURNS: readonly (readonly [RegExp, string])[] = [
   [/^(KILL|POWER LOSS|DIED|STOPPED) /, '.'],
   [/^START /, ':'],
-  [/^info raft: role=leader/, 'L'],
-  [/^info (raft: role=|this controller may vote|broker state: state=active)/, '|'],
+  [/^info Raft role changed: role=leader/, 'L'],
+  [/^info (Raft role changed: role=|controller became a voter|broker state: state=active)/, '|'],
   [/^info broker state/, ':']
 ]
 /** Frequent messages, which get a row only when they change the node's symbol. */
-const ECHO = /^info (raft: role=follower|this controller may vote|broker state)/
+const ECHO = /^info (Raft role changed: role=follower|controller became a voter|broker state)/
 
 export function diagram(lines: readonly Line[]): string {
   const lanes = new Map(LANES.filter((lane) => lines.some(({ node }) => node === lane)).map((lane) => [lane, ':']))

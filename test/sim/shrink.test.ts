@@ -98,20 +98,20 @@ describe('diagram', () => {
   it('shows which nodes lead and which are down, and the violation last', () => {
     const line = (atMs: number, node: string, kind: string, detail = '') => ({ atMs, node, kind, detail })
     const rows = diagram([
-      line(1, 'c1', 'info', 'this controller may vote'),
-      line(2, 'c1', 'info', 'raft: role=leader term=1'),
+      line(1, 'c1', 'info', 'controller became a voter'),
+      line(2, 'c1', 'info', 'Raft role changed: role=leader term=1'),
       line(3, 'b1', 'KILL'),
       line(4, 'world', 'VIOLATION', 'replication: no'),
-      line(4, 'c1', 'info', 'snapshot')
+      line(4, 'c1', 'info', 'wrote metadata snapshot')
     ])
       .trimEnd()
       .split('\n')
       .map((row) => row.slice(11).replaceAll(/\s+/g, ' ').trim())
     expect(rows.slice(1)).to.deep.equal([
-      '| : c1 this controller may vote',
-      'L : c1 raft: role=leader term=1',
+      '| : c1 controller became a voter',
+      'L : c1 Raft role changed: role=leader term=1',
       'L X b1 KILL',
-      '* . c1 snapshot',
+      '* . c1 wrote metadata snapshot',
       'L . world VIOLATION replication: no'
     ])
   })

@@ -201,7 +201,7 @@ export class SimNode {
   #logger(lifetime: ProcessLifetime): Logger {
     return traceLogger(this.#world, lifetime, (level, text) => {
       if (level !== 'info') this.loggedProblems.add(text)
-      if (this.emptied && text === 'this controller may vote') {
+      if (this.emptied && text === 'controller became a voter') {
         this.#world.coverage.reached('an emptied controller may vote again')
       }
     })

@@ -1,4 +1,4 @@
-// Helpers for tests of the Raft store: a store in memory or on real files, and ways to damage it.
+// Test fixtures for the Raft store: a store in memory or on real files, and ways to corrupt it.
 
 import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -16,15 +16,15 @@ import { memoryStores } from '../../src/testing/memory-kv.ts'
 import { makeTempDir } from '../support/paths.ts'
 
 /**
- * A place for one store, and access to its files, as an operator or a broken disk has it. Only while the store is
- * closed.
+ * The directory of one store, with direct access to its files for simulating operator mistakes and disk corruption. The
+ * files may be accessed only while the store is closed.
  */
 export interface Bench {
   readonly dir: string
   open(other?: Partial<RaftStoreOptions>): Promise<RaftStore>
-  /** Opens LevelDB itself, runs `task` on it, closes it. */
+  /** Opens the underlying LevelDB directly, runs `task` on it, and closes it. */
   tamper(task: (kv: KeyValueStore) => Promise<void>): Promise<void>
-  /** Copies LevelDB. The function returned restores the copy. */
+  /** Copies the LevelDB, and returns a function that restores the copy. */
   copyOfLevel(): Promise<() => Promise<void>>
   /** `name` is relative to the directory. */
   readFile(name: string): Uint8Array
@@ -156,7 +156,7 @@ export function entry(index: number, term: number, text = `entry ${index} of ${t
   return { index, term, data: new TextEncoder().encode(text) }
 }
 
-/** Entries [from, to] of one term. */
+/** Returns the entries in the inclusive range [from, to], all with the same term. */
 export function entries(from: number, to: number, term: number): Entry[] {
   return Array.from({ length: to - from + 1 }, (_, at) => entry(from + at, term))
 }
@@ -173,7 +173,7 @@ export function hard(term: number, vote: number, commit: number): HardState {
   return { term, vote, commit }
 }
 
-// ---- what came of it ----------------------------------------------------------------------------------------
+// ---- results ------------------------------------------------------------------------------------------------
 
 export interface Content {
   readonly hardState: HardState
@@ -181,7 +181,7 @@ export interface Content {
   readonly entries: readonly string[]
 }
 
-/** Content of a store when it was opened, in a form that can be compared. */
+/** Returns the contents of a store at the time it was opened, in a form that is easy to compare. */
 export function contentOf({ loaded }: RaftStore): Content {
   const text = (data: Uint8Array): string => new TextDecoder().decode(data)
   return {
@@ -201,7 +201,7 @@ export async function reopened(bench: Bench): Promise<Content> {
   return content
 }
 
-/** The WeirError that `run` rejects with. */
+/** Returns the WeirError that `run` rejects with. */
 export async function refusal(run: Promise<unknown>): Promise<WeirError> {
   try {
     await run
@@ -209,5 +209,5 @@ export async function refusal(run: Promise<unknown>): Promise<WeirError> {
     if (error instanceof WeirError) return error
     throw error
   }
-  throw new Error('it was not refused')
+  throw new Error('expected the promise to reject')
 }

@@ -1,5 +1,5 @@
-// Cuts the power or kills the process before and after each single effect on the disk. The next start must find
-// everything that was acknowledged, and a write that was under way entirely or not at all. No start may be refused.
+// Cuts the power or kills the process before and after each disk operation. The next start must succeed and find every
+// acknowledged write. A write that was in progress must be either complete or absent.
 
 import { expect } from 'chai'
 
@@ -28,7 +28,7 @@ const STEPS: readonly ((store: RaftStore) => Promise<unknown>)[] = [
   (store) => store.save(change({ hardState: hard(1, 1, 0), entries: entries(1, 4, 1) })),
   (store) => store.save(change({ hardState: hard(3, 2, 3) })),
   (store) => store.save(change({ entries: entries(5, 8, 3) })),
-  // Replaces the tail by fewer entries of a lower term.
+  // Replace the tail with fewer entries of a lower term.
   (store) => store.save(change({ hardState: hard(4, 0, 3), entries: [entry(5, 2)] })),
   (store) => store.compactTo(snapshot(2, 1), 2),
   (store) => store.save(change({ hardState: hard(4, 0, 6), entries: entries(6, 9, 4) })),
@@ -44,12 +44,12 @@ interface Crash {
   readonly when: 'before' | 'after'
 }
 
-/** Counts effects on the disk. From the chosen one on all of them fail. */
+/** Counts disk operations. Starting with the chosen operation, all of them fail. */
 class Effects {
   readonly #crash: Crash
   count = 0
   dead = false
-  /** What a kill or a power loss must release or undo. */
+  /** The resources that a kill or a power loss must release or roll back. */
   readonly locks: DiskLock[] = []
 
   constructor(crash: Crash) {
@@ -133,8 +133,8 @@ function mortalStore(kv: KeyValueStore, effects: Effects): KeyValueStore {
     get: (key) => effects.later(() => kv.get(key)),
     range: (from, to, limit) => effects.later(() => kv.range(from, to, limit)),
     lostFile: () => kv.lostFile(),
-    // If the process dies before a sync the data are still written: the next start sees them, a power loss removes
-    // them.
+    // If the process dies before a sync, the data is still written. The next start sees it, but a power loss removes
+    // it.
     write: (batch, durability) =>
       effects.later(
         () => kv.write(batch, durability),
@@ -147,7 +147,7 @@ function mortalStore(kv: KeyValueStore, effects: Effects): KeyValueStore {
 interface Life {
   readonly bench: MemoryBench
   readonly effects: Effects
-  /** Steps acknowledged; −1 when even the opening was not. */
+  /** The number of acknowledged steps, or −1 if opening the store did not complete. */
   readonly acknowledged: number
 }
 
@@ -178,7 +178,7 @@ async function live(crash: Crash, steps = STEPS.length): Promise<Life> {
 const NEVER: Crash = { at: -1, when: 'before' }
 
 describe('RaftStore and crashes', () => {
-  /** Content that a start must find after so many steps. */
+  /** The contents that a start must find after each number of steps. */
   const after: Content[] = []
   let effects = 0
   before(async () => {
@@ -186,14 +186,14 @@ describe('RaftStore and crashes', () => {
     effects = (await live(NEVER)).effects.count
   })
 
-  it('has steps that differ', () => {
+  it('produces different contents after each step', () => {
     expect(new Set(after.map((content) => JSON.stringify(content))).size).to.equal(after.length)
     expect(effects).to.be.above(100)
   })
 
   for (const when of ['before', 'after'] as const) {
     for (const death of ['kill', 'power loss', 'kill and a power loss after the next start'] as const) {
-      it(`survives a ${death} ${when} each effect`, async () => {
+      it(`survives a ${death} ${when} each disk operation`, async () => {
         for (let at = 1; at <= effects; at++) {
           const why = `effect ${at} of ${effects}`
           const { bench, acknowledged } = await live({ at, when })
@@ -201,11 +201,11 @@ describe('RaftStore and crashes', () => {
           const expected = after.slice(Math.max(acknowledged, 0), acknowledged + 2)
           const found = await reopened(bench)
           expect(expected, why).to.deep.include(found)
-          // What one start has found must stay, even if the process before it died without a sync.
+          // Whatever a start has loaded must remain durable, even if the previous process died without a sync.
           if (death !== 'kill') bench.losePower()
           const store = await bench.open()
           expect(contentOf(store), why).to.deep.equal(found)
-          // The store accepts writes again, and the rollback guard follows.
+          // The store must accept writes again, and the rollback guard must record them.
           const next = (store.loaded.entries.at(-1)?.index ?? store.loaded.snapshot?.index ?? 0) + 1
           await store.save(change({ hardState: hard(9, 1, found.hardState.commit), entries: [entry(next, 9)] }))
           await store.close()
@@ -218,7 +218,7 @@ describe('RaftStore and crashes', () => {
     }
   }
 
-  it('accepts no write after one that failed', async () => {
+  it('rejects all writes after a failed write', async () => {
     const failures: readonly (readonly [string, (bench: MemoryBench) => void])[] = [
       [
         'LevelDB',
@@ -251,14 +251,14 @@ describe('RaftStore and crashes', () => {
       expect(error, what).to.be.instanceOf(DiskError)
       const later = await refusal(store.save(change({ hardState: hard(3, 1, 0) })))
       expect([later.name, later.cause], what).to.deep.equal(['KAFKA_STORAGE_ERROR', error])
-      expect(later.message).to.match(/failed before/)
+      expect(later.message).to.match(/an earlier write .* failed/)
       await store.close()
       bench.losePower()
       expect([1, 2], what).to.include((await reopened(bench)).hardState.term)
     }
   })
 
-  it('notices a write that LevelDB acknowledged and lost in a power loss', async () => {
+  it('detects a write that LevelDB acknowledged but lost in a power loss', async () => {
     const bench = memoryBench()
     const store = await bench.open({
       openKeyValueStore: async (path) => {
@@ -275,14 +275,14 @@ describe('RaftStore and crashes', () => {
     await store.save(change({ hardState: hard(1, 1, 0) }))
     await store.close()
     bench.losePower()
-    expect((await refusal(bench.open())).message).to.match(/lost writes/)
+    expect((await refusal(bench.open())).message).to.match(/writes were lost/)
   })
 })
 
-describe('a recovery of the quorum and crashes', () => {
+describe('quorum recovery and crashes', () => {
   const yes = () => Promise.resolve(true)
 
-  /** What a start finds after the crash. */
+  /** Returns a description of the state that the next start finds after the crash. */
   async function crashed(crash: Crash, losesPower: boolean): Promise<string> {
     const bench = memoryBench()
     const { dir, disk, stores } = bench
@@ -326,7 +326,7 @@ describe('a recovery of the quorum and crashes', () => {
     return found
   }
 
-  it('goes 10 million above an earlier recovery, or to the seconds of the clock when those are more', async () => {
+  it('chooses an epoch 10 million above an earlier recovery, or the clock in seconds if that is higher', async () => {
     const bench = memoryBench()
     const old = await bench.open()
     await old.save(
@@ -349,7 +349,7 @@ describe('a recovery of the quorum and crashes', () => {
     expect(await epochAt(Date.UTC(2026, 0, 1))).to.equal(365 * 86_400)
   })
 
-  it('leaves the old store, the new one, or one that asks for the recovery again', async () => {
+  it('leaves the old store, the recovered store, or a store that requires the recovery to be repeated', async () => {
     const seen = new Set<string>()
     for (let at = 1; !seen.has('no crash'); at++) {
       for (const when of ['before', 'after'] as const) {

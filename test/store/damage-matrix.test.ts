@@ -1,6 +1,6 @@
-// Damages every file of a controller's data directory: truncates it, flips a bit, removes it, or replaces it by an
-// older copy. The next start must find everything that was there, or refuse and say what to do. It must never lose an
-// entry or forget a vote. PLACES=n: number of positions tried in each file, default 5.
+// Corrupts every file in a controller's data directory by truncating it, flipping a bit, removing it, or replacing it
+// with an older copy. The next start must either find all the data or fail with instructions. It must never lose an
+// entry or a vote. The environment variable PLACES sets the number of positions tried in each file (default 5).
 
 import { expect } from 'chai'
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -13,7 +13,7 @@ import { change, contentOf, entries, entry, hard, levelBench, snapshot, type Ben
 
 const PLACES = Number(process.env['PLACES'] ?? 5)
 
-/** Bytes by path within the data directory. */
+/** File contents, keyed by path relative to the data directory. */
 type Files = ReadonlyMap<string, Uint8Array>
 type Outcome = 'whole' | 'refused' | 'non-voting'
 interface Damage {
@@ -38,7 +38,7 @@ function putBack(dir: string, files: Files): void {
 }
 
 /**
- * Fills a store with all it can hold: votes, a replaced tail, snapshots and compacted entries, with restarts between.
+ * Fills a store with every kind of state (votes, an overwritten tail, snapshots, compacted entries) across restarts.
  */
 async function live(bench: Bench, checkpoint: () => void): Promise<void> {
   const lives: readonly (() => Promise<void>)[] = [
@@ -69,7 +69,7 @@ async function live(bench: Bench, checkpoint: () => void): Promise<void> {
   }
 }
 
-/** Positions spread over a file, with both ends. */
+/** Returns positions spread evenly over a file, including both ends. */
 function places(bytes: Uint8Array): readonly number[] {
   const last = bytes.length - 1
   const all = Array.from({ length: PLACES }, (_, at) => Math.round((at * last) / (PLACES - 1)))
@@ -90,7 +90,7 @@ function* damagesOf(files: Files, name: string): Iterable<readonly [kind: string
   yield ['missing', { name: `${name} missing`, files: without }]
 }
 
-describe("damage of any file of a controller's data directory", function () {
+describe("corruption of any file in a controller's data directory", function () {
   this.timeout(1_000 * 60 * PLACES)
   const bench = levelBench()
   const states: Files[] = []
@@ -112,7 +112,7 @@ describe("damage of any file of a controller's data directory", function () {
     bench.dispose()
   })
 
-  /** Fails when the start finds other content than there was. */
+  /** Starts a store on `files`. Fails if the store opens with contents that differ from the original. */
   async function startOn({ name, files }: Damage): Promise<Outcome> {
     putBack(bench.dir, files)
     let content: Awaited<ReturnType<typeof found>>
@@ -122,7 +122,7 @@ describe("damage of any file of a controller's data directory", function () {
       expect(error, name).to.be.instanceOf(WeirError)
       const { message, hint } = error as WeirError
       expect(message, name).to.contain(bench.dir)
-      expect(hint, name).to.match(/move .* away|restore|correct/)
+      expect(hint, name).to.match(/move .* aside|restore|correct/)
       return 'refused'
     }
     if (!content.voterState.canVote) return 'non-voting'
@@ -131,7 +131,7 @@ describe("damage of any file of a controller's data directory", function () {
     return 'whole'
   }
 
-  it('does no harm, or ends the start with an error that says what to do', async () => {
+  it('is harmless, or fails the start with an error that says what to do', async () => {
     const files = states.at(-1)!
     const kinds = ['cut', 'bit flipped', 'missing']
     const rows: string[][] = []
@@ -150,17 +150,17 @@ describe("damage of any file of a controller's data directory", function () {
     console.log(table(['file', ...kinds], rows).replaceAll(/^/gm, '      '))
   })
 
-  it('an older copy of LevelDB, or of the rollback guard, is noticed or does no harm', async () => {
+  it('an older copy of LevelDB or of the rollback guard is either detected or harmless', async () => {
     const last = states.at(-1)!
     const outcomes: Outcome[] = []
     for (const [age, older] of states.slice(0, -1).entries()) {
       const isLevel = (name: string) => name.startsWith('meta/')
       const mixed = new Map([...last].filter(([name]) => !isLevel(name)))
       for (const [name, bytes] of older) if (isLevel(name)) mixed.set(name, bytes)
-      outcomes.push(await startOn({ name: `LevelDB as of life ${age + 1}`, files: mixed }))
+      outcomes.push(await startOn({ name: `LevelDB as of run ${age + 1}`, files: mixed }))
       outcomes.push(
         await startOn({
-          name: `witness as of life ${age + 1}`,
+          name: `witness as of run ${age + 1}`,
           files: new Map(last).set('witness', older.get('witness')!)
         })
       )
@@ -168,19 +168,19 @@ describe("damage of any file of a controller's data directory", function () {
     expect(outcomes).to.deep.equal(['refused', 'whole', 'refused', 'whole'])
   })
 
-  it('a first start that lost power while LevelDB made its files begins again', async () => {
-    // LevelDB names its first MANIFEST in CURRENT before either is durable, and does not sync the directory after its
-    // last rename. A power loss during the very first start can leave files that LevelDB refuses to open.
+  it('a first start recovers from a power loss while LevelDB was creating its files', async () => {
+    // LevelDB writes the name of its first MANIFEST to CURRENT before either file is durable, and does not sync the
+    // directory after its last rename. A power loss during the very first start can leave files that it cannot open.
     const level = { 'meta/CURRENT': 'MANIFEST-000001\n', 'meta/MANIFEST-000001': '' }
     const begun = new Map<string, Uint8Array>()
     for (const [name, text] of Object.entries(level)) begun.set(name, new TextEncoder().encode(text))
     expect(await startOn({ name: 'half a LevelDB', files: begun })).to.equal('non-voting')
-    // If the rollback guard recorded a write, the same files are damage.
+    // If the rollback guard has recorded a write, the same files count as corruption.
     begun.set('witness', states[0]!.get('witness')!)
     expect(await startOn({ name: 'half a LevelDB, and a witness', files: begun })).to.equal('refused')
   })
 
-  it('a table that a crash left half-written does no harm', async () => {
+  it('a table that was partially written before a crash is harmless', async () => {
     const last = states.at(-1)!
     const whole = last.get([...last.keys()].find((name) => name.endsWith('.ldb'))!)!
     for (const bytes of [0, 50, whole.length - 1]) {
@@ -189,7 +189,7 @@ describe("damage of any file of a controller's data directory", function () {
     }
   })
 
-  it('without any of its files a controller may not vote', async () => {
+  it('a controller that has lost all its files is non-voting', async () => {
     expect(await startOn({ name: 'nothing left', files: new Map() })).to.equal('non-voting')
   })
 })

@@ -1,4 +1,4 @@
-// Damage that LevelDB does not report, and files that are not what they should be. Opening the store must notice each.
+// Tests that opening the store detects corruption that LevelDB does not report, as well as missing or misplaced files.
 
 import { expect } from 'chai'
 
@@ -17,7 +17,7 @@ import {
   type Bench
 } from './bench.ts'
 
-/** Entries 4 to 9 behind snapshot 5, and snapshot 3 before that. */
+/** Fills the store with entries 4 to 9, a snapshot at index 5, and an older snapshot at index 3. */
 async function filled(bench: Bench): Promise<void> {
   const store = await bench.open()
   await store.save(change({ hardState: hard(2, 1, 7), entries: [...entries(1, 3, 1), ...entries(4, 9, 2)] }))
@@ -32,16 +32,16 @@ async function expectRefused(bench: Bench, why: RegExp): Promise<void> {
   expect(error.message).to.match(why)
   expect(error.message).to.contain(bench.dir)
   expect(error.hint)
-    .to.match(/neither starts nor votes/)
-    .and.to.match(/votes again when it has caught up/)
-  // Refused a second time, too: the first attempt left nothing open or locked, and repaired nothing.
+    .to.match(/cannot start with this state/)
+    .and.to.match(/votes again once it has caught up/)
+  // A second attempt must fail in the same way, which shows that the first left nothing locked and repaired nothing.
   expect((await refusal(bench.open())).message).to.equal(error.message)
 }
 
 const put = (kv: KeyValueStore, ops: readonly KvOp[]): Promise<void> => kv.write(ops, 'sync')
 
 for (const [place, make] of BENCHES) {
-  describe(`damage, ${place}`, () => {
+  describe(`corruption, ${place}`, () => {
     let bench: Bench
     beforeEach(async () => {
       bench = make()
@@ -51,7 +51,7 @@ for (const [place, make] of BENCHES) {
       bench.dispose()
     })
 
-    it('finds each missing key', async () => {
+    it('detects each missing key', async () => {
       const keys = 1 + 6
       for (let at = 0; at < keys; at++) {
         const restore = await bench.copyOfLevel()
@@ -60,13 +60,13 @@ for (const [place, make] of BENCHES) {
           expect(all).to.have.length(keys)
           await put(kv, [{ kind: 'delete', key: all[at]!.key }])
         })
-        await expectRefused(bench, at === 0 ? /lost writes/ : new RegExp(`entry ${3 + at} is missing`))
+        await expectRefused(bench, at === 0 ? /writes were lost/ : new RegExp(`entry ${3 + at} is missing`))
         await restore()
       }
       expect((await reopened(bench)).entries).to.have.length(6)
     })
 
-    it('finds a flipped byte in each value', async () => {
+    it('detects a flipped byte in each value', async () => {
       const original = await contentsOf(bench)
       for (const { key, value } of original) {
         const flipped = Uint8Array.from(value)
@@ -78,7 +78,7 @@ for (const [place, make] of BENCHES) {
       expect((await reopened(bench)).entries).to.have.length(6)
     })
 
-    it('finds two values with their keys swapped', async () => {
+    it('detects two values with swapped keys', async () => {
       await bench.tamper(async (kv) => {
         const [, , one, other] = await everything(kv)
         await put(kv, [
@@ -86,19 +86,22 @@ for (const [place, make] of BENCHES) {
           { kind: 'put', key: other!.key, value: one!.value }
         ])
       })
-      await expectRefused(bench, /the key of entry 5 holds entry 6/)
+      await expectRefused(bench, /the key of entry 5 contains entry 6/)
     })
 
-    it('notices a LevelDB that was rolled back', async () => {
+    it('detects a LevelDB that was rolled back', async () => {
       const restore = await bench.copyOfLevel()
       const store = await bench.open()
       await store.save(change({ entries: entries(10, 12, 2) }))
       await store.close()
       await restore()
-      await expectRefused(bench, /lost writes .* last entry 9 of term 2.* recorded .* last entry 12 of term 2/)
+      await expectRefused(
+        bench,
+        /writes were lost: .* last entry 9 of term 2.* witness file has .* last entry 12 of term 2/
+      )
     })
 
-    it('notices a vote that was rolled back', async () => {
+    it('detects a vote that was rolled back', async () => {
       const restore = await bench.copyOfLevel()
       const store = await bench.open()
       await store.save(change({ hardState: hard(3, 2, 7) }))
@@ -107,7 +110,7 @@ for (const [place, make] of BENCHES) {
       await expectRefused(bench, /term 2, vote 1.*term 3, vote 2/)
     })
 
-    it('notices an intact value of an earlier history, in the middle and at the end', async () => {
+    it('detects a stale entry with a valid checksum, in the middle and at the end of the log', async () => {
       const first = await contentsOf(bench)
       const store = await bench.open()
       await store.save(change({ hardState: hard(3, 0, 7), entries: entries(8, 9, 3) }))
@@ -116,8 +119,8 @@ for (const [place, make] of BENCHES) {
       await store.close()
       const last = await contentsOf(bench)
       for (const [at, why] of [
-        [5, /entry 9 follows one of term 3, but .* of term 2/],
-        [6, /entry 9 follows one of term 2, but .* of term 3/]
+        [5, /entry 9 expects a previous entry of term 3, but .* has term 2/],
+        [6, /entry 9 expects a previous entry of term 2, but .* has term 3/]
       ] as const) {
         await bench.tamper((kv) => put(kv, [{ kind: 'put', ...first[at]! }]))
         await expectRefused(bench, why)
@@ -126,26 +129,26 @@ for (const [place, make] of BENCHES) {
       expect((await reopened(bench)).entries).to.have.length(7)
     })
 
-    it('notices a last entry of an earlier history', async () => {
+    it('detects a stale last entry', async () => {
       const first = await contentsOf(bench)
       const store = await bench.open()
       await store.save(change({ hardState: hard(3, 0, 7), entries: entries(9, 9, 3) }))
       await store.close()
       await bench.tamper((kv) => put(kv, [{ kind: 'put', ...first.at(-1)! }]))
-      await expectRefused(bench, /the last entry, 9, is of term 2, not 3/)
+      await expectRefused(bench, /the last entry, 9, has term 2, expected 3/)
     })
 
-    it('finds an empty LevelDB', async () => {
+    it('detects an empty LevelDB', async () => {
       await bench.tamper(async (kv) => {
         await put(
           kv,
           (await everything(kv)).map(({ key }) => ({ kind: 'delete', key }))
         )
       })
-      await expectRefused(bench, /lost writes .* write 0 /)
+      await expectRefused(bench, /writes were lost: .* write 0 /)
     })
 
-    it('notices a LevelDB and a rollback guard of different stores', async () => {
+    it('detects a LevelDB and a rollback guard from different stores', async () => {
       const other = make()
       const store = await other.open()
       await store.save(change({ hardState: hard(2, 1, 7), entries: entries(1, 9, 1) }))
@@ -157,17 +160,17 @@ for (const [place, make] of BENCHES) {
       await expectRefused(bench, /belongs to another LevelDB/)
     })
 
-    it('notices an entry that should have been deleted', async () => {
+    it('detects an entry that should have been deleted', async () => {
       await bench.tamper(async (kv) => {
         const last = (await everything(kv)).at(-1)!
         const key = Uint8Array.from(last.key)
         key[8]!++
         await put(kv, [{ kind: 'put', key, value: last.value }])
       })
-      await expectRefused(bench, /entry 10 lies behind the last one, 9/)
+      await expectRefused(bench, /entry 10 is beyond the last index 9/)
     })
 
-    it('deletes compacted entries that a crash left', async () => {
+    it('deletes compacted entries that a crash left behind', async () => {
       await bench.tamper(async (kv) => {
         const first = (await everything(kv))[1]!
         const key = Uint8Array.from(first.key)
@@ -178,7 +181,7 @@ for (const [place, make] of BENCHES) {
       expect(await contentsOf(bench)).to.have.length(1 + 6)
     })
 
-    it('uses the previous snapshot instead of a damaged one, if the log reaches back to it', async () => {
+    it('falls back from a corrupt snapshot to the previous one if the log reaches back to it', async () => {
       const damage = bench.readFile('snapshots/5-2.snapshot')
       damage[damage.length - 1]! ^= 1
       bench.writeFile('snapshots/5-2.snapshot', damage)
@@ -187,7 +190,7 @@ for (const [place, make] of BENCHES) {
       expect(log[0]).to.equal('4-2 entry 4 of 2')
     })
 
-    it('refuses a missing or damaged snapshot that nothing replaces', async () => {
+    it('rejects a missing or corrupt snapshot when there is no fallback', async () => {
       await bench.removeFile('snapshots/3-1.snapshot')
       const good = bench.readFile('snapshots/5-2.snapshot')
       for (let at = 0; at < good.length; at++) {
@@ -205,13 +208,13 @@ for (const [place, make] of BENCHES) {
       await expectRefused(bench, /snapshot .*5-2\.snapshot is missing/)
     })
 
-    it('refuses an intact snapshot under a wrong name', async () => {
+    it('rejects an intact snapshot with the wrong file name', async () => {
       await bench.removeFile('snapshots/3-1.snapshot')
       const store = await bench.open()
       await store.compactTo(snapshot(7, 2), 8)
       await store.close()
       bench.writeFile('snapshots/7-2.snapshot', bench.readFile('snapshots/5-2.snapshot'))
-      await expectRefused(bench, /7-2\.snapshot holds snapshot 5-2/)
+      await expectRefused(bench, /7-2\.snapshot contains snapshot 5-2/)
     })
 
     it('removes snapshots that a crash left behind', async () => {
@@ -231,30 +234,30 @@ for (const [place, make] of BENCHES) {
       bench.writeFile('witness', old)
       expect((await reopened(bench)).entries).to.have.length(9)
       await restoreOld()
-      await expectRefused(bench, /lost writes/)
+      await expectRefused(bench, /writes were lost/)
     })
 
-    it('refuses when the file of the rollback guard is missing, or damaged in both slots', async () => {
+    it('rejects a rollback guard file that is missing or has two corrupt slots', async () => {
       const good = bench.readFile('witness')
       bench.writeFile('witness', new Uint8Array(good.length).fill(0xa5))
-      await expectRefused(bench, /both slots of .*witness are garbage/)
+      await expectRefused(bench, /both slots of .*witness are corrupt/)
       bench.writeFile('witness', new Uint8Array(0))
-      await expectRefused(bench, /both slots of .*witness are garbage/)
+      await expectRefused(bench, /both slots of .*witness are corrupt/)
       await bench.removeFile('witness')
       await expectRefused(bench, /witness file is missing/)
       bench.writeFile('witness', good)
       expect((await reopened(bench)).entries).to.have.length(6)
     })
 
-    it('refuses a used directory without meta.properties', async () => {
+    it('rejects a non-empty directory without meta.properties', async () => {
       await bench.removeFile('meta.properties')
-      await expectRefused(bench, /meta\.properties, which says by whom, is missing/)
+      await expectRefused(bench, /meta\.properties is missing/)
     })
   })
 }
 
-describe('damage, every byte', () => {
-  it('finds any flipped bit pattern in any byte of any value', async () => {
+describe('corruption of every byte', () => {
+  it('detects any flipped bit pattern in any byte of any value', async () => {
     const bench = memoryBench()
     await filled(bench)
     for (const { key, value } of await contentsOf(bench)) {
@@ -265,7 +268,7 @@ describe('damage, every byte', () => {
         expect((await refusal(bench.open())).message, `byte ${at}`).to.match(/has CRC-32C/)
       }
       await bench.tamper((kv) => put(kv, [{ kind: 'put', key, value: value.subarray(0, 4) }]))
-      expect((await refusal(bench.open())).message).to.match(/has 4 bytes, less than/)
+      expect((await refusal(bench.open())).message).to.match(/has 4 bytes, expected at least/)
       await bench.tamper((kv) => put(kv, [{ kind: 'put', key, value }]))
     }
     const store = await bench.open()

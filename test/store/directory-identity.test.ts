@@ -1,5 +1,5 @@
-// A data directory of another node, cluster or voter set, or one in use, is refused with the value found, the value
-// wanted and the path.
+// Tests that a data directory is rejected if it is in use or belongs to another node, cluster or voter set. The error
+// must include the path and the actual and expected values.
 
 import { expect } from 'chai'
 
@@ -19,12 +19,19 @@ for (const [place, make] of BENCHES) {
     })
 
     const cases = [
-      ['node', { nodeId: 2 }, 'KAFKA_STORAGE_ERROR', 'says node.id=1, ', 'node.id=2', /correct node\.id or data\.dir/],
+      [
+        'node',
+        { nodeId: 2 },
+        'KAFKA_STORAGE_ERROR',
+        'contains node.id=1, ',
+        'node.id=2',
+        /correct node\.id or data\.dir/
+      ],
       [
         'cluster',
         { clusterId: 'c-2' },
         'INCONSISTENT_CLUSTER_ID',
-        'says cluster.id=c-1, ',
+        'contains cluster.id=c-1, ',
         'cluster.id=c-2',
         /correct cluster\.id or data\.dir/
       ],
@@ -32,13 +39,13 @@ for (const [place, make] of BENCHES) {
         'set of voters',
         { votersHash: 'abd' },
         'KAFKA_STORAGE_ERROR',
-        'says voters.hash=abc, ',
+        'contains voters.hash=abc, ',
         'voters.hash=abd',
         /set of controllers cannot change/
       ]
     ] as const
     for (const [what, options, name, found, wanted, hint] of cases) {
-      it(`refuses another ${what}`, async () => {
+      it(`rejects a different ${what}`, async () => {
         const error = await refusal(bench.open(options))
         expect(error.name).to.equal(name)
         expect(error.message).to.contain(`${bench.dir}/meta.properties`).and.to.contain(found).and.to.contain(wanted)
@@ -49,27 +56,27 @@ for (const [place, make] of BENCHES) {
       })
     }
 
-    it('refuses the directory of another role', async () => {
+    it('rejects the directory of a different role', async () => {
       const text = new TextDecoder().decode(bench.readFile('meta.properties'))
       bench.writeFile('meta.properties', new TextEncoder().encode(text.replace('role=controller', 'role=broker')))
       expect((await refusal(bench.open())).message)
-        .to.contain('says role=broker, ')
+        .to.contain('contains role=broker, ')
         .and.to.contain('role=controller')
       bench.writeFile('meta.properties', new TextEncoder().encode(text.replace('role=controller\n', '')))
-      expect((await refusal(bench.open())).message).to.contain('says role=(nothing), ')
+      expect((await refusal(bench.open())).message).to.contain('contains role=(nothing), ')
     })
 
-    it('refuses a garbled identity file', async () => {
+    it('rejects a corrupt identity file', async () => {
       const good = bench.readFile('meta.properties')
       for (const garbled of [good.subarray(0, 0), good.subarray(0, good.length - 1), new Uint8Array(90).fill(1)]) {
         bench.writeFile('meta.properties', garbled)
         const error = await refusal(bench.open())
-        expect(error.message).to.match(/is not an identity file of version 1/)
+        expect(error.message).to.match(/is not a valid version 1 identity file/)
         expect(error.hint).to.match(/restore the file from a backup/)
       }
     })
 
-    it('refuses while another holds the lock, and opens once it is released', async () => {
+    it('rejects the directory while another process holds the lock, and opens it once the lock is released', async () => {
       const store = await bench.open()
       const error = await refusal(bench.open())
       expect(error.name).to.equal('KAFKA_STORAGE_ERROR')

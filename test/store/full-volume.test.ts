@@ -1,5 +1,5 @@
-// The Raft store on a full volume: it loses nothing durable, completes waiting writes once there is space, and opens
-// with the help of its reserve.
+// Tests the Raft store on a full disk. It must lose no durable data, complete pending writes once there is space, and
+// use its reserve file to open.
 
 import { spawnSync } from 'node:child_process'
 import { closeSync, existsSync, openSync, rmSync, statfsSync, statSync, writeSync } from 'node:fs'
@@ -16,7 +16,7 @@ import { change, contentOf, entries, hard, optionsIn } from './bench.ts'
 
 const VOLUME = '96m'
 
-describe('RaftStore on a full volume', function () {
+describe('RaftStore on a full disk', function () {
   const newDir = scratch('full-volume')
   let volume: string
   let dir: string
@@ -38,7 +38,7 @@ describe('RaftStore on a full volume', function () {
     const { bsize, blocks, bavail } = statfsSync(volume)
     return { totalBytes: bsize * blocks, usableBytes: bsize * bavail }
   }
-  /** Fills the volume to the last byte. */
+  /** Fills the volume completely. */
   const fill = () => {
     const file = openSync(join(volume, 'foreign'), 'a')
     try {
@@ -62,7 +62,7 @@ describe('RaftStore on a full volume', function () {
       })
     ])
 
-  it('waits with what it cannot write, and keeps all that it wrote', async () => {
+  it('blocks writes until there is space, and loses none of them', async () => {
     store = await open()
     await store.save(change({ hardState: hard(1, 1, 0), entries: entries(1, 100, 1) }))
     fill()
@@ -76,7 +76,7 @@ describe('RaftStore on a full volume', function () {
     expect(store.loaded.entries).to.deep.equal(entries(1, 5_010, 1))
   })
 
-  it('goes on with its reserve, also after a restart, and makes a new one later', async () => {
+  it('continues on its reserve file, even after a restart, and re-creates the file later', async () => {
     store = await open()
     await store.save(change({ hardState: hard(1, 1, 0), entries: entries(1, 100, 1) }))
     const reserve = join(dir, 'reserve')

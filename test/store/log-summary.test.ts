@@ -8,7 +8,7 @@ import { seeded } from '../support/numbers.ts'
 import { entry } from './bench.ts'
 
 describe('LogSummary', () => {
-  it('agrees with a plain list over random changes', () => {
+  it('matches a plain array across random changes', () => {
     for (let seed = 1; seed <= 50; seed++) {
       const random = seeded(seed)
       const below = (bound: number): number => Math.floor(random() * bound)
@@ -46,7 +46,7 @@ describe('LogSummary', () => {
     }
   })
 
-  it('refuses gaps', () => {
+  it('rejects gaps', () => {
     expect(() => {
       new LogSummary(4).append(entry(5, 1))
     }).to.throw(AssertionError)

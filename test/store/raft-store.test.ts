@@ -1,4 +1,4 @@
-// Uses RaftStore as its driver does, in memory and on LevelDB: what was saved is there when it is opened again.
+// Tests RaftStore in memory and on LevelDB, the way the driver uses it. Everything saved must be there after reopening.
 
 import { expect } from 'chai'
 
@@ -36,7 +36,7 @@ for (const [place, make] of BENCHES) {
       store = await bench.open()
     }
 
-    it('is empty at first, and when it is opened again', async () => {
+    it('is empty when it is created and when it is reopened', async () => {
       const empty = { hardState: hard(0, 0, 0), snapshot: 'none', entries: [] }
       expect(contentOf(store)).to.deep.equal(empty)
       const { directoryId } = store
@@ -59,7 +59,7 @@ for (const [place, make] of BENCHES) {
       expect(logBytes).to.equal(entries(1, 200, 1).reduce((sum, { data }) => sum + data.length, 0))
     })
 
-    it('overwrites a conflicting tail, also by fewer entries of a lower term', async () => {
+    it('overwrites a conflicting tail, even with fewer entries of a lower term', async () => {
       await store.save(change({ hardState: hard(3, 3, 2), entries: [...entries(1, 2, 1), ...entries(3, 9, 3)] }))
       await store.save(change({ hardState: hard(4, 0, 2), entries: [entry(3, 2)] }))
       await reopen()
@@ -85,7 +85,7 @@ for (const [place, make] of BENCHES) {
       store = await bench.open()
     })
 
-    it('never has a commit index before its snapshot, though the driver saves none', async () => {
+    it('raises the commit index to the snapshot index even if the driver did not save it', async () => {
       await store.save(change({ hardState: hard(1, 1, 0), entries: entries(1, 4, 1) }))
       await store.compactTo(snapshot(4, 1), 5)
       await reopen()
@@ -95,7 +95,7 @@ for (const [place, make] of BENCHES) {
       expect(store.loaded.entries).to.deep.equal([entry(5, 1)])
     })
 
-    it('installs a snapshot in place of a log that does not have its last entry', async () => {
+    it('replaces the log with a snapshot whose last entry is not in the log', async () => {
       await store.save(change({ hardState: hard(2, 1, 1), entries: [...entries(1, 3, 1), ...entries(4, 8, 2)] }))
       await store.save(change({ hardState: hard(5, 0, 6), snapshot: snapshot(6, 4) }))
       await reopen()
@@ -106,7 +106,7 @@ for (const [place, make] of BENCHES) {
       expect(store.loaded.entries).to.deep.equal(entries(21, 22, 5))
     })
 
-    it('installs a snapshot below a tail that matches it', async () => {
+    it('keeps the entries after a snapshot that matches the log', async () => {
       await store.save(change({ hardState: hard(2, 1, 1), entries: [...entries(1, 3, 1), ...entries(4, 8, 2)] }))
       await store.save(change({ hardState: hard(2, 1, 5), snapshot: snapshot(5, 2) }))
       await reopen()
@@ -123,7 +123,7 @@ for (const [place, make] of BENCHES) {
       for (const index of [2, 4, 6]) expect(() => bench.readFile(name(index, 1)), `${index}`).to.throw('ENOENT')
     })
 
-    it('runs calls in order, without waiting in between', async () => {
+    it('runs calls in order even if the caller does not await them', async () => {
       const first = store.save(change({ hardState: hard(1, 1, 0), entries: entries(1, 5, 1) }))
       const second = store.compactTo(snapshot(3, 1), 4).catch((error: unknown) => error)
       const third = store.save(change({ entries: entries(6, 7, 1) }))
@@ -134,7 +134,7 @@ for (const [place, make] of BENCHES) {
       expect(store.loaded.entries).to.deep.equal(entries(4, 7, 1))
     })
 
-    it('does nothing for a snapshot older than the one it has', async () => {
+    it('ignores a snapshot that is older than the current one', async () => {
       await store.save(change({ hardState: hard(1, 1, 0), entries: entries(1, 9, 1) }))
       await store.compactTo(snapshot(8, 1), 9)
       await store.compactTo(snapshot(6, 1), 7)
@@ -146,7 +146,7 @@ for (const [place, make] of BENCHES) {
       })
     })
 
-    it('names each file that somebody removes, and one put back as a copy', async () => {
+    it('reports each file that is removed or replaced with a copy', async () => {
       await store.save(change({ hardState: hard(1, 1, 0), entries: entries(1, 9, 1) }))
       await store.compactTo(snapshot(8, 1), 9)
       expect(await store.lostFile()).to.equal(undefined)
@@ -155,13 +155,13 @@ for (const [place, make] of BENCHES) {
         await bench.removeFile(name)
         expect(await store.lostFile()).to.equal(`${bench.dir}/${name}`)
         bench.writeFile(name, bytes)
-        // A copy of a file that is held open is another file. The other files are read again by their names.
+        // Replacing an open file with a copy is detected. The other files are accessed by name, so a copy is harmless.
         if (/snapshot|meta/.test(name)) expect(await store.lostFile()).to.equal(undefined)
         else expect(await store.lostFile()).to.equal(`${bench.dir}/${name}`)
       }
     })
 
-    it('refuses calls after close', async () => {
+    it('rejects calls after close', async () => {
       await store.close()
       expect((await refusal(store.save(change({ hardState: hard(1, 1, 0) })))).message).to.match(/is closed/)
     })
@@ -169,7 +169,7 @@ for (const [place, make] of BENCHES) {
 }
 
 describe('RaftStore and its batches', () => {
-  it('splits a save of many bytes so that no batch has more than the limit', async () => {
+  it('splits a large save so that no batch exceeds the size limit', async () => {
     const bench = memoryBench()
     const sizes: number[] = []
     const store = await bench.open({
@@ -224,18 +224,18 @@ describe('RaftStore and its batches', () => {
 
 describe('RaftStore with a faulty driver', () => {
   const cases: readonly (readonly [string, Parameters<RaftStore['save']>[0]])[] = [
-    ['a term that falls', change({ hardState: hard(4, 0, 2) })],
+    ['a decreasing term', change({ hardState: hard(4, 0, 2) })],
     ['a second vote in one term', change({ hardState: hard(5, 3, 2) })],
     ['a hole', change({ entries: [entry(5, 5)] })],
-    ['entries with a hole', change({ entries: [entry(4, 5), entry(6, 5)] })],
-    ['a committed entry overwritten', change({ entries: [entry(2, 5)] })],
-    ['a term before that of the entry before', change({ entries: [entry(4, 1)] })],
-    ['an entry of a term to come', change({ entries: [entry(4, 6)] })],
-    ['a commit index behind the log', change({ hardState: hard(5, 2, 4) })],
-    ['an entry too large', change({ entries: [{ index: 4, term: 5, data: new Uint8Array(ENTRY_BYTES_MAX + 1) }] })]
+    ['entries with a gap', change({ entries: [entry(4, 5), entry(6, 5)] })],
+    ['overwriting a committed entry', change({ entries: [entry(2, 5)] })],
+    ['an entry with a lower term than the previous entry', change({ entries: [entry(4, 1)] })],
+    ['an entry from a future term', change({ entries: [entry(4, 6)] })],
+    ['a commit index beyond the end of the log', change({ hardState: hard(5, 2, 4) })],
+    ['an oversized entry', change({ entries: [{ index: 4, term: 5, data: new Uint8Array(ENTRY_BYTES_MAX + 1) }] })]
   ]
   for (const [what, broken] of cases) {
-    it(`refuses ${what}`, async () => {
+    it(`rejects ${what}`, async () => {
       const bench = memoryBench()
       const store = await bench.open()
       await store.save(change({ hardState: hard(5, 2, 2), entries: entries(1, 3, 2) }))
@@ -245,7 +245,7 @@ describe('RaftStore with a faulty driver', () => {
       })
       expect(error).to.be.instanceOf(AssertionError)
       await store.close()
-      expect((await reopened(bench)).entries, 'nothing of it on disk').to.have.length(3)
+      expect((await reopened(bench)).entries, 'the rejected change is not on disk').to.have.length(3)
     })
   }
 })

@@ -1,4 +1,4 @@
-// The rollback guard alternates between its two slots, survives a torn one, and refuses a damaged file.
+// Tests that the rollback guard alternates between its two slots, survives a torn write, and rejects a corrupt file.
 
 import { expect } from 'chai'
 
@@ -37,7 +37,7 @@ describe('RollbackGuard', () => {
     expect(await opened()).to.deep.equal(NONE)
   })
 
-  it('returns the newest record, over any number of writes and reopenings', async () => {
+  it('returns the latest record after any number of writes and reopens', async () => {
     let guard = await RollbackGuard.create(disk, DIR, NONE)
     for (let sequence = 1; sequence <= 9; sequence++) {
       await guard.write(record(sequence))
@@ -48,7 +48,7 @@ describe('RollbackGuard', () => {
     }
   })
 
-  it('falls back to the record before when the newest slot is torn at any byte', async () => {
+  it('falls back to the previous record when the latest slot is torn at any byte', async () => {
     const guard = await RollbackGuard.create(disk, DIR, NONE)
     await guard.write(record(1))
     const before = disk.copyOf(PATH)
@@ -69,7 +69,7 @@ describe('RollbackGuard', () => {
     }
   })
 
-  it('writes the torn slot next, not the good one', async () => {
+  it('overwrites the torn slot next, not the intact one', async () => {
     const guard = await RollbackGuard.create(disk, DIR, NONE)
     await guard.write(record(1))
     await guard.write(record(2))
@@ -86,17 +86,17 @@ describe('RollbackGuard', () => {
     expect(await opened()).to.deep.equal(record(5))
   })
 
-  it('refuses a file with no valid slot and says what to do', async () => {
+  it('rejects a file with no valid slot, and says what to do', async () => {
     for (const bytes of [0, 511, 4608]) {
       disk.put(PATH, new Uint8Array(bytes).fill(7))
       const error = await refusal(RollbackGuard.open(disk, DIR))
       expect(error.name).to.equal('KAFKA_STORAGE_ERROR')
       expect(error.message).to.contain(PATH)
-      expect(error.hint).to.match(/move \/data away/)
+      expect(error.hint).to.match(/move \/data aside/)
     }
   })
 
-  it('notices a flipped byte anywhere in a slot', async () => {
+  it('detects a flipped byte anywhere in a slot', async () => {
     const guard = await RollbackGuard.create(disk, DIR, NONE)
     await guard.write(record(1))
     await guard.close()
@@ -109,7 +109,7 @@ describe('RollbackGuard', () => {
     }
   })
 
-  it('makes durable what it read, even if the last process was killed during a sync', async () => {
+  it('syncs the record that it read, in case the previous process was killed during a sync', async () => {
     const guard = await RollbackGuard.create(disk, DIR, NONE)
     disk.failNext('sync', /witness/, 'EIO')
     await guard.write(record(1)).catch(() => undefined)

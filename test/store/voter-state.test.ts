@@ -1,4 +1,4 @@
-// The voter state of a store: a new store may not vote, and the voter set that it fixes and its right to vote are kept.
+// Tests the voter state of a store. A new store is non-voting, and both its voter set and its promotion are persisted.
 
 import { expect } from 'chai'
 
@@ -14,7 +14,7 @@ const VOTERS = [
 const STORE_ID = VOTERS[0]!.storeId
 
 describe('voter state of a store', () => {
-  it('is non-voting at first, with an id that comes from the directory', async () => {
+  it('starts as non-voting, with a store id derived from the directory id', async () => {
     const store = await memoryBench().open()
     expect(store.loaded.voterState).to.deep.equal({ storeId: STORE_ID, canVote: false, initialVoters: [] })
     await store.close()
@@ -23,7 +23,7 @@ describe('voter state of a store', () => {
     await other.close()
   })
 
-  it('keeps the voter set, then the right to vote, over power losses and all other writes', async () => {
+  it('keeps the voter set and then the voter status across power losses and other writes', async () => {
     const bench = memoryBench()
     const steps = [
       { storeId: STORE_ID, canVote: false, initialVoters: VOTERS },
@@ -46,7 +46,7 @@ describe('voter state of a store', () => {
     }
   })
 
-  it('never becomes non-voting again, and never fixes another voter set', async () => {
+  it('never becomes non-voting again, and never changes its voter set', async () => {
     const bench = memoryBench()
     const rejected = async (canVote: boolean, initialVoters: typeof VOTERS) => {
       const store = await bench.open()
@@ -65,7 +65,7 @@ describe('voter state of a store', () => {
     expect(await rejected(false, VOTERS)).to.be.instanceOf(AssertionError)
   })
 
-  it('is refused when initial voters are missing', () => {
+  it('is rejected when initial voters are missing', () => {
     const value = encodeState({ ...EMPTY_STATE, voterState: { canVote: true, initialVoters: VOTERS } })
     expect(decodeState(value)).to.deep.include({ ok: true })
     expect(decodeState(value.subarray(0, value.length - 16)).ok).to.equal(false)

@@ -1,4 +1,4 @@
-// AlterPartition: which broker may change an ISR, and the order of the checks.
+// Tests AlterPartition: which broker may change an ISR, and the order of the checks.
 
 import { expect } from 'chai'
 
@@ -7,12 +7,14 @@ import { nameOf, StateCluster } from './cluster.ts'
 
 type Alter = CommandOf<'alterPartition'>
 
-/** `command` with its only proposal changed. */
+/** Returns `command` with the fields in `more` applied to its only proposal. */
 function changed(command: Alter, more: Partial<IsrProposal>): Alter {
   return { ...command, partitions: [{ ...command.partitions[0]!, ...more }] }
 }
 
-/** Brokers 1 to 4, partition [1, 2, 3] led by 1 in leader epoch 2, partition epoch 3, ISR 1 and 2. */
+/**
+ * Creates brokers 1 to 4 and a partition: replicas [1, 2, 3], ISR [1, 2], leader 1, leader epoch 2, partition epoch 3.
+ */
 function start(): StateCluster {
   const cluster = new StateCluster().brokers(1, 2, 3, 4).topic([1, 2, 3])
   cluster.fence(1)
@@ -42,7 +44,7 @@ describe('alter partition', () => {
     expect(result!.image).to.deep.equal(cluster.partition())
   })
 
-  it('answers a repeated request with the current state, and writes nothing', () => {
+  it('responds to a retry with the current state, and writes nothing', () => {
     const cluster = start()
     const command = cluster.proposal([1, 2, 3])
     cluster.run(command)
@@ -51,7 +53,7 @@ describe('alter partition', () => {
     expect(result).to.deep.include({ fault: undefined, image: cluster.partition() })
   })
 
-  it('refuses the whole request of another incarnation', () => {
+  it('rejects the entire request from a different incarnation', () => {
     const cluster = start()
     const tried = cluster.try({ ...cluster.proposal([1]), brokerEpoch: 1 })
     expect(nameOf(tried)).to.equal('STALE_BROKER_EPOCH')
@@ -65,13 +67,13 @@ describe('alter partition', () => {
     ['a leader epoch from the future', 'NOT_CONTROLLER', (c) => changed(c.proposal([1]), { leaderEpoch: 3 })],
     ['a partition epoch from the future', 'NOT_CONTROLLER', (c) => changed(c.proposal([1]), { partitionEpoch: 4 })],
     [
-      'a future partition epoch in a past leader epoch',
+      'a future partition epoch with a stale leader epoch',
       'NOT_CONTROLLER',
       (c) => changed(c.proposal([1]), { leaderEpoch: 1, partitionEpoch: 4 })
     ],
-    ['a past leader epoch', 'FENCED_LEADER_EPOCH', (c) => changed(c.proposal([1]), { leaderEpoch: 1 })],
+    ['a stale leader epoch', 'FENCED_LEADER_EPOCH', (c) => changed(c.proposal([1]), { leaderEpoch: 1 })],
     [
-      'a past leader epoch of another broker',
+      'a stale leader epoch from another broker',
       'FENCED_LEADER_EPOCH',
       (c) => ({
         ...changed(c.proposal([1]), { leaderEpoch: 1 }),
@@ -80,22 +82,22 @@ describe('alter partition', () => {
       })
     ],
     [
-      'a broker that does not lead',
+      'a broker that is not the leader',
       'INVALID_REQUEST',
       (c) => ({ ...changed(c.proposal([1]), { partitionEpoch: 2 }), brokerId: 2, brokerEpoch: c.epoch(2) })
     ],
-    ['a past partition epoch', 'INVALID_UPDATE_VERSION', (c) => changed(c.proposal([1]), { partitionEpoch: 2 })],
+    ['a stale partition epoch', 'INVALID_UPDATE_VERSION', (c) => changed(c.proposal([1]), { partitionEpoch: 2 })],
     [
-      'a past partition epoch and a bad ISR',
+      'a stale partition epoch and an invalid ISR',
       'INVALID_UPDATE_VERSION',
       (c) => changed(c.proposal([1, 4]), { partitionEpoch: 2 })
     ],
-    ['a broker twice', 'INVALID_REQUEST', (c) => changed(c.proposal([1]), { newIsr: isr(c, 1, 1) })],
-    ['a broker that is no replica', 'INVALID_REQUEST', (c) => c.proposal([1, 4])],
+    ['a duplicate broker', 'INVALID_REQUEST', (c) => changed(c.proposal([1]), { newIsr: isr(c, 1, 1) })],
+    ['a broker that is not a replica', 'INVALID_REQUEST', (c) => c.proposal([1, 4])],
     ['an ISR without its leader', 'INVALID_REQUEST', (c) => c.proposal([2])],
     ['an empty ISR', 'INVALID_REQUEST', (c) => c.proposal([])],
     [
-      'a former self of a follower',
+      'a previous incarnation of a follower',
       'INELIGIBLE_REPLICA',
       (c) => {
         const command = c.proposal([1, 2, 3])
@@ -121,7 +123,7 @@ describe('alter partition', () => {
       }
     ],
     [
-      'a follower that is forgotten',
+      'an unregistered follower',
       'INELIGIBLE_REPLICA',
       (c) => {
         c.fence(3)
@@ -131,7 +133,7 @@ describe('alter partition', () => {
     ]
   ]
   for (const [what, expected, make] of table) {
-    it(`refuses ${what}: ${expected}`, () => {
+    it(`rejects ${what}: ${expected}`, () => {
       const cluster = start()
       const before = cluster.partition()
       const command = make(cluster)
@@ -141,7 +143,7 @@ describe('alter partition', () => {
     })
   }
 
-  it('checks each partition by itself, and a repeated one only once', () => {
+  it('checks each partition independently, and applies a duplicate only once', () => {
     const cluster = start()
     const {
       partitions: [first],
@@ -151,7 +153,7 @@ describe('alter partition', () => {
     expect(results.map(nameOf)).to.deep.equal(['', 'UNKNOWN_TOPIC_OR_PARTITION', 'INVALID_REQUEST'])
   })
 
-  it('accepts a recovering leader as the only ISR member first, and others after that', () => {
+  it('requires a recovering leader to propose an ISR of only itself before adding others', () => {
     const cluster = new StateCluster().brokers(1, 2).topic([1, 2], [1])
     cluster.fence(1)
     cluster.run({ kind: 'electLeaders', partitions: [{ topic: 't', partition: 0 }], unclean: true })

@@ -1,4 +1,4 @@
-// Brokers: registration, fencing, draining, and what each does to leaderships and ISRs.
+// Tests broker registration, fencing and draining, and their effects on leaders and ISRs.
 
 import { expect } from 'chai'
 
@@ -26,7 +26,7 @@ describe('register broker', () => {
     })
   })
 
-  it('keeps the epoch of an incarnation that asks again', () => {
+  it('keeps the epoch when the same incarnation retries', () => {
     const cluster = new StateCluster().brokers(1)
     const epoch = cluster.epoch(1)
     const { incarnationId } = cluster.image.brokers.get(1)!
@@ -34,7 +34,7 @@ describe('register broker', () => {
     expect(cluster.records).to.deep.equal([])
   })
 
-  it('removes the former incarnation from every ISR and leadership in the same command', () => {
+  it('removes the previous incarnation as leader and ISR member in the same command', () => {
     const cluster = new StateCluster().brokers(1, 2, 3).topic([1, 2, 3])
     const old = cluster.epoch(1)
     expect(cluster.register(1, { incarnationId: 'next' })).to.deep.equal(ok({ brokerEpoch: cluster.image.offset }))
@@ -46,7 +46,7 @@ describe('register broker', () => {
       .and.deep.include({ isr: [2, 3] })
   })
 
-  it('keeps the leader epoch of partitions that the former incarnation only followed', () => {
+  it('keeps the leader epoch of partitions that the previous incarnation only followed', () => {
     const cluster = new StateCluster().brokers(1, 2, 3).topic([1, 2, 3])
     cluster.register(2, { incarnationId: 'next' })
     expect(cluster.partition())
@@ -66,7 +66,7 @@ describe('register broker', () => {
       .and.deep.include({ isr: [1] })
   })
 
-  it('removes the last member too when its disk is empty, since it has lost the records', () => {
+  it('removes even the last ISR member if its disk is empty, since it has lost the records', () => {
     const cluster = new StateCluster().brokers(1, 2).topic([1, 2], [1])
     cluster.fence(1)
     cluster.register(1, { incarnationId: 'next', directoryId: 'new disk' })
@@ -74,7 +74,7 @@ describe('register broker', () => {
     expect(cluster.partition()).to.include({ leader: -1 }).and.deep.include({ isr: [] })
   })
 
-  it('ends the draining of the former incarnation', () => {
+  it('clears the draining state of the previous incarnation', () => {
     const cluster = new StateCluster().brokers(1)
     cluster.run({ kind: 'drainBroker', brokerId: 1 })
     cluster.register(1, { incarnationId: 'next' })
@@ -86,17 +86,17 @@ describe('register broker', () => {
     ['a negative id', 'INVALID_REQUEST', { brokerId: -1 }],
     ['no incarnation id', 'INVALID_REQUEST', { incarnationId: '' }],
     ['no address', 'INVALID_REQUEST', { address: '' }],
-    ['an endless rack', 'INVALID_REQUEST', { rack: 'x'.repeat(65) }],
-    ['an endless address', 'INVALID_REQUEST', { httpAddress: 'x'.repeat(256) }],
+    ['a rack that is too long', 'INVALID_REQUEST', { rack: 'x'.repeat(65) }],
+    ['an address that is too long', 'INVALID_REQUEST', { httpAddress: 'x'.repeat(256) }],
     [
-      'an active broker with another disk',
+      'an active broker with a different data directory',
       'DUPLICATE_BROKER_REGISTRATION',
       { incarnationId: 'next', directoryId: 'other' }
     ],
     ['the address of another broker', '', { brokerId: 9, address: 'h1:1' }]
   ]
   for (const [what, expected, more] of refusals) {
-    it(`${expected === '' ? 'takes' : 'refuses'} ${what}`, () => {
+    it(`${expected === '' ? 'accepts' : 'rejects'} ${what}`, () => {
       const cluster = new StateCluster().brokers(1)
       expect(nameOf(cluster.register(1, more))).to.equal(expected)
       expect(cluster.records.length > 0).to.equal(expected === '')
@@ -105,7 +105,7 @@ describe('register broker', () => {
 })
 
 describe('fence and unfence', () => {
-  it('moves leaderships in order of assignment within the ISR', () => {
+  it('elects new leaders from the ISR in assignment order', () => {
     const cluster = new StateCluster().brokers(1, 2, 3).topic([1, 3, 2])
     cluster.fence(1)
     expect(cluster.partition())
@@ -125,7 +125,7 @@ describe('fence and unfence', () => {
     expect(cluster.partition()).to.include({ leader: 3, leaderEpoch: 3 })
   })
 
-  it('does not change a leaderless partition that waits for the broker fenced', () => {
+  it('does not change a leaderless partition that is waiting for the fenced broker', () => {
     const cluster = new StateCluster().brokers(1).topic([1])
     cluster.fence(1)
     cluster.fence(1)
@@ -152,7 +152,7 @@ describe('fence and unfence', () => {
       .and.deep.include({ isr: [2] })
   })
 
-  it('refuses another epoch and unknown brokers', () => {
+  it('rejects a wrong broker epoch and unknown brokers', () => {
     const cluster = new StateCluster().brokers(1)
     for (const kind of ['fenceBroker', 'unfenceBroker', 'allocateProducerIds'] as const) {
       expect(nameOf(cluster.try({ kind, brokerId: 1, brokerEpoch: 0 }))).to.equal('STALE_BROKER_EPOCH')
@@ -162,7 +162,7 @@ describe('fence and unfence', () => {
 })
 
 describe('drain, resume, unregister', () => {
-  it('moves leaderships and leaves ISRs in one command, and returns the partitions that could not be moved', () => {
+  it('moves leadership and leaves ISRs in one command, and reports the partitions that could not move', () => {
     const cluster = new StateCluster().brokers(1, 2)
     cluster.create('moves', { assignment: [[1, 2]] })
     cluster.create('follows', { assignment: [[2, 1]] })
@@ -181,14 +181,14 @@ describe('drain, resume, unregister', () => {
     expect(cluster.records, 'repeated').to.deep.equal([])
   })
 
-  it('lets a draining leader add a follower to the ISR, and then moves the leadership to it', () => {
+  it('lets a draining leader add a follower to the ISR, and then moves leadership to that follower', () => {
     const cluster = new StateCluster().brokers(1, 2).topic([1, 2], [1])
     expect(cluster.run({ kind: 'drainBroker', brokerId: 1 })).to.deep.equal({ moved: 0, remaining: 1 })
     cluster.setIsr([1, 2])
     expect(cluster.run({ kind: 'drainBroker', brokerId: 1 })).to.deep.equal({ moved: 1, remaining: 0 })
   })
 
-  it('lets a resumed broker lead and be in sync again', () => {
+  it('lets a resumed broker lead and join ISRs again', () => {
     const cluster = new StateCluster().brokers(1, 2).topic([1, 2])
     cluster.run({ kind: 'drainBroker', brokerId: 1 })
     cluster.run({ kind: 'resumeBroker', brokerId: 1 })
@@ -211,7 +211,7 @@ describe('drain, resume, unregister', () => {
 })
 
 describe('producer ids', () => {
-  it('come in blocks that never overlap', () => {
+  it('are allocated in blocks that never overlap', () => {
     const cluster = new StateCluster().brokers(1)
     const allocate = () =>
       cluster.run({

@@ -19,14 +19,14 @@ export class StateCluster {
   image: MetadataImage = { ...EMPTY_IMAGE, offset: 0 }
   /** The records of the last command. */
   records: readonly MetadataRecord[] = []
-  /** Every record so far with the metadata offset of its entry. */
+  /** All records so far, grouped by entry, with the metadata offset of each entry. */
   readonly log: { readonly offset: number; readonly records: readonly MetadataRecord[] }[] = []
 
   constructor() {
     this.run({ kind: 'formCluster', clusterId: 'c' })
   }
 
-  /** Carries out a command and commits its records. */
+  /** Executes a command and commits its records. */
   try<C extends Command>(command: C): Tried<C> {
     const result = handle(this.image, command)
     this.records = result.ok ? result.value.records : []
@@ -51,7 +51,7 @@ export class StateCluster {
     return this.try({ ...registration(id), ...more })
   }
 
-  /** Registered and unfenced. */
+  /** Registers and unfences the given brokers. */
   brokers(...ids: readonly number[]): this {
     for (const id of ids) {
       this.register(id, { incarnationId: `i${this.image.offset}` })
@@ -76,7 +76,7 @@ export class StateCluster {
     return this.run(creation([{ ...newTopic(name), topicId: `${name}@${this.image.offset}`, ...more }], command))[0]!
   }
 
-  /** A topic `t` with one partition of this assignment; its ISR is narrowed to `isr`. */
+  /** Creates topic `t` with one partition on `replicas`, and shrinks its ISR to `isr`. */
   topic(replicas: readonly number[], isr: readonly number[] = replicas): this {
     this.create('t', { assignment: [replicas] })
     if (isr.length < replicas.length) this.setIsr(isr)
@@ -88,7 +88,7 @@ export class StateCluster {
     assert(result!.fault === undefined, () => `ISR ${isr.join()}: ${result!.fault!.message}`)
   }
 
-  /** The current leader of `t` 0 asks for this ISR, with current epochs. */
+  /** Returns the command with which the current leader of partition t-0 proposes `isr`, using current epochs. */
   proposal(isr: readonly number[]): CommandOf<'alterPartition'> {
     const { leader, leaderEpoch, partitionEpoch } = this.partition()
     return {
@@ -150,7 +150,7 @@ export function creation(
   }
 }
 
-/** The name of an error, '' for none. */
+/** Returns the name of the error in `result`, or an empty string if there is no error. */
 export function nameOf(result: Result<unknown> | { readonly fault: Fault | undefined } | undefined): string {
   return result === undefined || !('fault' in result) || result.fault === undefined ? '' : errorName(result.fault.code)
 }

@@ -1,4 +1,4 @@
-// Configuration changes: the records written, refusals, and immediate effects.
+// Tests configuration changes: the records that they write, their errors, and their immediate effects.
 
 import { expect } from 'chai'
 
@@ -21,7 +21,7 @@ describe('alter configs', () => {
       })
       .map(nameOf)
 
-  it('writes only values that differ', () => {
+  it('writes only the values that change', () => {
     const cluster = new StateCluster().brokers(1).topic([1])
     expect(alter(cluster, 't', { 'retention.ms': '5', 'segment.ms': '7' })).to.deep.equal([''])
     expect(alter(cluster, 't', { 'retention.ms': '5' }, ['segment.ms'])).to.deep.equal([''])
@@ -32,7 +32,7 @@ describe('alter configs', () => {
     expect(cluster.records).to.deep.equal([])
   })
 
-  it('refuses unknown topics, brokers and keys, bad values, contradictions and keys read at start', () => {
+  it('rejects unknown topics, brokers and keys, invalid values, conflicting changes and static keys', () => {
     const cluster = new StateCluster().brokers(1).topic([1])
     expect(alter(cluster, 'x', {})).to.deep.equal(['UNKNOWN_TOPIC_OR_PARTITION'])
     expect(alter(cluster, 't', { retention: '5' })).to.deep.equal(['INVALID_CONFIG'])

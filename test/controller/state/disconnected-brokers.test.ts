@@ -1,4 +1,4 @@
-// Leaders and ISRs while brokers cannot reach each other.
+// Tests leader and ISR changes while brokers cannot reach each other.
 
 import { expect } from 'chai'
 
@@ -9,7 +9,7 @@ interface Case {
   readonly replicas: readonly number[]
   readonly isr?: readonly number[]
   readonly minIsr: number
-  /** Pairs of broker ids, such as `12 13`. */
+  /** The pairs of brokers that cannot reach each other, such as `12 13` for 1–2 and 1–3. */
   readonly cuts: string
   readonly expected: { readonly leader: number; readonly isr: readonly number[] }
 }
@@ -30,14 +30,14 @@ const CASES: readonly Case[] = [
     expected: { leader: 1, isr: [1, 2] }
   },
   {
-    title: 'a leader that loses one follower stays',
+    title: 'a leader that cannot reach one follower remains the leader',
     replicas: [1, 2, 3],
     minIsr: 2,
     cuts: '12',
     expected: { leader: 1, isr: [1, 3] }
   },
   {
-    title: 'a cut between followers changes nothing',
+    title: 'a disconnection between followers changes nothing',
     replicas: [1, 2, 3],
     minIsr: 2,
     cuts: '23',
@@ -52,7 +52,7 @@ const CASES: readonly Case[] = [
     expected: { leader: 1, isr: [1] }
   },
   {
-    title: 'the last other member leads if it reaches a replica that can catch up',
+    title: 'the only other ISR member becomes the leader if it can reach a replica that can catch up',
     replicas: [1, 2, 3],
     isr: [1, 3],
     minIsr: 2,
@@ -81,7 +81,7 @@ const CASES: readonly Case[] = [
     expected: { leader: 2, isr: [1, 2] }
   },
   {
-    title: 'the larger side of a split leads',
+    title: 'the leader is chosen from the larger side of a network partition',
     replicas: [1, 2, 3, 4, 5],
     minIsr: 2,
     cuts: '13 14 15 23 24 25',

@@ -1,10 +1,10 @@
-// A log fails on a broker that works otherwise: only its partition changes.
+// Tests that when a log fails on an otherwise healthy broker, only that partition changes.
 
 import { expect } from 'chai'
 
 import { nameOf, StateCluster } from './cluster.ts'
 
-describe('failed replicas', () => {
+describe('a failed replica', () => {
   const fail = (cluster: StateCluster, brokerId: number, partition = 0) =>
     cluster.run({
       kind: 'failReplicas',
@@ -13,7 +13,7 @@ describe('failed replicas', () => {
       replicas: [{ topicId: cluster.topicId(), partition }]
     })
 
-  it('of a leader: another ISR member becomes the leader, other partitions do not change', () => {
+  it('that is the leader hands over to another ISR member, and other partitions do not change', () => {
     const cluster = new StateCluster().brokers(1, 2, 3).topic([1, 2, 3])
     cluster.create('other', { assignment: [[1, 2, 3]] })
     const other = cluster.partition('other')
@@ -24,21 +24,21 @@ describe('failed replicas', () => {
     expect(cluster.image.brokers.get(1)!.fenced).to.equal(false)
   })
 
-  it('of a follower: leaves the ISR in a new leader epoch, so that its acknowledgements no longer count', () => {
+  it('that is a follower leaves the ISR in a new leader epoch, which invalidates its acknowledgments', () => {
     const cluster = new StateCluster().brokers(1, 2).topic([1, 2])
     const leaderEpoch = cluster.partition().leaderEpoch + 1
     expect(fail(cluster, 2)).to.deep.equal([leaderEpoch])
     expect(cluster.partition()).to.deep.include({ leader: 1, leaderEpoch, isr: [1] })
   })
 
-  it('of the last ISR member: continues to lead in a new leader epoch', () => {
+  it('that is the last ISR member remains the leader in a new leader epoch', () => {
     const cluster = new StateCluster().brokers(1, 2).topic([1, 2], [1])
     const leaderEpoch = cluster.partition().leaderEpoch + 1
     expect(fail(cluster, 1)).to.deep.equal([leaderEpoch])
     expect(cluster.partition()).to.deep.include({ leader: 1, leaderEpoch, isr: [1] })
   })
 
-  it('of the last ISR member, whose files were deleted: there is no leader before an unclean election', () => {
+  it('that is the last ISR member and lost its files leaves no leader until an unclean election', () => {
     const cluster = new StateCluster().brokers(1, 2).topic([1, 2], [1])
     cluster.run({
       kind: 'failReplicas',
@@ -49,7 +49,7 @@ describe('failed replicas', () => {
     expect(cluster.partition()).to.deep.include({ leader: -1, isr: [] })
   })
 
-  it('of the last ISR member, with unclean elections allowed: another live replica leads', () => {
+  it('that is the last ISR member hands over to a live replica if unclean elections are enabled', () => {
     const cluster = new StateCluster().brokers(1, 2)
     cluster.create('t', { assignment: [[1, 2]], configs: [{ key: 'unclean.leader.election.enable', value: 'true' }] })
     cluster.setIsr([1])
@@ -57,7 +57,7 @@ describe('failed replicas', () => {
     expect(cluster.partition()).to.deep.include({ leader: 2, isr: [2], leaderRecovering: true })
   })
 
-  it('are ignored for unassigned partitions and former incarnations', () => {
+  it('is ignored if it is not assigned to the broker or was reported by a previous incarnation', () => {
     const cluster = new StateCluster().brokers(1, 2).topic([1])
     expect([fail(cluster, 2), fail(cluster, 1, 7)]).to.deep.equal([[-1], [-1]])
     expect(cluster.records).to.deep.equal([])

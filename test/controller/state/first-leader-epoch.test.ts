@@ -1,4 +1,4 @@
-// The leader epoch at which new partitions begin.
+// Tests the initial leader epoch of new partitions.
 
 import { expect } from 'chai'
 
@@ -34,12 +34,12 @@ describe('first leader epoch', () => {
     cluster.image = decodeSnapshot(encodeSnapshot(cluster.image), cluster.image.offset)
   }
 
-  it('is 0 for a new name and for partitions added later, whatever else was deleted', () => {
+  it('is 0 for a new name and for partitions added later, even if other topics were deleted', () => {
     createAndDelete('other')
     expect([create('t'), addPartition('t')]).to.deep.equal([0, 0])
   })
 
-  it('is the metadata offset for a name that was deleted, also after snapshots', () => {
+  it('is the metadata offset for the name of a deleted topic, even after a snapshot', () => {
     createAndDelete('t')
     loadFromSnapshot()
     expect(create('t')).to.equal(cluster.image.offset)
@@ -66,7 +66,7 @@ describe('first leader epoch', () => {
     expect(create('t')).to.be.above(RECOVERY_GAP)
   })
 
-  it('leaves deleted names out of the hash, by which earlier releases check a snapshot', () => {
+  it('excludes deleted names from the hash that earlier releases use to verify a snapshot', () => {
     const before = imageHash(cluster.image)
     createAndDelete('t')
     expect(imageHash(cluster.image)).to.equal(before)

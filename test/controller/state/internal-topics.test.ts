@@ -1,5 +1,5 @@
-// The topics of coordinators: compacted whoever makes them, with more replicas as brokers join, and not for clients to
-// change or delete.
+// Tests coordinator topics. They are always compacted, gain replicas as brokers join, and cannot be deleted or expanded
+// by clients.
 
 import { expect } from 'chai'
 
@@ -15,7 +15,7 @@ describe('internal topics', () => {
   const partitions = (cluster: StateCluster) => topicByName(cluster.image, OFFSETS)!.partitions
   const policy = (cluster: StateCluster) =>
     cluster.image.configs.topics.get(cluster.topicId(OFFSETS))?.get('cleanup.policy')
-  /** What an upgrade finds: a topic of this name with the settings of any other. */
+  /** Sets up the state after an upgrade, in which an ordinary topic has the internal name. */
   const ofClient = () => {
     const cluster = new StateCluster().brokers(1, 2, 3)
     create(cluster, { partitions: 1 })
@@ -25,7 +25,7 @@ describe('internal topics', () => {
     return cluster
   }
 
-  it('are compacted whoever makes them, and never otherwise', () => {
+  it('are always compacted, regardless of who creates them', () => {
     const cluster = new StateCluster().brokers(1, 2, 3)
     const deleted = [{ key: 'cleanup.policy', value: 'delete' }]
     expect(nameOf(create(cluster, { configs: deleted }))).to.equal('INVALID_CONFIG')
@@ -67,7 +67,7 @@ describe('internal topics', () => {
     expect(partitions(cluster)).to.have.length(6)
   })
 
-  it('begin with the brokers there are, and get more replicas and spread leaders as others join', () => {
+  it('start on the available brokers, then gain replicas and spread their leaders as more brokers join', () => {
     const cluster = new StateCluster().brokers(1)
     expect(create(cluster)).to.include({ partitions: 6, replicationFactor: 1 })
     expect(nameOf(create(cluster))).to.equal('TOPIC_ALREADY_EXISTS')
@@ -81,12 +81,12 @@ describe('internal topics', () => {
     }
     const preferred = partitions(cluster).map(({ replicas }) => replicas[0]!)
     for (const id of [1, 2, 3, 4]) expect(preferred.filter((one) => one === id).length).to.be.within(1, 2)
-    // Asked again while they are copied, and with a broker that is fenced.
+    // Repeat the request while the new replicas are catching up and one broker is fenced.
     create(cluster)
     expect(cluster.records).to.deep.equal([])
   })
 
-  it('get no replicas on brokers that are not active, or hold as many as they can', () => {
+  it('get no replicas on brokers that are inactive or at their replica limit', () => {
     const cluster = new StateCluster().brokers(1)
     create(cluster)
     cluster.brokers(2, 3)
@@ -96,7 +96,7 @@ describe('internal topics', () => {
     expect(partitions(cluster).map(({ adding }) => adding)).to.deep.equal([[3], [3], [3], [3], [], []])
   })
 
-  it('take the place of a topic that a client made under their name', () => {
+  it('replace an ordinary topic that a client created under the same name', () => {
     const cluster = ofClient()
     const before = cluster.topicId(OFFSETS)
     const { leaderEpoch } = cluster.partition(OFFSETS)
@@ -105,11 +105,11 @@ describe('internal topics', () => {
     expect(cluster.image.topics.has(before)).to.equal(false)
     expect(policy(cluster)).to.equal('compact')
     expect(partitions(cluster)).to.have.length(6)
-    // Clients ignore metadata with an epoch below the one that they know for a name.
+    // Clients ignore metadata whose epoch is lower than the epoch that they cached for the name.
     expect(cluster.partition(OFFSETS).leaderEpoch).to.be.above(leaderEpoch)
   })
 
-  it('go on with fewer replicas when a broker leaves for good', () => {
+  it('continue with fewer replicas when a broker is decommissioned', () => {
     const cluster = new StateCluster().brokers(1, 2, 3)
     create(cluster)
     cluster.run({ kind: 'decommissionBroker', brokerId: 3, seed: 1 })

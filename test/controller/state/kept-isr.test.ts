@@ -1,4 +1,4 @@
-// Fenced brokers stay in an ISR that has no responsive member, and leave it when their logs may have changed.
+// Tests that fenced brokers stay in an ISR that has no responsive member, and leave it if their logs may have changed.
 
 import { expect } from 'chai'
 
@@ -16,7 +16,7 @@ function allFenced(order = [1, 2, 3], flushMode = 'sync'): StateCluster {
 }
 
 describe('an ISR without a responsive member', () => {
-  it('keeps its members, and the first to return leads', () => {
+  it('keeps its members, and elects the first one that returns', () => {
     const cluster = allFenced()
     expect(cluster.partition()).to.deep.include({ leader: -1, isr: [1, 2, 3] })
     cluster.unfence(2)
@@ -31,7 +31,7 @@ describe('an ISR without a responsive member', () => {
     expect(cluster.partition('other')).to.deep.include({ leader: 3, isr: [3] })
   })
 
-  it('is not left to a member that is responsive but fenced', () => {
+  it('does not shrink to a member that is responsive but fenced', () => {
     const cluster = new StateCluster().brokers(1, 2).topic([1, 2])
     fence(cluster, 1, [])
     fence(cluster, 2, [1])
@@ -39,7 +39,7 @@ describe('an ISR without a responsive member', () => {
     expect(cluster.partition().isr).to.deep.equal([1, 2])
   })
 
-  it('loses its fenced members to removeFencedPeers of an unfenced member only', () => {
+  it('loses its fenced members only when removeFencedPeers is run for an unfenced member', () => {
     const cluster = allFenced()
     cluster.unfence(2)
     cluster.unfence(3)
@@ -70,13 +70,13 @@ describe('an ISR without a responsive member', () => {
     expect(allFenced([3, 2, 1]).brokers(1).partition()).to.deep.include({ leader: 1, isr: [1] })
   })
 
-  it('stays with a leader that restarts while the other members are fenced', () => {
+  it('shrinks to a leader that restarts while the other members are fenced', () => {
     const cluster = allFenced()
     cluster.unfence(1)
     expect(cluster.brokers(1).partition()).to.deep.include({ leader: 1, isr: [1] })
   })
 
-  it('is not left to its last leader if that has lost its disk, or if another member has returned', () => {
+  it('does not shrink to its last leader if that broker lost its disk, or if another member has returned', () => {
     const cluster = allFenced()
     cluster.register(3, { directoryId: 'new' })
     expect(cluster.partition()).to.deep.include({ leader: -1, isr: [1, 2] })
@@ -88,7 +88,7 @@ describe('an ISR without a responsive member', () => {
     expect(allFenced([1, 2, 3], 'replicated').brokers(3, 1, 2).partition()).to.deep.include({ leader: 2, isr: [2] })
   })
 
-  it('keeps a member that is drained, which leads if it returns first', () => {
+  it('keeps a drained member, and elects it if it returns first', () => {
     const cluster = allFenced()
     cluster.run({ kind: 'drainBroker', brokerId: 1 })
     cluster.unfence(1)
@@ -115,7 +115,7 @@ describe('an ISR without a responsive member', () => {
     expect(cluster.partition()).to.deep.include({ leader: -1, isr: [2, 3] })
   })
 
-  it('does not give up a disconnected member for a fenced one', () => {
+  it('does not drop a disconnected member in favor of a fenced one', () => {
     const cluster = new StateCluster().brokers(1, 2, 3)
     cluster.create('t', { assignment: [[1, 2, 3]], configs: [{ key: 'min.insync.replicas', value: '2' }] })
     fence(cluster, 3, [])
@@ -141,7 +141,7 @@ describe('an ISR without a responsive member', () => {
     expect(cluster.partition()).to.deep.include({ leader: 2, replicas: [2, 3] })
   })
 
-  it('is not reduced to its fenced members by cancelling a reassignment', () => {
+  it('is not reduced to its fenced members by canceling a reassignment', () => {
     const cluster = new StateCluster().brokers(1, 2, 3).topic([1])
     const move = (replicas: readonly number[]) =>
       nameOf(cluster.run({ kind: 'movePartitions', moves: [{ topic: 't', partition: 0, replicas }] })[0])

@@ -1,4 +1,4 @@
-// Elections that an admin request or the rebalancer starts.
+// Tests the elections that an admin request or the rebalancer triggers.
 
 import { expect } from 'chai'
 
@@ -74,8 +74,8 @@ describe('requested elections', () => {
   })
 })
 
-describe('brokers whose volume is full', () => {
-  it('lose a leadership when another ISR member has space, and keep it when none has', () => {
+describe('brokers with a full disk', () => {
+  it('lose leadership if another ISR member has space, and keep it otherwise', () => {
     const cluster = new StateCluster().brokers(1, 2, 3)
     for (const [name, assignment] of [
       ['both', [1, 2]],
@@ -91,8 +91,8 @@ describe('brokers whose volume is full', () => {
   })
 })
 
-describe('damaged replicas', () => {
-  it('hand their leadership to a good copy and stay in sync, or keep it when there is none', () => {
+describe('corrupt replicas', () => {
+  it('hand leadership to an intact replica and stay in the ISR, or keep leadership if there is none', () => {
     const cluster = new StateCluster().brokers(1, 2, 3)
     cluster.create('t', {
       assignment: [

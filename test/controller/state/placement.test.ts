@@ -1,4 +1,4 @@
-// Placement: even leaders and replicas, racks, and the same answer for the same seed.
+// Tests replica placement: balance of leaders and replicas, rack awareness, and determinism for a given seed.
 
 import { expect } from 'chai'
 
@@ -14,7 +14,7 @@ function racked(racks: readonly string[]): StateCluster {
   return cluster
 }
 
-/** How many of `values` each of `brokers` brokers has. */
+/** Counts how often each of the `brokers` broker ids occurs in `values`. */
 function tally(values: readonly number[], brokers: number): number[] {
   return Array.from({ length: brokers }, (_, id) => values.filter((value) => value === id).length)
 }
@@ -58,7 +58,7 @@ describe('placement', () => {
     }
   })
 
-  it('gives the leaders of topics with one partition to different brokers', () => {
+  it('spreads the leaders of single-partition topics across brokers', () => {
     const cluster = racked(['', '', ''])
     for (const name of ['a', 'b', 'c', 'd', 'e', 'f']) cluster.create(name, {}, { seed: 1 })
     const leaders = ['a', 'b', 'c', 'd', 'e', 'f'].map((name) => cluster.partition(name).leader)
@@ -83,7 +83,7 @@ describe('placement', () => {
     expect(new Set(followersOf0).size).to.be.greaterThan(3)
   })
 
-  it('spreads what a broker leads over the brokers that would lead it next', () => {
+  it('spreads the partitions of each leader across different second replicas', () => {
     const successorsOf0 = (assignment: readonly (readonly number[])[]) =>
       tally(
         assignment.filter(([leader]) => leader === 0).map(([, successor]) => successor!),
@@ -112,7 +112,7 @@ describe('placement', () => {
     }
   })
 
-  it('gives the same assignment for the same seed, and others for other seeds', () => {
+  it('returns the same assignment for the same seed, and different assignments for different seeds', () => {
     const { image } = racked(['', '', '', '', ''])
     const place = (seed: number) => {
       const placement = new Placement(image, seed)
@@ -123,7 +123,7 @@ describe('placement', () => {
     expect(new Set([1, 2, 3, 4].map(place)).size).to.equal(4)
   })
 
-  it('uses brokers without space only when there are no others', () => {
+  it('uses brokers with a full disk only when there are no others', () => {
     const { image } = racked(['', '', ''])
     const chosen = (full: readonly number[], factor: number) => {
       const placement = new Placement(image, 5, full)

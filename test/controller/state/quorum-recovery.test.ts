@@ -1,4 +1,4 @@
-// The metadata after a recovery of the quorum, and the election by the ends of logs.
+// Tests the metadata after a quorum recovery, and the leader election based on log end offsets.
 
 import { expect } from 'chai'
 
@@ -18,7 +18,7 @@ describe('metadata of a recovered quorum', () => {
     cluster.brokers(1, 2, 3)
   }
 
-  /** The leader after the reports of brokers 1, 2 and so on. */
+  /** Submits one report per broker, starting with broker 1, and returns the resulting leader. */
   function elect(...reports: readonly Partial<ReportedLogEnd>[]): number {
     const ends = new Map(
       reports.map((end, at) => [
@@ -30,7 +30,7 @@ describe('metadata of a recovered quorum', () => {
     return cluster.partition().leader
   }
 
-  it('continues producer ids at a thousand times the epoch, and keeps the settings of the survivor', () => {
+  it("resumes producer ids at 1,000 times the epoch, and keeps the surviving controller's settings", () => {
     cluster.create('t', { configs: [{ key: 'retention.ms', value: '1000' }] })
     const { configs } = cluster.image
     recover()
@@ -38,7 +38,7 @@ describe('metadata of a recovered quorum', () => {
     expect(cluster.image.configs).to.deep.equal(configs)
   })
 
-  it('has the permissions of the survivor, also one that was revoked after it stopped', () => {
+  it('has the ACLs of the surviving controller, including one that was revoked after it stopped', () => {
     const acl = {
       principal: 'User:alice',
       host: '*',
@@ -53,7 +53,7 @@ describe('metadata of a recovered quorum', () => {
     expect([...cluster.image.acls.values()]).to.deep.equal([acl])
   })
 
-  it('elects the newest of the other logs when a broker comes back with an empty directory', () => {
+  it('elects the most up-to-date remaining replica when a broker returns with an empty directory', () => {
     cluster.topic([1, 2, 3])
     recover()
     cluster.fence(1)
@@ -61,7 +61,7 @@ describe('metadata of a recovered quorum', () => {
     expect(elect({ lastEpoch: -1, endOffset: 0 }, {}, { endOffset: 11 })).to.equal(3)
   })
 
-  it('elects once, by last epoch before length, whatever the ISR was', () => {
+  it('elects once, comparing last epoch before log length, regardless of the previous ISR', () => {
     cluster.topic([1, 2, 3], [1])
     recover()
     expect(elect({ lastEpoch: 4, endOffset: 99 }, {}, { endOffset: 11 })).to.equal(3)
@@ -69,7 +69,7 @@ describe('metadata of a recovered quorum', () => {
     expect(elect({}, {}, {})).to.equal(3)
   })
 
-  it('waits for a current report of every replica, and for the newest to be active', () => {
+  it('waits for a current report from every replica, and for the most up-to-date replica to be active', () => {
     cluster.topic([2, 1, 3])
     recover()
     expect([elect({}, {}), elect({}, {}, { brokerEpoch: 1 }), elect({}, {}, { leaderEpoch: 5 })]).to.deep.equal([
@@ -79,13 +79,13 @@ describe('metadata of a recovered quorum', () => {
     expect([elect({}, {}, { endOffset: 11 }), elect({}, {}, {})]).to.deep.equal([-1, 2])
   })
 
-  it('does not take the first broker that comes where unclean elections are allowed', () => {
+  it('does not elect the first broker that returns, even if unclean elections are enabled', () => {
     cluster.create('t', { configs: [{ key: 'unclean.leader.election.enable', value: 'true' }] })
     recover()
     expect(cluster.partition().leader).to.equal(-1)
   })
 
-  it('leaves a partition whose last in-sync replica was lost to the operator', () => {
+  it('does not elect a leader for a partition that had lost its last in-sync replica', () => {
     cluster.topic([1, 2, 3], [1]).fence(1)
     cluster.register(1, { incarnationId: 'new', directoryId: 'another' })
     recover()

@@ -1,4 +1,5 @@
-// Random sequences of commands. Invariants hold after each command, and every snapshot equals the replayed log.
+// Runs random command sequences. Invariants must hold after each command, and every snapshot must equal the replayed
+// log.
 
 import { expect } from 'chai'
 
@@ -14,7 +15,7 @@ import { creation, newTopic, registration, StateCluster } from './cluster.ts'
 const BROKERS = 5
 const STEPS = 200
 
-/** A command that may or may not make sense now. */
+/** Returns a random command, which may be invalid in the current state. */
 function randomCommand(cluster: StateCluster, random: () => number, step: number): Command {
   const below = (bound: number) => Math.floor(random() * bound)
   const brokerId = below(BROKERS)
@@ -129,8 +130,11 @@ function checkState(image: MetadataImage): void {
       ).to.equal(true)
       // The first ISR proposal of an uncleanly elected leader ends its recovery.
       const isThere = !leaderRecovering && replicas.every((id) => isr.includes(id) || removing.includes(id))
-      expect(isThere && adding.length + removing.length > 0, `${what}: a move that is over ended`).to.equal(false)
-      // M8: a fenced broker leads nothing.
+      expect(
+        isThere && adding.length + removing.length > 0,
+        `${what}: a reassignment that could complete is still pending`
+      ).to.equal(false)
+      // Invariant M8: a fenced broker does not lead any partition.
       expect(leader === -1 || unfencedIn(image)(leader), `${what}: the leader is fenced`).to.equal(true)
       expect(isr.length === 1 || isr.every((id) => image.brokers.has(id)), `${what}: unregistered`).to.equal(true)
     }
@@ -146,7 +150,9 @@ function checkStep(before: MetadataImage, after: MetadataImage): void {
       expect(next.partitionEpoch, what).to.equal(old.partitionEpoch + 1)
       expect(next.isr.filter((member) => !old.isr.includes(member)).every(unfencedIn(after)), what).to.equal(true)
       if (!old.replicas.every((replica) => next.replicas.includes(replica))) {
-        expect(next.leaderEpoch, `${what}: who goes is fenced`).to.equal(old.leaderEpoch + 1)
+        expect(next.leaderEpoch, `${what}: removing a replica increments the leader epoch`).to.equal(
+          old.leaderEpoch + 1
+        )
       }
       expect(
         next.leaderEpoch === old.leaderEpoch + 1 ||
@@ -161,7 +167,7 @@ function checkStep(before: MetadataImage, after: MetadataImage): void {
   expect(after.nextProducerId).to.be.at.least(before.nextProducerId)
 }
 
-/** A broker that is fenced leaves every ISR with a responsive, unfenced member. */
+/** Checks that a fenced broker has left every ISR that has a responsive, unfenced member. */
 function checkRemoval(command: Command, image: MetadataImage): void {
   if (command.kind !== 'fenceBroker') return
   const responsive = new Set(command.responsive!.filter(unfencedIn(image)))
@@ -198,7 +204,7 @@ describe('random commands', () => {
           }
         }
         logged = cluster.log.length
-        // M4: at every offset the replayed log, the snapshot and the image are equal.
+        // Invariant M4: at every offset, the replayed log, the snapshot and the image are equal.
         expect(replay).to.deep.equal(cluster.image)
         const loaded = decodeSnapshot(encodeSnapshot(cluster.image), cluster.image.offset)
         expect(imageHash(loaded)).to.equal(imageHash(cluster.image))

@@ -1,11 +1,11 @@
-// Reassignment of partitions: the state after each step, and when a reassignment is complete.
+// Tests partition reassignment: the state after each step, and the conditions for completion.
 
 import { expect } from 'chai'
 
 import type { CommandOf } from '../../../controller/state/commands.ts'
 import { nameOf, StateCluster } from './cluster.ts'
 
-/** Five brokers; `t` 0 on 1, 2 and 3, led by 1. */
+/** Creates five brokers and partition t-0 on brokers 1, 2 and 3, led by broker 1. */
 function start(isr: readonly number[] = [1, 2, 3]): StateCluster {
   return new StateCluster().brokers(1, 2, 3, 4, 5).topic([1, 2, 3], isr)
 }
@@ -41,7 +41,7 @@ describe('reassignment', () => {
     })
   })
 
-  it('begins a new leader epoch when a replica is removed, although the leader stays', () => {
+  it('starts a new leader epoch when a replica is removed, even if the leader does not change', () => {
     const cluster = start()
     move(cluster, 1, 2)
     expect(cluster.partition()).to.deep.include({
@@ -73,7 +73,7 @@ describe('reassignment', () => {
     })
   })
 
-  it('removes no replica while one that stays is out of sync', () => {
+  it('removes no replica while a target replica is out of sync', () => {
     const cluster = start([1, 3])
     move(cluster, 1, 2)
     expect(cluster.partition()).to.deep.include({ replicas: [1, 2, 3], removing: [3], isr: [1, 3] })
@@ -81,7 +81,7 @@ describe('reassignment', () => {
     expect(cluster.partition()).to.deep.include({ ...NOWHERE, replicas: [1, 2] })
   })
 
-  it('returns to the original replicas when it is cancelled, also after a second reassignment', () => {
+  it('reverts to the original replicas when it is canceled, even after a second reassignment', () => {
     const cluster = start()
     move(cluster, 4, 5)
     cluster.setIsr([1, 2, 3, 4])
@@ -98,7 +98,7 @@ describe('reassignment', () => {
     expect(move(cluster)).to.equal('NO_REASSIGNMENT_IN_PROGRESS')
   })
 
-  it('is not cancelled when all original replicas are out of sync', () => {
+  it('cannot be canceled when all original replicas are out of sync', () => {
     const cluster = start()
     move(cluster, 4, 5)
     cluster.setIsr([1, 4])
@@ -107,7 +107,7 @@ describe('reassignment', () => {
     expect(move(cluster)).to.equal('INVALID_REPLICA_ASSIGNMENT')
   })
 
-  it('continues when the leader dies meanwhile', () => {
+  it('continues when the leader fails during the reassignment', () => {
     const cluster = start()
     move(cluster, 4, 5)
     cluster.fence(1)
@@ -125,7 +125,7 @@ describe('reassignment', () => {
     expect(cluster.records).to.deep.equal([])
   })
 
-  it('refuses impossible targets, for each partition by itself', () => {
+  it('rejects invalid targets for each partition independently', () => {
     const cluster = start()
     expect(move(cluster, 1, 1)).to.equal('INVALID_REPLICA_ASSIGNMENT')
     expect(move(cluster, 1, 9)).to.equal('INVALID_REPLICA_ASSIGNMENT')
@@ -159,7 +159,7 @@ describe('decommission', () => {
     expect(adding[0]).to.be.oneOf([4, 5])
     expect(replicas).to.deep.equal([adding[0], 2, 3, 1])
     expect(cluster.run(ofBroker1)).to.deep.equal({ ...NONE_LEADERLESS, remaining: 1, forgotten: false })
-    expect(cluster.records, 'it is on its way').to.deep.equal([])
+    expect(cluster.records, 'the reassignment is already in progress').to.deep.equal([])
     cluster.setIsr([1, 2, 3, adding[0]!])
     expect(cluster.partition()).to.deep.include({ ...NOWHERE, replicas: [adding[0], 2, 3] })
     expect(cluster.run(ofBroker1)).to.deep.equal({ ...NONE_LEADERLESS, remaining: 0, forgotten: false })
@@ -169,7 +169,7 @@ describe('decommission', () => {
     expect(nameOf(cluster.try(ofBroker1))).to.equal('BROKER_ID_NOT_REGISTERED')
   })
 
-  it('places new partitions elsewhere meanwhile', () => {
+  it('places new partitions on other brokers in the meantime', () => {
     const cluster = start()
     cluster.run(ofBroker1)
     cluster.create('new', { partitions: 8, replicationFactor: 3 })
@@ -177,7 +177,7 @@ describe('decommission', () => {
     expect(partitions.flatMap(({ replicas }) => replicas)).not.to.include(1)
   })
 
-  it('changes nothing when there is no broker for a replica', () => {
+  it('changes nothing when no broker is available for a replica', () => {
     const cluster = new StateCluster().brokers(1, 2, 3).topic([1, 2, 3])
     expect(nameOf(cluster.try(ofBroker1))).to.equal('INVALID_REPLICATION_FACTOR')
     expect(cluster.image.brokers.get(1)!.draining).to.equal(false)
@@ -194,7 +194,7 @@ describe('decommission', () => {
     expect(moving()).to.equal(1_000)
   })
 
-  it('returns partitions that only a dead broker has; they move when it is back, or after an unclean election', () => {
+  it('reports partitions that only a dead broker has, and moves them after its return or an unclean election', () => {
     for (const way of ['back', 'unclean'] as const) {
       const cluster = new StateCluster().brokers(1, 2).topic([1])
       cluster.fence(1)

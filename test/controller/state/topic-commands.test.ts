@@ -1,4 +1,4 @@
-// Topics: what creating, growing and deleting them writes, and every reason to refuse.
+// Tests the records and errors of creating topics, adding partitions and deleting topics.
 
 import { expect } from 'chai'
 
@@ -33,13 +33,13 @@ describe('create topics', () => {
     ])
   })
 
-  it('takes the defaults, and a smaller default replication factor on a smaller cluster', () => {
+  it('uses the defaults, and caps the default replication factor at the cluster size', () => {
     const cluster = new StateCluster().brokers(1, 2)
     const result = cluster.create('t', {}, { defaults: { partitions: 4, replicationFactor: 3 } })
     expect(result).to.include({ partitions: 4, replicationFactor: 2 })
   })
 
-  it('leaves fenced and draining brokers out of the ISR, and of the leadership', () => {
+  it('excludes fenced and draining brokers from the ISR and from leadership', () => {
     const cluster = new StateCluster().brokers(1, 2, 3)
     cluster.fence(1)
     cluster.run({ kind: 'drainBroker', brokerId: 2 })
@@ -61,45 +61,45 @@ describe('create topics', () => {
     ['.', 'INVALID_TOPIC_EXCEPTION', three, { name: '.' }],
     ['..', 'INVALID_TOPIC_EXCEPTION', three, { name: '..' }],
     ['a slash', 'INVALID_TOPIC_EXCEPTION', three, { name: 'a/b' }],
-    ['a line end', 'INVALID_TOPIC_EXCEPTION', three, { name: 'a\n' }],
+    ['a newline', 'INVALID_TOPIC_EXCEPTION', three, { name: 'a\n' }],
     ['250 characters', 'INVALID_TOPIC_EXCEPTION', three, { name: 'x'.repeat(250) }],
     ['249 characters', '', three, { name: 'x'.repeat(249) }],
-    ['a name of Object.prototype', '', three, { name: '__proto__' }],
-    ['a name there is', 'TOPIC_ALREADY_EXISTS', full, { name: 'a.b' }],
-    ['a name that differs in . and _ only', 'INVALID_TOPIC_EXCEPTION', full, { name: 'a_b' }],
-    ['a name that differs elsewhere too', '', full, { name: 'a_c' }],
+    ['the name of an Object.prototype property', '', three, { name: '__proto__' }],
+    ['an existing name', 'TOPIC_ALREADY_EXISTS', full, { name: 'a.b' }],
+    ['a name that differs from an existing one only in . and _', 'INVALID_TOPIC_EXCEPTION', full, { name: 'a_b' }],
+    ['a name that also differs in other characters', '', full, { name: 'a_c' }],
     ['-1 partitions', 'INVALID_PARTITIONS', three, { partitions: -1 }],
     ['10001 partitions', 'INVALID_PARTITIONS', three, { partitions: 10_001, replicationFactor: 1 }],
     ['10000 partitions', '', three, { partitions: 10_000, replicationFactor: 1 }],
-    ['more partitions than the cluster takes', 'POLICY_VIOLATION', full, { partitions: 10 }, { partitionsMax: 10 }],
-    ['as many partitions as the cluster takes', '', full, { partitions: 9 }, { partitionsMax: 10 }],
+    ['more partitions than max.partitions', 'POLICY_VIOLATION', full, { partitions: 10 }, { partitionsMax: 10 }],
+    ['exactly max.partitions partitions', '', full, { partitions: 9 }, { partitionsMax: 10 }],
     ['replication factor -1', 'INVALID_REPLICATION_FACTOR', three, { replicationFactor: -1 }],
     ['more replicas than brokers', 'INVALID_REPLICATION_FACTOR', three, { replicationFactor: 4 }],
     ['no broker at all', 'INVALID_REPLICATION_FACTOR', () => new StateCluster(), {}],
     ['an unknown key', 'INVALID_CONFIG', three, { configs: [{ key: 'retention', value: '1' }] }],
-    ['a bad value', 'INVALID_CONFIG', three, { configs: [{ key: 'retention.ms', value: 'x' }] }],
+    ['an invalid value', 'INVALID_CONFIG', three, { configs: [{ key: 'retention.ms', value: 'x' }] }],
     ['an empty replica list', 'INVALID_REPLICA_ASSIGNMENT', three, { assignment: [[1], []] }],
     ['replica lists of different lengths', 'INVALID_REPLICA_ASSIGNMENT', three, { assignment: [[1], [1, 2]] }],
-    ['a broker twice', 'INVALID_REPLICA_ASSIGNMENT', three, { assignment: [[1, 1]] }],
+    ['a duplicate broker', 'INVALID_REPLICA_ASSIGNMENT', three, { assignment: [[1, 1]] }],
     ['an unknown broker', 'INVALID_REPLICA_ASSIGNMENT', three, { assignment: [[1, 4]] }],
-    ['an assignment with another number of partitions', 'INVALID_REQUEST', three, { assignment: [[1]], partitions: 2 }],
+    ['an assignment with a different partition count', 'INVALID_REQUEST', three, { assignment: [[1]], partitions: 2 }],
     [
-      'an assignment with another replication factor',
+      'an assignment with a different replication factor',
       'INVALID_REQUEST',
       three,
       { assignment: [[1]], replicationFactor: 2 }
     ],
-    ['an assignment and numbers that agree', '', three, { assignment: [[1, 2]], partitions: 1, replicationFactor: 2 }]
+    ['an assignment with matching counts', '', three, { assignment: [[1, 2]], partitions: 1, replicationFactor: 2 }]
   ]
   for (const [what, expected, start, topic, command] of refusals) {
-    it(`${expected === '' ? 'takes' : 'refuses'} ${what}${expected === '' ? '' : `: ${expected}`}`, () => {
+    it(`${expected === '' ? 'accepts' : 'rejects'} ${what}${expected === '' ? '' : `: ${expected}`}`, () => {
       const cluster = start()
       expect(nameOf(cluster.create('t', topic, command))).to.equal(expected)
       expect(cluster.records.length > 0).to.equal(expected === '')
     })
   }
 
-  it('refuses when every broker of the assignment, or of the cluster, is fenced', () => {
+  it('rejects a topic when every broker in the assignment, or in the cluster, is fenced', () => {
     const cluster = three()
     cluster.fence(1)
     expect(nameOf(cluster.create('t', { assignment: [[1]] }))).to.equal('INVALID_REPLICA_ASSIGNMENT')
@@ -129,15 +129,15 @@ describe('create topics', () => {
     expect(results.map(nameOf)).to.deep.equal(['', '', 'INVALID_PARTITIONS'])
   })
 
-  it('writes nothing when asked to validate only', () => {
+  it('writes nothing when validateOnly is set', () => {
     const cluster = three()
     expect(cluster.create('t', {}, { validateOnly: true })).to.include({ fault: undefined, topicId: '', partitions: 1 })
     expect(cluster.records).to.deep.equal([])
   })
 })
 
-describe('brokers that can hold few replicas', () => {
-  it('get no more than their limit, which the error names; other topics of the request are created', () => {
+describe('brokers with a replica limit', () => {
+  it('never exceed the limit, which the error reports, while other topics in the request are created', () => {
     const cluster = new StateCluster().brokers(1, 2)
     cluster.create('old', { partitions: 4, replicationFactor: 2 })
     const limits = { replicas: new Map([[2, 10]]), full: [] }
@@ -150,7 +150,7 @@ describe('brokers that can hold few replicas', () => {
         { limits }
       )
     )
-    expect(big!.fault!.message).to.match(/broker 2 has 4 replicas and would get 7 more: .* most max.replicas=10/)
+    expect(big!.fault!.message).to.match(/broker 2 has 4 replicas, and 7 more would exceed max.replicas=10/)
     expect(nameOf(small)).to.equal('')
     const grown = cluster.run({
       kind: 'addPartitions',
@@ -165,7 +165,7 @@ describe('brokers that can hold few replicas', () => {
 })
 
 describe('delete topics and add partitions', () => {
-  it('gives a topic that is created again a higher leader epoch than its name ever had', () => {
+  it('gives a re-created topic a higher leader epoch than any earlier topic with that name', () => {
     const cluster = new StateCluster().brokers(1, 2)
     const epochs = () => topicByName(cluster.image, 't')!.partitions.map(({ leaderEpoch }) => leaderEpoch)
     let highest = -1
@@ -192,7 +192,7 @@ describe('delete topics and add partitions', () => {
     }
   })
 
-  it('removes a topic with its configuration, once when named twice', () => {
+  it('removes a topic and its configuration, only once if the name is duplicated', () => {
     const cluster = new StateCluster().brokers(1)
     cluster.create('t', { topicId: 'id', configs: [{ key: 'retention.ms', value: '5' }] })
     const results = cluster.run({ kind: 'deleteTopics', names: ['t', 'nope', 't'] })
@@ -201,7 +201,7 @@ describe('delete topics and add partitions', () => {
     expect(cluster.image.configs.topics.size).to.equal(0)
   })
 
-  it('adds partitions behind the old ones, evenly over the brokers', () => {
+  it('adds partitions after the existing ones, spread evenly over the brokers', () => {
     const cluster = new StateCluster().brokers(1, 2, 3)
     cluster.create('t', { assignment: [[1], [1], [2]] })
     const results = cluster.run({
@@ -265,7 +265,7 @@ describe('delete topics and add partitions', () => {
     ])
   })
 
-  it('refuses fewer, as many, or too many partitions, unknown topics and repetitions', () => {
+  it('rejects a count that is not higher or is too high, unknown topics, and duplicates', () => {
     const cluster = new StateCluster().brokers(1)
     cluster.create('t', { partitions: 2 })
     cluster.create('u')
