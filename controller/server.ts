@@ -7,6 +7,7 @@ import { AuditLog } from '../src/access/audit.ts'
 import type { Access, Authorizer } from '../src/access/authorizer.ts'
 import { Quotas } from '../src/access/quotas.ts'
 import { ErrorBoundary } from '../src/error-boundary.ts'
+import type { MetadataImage } from '../src/metadata/image.ts'
 import { DataDirectory } from '../src/observe/data-directory.ts'
 import { requireAuthentication } from '../src/authentication/grpc-authentication.ts'
 import { createAuthenticator } from '../src/authentication/authentication-settings.ts'
@@ -135,25 +136,19 @@ export async function startController(
 
 type Parts = ReturnType<typeof connect>
 
+/** Reports whether a Raft leader is known, which is when the controller is ready to serve. */
+interface Readiness {
+  onChange(ready: boolean): void
+}
+
+/** Creates all components of a controller and wires them together, without starting any of them. */
 function connect(config: ControllerConfig, ports: Ports, store: RaftStore, options: ControllerOptions) {
   const { clock, timers, network, logger } = ports
   const nodeId = config['node.id']
   const controllers = options.controllers ?? (() => config.controllers)
   const addressOf = (id: number) => controllers().find((one) => one.id === id)?.address ?? ''
   const brokerStreams = new Set<BrokerStream>()
-  const maintenance = new Maintenance({
-    clusterId: config['cluster.id'],
-    clock,
-    timers,
-    logger,
-    metrics: ports.metrics,
-    onInternalError: ports.onInternalError,
-    controller: () => controller,
-    sessionTimeoutMs: config['broker.session.timeout.ms'],
-    fenceOnHints: config['broker.fence.on.connection.loss'],
-    graceMs: config['broker.connection.loss.grace.ms'],
-    rebalanceDelayMs: config['leader.rebalance.delay.ms']
-  })
+  const maintenance = createMaintenance(config, ports, () => controller)
   const { sessions } = maintenance
   const controller: ActiveController = new ActiveController({
     nodeId,
@@ -183,39 +178,21 @@ function connect(config: ControllerConfig, ports: Ports, store: RaftStore, optio
     }
   })
   const feed = new MetadataFeed(controller.image)
-  const readiness = {
-    onChange: (_ready: boolean): void => {
-      /* replaced once there is a listener */
-    }
-  }
-  const machine: StateMachine = {
-    leadershipChanged: (leadership) => {
-      controller.leadershipChanged(leadership)
-      readiness.onChange(leadership.leaderId !== -1)
-    },
-    committed: (entries) => {
-      controller.committed(entries)
-      feed.flush()
-    },
-    takeSnapshot: () => controller.takeSnapshot(),
-    restore: (index, data) => {
-      controller.restore(index, data)
+  const readiness: Readiness = {
+    onChange: () => {
+      /* `startController` replaces this callback once the listener exists. */
     }
   }
   const directory = dataDirectory(config, ports, store)
   const { driver, keepAlive, recovery, transport } = connectRaft(config, ports, {
     store,
-    machine,
+    machine: createStateMachine(controller, feed, readiness),
     addressOf,
     isNearlyFull: () => directory.isNearlyFull
   })
   const delays = new CancellableDelays(timers)
-  const audit = new AuditLog({ clock, logger })
-  const authorizer = createAuthorizer(config, () => controller.image, audit)
-  const access = authorizer ?? createOpenAccess(audit)
-  const forwarder = new Forwarder({ controller, network, clock, timers: ports.timers, delays, access })
-  const loginTimers = new ErrorBoundary(ports, { task: 'authentication' })
-  const authenticator = createAuthenticator(config, { ...ports, timers: loginTimers }, () => controller.image, audit)
+  const { access, authorizer, authenticator } = createSecurity(config, ports, () => controller.image)
+  const forwarder = new Forwarder({ controller, network, clock, timers, delays, access })
   const services = {
     access,
     authorizer,
@@ -248,6 +225,53 @@ function connect(config: ControllerConfig, ports: Ports, store: RaftStore, optio
   }
 }
 
+function createMaintenance(config: ControllerConfig, ports: Ports, controller: () => ActiveController): Maintenance {
+  const { clock, logger, timers } = ports
+  return new Maintenance({
+    clusterId: config['cluster.id'],
+    clock,
+    timers,
+    logger,
+    metrics: ports.metrics,
+    onInternalError: ports.onInternalError,
+    controller,
+    sessionTimeoutMs: config['broker.session.timeout.ms'],
+    fenceOnHints: config['broker.fence.on.connection.loss'],
+    graceMs: config['broker.connection.loss.grace.ms'],
+    rebalanceDelayMs: config['leader.rebalance.delay.ms']
+  })
+}
+
+/** Adapts the controller to Raft. It also flushes the metadata feed after each commit and reports readiness. */
+function createStateMachine(controller: ActiveController, feed: MetadataFeed, readiness: Readiness): StateMachine {
+  return {
+    leadershipChanged: (leadership) => {
+      controller.leadershipChanged(leadership)
+      readiness.onChange(leadership.leaderId !== -1)
+    },
+    committed: (entries) => {
+      controller.committed(entries)
+      feed.flush()
+    },
+    takeSnapshot: () => controller.takeSnapshot(),
+    restore: (index, data) => {
+      controller.restore(index, data)
+    }
+  }
+}
+
+/** Creates the authentication and authorization components, which read credentials and ACLs from `image`. */
+function createSecurity(config: ControllerConfig, ports: Ports, image: () => MetadataImage) {
+  const { clock, logger } = ports
+  const audit = new AuditLog({ clock, logger })
+  const authorizer = createAuthorizer(config, image, audit)
+  const access = authorizer ?? createOpenAccess(audit)
+  const authenticationTimers = new ErrorBoundary(ports, { task: 'authentication' })
+  const authenticator = createAuthenticator(config, { ...ports, timers: authenticationTimers }, image, audit)
+  return { access, authorizer, authenticator }
+}
+
+/** Creates the Raft driver, and the transport, keep-alive and recovery gate that are wired to it. */
 function connectRaft(
   config: ControllerConfig,
   ports: Ports,
