@@ -1,4 +1,4 @@
-// Entry point of a broker process: `node FLAGS dist/broker/main.js --config FILE`; see src/node/flags.ts.
+// The entry point of a broker process: `node FLAGS dist/broker/main.js --config FILE`. See src/node/flags.ts for FLAGS.
 
 import { launchNode } from '../src/node/launch.ts'
 

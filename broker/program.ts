@@ -1,4 +1,4 @@
-// A broker as a program: what the process around it needs to know.
+// Adapts the broker to the `NodeProgram` interface, through which a node process starts, monitors and stops it.
 
 import { BROKER_KEYS } from '../src/config/keys.ts'
 import type { NodeProgram } from '../src/node/run.ts'

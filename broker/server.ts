@@ -239,7 +239,7 @@ function createLifecycleHooks(config: BrokerConfig, ports: Ports, components: Br
       if (state === 'active') listeners.kafka.serve()
     },
     onRefused: (reason) => {
-      ports.die(`the controller refuses this broker: ${reason}`)
+      ports.die(`the controller rejected this broker: ${reason}`)
     }
   }
 }
@@ -254,13 +254,13 @@ async function exitAfterDirectoryLoss(
   { lifecycle }: ClusterMembership,
   replicas: ReplicaManager
 ): Promise<void> {
-  logger.error('data.dir is lost: this broker ends once others lead', { path })
+  logger.error('data.dir is missing; shutting down after leadership has moved', { path })
   void replicas.close()
   lifecycle.fence()
   const deadlineMs = clock.monotonicMs() + LOST_DIRECTORY_GRACE_MS
   while (lifecycle.state === 'active' && clock.monotonicMs() < deadlineMs) await sleep(timers, POLL_MS)
   die(
-    `${path} was removed or replaced while this broker ran. Started again with an empty data.dir it gets its ` +
-      'replicas from the other brokers'
+    `${path} was removed or replaced while the broker was running. Restart it with an empty data.dir to ` +
+      'restore its replicas from the other brokers'
   )
 }

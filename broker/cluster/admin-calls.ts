@@ -1,26 +1,28 @@
-// Forwards the admin requests of every listener to the active controller, with the principal of the client.
+// Forwards admin requests from both listeners to the active controller, on behalf of the client's principal.
 
 import { weirError } from '../../src/base/error-code.ts'
 import { NetworkError, type Caller, type Method } from '../../src/ports.ts'
 import { methods } from '../../src/rpc/protos.ts'
 import type { ControllerLink } from './controller-link.ts'
 
-/** Subtracted from the caller's deadline, so that our response arrives before it, ms. */
+/** Subtracted from the client's timeout, so that the response reaches the client before its deadline. */
 const MARGIN_MS = 50
 
 type AdminMethods = typeof methods.admin
 
-/** The client for whom a call is forwarded, and how long it waits. */
+/** The principal and timeout of the client whose request is forwarded. */
 export type AdminCaller = Pick<Caller, 'principal' | 'timeoutMs'>
 
-/** Rejects with WeirError. After NETWORK_EXCEPTION the outcome is unknown. */
+/**
+ * The admin methods of the controller. Each rejects with a WeirError. After NETWORK_EXCEPTION, the outcome is unknown.
+ */
 export type AdminCalls = {
   readonly [Name in keyof AdminMethods]: AdminMethods[Name] extends Method<infer Req, infer Res>
     ? (request: Req, caller: AdminCaller) => Promise<Res>
     : never
 }
 
-/** The registration of this broker. The epoch is -1 before the first one. */
+/** Identifies this broker's registration. The epoch is -1 if the broker is not registered. */
 export interface BrokerIdentity {
   readonly brokerId: number
   readonly brokerEpoch: () => number
@@ -35,7 +37,10 @@ export function adminCalls(link: ControllerLink, broker: BrokerIdentity): AdminC
   ) as unknown as AdminCalls
 }
 
-/** Controllers carry out a request with an id only once. Requests that change nothing have no such field. */
+/**
+ * Returns true if the request is safe to retry. Controllers deduplicate requests that have an ID, and read-only
+ * requests have no such field.
+ */
 function mayRepeat(request: unknown): boolean {
   return (request as { readonly requestId?: string }).requestId !== ''
 }
@@ -54,11 +59,11 @@ async function forward(
     })
   } catch (error) {
     if (!(error instanceof NetworkError)) throw error
-    // The controller may have carried it out before its connection broke.
+    // The controller may have applied the request before the connection was lost.
     throw weirError(
       'NETWORK_EXCEPTION',
-      `the active controller was lost during the call: ${error.message}`,
-      'look whether it was carried out, then retry'
+      `lost the connection to the active controller during the request: ${error.message}`,
+      'check whether the change was applied before retrying'
     )
   }
 }

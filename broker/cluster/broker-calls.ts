@@ -1,4 +1,4 @@
-// Unary calls to brokers of the cluster, this one included: by id, or to the leaders of partitions.
+// Makes unary gRPC calls to brokers, including this one. A call is addressed by broker ID or to partition leaders.
 
 import { fault, weirError, WeirError, type Fault } from '../../src/base/error-code.ts'
 import type { TopicPartition } from '../../src/base/topic-partition.ts'
@@ -6,7 +6,7 @@ import { topicByName, type MetadataImage } from '../../src/metadata/image.ts'
 import { NetworkError, type Caller, type Method, type Network, type Peer } from '../../src/ports.ts'
 import type { BrokerIdentity } from './admin-calls.ts'
 
-/** Subtracted from the caller's deadline, so that our response arrives before it, ms. */
+/** Subtracted from the client's timeout, so that the response reaches the client before its deadline. */
 const MARGIN_MS = 50
 
 export interface BrokerCallsDependencies extends BrokerIdentity {
@@ -14,7 +14,7 @@ export interface BrokerCallsDependencies extends BrokerIdentity {
   image(): MetadataImage
 }
 
-/** For whom a call is made, and how long it waits. */
+/** The principal on whose behalf a call is made, and its timeout. */
 export type CallFor = Pick<Caller, 'principal' | 'timeoutMs'>
 
 export class BrokerCalls {
@@ -25,7 +25,7 @@ export class BrokerCalls {
     this.#deps = deps
   }
 
-  /** Rejects with WeirError. After NETWORK_EXCEPTION and REQUEST_TIMED_OUT the outcome is unknown. */
+  /** Rejects with a WeirError. After NETWORK_EXCEPTION or REQUEST_TIMED_OUT, the outcome is unknown. */
   async call<Req, Res>(
     brokerId: number,
     method: Method<Req, Res>,
@@ -45,13 +45,13 @@ export class BrokerCalls {
       if (!(error instanceof NetworkError)) throw error
       throw weirError(
         error.code === 'TIMEOUT' ? 'REQUEST_TIMED_OUT' : 'NETWORK_EXCEPTION',
-        `broker ${brokerId} at ${address}: ${error.message}`,
+        `request to broker ${brokerId} at ${address} failed: ${error.message}`,
         'retry'
       )
     }
   }
 
-  /** The answer about each of `places`, in their order, or why there is none. */
+  /** Calls `method` on the leader of each partition. Resolves with one result or error per partition, in order. */
   async askLeaders<P extends TopicPartition, R>(
     method: Method<{ readonly partitions: readonly P[] }, { readonly partitions: readonly R[] }>,
     places: readonly P[],
@@ -59,8 +59,8 @@ export class BrokerCalls {
   ): Promise<readonly (R | Fault)[]> {
     const answers: (R | Fault)[] = places.map(({ partition, topic }) =>
       topicByName(this.#deps.image(), topic)?.partitions[partition] === undefined
-        ? fault('UNKNOWN_TOPIC_OR_PARTITION', `there is no partition ${topic.slice(0, 249)}-${partition}`)
-        : fault('LEADER_NOT_AVAILABLE', `${topic}-${partition} has no leader now`, 'retry')
+        ? fault('UNKNOWN_TOPIC_OR_PARTITION', `partition ${topic.slice(0, 249)}-${partition} does not exist`)
+        : fault('LEADER_NOT_AVAILABLE', `${topic}-${partition} currently has no leader`, 'retry')
     )
     await Promise.all(
       [...this.#byLeader(places)].map(async ([leader, indices]) => {
@@ -86,7 +86,7 @@ export class BrokerCalls {
     this.#peers.clear()
   }
 
-  /** Indices into `places`, by broker id. */
+  /** Groups the indices of `topicPartitions` by the ID of the leader. */
   #byLeader(places: readonly TopicPartition[]): ReadonlyMap<number, readonly number[]> {
     const leaders = new Map<number, number[]>()
     for (const [index, { partition, topic }] of places.entries()) {

@@ -1,6 +1,7 @@
-// Registers this broker with the active controller, sends heartbeats, receives the metadata feed, and drains.
+// Registers this broker with the active controller, sends heartbeats, receives the metadata feed, and drains the broker
+// on shutdown.
 //
-// starting (no registration) -> fenced (registered, catching up) -> active <-> fenced; draining at the end.
+// States: starting (not registered) -> fenced (registered, catching up) <-> active -> draining -> stopped.
 
 import { deferred, sleep } from '../../src/base/async.ts'
 import { ErrorCode, errorName, WeirError } from '../../src/base/error-code.ts'
@@ -13,9 +14,12 @@ import type { MetadataLoader } from './metadata-loader.ts'
 
 const REGISTER_TIMEOUT_MS = 1_000
 const RETRY_MS = 30
-/** Most heartbeats without a response before another controller is tried: a paused one keeps its sockets open. */
+/**
+ * The broker tries another controller after this many unanswered heartbeats. A paused controller keeps its sockets
+ * open, so no connection error would occur.
+ */
 const UNANSWERED_HEARTBEATS_MAX = 4
-/** Reports of unreachable brokers kept until they are sent. */
+/** The maximum number of unreachable brokers that are queued for reporting. */
 const REPORTS_MAX = 64
 
 export type BrokerState = 'starting' | 'fenced' | 'active' | 'draining' | 'stopped'
@@ -31,16 +35,19 @@ export interface BrokerLifecycleDependencies {
 
 /** Supplies the contents of registrations and heartbeats, and receives lifecycle events. */
 export interface BrokerLifecycleHooks {
-  /** The registration to send; `previousBrokerEpoch` is known only after a clean stop. */
+  /** Returns the registration to send. `previousBrokerEpoch` is known only after a clean shutdown. */
   registration(): Omit<RegisterBrokerRequest, 'hasState' | 'topicIds'>
-  /** What the data directory held when this process started. */
+  /** The contents of the data directory when this process started. */
   readonly stored: { readonly hasReplicas: boolean; readonly topicIds: readonly string[] }
-  /** State of the data directory, for each heartbeat. */
+  /** Returns the state of the data directory, which is sent with each heartbeat. */
   storage(): Pick<WatchRequest, 'full' | 'replicasMax' | 'failedReplicas' | 'damaged'>
   /** See `PeerMonitor`. */
   disconnectedPeers(): Iterable<number>
   onState(state: BrokerState): void
-  /** A refusal that no retry can change: another cluster's id, a node.id in use, metadata of a lost quorum. */
+  /**
+   * Called when the controller rejects this broker permanently: the cluster ID differs, the node.id is in use, or the
+   * broker has metadata from a lost quorum.
+   */
   onRefused(reason: string): void
 }
 
@@ -54,7 +61,7 @@ export class BrokerLifecycle {
   #stream: MessageStream<WatchRequest, WatchResponse> | undefined
   #heartbeatTimer: Timer | undefined
   #unansweredHeartbeats = 0
-  /** Metadata offset in the last heartbeat. */
+  /** The metadata offset that was sent in the last heartbeat. */
   #sentOffset = -1
   #sentMs = 0
   #lastResponseMs = -Infinity
@@ -62,7 +69,10 @@ export class BrokerLifecycle {
   #wantFence = false
   #mayStop = deferred<void>()
   readonly #unreachable = new Set<number>()
-  /** Sent on this stream without a response since. The next controller gets these reports again. */
+  /**
+   * The unreachable brokers reported since the last response. If the stream closes, they are reported again to the next
+   * controller.
+   */
   readonly #reported = new Set<number>()
 
   constructor(deps: BrokerLifecycleDependencies) {
@@ -72,11 +82,11 @@ export class BrokerLifecycle {
   get state(): BrokerState {
     return this.#state
   }
-  /** This process's registration; -1 before the first answer. */
+  /** The epoch of this process's registration, or -1 if it is not registered. */
   get brokerEpoch(): number {
     return this.#brokerEpoch
   }
-  /** When the active controller last sent a message, on the monotonic clock. */
+  /** The time of the last message from the active controller, on the monotonic clock. */
   get lastResponseMs(): number {
     return this.#lastResponseMs
   }
@@ -87,7 +97,7 @@ export class BrokerLifecycle {
     void this.#run()
   }
 
-  /** A replication connection to `brokerId` was refused or reset: tells the controller now. */
+  /** Immediately reports to the controller that a replication connection to `brokerId` was refused or reset. */
   reportUnreachable(brokerId: number): void {
     if (this.#unreachable.size >= REPORTS_MAX) return
     this.#unreachable.add(brokerId)
@@ -99,20 +109,26 @@ export class BrokerLifecycle {
     this.#heartbeat()
   }
 
-  /** Call it within long work: sends the heartbeat whose timer cannot fire, so that a busy broker is not fenced. */
+  /** Call this during long synchronous work, which blocks the heartbeat timer, so that a busy broker is not fenced. */
   sendHeartbeatIfOverdue(): void {
     const { clock, heartbeatMs } = this.#deps
     if (this.#stream !== undefined && clock.monotonicMs() - this.#sentMs > 2 * heartbeatMs) this.#heartbeat()
   }
 
-  /** Asks to be fenced, so that other brokers lead: the data directory failed. */
+  /**
+   * Asks the controller to fence this broker, so that leadership moves elsewhere. Used when the data directory has
+   * failed.
+   */
   fence(): void {
     if (this.#wantFence) return
     this.#wantFence = true
     this.#heartbeat()
   }
 
-  /** Asks for other leaders. True once this broker leads nothing and all brokers know it, false after `timeoutMs`. */
+  /**
+   * Requests a controlled shutdown. Resolves with true once this broker leads no partitions and all brokers know that,
+   * or with false after `timeoutMs`.
+   */
   async drain(timeoutMs: number): Promise<boolean> {
     if (this.#brokerEpoch < 0) return true
     this.#wantShutdown = true
@@ -131,7 +147,7 @@ export class BrokerLifecycle {
   close(): void {
     this.#setState('stopped')
     this.#stopHeartbeats()
-    this.#stream?.destroy('broker stops')
+    this.#stream?.destroy('the broker is shutting down')
     this.#stopped.resolve()
   }
 
@@ -158,7 +174,7 @@ export class BrokerLifecycle {
         return false
       }
       this.#brokerEpoch = response.brokerEpoch
-      this.#deps.logger.info('registered', { brokerEpoch: response.brokerEpoch })
+      this.#deps.logger.info('registered with the controller', { brokerEpoch: response.brokerEpoch })
       if (this.#state === 'starting') this.#setState('fenced')
       return true
     } catch (error) {
@@ -168,7 +184,10 @@ export class BrokerLifecycle {
     }
   }
 
-  /** Lets the controller check that its metadata continue those that this broker has acted on. */
+  /**
+   * Returns the state that lets the controller check that its metadata is a continuation of what this broker has
+   * applied.
+   */
   #heldState(): Pick<RegisterBrokerRequest, 'hasState' | 'topicIds'> {
     const { metadata } = this.#deps
     const { stored } = this.#hooks
@@ -177,15 +196,16 @@ export class BrokerLifecycle {
   }
 
   #registrationRefused(code: number, message: string): void {
-    this.#deps.logger.warn('registration not taken', { code: errorName(code), message })
+    this.#deps.logger.warn('controller rejected broker registration', { code: errorName(code), message })
     if (code === ErrorCode.INCONSISTENT_CLUSTER_ID || code === ErrorCode.DUPLICATE_BROKER_REGISTRATION) {
       this.#hooks.onRefused(message)
     }
   }
 
   /**
-   * One feed, from opening to its end. Resolves to 'now' when the active controller is known already, or when a working
-   * feed was cut: a broker that connects again within broker.connection.loss.grace.ms is not fenced.
+   * Runs one metadata stream until it closes. Resolves with 'now' if the broker should reconnect immediately, which is
+   * the case when the active controller is known or a working stream was interrupted. A broker that reconnects within
+   * broker.connection.loss.grace.ms is not fenced.
    */
   #watch(): Promise<'now' | 'later'> {
     const { link, metadata } = this.#deps
@@ -209,7 +229,7 @@ export class BrokerLifecycle {
           if (worked) {
             this.#handleResponse(message)
             void this.#reportPublished()
-          } else stream.destroy(code === 0 ? 'the feed does not fit' : errorName(code))
+          } else stream.destroy(code === 0 ? 'the metadata feed is stale or has a gap' : errorName(code))
         },
         end: () => {
           stream.end()
@@ -230,7 +250,9 @@ export class BrokerLifecycle {
     })
   }
 
-  /** Reports published metadata at once: admin calls wait until all brokers have it. */
+  /**
+   * Sends a heartbeat as soon as new metadata has been applied, because admin requests wait until all brokers have it.
+   */
   async #reportPublished(): Promise<void> {
     const { metadata } = this.#deps
     if (metadata.receivedOffset <= this.#sentOffset) return
@@ -250,8 +272,10 @@ export class BrokerLifecycle {
     this.#heartbeatTimer = this.#deps.timers.after(this.#deps.heartbeatMs, () => {
       this.#unansweredHeartbeats++
       if (this.#unansweredHeartbeats > UNANSWERED_HEARTBEATS_MAX) {
-        this.#deps.logger.warn('the controller is silent: tries another', { heartbeats: this.#unansweredHeartbeats })
-        this.#stream?.destroy('silent')
+        this.#deps.logger.warn('controller is not responding to heartbeats, trying another', {
+          heartbeats: this.#unansweredHeartbeats
+        })
+        this.#stream?.destroy('heartbeat timeout')
         return
       }
       this.#heartbeat()
@@ -264,7 +288,10 @@ export class BrokerLifecycle {
     this.#heartbeatTimer = undefined
   }
 
-  /** The first heartbeat on a stream has the offset after which the feed continues, the others what is published. */
+  /**
+   * Sends a heartbeat. The first one on a stream carries the received offset, from which the feed resumes. Later ones
+   * carry the published offset.
+   */
   #heartbeat(position: 'received' | 'published' = 'published'): void {
     if (this.#stream === undefined) return
     const unreachable = [...this.#unreachable]
@@ -295,7 +322,7 @@ export class BrokerLifecycle {
     if (this.#state === state || this.#state === 'stopped') return
     if (this.#state === 'draining' && state !== 'stopped') return
     this.#state = state
-    this.#deps.logger.info('broker state', { state })
+    this.#deps.logger.info('broker state changed', { state })
     this.#hooks.onState(state)
   }
 }

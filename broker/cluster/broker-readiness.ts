@@ -1,19 +1,21 @@
-// Decides whether this broker should get traffic, for readiness probes.
+// Decides whether this broker should receive traffic, for readiness probes.
 //
-// A broker without a controller cannot know whether it was fenced, so it is not ready. The exception is an outage of
-// the controllers: while all other brokers confirm that they have none either, nobody can have taken over its
-// partitions, and it continues to serve them.
+// A broker that cannot reach a controller does not know whether it has been fenced, so it is not ready. The exception
+// is a controller outage: while all other brokers confirm that they cannot reach one either, no broker can have taken
+// over its partitions, so it keeps serving them.
 
 import type { Clock, Logger, Timer, Timers } from '../../src/ports.ts'
 import type { BrokerState } from './broker-lifecycle.ts'
 
 const CHECK_MS = 250
-/** Longer than an election of the controllers. */
+/**
+ * The minimum time without a response before the controller counts as lost. It is longer than a controller election.
+ */
 const SILENCE_MS_MIN = 2_000
 const SILENT_HEARTBEATS_MAX = 10
 
 export interface Readiness {
-  /** `disconnected`: it was active when it last had a controller. */
+  /** The lifecycle state, or 'disconnected' if the broker was active when it lost contact with the controller. */
   readonly state: BrokerState | 'disconnected'
   readonly ready: boolean
 }
@@ -47,7 +49,10 @@ export class BrokerReadiness {
     return { state: 'disconnected', ready: this.#deps.arePeersWithoutController() }
   }
 
-  /** What other brokers are told. It turns true early, so that they know it by the time they need it. */
+  /**
+   * The value reported to other brokers. It becomes true after half of the timeout, so that they have it before their
+   * own timeouts expire.
+   */
   get isWithoutController(): boolean {
     return this.#silenceMs > this.#silenceMaxMs / 2
   }
@@ -56,7 +61,7 @@ export class BrokerReadiness {
     return this.#deps.clock.monotonicMs() - this.#deps.lifecycle.lastResponseMs
   }
 
-  /** Calls `onChange` whenever readiness changes, until `close`. A broker is not ready at first. */
+  /** Calls `onChange` whenever readiness changes, until `close`. The broker is initially not ready. */
   start(onChange: (ready: boolean) => void): void {
     this.#onChange = onChange
     this.#schedule()

@@ -1,4 +1,5 @@
-// Finds the active controller and keeps a connection to it: by the hint in an answer, else by asking each in turn.
+// Finds the active controller and keeps a connection to it. It follows leader hints, or else tries each controller in
+// turn.
 
 import { ErrorCode, WeirError, weirError } from '../../src/base/error-code.ts'
 import { sleep } from '../../src/base/async.ts'
@@ -22,7 +23,10 @@ export interface ControllerLinkDependencies {
   readonly timers: Timers
   readonly network: Network
   readonly logger: Logger
-  /** All controllers, in any order. Read at each attempt, since a test cluster learns its ports late. */
+  /**
+   * Returns all controllers, in any order. It is called for each attempt, because a test cluster learns its ports after
+   * startup.
+   */
   controllers(): readonly { readonly id: number; readonly address: string }[]
 }
 
@@ -38,7 +42,7 @@ export class ControllerLink {
     this.#deps = deps
   }
 
-  /** The controller to try now. */
+  /** Returns the connection to the controller that should be tried next. */
   current(): Peer {
     const controllers = this.#deps.controllers()
     const address = this.#hinted ?? controllers[this.#position % controllers.length]!.address
@@ -50,7 +54,9 @@ export class ControllerLink {
     return peer
   }
 
-  /** Leaves a controller that failed or is not active, for the address in its hint or else the next in the list. */
+  /**
+   * Switches from a failed or inactive controller to the address in `hint`, or else to the next controller in the list.
+   */
   moveOn(failed: Peer, hint?: string): void {
     if (this.#closed || this.current() !== failed) return
     if (hint !== undefined && hint !== '' && hint !== failed.address) {
@@ -63,20 +69,23 @@ export class ControllerLink {
     this.#position = (at + 1) % controllers.length
   }
 
-  /** Logs the first failure to reach a controller, and then one in each interval. */
+  /** Logs a failure to reach a controller, at most once per `LOG_INTERVAL_MS` for each address. */
   logUnreachable({ address }: Peer, error: NetworkError): void {
     const { clock, logger } = this.#deps
     if (this.#closed || !this.#logThrottle.allows(address, clock.monotonicMs())) return
-    logger.warn('cannot reach controller, retrying; check that it is running and the controllers setting', {
-      address,
-      error: error.message
-    })
+    logger.warn(
+      'cannot reach controller, retrying; check that it is running and that the controllers setting is correct',
+      {
+        address,
+        error: error.message
+      }
+    )
   }
 
   /**
-   * Calls the active controller, looking for it until `timeoutMs` is over. Rejects with WeirError (the controller
-   * refused, or REQUEST_TIMED_OUT) or NetworkError. A call whose connection was lost has an unknown outcome: it is sent
-   * again only when it `mayRepeat`.
+   * Calls the active controller, trying each candidate until `timeoutMs` has elapsed. Rejects with a WeirError (the
+   * controller's error, or REQUEST_TIMED_OUT) or a NetworkError. A call that loses its connection has an unknown
+   * outcome, so it is retried only if `isIdempotent` is set.
    */
   async call<Req, Res>(
     method: Method<Req, Res>,
@@ -93,7 +102,7 @@ export class ControllerLink {
       if (leftMs <= 0) {
         throw weirError(
           'REQUEST_TIMED_OUT',
-          `no active controller answered within ${timeoutMs} ms`,
+          `no active controller responded within ${timeoutMs} ms`,
           '`weir cluster health` shows which controllers are down'
         )
       }

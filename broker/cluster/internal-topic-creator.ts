@@ -1,5 +1,5 @@
-// The topics in which coordinators keep their state: makes one when somebody first needs its coordinator, and asks for
-// more replicas when it was made before enough brokers had joined.
+// Creates the internal topics in which coordinators store their state. A topic is created when its coordinator is first
+// needed. If too few brokers were available at that time, replicas are added later.
 
 import { NODE } from '../../src/base/principal.ts'
 import { ErrorBoundary, type BoundaryDependencies } from '../../src/error-boundary.ts'
@@ -9,7 +9,7 @@ import { isReassigning } from '../../src/metadata/reassignment.ts'
 import type { Timer } from '../../src/ports.ts'
 import { createMissingTopics, type MissingTopic, type TopicCreationDependencies } from './topic-creation.ts'
 
-/** Time between two looks whether a topic could have more replicas. */
+/** The interval between checks for internal topics that can be given more replicas. */
 const CHECK_MS = 1_000
 
 export interface InternalTopicsDependencies extends TopicCreationDependencies, BoundaryDependencies {
@@ -42,7 +42,9 @@ export class InternalTopics {
     if (this.#timer !== undefined) this.#deps.timers.cancel(this.#timer)
   }
 
-  /** Resolves when this broker knows the topic, or when it could not be made in time. */
+  /**
+   * Creates the topic if necessary. Resolves once it is in this broker's metadata, or when creation fails or times out.
+   */
   async ensure(name: string): Promise<void> {
     const topic = this.#topics.get(name)
     if (topic !== undefined && !this.#isThere(name)) await this.#create(topic)
@@ -64,7 +66,10 @@ export class InternalTopics {
     return creation
   }
 
-  /** Only the leader of the first partition asks for them. */
+  /**
+   * Returns true if the topic is short of replicas and another broker is available. Only the leader of partition 0
+   * requests more replicas.
+   */
   #mayHaveMoreReplicas({ name, replicationFactor }: MissingTopic): boolean {
     const image = this.#deps.image()
     const partitions = coordinatorTopic(image, name)?.partitions ?? []

@@ -1,4 +1,4 @@
-// After a recovery of the quorum: tells the controller where this broker's logs end, until their partitions have
+// Reports this broker's log end offsets to the controller after a quorum recovery, until the affected partitions have
 // leaders again.
 
 import { WeirError } from '../../src/base/error-code.ts'
@@ -33,7 +33,7 @@ interface Replica {
 export class LogEndReports {
   readonly #deps: LogEndReportsDependencies
   readonly #waiting = new Map<string, { readonly topicId: string; readonly partition: number }>()
-  /** Stays set while a report is under way. */
+  /** Set while a report is scheduled or in flight. */
   #timer: Timer | undefined
   #closed = false
 
@@ -79,13 +79,16 @@ export class LogEndReports {
       }
     } catch (error) {
       if (!(error instanceof WeirError || error instanceof NetworkError)) throw error
-      logger.debug('log ends not reported: tries again', { reason: error.message })
+      logger.debug('failed to report log end offsets, retrying', { reason: error.message })
     }
     this.#timer = undefined
     this.#schedule()
   }
 
-  /** A log that cannot be read is left out, since it may be the newest. */
+  /**
+   * Returns the log ends to report. An offline log is omitted rather than reported as empty, because it may be the most
+   * recent replica.
+   */
   #logEnds(): LogEnd[] {
     const ends: LogEnd[] = []
     for (const [key, { topicId, partition }] of this.#waiting) {

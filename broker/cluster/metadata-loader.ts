@@ -1,5 +1,5 @@
-// Builds this broker's metadata image from the active controller's feed, and publishes each change to the subsystems in
-// a fixed order, one at a time. Refuses gaps, and controllers of an older epoch.
+// Builds this broker's metadata image from the active controller's feed, and publishes each change to the subscribers
+// one at a time, in a fixed order. It rejects gaps in the feed and messages from a stale controller epoch.
 
 import { SerialQueue } from '../../src/base/async.ts'
 import { decodeRecord } from '../../src/metadata/codec.ts'
@@ -8,7 +8,7 @@ import { EMPTY_IMAGE, type MetadataImage } from '../../src/metadata/image.ts'
 import type { Clock, Logger } from '../../src/ports.ts'
 import type { WatchResponse } from '../../src/rpc/messages.ts'
 
-/** Resolves when the subsystem acts on the new image; the next change waits for it. */
+/** Applies a metadata change. The next subscriber and the next change wait until the promise resolves. */
 export type Publish = (delta: MetadataDelta, previous: MetadataImage, next: MetadataImage) => Promise<void>
 
 export class MetadataLoader {
@@ -19,11 +19,11 @@ export class MetadataLoader {
   #image: MetadataImage = EMPTY_IMAGE
   #receivedOffset = -1
   #publishedOffset = -1
-  /** When the latest publication began, on the monotonic clock. */
+  /** The time at which the latest change started being published, on the monotonic clock. */
   #publishStartMs = 0
   #controllerEpoch = -1
   #controllerId = -1
-  /** The records of a batch whose last part is still to come. */
+  /** The records received so far of a batch whose last part has not arrived yet. */
   #incomplete: { readonly toOffset: number; readonly records: Uint8Array[] } | undefined
 
   constructor(logger: Logger, clock: Clock) {
@@ -31,18 +31,18 @@ export class MetadataLoader {
     this.#logger = logger
   }
 
-  /** The newest image that is published, or just being published. */
+  /** The latest image. The subscribers may still be applying it. */
   get image(): MetadataImage {
     return this.#image
   }
-  /** Last metadata offset that every subsystem acts on; -1 before the first image. */
+  /** The last metadata offset that all subscribers have applied, or -1 before the first image. */
   get publishedOffset(): number {
     return this.#publishedOffset
   }
   get receivedOffset(): number {
     return this.#receivedOffset
   }
-  /** How long the subsystems have been applying the current change; 0 when they are done. */
+  /** How long the subscribers have been applying the current change, or 0 if they are idle. */
   get publishingMs(): number {
     return this.#image.offset > this.#publishedOffset ? this.#clock.monotonicMs() - this.#publishStartMs : 0
   }
@@ -50,14 +50,14 @@ export class MetadataLoader {
     return this.#controllerId
   }
 
-  /** Called in the order given here. */
+  /** Adds a subscriber. Subscribers are called in the order in which they were added. */
   subscribe(publish: Publish): void {
     this.#subscribers.push(publish)
   }
 
   /**
-   * Accepts one message of the feed. False after a gap, or from a controller of an older epoch: the caller must open
-   * the feed again at `receivedOffset`.
+   * Processes one message from the feed. Returns false if there is a gap or the controller epoch is stale. The caller
+   * must then reopen the feed at `receivedOffset`.
    */
   accept(message: WatchResponse): boolean {
     if (message.controllerEpoch < this.#controllerEpoch) return false
@@ -65,7 +65,7 @@ export class MetadataLoader {
     this.#controllerId = message.controllerId
     if (message.toOffset <= this.#receivedOffset && !message.image) return true
     if (!message.image && message.fromOffset !== this.#receivedOffset) {
-      this.#logger.warn('gap in the metadata feed: asks again', {
+      this.#logger.warn('gap in the metadata feed, reconnecting', {
         fromOffset: message.fromOffset,
         receivedOffset: this.#receivedOffset
       })
@@ -104,7 +104,7 @@ export class MetadataLoader {
     this.#publishedOffset = message.toOffset
   }
 
-  /** Resolves when everything accepted so far is published. */
+  /** Resolves once all accepted changes have been published. */
   idle(): Promise<void> {
     return this.#queue.idle()
   }

@@ -1,10 +1,10 @@
-// Finds the other brokers that this broker is disconnected from. Replication streams cannot tell: they are silent while
-// there are no writes, and a network that drops packets resets no connection.
+// Detects which other brokers this broker is disconnected from. Replication streams cannot detect this, because they
+// are idle when there are no writes, and a network that drops packets does not reset connections.
 //
-// Every broker pings every other over a connection of its own. A peer is disconnected when it has not responded, or has
-// sent no ping itself, for several rounds. So both ends notice a fault, even one that blocks only one direction or only
-// the connections that one of them opens. Rounds are counted instead of time: a broker whose event loop was blocked
-// does not blame its peers.
+// Every broker pings every other broker over a dedicated connection. A peer is disconnected if it has not responded, or
+// has not sent a ping of its own, for several rounds. Both sides therefore detect a failure, even one that affects only
+// one direction or only the connections opened by one side. The monitor counts rounds rather than elapsed time, so that
+// a blocked event loop is not mistaken for a failed peer.
 
 import { ErrorCode, WeirError } from '../../src/base/error-code.ts'
 import type { BrokerImage, MetadataImage } from '../../src/metadata/image.ts'
@@ -25,7 +25,7 @@ import { methods } from '../../src/rpc/protos.ts'
 const ROUND_MS = 250
 /** A peer is disconnected after more rounds than this without a response, or without a ping. */
 const SILENT_ROUNDS_MAX = 4
-/** A fenced broker is probably down, so it is dialled in every so many rounds only. */
+/** A fenced broker is probably down, so it is dialed only once in this many rounds. */
 const FENCED_DIAL_ROUNDS = 4
 
 export interface PeerMonitorDependencies {
@@ -46,15 +46,15 @@ interface MonitoredPeer {
   pings: MessageStream<PingRequest, PingResponse> | undefined
   roundsWithoutResponse: number
   roundsWithoutPing: number
-  /** False for a broker of a release without pings. It never counts as disconnected. */
+  /** False if the peer runs a release that does not support pings. Such a peer never counts as disconnected. */
   supportsPing: boolean
-  /** As of its last response. */
+  /** True if the peer's last response said that it cannot reach a controller. */
   isWithoutController: boolean
 }
 
 export class PeerMonitor {
   readonly #deps: PeerMonitorDependencies
-  /** By broker id. */
+  /** The monitored peers, keyed by broker ID. */
   readonly #peers = new Map<number, MonitoredPeer>()
   readonly #disconnected = new Set<number>()
   readonly #incoming = new Set<MessageStream<PingResponse, PingRequest>>()
@@ -65,12 +65,12 @@ export class PeerMonitor {
     this.#deps = deps
   }
 
-  /** Broker ids. */
+  /** The IDs of the disconnected brokers. */
   get disconnected(): ReadonlySet<number> {
     return this.#disconnected
   }
 
-  /** True when there are other unfenced brokers, and all of them respond that they have no controller. */
+  /** True if there are other unfenced brokers, and all of them report that they cannot reach a controller. */
   get areAllWithoutController(): boolean {
     const others = [...this.#deps.image().brokers.values()].filter(
       ({ fenced, id }) => !fenced && id !== this.#deps.brokerId
@@ -81,14 +81,14 @@ export class PeerMonitor {
     )
   }
 
-  /** Responds to the pings of other brokers. */
+  /** The gRPC handler that responds to pings from other brokers. */
   get handler(): Handler {
     return stream(methods.replica.ping, (incoming) => {
       this.#incoming.add(incoming)
       incoming.handle({
         message: ({ brokerId }) => {
           const response = this.#deps.isWithoutController() ? { withoutController: true } : {}
-          if (!incoming.send(response)) incoming.destroy('the responses to pings are not read')
+          if (!incoming.send(response)) incoming.destroy('the peer is not reading ping responses')
           const peer = this.#peers.get(brokerId)
           if (peer === undefined) return
           peer.roundsWithoutPing = 0
@@ -115,11 +115,11 @@ export class PeerMonitor {
     if (this.#timer !== undefined) this.#deps.timers.cancel(this.#timer)
     for (const { connection } of this.#peers.values()) connection.close()
     this.#peers.clear()
-    // Other brokers never end their streams, and the listener would wait for them.
-    for (const incoming of [...this.#incoming]) incoming.destroy('the broker is stopping')
+    // Other brokers never close their ping streams, so the listener would wait for them during shutdown.
+    for (const incoming of [...this.#incoming]) incoming.destroy('the broker is shutting down')
   }
 
-  /** Forgets what is known about brokers that have registered again or were removed. Call it with each new image. */
+  /** Drops the state of brokers that have re-registered or been removed. Call this for each new metadata image. */
   forgetFormerRegistrations(): void {
     const { brokers } = this.#deps.image()
     for (const [id, { brokerEpoch, connection }] of this.#peers) {
@@ -152,7 +152,7 @@ export class PeerMonitor {
     this.#peers.set(id, peer)
     if (!peer.supportsPing) return
     if (!fenced || peer.roundsWithoutResponse % FENCED_DIAL_ROUNDS === 0) peer.pings ??= this.#open(id, peer)
-    // The keepalive of the connection closes a silent stream long before its buffer is full.
+    // The result can be ignored: the connection's keepalive closes a stalled stream long before its buffer fills up.
     peer.pings?.send({ brokerId: this.#deps.brokerId })
     peer.roundsWithoutResponse++
     peer.roundsWithoutPing++

@@ -1,5 +1,5 @@
-// Hands out producer ids from a block allocated by the active controller; asks for the next block when it is used up.
-// An id is never handed out twice: a block lost with this process stays unused.
+// Issues producer IDs from a block allocated by the active controller, and requests a new block when it is exhausted.
+// An ID is never issued twice: if the process exits, the rest of its block stays unused.
 
 import type { Access } from '../../src/access/authorizer.ts'
 import { ErrorCode, WeirError, weirError } from '../../src/base/error-code.ts'
@@ -32,7 +32,7 @@ export class ProducerIdManager {
     this.#deps = deps
   }
 
-  /** Rejects with WeirError REQUEST_TIMED_OUT when no block came within `timeoutMs`. */
+  /** Resolves with a new producer ID. Rejects with REQUEST_TIMED_OUT if no block is allocated within `timeoutMs`. */
   async next(who: Principal, timeoutMs: number): Promise<number> {
     const refused = this.#deps.access.authorize(who, 'initProducerId')
     if (refused !== undefined) throw new WeirError(refused)
@@ -40,9 +40,13 @@ export class ProducerIdManager {
     while (this.#next >= this.#end) {
       const leftMs = deadlineMs - this.#deps.clock.monotonicMs()
       if (leftMs <= 0) {
-        throw weirError('REQUEST_TIMED_OUT', `no producer ids from the controller within ${timeoutMs} ms`, 'retry')
+        throw weirError(
+          'REQUEST_TIMED_OUT',
+          `the controller did not allocate producer ids within ${timeoutMs} ms`,
+          'retry'
+        )
       }
-      // Callers that arrive together share one request.
+      // Concurrent callers share one request.
       this.#allocation ??= this.#allocate(leftMs).finally(() => {
         this.#allocation = undefined
       })
@@ -51,7 +55,10 @@ export class ProducerIdManager {
     return this.#next++
   }
 
-  /** One attempt: a controller that is silent must not use up the caller's time. */
+  /**
+   * Makes a single attempt with a short timeout, so that an unresponsive controller does not use up the caller's
+   * timeout.
+   */
   async #allocate(timeoutMs: number): Promise<void> {
     try {
       const block = await this.#deps.link.call(
@@ -73,7 +80,9 @@ export class ProducerIdManager {
   }
 }
 
-/** Another attempt may succeed: no controller to be found, or this broker is just registering. */
+/**
+ * Returns true if a retry may succeed, for example when no controller is reachable or this broker is re-registering.
+ */
 function isPassing(error: unknown): boolean {
   return (
     error instanceof NetworkError ||

@@ -1,4 +1,4 @@
-// Creates topics that clients need and that do not exist, and waits until this broker knows them.
+// Creates missing topics on demand, and waits until they appear in this broker's metadata.
 
 import { sleep } from '../../src/base/async.ts'
 import { WeirError } from '../../src/base/error-code.ts'
@@ -7,7 +7,7 @@ import type { MetadataImage } from '../../src/metadata/image.ts'
 import type { Clock, Logger, Timers } from '../../src/ports.ts'
 import type { AdminCalls } from './admin-calls.ts'
 
-/** Longest wait for a new topic, ms. Then the client is told that it is not there, and asks again. */
+/** The maximum wait for a new topic. After that, the client gets an error and retries. */
 const TIMEOUT_MS = 2_000
 const POLL_MS = 5
 
@@ -19,7 +19,7 @@ export interface TopicCreationDependencies {
   image(): MetadataImage
 }
 
-/** 0 partitions or replicas = the default of the cluster. */
+/** A topic to create. A partition count or replication factor of 0 selects the cluster default. */
 export interface MissingTopic {
   readonly name: string
   readonly partitions: number
@@ -27,7 +27,7 @@ export interface MissingTopic {
   readonly configs?: readonly { readonly key: string; readonly value: string }[]
 }
 
-/** Resolves when this broker knows the topics that could be made, or after two seconds. */
+/** Resolves once all successfully created topics are in this broker's metadata, or after `TIMEOUT_MS`. */
 export async function createMissingTopics(
   deps: TopicCreationDependencies,
   topics: readonly MissingTopic[],
@@ -59,7 +59,7 @@ async function create(
     )
   } catch (error) {
     if (!(error instanceof WeirError)) throw error
-    deps.logger.warn('topics could not be made for a client', {
+    deps.logger.warn('failed to create topics automatically', {
       names: missing.map(({ name }) => name).join(','),
       error: error.name,
       reason: error.message

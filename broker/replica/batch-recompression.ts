@@ -1,5 +1,5 @@
-// Compresses the batches of one partition anew where compression.type asks for it. Batches are appended in the order in
-// which they came: those that need no compression wait for the ones before them.
+// Recompresses the batches of one partition when compression.type requires it. Batches stay in arrival order, so a
+// batch that needs no recompression still waits for the batches before it.
 
 import { SerialQueue } from '../../src/base/async.ts'
 import { fault, type Fault } from '../../src/base/error-code.ts'
@@ -7,10 +7,10 @@ import type { TopicConfig } from '../../src/config/keys.ts'
 import { codecOf } from '../../src/records/batch.ts'
 import { codecByName, type Codec } from '../../src/records/compression.ts'
 
-/** Most batches of a partition that wait for their compression. */
-const WAITING_MAX = 100
+/** The maximum number of batches per partition that may wait for recompression. */
+export const RECOMPRESSION_QUEUE_MAX = 100
 
-/** Resolves with the same batch, compressed by `codec`. */
+/** Resolves with a batch that has the same records, compressed with `codec`. */
 export type RecompressBatch = (batch: Uint8Array, codec: Codec['name'], level?: number) => Promise<Uint8Array>
 
 export class BatchRecompression {
@@ -23,15 +23,15 @@ export class BatchRecompression {
   }
 
   get isFull(): boolean {
-    return this.#waiting >= WAITING_MAX
+    return this.#waiting >= RECOMPRESSION_QUEUE_MAX
   }
 
-  /** False when the batch can be appended at once, as it is. */
+  /** Returns false if the batch can be appended immediately, without recompression. */
   mustWait(batch: Uint8Array, type: TopicConfig['compression.type']): boolean {
     return this.#waiting > 0 || codecFor(batch, type) !== undefined
   }
 
-  /** Calls `done` with what is to be stored in place of `batch`. */
+  /** Queues `batch`, and calls `done` with the batch to append, or with an error if compression failed. */
   async run(
     batch: Uint8Array,
     type: TopicConfig['compression.type'],
@@ -57,18 +57,21 @@ export class BatchRecompression {
   }
 }
 
-/** The batch is valid: its thread has ended, for want of memory for instance. The next batch gets another one. */
+/**
+ * Returns a retriable error for a valid batch whose compression thread exited, for example because it ran out of
+ * memory. A new thread is started for the next batch.
+ */
 export function compressionFault(error: unknown): Fault {
-  return fault('KAFKA_STORAGE_ERROR', `the batch could not be compressed: ${String(error)}`, 'send it again')
+  return fault('KAFKA_STORAGE_ERROR', `failed to compress the batch: ${String(error)}`, 'retry')
 }
 
-/** The level for the topic's compression.type; undefined when that codec has none. */
+/** Returns the compression level for the topic's compression.type, or undefined if that codec has no levels. */
 export function compressionLevel(config: TopicConfig): number | undefined {
   const type = config['compression.type']
   return type === 'gzip' || type === 'zstd' ? config[`compression.${type}.level`] : undefined
 }
 
-/** Undefined when the batch stays as it is. */
+/** Returns the codec to recompress with, or undefined if the batch can be stored unchanged. */
 function codecFor(batch: Uint8Array, type: TopicConfig['compression.type']): Codec['name'] | undefined {
   if (type === 'producer') return undefined
   const name = type === 'uncompressed' ? 'none' : type

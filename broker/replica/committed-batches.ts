@@ -1,12 +1,12 @@
-// Hides the records of aborted transactions from `read_committed` consumers. The broker removes them for gRPC clients,
-// and gives Kafka clients the list by which they remove them.
+// Hides the records of aborted transactions from `read_committed` consumers. For gRPC clients, the broker removes the
+// records. Kafka clients get a list of aborted transactions and remove the records themselves.
 
 import { baseOffset, batchBytes, recordCount } from '../../src/records/batch.ts'
 import { batchesIn } from '../../src/records/record.ts'
 import type { AbortedTransaction } from '../../src/storage/aborted-index.ts'
 import { AbortedBatches } from '../log/compaction/aborted-batches.ts'
 
-/** `parts`: whole batches, in order. What is returned are views of them, without a copy. */
+/** Returns views of `parts` that leave out the aborted batches. Each part must consist of whole batches, in order. */
 export function withoutAborted(
   parts: readonly Uint8Array[],
   aborted: readonly AbortedTransaction[]
@@ -15,7 +15,7 @@ export function withoutAborted(
   const batches = new AbortedBatches(aborted)
   const kept: Uint8Array[] = []
   for (const part of parts) {
-    /** Where the batches begin that stay and are not in `kept` yet. */
+    /** The start of the current run of retained batches, which has not been added to `kept` yet. */
     let from = 0
     for (const at of batchesIn(part)) {
       if (!batches.has(part, at)) continue
@@ -28,10 +28,10 @@ export function withoutAborted(
 }
 
 /**
- * The aborted transactions that have a record or their marker in `parts`, in order of appearance. A Kafka client drops
- * the records of a listed producer up to its next abort marker, so the list must not name a transaction whose marker
- * compaction has removed; format v2 (commit 4932578) kept such entries. kafkajs depends on the order, and
- * @platformatic/kafka throws at an abort marker whose producer is not listed.
+ * Returns the aborted transactions that have a record or their marker in `parts`, in order of appearance. A Kafka
+ * client drops the records of a listed producer up to its next abort marker, so the list must not include a transaction
+ * whose marker was removed by compaction. Logs in format v2 can contain such entries. kafkajs depends on the order, and
+ * `@platformatic/kafka` throws on an abort marker whose producer is not listed.
  */
 export function abortedIn(
   parts: readonly Uint8Array[],

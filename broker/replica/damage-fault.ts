@@ -1,16 +1,19 @@
-// What a reader is told about damaged records.
+// Builds the error that a consumer receives when it reads corrupt records.
 
 import { fault, type Fault } from '../../src/base/error-code.ts'
 import type { CorruptRangeError } from '../log/segment/corruption.ts'
 
-/** Clients retry the error that they get during a repair, and hand the other one to their application. */
+/**
+ * Returns a retriable storage error while a repair is still possible, and CORRUPT_MESSAGE, which clients pass to the
+ * application, once no replica has an intact copy.
+ */
 export function damageFault(topic: string, partition: number, { range, message }: CorruptRangeError): Fault {
   const what = `${topic}-${partition}: ${message}`
   return range.hasNoCopy === true
     ? fault(
         'CORRUPT_MESSAGE',
-        `${what}, and no replica has a good copy`,
-        `to go on without them, read from offset ${range.to.offset}`
+        `${what}, and no replica has an intact copy`,
+        `to skip the corrupt records, read from offset ${range.to.offset}`
       )
-    : fault('KAFKA_STORAGE_ERROR', `${what}, and are being fetched from another replica`, 'retry')
+    : fault('KAFKA_STORAGE_ERROR', `${what}; they are being restored from another replica`, 'retry')
 }

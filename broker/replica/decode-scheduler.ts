@@ -1,6 +1,6 @@
-// Runs the steps of `RecordDecoder` in turns of the event loop. The first step runs at once. Decodings that need more
-// continue one after the other, since each may hold a decompressed batch of 128 MiB. A fetch or a stream has at most
-// one decoding here.
+// Spreads the steps of a `RecordDecoder` over several event loop iterations. The first step runs immediately. Decodings
+// that need more steps run one at a time, because each may hold a decompressed batch of 128 MiB. A fetch or a stream
+// has at most one decoding queued here.
 
 import { nextTurn, SerialQueue } from '../../src/base/async.ts'
 import type { Timers } from '../../src/ports.ts'
@@ -14,7 +14,7 @@ export class DecodeScheduler {
     this.#timers = timers
   }
 
-  /** Returns the result itself if it took one step. */
+  /** Runs a decoding. Returns the result synchronously if the decoding needs only one step. */
   run<T>(steps: Decoding<T>): T | Promise<T> {
     let step = steps.next()
     if (step.done === true) return step.value
@@ -23,7 +23,7 @@ export class DecodeScheduler {
         await step.value
         await nextTurn(this.#timers)
       }
-      // The response is encoded in a turn of its own.
+      // Encode the response in a separate event loop iteration.
       await nextTurn(this.#timers)
       return step.value
     })

@@ -1,5 +1,5 @@
-// Deletes old records on request, behind every listener: Kafka's DeleteRecords. The leader deletes up to the high
-// watermark, and answers when no in-sync replica has the records any more, even after a crash.
+// Implements Kafka's DeleteRecords for both listeners. The leader deletes records up to the high watermark at most, and
+// responds once the deletion is durable on all in-sync replicas.
 
 import { assert } from '../../src/base/assert.ts'
 import { ok, refuse, refuseWith, type Refused, type Result } from '../../src/base/error-code.ts'
@@ -14,15 +14,15 @@ export interface DeleteRecordsDependencies extends LookupDependencies {
 }
 
 export interface DeleteRecordsRequest extends Wanted {
-  /** The first offset to keep; -1 = the high watermark. One before the log's start changes nothing. */
+  /** The first offset to keep, or -1 for the high watermark. An offset before the log start offset has no effect. */
   readonly beforeOffset: number
 }
 
 const HIGH_WATERMARK = -1
 
 /**
- * Where the log begins now. OFFSET_OUT_OF_RANGE above the high watermark; REQUEST_TIMED_OUT after `timeoutMs`: the
- * records are deleted here, and a leader elected meanwhile may bring them back.
+ * Resolves with the new log start offset. Fails with OFFSET_OUT_OF_RANGE if the offset is above the high watermark.
+ * After REQUEST_TIMED_OUT, the records are deleted on this broker, but a newly elected leader may still have them.
  */
 export async function deleteRecordsBefore(
   deps: DeleteRecordsDependencies,
@@ -65,17 +65,17 @@ function deleteOnLeader(
     timedOut: () =>
       refuse(
         'REQUEST_TIMED_OUT',
-        `the in-sync replicas did not confirm within ${timeoutMs} ms that records before ${offset} are deleted`,
-        'ask again; `weir partition list --unhealthy` shows replicas that lag'
+        `timed out after ${timeoutMs} ms waiting for in-sync replicas to delete records before offset ${offset}`,
+        'retry; `weir partition list --unhealthy` lists partitions with lagging replicas'
       ),
-    queueFull: () => refuse('THROTTLING_QUOTA_EXCEEDED', 'too many requests wait (max.parked.requests)', 'retry later')
+    queueFull: () => refuse('THROTTLING_QUOTA_EXCEEDED', leader.describeParkedLimit(), 'retry later')
   })
 }
 
 function outOfRange({ topic, index, log }: Partition, offset: number): Refused {
   return refuse(
     'OFFSET_OUT_OF_RANGE',
-    `offset ${offset} of ${topic}-${index}: records are deleted up to the high watermark, ${log.highWatermark}`,
-    'give an offset from 0 to there'
+    `cannot delete records of ${topic}-${index} before offset ${offset}: the high watermark is ${log.highWatermark}`,
+    'specify an offset between 0 and the high watermark'
   )
 }

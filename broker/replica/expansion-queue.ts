@@ -1,6 +1,6 @@
-// Bounds how long highly compressed batches from producers can block the event loop of a broker. One request of a few
-// hundred kilobytes could otherwise make it decompress gigabytes, and miss its heartbeats. Each turn of the event loop
-// has a budget, and the batches that exceed it wait here for later turns.
+// Limits how long highly compressed batches from producers can block the broker's event loop. Without a limit, a
+// request of a few hundred kilobytes could make the broker decompress gigabytes and miss its heartbeats. Each event
+// loop iteration has a decompression budget, and batches that exceed it wait in this queue for a later iteration.
 
 import { fault, type Fault } from '../../src/base/error-code.ts'
 import { Fifo } from '../../src/base/fifo.ts'
@@ -10,7 +10,7 @@ import type { ExpansionBudget } from '../../src/records/validate.ts'
 import type { Partition } from './partition.ts'
 
 const WAITING_BATCHES_MAX = 10_000
-/** Counts the batches as they were sent. */
+/** The limit on the total compressed size of the waiting batches. */
 const WAITING_BYTES_MAX = 2 * PRODUCED_BATCH_BYTES_MAX
 
 interface Waiting {
@@ -42,21 +42,21 @@ export class ExpansionQueue implements ExpansionBudget {
     this.#spentBytes += bytes
   }
 
-  /** True while a batch of `partition` waits. Later batches of that partition must queue behind it. */
+  /** Returns true if a batch of `partition` is waiting. Later batches of that partition must then be queued too. */
   has(partition: Partition): boolean {
     return this.#countByPartition.has(partition)
   }
 
   /**
-   * Calls `resume` in the order of the calls, when there is budget for a batch of any allowed size. Use it only while
-   * the budget is spent or `has(partition)`. Returns an error instead if the queue is full.
+   * Queues a batch, and calls `resume` in FIFO order once there is budget for a batch of any allowed size. Returns an
+   * error instead if the queue is full. Call this only while the budget is spent or `has(partition)` is true.
    */
   defer(partition: Partition, bytes: number, resume: () => void): Fault | undefined {
     if (this.#waitingBytes + bytes > WAITING_BYTES_MAX || !this.#waiting.push({ partition, bytes, resume })) {
       return fault(
         'THROTTLING_QUOTA_EXCEEDED',
-        `${this.#waiting.length} batches of ${this.#waitingBytes} bytes are waiting for decompression, the limit is ` +
-          `${WAITING_BATCHES_MAX} batches or ${WAITING_BYTES_MAX} bytes: nothing was written`,
+        `the decompression queue is full with ${this.#waiting.length} batches and ${this.#waitingBytes} bytes` +
+          ` (limit: ${WAITING_BATCHES_MAX} batches or ${WAITING_BYTES_MAX} bytes); nothing was written`,
         'retry later'
       )
     }
@@ -65,7 +65,10 @@ export class ExpansionQueue implements ExpansionBudget {
     return undefined
   }
 
-  /** If batches remain, the budget is spent again, so `spend` has scheduled the next turn. */
+  /**
+   * Resets the budget and resumes waiting batches. If batches remain afterwards, the budget has been spent again, so
+   * `spend` has already scheduled the next call.
+   */
   #startTurn(): void {
     this.#spentBytes = 0
     while (!this.isSpent && this.#waiting.length > 0) {

@@ -1,5 +1,5 @@
-// Replicas of this broker whose log failed: each is reported to the controller at once, so that others lead, and opened
-// again after a pause, which grows while it keeps failing. The rest of the broker goes on.
+// Recovers replicas whose log has failed. Each failure is reported to the controller immediately, so that leadership
+// moves to another broker. The log is then reopened with exponential backoff. Other replicas are not affected.
 
 import { sleep } from '../../src/base/async.ts'
 import { errorName, WeirError } from '../../src/base/error-code.ts'
@@ -9,11 +9,11 @@ import type { ControllerLink } from '../cluster/controller-link.ts'
 
 const REQUEST_TIMEOUT_MS = 1_000
 const REPORT_AGAIN_MS = 50
-/** Most replicas in one report. */
+/** The maximum number of replicas per report. */
 const REPORT_MAX = 1_000
 const FIRST_PAUSE_MS = 500
 const PAUSE_MS_MAX = 8_000
-/** After serving for this long, a replica that fails again starts with the first pause, ms. */
+/** The backoff is reset once a restored replica has been online for this long. */
 const HEALED_MS = 60_000
 
 export interface ReplicaName {
@@ -23,7 +23,7 @@ export interface ReplicaName {
 }
 
 export interface FailedReplica extends ReplicaName {
-  /** Its files were deleted: it comes back empty. */
+  /** True if the replica's files were deleted, so that it will restart with an empty log. */
   readonly lost?: boolean
 }
 
@@ -33,21 +33,21 @@ export interface FailedReplicasDependencies {
   readonly timers: Timers
   readonly logger: Logger
   readonly link: ControllerLink
-  /** This broker's registration, -1 before the first. */
+  /** Returns this broker's epoch, or -1 if it is not registered. */
   brokerEpoch(): number
   /**
-   * Opens the log again; the replica serves in `leaderEpoch` or later. Resolves with why the log cannot be opened, if
-   * it cannot: the next try follows.
+   * Reopens the log and puts the replica back in service in `leaderEpoch` or later. Resolves with the error if the log
+   * cannot be opened, in which case the call is retried.
    */
   restore(replica: ReplicaName, leaderEpoch: number): Promise<DiskError | undefined>
 }
 
 interface Failed {
   readonly replica: FailedReplica
-  /** What failed while the replica was being restored: its log could be opened, and then not be used. */
+  /** Failures reported during the restoration, when the log was reopened but then failed again. */
   readonly again: FailedReplica[]
   pauseMs: number
-  /** Moment (monotonic ms) at which it served again; undefined while it does not. */
+  /** The monotonic time at which the replica came back online, or undefined if it is still offline. */
   restoredMs: number | undefined
 }
 
@@ -62,14 +62,14 @@ export class FailedReplicas {
     this.#deps = deps
   }
 
-  /** Number of replicas that do not serve yet. */
+  /** The number of replicas that are still offline. */
   get count(): number {
     let count = 0
     for (const { restoredMs } of this.#failed.values()) if (restoredMs === undefined) count++
     return count
   }
 
-  /** While the replica is being restored it counts as one more failure afterwards. */
+  /** Records a failure. If the replica is currently being restored, the failure is handled after the restoration. */
   add(replica: FailedReplica): void {
     if (this.#closed) return
     const key = keyOf(replica)
@@ -110,7 +110,7 @@ export class FailedReplicas {
       for (const [index, failed] of batch.entries()) {
         this.#toReport.delete(failed)
         const leaderEpoch = leaderEpochs[index] ?? -1
-        // -1: the replica is no longer assigned to this broker, which newer metadata will say.
+        // An epoch of -1 means that the replica is no longer assigned to this broker. A metadata change will remove it.
         if (leaderEpoch < 0) this.#failed.delete(keyOf(failed.replica))
         else void this.#restore(failed, leaderEpoch)
       }
@@ -118,7 +118,7 @@ export class FailedReplicas {
     this.#reporting = false
   }
 
-  /** Undefined when the report must be sent again. */
+  /** Resolves with the new leader epoch of each replica, or with undefined if the report must be retried. */
   async #request(batch: readonly Failed[]): Promise<readonly number[] | undefined> {
     try {
       const response = await this.#deps.link.call(
@@ -132,26 +132,29 @@ export class FailedReplicas {
       )
       const code = response.status?.code ?? 0
       if (code === 0) return response.leaderEpochs
-      this.#deps.logger.warn('failed replicas could not be reported', { code: errorName(code) })
+      this.#deps.logger.warn('failed to report offline replicas to the controller, retrying', { code: errorName(code) })
     } catch (error) {
       if (!(error instanceof NetworkError) && !(error instanceof WeirError)) throw error
     }
     return undefined
   }
 
-  /** The log stays closed until the controller has taken the replica out: it may have lost what it acknowledged. */
+  /**
+   * Reopens the log, retrying with backoff. This runs only after the controller has processed the report, because the
+   * replica may have lost records that it acknowledged.
+   */
   async #restore(failed: Failed, leaderEpoch: number): Promise<void> {
     const { topic, partition } = failed.replica
     let told = ''
     for (;;) {
       await sleep(this.#deps.timers, failed.pauseMs)
       if (this.#closed) return
-      // One failure may be told several times.
+      // Discard duplicate reports of the original failure.
       failed.again.length = 0
       const error = await this.#deps.restore(failed.replica, leaderEpoch)
       if (error === undefined) break
       if (error.code !== told) {
-        this.#deps.logger.error('a failed partition log cannot be opened: tries on', {
+        this.#deps.logger.error('failed to reopen partition log, retrying', {
           topic,
           partition,
           code: error.code,
@@ -165,7 +168,7 @@ export class FailedReplicas {
     failed.restoredMs = this.#deps.clock.monotonicMs()
     const [again] = failed.again
     if (again !== undefined) return this.add(again)
-    this.#deps.logger.info('a failed replica serves again', { topic, partition })
+    this.#deps.logger.info('failed replica is back online', { topic, partition })
     this.#forgetHealed()
   }
 

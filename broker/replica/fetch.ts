@@ -1,4 +1,4 @@
-// Fetches records for every listener: consumers read below the high watermark, and wait for more by long poll.
+// Handles fetch requests for both listeners. Consumers read up to the high watermark and long-poll for more records.
 
 import { nextTurn } from '../../src/base/async.ts'
 import { ErrorCode } from '../../src/base/error-code.ts'
@@ -27,51 +27,53 @@ export interface FetchDependencies extends ReadDependencies {
 
 export interface FetchPartition extends ReadFrom {
   readonly maxBytes: number
-  /** Code of the fault that the client was told when it last asked for the same. */
+  /** The error code that the client received for this partition in its previous fetch. */
   readonly previousFault?: number
 }
 
 export interface FetchRequest {
   readonly scope: ReadScope
-  /** Default: uncommitted. */
+  /** The isolation level. Default: 'uncommitted'. */
   readonly isolation?: Isolation
   readonly maxWaitMs: number
   readonly minBytes: number
   readonly maxBytes: number
   readonly partitions: readonly FetchPartition[]
-  /** The caller will `release` the outcomes. */
+  /** True if the caller will pass the outcomes to `release`, which allows the read to use pooled buffers. */
   readonly releases?: boolean
 }
 
-/** The consumer, and whether it still waits. */
+/** The consumer that sent a fetch request. Its `signal` is aborted when it stops waiting for the response. */
 export interface FetchCaller extends Pick<Caller, 'principal' | 'signal'> {
   readonly clientId?: string
-  /** When it began to wait for its quota, monotonic ms. */
+  /** The time at which the consumer started waiting for its quota, on the monotonic clock. */
   readonly throttledSinceMs?: number | undefined
 }
 
-/** Minimum time between two answers with the same fault, ms: not every client backs off by itself. */
+/** The minimum interval between two responses with the same error, because not every client backs off. */
 const FAULT_REPEAT_MS = 100
-/** Interval at which an unknown topic is looked up again, ms: it may have just been created. */
+/** How often an unknown topic is looked up again during a long poll, in case it has just been created. */
 const LOOK_AGAIN_MS = 100
-/** How long a request may wait when `max.parked.requests` others do, ms. */
+/** The maximum wait for a fetch that arrives while `max.parked.requests` requests are already parked. */
 const CROWDED_WAIT_MS = 100
-/** Partitions read in one turn of the event loop, so that a large request does not delay the broker's heartbeats. */
+/** The number of partitions read per event loop iteration, so that a large request does not delay heartbeats. */
 const PARTITIONS_PER_TURN = 1_000
 
 const UNKNOWN_TOPIC: ReadonlySet<number> = new Set([ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, ErrorCode.UNKNOWN_TOPIC_ID])
 
-/** How far a partition was read, and how many bytes there were from the asked offset on. */
+/** How far a partition has been read, and the number of bytes found since the requested offset. */
 interface Progress {
   readonly offset: number
   readonly bytes: number
 }
 
 /**
- * Answers when `minBytes`, or all that the limits allow, are there, when a partition gets a fault, when the wait is
- * over or the caller went away. While it waits it keeps no records: only what is new is read, to count it.
+ * Resolves when `minBytes` are available (or as many as the size limits allow), when a partition gets an error, when
+ * `maxWaitMs` has elapsed, or when the caller cancels. No records are held during the wait; new records are read only
+ * to count their size.
  *
- * With a quota, the response has at most one second's worth or one batch, and no records while the caller is above it.
+ * With a quota, the response contains at most one second's worth of bytes or a single batch, and no records at all
+ * while the caller is over its quota.
  */
 export async function fetch(
   deps: FetchDependencies,
@@ -105,7 +107,7 @@ export async function fetch(
         if (progress !== start) release(outcomes)
         const answer = progress === start ? outcomes : await readAll(deps, principal, request, start)
         const fetched = answer.reduce((sum, { bytes }) => sum + bytes, 0)
-        // Checked after the read, in the turn of the charge: other requests may have used the quota meanwhile.
+        // Check the quota in the same tick as it is charged, because other requests may have used it during the read.
         if (fetched > 0 && deps.quotas.delayMs(caller, 'consumer_byte_rate', caller.throttledSinceMs) > 0) {
           return withhold(request, answer)
         }
@@ -116,7 +118,8 @@ export async function fetch(
       release(outcomes)
       if (outcomes.some(({ bytes }) => bytes > 0)) progress = advanced(progress, outcomes)
       if (waiterLimit.full) {
-        // Clients know no error for this. They get an early answer, after a wait that keeps them from asking in a loop.
+        // Fetch has no error code for this, so respond early. The short wait keeps clients from retrying in a tight
+        // loop.
         deadlineMs = Math.min(deadlineMs, deps.clock.monotonicMs() + CROWDED_WAIT_MS)
         await move.happened(Math.min(leftMs, CROWDED_WAIT_MS), signal)
       } else {
@@ -130,7 +133,7 @@ export async function fetch(
   }
 }
 
-/** Most bytes in one response or push that the consumer's quota allows; Infinity without one. */
+/** Returns the maximum size of one response or push under the consumer's quota, or Infinity if it has no quota. */
 export function quotaBytesMax({ quotas }: FetchDependencies, caller: QuotaClient): number {
   return Math.ceil(quotas.perSecond(caller, 'consumer_byte_rate'))
 }
@@ -147,15 +150,15 @@ function withhold({ partitions }: FetchRequest, outcomes: readonly FetchOutcome[
   }))
 }
 
-/** Nobody reads the bytes of these outcomes any more. At most once. */
+/** Returns the buffers of these outcomes to the pool. Call it at most once, and do not read the buffers afterwards. */
 export function release(outcomes: readonly FetchOutcome[]): void {
   for (const { parts } of outcomes) for (const bytes of parts) releaseBuffer(bytes)
 }
 
 /**
- * How long the request may wait for records although some of its partitions have a fault from the start, ms. As in
- * Kafka, an unknown topic does not end the wait for the others, and any other fault is answered at once. A fault that
- * the client knows already is repeated after `FAULT_REPEAT_MS`.
+ * Returns how long, in ms, the request may wait for records when some partitions fail on the first read. As in Kafka,
+ * an unknown topic does not cut short the wait for other partitions, and any other error is returned immediately. An
+ * error that the client has already received is delayed by `FAULT_REPEAT_MS`.
  */
 function waitDespite(faults: readonly number[], { partitions }: FetchRequest): number {
   const someCanBeRead = faults.includes(0)
@@ -171,7 +174,10 @@ function hasNewFault(before: readonly number[], now: readonly number[]): boolean
   return now.some((code, index) => code !== 0 && code !== before[index])
 }
 
-/** A partition that has more than its limit allows counts with the whole limit: batches rarely end exactly there. */
+/**
+ * Returns true if enough bytes are available to respond. A partition with more data than its limit counts as its full
+ * limit, because batches rarely end exactly at the limit.
+ */
 function isEnough(
   { maxBytes, minBytes, partitions }: FetchRequest,
   progress: readonly Progress[],
@@ -226,7 +232,10 @@ async function readAll(
   return outcomes
 }
 
-/** Watches before the read, so that nothing between read and wait is missed. */
+/**
+ * Watches partitions for a new high watermark or a change of role. Start watching before the read, so that a change
+ * between the read and the wait is not missed.
+ */
 function watchForMove(
   deps: FetchDependencies,
   reader: Principal
@@ -267,7 +276,10 @@ function watchForMove(
   }
 }
 
-/** A consumer stream's policy: below the high watermark, within the credit the client gave, and within its quota. */
+/**
+ * Returns the push policy for a consumer stream, which is limited by the high watermark and by the client's credit and
+ * quota.
+ */
 export function consumerPolicy(
   deps: FetchDependencies,
   caller: Pick<Caller, 'principal'>,

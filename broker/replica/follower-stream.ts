@@ -1,5 +1,5 @@
-// The leader's side of one follower's stream: checks the position of each subscription, limits how much is sent ahead
-// of the acknowledgements, and passes these on to the partitions.
+// The leader's side of a follower's replication stream. It validates the position of each subscription, limits the
+// amount of unacknowledged data, and passes acknowledgements to the partitions.
 
 import { ErrorCode, errorName, ok, refuseWith, type Fault, type Result } from '../../src/base/error-code.ts'
 import { Fifo } from '../../src/base/fifo.ts'
@@ -7,12 +7,12 @@ import type { ErrorBoundary } from '../../src/error-boundary.ts'
 import type { Partition } from './partition.ts'
 import { PushStream, type PushPolicy, type Subscription } from './push-stream.ts'
 
-/** Most pushes without acknowledgement in one subscription. The limit in bytes is reached long before. */
+/** The maximum number of unacknowledged pushes per subscription. The byte limit is normally reached much earlier. */
 const UNACKED_MAX = 65_536
-/** How long a new high watermark may wait for records to be sent with, ms. */
+/** How long a high watermark update may be delayed so that it can be sent together with records. */
 const HIGH_WATERMARK_DELAY_MS = 10
 
-/** What was pushed in one subscription and is not yet acknowledged. */
+/** Tracks the unacknowledged pushes of one subscription. */
 class InflightWindow {
   readonly #unacked = new Fifo<{ readonly endOffset: number; readonly bytes: number }>(UNACKED_MAX)
   #bytes = 0
@@ -39,7 +39,7 @@ class InflightWindow {
   }
 }
 
-/** What a follower has: durable up to `ackOffset`, beginning at `logStartOffset` or later. */
+/** A follower's log is durable up to `ackOffset`, and starts at `logStartOffset` or later. */
 export interface FollowerProgress {
   readonly ackOffset: number
   readonly logStartOffset: number
@@ -49,26 +49,26 @@ export interface FollowRequest extends FollowerProgress {
   readonly subscription: number
   readonly leaderEpoch: number
   readonly fetchOffset: number
-  /** Leader epoch of the follower's last batch; -1 when its log is empty. */
+  /** The leader epoch of the follower's last batch, or -1 if its log is empty. */
   readonly lastFetchedEpoch: number
-  /** See `LogCompaction.purgedOffset`. Undefined from a release that cannot rebuild a replica. */
+  /** See `LogCompaction.purgedOffset`. Undefined if the follower runs a release that cannot rebuild a replica. */
   readonly purgedOffset?: number | undefined
 }
 
-/** The follower has other records than this log, and has to truncate its own: `epoch` ends here at `endOffset`. */
+/** Tells a follower with a diverging log where to truncate: in the leader's log, `epoch` ends at `endOffset`. */
 export interface Divergence {
   readonly epoch: number
   readonly endOffset: number
 }
 
-/** Why a subscription is refused, or has ended. */
+/** Returns the error with which a subscription is rejected or closed. */
 export function subscriptionFault(code: number): Fault {
-  return { code, message: `replica fetch: ${errorName(code)}` }
+  return { code, message: `replica fetch failed: ${errorName(code)}` }
 }
 
 /**
- * Compares the follower's epoch, range and last batch with this log, as Kafka's fetch does since KIP-320. Undefined
- * when the leader can send from there on.
+ * Validates the follower's leader epoch, fetch offset and last fetched epoch against this log, as in KIP-320. The value
+ * is the point of divergence, or undefined if the leader can send from the fetch offset.
  */
 export function checkPosition(
   partition: Partition,
@@ -77,7 +77,7 @@ export function checkPosition(
 ): Result<Divergence | undefined> {
   const code = partition.checkLeader(request.leaderEpoch)
   if (code !== 0) return refuseWith(subscriptionFault(code))
-  // One of the two brokers has older metadata. The code makes the follower try again.
+  // One of the two brokers has stale metadata. This error code makes the follower retry.
   if (!partition.image.replicas.includes(replicaId)) {
     return refuseWith(subscriptionFault(ErrorCode.UNKNOWN_LEADER_EPOCH))
   }
@@ -96,14 +96,15 @@ export function checkPosition(
 }
 
 /**
- * True when a follower whose position is valid must clear its log and take over the purged offset of this one. Without
- * the tombstones and markers that compaction has purged, it would keep deleted keys and open transactions for ever.
+ * Returns true if a follower with a valid position must clear its log and adopt the leader's purged offset. A follower
+ * that missed the tombstones and markers purged by compaction would keep deleted keys and open transactions forever.
  */
 export function mustRebuild(partition: Partition, replicaId: number, request: FollowRequest): Result<boolean> {
   const { purgedOffset } = partition.log.compaction
   const leader = partition.leader!
   if (request.purgedOffset === undefined) return ok(false)
-  // The high watermark, and so the log start offset, never passes a record in which a member of the ISR differs.
+  // ISR members are exempt: the high watermark, and hence the log start offset, never passes a record on which they
+  // diverge.
   if (mayDivergeBeforeStart(partition, request) && !leader.otherMembers.includes(replicaId)) {
     leader.forgetProgress(replicaId)
     return ok(true)
@@ -113,15 +114,16 @@ export function mustRebuild(partition: Partition, replicaId: number, request: Fo
   if (isEmpty ? request.purgedOffset >= purgedOffset : leader.hasKeptFor(replicaId, request.fetchOffset)) {
     return ok(false)
   }
-  // A member of the ISR may be elected at any time. It lags, so it will have left the ISR by a later attempt.
+  // An ISR member can be elected at any time, so it must keep its log. It is lagging, and will have left the ISR by a
+  // later attempt.
   if (leader.otherMembers.includes(replicaId)) return refuseWith(subscriptionFault(ErrorCode.UNKNOWN_LEADER_EPOCH))
   leader.forgetProgress(replicaId)
   return ok(true)
 }
 
 /**
- * True when the epoch of the follower's last record has been deleted here, so that the logs cannot be compared. The
- * follower may have records, producers and open transactions that this log never had.
+ * Returns true if the leader has deleted the epoch of the follower's last record, so that the two logs cannot be
+ * compared. The follower may then have records, producers and open transactions that the leader never had.
  */
 function mayDivergeBeforeStart({ log }: Partition, request: FollowRequest): boolean {
   const { fetchOffset, lastFetchedEpoch, logStartOffset } = request
@@ -141,9 +143,9 @@ export class FollowerStream {
 
   constructor(of: {
     readonly replicaId: number
-    /** Registration of the follower that opened the stream. */
+    /** The broker epoch of the follower when it opened the stream. */
     readonly brokerEpoch: number
-    /** Most bytes without acknowledgement in one subscription. */
+    /** The maximum number of unacknowledged bytes per subscription. */
     readonly windowBytes: number
     readonly boundary: ErrorBoundary
     readonly emit: PushPolicy['emit']
@@ -168,12 +170,15 @@ export class FollowerStream {
     )
   }
 
-  /** Number of subscriptions. */
+  /** The number of subscriptions. */
   get size(): number {
     return this.#pushes.size
   }
 
-  /** Starts to push. `checkPosition` has just accepted the position, so the progress counts as acknowledged. */
+  /**
+   * Starts pushing records. `checkPosition` must have accepted the request, whose progress then counts as an
+   * acknowledgement.
+   */
   subscribe(partition: Partition, request: FollowRequest): void {
     const { subscription: id, leaderEpoch, fetchOffset: offset, ackOffset, logStartOffset } = request
     const subscription = { id, partition, leaderEpoch, offset, sentHighWatermark: -1, sentLogStart: -1 }

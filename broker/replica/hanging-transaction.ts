@@ -1,4 +1,4 @@
-// Aborts a hanging transaction: one that is open in a partition, although no coordinator will write a marker for it.
+// Aborts a hanging transaction, which is open in a partition although no coordinator will ever write a marker for it.
 
 import { fault, type Fault } from '../../src/base/error-code.ts'
 import type { Principal } from '../../src/base/principal.ts'
@@ -13,13 +13,13 @@ export interface HangingTransaction {
 }
 
 export interface HangingTransactionDependencies extends MarkerDependencies {
-  /** Whether a coordinator has the partition in an unfinished transaction of the producer. */
+  /** Resolves with true if a coordinator lists the partition in an ongoing transaction of the producer. */
   isKnownToCoordinator(transaction: HangingTransaction): Promise<boolean>
 }
 
 /**
- * Resolves when the abort marker is replicated. Rejects a transaction that its coordinator knows, because that one may
- * still commit in its other partitions.
+ * Resolves once the abort marker is replicated. Returns an error for a transaction that its coordinator still knows,
+ * because such a transaction may yet commit in its other partitions.
  */
 export async function abortHangingTransaction(
   deps: HangingTransactionDependencies,
@@ -56,24 +56,28 @@ async function abortOnLeader(
     return fault(
       'INVALID_TXN_STATE',
       `producer ${producerId} has no open transaction in ${name}`,
-      `\`weir partition producers ${name}\` lists the open ones`
+      `list the open transactions with \`weir partition producers ${name}\``
     )
   }
   if (await deps.isKnownToCoordinator(transaction)) {
     return fault(
       'INVALID_TXN_STATE',
-      `the transaction of producer ${producerId} in ${name} is known to its coordinator`,
-      'find its transactional id with `weir transaction list`, and abort that'
+      `the transaction of producer ${producerId} in ${name} is not hanging: its coordinator still tracks it`,
+      'find its transactional id with `weir transaction list`, and abort it by that id'
     )
   }
-  // The producer may have begun a transaction and written here since the coordinators responded.
+  // The producer may have started a transaction and written to this partition since the coordinators responded.
   const now = findOpen()
   const isUnchanged =
     replica.leader === leader &&
     now?.currentTxnStartOffset === before.currentTxnStartOffset &&
     now.lastSequence === before.lastSequence
   if (!isUnchanged) {
-    return fault('CONCURRENT_TRANSACTIONS', `the transaction of producer ${producerId} in ${name} has changed`, 'retry')
+    return fault(
+      'CONCURRENT_TRANSACTIONS',
+      `the transaction of producer ${producerId} in ${name} changed during the check`,
+      'retry'
+    )
   }
   return writeMarker(
     deps,

@@ -1,5 +1,5 @@
-// Sends ISR proposals to the active controller, one request at a time with all proposals that are ready. A partition
-// has at most one proposal under way: `PartitionLeader` sees to that.
+// Sends ISR proposals to the active controller. One request is in flight at a time, and carries all queued proposals.
+// `PartitionLeader` ensures that each partition has at most one pending proposal.
 
 import { sleep } from '../../src/base/async.ts'
 import { ErrorCode, errorName, WeirError } from '../../src/base/error-code.ts'
@@ -12,10 +12,10 @@ import type { Partition } from './partition.ts'
 
 const REQUEST_TIMEOUT_MS = 1_000
 const RETRY_MS = 50
-/** Most partitions in one request. */
+/** The maximum number of partitions per request. */
 const BATCH_MAX = 1_000
 
-/** After these codes the proposal stays open, without a retry, until newer metadata arrives (KIP-497). */
+/** After these errors, the proposal is not retried, and stays pending until newer metadata arrives (KIP-497). */
 const WAIT_FOR_METADATA: ReadonlySet<number> = new Set([
   ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
   ErrorCode.UNKNOWN_TOPIC_ID,
@@ -30,9 +30,9 @@ export interface IsrUpdatesDependencies {
   readonly timers: Timers
   readonly logger: Logger
   readonly link: ControllerLink
-  /** This broker's registration, -1 before the first. */
+  /** Returns this broker's epoch, or -1 if it is not registered. */
   brokerEpoch(): number
-  /** Registration of any broker in the image, -1 when unknown. */
+  /** Returns the epoch of the given broker from the metadata, or -1 if the broker is unknown. */
   brokerEpochOf(brokerId: number): number
 }
 
@@ -90,7 +90,10 @@ export class IsrUpdates {
     this.#sending = false
   }
 
-  /** Returns the proposals to send again. They may have been accepted, so they still count in the maximal ISR. */
+  /**
+   * Sends a batch and returns the proposals to retry. The controller may have accepted them, so they still count toward
+   * the maximal ISR.
+   */
   async #request(batch: readonly Proposal[]): Promise<readonly Proposal[]> {
     try {
       const response = await this.#deps.link.call(
@@ -111,12 +114,12 @@ export class IsrUpdates {
     }
   }
 
-  /** Handles the result of one proposal; true when it must be sent again. */
+  /** Handles the result of one proposal. Returns true if the proposal must be retried. */
   #decided(proposal: Proposal, result: AlterPartitionResult | undefined): boolean {
     if (!isCurrent(proposal)) return false
     const code = result?.status?.code ?? 0
     if (result !== undefined && code === 0) {
-      // This ISR may have completed the reassignment, which also changes the replicas: wait for the metadata.
+      // This ISR may have completed a reassignment, which also changes the replica set, so wait for the metadata.
       if (isReassigning(proposal.partition.image)) return false
       proposal.partition.update({
         ...proposal.partition.image,
@@ -126,7 +129,7 @@ export class IsrUpdates {
       })
       return false
     }
-    this.#deps.logger.info('ISR proposal not taken', {
+    this.#deps.logger.info('controller rejected ISR proposal', {
       topic: proposal.partition.topic,
       partition: proposal.partition.index,
       isr: proposal.isr.join(','),
@@ -152,7 +155,10 @@ export class IsrUpdates {
     }
   }
 
-  /** The epoch that sent the acknowledgements: those from before a restart must not add the follower. */
+  /**
+   * Returns the broker epoch in which a follower sent its acknowledgements. The controller uses it to reject a follower
+   * that has restarted since.
+   */
   #brokerEpochFor(partition: Partition, brokerId: number): number {
     if (brokerId === this.#deps.brokerId) return this.#deps.brokerEpoch()
     const acknowledged = partition.leader?.followers.get(brokerId)?.brokerEpoch ?? -1
@@ -160,7 +166,7 @@ export class IsrUpdates {
   }
 }
 
-/** False when the partition changed after the proposal was made: its result is dropped. */
+/** Returns false if the partition has changed since the proposal was made, in which case its result is ignored. */
 function isCurrent(proposal: Proposal): boolean {
   const { partition } = proposal
   return (

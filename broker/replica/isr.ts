@@ -1,29 +1,34 @@
-// Which replicas are in sync, which may join the ISR or must leave it, and how far the high watermark may go.
+// The rules for ISR membership and for the high watermark.
 //
-// Source: KIP-497 (ISR by compare-and-set), KIP-841 (fenced brokers stay out), KIP-966 (an ISR smaller than
-// min.insync.replicas stops the high watermark).
+// See KIP-497 (ISR updates by compare-and-set), KIP-841 (fenced brokers cannot join the ISR) and KIP-966 (the high
+// watermark does not advance while the ISR is smaller than min.insync.replicas).
 
-/** What a partition leader knows of one follower in its own leader epoch. Offsets are exclusive ends. */
+/** The state that a leader keeps for one follower during its leader epoch. End offsets are exclusive. */
 export interface FollowerState {
   readonly id: number
-  /** The follower has all the leader's records before it: on disk, or with flush.mode=replicated only appended. */
+  /** The follower has all records before this offset. They are on its disk, unless flush.mode=replicated. */
   ackOffset: number
-  /** Its log begins here or later, even after a crash; -1 while it has not subscribed in this leader epoch. */
+  /** The follower's durable log start offset, or -1 if it has not subscribed in this leader epoch. */
   logStartOffset: number
-  /** Epoch of the broker registration that sent the acknowledgements; -1 while it has not subscribed. */
+  /** The broker epoch in which the follower sent its acknowledgements, or -1 if it has not subscribed. */
   brokerEpoch: number
-  /** Last known moment (monotonic ms) at which it had all records of the leader. */
+  /** The last time at which the follower is known to have had all of the leader's records, on the monotonic clock. */
   lastCaughtUpMs: number
-  /** The leader's log end offset at `sampleMs`: once acknowledged, the follower was caught up at that moment. */
+  /**
+   * The leader's log end offset at `sampleMs`. A follower that acknowledges it counts as caught up as of `sampleMs`.
+   */
   sampleEnd: number
   sampleMs: number
-  /** Since when it has been close behind the leader (monotonic ms); undefined while it is not. See `isAwaited`. */
+  /** The monotonic time since which the follower has been close to catching up, or undefined. See `isAwaited`. */
   closeSinceMs: number | undefined
-  /** True from when it was found to lag until its next acknowledgement. */
+  /** True if the follower was found to be lagging and has not sent an acknowledgement since. */
   isSilent: boolean
 }
 
-/** `caughtUpMs` is now for a member of the ISR, which gets a full replica.lag.time.max.ms to subscribe, else 0. */
+/**
+ * Pass the current time as `caughtUpMs` for an ISR member, which gives it a full replica.lag.time.max.ms to subscribe.
+ * Pass 0 for other followers.
+ */
 export function newFollower(id: number, caughtUpMs: number): FollowerState {
   return {
     id,
@@ -39,8 +44,9 @@ export function newFollower(id: number, caughtUpMs: number): FollowerState {
 }
 
 /**
- * `leaderEnd` is the leader's log end offset now. A sample is kept until the follower has reached it: with a new sample
- * at each acknowledgement, a follower that is always one sync behind would never count as caught up.
+ * Updates the follower's state with an acknowledgement. `leaderEnd` is the leader's current log end offset. A sample is
+ * kept until the follower reaches it. If every acknowledgement took a new sample, a follower that is always one fsync
+ * behind would never count as caught up.
  */
 export function recordAck(
   follower: FollowerState,
@@ -62,9 +68,9 @@ export function recordAck(
 }
 
 /**
- * The least acknowledged end over the leader and the maximal ISR (committed ISR plus proposed additions). Undefined
- * while the high watermark must not move: the committed ISR is smaller than `minIsr`, or a member has not subscribed in
- * this epoch.
+ * Returns the lowest acknowledged offset among the leader and the maximal ISR (the committed ISR plus proposed
+ * additions). Returns undefined if the high watermark must not advance, because the committed ISR is smaller than
+ * `minIsr` or a member has not subscribed in this epoch.
  */
 export function highWatermark(from: {
   readonly leaderId: number
@@ -89,13 +95,13 @@ export function highWatermark(from: {
 }
 
 /**
- * Records before it are deleted for good: no member of the maximal ISR has them even after a crash, so no later leader
- * can bring them back. -1 while a member has not subscribed in this epoch.
+ * Returns the offset before which records are permanently deleted. No member of the maximal ISR has them, even after a
+ * crash, so no future leader can bring them back. Returns -1 if a member has not subscribed in this epoch.
  */
 export function lowWatermark(from: {
   readonly leaderId: number
   readonly ownStart: number
-  /** The maximal ISR, with or without repetitions. */
+  /** The maximal ISR. It may contain duplicates. */
   readonly members: readonly number[]
   readonly followers: ReadonlyMap<number, FollowerState>
 }): number {
@@ -104,12 +110,13 @@ export function lowWatermark(from: {
 }
 
 /**
- * Least lag for which the ISR shrinks below min.insync.replicas, ms. If the followers lag because this leader is cut
- * off from them, the controller needs this long to elect one of them, and they must still be in the ISR then.
+ * The minimum lag at which the ISR may shrink below min.insync.replicas. If the followers are lagging because the
+ * leader is partitioned from them, the controller needs this long to elect one of them, and they must still be in the
+ * ISR at that point.
  */
 const BELOW_MIN_ISR_LAG_MS = 3_000
 
-/** Members of the ISR that have been behind for longer than `lagMaxMs`. */
+/** Returns the ISR members that have been lagging for longer than `lagMaxMs`. */
 export function outOfSync(from: {
   readonly leaderId: number
   readonly leaderEnd: number
@@ -131,11 +138,11 @@ export function outOfSync(from: {
 }
 
 /**
- * A follower may join when it has reached the high watermark *and* the start of the leader's epoch (KAFKA-7128), with
- * acknowledgements of its current registration, and is neither fenced nor draining. It must also have deleted the
- * records that the leader has deleted: as leader it would bring them back. One that was removed for its lag must have
- * acknowledged something since: below min.insync.replicas the high watermark stands still, so that reaching it is no
- * sign of life.
+ * Returns true if the follower may join the ISR. It must have reached both the high watermark and the start of the
+ * leader's epoch (KAFKA-7128) in its current broker epoch, and must not be fenced or draining. It must also have
+ * deleted the records that the leader has deleted, or it would bring them back as leader. A follower that was removed
+ * for lagging must have sent an acknowledgement since: below min.insync.replicas the high watermark does not advance,
+ * so having reached it does not prove that the follower is alive.
  */
 export function mayJoinIsr(
   follower: FollowerState,
@@ -143,7 +150,9 @@ export function mayJoinIsr(
     readonly highWatermark: number
     readonly epochStartOffset: number
     readonly logStartOffset: number
-    /** The broker epoch the image names for it; undefined when it is unregistered, fenced, draining or disconnected. */
+    /**
+     * The follower's broker epoch in the metadata. Undefined if it is unregistered, fenced, draining or disconnected.
+     */
     readonly eligibleBrokerEpoch: number | undefined
   }
 ): boolean {
@@ -157,16 +166,19 @@ export function mayJoinIsr(
   )
 }
 
-/** Followers that are behind by at most this part of replica.lag.time.max.ms count as close. */
+/** A follower is close to catching up if its lag is at most this fraction of replica.lag.time.max.ms. */
 const CLOSE_PART = 1 / 2
-/** During this part of replica.lag.time.max.ms the high watermark does not wait: most followers join by themselves. */
+/**
+ * The fraction of replica.lag.time.max.ms before the high watermark starts to wait. Most followers join the ISR by
+ * then.
+ */
 const UNAIDED_PART = 1 / 20
 
 /**
- * True while the high watermark waits for this follower, which is close behind but not in sync. A follower whose disk
- * syncs more slowly than those of the ISR never reaches a high watermark that moves on under steady writes. While the
- * high watermark waits, the follower reaches it and may join. The wait is bounded: after half of `lagMaxMs` the high
- * watermark moves on, and the next wait begins when `lagMaxMs` is over.
+ * Returns true while the high watermark should wait for a follower that is outside the ISR but close to catching up.
+ * Under steady writes, a follower with slower fsyncs than the ISR members would never reach the advancing high
+ * watermark. Holding it back lets the follower reach it and join. Each wait lasts at most half of `lagMaxMs`, and there
+ * is at most one wait per `lagMaxMs`.
  */
 export function isAwaited(
   follower: FollowerState,

@@ -1,4 +1,4 @@
-// How far a reader is behind: what it has not read, and since when that has been there.
+// Computes consumer lag for one partition: the number of unread records and the timestamp of the oldest one.
 
 import { ok, refuse, WeirError, type Result } from '../../src/base/error-code.ts'
 import { walkRecordsIn } from '../../src/records/record.ts'
@@ -7,17 +7,21 @@ import type { Partition } from './partition.ts'
 export interface Lag {
   readonly logStartOffset: number
   readonly highWatermark: number
-  /** From the first unread record to the high watermark. */
+  /** The distance from the first unread record to the high watermark. */
   readonly records: number
-  /** Of the first unread record; -1 when there is none. */
+  /** The timestamp of the first unread record, or -1 if there is none. */
   readonly timestamp: number
 }
 
-/** To be called on a leader. `offset` is that of the next record to read; -1 = from the start. */
+/** Computes the lag on the leader. `offset` is the next offset that the consumer will read, or -1 for the log start. */
 export async function lagAt(partition: Partition, offset: number): Promise<Result<Lag>> {
   const name = `${partition.topic}-${partition.index}`
   if (partition.leader?.knowsCommittedEnd !== true) {
-    return refuse('OFFSET_NOT_AVAILABLE', `the new leader of ${name} does not know the committed end yet`, 'retry')
+    return refuse(
+      'OFFSET_NOT_AVAILABLE',
+      `the high watermark of ${name} has not caught up after a leader election`,
+      'retry'
+    )
   }
   const { logStartOffset, highWatermark } = partition.log
   try {
@@ -32,13 +36,13 @@ export async function lagAt(partition: Partition, offset: number): Promise<Resul
     if (error instanceof WeirError) return { ok: false, fault: error.fault() }
     return refuse(
       'KAFKA_STORAGE_ERROR',
-      `the log of ${name} cannot be read: ${(error as Error).message}`,
-      'see the log of this broker'
+      `failed to read the log of ${name}: ${(error as Error).message}`,
+      "check the broker's log output"
     )
   }
 }
 
-/** Control batches are no records: a reader that has only these before it is not behind. */
+/** Returns the first data record in the range. Control batches are skipped, so they alone do not count as lag. */
 async function firstRecord({ log }: Partition, from: number, endOffset: number) {
   for (let offset = from; offset < endOffset; ) {
     const { bytes, nextOffset } = await log.read({ offset, endOffset, maxBytes: 1, atLeastOneBatch: true })

@@ -1,17 +1,21 @@
-// Whether this broker still leads a partition. While it is cut off from the controllers it does not hear that another
-// was elected, so it asks those that could have been. A write needs no such question: the replicas refuse it.
+// Confirms that this broker still leads a partition. A broker that is partitioned from the controllers does not learn
+// that a new leader was elected, so it asks the replicas that could have been elected. Writes do not need this check,
+// because the followers would not replicate them.
 
 import { sleep } from '../../src/base/async.ts'
 import type { Timers } from '../../src/ports.ts'
 import type { PartitionLeader } from './partition-leader.ts'
 import type { Partition } from './partition.ts'
 
-/** Pause before a broker that did not answer is asked again, ms. */
+/** The backoff before retrying a broker that did not respond. */
 const ASK_AGAIN_MS = 20
 
 export interface LeadershipDependencies {
   readonly timers: Timers
-  /** The newest leader epoch of `partition` that another broker knows; undefined when that is not to be learnt now. */
+  /**
+   * Resolves with the latest leader epoch of `partition` that the given broker knows, or undefined if the broker cannot
+   * be queried right now.
+   */
   epochKnownBy(brokerId: number, partition: Partition): Promise<number | undefined>
 }
 
@@ -21,10 +25,12 @@ export class Leadership {
   readonly #leader: PartitionLeader | undefined
   readonly #leaderEpoch: number
   #asking: Promise<boolean> | undefined
-  /** Begins when `#asking` is over, for those who came after that had begun. */
+  /**
+   * The next round of queries. It starts after the current round, for callers that arrived too late to share that one.
+   */
   #next: Promise<boolean> | undefined
 
-  /** Of `partition` in its present leader epoch. */
+  /** The check is bound to the current leader epoch of `partition`. */
   constructor(deps: LeadershipDependencies, partition: Partition) {
     this.#deps = deps
     this.#partition = partition
@@ -33,8 +39,8 @@ export class Leadership {
   }
 
   /**
-   * Resolves with true when no other broker led the partition at the time of the call, with false when this one does
-   * not any more. That takes as long as an in-sync replica does not answer.
+   * Resolves with true if no other broker led the partition at the time of the call, or with false if this broker is no
+   * longer the leader. The promise stays pending while an in-sync replica does not respond.
    */
   confirm(): Promise<boolean> {
     if (this.#others.length === 0) return Promise.resolve(this.#leads)
@@ -46,14 +52,14 @@ export class Leadership {
     return this.#leader !== undefined && this.#partition.leader === this.#leader
   }
 
-  /** Only a member of the maximal ISR can have been elected. */
+  /** The other members of the maximal ISR, which are the only brokers that can have been elected. */
   get #others(): readonly number[] {
     return this.#leads ? this.#leader!.otherMembers : []
   }
 
   async #askNext(before: Promise<boolean> | undefined): Promise<boolean> {
     await before
-    // Whoever calls in this turn shares the answer.
+    // All callers in the same tick share one round of queries.
     await new Promise<void>((resolve) => {
       this.#deps.timers.soon(resolve)
     })

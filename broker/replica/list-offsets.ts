@@ -1,4 +1,5 @@
-// Finds offsets by position or time, behind every listener: Kafka's ListOffsets.
+// Implements Kafka's ListOffsets for both listeners: looks up the earliest offset, the latest offset or the offset for
+// a timestamp.
 
 import { ok, refuse, type Result } from '../../src/base/error-code.ts'
 import type { Isolation } from './partition-read.ts'
@@ -15,8 +16,8 @@ export interface OffsetAnswer {
 }
 
 /**
- * To be called on a leader. Until its high watermark has passed the start of its epoch, the end of the committed
- * records is unknown: OFFSET_NOT_AVAILABLE, retriable (KIP-207).
+ * Looks up an offset on the leader. A new leader does not know the latest committed offset until its high watermark
+ * reaches the start of its epoch, and returns the retriable OFFSET_NOT_AVAILABLE until then (KIP-207).
  */
 export async function offsetFor(
   partition: Partition,
@@ -30,7 +31,7 @@ export async function offsetFor(
   const knowsEnd = partition.leader?.knowsCommittedEnd === true
   const notAvailable = refuse(
     'OFFSET_NOT_AVAILABLE',
-    `the new leader of ${partition.topic}-${partition.index} does not know the committed end yet`,
+    `the high watermark of ${partition.topic}-${partition.index} has not caught up after a leader election`,
     'retry'
   )
   const end = () => (isolation === 'committed' ? log.lastStableOffset : log.highWatermark)
@@ -38,7 +39,7 @@ export async function offsetFor(
   if (timestamp !== MAX_TIMESTAMP && timestamp < 0) {
     return refuse(
       'INVALID_REQUEST',
-      `timestamp ${timestamp}: expected milliseconds, -1 (end), -2 (start) or -3 (largest timestamp)`
+      `invalid timestamp ${timestamp}: expected Unix milliseconds, -1 (latest), -2 (earliest) or -3 (max timestamp)`
     )
   }
   const { leaderEpoch } = partition
@@ -48,8 +49,8 @@ export async function offsetFor(
   } catch (error) {
     return refuse(
       'KAFKA_STORAGE_ERROR',
-      `the log of ${partition.topic}-${partition.index} cannot be searched: ${(error as Error).message}`,
-      'see the log of this broker'
+      `failed to search the log of ${partition.topic}-${partition.index}: ${(error as Error).message}`,
+      "check the broker's log output"
     )
   }
   // During the search another replica may have become leader, and this log may have been truncated.

@@ -1,4 +1,4 @@
-// Size of this broker's data directory and of each replica in it: Kafka's DescribeLogDirs, behind every listener.
+// Implements Kafka's DescribeLogDirs for both listeners: reports the size of the data directory and of each replica.
 
 import type { Access } from '../../src/access/authorizer.ts'
 import { WeirError } from '../../src/base/error-code.ts'
@@ -11,14 +11,14 @@ export interface LogDirDependencies {
   readonly access: Access
   readonly replicas: ReplicaManager
   readonly disk: Disk
-  /** data.dir */
+  /** The value of data.dir. */
   readonly dir: string
 }
 
 export interface ReplicaSize {
   readonly topic: string
   readonly partition: number
-  /** Size of all segments, without indexes. */
+  /** The total size of the segments, excluding indexes. */
   readonly sizeBytes: number
   /** See `Partition.offsetLag`. */
   readonly offsetLag: number
@@ -26,13 +26,13 @@ export interface ReplicaSize {
   readonly compaction: CompactionProgress | null
 }
 
-/** Total and usable bytes are -1 when the system does not report them. */
+/** The data directory. Its total and usable bytes are -1 if the operating system does not report them. */
 export interface LogDir extends DiskSpace {
   readonly path: string
   readonly replicas: readonly ReplicaSize[]
 }
 
-/** Rejects with WeirError when `who` may not see the cluster. */
+/** Rejects with a WeirError if the principal is not authorized to describe the cluster. */
 export async function describeLogDir(
   { access, replicas, disk, dir }: LogDirDependencies,
   who: Principal

@@ -1,4 +1,4 @@
-// Finds the partition that a request names, or says why this broker cannot serve it, and which broker leads it.
+// Looks up the partition that a request refers to. If this broker cannot serve it, the error names the current leader.
 
 import type { ActionName } from '../../src/access/actions.ts'
 import type { Access } from '../../src/access/authorizer.ts'
@@ -26,10 +26,12 @@ export interface LookupDependencies {
   image(): MetadataImage
 }
 
-/** A partition as a client names it, with the leader epoch that the client knows; -1 = unchecked. */
+/**
+ * A partition as specified in a request. `leaderEpoch` is the epoch that the client expects, or -1 to skip the check.
+ */
 export interface Wanted {
   readonly topic: string
-  /** Unless absent or empty, the topic is looked up by it, and `topic` is only shown in messages. */
+  /** If set and not empty, the topic is looked up by this ID, and `topic` is used only in messages. */
   readonly topicId?: string | undefined
   readonly partition: number
   readonly leaderEpoch: number
@@ -38,9 +40,10 @@ export interface Wanted {
 type RequestedTopic = Pick<Wanted, 'topic' | 'topicId'>
 
 /**
- * Which replicas may serve a read, and up to which offset. 'leader': only the leader, up to the high watermark.
- * 'replica': any replica, up to the high watermark. 'log end': any replica, up to its log end offset, which includes
- * records that may still be truncated.
+ * Selects which replicas may serve a read, and up to which offset:
+ * - 'leader': only the leader, up to the high watermark.
+ * - 'replica': any replica, up to the high watermark.
+ * - 'log end': any replica, up to its log end offset. This includes records that may still be truncated.
  */
 export type ReadScope = 'leader' | 'replica' | 'log end'
 
@@ -83,7 +86,8 @@ function authorizeAndFind<Request extends Omit<Wanted, 'leaderEpoch'>>(
   find: (deps: LookupDependencies, topicId: string, wanted: Request) => Result<Partition>
 ): Result<Partition> {
   const image = deps.image()
-  if (image.offset < 0) return refuse('LEADER_NOT_AVAILABLE', 'this broker has no metadata yet', 'retry')
+  if (image.offset < 0)
+    return refuse('LEADER_NOT_AVAILABLE', 'this broker has not loaded the cluster metadata yet', 'retry')
   const topic = resolveTopic(image, wanted)
   const denied = authorizeTopic(deps.access, principal, action, wanted, topic)
   if (denied !== undefined) return refuseWith(denied)
@@ -104,7 +108,10 @@ function resolveTopic(image: MetadataImage, { topic, topicId = '' }: RequestedTo
   return id === undefined ? undefined : image.topics.get(id)
 }
 
-/** Also authorizes names of topics that do not exist, so that the error does not reveal whether a topic exists. */
+/**
+ * Authorizes the action on the topic. A name is checked even if the topic does not exist, so that the error does not
+ * reveal whether it does.
+ */
 function authorizeTopic(
   access: Access,
   principal: Principal,
@@ -123,14 +130,14 @@ function unknownTopicFault({ topic, topicId = '' }: RequestedTopic): Fault {
   if (topicId !== '') {
     return fault(
       'UNKNOWN_TOPIC_ID',
-      `there is no topic with id ${topicId.slice(0, 100)}`,
-      'it was deleted, or is not known here yet: look for its name again'
+      `unknown topic id ${topicId.slice(0, 100)}`,
+      'the topic was deleted or is not known to this broker yet; refresh the metadata and retry'
     )
   }
   return fault(
     'UNKNOWN_TOPIC_OR_PARTITION',
-    `there is no topic ${quote(topic)}`,
-    '`weir topic list` shows all; `weir topic create` makes one'
+    `topic ${quote(topic)} does not exist`,
+    'list topics with `weir topic list`, or create it with `weir topic create`'
   )
 }
 
@@ -157,7 +164,7 @@ function findReplica(
   return refuseWith(leadershipFault(deps.image(), topicId, { ...wanted, leaderEpoch: -1 }, code))
 }
 
-/** The fault for `code`, with the partition's leader as a hint. */
+/** Builds the error for `code`, with the partition's current leader as a hint. */
 export function leadershipFault(image: MetadataImage, topicId: string, wanted: Wanted, code: number): Fault {
   const leader = leaderHint(image, topicId, wanted.partition)
   const name = errorName(code)
@@ -165,11 +172,11 @@ export function leadershipFault(image: MetadataImage, topicId: string, wanted: W
   if (name === 'NOT_LEADER_OR_FOLLOWER' && !known) {
     return fault(
       'LEADER_NOT_AVAILABLE',
-      `${wanted.topic}-${wanted.partition} has no leader now`,
+      `${wanted.topic}-${wanted.partition} currently has no leader`,
       'retry; `weir partition list --unhealthy` shows which replicas are missing'
     )
   }
-  const hint = known ? `ask broker ${leader.id} at ${leader.address}` : undefined
+  const hint = known ? `send the request to broker ${leader.id} at ${leader.address}` : undefined
   return { ...fault(name, explain(name, wanted, leader), hint), ...(leader === undefined ? {} : { leader }) }
 }
 
@@ -185,14 +192,15 @@ export function leaderHint(image: MetadataImage, topicId: string, index: number)
 
 function explain(name: ErrorName, wanted: Wanted, leader: LeaderHint | undefined): string {
   const where = `${wanted.topic}-${wanted.partition}`
-  if (name === 'NOT_LEADER_OR_FOLLOWER') return `this broker does not lead ${where}`
+  if (name === 'NOT_LEADER_OR_FOLLOWER') return `this broker is not the leader of ${where}`
   if (name === 'FENCED_LEADER_EPOCH') {
-    return `leader epoch ${wanted.leaderEpoch} of ${where} is over; it is ${leader?.leaderEpoch ?? 'unknown'} now`
+    const current = leader?.leaderEpoch ?? 'unknown'
+    return `leader epoch ${wanted.leaderEpoch} of ${where} is stale; the current epoch is ${current}`
   }
   if (name === 'UNKNOWN_LEADER_EPOCH') {
-    return `leader epoch ${wanted.leaderEpoch} of ${where} has not reached this broker yet`
+    return `leader epoch ${wanted.leaderEpoch} of ${where} is newer than this broker's metadata`
   }
-  return `${where} cannot be served by this broker: ${name}`
+  return `this broker cannot serve ${where}: ${name}`
 }
 
 function quote(text: string): string {

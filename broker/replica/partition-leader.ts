@@ -1,5 +1,5 @@
-// What only the leader of a partition has: the progress of its followers, the ISR proposal under way, and the requests
-// that wait for the high watermark. It exists from the moment this replica leads until it stops.
+// The leader-only state of a partition: follower progress, the pending ISR proposal, and the requests that are waiting
+// for the high watermark. An instance lives for one leader epoch.
 
 import { assert } from '../../src/base/assert.ts'
 import type { PartitionImage } from '../../src/metadata/image.ts'
@@ -18,7 +18,7 @@ import {
 import { Purgatory, type WaiterLimit, type Wake } from './purgatory.ts'
 import type { Watchers } from './watchers.ts'
 
-/** What a leader uses of its partition. */
+/** The parts of a `Partition` that its leader uses. */
 export interface LedPartition {
   readonly topic: string
   readonly index: number
@@ -34,23 +34,23 @@ export interface PartitionLeaderDependencies {
   readonly clock: Clock
   readonly logger: Logger
   readonly waiterLimit: WaiterLimit
-  /** The leaders whose ISR may have to change as time passes. They add and remove themselves. */
+  /** The leaders whose ISR may need to change as time passes. Each leader adds and removes itself. */
   readonly unsettled: Set<PartitionLeader>
-  /** Most requests that may wait in one partition. */
+  /** The maximum number of parked requests (max.parked.requests). */
   readonly parkedMax: number
-  /** replica.lag.time.max.ms */
+  /** The value of replica.lag.time.max.ms. */
   readonly lagMaxMs: number
-  /** Epoch of the broker's registration; undefined when it is unregistered, fenced, draining or disconnected. */
+  /** Returns the broker's epoch, or undefined if the broker is unregistered, fenced, draining or disconnected. */
   eligibleBrokerEpoch(brokerId: number): number | undefined
-  /** When the active controller last sent a message, on the monotonic clock. */
+  /** Returns the time of the last message from the active controller, on the monotonic clock. */
   lastControllerResponseMs(): number
 }
 
-/** A follower's acknowledgement: everything before `offset` is safe there. */
+/** A follower's acknowledgement that it has stored all records before `offset`. */
 export interface FollowerAck {
   readonly replicaId: number
   readonly brokerEpoch: number
-  /** Leader epoch in which the position of its subscription was verified. */
+  /** The leader epoch in which the position of the follower's subscription was validated. */
   readonly leaderEpoch: number
   readonly offset: number
   readonly logStartOffset: number
@@ -63,18 +63,18 @@ export class PartitionLeader {
   readonly epochStartOffset: number
   readonly #partition: LedPartition
   readonly #deps: PartitionLeaderDependencies
-  /** Sends a proposal. The answer is a newer image, or `isrRefused`. */
+  /** Sends an ISR proposal. The result arrives through `imageChanged` or `onIsrRejected`. */
   readonly #proposeIsr: (isr: readonly number[]) => void
   readonly #followers = new Map<number, FollowerState>()
-  /** Requests that wait for the high watermark. */
+  /** The requests that are waiting for the high watermark. */
   readonly #produces: Purgatory
-  /** Requests that wait until all in-sync replicas have deleted old records. */
+  /** The requests that are waiting for all in-sync replicas to delete old records. */
   readonly #deletions: Purgatory
   #proposedIsr: readonly number[] | undefined
-  /** When the high watermark last moved or was at the log end, on the monotonic clock. */
+  /** The last time that the high watermark advanced or was at the log end offset, on the monotonic clock. */
   #progressMs: number
 
-  /** `start` follows once the partition knows this leader. */
+  /** The partition calls `start` after it has stored the new instance. */
   constructor(
     partition: LedPartition,
     deps: PartitionLeaderDependencies,
@@ -97,46 +97,57 @@ export class PartitionLeader {
   get followers(): ReadonlyMap<number, FollowerState> {
     return this.#followers
   }
-  /** The ISR proposed to the controller and not yet decided. */
+  /** The ISR that was proposed to the controller and has not been accepted or rejected yet. */
   get proposedIsr(): readonly number[] | undefined {
     return this.#proposedIsr
   }
 
-  /** The maximal ISR, which is the committed one and proposed additions, without this broker. */
+  /** The maximal ISR (the committed ISR plus proposed additions), excluding this broker. */
   get otherMembers(): readonly number[] {
     const members = new Set([...this.#partition.image.isr, ...(this.#proposedIsr ?? [])])
     members.delete(this.#deps.brokerId)
     return [...members]
   }
 
-  /** Until the high watermark has passed the start of the epoch, more may be committed than this leader knows. */
+  /**
+   * True once the high watermark has reached the start of this epoch. Until then, more records may be committed than
+   * the high watermark shows.
+   */
   get knowsCommittedEnd(): boolean {
     return this.#partition.log.highWatermark >= this.epochStartOffset
   }
 
-  /** True when acks=all can be promised now. */
+  /** True if the ISR is large enough to accept writes with acks=all. */
   get hasMinIsr(): boolean {
     return this.#partition.image.isr.length >= this.#partition.minIsr
   }
 
-  /** How long records have been waiting without any being committed; 0 when all are committed. */
+  /** How long the high watermark has been stuck below the log end offset, or 0 if all records are committed. */
   get stalledMs(): number {
     const { log } = this.#partition
     return log.highWatermark >= log.logEndOffset ? 0 : this.#deps.clock.monotonicMs() - this.#progressMs
   }
 
-  /** False while too many requests wait: `awaitHighWatermark` would refuse. */
+  /** False if the limit on parked requests has been reached, so that `awaitHighWatermark` cannot park another. */
   get mayWait(): boolean {
     return !this.#produces.isFull
   }
 
+/**
+ * Returns the error message for a request that cannot be parked. */
+ * describeParkedLimit(): string {
+ * const { parkedMax } = this.#deps
+ * return `${parkedMax} requests are already waiting on this broker (max.parked.requests=${parkedMax})`
+ * }
+ *
+ */
   start(): void {
     this.#deps.unsettled.add(this)
     this.advanceHighWatermark()
     this.#expandIsr()
   }
 
-  /** This replica stops leading: all waiting requests get `code`. */
+  /** Gives up leadership, and fails all parked requests with `code`. */
   resign(code: number): void {
     this.#deps.unsettled.delete(this)
     this.#proposedIsr = undefined
@@ -145,7 +156,7 @@ export class PartitionLeader {
     this.#deletions.fail(code)
   }
 
-  /** The partition has a new image of the same leader epoch: another ISR, or other replicas. */
+  /** Called when the ISR or the replica set changes within this leader epoch. */
   imageChanged(): void {
     this.#proposedIsr = undefined
     const { replicas } = this.#partition.image
@@ -161,8 +172,8 @@ export class PartitionLeader {
   // ---- records --------------------------------------------------------------------------------------------
 
   /**
-   * Appends one validated batch. The caller has checked `Partition.checkLeader`. The batch's base offset and leader
-   * epoch are patched in place; the bytes are the caller's again on return.
+   * Appends one validated batch. The caller must have called `Partition.checkLeader`. The batch's base offset and
+   * leader epoch are overwritten in place. The log copies the bytes, so the caller may reuse them afterwards.
    */
   append(batch: Uint8Array): AppendResult {
     const { image, log, watchers } = this.#partition
@@ -181,7 +192,7 @@ export class PartitionLeader {
     return result
   }
 
-  /** See `Purgatory.park`. Wakes in this turn when the high watermark is there already. */
+  /** See `Purgatory.park`. Calls `wake` synchronously if the high watermark has already reached `endOffset`. */
   awaitHighWatermark(endOffset: number, wake: Wake): (() => void) | undefined {
     if (this.#partition.log.highWatermark >= endOffset) {
       wake(0)
@@ -191,12 +202,12 @@ export class PartitionLeader {
   }
 
   /**
-   * Deletes all records before `offset`, which is at most the high watermark; the followers do the same. Wakes when no
-   * in-sync replica has them on its disk any more. See `Purgatory.park`.
+   * Deletes all records before `offset`, which must not exceed the high watermark. Calls `wake` once the deletion is
+   * durable on all in-sync replicas. See `Purgatory.park`.
    */
   deleteRecordsBefore(offset: number, wake: Wake): (() => void) | undefined {
     const { log } = this.#partition
-    assert(offset <= log.highWatermark, 'only committed records are deleted')
+    assert(offset <= log.highWatermark, 'only committed records may be deleted')
     log.deleteRecordsBefore(offset)
     const cancel = this.#deletions.park(log.logStartOffset, wake)
     void log.saveLogStart().then(() => {
@@ -205,7 +216,7 @@ export class PartitionLeader {
     return cancel
   }
 
-  /** Wakes the requests whose records all members of the maximal ISR have deleted. */
+  /** Completes the deletion requests that all members of the maximal ISR have carried out. */
   completeDeletions(): void {
     if (this.#deletions.isEmpty) return
     const { image, log } = this.#partition
@@ -220,7 +231,7 @@ export class PartitionLeader {
     )
   }
 
-  /** Call it after every change on which the high watermark depends. */
+  /** Recomputes the high watermark. Call this after every change that can affect it. */
   advanceHighWatermark(): void {
     this.completeDeletions()
     const { ackableEnd, image, log, minIsr, watchers } = this.#partition
@@ -239,7 +250,7 @@ export class PartitionLeader {
     watchers.highWatermarkMoved()
   }
 
-  /** Followers outside the ISR for which the high watermark waits, so that they can join. */
+  /** Returns the followers outside the ISR that the high watermark waits for, so that they can catch up and join. */
   #awaited(): readonly number[] {
     const { isr, replicas } = this.#partition.image
     if (isr.length === replicas.length) return NOBODY
@@ -257,23 +268,29 @@ export class PartitionLeader {
 
   // ---- followers ------------------------------------------------------------------------------------------
 
-  /** Compaction keeps the tombstones and markers that a follower of this epoch lacks, in sync or not. */
+  /**
+   * The lowest offset acknowledged by any follower in this epoch, in sync or not. Compaction must keep the tombstones
+   * and markers from this offset on.
+   */
   get purgeLimit(): number {
     return Math.min(...Array.from(this.#followers.values(), ({ ackOffset }) => (ackOffset < 0 ? Infinity : ackOffset)))
   }
 
-  /** True when `purgeLimit` has not passed `offset` since this follower first subscribed. */
+  /** Returns true if `purgeLimit` has not passed `offset` since this follower first subscribed. */
   hasKeptFor(replicaId: number, offset: number): boolean {
     const ackOffset = this.#followers.get(replicaId)?.ackOffset ?? -1
     return ackOffset >= 0 && ackOffset <= offset
   }
 
-  /** The follower, which is not in the ISR, is about to clear its log. */
+  /** Resets the state of a follower outside the ISR that is about to clear its log. */
   forgetProgress(replicaId: number): void {
     if (this.#followers.has(replicaId)) this.#followers.set(replicaId, newFollower(replicaId, 0))
   }
 
-  /** An acknowledgement of another leader epoch says nothing about this log (KAFKA-9338). */
+  /**
+   * Processes a follower's acknowledgement. One from another leader epoch is ignored, because it may refer to different
+   * records (KAFKA-9338).
+   */
   acknowledge(ack: FollowerAck): void {
     const { image, index, log, topic } = this.#partition
     if (ack.leaderEpoch !== image.leaderEpoch) return
@@ -281,7 +298,7 @@ export class PartitionLeader {
     if (follower === undefined || ack.brokerEpoch < follower.brokerEpoch) return
     const nowMs = this.#deps.clock.monotonicMs()
     if (ack.brokerEpoch > follower.brokerEpoch) {
-      // The broker was restarted, and may have lost what it acknowledged before.
+      // The follower has restarted, and may have lost records that it acknowledged earlier.
       follower.brokerEpoch = ack.brokerEpoch
       follower.ackOffset = -1
       follower.logStartOffset = -1
@@ -289,7 +306,7 @@ export class PartitionLeader {
     }
     const leaderEnd = log.logEndOffset
     if (ack.offset > leaderEnd) {
-      this.#deps.logger.error('acknowledgement beyond the log end offset ignored', {
+      this.#deps.logger.error('ignoring follower acknowledgement beyond the log end offset', {
         topic,
         partition: index,
         replica: ack.replicaId,
@@ -307,8 +324,8 @@ export class PartitionLeader {
   // ---- ISR ------------------------------------------------------------------------------------------------
 
   /**
-   * Proposes an ISR without the members that have lagged for too long, or repeats an expansion that was refused. Also
-   * lets the high watermark go on when its wait for a follower is over. Called by timer, and when a broker was fenced,
+   * Proposes to remove ISR members that have lagged for too long, or retries a rejected expansion. Also advances the
+   * high watermark if its wait for a follower has expired. Called periodically, and whenever a broker is fenced,
    * unfenced, disconnected or reconnected.
    */
   checkIsr(): void {
@@ -321,8 +338,8 @@ export class PartitionLeader {
       minIsr,
       topic
     } = this.#partition
-    // Lag counts only up to the controller's last response. To a leader that receives nothing every follower seems to
-    // lag, and it would remove the replicas that have to take over from it.
+    // Measure lag only up to the controller's last response. If this leader is isolated, every follower appears to lag,
+    // and it would remove the very replicas that have to take over.
     const late = outOfSync({
       leaderId: this.#deps.brokerId,
       leaderEnd: log.logEndOffset,
@@ -337,7 +354,7 @@ export class PartitionLeader {
       if (this.#isSettled) this.#deps.unsettled.delete(this)
       return
     }
-    this.#deps.logger.warn('followers lag: asks to shrink the ISR', {
+    this.#deps.logger.warn('followers are lagging, proposing to shrink the ISR', {
       topic,
       partition: index,
       late: late.join(','),
@@ -347,7 +364,10 @@ export class PartitionLeader {
     this.#propose(isr.filter((id) => !late.includes(id)))
   }
 
-  /** All members have all records, and no other follower has subscribed: time alone changes nothing. */
+  /**
+   * True if all ISR members are fully caught up and no other follower has subscribed, so that no periodic check is
+   * needed.
+   */
   get #isSettled(): boolean {
     const {
       image: { isr },
@@ -361,13 +381,16 @@ export class PartitionLeader {
     )
   }
 
-  /** The controller refused the proposal. The next acknowledgement or check proposes again. */
+  /** Called when the controller rejects the ISR proposal. The next acknowledgement or periodic check proposes again. */
   isrRefused(): void {
     this.#proposedIsr = undefined
     this.advanceHighWatermark()
   }
 
-  /** Proposes to add every follower that may join now. A leader elected uncleanly first proposes itself alone. */
+  /**
+   * Proposes to add all eligible followers to the ISR. After an unclean election, the leader first proposes an ISR that
+   * contains only itself.
+   */
   #expandIsr(): void {
     if (this.#proposedIsr !== undefined) return
     const { image, log } = this.#partition
@@ -398,5 +421,5 @@ export class PartitionLeader {
 }
 
 function nothingToCancel(): void {
-  /* woken at once */
+  /* The request was completed synchronously. */
 }

@@ -1,4 +1,4 @@
-// Reads one partition for a fetch: as many whole batches as the limits allow, from memory and files alike.
+// Reads as many whole batches from one partition as the limits of a fetch allow, from the cache or from disk.
 
 import { fault, type Fault } from '../../src/base/error-code.ts'
 import type { Principal } from '../../src/base/principal.ts'
@@ -15,10 +15,10 @@ export interface ReadFrom extends Wanted {
   readonly offset: number
 }
 
-/** `committed`: nothing of a transaction that is open, and a list of those that were aborted. */
+/** A 'committed' read stops at the last stable offset, and also returns the aborted transactions in its range. */
 export type Isolation = 'committed' | 'uncommitted'
 
-/** As a request says it: gRPC has Kafka's numbers. */
+/** The isolation level on the wire. gRPC uses the same values as Kafka. */
 const READ_COMMITTED = 1
 
 export function isolationOf(level: number | undefined): Isolation {
@@ -29,11 +29,11 @@ export interface ReadLimits {
   readonly reader: Principal
   readonly scope: ReadScope
   readonly isolation: Isolation
-  /** 0 still allows the first batch, less allows none. */
+  /** The size limit. With `atLeastOneBatch`, 0 still returns the first batch. A negative value returns nothing. */
   readonly maxBytes: number
   /** The first batch is returned even if larger than `maxBytes`, so that a consumer never stalls (KIP-74). */
   readonly atLeastOneBatch: boolean
-  /** The reader gives the bytes back; see `buffer-pool.ts`. */
+  /** True if the reader will return the buffers to the pool. See `buffer-pool.ts`. */
   readonly borrows: boolean
 }
 
@@ -42,35 +42,38 @@ export interface FetchOutcome {
   readonly highWatermark: number
   readonly lastStableOffset: number
   readonly logStartOffset: number
-  /** For readers of committed records: their transactions in the parts do not count. */
+  /** The aborted transactions whose records a read_committed consumer must drop from `parts`. */
   readonly aborted: readonly AbortedTransaction[]
   /**
-   * Whole batches, in order; the first may begin before the asked offset. Views of the log's memory: copy what you
-   * keep.
+   * Whole batches, in order. The first may start before the requested offset. These are views of the log's buffers, so
+   * copy anything that you keep.
    */
   readonly parts: readonly Uint8Array[]
-  /** Of all parts. */
+  /** The total size of `parts`. */
   readonly bytes: number
   readonly nextOffset: number
-  /** The next batch is there, but does not fit `maxBytes`. */
+  /** True if another batch is available but does not fit in `maxBytes`. */
   readonly isFull: boolean
 }
 
 const NONE_ABORTED: readonly AbortedTransaction[] = []
 
-/** Why a consumer may not read at `offset`. Between the high watermark and the end it reads nothing, without error. */
+/**
+ * Returns an error if `offset` is outside the log. An offset between the high watermark and the log end offset is
+ * valid, and yields no records.
+ */
 export function checkRange(partition: Partition, offset: number): Fault | undefined {
   const { log } = partition
   if (offset >= log.logStartOffset && offset <= log.logEndOffset) return undefined
   return fault(
     'OFFSET_OUT_OF_RANGE',
-    `offset ${offset} is outside ${log.logStartOffset} to ${log.highWatermark} of ` +
+    `offset ${offset} is outside the range ${log.logStartOffset} to ${log.highWatermark} of ` +
       `${partition.topic}-${partition.index}`,
-    'start from `start` or `end`'
+    'read from `start` or `end` instead'
   )
 }
 
-/** Never rejects: an unexpected error becomes the `fault` of the outcome. */
+/** Never rejects. An unexpected error is returned as the outcome's `fault`. */
 export async function readPartition(deps: ReadDependencies, from: ReadFrom, limits: ReadLimits): Promise<FetchOutcome> {
   try {
     return await read(deps, from, limits)
@@ -86,8 +89,8 @@ export async function readPartition(deps: ReadDependencies, from: ReadFrom, limi
       from,
       fault(
         'KAFKA_STORAGE_ERROR',
-        `${from.topic}-${from.partition} cannot be read at ${from.offset}`,
-        'see the log of this broker'
+        `failed to read ${from.topic}-${from.partition} at offset ${from.offset}`,
+        "check the broker's log output"
       )
     )
   }
@@ -122,7 +125,7 @@ async function read(deps: ReadDependencies, from: ReadFrom, limits: ReadLimits):
       try {
         got = await got
       } catch (error) {
-        // The reader gets the records before the damage, and the error with its next fetch.
+        // Return the records before the corrupt range now. The reader gets the error on its next fetch.
         if (error instanceof CorruptRangeError && bytes > 0) break
         throw error
       }
@@ -132,10 +135,10 @@ async function read(deps: ReadDependencies, from: ReadFrom, limits: ReadLimits):
     bytes += got.bytes.length
     nextOffset = got.nextOffset
   }
-  // This replica may have lost the leadership during the read, and truncated what was read.
+  // This replica may have lost leadership during the read and truncated the records that were read.
   if (hasWaited && !isUnchanged(deps, from, limits, { partition, leaderEpoch })) return read(deps, from, limits)
   if (isolation === 'committed' && log.aborted.generation !== generation) return read(deps, from, limits)
-  // Retention may have deleted the records meanwhile.
+  // Retention may have deleted the records during the read.
   const rangeNow = bytes === 0 ? checkRange(partition, from.offset) : undefined
   if (rangeNow !== undefined) return refused(from, rangeNow, partition)
   return {
@@ -147,7 +150,7 @@ async function read(deps: ReadDependencies, from: ReadFrom, limits: ReadLimits):
     bytes,
     nextOffset,
     aborted: isolation === 'committed' && bytes > 0 ? log.aborted.within(from.offset, nextOffset) : NONE_ABORTED,
-    // A read that finds nothing although the first batch is allowed means that the log is closing.
+    // If even the first batch was allowed and nothing was read, the log is closing.
     isFull: nextOffset < endOffset && (bytes > 0 || !atLeastOneBatch)
   }
 }

@@ -1,8 +1,8 @@
-// One replica of one partition: its log, its role, and the changes of role.
+// One replica of a partition, with its log, its role and the transitions between roles.
 //
-// A replica is offline (no usable log, or no role yet), follower or leader. What only a leader has is in
-// `PartitionLeader`. Every change happens in one turn; the awaited parts of a change of role (truncation, a
-// flush) run in `transitions`, and look at the image again afterwards.
+// A replica is offline (it has no usable log, or no role yet), a follower or the leader. Leader-only state is in
+// `PartitionLeader`. Each state change is synchronous. The asynchronous steps of a role change, such as a truncation or
+// a flush, run in `transitions` and check the image again afterwards.
 
 import { assert } from '../../src/base/assert.ts'
 import { SerialQueue } from '../../src/base/async.ts'
@@ -17,9 +17,11 @@ import { TransactionAdmission } from './transaction-admission.ts'
 import { Watchers } from './watchers.ts'
 
 export interface PartitionDependencies extends PartitionLeaderDependencies {
-  /** Sends an ISR proposal. The answer comes as a newer image by `update`, or by `PartitionLeader.isrRefused`. */
+  /**
+   * Sends an ISR proposal to the controller. The result arrives through `update` or `PartitionLeader.onIsrRejected`.
+   */
   proposeIsr(partition: Partition, isr: readonly number[]): void
-  /** Its log has failed, and it no longer serves. */
+  /** Called when the partition goes offline because its log has failed. */
   onOffline(partition: Partition): void
   readonly recompress: RecompressBatch
 }
@@ -40,9 +42,9 @@ export class Partition {
   #image: PartitionImage
   #leader: PartitionLeader | undefined
   #isFollower = false
-  /** The high watermark that the leader sent last. */
+  /** The latest high watermark received from the leader. */
   #leaderHighWatermark = 0
-  /** Called on a follower when `ackableEnd` moved, or the start of its log was saved. */
+  /** Called on a follower when `ackableEnd` advances or a new log start offset becomes durable. */
   onAckable: (() => void) | undefined
 
   constructor(of: {
@@ -86,7 +88,7 @@ export class Partition {
   get admission(): TransactionAdmission {
     return (this.#admission ??= new TransactionAdmission(this.log))
   }
-  /** Defined only while this replica leads. */
+  /** The leader state, or undefined if this replica is not the leader. */
   get leader(): PartitionLeader | undefined {
     return this.#leader
   }
@@ -103,7 +105,10 @@ export class Partition {
     return this.#image.leaderEpoch
   }
 
-  /** Exclusive end of what this replica may acknowledge: durable, or with flush.mode=replicated only appended. */
+  /**
+   * The offset up to which this replica may acknowledge records. They must have been flushed, unless
+   * flush.mode=replicated.
+   */
   get ackableEnd(): number {
     return this.#config['flush.mode'] === 'sync' ? this.log.flushedOffset : this.log.flushSchedule.ackableEnd
   }
@@ -112,7 +117,9 @@ export class Partition {
     return Math.min(this.#config['min.insync.replicas'], replicationFactor(this.#image))
   }
 
-  /** Number of committed records, as the leader last told, that this replica does not have yet. */
+  /**
+   * The number of committed records that this replica is missing, based on the leader's last reported high watermark.
+   */
   get offsetLag(): number {
     return Math.max(this.#leaderHighWatermark - this.log.logEndOffset, 0)
   }
@@ -122,12 +129,14 @@ export class Partition {
     this.#leader?.advanceHighWatermark()
   }
 
-  /** 0, or why this replica cannot act as leader for a caller that believes in `leaderEpoch` (-1 = unchecked). */
+  /**
+   * Returns 0 if this replica is the leader in `leaderEpoch`, or an error code. An epoch of -1 skips the epoch check.
+   */
   checkLeader(leaderEpoch: number): number {
     return this.#check(leaderEpoch, this.#leader !== undefined)
   }
 
-  /** The same for a reader that any replica may serve. */
+  /** Like `checkLeader`, but also accepts a follower. */
   checkReplica(leaderEpoch: number): number {
     return this.#check(leaderEpoch, this.role !== 'offline')
   }
@@ -142,7 +151,7 @@ export class Partition {
   // ---- role -----------------------------------------------------------------------------------------------
 
   /**
-   * Starts to lead in the epoch of `image`. Resolves once what counts as committed is on disk and appends are
+   * Becomes the leader in the epoch of `image`. Resolves once all committed records are on disk and appends are
    * accepted.
    */
   lead(image: PartitionImage, logLevel: 'info' | 'debug' = 'info'): Promise<void> {
@@ -150,15 +159,15 @@ export class Partition {
     return this.transitions.run(async () => {
       if (!this.#canTakeRole(image)) return
       this.log.beginEpoch(image.leaderEpoch)
-      // A replica that was not in sync may know a high watermark that its disk has not reached. Consumers will read up
-      // to there, so these records must survive a crash.
+      // A replica that was out of sync may have a high watermark beyond its flushed offset. Consumers will read up to
+      // the high watermark, so those records must survive a crash.
       if (this.log.highWatermark > this.ackableEnd) await this.log.flushNow()
       if (!this.#canTakeRole(image)) return
       const leader = new PartitionLeader(this, this.#deps, (isr) => {
         this.#deps.proposeIsr(this, isr)
       })
       this.#leader = leader
-      this.#deps.logger[logLevel]('leads partition', {
+      this.#deps.logger[logLevel]('became partition leader', {
         topic: this.topic,
         partition: this.index,
         leaderEpoch: image.leaderEpoch,
@@ -166,12 +175,12 @@ export class Partition {
         highWatermark: this.log.highWatermark
       })
       leader.start()
-      // Wakes readers that came before this replica led.
+      // Wake the fetches that arrived before this replica became leader.
       this.watchers.highWatermarkMoved()
     })
   }
 
-  /** Becomes a follower, or stays ready without a leader. The caller starts to follow when it resolves. */
+  /** Becomes a follower, even if the partition has no leader yet. The caller starts replication once this resolves. */
   follow(image: PartitionImage): Promise<void> {
     this.#leaveRole(image)
     return this.transitions.run(() => {
@@ -180,18 +189,21 @@ export class Partition {
     })
   }
 
-  /** A change within one leader epoch: ISR, replicas. Older or repeated partition epochs are ignored (KAFKA-13790). */
+  /**
+   * Applies a change of the ISR or the replicas within a leader epoch. Ignores stale or duplicate partition epochs
+   * (KAFKA-13790).
+   */
   update(image: PartitionImage): void {
     if (image.partitionEpoch <= this.#image.partitionEpoch) return
     assert(
       image.leaderEpoch === this.#image.leaderEpoch,
-      `update within leader epoch ${this.#image.leaderEpoch}, got ${image.leaderEpoch}`
+      `expected an update in leader epoch ${this.#image.leaderEpoch}, got ${image.leaderEpoch}`
     )
     this.#image = image
     this.#leader?.imageChanged()
   }
 
-  /** The replica stops to serve: waiting requests and readers get `code`. */
+  /** Takes the replica out of service, and fails all waiting requests and readers with `code`. */
   retire(code: number): void {
     const leader = this.#leader
     this.#leader = undefined
@@ -205,14 +217,14 @@ export class Partition {
     this.retire(ErrorCode.NOT_LEADER_OR_FOLLOWER)
   }
 
-  /** False when a newer image came while the transition waited. */
+  /** Returns false if a newer image arrived or the log failed while the transition was waiting. */
   #canTakeRole(image: PartitionImage): boolean {
     return this.#image === image && !this.log.offline
   }
 
   // ---- follower -------------------------------------------------------------------------------------------
 
-  /** Takes over the leader's high watermark, at most to the end of this log. */
+  /** Advances the high watermark to the leader's, but not beyond the local log end offset. */
   followHighWatermark(leaderHighWatermark: number): void {
     this.#leaderHighWatermark = leaderHighWatermark
     const offset = Math.min(leaderHighWatermark, this.log.logEndOffset)
@@ -221,7 +233,7 @@ export class Partition {
     this.watchers.highWatermarkMoved()
   }
 
-  /** Deletes the records that the leader has deleted, at most to the end of this log. */
+  /** Advances the log start offset to the leader's, but not beyond the local log end offset. */
   followLogStart(leaderLogStart: number): void {
     const start = Math.min(leaderLogStart, this.log.logEndOffset)
     if (start <= this.log.savedLogStart) return

@@ -1,11 +1,11 @@
-// Finds a replica in the rack of a consumer that sets client.rack (KIP-392).
+// Finds a replica in the same rack as a consumer that sets client.rack (KIP-392).
 
 import { isActive, type MetadataImage } from '../../src/metadata/image.ts'
 import type { Partition } from './partition.ts'
 
 /**
- * The broker to read from instead of this leader: an in-sync replica that has acknowledged all records before `offset`.
- * Undefined when the consumer should read here.
+ * Returns the broker that the consumer should read from instead of this leader: an in-sync replica in its rack that has
+ * acknowledged all records before `offset`. Returns undefined if the consumer should read from the leader.
  */
 export function findPreferredReadReplica(
   image: MetadataImage,

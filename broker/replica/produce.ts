@@ -1,7 +1,7 @@
-// The append use case, behind every listener: validate, append, wait for what `acks` promises, answer.
+// Handles produce requests for both listeners: validates each batch, appends it, and waits as long as `acks` requires.
 //
-// acks 0 and 1 are answered once the leader has appended; acks -1 once the high watermark has passed the batch, which
-// with flush.mode=sync means that every in-sync replica has it on its disk.
+// With acks=0 or 1, the request completes once the leader has appended the batch. With acks=-1, it completes once the
+// high watermark has passed the batch. With flush.mode=sync, every in-sync replica then has the batch on disk.
 
 import type { Quotas } from '../../src/access/quotas.ts'
 import { assert } from '../../src/base/assert.ts'
@@ -14,7 +14,7 @@ import type { Clock, Metrics, Timer } from '../../src/ports.ts'
 import { internalTopicFault, isInternalTopic } from '../../src/metadata/topic-name.ts'
 import { baseSequence, isTransactional, producerEpoch, producerId } from '../../src/records/batch.ts'
 import { validateProduceBatch } from '../../src/records/validate.ts'
-import { compressionLevel } from './batch-recompression.ts'
+import { compressionLevel, RECOMPRESSION_QUEUE_MAX } from './batch-recompression.ts'
 import { authorizeAndFindLeader, leadershipFault, type LookupDependencies } from './lookup.ts'
 import type { PartitionLeader } from './partition-leader.ts'
 import type { Partition } from './partition.ts'
@@ -31,10 +31,11 @@ export interface ProduceDependencies extends LookupDependencies, BoundaryDepende
 export interface ProducePartition {
   readonly topic: string
   readonly partition: number
-  /** -1 = unchecked. */
+  /** The leader epoch that the client expects, or -1 to skip the check. */
   readonly leaderEpoch: number
   /**
-   * One RecordBatch v2. It is patched in place, and the log stores a copy. A Fault: the listener could not build it.
+   * A single v2 record batch, or an error if the listener could not build one. The batch is modified in place, and the
+   * log stores a copy of it.
    */
   readonly batch: Uint8Array | ConversionFault
 }
@@ -43,26 +44,27 @@ export interface ProduceRequest {
   readonly principal: Principal
   readonly clientId?: string
   readonly acks: number
-  /** For acks -1: how long to wait for the replicas. */
+  /** How long to wait for replication, or for a batch whose append is deferred. */
   readonly timeoutMs: number
-  /** That of the transactional batches; undefined without any. */
+  /** The transaction that the transactional batches belong to. Undefined if there are none. */
   readonly transaction?: TransactionName | undefined
   readonly partitions: readonly ProducePartition[]
 }
 
 export interface ProduceOutcome {
   fault: Fault | undefined
-  /** -1 with a fault. */
+  /** The offset of the first appended record, or -1 on error. */
   baseOffset: number
-  /** -1 unless message.timestamp.type=LogAppendTime. */
+  /** The timestamp assigned by the broker, or -1 unless message.timestamp.type=LogAppendTime. */
   logAppendTimeMs: number
   logStartOffset: number
 }
 
 /**
- * Appends in the turn of the call, unless a batch has to wait for decompression, its transaction or recompression.
- * Calls `done`, which must not throw, once, in this turn or later, with one outcome for each partition, in order. A
- * fault after the append (timeout, leadership lost) leaves the outcome unknown: the batch may still commit.
+ * Appends the batches synchronously, unless a batch has to wait for decompression, transaction verification or
+ * recompression. Calls `done` exactly once, possibly synchronously, with one outcome per partition in request order.
+ * `done` must not throw. After an error that follows the append, such as a timeout or loss of leadership, the batch may
+ * still be committed.
  */
 export function produce(
   deps: ProduceDependencies,
@@ -70,7 +72,7 @@ export function produce(
   done: (outcomes: ProduceOutcome[]) => void
 ): void {
   if (request.acks !== 0 && request.acks !== 1 && request.acks !== -1) {
-    const refused = fault('INVALID_REQUIRED_ACKS', `acks=${request.acks}: expected 0, 1 or -1 (all)`)
+    const refused = fault('INVALID_REQUIRED_ACKS', `invalid acks=${request.acks}: expected 0, 1 or -1 (all)`)
     done(
       request.partitions.map((wanted) => {
         const found = authorizeAndFindLeader(deps, request.principal, 'produce', wanted)
@@ -147,7 +149,10 @@ function validate(deps: ProduceDependencies, { config }: Partition, batch: Uint8
   })
 }
 
-/** Stores a valid batch once its transaction, if it has one, includes the partition. */
+/**
+ * Passes a valid batch on to `recompress`. A transactional batch first waits until its transaction includes the
+ * partition.
+ */
 function admit(
   deps: ProduceDependencies,
   request: ProduceRequest,
@@ -195,8 +200,8 @@ function guardTransaction({ batch, partition }: ValidBatch): TransactionGuard | 
 }
 
 /**
- * What was checked before a wait holds only in the same leader epoch of the same partition. Another leader may have
- * written a transaction marker meanwhile, or the name may now belong to a re-created topic.
+ * Checks that the partition and its leader epoch did not change while the batch waited. Otherwise the earlier checks no
+ * longer hold: another leader may have written a transaction marker, or the topic may have been re-created.
  */
 function checkSameLeader(
   deps: ProduceDependencies,
@@ -209,14 +214,14 @@ function checkSameLeader(
     ? undefined
     : fault(
         'NOT_LEADER_OR_FOLLOWER',
-        `the leader epoch of ${wanted.topic}-${wanted.partition} changed while the batch waited: nothing was written`,
+        `the leader epoch of ${wanted.topic}-${wanted.partition} changed before the append; nothing was written`,
         'retry'
       )
 }
 
 export const MISSING_TRANSACTIONAL_ID = fault(
   'TRANSACTIONAL_ID_AUTHORIZATION_FAILED',
-  'a batch of a transaction, but the request names no transactional id'
+  'the batch is transactional, but the request has no transactional id'
 )
 
 interface ValidBatch {
@@ -227,7 +232,7 @@ interface ValidBatch {
   readonly batch: Uint8Array
 }
 
-/** Compresses a valid batch as the topic wants it, and appends it. */
+/** Recompresses a valid batch if the topic's compression.type requires it, and then appends it. */
 function store(
   deps: ProduceDependencies,
   request: ProduceRequest,
@@ -239,7 +244,7 @@ function store(
   const { config, recompression } = partition
   const type = config['compression.type']
   if (!recompression.mustWait(batch, type)) return write(deps, request, valid, pending, index)
-  if (recompression.isFull) return pending.rejectBatch(index, valid, TOO_MANY_COMPRESS)
+  if (recompression.isFull) return pending.rejectBatch(index, valid, recompressionQueueFullFault(partition))
   const guard = guardTransaction(valid)
   pending.boundary.spawn(
     recompression.run(
@@ -248,7 +253,7 @@ function store(
       (stored) => {
         const late = guard?.release()
         if (!(stored instanceof Uint8Array)) return pending.rejectBatch(index, valid, stored)
-        // Compressed by another codec it may be larger.
+        // The batch may be larger after recompression.
         const rejected = late ?? tooLarge(stored, config['max.message.bytes']) ?? checkSameLeader(deps, request, valid)
         if (rejected === undefined) write(deps, request, { ...valid, batch: stored }, pending, index)
         else pending.rejectBatch(index, valid, rejected)
@@ -258,7 +263,7 @@ function store(
   )
 }
 
-/** Appends a valid batch, compressed as it is to be stored. */
+/** Appends a valid batch that already has its final compression. */
 function write(
   deps: ProduceDependencies,
   request: ProduceRequest,
@@ -267,20 +272,13 @@ function write(
   index: number
 ): void {
   const { batch, leader, partition, wanted } = valid
-  // Checked before the append: a producer that sends a written batch again may write it twice.
-  const notNow =
-    request.acks !== -1
-      ? undefined
-      : !leader.hasMinIsr
-        ? notEnoughReplicas(partition)
-        : leader.mayWait
-          ? undefined
-          : TOO_MANY_WAIT
-  if (notNow !== undefined) return pending.rejectBatch(index, valid, notNow)
+  // Reject before the append: afterwards, a retry by the producer could duplicate the batch.
+  const notReplicable = request.acks === -1 ? checkCanReplicate(valid) : undefined
+  if (notReplicable !== undefined) return pending.rejectBatch(index, valid, notReplicable)
   const outOfOrder = checkFirstSequence(request, partition, batch)
   if (outOfOrder !== undefined) return pending.rejectBatch(index, valid, outOfOrder)
   const result = leader.append(batch)
-  // The log itself preserves the order of a batch that it rejects.
+  // `rejectBatch` is not needed here, because the log tracks the batches that it rejects itself.
   if (!result.ok) return pending.settle(index, result.fault)
   deps.metrics.count('weir_produced_batches_total')
   deps.metrics.count('weir_produced_bytes_total', batch.length)
@@ -288,8 +286,9 @@ function write(
 }
 
 /**
- * Otherwise a batch that overtook a failed one would be stored first, and the failed one could never follow. Check it
- * only at the append: until then the producer's first batch may still be waiting for compression.
+ * Checks that a new producer starts at sequence 0, if the request requires that. Otherwise a later batch could be
+ * stored ahead of a failed one, whose retry would then never be accepted. This must run at append time, because until
+ * then the producer's first batch may still be waiting for recompression.
  */
 function checkFirstSequence({ transaction }: ProduceRequest, { log }: Partition, batch: Uint8Array): Fault | undefined {
   if (transaction?.startsAtZero !== true || !isTransactional(batch) || baseSequence(batch) === 0) return undefined
@@ -306,16 +305,19 @@ function tooLarge(batch: Uint8Array, maxMessageBytes: number): Fault | undefined
     ? undefined
     : fault(
         'MESSAGE_TOO_LARGE',
-        `the batch has ${batch.length} bytes as compression.type stores it, max.message.bytes is ${maxMessageBytes}`,
-        'send smaller batches, or raise max.message.bytes of the topic'
+        `the batch is ${batch.length} bytes after recompression, which exceeds max.message.bytes=${maxMessageBytes}`,
+        'send smaller batches, or increase max.message.bytes for the topic'
       )
 }
 
-const TOO_MANY_COMPRESS = fault(
-  'THROTTLING_QUOTA_EXCEEDED',
-  'too many batches of this partition wait to be compressed (compression.type): nothing was written',
-  'retry later'
-)
+function recompressionQueueFullFault({ config, index, topic }: Partition): Fault {
+  return fault(
+    'THROTTLING_QUOTA_EXCEEDED',
+    `${topic}-${index} has reached the limit of ${RECOMPRESSION_QUEUE_MAX} batches waiting for recompression ` +
+      `(compression.type=${config['compression.type']}); nothing was written`,
+    'retry later'
+  )
+}
 
 const NOT_FLUSHED = fault(
   'KAFKA_STORAGE_ERROR',
@@ -323,18 +325,19 @@ const NOT_FLUSHED = fault(
   'retry with an idempotent producer'
 )
 
-const TOO_MANY_WAIT = fault(
-  'THROTTLING_QUOTA_EXCEEDED',
-  'too many requests wait for replicas (max.parked.requests): nothing was written',
-  'retry later'
-)
+/** Returns an error if the leader cannot accept a batch with acks=-1 right now. */
+function checkCanReplicate({ leader, partition }: ValidBatch): Fault | undefined {
+  if (!leader.hasMinIsr) return notEnoughReplicas(partition)
+  if (leader.mayWait) return undefined
+  return fault('THROTTLING_QUOTA_EXCEEDED', `${leader.describeParkedLimit()}; nothing was written`, 'retry later')
+}
 
 function notEnoughReplicas(partition: Partition): Fault {
   return fault(
     'NOT_ENOUGH_REPLICAS',
     `${partition.topic}-${partition.index} has ${partition.image.isr.length} in-sync replicas, ` +
-      `min.insync.replicas is ${partition.config['min.insync.replicas']}: nothing was written`,
-    'retry when replicas are back; `weir partition list --unhealthy` shows them'
+      `but min.insync.replicas=${partition.config['min.insync.replicas']}; nothing was written`,
+    'retry when the replicas have caught up; see `weir partition list --unhealthy`'
   )
 }
 
@@ -344,9 +347,9 @@ function refusedOutcome(refused: Fault): ProduceOutcome {
 
 const PLACE = { request: 'produce' }
 
-/** A request between its appends and its response. */
+/** Tracks a produce request from its first append until its response. */
 class PendingProduce {
-  /** An error in it fails the partitions that have no outcome yet. */
+  /** An unexpected error inside this boundary fails all partitions that have no outcome yet. */
   readonly boundary: ErrorBoundary
   readonly #deps: ProduceDependencies
   readonly #request: ProduceRequest
@@ -400,7 +403,7 @@ class PendingProduce {
       readonly logAppendTimeMs: number
     }
   ): void {
-    // A batch may be appended after the deadline, when its compression took long.
+    // The request may already have timed out if recompression was slow.
     if (this.#finished) return
     const outcome: ProduceOutcome = {
       fault: undefined,
@@ -428,17 +431,17 @@ class PendingProduce {
       })
     )
     if (this.#wait.add(unpark)) return
-    // Other requests took the last places while this one appended.
+    // The limit on parked requests was reached during the append.
     outcome.fault = fault(
       'NOT_ENOUGH_REPLICAS_AFTER_APPEND',
-      'too many requests wait for replicas (max.parked.requests): written, but not confirmed',
+      `${leader.describeParkedLimit()}; the batch was written but may not be replicated`,
       'retry with an idempotent producer'
     )
     outcome.baseOffset = -1
     this.#settle(index, outcome)
   }
 
-  /** All appends are done: now only the replicas or the deadline end the request. */
+  /** Called once every batch is appended, rejected or deferred. Starts the timeout if any outcome is still pending. */
   allAppended(): void {
     if (this.#open === 0) this.#finish()
     else
@@ -458,7 +461,7 @@ class PendingProduce {
     this.#failRemaining(
       fault(
         'REQUEST_TIMED_OUT',
-        `the in-sync replicas did not confirm within timeout_ms=${this.#request.timeoutMs}: the records may still commit`,
+        `replication timed out after timeout_ms=${this.#request.timeoutMs}; the records may still be committed`,
         'retry with an idempotent producer'
       )
     )

@@ -1,10 +1,11 @@
-// Requests that wait until an offset is reached: produces for the high watermark, deletions for the low watermark.
+// Parks requests until an offset is reached. Produce requests wait for the high watermark, and record deletions wait
+// for the low watermark.
 //
-// Offsets only rise from one `park` to the next, so the requests that are due stand first.
+// Requests are parked in offset order, so the next one to complete is always at the front of the queue.
 
 import { Fifo } from '../../src/base/fifo.ts'
 
-/** `code` is 0 when the offset was reached. */
+/** Completes a parked request. `code` is 0 if the offset was reached, or an error code. */
 export type Wake = (code: number) => void
 
 interface Parked {
@@ -12,7 +13,7 @@ interface Parked {
   wake: Wake | undefined
 }
 
-/** Most requests that may wait in a broker, over all partitions (max.parked.requests). */
+/** Limits the number of parked requests across all partitions of a broker (max.parked.requests). */
 export class WaiterLimit {
   #used = 0
   readonly #bound: number
@@ -47,14 +48,14 @@ export class Purgatory {
   get isEmpty(): boolean {
     return this.#parked.length === 0
   }
-  /** `park` would refuse now. */
+  /** True if `park` would reject a request now. */
   get isFull(): boolean {
     return this.#limit.full || this.#parked.full
   }
 
   /**
-   * Calls `wake(0)` once `endOffset` is reached, or `wake(code)` at `fail`. Returns a function that gives up waiting,
-   * or undefined when too many requests wait already.
+   * Calls `wake(0)` once `endOffset` is reached, or `wake(code)` when `fail` is called. Returns a function that cancels
+   * the wait, or undefined if the limit on parked requests has been reached.
    */
   park(endOffset: number, wake: Wake): (() => void) | undefined {
     if (this.#limit.full) return undefined

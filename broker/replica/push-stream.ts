@@ -1,5 +1,5 @@
-// Pushes the records of one stream's subscriptions: reads each partition from an offset on, and sends new records as
-// far as the reader's budget and the stream's buffer allow. Followers and consumers differ only in `PushPolicy`.
+// Pushes records to the subscriptions of one stream. It reads each partition from a given offset, and sends new records
+// as the reader's budget and the stream's buffer allow. Followers and consumers differ only in their `PushPolicy`.
 
 import { ErrorCode, type Fault } from '../../src/base/error-code.ts'
 import type { ErrorBoundary } from '../../src/error-boundary.ts'
@@ -13,67 +13,74 @@ import type { Partition } from './partition.ts'
 import type { DecodedRecords } from './record-decoder.ts'
 import type { Watcher } from './watchers.ts'
 
-/** Most bytes of one partition in one message, so that a busy partition does not starve the others. */
+/** The maximum bytes per partition in one message, so that a busy partition does not starve the others. */
 const READ_BYTES_MAX = 512 * 1024
-/** Bytes after which a message takes no further partition. */
+/** Once a message reaches this size, no more partitions are added to it. */
 const MESSAGE_BYTES_MAX = 1024 * 1024
 
 export interface Subscription {
   readonly id: number
   readonly partition: Partition
-  /** Leader epoch in which the position was verified. */
+  /** The leader epoch in which the position was validated. */
   readonly leaderEpoch: number
-  /** Next offset to send. */
+  /** The next offset to send. */
   offset: number
-  /** High watermark and log start offset sent last; -1 = none yet. */
+  /** The high watermark and log start offset that were last sent, or -1 if none has been sent. */
   sentHighWatermark: number
   sentLogStart: number
 }
 
 /**
- * With `code` 0, `bytes` are whole batches, or empty when only the high watermark or the log start moved. Any other
- * code has ended the subscription.
+ * An update for one subscription. If `code` is 0, `bytes` contains whole batches, or is empty when only the high
+ * watermark or the log start offset changed. Any other code means that the subscription is closed.
  */
 export interface Push {
   readonly subscription: Subscription
   readonly code: number
-  /** Says more about the code, when the next records are damaged. */
+  /** The detailed error, if the subscription is closed because the next records are corrupt. */
   readonly damage?: Fault
-  /** Offset from which the reader wants records. The first batch may begin before it. */
+  /** The first offset that the reader needs. The first batch may start before it. */
   readonly from: number
   readonly bytes: Uint8Array
   /** The result of `PushPolicy.decode` for `bytes`. */
   readonly decoded?: DecodedRecords | undefined
 }
 
-/** Whole batches, from the position of a subscription on. */
+/** Whole batches that were read from the position of a subscription. */
 export interface Read extends Pick<Push, 'bytes' | 'decoded'> {
   readonly nextOffset: number
 }
 
 export interface PushPolicy {
-  /** Exclusive end of the records that the reader may see. */
+  /** Returns the exclusive upper bound of the offsets that the reader may see. */
   bound(partition: Partition): number
   /** True when the reader sees records before they are committed. */
   readonly followsAppends: boolean
   /**
-   * Set when the reader gets decompressed records. Their size is unknown until then, so compressed batches end a
-   * message, and only one read is in progress at a time. Decoding is part of the read, whose result may be discarded.
+   * Set if the reader receives decoded records. Their size is unknown until they are decompressed, so a compressed
+   * batch ends a message, and only one read runs at a time. Decoding is part of the read, and its result may be
+   * discarded.
    */
   readonly decode?: ((subscription: Subscription, read: Read) => DecodedRecords | Promise<DecodedRecords>) | undefined
-  /** Number of bytes that this subscription may be sent now; none when <= 0. */
+  /** Returns the number of bytes that may be sent to this subscription now. Nothing is sent if it is 0 or less. */
   budget(subscription: Subscription): number
   spent(subscription: Subscription, bytes: number): void
-  /** Followers have none: replication is never throttled. */
+  /** The reader's quota. Followers have none, because replication is never throttled. */
   readonly quota?: {
-    /** Most bytes of one read; Infinity while no quota is set. */
+    /** Returns the maximum size of one read, or Infinity if no quota is set. */
     bytesMax(): number
-    /** How long to send no records before asking again, ms; 0 = the reader is within its quota. */
+    /** Returns how long to pause before checking again, or 0 if the reader is within its quota. */
     pauseMs(): number
   }
-  /** How long a new high watermark or log start may wait for records to be sent with, ms; undefined: for ever. */
+  /**
+   * How long a new high watermark or log start offset may be delayed so that it can be sent together with records. If
+   * undefined, it is only ever sent with records.
+   */
   readonly highWatermarkDelayMs: number | undefined
-  /** Sends one message, as `MessageStream.send` does. After false nothing more is sent before `drained`. */
+  /**
+   * Sends one message, like `MessageStream.send`. After it returns false, no more records are read until `drained` is
+   * called.
+   */
   emit(pushes: readonly Push[], whenSent: () => void): boolean
 }
 
@@ -105,7 +112,7 @@ export class PushStream {
   #throttle: Timer | undefined
   #closed = false
 
-  /** `boundary` is that of the stream. */
+  /** `boundary` is the error boundary of the underlying stream. */
   constructor(policy: PushPolicy, boundary: ErrorBoundary) {
     this.#policy = policy
     this.#boundary = boundary
@@ -123,7 +130,9 @@ export class PushStream {
     return this.#entries.get(id)?.subscription
   }
 
-  /** The caller has checked leadership and position. A subscription with a known id replaces the former. */
+  /**
+   * Adds a subscription, replacing any that has the same ID. The caller must have validated leadership and position.
+   */
   add(subscription: Subscription): void {
     this.remove(subscription.id)
     const offsetsMoved = this.#boundary.guard(() => {
@@ -160,7 +169,7 @@ export class PushStream {
     if (entry !== undefined) this.#forget(entry)
   }
 
-  /** There is more budget, for one subscription or for all. */
+  /** Resumes sending after the budget has increased for the subscription `id`, or for all subscriptions. */
   replenished(id?: number): void {
     if (id === undefined) for (const entry of this.#entries.values()) this.#readSoon(entry)
     else {
@@ -206,7 +215,10 @@ export class PushStream {
     return this.#readsInProgress > 0 && (this.#policy.decode !== undefined || this.#quotaBytesMax < Infinity)
   }
 
-  /** Returns whether the reader is above its quota. The subscriptions keep their turns meanwhile, so none starves. */
+  /**
+   * Pauses the stream and returns true if the reader is over its quota. Subscriptions keep their queue positions during
+   * the pause, so none is starved.
+   */
   #throttleIfAboveQuota(): boolean {
     const pauseMs = this.#policy.quota?.pauseMs() ?? 0
     if (pauseMs === 0) return false
@@ -247,7 +259,10 @@ export class PushStream {
     if (pushes.length > 0) this.#emit(pushes)
   }
 
-  /** Tells offsets that have moved, unless one of `beside` goes to the same subscription and tells them. */
+  /**
+   * Returns offset-only pushes for the subscriptions whose offsets have changed. Subscriptions that have a push in
+   * `beside` are skipped, because that push carries the offsets.
+   */
   #offsetPushes(beside: readonly Push[] = []): Push[] {
     const pushes: Push[] = []
     const told = new Set(beside.map(({ subscription }) => subscription))
@@ -275,7 +290,7 @@ export class PushStream {
       if (messageBytes >= MESSAGE_BYTES_MAX || (push.decoded !== undefined && hasCompressed(push.bytes))) break
     }
     if (pushes.length > 0) {
-      // One message costs less than two.
+      // Piggyback pending offset updates on this message to avoid sending a second one.
       if (this.#policy.highWatermarkDelayMs !== undefined && this.#movedOffsets.size > 0) {
         pushes.push(...this.#offsetPushes(pushes))
       }
@@ -357,7 +372,7 @@ export class PushStream {
     return { subscription, code: 0, from, bytes: read.bytes, decoded: read.decoded }
   }
 
-  /** Ends the subscription; the push tells the reader why. */
+  /** Closes the subscription, and returns the final push that carries the error code to the reader. */
   #lastPush(entry: Entry, code: number): Push {
     this.#forget(entry)
     return { subscription: entry.subscription, code, from: entry.subscription.offset, bytes: NOTHING }

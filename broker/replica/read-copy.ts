@@ -1,4 +1,5 @@
-// Serves another replica that repairs its damaged records. Followers do so as well as leaders, in sync or not.
+// Serves records to another replica that is repairing corruption. Any replica can do this, even one that is not in
+// sync.
 
 import { weirError } from '../../src/base/error-code.ts'
 import type { ReadCopyResponse } from '../../src/rpc/messages.ts'
@@ -9,7 +10,7 @@ import type { CopyRequest } from '../log/repair/segment-repair.ts'
 const COPY_BYTES = 512 * 1024
 const NO_COPY: ReadCopyResponse = { found: false, batches: new Uint8Array(0) }
 
-/** Rejects with WeirError while the log cannot be used. */
+/** Reads the requested range if this replica has an intact copy. Rejects with a WeirError if the log is not open. */
 export async function readCopy(log: PartitionLog | undefined, request: CopyRequest): Promise<ReadCopyResponse> {
   if (!hasRange(log, request)) return NO_COPY
   const { cleanedOffset, purgedOffset } = log.compaction
@@ -17,7 +18,8 @@ export async function readCopy(log: PartitionLog | undefined, request: CopyReque
   try {
     const { endOffset, offset } = request
     const { bytes } = await log.read({ offset, endOffset, maxBytes: COPY_BYTES, atLeastOneBatch: true })
-    // No bytes say that compaction has removed the records, so nothing else may have done so during the read.
+    // An empty result means that compaction removed the records, so check that they were not deleted or truncated
+    // during the read.
     return hasRange(log, request) ? { found: true, batches: bytes } : NO_COPY
   } catch (error) {
     if (error instanceof CorruptRangeError) return NO_COPY

@@ -6,34 +6,36 @@ import { codecByName, type Codec } from '../../src/records/compression.ts'
 import type { WireRecord } from '../../src/rpc/messages.ts'
 import { compressionFault, type RecompressBatch } from './batch-recompression.ts'
 
-/** Compressing more than this could take tens of milliseconds. */
+/**
+ * Larger batches are compressed in a worker thread, because they could block the event loop for tens of milliseconds.
+ */
 export const COMPRESSED_HERE_BYTES_MAX = 1024 * 1024
 const NO_TIMESTAMP = -1
-/** `WireReader` gives this for all larger numbers, too. */
+/** The exclusive upper bound for timestamps. `WireReader` clamps all larger numbers to this value. */
 const TIMESTAMP_END = Number.MAX_SAFE_INTEGER
 
-/** Who has sent the records in a transaction, and after how many others. */
+/** The producer of a transactional batch, and the sequence number of its first record. */
 export interface ProducerPlace {
   readonly producerId: number
   readonly producerEpoch: number
   readonly baseSequence: number
 }
 
-/** Why there is no batch. */
+/** The error that prevented a batch from being built. */
 export interface ConversionFault extends Fault {
-  /** Set if only the compression failed, so that the producer will send this batch again. */
+  /** The uncompressed batch. It is set if only the compression failed, in which case the producer will retry. */
   readonly uncompressed?: Uint8Array
 }
 
 export interface RecordsToConvert {
   readonly records: readonly WireRecord[]
   readonly compression: string
-  /** The time of the records whose timestamp is 0. */
+  /** The timestamp to assign to records whose timestamp is 0. */
   readonly nowMs: number
   readonly producer?: ProducerPlace
 }
 
-/** One batch with the records in order. */
+/** Builds a single batch that contains the records in order. */
 export function batchFromRecords(input: RecordsToConvert): Uint8Array | Fault {
   const codec = checkedCodec(input)
   return 'code' in codec
@@ -44,7 +46,10 @@ export function batchFromRecords(input: RecordsToConvert): Uint8Array | Fault {
       )
 }
 
-/** The same without holding the event loop. `pace` is called before each record, and may ask for a pause. */
+/**
+ * Like `batchFromRecords`, but without blocking the event loop. `pace` is called before each record, and may return a
+ * promise to wait for.
+ */
 export async function batchFromManyRecords(
   input: RecordsToConvert,
   recompress: RecompressBatch,
@@ -72,7 +77,7 @@ function checkedCodec({ compression, records }: RecordsToConvert): Codec | Fault
   if (codec === undefined) {
     return fault(
       'UNSUPPORTED_COMPRESSION_TYPE',
-      `compression ${JSON.stringify(compression.slice(0, 40))}`,
+      `unsupported compression type ${JSON.stringify(compression.slice(0, 40))}`,
       'use none, gzip, snappy, lz4 or zstd'
     )
   }
@@ -80,8 +85,8 @@ function checkedCodec({ compression, records }: RecordsToConvert): Codec | Fault
   if (wrong !== undefined) {
     return fault(
       'INVALID_TIMESTAMP',
-      `timestamp ${wrong.timestamp}: expected -1 to 2^53−2`,
-      'send milliseconds since the Unix epoch, or 0 for the time of the broker'
+      `invalid timestamp ${wrong.timestamp}: expected a value from -1 to 2^53−2`,
+      "send milliseconds since the Unix epoch, or 0 to use the broker's time"
     )
   }
   return codec

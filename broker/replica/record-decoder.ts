@@ -1,5 +1,5 @@
-// Decodes stored batches into the structured records of one gRPC response. A few compressed kilobytes can hold hundreds
-// of megabytes, so its limits count decoded bytes, and a response may end in the middle of a batch.
+// Decodes stored batches into the structured records of one gRPC response. A few compressed kilobytes can expand to
+// hundreds of megabytes, so the limits apply to decoded bytes, and a response may end in the middle of a batch.
 
 import { isUtf8 } from 'node:buffer'
 
@@ -12,22 +12,25 @@ import type { WireRecord } from '../../src/rpc/messages.ts'
 import type { RecompressBatch } from './batch-recompression.ts'
 
 /**
- * The first batch may exceed a smaller limit up to this size, because each response that ends within a batch has to
- * decompress it again. It is well below the 4 MiB that gRPC libraries accept by default.
+ * The first batch may exceed the requested limit up to this size, because a batch that is split across responses must
+ * be decompressed for each of them. This is well below the default message limit of 4 MiB in gRPC libraries.
  */
 export const FIRST_BATCH_BYTES = 2 * 1024 * 1024
-/** Most records and headers in a response, which is encoded in one turn: each takes 1 to 3 µs. */
+/** The maximum number of records and headers per response. Each takes 1 to 3 µs to encode, all in one tick. */
 const OBJECTS_MAX = 10_000
-/** Most headers of one record. A batch of 1 MiB cannot have more unless it is compressed. */
+/** The maximum number of headers per record. An uncompressed batch of 1 MiB cannot exceed it. */
 const HEADERS_MAX = 2 ** 19
-/** A batch that expands further is decompressed in a thread: 64 MiB take 60 to 250 ms. */
+/** A batch that expands beyond this size is decompressed in a worker thread, since 64 MiB take 60 to 250 ms. */
 const DECOMPRESSED_HERE_BYTES_MAX = 8 * 1024 * 1024
-/** Records and headers that are skipped, or headers that are copied, in one step. */
+/** The number of records and headers that one step may skip or copy. */
 const STEP_ITEMS = 50_000
-/** A header key that is not ASCII counts as so many more items. */
+/** The extra cost of a non-ASCII header key, counted toward `STEP_ITEMS`. */
 const UNICODE_KEY_ITEMS = 10
 
-/** Yields wherever the event loop should take a turn, or a promise to wait for. An ordinary response takes one step. */
+/**
+ * A decoding in progress. It yields undefined to let the event loop run, or a promise to wait for. A typical response
+ * takes one step.
+ */
 export type Decoding<T> = Generator<Promise<void> | undefined, T, void>
 
 export interface DecodeRange {
@@ -35,18 +38,18 @@ export interface DecodeRange {
   readonly from: number
   /** The offset after the last batch. */
   readonly nextOffset: number
-  /** Limit for this partition. Its first record may exceed it. */
+  /** The size limit for this partition. The first record may exceed it. */
   readonly maxBytes: number
 }
 
 export interface DecodedRecords {
   /** Keys and values are views of the batches, or of their decompressed records. */
   readonly records: WireRecord[]
-  /** Size of their keys, values and headers. */
+  /** The total size of the records' keys, values and headers. */
   bytes: number
-  /** Where the reader continues. */
+  /** The offset from which the reader continues. */
   nextOffset: number
-  /** Why the next record cannot be decoded. It is only set when there are no records before that one. */
+  /** The error that prevented decoding the next record. It is set only if `records` is empty. */
   fault: Fault | undefined
 }
 
@@ -55,7 +58,7 @@ export class RecordDecoder {
   readonly #recompress: RecompressBatch
   #bytes = 0
   #objects = 0
-  /** Includes records that were skipped or did not fit. */
+  /** The total decompressed size, including records that were skipped or did not fit. */
   #decompressedBytes = 0
   #itemsInStep = 0
 
@@ -65,12 +68,12 @@ export class RecordDecoder {
     this.#maxBytes = maxBytes
   }
 
-  /** Size of the keys, values and headers of all records so far. */
+  /** The total size of the keys, values and headers decoded so far. */
   get bytes(): number {
     return this.#bytes
   }
 
-  /** Decodes the whole batches in `parts`, all of one partition, as far as the limits allow. */
+  /** Decodes the batches in `parts`, which belong to one partition, until a limit is reached. */
   *decode(parts: readonly Uint8Array[], range: DecodeRange): Decoding<DecodedRecords> {
     const decoded: DecodedRecords = { records: [], bytes: 0, nextOffset: range.from, fault: undefined }
     try {
@@ -118,14 +121,14 @@ export class RecordDecoder {
   }
 
   *#walkerFromThread(part: Uint8Array, at: number): Decoding<RecordWalker> {
-    // Waits for earlier decodings before it takes the memory.
+    // Wait for earlier decodings to finish before allocating the memory.
     yield
     let plain: Uint8Array | undefined
     const batch = part.subarray(at, at + batchBytes(part, at))
     yield this.#recompress(batch, 'none').then((result) => {
       plain = result
     }, noop)
-    // Either the thread has ended, or the batch is corrupt, which this reports.
+    // If the thread failed, decompress here instead. If the batch is corrupt, the walker throws.
     return new RecordWalker(plain ?? batch, 0)
   }
 
@@ -159,7 +162,7 @@ export class RecordDecoder {
   }
 }
 
-/** Undefined for a batch that expands too far to be decompressed on the event loop. */
+/** Returns undefined if the batch expands too much to be decompressed on the event loop. */
 function ordinaryWalker(part: Uint8Array, at: number): RecordWalker | undefined {
   try {
     return new RecordWalker(part, at, DECOMPRESSED_HERE_BYTES_MAX)
@@ -169,7 +172,10 @@ function ordinaryWalker(part: Uint8Array, at: number): RecordWalker | undefined 
   }
 }
 
-/** With replacement characters, as in `RecordWalker.headers`. Undefined if the key is valid UTF-8. */
+/**
+ * Replaces invalid UTF-8 with replacement characters, as `RecordWalker.headers` does. Returns undefined if the key is
+ * valid.
+ */
 function repairedKey(key: Uint8Array): Uint8Array | undefined {
   return isUtf8(key) ? undefined : Buffer.from(Buffer.from(key).toString())
 }
@@ -193,7 +199,7 @@ function payloadBytes({ headers, key, value }: WireRecord): number {
 function tooManyHeaders({ headerCount, offset }: RecordWalker): Fault {
   return fault(
     'MESSAGE_TOO_LARGE',
-    `the record at offset ${offset} has ${headerCount} headers: the form RECORDS allows at most ${HEADERS_MAX}`,
-    'fetch it in the form BATCHES, or continue after it'
+    `the record at offset ${offset} has ${headerCount} headers, but the RECORDS form allows at most ${HEADERS_MAX}`,
+    'fetch it in the BATCHES form, or skip this offset'
   )
 }

@@ -1,5 +1,5 @@
-// Gets damaged records again from other replicas, one range at a time, and knows which are still damaged: for readers,
-// for the controller, which lets a good copy lead meanwhile, and for metrics.
+// Repairs corrupt records by fetching them from other replicas, one range at a time. It also tracks the ranges that are
+// still corrupt, for readers, for metrics, and for the controller, which moves leadership to an intact replica.
 
 import { WeirError } from '../../src/base/error-code.ts'
 import { DiskError, type Clock, type Logger, type Metrics, type Timer, type Timers } from '../../src/ports.ts'
@@ -9,9 +9,9 @@ import type { HostedLog } from '../log/hosted-log.ts'
 import type { CopyRequest } from '../log/repair/segment-repair.ts'
 
 const AGAIN_MS = 1_000
-/** How long readers wait for a replica that does not answer. Then they are told that there is no good copy. */
+/** How long to keep retrying an unresponsive replica before readers are told that there is no intact copy. */
 const UNANSWERED_MS = 30_000
-/** Most ranges in a heartbeat, and of one log among them. */
+/** The maximum number of ranges reported per heartbeat, in total and per log. */
 const REPORTED_MAX = 100
 const REPORTED_OF_LOG_MAX = 10
 const DAMAGED = 'weir_log_damaged_records'
@@ -21,17 +21,17 @@ export interface RepairsDependencies {
   readonly timers: Timers
   readonly logger: Logger
   readonly metrics: Metrics
-  /** The other brokers with a replica of the partition. */
+  /** Returns the other brokers that host a replica of the partition. */
   peersOf(topicId: string, partition: number): readonly number[]
-  /** Rejects with WeirError when the broker cannot tell now. */
+  /** Reads a range from another broker. Rejects with a WeirError if that broker or its replica is unavailable. */
   readCopy(brokerId: number, request: ReadCopyRequest): Promise<ReadCopyResponse>
 }
 
 export class Repairs {
   readonly #deps: RepairsDependencies
-  /** The damage of each log, with when it was found (monotonic ms). */
+  /** The corrupt ranges of each log, and the monotonic time at which each was found. */
   readonly #damaged = new Map<HostedLog, Map<CorruptRange, number>>()
-  /** Defined from when a round is planned until it has ended. */
+  /** Set while a repair round is scheduled or running. */
   #timer: Timer | undefined
   #closed = false
 
@@ -39,7 +39,7 @@ export class Repairs {
     this.#deps = deps
   }
 
-  /** The first damaged ranges of this broker. */
+  /** The corrupt ranges to report in the next heartbeat. */
   get ranges(): readonly DamagedRange[] {
     return [...this.#damaged]
       .flatMap(([hosted, known]) =>
@@ -50,7 +50,7 @@ export class Repairs {
       .slice(0, REPORTED_MAX)
   }
 
-  /** The log has damage, perhaps new one. */
+  /** Called when corruption is found in a log. Schedules a repair round. */
   add(hosted: HostedLog): void {
     this.#update(hosted)
     this.#plan(0)
@@ -75,7 +75,7 @@ export class Repairs {
       if (known.has(damage)) continue
       known.set(damage, clock.monotonicMs())
       metrics.count('weir_log_damage_found_total')
-      logger.error('records are damaged on this disk', { ...rangeOf(hosted, damage), reason: damage.reason })
+      logger.error('found corrupt records on disk', { ...rangeOf(hosted, damage), reason: damage.reason })
     }
     if (known.size > 0) this.#damaged.set(hosted, known)
     else if (this.#damaged.delete(hosted)) hosted.log.repairer.finish()
@@ -109,20 +109,24 @@ export class Repairs {
       await hosted.log.repairer.repair(damage, (request) => this.#fetch(hosted, request, silent))
       if (hosted.log.corruptRanges.includes(damage)) return
       metrics.count('weir_log_damage_repaired_total')
-      logger.warn('damaged records are repaired', { ...range, afterMs: Math.round(clock.monotonicMs() - foundMs) })
+      logger.warn('repaired corrupt records', { ...range, afterMs: Math.round(clock.monotonicMs() - foundMs) })
     } catch (error) {
       if (error instanceof DiskError) {
-        return logger.warn('a repair failed: tries again', { ...range, code: error.code, reason: error.message })
+        return logger.warn('failed to repair corrupt records, retrying', {
+          ...range,
+          code: error.code,
+          reason: error.message
+        })
       }
       if (!(error instanceof CorruptRangeError)) throw error
       const mayCome = silent.size > 0 && clock.monotonicMs() - foundMs < UNANSWERED_MS
       if (error.range !== damage || damage.hasNoCopy === true || mayCome) return
       damage.hasNoCopy = true
-      logger.error('no replica has a good copy of damaged records', { ...range, unanswered: [...silent].join() })
+      logger.error('no replica has an intact copy of the corrupt records', { ...range, unanswered: [...silent].join() })
     }
   }
 
-  /** See `FetchCopy`. Adds the brokers that cannot tell to `silent`, and does not ask them again. */
+  /** See `FetchCopy`. Brokers that fail to respond are added to `unresponsive` and skipped on later calls. */
   async #fetch({ partition, topicId }: HostedLog, request: CopyRequest, silent: Set<number>) {
     for (const brokerId of this.#deps.peersOf(topicId, partition)) {
       if (silent.has(brokerId) || this.#closed) continue

@@ -1,7 +1,7 @@
-// Follows the partitions that one other broker leads, over one stream with a subscription for each of them. The leader
-// pushes; this side appends the records, truncates a log that diverges, and acknowledges what is durable.
+// Replicates the partitions led by one other broker, over a single stream with one subscription per partition. The
+// leader pushes records. The follower appends them, truncates its log if it diverges, and acknowledges durable offsets.
 //
-// Source: KIP-101, KIP-279, KIP-320 (truncation by leader epoch, repeated until the logs agree).
+// See KIP-101, KIP-279 and KIP-320 (truncation by leader epoch, repeated until the logs match).
 
 import { Semaphore } from '../../src/base/async.ts'
 import { ErrorCode, errorName, type Fault } from '../../src/base/error-code.ts'
@@ -27,45 +27,51 @@ export interface ReplicaFollowerDependencies {
   readonly logger: Logger
   readonly metrics: Metrics
   readonly backoffMs: number
-  /** The leader's address in the newest image; undefined while it is not registered. */
+  /** Returns the leader's address from the latest metadata, or undefined if the leader is not registered. */
   address(): string | undefined
   brokerEpoch(): number
   /** See `BrokerLifecycle.sendHeartbeatIfOverdue`. */
   sendHeartbeatIfOverdue(): void
-  /** The connection to the leader was refused or reset. */
+  /** Called when the connection to the leader is refused or reset. */
   onUnreachable(): void
-  /** The volume of this broker is full: the partition cannot take the leader's records. */
+  /** Called when the partition cannot store the leader's records because this broker's disk is full. */
   onNoSpace(partition: Partition): void
-  /** Records below this replica's own high watermark were cut: data was lost (unclean election, lost disk). */
+  /** Called when committed records are truncated, which means data loss after an unclean election or a lost disk. */
   onTruncatedBelowHighWatermark(partition: Partition, offset: number): void
 }
 
-/** Interval at which a replica without space for records looks for some, ms. */
+/** How often a replica on a full disk checks for free space. */
 const SPACE_CHECK_MS = 500
-/** Pause before the first repeated subscription, ms: the leader learns of a partition at about the same time. */
+/**
+ * The initial backoff before resubscribing. It is short because the leader learns of a partition at about the same time
+ * as the follower.
+ */
 const FIRST_BACKOFF_MS = 4
-/** Most logs that are truncated at one time: each has small files open. */
+/** The maximum number of concurrent truncations. Each one holds a few files open. */
 const TRUNCATIONS_MAX = 16
-/** Most subscriptions after a lost stream until the leader answers: a dead one is tried again and again. */
+/**
+ * After the stream is lost, at most this many partitions are resubscribed until the leader responds. This keeps the
+ * retries against a dead leader cheap.
+ */
 const PROBES_MAX = 16
-/** Most items in each list of one request, so that it fits the leader's max.request.bytes at any setting. */
+/** The maximum length of each list in a request, so that the request fits any max.request.bytes on the leader. */
 const REQUEST_ITEMS_MAX = 1_000
 
 interface FollowedPartition {
   readonly partition: Partition
   readonly leaderEpoch: number
-  /** Id of the subscription on the stream; 0 while there is none. */
+  /** The subscription ID on the stream, or 0 if the partition is not subscribed. */
   subscription: number
   ackedOffset: number
   ackedLogStart: number
-  /** True during a truncation or a backoff: the partition must not be subscribed. */
+  /** True during a truncation or a backoff, when the partition must not be subscribed. */
   paused: boolean
   /**
-   * True while the volume is full: batches are dropped, so that the leader soon sends none. The subscription stays,
-   * since the leader still tells which records it has deleted, and to delete them here may free space.
+   * True while the disk is full. Batches are dropped without acknowledgement, so the leader soon stops sending them.
+   * The subscription stays open to receive the leader's log start offset, because deleting old records may free space.
    */
   dropping: boolean
-  /** Length of the next pause before subscribing again. It doubles until the leader sends records. */
+  /** The next backoff before resubscribing. It doubles on each attempt until the leader sends records. */
   backoffMs: number
 }
 
@@ -95,7 +101,7 @@ export class ReplicaFollower {
     return this.#byPartition.size
   }
 
-  /** Follows the leader in the partition's current leader epoch. */
+  /** Starts replicating the partition in its current leader epoch. */
   add(partition: Partition): void {
     this.remove(partition)
     const followed: FollowedPartition = {
@@ -124,15 +130,18 @@ export class ReplicaFollower {
     this.#unsubscribe(followed, true)
   }
 
-  /** Opens another stream if this broker has registered again: the leader lets no former epoch into an ISR. */
+  /**
+   * Reopens the stream if this broker has re-registered, because the leader does not admit a stale broker epoch to an
+   * ISR.
+   */
   checkBrokerEpoch(): void {
-    if (this.#brokerEpoch !== this.#deps.brokerEpoch()) this.#stream?.destroy('the follower has registered again')
+    if (this.#brokerEpoch !== this.#deps.brokerEpoch()) this.#stream?.destroy('the follower re-registered')
   }
 
   close(): void {
     this.#closed = true
     for (const partition of [...this.#byPartition.keys()]) this.remove(partition)
-    this.#stream?.destroy('the follower closes')
+    this.#stream?.destroy('the follower is closing')
     this.#peer?.close()
   }
 
@@ -303,7 +312,9 @@ export class ReplicaFollower {
     else this.#append(followed, push)
   }
 
-  /** False after a change of role or leader epoch: a late push of the old leader must not touch the log. */
+  /**
+   * Returns false after a change of role or leader epoch, when a late push from the old leader must not modify the log.
+   */
   #isCurrent(followed: FollowedPartition): boolean {
     const { partition } = followed
     return partition.role === 'follower' && partition.leaderEpoch === followed.leaderEpoch && !partition.log.offline
@@ -329,22 +340,22 @@ export class ReplicaFollower {
     const details = { topic, partition: index, leader: this.#deps.leaderId, code: errorName(code), reason: message }
     const lastOffset = log.logEndOffset - 1
     if (code === ErrorCode.OFFSET_OUT_OF_RANGE && lastOffset < leaderLogStart && lastOffset >= log.logStartOffset) {
-      // The leader was trimmed inside the batch, and forgot that the logs diverge before its log start offset. Without
-      // the last batch this log ends before that offset, and starts again there.
-      this.#deps.logger.info('truncating a batch that diverges before the log start offset of the leader', details)
+      // The leader's log was trimmed inside this batch, so the leader cannot detect that the logs diverge before its
+      // log start offset. Without its last batch, this log ends before that offset and will restart there.
+      this.#deps.logger.info("truncating a batch that diverges before the leader's log start offset", details)
       this.#rewrite(followed, () => log.truncateTo(lastOffset))
     } else {
-      this.#deps.logger.error('pushed batches do not fit: subscribes again', details)
+      this.#deps.logger.error('failed to append replicated batches, resubscribing', details)
       this.#subscribeLater(followed)
     }
   }
 
-  /** Drops batches until there is space, then subscribes again from the end of this log. */
+  /** Drops incoming batches until disk space is available, then resubscribes from the log end offset. */
   #awaitSpace(followed: FollowedPartition): void {
     if (followed.dropping) return
     followed.dropping = true
     const { partition } = followed
-    this.#deps.logger.warn('no space for what the leader sends: this replica waits', {
+    this.#deps.logger.warn('low disk space, pausing replication of partition', {
       topic: partition.topic,
       partition: partition.index,
       leader: this.#deps.leaderId
@@ -365,7 +376,7 @@ export class ReplicaFollower {
   #refused(followed: FollowedPartition, code: number, leaderLogStart: number): void {
     const { partition } = followed
     if (code === ErrorCode.OFFSET_OUT_OF_RANGE && leaderLogStart > partition.log.logEndOffset) {
-      this.#deps.logger.warn('the leader starts beyond this replica: starts again there', {
+      this.#deps.logger.warn("replica is behind the leader's log start offset, restarting its log there", {
         topic: partition.topic,
         partition: partition.index,
         logEndOffset: partition.log.logEndOffset,
@@ -377,7 +388,7 @@ export class ReplicaFollower {
     this.#subscribeLater(followed)
   }
 
-  /** Subscribes again after a backoff, from the end of this log. */
+  /** Resubscribes from the log end offset after a backoff. */
   #subscribeLater(followed: FollowedPartition): void {
     this.#unsubscribe(followed, true)
     followed.paused = true
@@ -389,7 +400,9 @@ export class ReplicaFollower {
     })
   }
 
-  /** Truncates once. The next subscription shows whether the logs agree now, or diverge further back. */
+  /**
+   * Performs one round of truncation. The next subscription shows whether the logs now match or diverge further back.
+   */
   #diverged(followed: FollowedPartition, diverging: Divergence): void {
     const { log } = followed.partition
     const own = log.endOffsetFor(diverging.epoch)
@@ -400,7 +413,7 @@ export class ReplicaFollower {
           ? Math.min(own.endOffset, diverging.endOffset)
           : own.endOffset
     const offset = Math.max(Math.min(target, log.logEndOffset), log.logStartOffset)
-    this.#deps.logger.info('truncates to where the logs agree', {
+    this.#deps.logger.info('truncating log that diverges from the leader', {
       topic: followed.partition.topic,
       partition: followed.partition.index,
       leaderEpoch: followed.leaderEpoch,
@@ -410,24 +423,24 @@ export class ReplicaFollower {
       highWatermark: log.highWatermark
     })
     if (offset < log.highWatermark) this.#deps.onTruncatedBelowHighWatermark(followed.partition, offset)
-    // After a data loss: compaction has removed records here in favour of later ones that are now being truncated.
+    // This happens only after data loss: compaction removed records that were superseded by the ones being truncated.
     const lacksRecords =
       offset < log.compaction.cleanedOffset && !followed.partition.image.isr.includes(this.#deps.brokerId)
     if (lacksRecords) this.#rebuild(followed, 0)
     else this.#rewrite(followed, () => log.truncateTo(offset))
   }
 
-  /** Clears the log, and then copies the leader's from its start. */
+  /** Clears the log, and then replicates the leader's log from its start. */
   #rebuild(followed: FollowedPartition, purgedOffset: number, leaderLogStart = -1): void {
     const { index, log, topic } = followed.partition
     if (leaderLogStart === log.logEndOffset) {
-      this.#deps.logger.info('the leader has deleted all records of this replica, clearing it', {
+      this.#deps.logger.info('the leader has deleted all records that this replica has, clearing its log', {
         topic,
         partition: index,
         leaderLogStart
       })
     } else if (log.logStartOffset < log.logEndOffset) {
-      this.#deps.logger.warn('replica cannot continue from the compacted log of its leader, rebuilding it', {
+      this.#deps.logger.warn("replica cannot resume from the leader's compacted log, rebuilding it", {
         topic,
         partition: index,
         logEndOffset: log.logEndOffset,
@@ -448,7 +461,7 @@ export class ReplicaFollower {
           await change()
         } catch (error) {
           if (!(error instanceof DiskError)) throw error
-          this.#deps.logger.error('truncation failed', {
+          this.#deps.logger.error('failed to truncate partition log', {
             topic: partition.topic,
             partition: partition.index,
             code: error.code,

@@ -1,6 +1,6 @@
-// The replicas on this broker: turns each published metadata change into leading, following, stopping or deleting, and
-// keeps one `ReplicaFollower` for each broker that leads partitions followed here. A failed log takes only its own
-// partition out of service.
+// Manages the replicas on this broker. It applies each metadata change by making replicas leaders or followers, or by
+// stopping or deleting them, and keeps one `ReplicaFollower` per broker that it replicates from. A failed log takes
+// only its own partition offline.
 
 import { forEachYielding, SerialQueue } from '../../src/base/async.ts'
 import { ErrorCode } from '../../src/base/error-code.ts'
@@ -21,9 +21,9 @@ import { Partition, type PartitionDependencies } from './partition.ts'
 import { WaiterLimit } from './purgatory.ts'
 import { logConfigOf } from './topic-log-config.ts'
 
-/** Time between two log lines about logs that are being opened, ms. */
+/** The interval between progress messages while partition logs are being opened. */
 const PROGRESS_MS = 1_000
-/** More changes of role at once get one log line together, and their own only at level debug. */
+/** If more roles than this change at once, one summary is logged, and the individual changes only at debug level. */
 const LOGGED_ROLES_MAX = 100
 
 interface Configs {
@@ -36,7 +36,7 @@ export interface ReplicaManagerDependencies {
   readonly ports: Ports
   readonly config: BrokerConfig
   readonly logs: LogManager
-  /** The newest image; read at the moment of need. */
+  /** Returns the latest metadata image. */
   image(): MetadataImage
   brokerEpoch(): number
   lastControllerResponseMs: PartitionDependencies['lastControllerResponseMs']
@@ -47,7 +47,10 @@ export interface ReplicaManagerDependencies {
   isDisconnected(brokerId: number): boolean
   /** See `BrokerLifecycle.sendHeartbeatIfOverdue`. */
   sendHeartbeatIfOverdue(): void
-  /** The log of a replica cannot be used, or takes no records: it leaves the ISR, and is restored by `restore`. */
+  /**
+   * Called when a replica's log has failed or cannot accept records. The replica leaves the ISR until `restore` brings
+   * it back.
+   */
   onReplicaFailed(replica: FailedReplica): void
 }
 
@@ -59,17 +62,19 @@ export class ReplicaManager {
   onBecomeLeader: ((partition: Partition) => void) | undefined
   readonly #deps: ReplicaManagerDependencies
   readonly #partitionDeps: PartitionDependencies
-  /** By the settings of a topic in the metadata, so that its partitions share them. */
+  /**
+   * Caches the resolved configuration, keyed by a topic's settings in the metadata, so that its partitions share it.
+   */
   readonly #configs = new WeakMap<object, Configs>()
   readonly #hosted = new Map<string, Map<number, Partition>>()
-  /** The partitions in `#hosted`; undefined after a change, until they are asked for. */
+  /** A cached list of the partitions in `#hosted`. It is cleared on every change and rebuilt on demand. */
   #hostedList: readonly Partition[] | undefined
-  /** By topic id. */
+  /** The number of partitions that this broker leads, keyed by topic ID. */
   readonly #ledCounts = new Map<string, number>()
   readonly #followers = new Map<number, ReplicaFollower>()
-  /** Changes of metadata and restored replicas, one at a time. */
+  /** Serializes metadata changes and replica restorations. */
   readonly #changes = new SerialQueue()
-  /** The metadata that the partitions here act on, or are about to. */
+  /** The metadata image that has been applied to the partitions, or is being applied. */
   #image: MetadataImage = EMPTY_IMAGE
   #isrTimer: Timer | undefined
   #closed = false
@@ -113,7 +118,7 @@ export class ReplicaManager {
     return this.#partitionDeps.waiterLimit
   }
 
-  /** For each partition of a request: one with thousands of them is worked off in one turn, to keep their order. */
+  /** See `BrokerLifecycle.sendHeartbeatIfOverdue`. */
   sendHeartbeatIfOverdue(): void {
     this.#deps.sendHeartbeatIfOverdue()
   }
@@ -126,12 +131,12 @@ export class ReplicaManager {
     return this.#hosted.get(topicId)?.get(index)
   }
 
-  /** The partitions hosted now. Later changes do not affect the returned array. */
+  /** Returns a snapshot of the hosted partitions. Later changes do not affect the returned array. */
   partitions(): readonly Partition[] {
     return (this.#hostedList ??= [...this.#hosted.values()].flatMap((byIndex) => [...byIndex.values()]))
   }
 
-  /** Metadata subscriber. Deletes before it leads and follows, so that freed space can be used. */
+  /** Applies a metadata change. Deletions go first, so that the freed disk space is available to new replicas. */
   apply(delta: MetadataDelta, previous: MetadataImage, next: MetadataImage): Promise<void> {
     return this.#changes.run(() => {
       this.#image = next
@@ -145,7 +150,7 @@ export class ReplicaManager {
     const { timers } = this.#deps.ports
     const of = (wanted: LocalChangeKind) => changes.filter(({ kind }) => kind === wanted)
     await forEachYielding(timers, of('delete'), LOG_CONCURRENCY, (change) => this.#remove(change, next))
-    // The most wanted first: all groups and transactions wait for internal topics, and followers for leaders.
+    // Start with internal topics, which all groups and transactions depend on, and handle leaders before followers.
     const roles = [...of('lead'), ...of('follow'), ...of('stop')].sort(
       (a, b) => Number(isInternalTopic(b.topic)) - Number(isInternalTopic(a.topic))
     )
@@ -156,7 +161,7 @@ export class ReplicaManager {
     })
     this.#reconfigure(delta, next)
     if (changes.length > 0 || !this.#hasSwept) this.#showCounts(changes)
-    // A broker that was unfenced may join ISRs at once, even where no writes would trigger a check.
+    // An unfenced broker can rejoin ISRs right away, even for idle partitions where no write would trigger a check.
     if ([...delta.changedBrokers].length > 0) await this.checkIsrs()
     if (!this.#hasSwept) await this.#sweep(next)
   }
@@ -175,14 +180,14 @@ export class ReplicaManager {
       logger.info('opening partition logs', { opened, total: changes.length })
     })
     if (!areMany) return
-    logger.info('partitions have new roles', {
+    logger.info('applied partition role changes', {
       total: changes.length,
       led: changes.filter(({ kind }) => kind === 'lead').length,
       metadataOffset: image.offset
     })
   }
 
-  /** After the first image: sets aside the directories of deleted topics and of replicas that moved away. */
+  /** Runs once, after the first image. Moves aside the directories of deleted topics and of reassigned replicas. */
   async #sweep(image: MetadataImage): Promise<void> {
     this.#hasSwept = true
     try {
@@ -195,7 +200,7 @@ export class ReplicaManager {
       })
     } catch (error) {
       if (!(error instanceof DiskError)) throw error
-      this.#deps.ports.logger.error('stray directories could not be set aside', {
+      this.#deps.ports.logger.error('failed to move stray partition directories aside', {
         code: error.code,
         path: error.path,
         reason: error.message
@@ -214,14 +219,14 @@ export class ReplicaManager {
   }
 
   /**
-   * Opens the log of a failed replica again, and gives it the role that the metadata names, in `leaderEpoch` or later.
-   * Resolves with why the log cannot be opened, if it cannot.
+   * Reopens the log of a failed replica, and assigns it the role from the metadata, in `leaderEpoch` or later. Resolves
+   * with the error if the log cannot be opened.
    */
   async restore(replica: ReplicaName, leaderEpoch: number): Promise<DiskError | undefined> {
     const before = this.#roleOfFailed(replica)
     if (before === undefined) return undefined
     try {
-      // Runs outside `#changes`: a long recovery would delay the changes of other partitions.
+      // Open the log outside `#changes`, so that a long recovery does not delay changes to other partitions.
       await this.#openLog(before, this.#image)
     } catch (error) {
       if (error instanceof DiskError) return error
@@ -236,14 +241,17 @@ export class ReplicaManager {
         this.#hosted.get(change.topicId)?.delete(change.partition)
         this.#hostedList = undefined
       }
-      // The replica must not act in an older epoch. The change to the newer epoch will give it its role.
+      // The replica must not act in an older epoch. It gets its role when the metadata with the newer epoch arrives.
       if (change.image.leaderEpoch >= leaderEpoch) await this.#act(change, this.#image, 'info')
       this.#showCounts([change])
     })
     return undefined
   }
 
-  /** Undefined when the replica is no longer assigned to this broker, or serves already. */
+  /**
+   * Returns the role that a failed replica should take, or undefined if it is already online or is no longer assigned
+   * to this broker.
+   */
   #roleOfFailed({ topicId, partition }: ReplicaName): LocalChange | undefined {
     const topic = this.#image.topics.get(topicId)
     const image = topic?.partitions[partition]
@@ -254,7 +262,7 @@ export class ReplicaManager {
     return { kind, topicId, topic: topic.name, partition, image }
   }
 
-  /** Counts only the partitions of the topics that have changed. */
+  /** Updates the partition gauges. Leaders are recounted only for the topics that changed. */
   #showCounts(changed: readonly ReplicaName[]): void {
     for (const topicId of new Set(changed.map((replica) => replica.topicId))) {
       const led = [...(this.#hosted.get(topicId)?.values() ?? [])].filter(({ role }) => role === 'leader').length
@@ -297,7 +305,7 @@ export class ReplicaManager {
     this.#followerOf(leader).add(partition)
   }
 
-  /** The partition has no leader now: fails the requests that wait, and keeps the replica ready. */
+  /** Handles a partition that has no leader: fails its waiting requests and keeps the replica open. */
   async #stop(change: LocalChange, image: MetadataImage): Promise<void> {
     const partition = await this.#host(change, image)
     if (partition === undefined) return
@@ -305,7 +313,10 @@ export class ReplicaManager {
     await this.#guard(change, () => partition.follow(change.image))
   }
 
-  /** The partition, with its log created when it is new here. Undefined when its log cannot be used. */
+  /**
+   * Returns the hosted partition, first opening or creating its log if necessary. Returns undefined if the log cannot
+   * be opened.
+   */
   async #host(change: LocalChange, image: MetadataImage): Promise<Partition | undefined> {
     const known = this.partition(change.topicId, change.partition)
     if (known !== undefined) return known
@@ -313,7 +324,7 @@ export class ReplicaManager {
     if (log === undefined) return undefined
     const { topic, topicId, partition: index } = change
     const configs = this.#configsOf(topicId, image)
-    // The configuration may have changed since a failed log was opened again.
+    // The configuration may have changed since `restore` reopened a failed log.
     log.setConfig(configs.log)
     const partition = new Partition({
       topicId,
@@ -328,7 +339,7 @@ export class ReplicaManager {
     if (byIndex === undefined) this.#hosted.set(change.topicId, (byIndex = new Map<number, Partition>()))
     byIndex.set(change.partition, partition)
     this.#hostedList = undefined
-    // A check of its files may have come first.
+    // A background check of the files may already have taken the log offline.
     if (log.offline) this.#partitionDeps.onOffline(partition)
     return partition
   }
@@ -360,7 +371,8 @@ export class ReplicaManager {
       this.#hostedList = undefined
       if (byIndex?.size === 0) this.#hosted.delete(change.topicId)
     }
-    // Clients cannot delete internal topics: this one made way for that of a coordinator, and had records of a client.
+    // Clients cannot delete internal topics. This was a client's topic with a reserved name, which was replaced by a
+    // coordinator's topic, so it may hold client records.
     const mayHoldRecords = isInternalTopic(change.topic) && !image.topics.has(change.topicId)
     await this.#guard(change, () => this.#deps.logs.delete(change, mayHoldRecords))
   }
@@ -375,13 +387,13 @@ export class ReplicaManager {
     }
   }
 
-  /** After a storage fault only this replica is unusable; the broker goes on. */
+  /** Runs `act`, and reports the replica as failed if it throws a disk error. Other replicas are not affected. */
   async #guard<T>(change: LocalChange, act: () => Promise<T>): Promise<T | undefined> {
     try {
       return await act()
     } catch (error) {
       if (!(error instanceof DiskError)) throw error
-      this.#deps.ports.logger.error('partition cannot be used', {
+      this.#deps.ports.logger.error('partition is offline after a disk error', {
         topic: change.topic,
         partition: change.partition,
         change: change.kind,
@@ -417,12 +429,12 @@ export class ReplicaManager {
         this.#deps.onUnreachable(leaderId)
       },
       onNoSpace: ({ topicId, topic, index, image }) => {
-        // Otherwise producers would wait for it for replica.lag.time.max.ms.
+        // Leave the ISR now. Otherwise producers would wait for this replica for replica.lag.time.max.ms.
         if (image.isr.includes(this.#deps.brokerId)) this.#deps.onReplicaFailed({ topicId, topic, partition: index })
       },
       onTruncatedBelowHighWatermark: (partition, offset) => {
         ports.metrics.count('weir_truncated_below_high_watermark_total')
-        ports.logger.error('committed records are cut from this replica', {
+        ports.logger.error('truncating committed records from this replica', {
           topic: partition.topic,
           partition: partition.index,
           leader: leaderId,
@@ -453,7 +465,9 @@ export class ReplicaManager {
     })
   }
 
-  /** Also call it when `isDisconnected` has changed. */
+  /**
+   * Checks all ISRs that may need to change. Runs periodically, and must also be called when `isDisconnected` changes.
+   */
   checkIsrs(): Promise<void> {
     const { unsettled } = this.#partitionDeps
     return forEachYielding(this.#deps.ports.timers, [...unsettled], 1, (leader) => {

@@ -1,4 +1,4 @@
-// Builds the configuration of a partition log from that of its topic and its broker.
+// Builds the configuration of a partition log from the topic and broker configurations.
 
 import type { BrokerConfig, TopicConfig } from '../../src/config/keys.ts'
 import type { LogConfig } from '../log/log-config.ts'
@@ -10,7 +10,7 @@ export function logConfigOf(topic: TopicConfig, broker: BrokerConfig): LogConfig
   const maxLagMs = topic['max.compaction.lag.ms']
   return {
     segmentBytes: topic['internal.segment.bytes'] > 0 ? topic['internal.segment.bytes'] : topic['segment.bytes'],
-    // Only sealed segments are compacted.
+    // Only sealed segments are compacted, so a segment must roll within max.compaction.lag.ms.
     segmentMs: isCompacted ? Math.min(topic['segment.ms'], maxLagMs) : topic['segment.ms'],
     segmentJitterMs: topic['segment.jitter.ms'],
     indexIntervalBytes: topic['index.interval.bytes'],

@@ -1,21 +1,25 @@
-// Lets the first batch of a transaction into a partition once the coordinator has the partition on its list: only then
-// will there be a marker that ends it. Later batches of the producer wait behind the first.
+// Holds back the first batch of a transaction until the coordinator confirms that the partition is part of the
+// transaction. Without that, no marker would ever complete the transaction in this partition. The producer's later
+// batches queue after the first.
 
 import { fault, type Fault } from '../../src/base/error-code.ts'
 import type { ProducerIdAndEpoch } from '../../src/base/producer-id-and-epoch.ts'
 import { INTERNAL_ERROR } from '../../src/error-boundary.ts'
 import type { PartitionLog } from '../log/partition-log.ts'
 
-/** A transaction as a produce request names it. */
+/** The transaction-related fields of a produce request. */
 export interface TransactionName {
   readonly transactionalId: string
   /** True if the client has already added the partition to the transaction. With KIP-890 the leader adds it. */
   readonly verifyOnly: boolean
-  /** Even a producer that the partition does not know must begin with sequence 0. */
+  /** True if a producer that is unknown to the partition must start at sequence 0. */
   readonly startsAtZero?: boolean
 }
 
-/** Asks the coordinator of a transaction. Resolves with why the producer may not write; never rejects. */
+/**
+ * Asks the transaction coordinator to add or verify the partition. Resolves with an error if the producer may not
+ * write. Never rejects.
+ */
 export type AddOrVerifyPartition = (
   name: TransactionName,
   producer: ProducerIdAndEpoch,
@@ -24,9 +28,11 @@ export type AddOrVerifyPartition = (
 
 type Admit = (refused: Fault | undefined) => void
 
-/** Watches for the end of a transaction while one of its batches waits. */
+/** Detects whether a transaction completes while one of its batches is waiting. */
 export interface TransactionGuard {
-  /** Call it once, in the turn of the append. Returns an error if the transaction has ended meanwhile. */
+  /**
+   * Call this once, in the same tick as the append. Returns an error if the transaction has completed in the meantime.
+   */
   release(): Fault | undefined
 }
 
@@ -39,11 +45,15 @@ interface Guarded extends ProducerIdAndEpoch {
   hasEnded: boolean
 }
 
-const LATE = fault('INVALID_TXN_STATE', 'the transaction ended before this batch was written', 'begin another one')
+const LATE = fault(
+  'INVALID_TXN_STATE',
+  'the transaction ended before this batch was written',
+  'begin a new transaction'
+)
 
 export class TransactionAdmission {
   readonly #log: Pick<PartitionLog, 'transactions' | 'producer'>
-  /** By producer id. */
+  /** The verifications in progress, keyed by producer ID. */
   readonly #asking = new Map<number, Asking>()
   readonly #guarded = new Set<Guarded>()
 
@@ -59,7 +69,10 @@ export class TransactionAdmission {
     )
   }
 
-  /** Calls `admit` later, in the order of the calls; it must not throw. Rejects when `ask` does. */
+  /**
+   * Calls `verify`, or joins a verification in progress, and then calls `admit` in FIFO order. `admit` must not throw.
+   * Rejects if `verify` rejects.
+   */
   async run(producer: ProducerIdAndEpoch, ask: () => Promise<Fault | undefined>, admit: Admit): Promise<void> {
     const { producerEpoch, producerId } = producer
     const known = this.#asking.get(producerId)
@@ -80,7 +93,7 @@ export class TransactionAdmission {
     }
   }
 
-  /** Every wait between the arrival of a transactional batch and its append needs a guard. */
+  /** Returns a guard, which is required for every wait between the arrival of a transactional batch and its append. */
   guard({ producerEpoch, producerId }: ProducerIdAndEpoch): TransactionGuard {
     const guarded: Guarded = { producerId, producerEpoch, hasEnded: false }
     this.#guarded.add(guarded)
@@ -92,9 +105,12 @@ export class TransactionAdmission {
     }
   }
 
-  /** A marker was appended. With the epoch of the producer itself it may overtake a batch that waits here. */
+  /**
+   * Called after a marker is appended. A marker that does not bump the producer epoch may have overtaken a waiting
+   * batch, which must then be rejected.
+   */
   ended({ producerEpoch, producerId }: ProducerIdAndEpoch, raisesEpoch: boolean): void {
-    // The log rejects batches of earlier epochs, and those of the raised epoch belong to the next transaction.
+    // The log rejects batches of earlier epochs, and batches of the bumped epoch belong to the next transaction.
     if (raisesEpoch) return
     for (const guarded of this.#guarded) {
       if (guarded.producerId === producerId && guarded.producerEpoch === producerEpoch) guarded.hasEnded = true

@@ -1,15 +1,15 @@
-// Readers that wait for news of one replica: followers' and consumers' streams, and long polls.
+// Notifies replication streams, consumer streams, long polls and coordinators of changes to one replica.
 
-/** Called inside the change itself: do the work in a later turn. */
+/** The callbacks run synchronously during the change, so schedule any substantial work for a later tick. */
 export interface Watcher {
-  /** The log end offset moved. */
+  /** Called when the log end offset advances. */
   appended?(): void
   highWatermarkMoved?(): void
-  /** The leader appended a transaction marker, which is not replicated yet. */
+  /** Called when the leader appends a transaction marker, before the marker is replicated. */
   markerAppended?(producerId: number, isCommitted: boolean): void
-  /** Old records were deleted. */
+  /** Called when old records are deleted. */
   logStartMoved?(): void
-  /** The replica no longer leads, or is gone. This is the last call. */
+  /** Called when the replica changes role, goes offline or is removed. No callback follows it. */
   lost?(code: number): void
 }
 
@@ -36,7 +36,7 @@ export class Watchers {
     for (const watcher of this.#all) watcher.logStartMoved?.()
   }
 
-  /** Tells all watchers and removes them. */
+  /** Notifies all watchers and removes them. */
   lost(code: number): void {
     const watchers = [...this.#all]
     this.#all.clear()

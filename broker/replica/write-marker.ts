@@ -1,4 +1,4 @@
-// Ends a transaction in a partition that this broker leads: appends its marker, which makes its records count or not.
+// Appends a commit or abort marker to a partition that this broker leads, which completes the transaction there.
 
 import { assert } from '../../src/base/assert.ts'
 import { fault, type Fault } from '../../src/base/error-code.ts'
@@ -21,11 +21,11 @@ export interface WantedMarker {
   readonly producerEpoch: number
   readonly coordinatorEpoch: number
   readonly isCommitted: boolean
-  /** The epoch is new with this marker: where the producer has it already, the marker is there. */
+  /** True if the marker bumps the producer epoch. If the log already has that epoch, the marker was already written. */
   readonly raisesEpoch: boolean
 }
 
-/** Resolves when the marker is replicated, or with why it is not. */
+/** Resolves with undefined once the marker is replicated, or with an error. */
 export async function writeMarker(
   deps: MarkerDependencies,
   wanted: WantedMarker,
@@ -73,7 +73,8 @@ function appendMarker(
       )
       if (!appended.ok) return Promise.resolve(appended.fault)
     } finally {
-      // Also after an internal error: a retry finds the marker in the log and does not get here.
+      // Notify even if `append` threw after writing, because a retry will find the marker in the log and skip this
+      // block.
       if (log.logEndOffset > endBefore) {
         partition.admission.ended(wanted, wanted.raisesEpoch)
         partition.watchers.markerAppended(producerId, isCommitted)
@@ -84,8 +85,8 @@ function appendMarker(
     woken: (code) =>
       code === 0 ? undefined : leadershipFault(deps.image(), partition.topicId, { ...wanted, leaderEpoch: -1 }, code),
     timedOut: () =>
-      fault('REQUEST_TIMED_OUT', `the replicas did not confirm the marker within ${timeoutMs} ms`, 'retry'),
-    queueFull: () => fault('THROTTLING_QUOTA_EXCEEDED', 'too many requests wait (max.parked.requests)', 'retry later')
+      fault('REQUEST_TIMED_OUT', `timed out after ${timeoutMs} ms waiting for the marker to be replicated`, 'retry'),
+    queueFull: () => fault('THROTTLING_QUOTA_EXCEEDED', leader.describeParkedLimit(), 'retry later')
   })
 }
 
@@ -98,17 +99,21 @@ function refusal({ index, leader, log, topic }: Partition, wanted: WantedMarker)
   if (known !== undefined && wanted.producerEpoch < known.epoch) {
     return fault(
       'INVALID_PRODUCER_EPOCH',
-      `a marker of epoch ${wanted.producerEpoch}: epoch ${known.epoch} has written to ${topic}-${index}`
+      `producer fenced: marker epoch ${wanted.producerEpoch} is older than ${known.epoch} in ${topic}-${index}`
     )
   }
   if (known !== undefined && wanted.coordinatorEpoch < known.coordinatorEpoch) {
     return fault(
       'TRANSACTION_COORDINATOR_FENCED',
-      `a marker of coordinator epoch ${wanted.coordinatorEpoch}: ` +
-        `epoch ${known.coordinatorEpoch} has written to ${topic}-${index}`
+      `transaction coordinator fenced: epoch ${wanted.coordinatorEpoch} is older than ` +
+        `${known.coordinatorEpoch} in ${topic}-${index}`
     )
   }
   return leader!.hasMinIsr && leader!.mayWait
     ? undefined
-    : fault('NOT_ENOUGH_REPLICAS', `${topic}-${index} has too few in-sync replicas: nothing was written`, 'retry')
+    : fault(
+        'NOT_ENOUGH_REPLICAS',
+        `${topic}-${index} has too few in-sync replicas or too many parked requests; nothing was written`,
+        'retry'
+      )
 }

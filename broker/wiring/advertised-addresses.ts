@@ -1,36 +1,36 @@
-// Decides which addresses a broker registers. Nobody can connect to a wildcard such as 0.0.0.0, so it is replaced:
-// here, or for Kafka listeners in each response (listener/kafka/endpoints.ts).
+// Determines the addresses that a broker advertises. Clients cannot connect to a wildcard such as 0.0.0.0, so it is
+// replaced, either here or, for Kafka listeners, in each response (see listener/kafka/endpoints.ts).
 
 import { isLoopback, isWildcard, parseAddress } from '../../src/base/address.ts'
 import { weirError } from '../../src/base/error-code.ts'
 import type { Logger } from '../../src/ports.ts'
 
-/** Each is host:port, as configured to be advertised or else as bound. */
+/** The host:port of each listener: the configured advertised address if there is one, otherwise the bound address. */
 export interface BrokerAddresses {
   readonly grpc: string
-  /** Empty when there is none. */
+  /** Empty if there is no HTTP endpoint. */
   readonly http: string
-  /** By listener name. */
+  /** The Kafka addresses, keyed by listener name. */
   readonly kafka: ReadonlyMap<string, string>
 }
 
-/** See src/os/local-host.ts. */
+/** Finds a local address that the given peers can reach. See src/os/local-host.ts. */
 export type FindLocalHost = (peers: readonly string[], allowIpv6: boolean) => Promise<string | undefined>
 
 export interface AdvertisingOptions {
-  /** host:port of each controller. */
+  /** The host:port of each controller. */
   readonly controllers: readonly string[]
   readonly findLocalHost: FindLocalHost
   readonly logger: Logger
 }
 
-/** Rejects with WeirError INVALID_CONFIG when other nodes could not reach this broker. */
+/** Replaces wildcard addresses. Rejects with INVALID_CONFIG if no address is found that other nodes can reach. */
 export async function advertisedAddresses(
   given: BrokerAddresses,
   options: AdvertisingOptions
 ): Promise<BrokerAddresses> {
   const grpc = await replaceWildcard(given.grpc, 'advertised', undefined, options)
-  // The whole cluster is on this machine then.
+  // A loopback gRPC address means that the whole cluster runs on this machine.
   if (isLoopback(grpc)) return { ...given, grpc }
   const { host } = parseAddress(grpc) ?? {}
   const kafka = new Map<string, string>()
@@ -43,7 +43,10 @@ export async function advertisedAddresses(
   return { grpc, kafka, http: await replaceWildcard(given.http, 'http', host, options) }
 }
 
-/** A listener on [::] accepts IPv4 as well; one on 0.0.0.0 does not accept IPv6. */
+/**
+ * Returns true if a wildcard listener accepts connections to `host`. [::] also accepts IPv4, but 0.0.0.0 does not
+ * accept IPv6.
+ */
 function canAccept(listenAddress: string, host: string | undefined): boolean {
   return host !== undefined && (listenAddress.startsWith('[') || !host.startsWith('['))
 }
@@ -63,8 +66,8 @@ async function replaceWildcard(
   if (host === undefined && !controllers.every((controller) => isLoopback(controller) || isWildcard(controller))) {
     throw weirError(
       'INVALID_CONFIG',
-      `cannot advertise ${address}, and found no network address to use instead`,
-      `set ${setting} to a host:port that others can reach`
+      `cannot advertise the wildcard address ${address}, and no network address was found to use instead`,
+      `set ${setting} to a host:port that other nodes and clients can reach`
     )
   }
   const advertised = `${host ?? '127.0.0.1'}:${port}`

@@ -1,5 +1,5 @@
-// Compaction's work on files in a thread of its own. The thread begins with the first log to compact and ends after the
-// last one of a round, which frees all its memory.
+// Runs the file I/O of log compaction in a worker thread. The thread starts with the first log of a compaction round
+// and exits after the last one, which frees all of its memory.
 
 import { nodeDisk } from '../../src/os/node-disk.ts'
 import { systemClock, systemRandom, systemTimers } from '../../src/os/system.ts'

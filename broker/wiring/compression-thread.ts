@@ -1,4 +1,4 @@
-// Compresses batches in a thread of its own, which begins with the first batch.
+// Recompresses batches in a worker thread, which is started on first use.
 
 import { CalledThread, serveThread } from '../../src/os/thread.ts'
 import { codecByName, type Codec } from '../../src/records/compression.ts'
@@ -15,13 +15,13 @@ export function compressionThread(): RecompressBatch {
   let thread: CalledThread | undefined
   return async (batch, codec, level) => {
     if (thread === undefined || thread.hasEnded) thread = new CalledThread(import.meta.url)
-    // A view would take the whole request that it is part of to the thread.
+    // Copy the batch, because sending a view to the thread would clone the whole request buffer.
     const copy = new Uint8Array(batch)
     return (await thread.call('recompress', { batch: copy, codec, level } satisfies Request)) as Uint8Array
   }
 }
 
-/** The same on the event loop of the caller. */
+/** Recompresses a batch on the caller's event loop instead of in a worker thread. */
 export const recompressHere: RecompressBatch = (batch, codec, level) =>
   Promise.resolve(recompressBatch(batch, codecByName(codec)!, level))
 

@@ -1,5 +1,5 @@
-// A partition of an internal topic, as its coordinator uses it: the same log, replication and high watermark as for
-// records of clients.
+// Adapts a partition of an internal topic for use by its coordinator. Coordinator records use the same log, replication
+// and high watermark as client records.
 
 import { ErrorCode, fault, ok, refuse, refuseWith, WeirError, type Fault } from '../../src/base/error-code.ts'
 import { NODE } from '../../src/base/principal.ts'
@@ -11,11 +11,11 @@ import { Leadership, type LeadershipDependencies } from '../replica/leadership-c
 import type { Partition } from '../replica/partition.ts'
 
 const READ_BYTES = 1024 * 1024
-/** How long a broker may take to tell the leader epoch that it knows, ms. */
+/** The timeout for asking another broker for its leader epoch. */
 const EPOCH_TIMEOUT_MS = 500
-const NOT_LEADER = fault('NOT_LEADER_OR_FOLLOWER', 'this broker no longer leads the partition')
+const NOT_LEADER = fault('NOT_LEADER_OR_FOLLOWER', 'this broker is no longer the leader of the partition')
 
-/** `partition` leads now. What this returns is good for this leader epoch only. */
+/** This broker must be the leader of `partition`. The result is valid only for the current leader epoch. */
 export function ledPartition(partition: Partition, deps: LeadershipDependencies): CoordinatorLog {
   const { index, leader, leaderEpoch, log } = partition
   const leadership = new Leadership(deps, partition)
@@ -24,8 +24,8 @@ export function ledPartition(partition: Partition, deps: LeadershipDependencies)
     if (leader.hasMinIsr && leader.mayWait) return undefined
     return fault(
       'NOT_ENOUGH_REPLICAS',
-      `${partition.topic}-${index} has too few in-sync replicas, or too many ` +
-        'requests wait for them: nothing was written'
+      `${partition.topic}-${index} has too few in-sync replicas (min.insync.replicas), or too many ` +
+        'requests are waiting for replication (max.parked.requests); nothing was written'
     )
   }
   return {
@@ -44,7 +44,7 @@ export function ledPartition(partition: Partition, deps: LeadershipDependencies)
       try {
         return await log.read({ offset, endOffset: log.logEndOffset, maxBytes: READ_BYTES, atLeastOneBatch: true })
       } catch (error) {
-        // The coordinator reads again until the records are repaired.
+        // The coordinator retries the read until the records are repaired.
         if (error instanceof CorruptRangeError) return { bytes: new Uint8Array(0), nextOffset: offset }
         throw error
       }
@@ -56,7 +56,7 @@ export function ledPartition(partition: Partition, deps: LeadershipDependencies)
       if (batch.length > bytesMax) {
         return refuse(
           'RECORD_LIST_TOO_LARGE',
-          `${batch.length} bytes for ${partition.topic}-${index}: at most max.message.bytes=${bytesMax}`
+          `a batch of ${batch.length} bytes for ${partition.topic}-${index} exceeds max.message.bytes=${bytesMax}`
         )
       }
       const appended = leader!.append(batch)
@@ -66,7 +66,7 @@ export function ledPartition(partition: Partition, deps: LeadershipDependencies)
       if (partition.leader === leader) return leader!.awaitHighWatermark(endOffset, wake)
       wake(NOT_LEADER.code)
       return () => {
-        /* woken at once */
+        /* The request was completed synchronously. */
       }
     },
     confirmLeadership: () => leadership.confirm(),
@@ -76,7 +76,7 @@ export function ledPartition(partition: Partition, deps: LeadershipDependencies)
   }
 }
 
-/** Asks other brokers which leader epoch they know. */
+/** Returns a function that asks another broker for the latest leader epoch that it knows for a partition. */
 export function epochKnownBy(calls: BrokerCalls): LeadershipDependencies['epochKnownBy'] {
   return async (brokerId, { index: partition, topicId }) => {
     try {
@@ -92,7 +92,7 @@ export function epochKnownBy(calls: BrokerCalls): LeadershipDependencies['epochK
       return leaderEpoch < 0 ? undefined : leaderEpoch
     } catch (error) {
       if (!(error instanceof WeirError)) throw error
-      // A broker of an older release does not have the method. Nothing can be learnt from it.
+      // Older releases do not support this method. Such a broker is treated as knowing no newer epoch.
       return error.code === ErrorCode.UNSUPPORTED_VERSION ? -1 : undefined
     }
   }

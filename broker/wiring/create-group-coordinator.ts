@@ -1,4 +1,4 @@
-// Builds the group coordinator of a broker, and the topic where it keeps its state, from the broker's configuration.
+// Creates the group coordinator runtime and the definition of its internal topic from the broker configuration.
 
 import type { Access } from '../../src/access/authorizer.ts'
 import type { BrokerConfig } from '../../src/config/keys.ts'
@@ -53,8 +53,9 @@ export function groupRuntime(
 }
 
 /**
- * `__consumer_offsets` as this broker makes it. It keeps the default of min.insync.replicas: a committed offset is on
- * the disk of every in-sync replica before it is acknowledged, and groups go on while one broker is left.
+ * Returns the definition of `__consumer_offsets`. The topic keeps the default min.insync.replicas, so a committed
+ * offset is on the disk of every in-sync replica before it is acknowledged, and groups stay available with only one
+ * broker left.
  */
 export function offsetsTopic(config: BrokerConfig): MissingTopic {
   return {

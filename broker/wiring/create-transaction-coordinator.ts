@@ -1,4 +1,4 @@
-// Builds the coordinator of transactions, and the topic where it keeps its state, from the configuration of a broker.
+// Creates the transaction coordinator runtime and the definition of its internal topic from the broker configuration.
 
 import { ErrorCode, ok, refuseWith, WeirError, type Result } from '../../src/base/error-code.ts'
 import { NODE } from '../../src/base/principal.ts'
@@ -64,12 +64,12 @@ async function newProducerId(producerIds: ProducerIdManager): Promise<Result<num
     return ok(await producerIds.next(NODE, PRODUCER_ID_TIMEOUT_MS))
   } catch (error) {
     if (!(error instanceof WeirError)) throw error
-    // Clients ask again after this one.
+    // Use an error code that clients retry.
     return refuseWith({ ...error.fault(), code: ErrorCode.COORDINATOR_NOT_AVAILABLE })
   }
 }
 
-/** `__transaction_state` as this broker makes it. See `offsetsTopic`. */
+/** Returns the definition of `__transaction_state`. See also `offsetsTopic`. */
 export function transactionsTopic(config: BrokerConfig): MissingTopic {
   return {
     name: TRANSACTIONS_TOPIC,

@@ -1,4 +1,4 @@
-// Measures how far behind the groups of this broker are, for /metrics.
+// Exports consumer lag metrics for the groups that this broker coordinates.
 
 import { NODE } from '../../src/base/principal.ts'
 import { ErrorBoundary, type BoundaryDependencies } from '../../src/error-boundary.ts'
@@ -9,9 +9,9 @@ import type { GroupCoordinator } from '../group/group-coordinator.ts'
 
 const INTERVAL_MS = 10_000
 const CALL_TIMEOUT_MS = 5_000
-/** More groups would be more figures than Prometheus likes; the others are in `weir group describe`. */
+/** Limits the number of time series. The lag of any further groups is available from `weir group describe`. */
 const GROUPS_MAX = 1_000
-/** In one request. */
+/** The maximum number of partitions whose lag is requested in one measurement. */
 const PARTITIONS_MAX = 10_000
 const RECORDS = 'weir_group_lag_records'
 const AGE = 'weir_group_lag_ms'
@@ -60,7 +60,7 @@ export class GroupLagMetrics {
     if (this.#timer !== undefined) this.#deps.timers.cancel(this.#timer)
   }
 
-  /** Once. Groups and topics that are gone lose their figures. */
+  /** Updates the gauges once, and removes the gauges of groups and topics that no longer exist. */
   async measure(): Promise<void> {
     const { metrics } = this.#deps
     const lags = [...(await this.#lags()).values()]
@@ -72,7 +72,7 @@ export class GroupLagMetrics {
     this.#shown = lags.map(({ labels }) => labels)
   }
 
-  /** The sum of the records and the greatest age, by group and topic. */
+  /** Returns the total lag in records and the maximum lag in time, for each group and topic. */
   async #lags(): Promise<ReadonlyMap<string, Lag>> {
     const { brokerCalls, clock } = this.#deps
     const committed = await this.#committed()

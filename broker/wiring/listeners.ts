@@ -117,7 +117,7 @@ function limitConnections(config: BrokerConfig, { disk, logger }: Ports): Broker
   const maxConnections = config['max.connections']
   const connections = capConnections(openFilesMax, maxConnections)
   if (connections === maxConnections) return config
-  logger.warn('the limit of open files (ulimit -n) allows fewer Kafka clients than max.connections', {
+  logger.warn('lowering max.connections to fit the open file limit (ulimit -n)', {
     openFilesMax,
     maxConnections,
     connections

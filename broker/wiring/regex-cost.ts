@@ -1,15 +1,15 @@
-// Estimates from its text what a regular expression costs to compile. The engine reports a size only afterwards, and
-// takes a second for some expressions of 1,000 characters.
+// Estimates the cost of compiling a regular expression from its source text. The engine reports the program size only
+// after compiling, which takes a second for some expressions of 1,000 characters.
 
 export interface RegexCost {
-  /** Characters and character classes after all counted repetitions are expanded. */
+  /** The number of characters and character classes after expanding all counted repetitions. */
   readonly expandedLength: number
-  /** Unicode classes and ranges beyond ASCII, each of which can take milliseconds. */
+  /** The number of Unicode classes and non-ASCII ranges. Each can take milliseconds to compile. */
   readonly unicodeSets: number
 }
 
 const ESCAPE = String.raw`\\[pPx]\{[^}]*\}|\\[pP].|\\.`
-/** One element of RE2's syntax. Invalid expressions need no exact estimate, since the parser rejects them. */
+/** Matches one token of RE2 syntax. Invalid expressions need no exact estimate, because the parser rejects them. */
 const TOKEN = new RegExp(
   [
     String.raw`\\Q(?<quoted>.*?)(?:\\E|$)`,
@@ -25,17 +25,17 @@ const TOKEN = new RegExp(
 const UNICODE_SET = /\\[pP]|-(?:\\x\{|[\u0080-\uffff])/g
 
 export function estimateRegexCost(text: string): RegexCost {
-  /** Expanded length before each open group. */
+  /** The expanded length at the start of each open group. */
   const groupStarts: number[] = []
   let length = 0
-  /** Expanded length of what a repetition at this point applies to. */
+  /** The expanded length of the element that a repetition at this position would apply to. */
   let operand = 0
   for (const { 0: token, groups } of text.matchAll(TOKEN)) {
     const { ignored, max, min, open, quoted } = groups!
     if (ignored !== undefined || quoted === '') continue
     if (open !== undefined) groupStarts.push(length)
     else if (token === ')') {
-      // The group itself counts too, so that an empty one is not free.
+      // Count the group itself too, so that an empty group has a cost.
       operand = ++length - (groupStarts.pop() ?? 0)
     } else if (min !== undefined) {
       const added = operand * Math.max(Math.min(Number(max ?? min), Number.MAX_SAFE_INTEGER) - 1, 0)

@@ -1,4 +1,4 @@
-// What protects a broker: who may log in, what users may do, and how much they may use.
+// Creates a broker's authentication, authorization and quota components.
 
 import { createAuthorizer, createOpenAccess } from '../../src/access/access.ts'
 import { AuditLog } from '../../src/access/audit.ts'
@@ -15,12 +15,12 @@ import type { MetadataLoader } from '../cluster/metadata-loader.ts'
 export interface Security {
   readonly access: Access
   readonly quotas: Quotas
-  /** Undefined when nobody needs to log in. */
+  /** Undefined if authentication is disabled. */
   readonly authenticator: Authenticator | undefined
   readonly authorizeHttpRequest: HttpAuthorizer
 }
 
-/** Its rules are those in the metadata, and change with them. */
+/** Credentials, ACLs and quotas come from the cluster metadata, and changes to them take effect immediately. */
 export function securityOf(config: BrokerConfig, ports: Ports, metadata: MetadataLoader): Security {
   const image = () => metadata.image
   const audit = new AuditLog(ports)

@@ -1,5 +1,5 @@
-// Regular expressions of clients, in RE2's syntax, as in Kafka. The engine takes linear time, and the size of an
-// expression is limited, so nobody can hold up the broker with one.
+// Compiles the regular expressions of topic subscriptions. As in Kafka, they use RE2 syntax. Matching takes linear time
+// and the size of an expression is limited, so a client cannot stall the broker with one.
 
 import { createRequire } from 'node:module'
 
@@ -10,29 +10,31 @@ import type { TopicPattern } from '../group/consumer/regex-subscriptions.ts'
 import { estimateRegexCost } from './regex-cost.ts'
 
 const LENGTH_MAX = 1_000
-/** Instructions of the compiled expression. */
+/** The maximum number of instructions in a compiled expression. */
 const STEPS_MAX = 1_000
-/** Far above `STEPS_MAX`, because the compiler merges alternatives. */
+/** This limit is far above `STEPS_MAX`, because the compiler merges alternatives. */
 const EXPANDED_LENGTH_MAX = 20_000
 const UNICODE_SETS_MAX = 16
+const FEWER_REPETITIONS = 'use smaller repetition counts'
 
-// Loaded with the first expression, to keep the start of a broker fast.
+// The engine is loaded on first use, to keep broker startup fast.
 const require = createRequire(import.meta.url)
 let engine: typeof Re2 | undefined
 
 export function compileTopicPattern(text: string): Result<TopicPattern> {
-  if (text.length > LENGTH_MAX) return refuseWith(invalid(`${text.length} characters: at most ${LENGTH_MAX}`))
+  if (text.length > LENGTH_MAX)
+    return refuseWith(invalid(`it has ${text.length} characters, but the limit is ${LENGTH_MAX}`))
   const { expandedLength, unicodeSets } = estimateRegexCost(text)
   if (expandedLength > EXPANDED_LENGTH_MAX) {
     return refuseWith(
-      invalid(`its repetitions expand to ${expandedLength} characters: at most ${EXPANDED_LENGTH_MAX}`, 'repeat less')
+      invalid(`it expands to ${expandedLength} characters, but the limit is ${EXPANDED_LENGTH_MAX}`, FEWER_REPETITIONS)
     )
   }
   if (unicodeSets > UNICODE_SETS_MAX) {
     return refuseWith(
       invalid(
-        `${unicodeSets} Unicode classes and ranges: at most ${UNICODE_SETS_MAX}`,
-        'topic names have only ASCII characters'
+        `it has ${unicodeSets} Unicode classes and ranges, but the limit is ${UNICODE_SETS_MAX}`,
+        'topic names contain only ASCII characters'
       )
     )
   }
@@ -42,13 +44,13 @@ export function compileTopicPattern(text: string): Result<TopicPattern> {
     const steps = compiled.programSize()
     return steps <= STEPS_MAX
       ? ok({ steps, matches: (name) => compiled.testExact(name) })
-      : refuseWith(invalid(`it takes ${steps} steps: at most ${STEPS_MAX}`, 'repeat less'))
+      : refuseWith(invalid(`it compiles to ${steps} instructions, but the limit is ${STEPS_MAX}`, FEWER_REPETITIONS))
   } catch (error) {
     if (!(error instanceof engine.RE2JSException)) throw error
     return refuseWith(invalid(error.message))
   }
 }
 
-function invalid(reason: string, then = 'use the syntax of RE2, without look-ahead and back references'): Fault {
-  return fault('INVALID_REGULAR_EXPRESSION', `the subscription's regular expression is invalid: ${reason}`, then)
+function invalid(reason: string, hint = 'use RE2 syntax, without lookahead or backreferences'): Fault {
+  return fault('INVALID_REGULAR_EXPRESSION', `the subscription's regular expression is invalid: ${reason}`, hint)
 }
