@@ -133,14 +133,12 @@ export class PartitionLeader {
     return !this.#produces.isFull
   }
 
-/**
- * Returns the error message for a request that cannot be parked. */
- * describeParkedLimit(): string {
- * const { parkedMax } = this.#deps
- * return `${parkedMax} requests are already waiting on this broker (max.parked.requests=${parkedMax})`
- * }
- *
- */
+  /** Returns the error message for a request that cannot be parked. */
+  describeParkedLimit(): string {
+    const { parkedMax } = this.#deps
+    return `${parkedMax} requests are already waiting on this broker (max.parked.requests=${parkedMax})`
+  }
+
   start(): void {
     this.#deps.unsettled.add(this)
     this.advanceHighWatermark()

@@ -1,4 +1,4 @@
-// The addresses that a broker registers, with faked network interfaces.
+// Tests the addresses that a broker advertises, using fake network interfaces.
 
 import { expect } from 'chai'
 
@@ -27,7 +27,7 @@ async function advertise(grpc: string, kafka: string, localHost: string | undefi
 }
 
 describe('advertised addresses', () => {
-  it('replace every notation of a gRPC wildcard, and keep the port', async () => {
+  it('replace every form of a gRPC wildcard and keep the port', async () => {
     for (const host of ['0.0.0.0', '0', '[::]', '[::0]', '[0:0:0:0:0:0:0:0]']) {
       expect(await advertise(`${host}:1`, `${host}:2`, '10.0.0.5')).to.deep.equal(['10.0.0.5:1', `${host}:2`])
     }
@@ -42,11 +42,11 @@ describe('advertised addresses', () => {
     expect(await advertise('127.0.0.1:1', '0.0.0.0:2', '10.0.0.5')).to.deep.equal(['127.0.0.1:1', '0.0.0.0:2'])
   })
 
-  it('fall back to loopback only when the controllers are there too', async () => {
+  it('fall back to loopback only when the controllers are on loopback too', async () => {
     expect(await advertise('0.0.0.0:1', 'k:2', undefined, 'localhost:7101')).to.deep.equal(['127.0.0.1:1', 'k:2'])
     expect(await failureOf(advertise('0.0.0.0:1', 'k:2', undefined))).to.include({
       name: 'INVALID_CONFIG',
-      hint: 'set advertised to a host:port that others can reach'
+      hint: 'set advertised to a host:port that other nodes and clients can reach'
     })
   })
 })

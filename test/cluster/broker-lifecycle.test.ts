@@ -1,4 +1,4 @@
-// A broker registers, sends heartbeats, changes the controller when it must, and drains.
+// Tests broker registration, heartbeats, controller failover and draining.
 
 import { expect } from 'chai'
 
@@ -16,13 +16,13 @@ import { FakeTime } from '../support/fake-time.ts'
 
 const HEARTBEAT_MS = 100
 
-/** Answers registrations and heartbeats as the test says. */
+/** A fake controller whose responses to registrations and heartbeats are set by the test. */
 class Controller {
   readonly id: number
   readonly heartbeats: WatchRequest[] = []
   registrations = 0
   refusal: Fault | undefined
-  /** What each heartbeat is answered with; undefined: silence. */
+  /** The response to each heartbeat, or undefined to send none. */
   answer: Partial<WatchResponse> | undefined = { fenced: false }
   #stream: MessageStream<WatchResponse, WatchRequest> | undefined
 
@@ -79,7 +79,7 @@ async function bench(addressOf = (id: number) => `c${id}`) {
   for (const controller of controllers) await controller.listen(network)
   const states: string[] = []
   const refusals: string[] = []
-  /** Time that has passed for the broker while no timer could fire. */
+  /** Time that has elapsed while the broker's event loop was blocked, so that no timer fired. */
   const busy = { ms: 0 }
   const lifecycle = new BrokerLifecycle({
     clock: { monotonicMs: () => time.monotonicMs() + busy.ms, wallMs: () => time.wallMs() },
@@ -121,7 +121,7 @@ async function bench(addressOf = (id: number) => `c${id}`) {
 }
 
 describe('broker lifecycle', () => {
-  it('registers once, is active when the controller says so, and sends heartbeats', async () => {
+  it('registers once, becomes active when unfenced, and sends heartbeats', async () => {
     const { first, lifecycle, states, time } = await bench()
     first.answer = { fenced: true }
     await time.advance(50)
@@ -137,7 +137,7 @@ describe('broker lifecycle', () => {
     lifecycle.close()
   })
 
-  it('sends a heartbeat from within long work when its timer is overdue, and only then', async () => {
+  it('sends a heartbeat during long synchronous work only when one is overdue', async () => {
     const { busy, first, lifecycle, time } = await bench()
     await time.advance(50)
     const before = first.heartbeats.length
@@ -149,7 +149,7 @@ describe('broker lifecycle', () => {
     lifecycle.close()
   })
 
-  it('leaves a controller that is silent for four heartbeats, and keeps its registration', async () => {
+  it('switches controllers after four unanswered heartbeats and keeps its registration', async () => {
     const { first, lifecycle, second, time } = await bench()
     await time.advance(50)
     first.answer = undefined
@@ -160,7 +160,7 @@ describe('broker lifecycle', () => {
     lifecycle.close()
   })
 
-  it('says in its heartbeats when responses have been missing for more than two intervals', async () => {
+  it('reports in its heartbeats that responses have been missing for more than two intervals', async () => {
     const { first, lifecycle, time } = await bench()
     await time.advance(HEARTBEAT_MS * 1.5)
     const missesResponses = () => first.heartbeats.at(-1)!.missesResponses
@@ -176,7 +176,7 @@ describe('broker lifecycle', () => {
     lifecycle.close()
   })
 
-  it('logs each controller address that it cannot reach at once, and again every 30 s', async () => {
+  it('logs each unreachable controller address immediately and then every 30 s', async () => {
     const { lifecycle, logger, time } = await bench((id) => `mistyped${id}`)
     const logged = () =>
       logger.lines
@@ -189,7 +189,7 @@ describe('broker lifecycle', () => {
     lifecycle.close()
   })
 
-  it('follows the hint of a standby to the active controller', async () => {
+  it("follows a standby controller's hint to the active controller", async () => {
     const { first, lifecycle, second, time } = await bench()
     first.answer = {
       status: statusOf({
@@ -202,7 +202,7 @@ describe('broker lifecycle', () => {
     lifecycle.close()
   })
 
-  it('registers again when its registration is no longer the newest', async () => {
+  it('re-registers when its broker epoch is stale', async () => {
     const { first, lifecycle, time } = await bench()
     await time.advance(50)
     first.send({ status: statusOf(fault('STALE_BROKER_EPOCH', 'registered again')) })
@@ -211,7 +211,7 @@ describe('broker lifecycle', () => {
     lifecycle.close()
   })
 
-  it('reports an unreachable broker at once, and to the next controller if this one did not answer', async () => {
+  it('reports an unreachable broker immediately, and again to the next controller if there was no response', async () => {
     const { first, lifecycle, second, time } = await bench()
     await time.advance(50)
     first.answer = undefined
@@ -223,7 +223,7 @@ describe('broker lifecycle', () => {
     lifecycle.close()
   })
 
-  it('drains until the controller lets it go, or its time is over', async () => {
+  it('drains until the controller allows shutdown or the timeout expires', async () => {
     for (const letsGo of [true, false]) {
       const { first, lifecycle, time } = await bench()
       await time.advance(50)
@@ -236,7 +236,7 @@ describe('broker lifecycle', () => {
     }
   })
 
-  it('gives up only for a refusal that lasts', async () => {
+  it('gives up only when the rejection is permanent', async () => {
     const { first, lifecycle, refusals, states, time } = await bench()
     first.refusal = fault('REQUEST_TIMED_OUT', 'busy')
     await time.advance(100)

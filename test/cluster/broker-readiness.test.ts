@@ -1,4 +1,4 @@
-// When a broker is ready for traffic.
+// Tests when a broker reports that it is ready for traffic.
 
 import { expect } from 'chai'
 
@@ -27,7 +27,7 @@ function setUp(heartbeatMs = 100) {
 }
 
 describe('broker readiness', () => {
-  it('is lost after 2 s without a controller, and returns with the controller', async () => {
+  it('is lost after 2 s without a controller and regained when the controller responds', async () => {
     const { changes, lifecycle, readiness, time } = setUp()
     await time.advance(2_000)
     expect(readiness.current).to.deep.equal({ state: 'active', ready: true })
@@ -38,7 +38,7 @@ describe('broker readiness', () => {
     expect(changes).to.deep.equal([true, false, true])
   })
 
-  it('is kept while no other broker has a controller either, unless this one is fenced', async () => {
+  it('is kept while no other broker can reach a controller, unless this broker is fenced', async () => {
     const { changes, lifecycle, peers, readiness, time } = setUp()
     await time.advance(1_500)
     expect(readiness.isWithoutController).to.equal(true)
@@ -49,7 +49,7 @@ describe('broker readiness', () => {
     expect(readiness.current).to.deep.equal({ state: 'fenced', ready: false })
   })
 
-  it('allows for a long heartbeat interval', async () => {
+  it('uses a longer timeout when the heartbeat interval is long', async () => {
     const { readiness, time } = setUp(5_000)
     await time.advance(20_000)
     expect(readiness.current.ready).to.equal(true)

@@ -1,4 +1,4 @@
-// Metadata of any size reach a broker in small messages, from real controllers.
+// Tests that real controllers deliver metadata of any size to a broker in small messages.
 
 import { expect } from 'chai'
 
@@ -13,18 +13,20 @@ import { FakeTime } from '../support/fake-time.ts'
 
 const MESSAGE_BYTES_MAX = 300_000
 
-describe('metadata in parts', () => {
+describe('metadata split into parts', () => {
   let bench: ControllerBench
-  /** Of the topics, as a broker that does not accept parts has them. */
+  /** The topic metadata as received by a broker that does not accept parts. */
   let expectedHash = ''
   let wholeBytes = 0
-  /** What a broker got that was there when the topics were created, and one that started later. */
+  /**
+   * The responses received by a broker that was running when the topics were created, and by one that started later.
+   */
   let deltas: readonly WatchResponse[]
   let image: readonly WatchResponse[]
 
   const bytesOf = (response: WatchResponse) => methods.brokerLink.watch.encodeResponse(response).length
 
-  /** Returns the responses that the feed sends from now on to a broker without metadata. */
+  /** Opens a feed as a broker without metadata, and returns the array in which its responses are collected. */
   function watch(brokerEpoch: number): WatchResponse[] {
     const responses: WatchResponse[] = []
     const stream = bench.network.node('new').dial(bench.activeNode!.address).open(methods.brokerLink.watch)
@@ -86,7 +88,7 @@ describe('metadata in parts', () => {
 
   after(() => bench.stop())
 
-  it('shows for how long a change is being applied', async () => {
+  it('reports how long the current change has been applying', async () => {
     const time = new FakeTime()
     const loader = new MetadataLoader(new FakeLogger(), time)
     const applied = deferred<void>()
@@ -100,28 +102,28 @@ describe('metadata in parts', () => {
     expect(loader.publishingMs).to.equal(0)
   })
 
-  it('a starting broker gets the image in bounded messages', async () => {
+  it('sends the image to a starting broker in bounded messages', async () => {
     expect(Math.max(...image.map(bytesOf))).to.be.below(MESSAGE_BYTES_MAX)
     expect(imageHash((await load(image)).loader.image)).to.equal(expectedHash)
   })
 
-  it('a running broker gets a large change in bounded messages', async () => {
+  it('sends a large change to a running broker in bounded messages', async () => {
     expect(Math.max(...deltas.map(bytesOf))).to.be.below(MESSAGE_BYTES_MAX)
     expect(imageHash((await load(deltas)).loader.image)).to.equal(expectedHash)
   })
 
-  it('a broker of an earlier release gets each change whole', () => {
+  it('sends each change in one message to a broker of an earlier release', () => {
     expect(wholeBytes).to.be.above(MESSAGE_BYTES_MAX)
   })
 
-  it('nothing is published before the last part, and a new stream starts over', async () => {
+  it('publishes nothing before the last part, and starts over on a new stream', async () => {
     const { loader } = await load(image.slice(0, 2))
     expect([loader.receivedOffset, loader.publishedOffset]).to.deep.equal([-1, -1])
     await load(image, loader)
     expect(imageHash(loader.image)).to.equal(expectedHash)
   })
 
-  it('a missing part is a gap', async () => {
+  it('treats a missing part as a gap', async () => {
     for (const missing of [0, 1]) {
       const { isAccepted, loader } = await load(image.filter((_, index) => index !== missing))
       expect([isAccepted, loader.publishedOffset]).to.deep.equal([false, -1])

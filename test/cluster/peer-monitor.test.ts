@@ -1,4 +1,4 @@
-// Which other brokers a broker counts as disconnected.
+// Tests how a broker detects that it is disconnected from other brokers.
 
 import { expect } from 'chai'
 
@@ -10,7 +10,7 @@ import { FakeNetwork } from '../support/fake-network.ts'
 import { FakeLogger, FakeMetrics } from '../support/fake-ports.ts'
 import { FakeTime } from '../support/fake-time.ts'
 
-/** Two brokers. Neither listens or pings yet. */
+/** Creates two brokers that are not listening or sending pings yet. */
 function twoBrokers() {
   const time = new FakeTime()
   const network = new FakeNetwork(time)
@@ -56,7 +56,7 @@ async function connectedBrokers() {
 }
 
 describe('peer monitor', () => {
-  it('reports a cut at both ends after about a second, and its end', async () => {
+  it('reports a network partition on both sides after about a second, and reports its recovery', async () => {
     const { first, network, second, time } = await connectedBrokers()
     network.cut('h1:1', 'h2:1')
     await time.advance(900)
@@ -71,7 +71,7 @@ describe('peer monitor', () => {
     ])
   })
 
-  it('logs a cut, and counts the disconnected brokers while it lasts', async () => {
+  it('logs a network partition and counts the disconnected brokers while it lasts', async () => {
     const { first, network, time } = await connectedBrokers()
     network.cut('h1:1', 'h2:1')
     await time.advance(1_300)
@@ -82,7 +82,7 @@ describe('peer monitor', () => {
     expect(first.metrics.gauges.get('weir_disconnected_brokers')).to.equal(0)
   })
 
-  it('knows that the other brokers have no controller only while they say so', async () => {
+  it('reports that the other brokers have no controller only while their responses say so', async () => {
     const { first, network, time, withoutController } = await connectedBrokers()
     expect(first.monitor.areAllWithoutController).to.equal(false)
     withoutController.add(2)
@@ -93,7 +93,7 @@ describe('peer monitor', () => {
     expect(first.monitor.areAllWithoutController).to.equal(false)
   })
 
-  it('reports at both ends when only one broker accepts no connections', async () => {
+  it('reports a disconnection on both sides when only one broker stops accepting connections', async () => {
     const { first, second, time } = twoBrokers()
     await second.listen()
     first.start()
@@ -102,14 +102,14 @@ describe('peer monitor', () => {
     expect([first.changes, second.changes]).to.deep.equal([[[2]], [[1]]])
   })
 
-  it('does not count the time in which its own event loop was blocked', async () => {
+  it('does not count time during which its own event loop was blocked', async () => {
     const { first, time } = await connectedBrokers()
     time.standStill(10_000)
     await time.advance(2_000)
     expect(first.changes).to.deep.equal([])
   })
 
-  it('never reports a broker of a release without pings', async () => {
+  it('never reports a broker whose release does not support pings', async () => {
     const { first, second, time } = twoBrokers()
     await second.listen([])
     first.start()
@@ -117,7 +117,7 @@ describe('peer monitor', () => {
     expect(first.changes).to.deep.equal([])
   })
 
-  it('closes the streams of other brokers when it closes, so that the listener need not wait for them', async () => {
+  it('closes incoming ping streams on close, so that the listener does not wait for them', async () => {
     const { first, network, time } = await connectedBrokers()
     const pings = network.node('h3:1').dial('h1:1').open(methods.replica.ping)
     let isClosed = false
@@ -135,7 +135,7 @@ describe('peer monitor', () => {
     expect(isClosed).to.equal(true)
   })
 
-  it('starts afresh with a broker that has registered again', async () => {
+  it('resets the state of a broker that has re-registered', async () => {
     const { cluster, first, time } = twoBrokers()
     first.start()
     await time.advance(2_000)

@@ -206,7 +206,7 @@ describe('bad input at the gRPC door', () => {
         },
         TIMEOUT_MS
       )
-      says(partitions[0]!.status!, ErrorCode.INVALID_TIMESTAMP, 'expected -1 to')
+      says(partitions[0]!.status!, ErrorCode.INVALID_TIMESTAMP, 'expected a value from -1 to')
       expect(partitions[1]!.status!.code).to.equal(0)
     }
   })

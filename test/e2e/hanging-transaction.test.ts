@@ -71,7 +71,7 @@ describe('a hanging transaction', () => {
       )
     await write('committed', async () => {
       const { producerId } = await weir.admin.describeTransaction('id')
-      for (const error of await abortErrors(producerId)) expect(error).to.contain('is known to its coordinator')
+      for (const error of await abortErrors(producerId)) expect(error).to.contain('its coordinator still tracks it')
     })
     await untilComplete()
     const { producerEpoch, producerId } = await weir.admin.describeTransaction('id')

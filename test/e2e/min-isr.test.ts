@@ -41,7 +41,7 @@ describe('min.insync.replicas=2', () => {
     expect(impatient.ackedCount).to.equal(0)
     expect(impatient.failures).to.not.have.length(0)
     for (const { code } of impatient.failures) expect(code).to.equal(ErrorCode.REQUEST_TIMED_OUT)
-    expect(impatient.failures[0]!.message).to.contain('min.insync.replicas is 2')
+    expect(impatient.failures[0]!.message).to.contain('min.insync.replicas=2')
     const once = stage.weir.producer({ deliveryTimeoutMs: 300, requestTimeoutMs: 200, idempotent: false })
     const refused = await once.send({ topic, partition: 0, key: 'x', value: 'y' }).catch((error: unknown) => error)
     expect((refused as Error).message).to.contain('nothing was written')

@@ -134,13 +134,13 @@ describe('the cost of a regular expression', () => {
       `(${'a'.repeat(900)})(?i){1000}`,
       `(${'a'.repeat(900)})\\Q\\E{1000}`
     ])
-      expect(reasonFor(text), text).to.match(/expand to \d+ characters: at most 20000/)
+      expect(reasonFor(text), text).to.match(/expands to \d+ characters, but the limit is 20000/)
     for (const text of [
       `(?i)${'[B-\u{1e942}]'.repeat(100)}`,
       `(?i)${'[B-\\x{1e942}]'.repeat(50)}`,
       '\\PL|'.repeat(200)
     ]) {
-      expect(reasonFor(text)).to.match(/Unicode classes and ranges: at most 16/)
+      expect(reasonFor(text)).to.match(/Unicode classes and ranges, but the limit is 16/)
     }
   })
 

@@ -1,4 +1,4 @@
-// Batches that are stored with another codec than they were sent with.
+// Tests the recompression of batches for topics that set compression.type.
 
 import { expect } from 'chai'
 
@@ -24,7 +24,7 @@ function batchOf(text: string, codec = CODECS[0]!): Uint8Array {
 }
 
 describe('batch recompression', () => {
-  it('keeps records and producer, from every codec to every other one, in its thread', async () => {
+  it('preserves records and producer fields between all codecs in the worker thread', async () => {
     const recompress = compressionThread()
     for (const from of CODECS) {
       for (const to of CODECS) {
@@ -42,7 +42,7 @@ describe('batch recompression', () => {
     }
   })
 
-  it('lets no batch overtake another one, and goes on after a failure', async () => {
+  it('keeps batches in order and continues after a failure', async () => {
     const waiting: (() => void)[] = []
     const recompression = new BatchRecompression(async (bytes, codec) => {
       await new Promise<void>((resolve) => {
@@ -61,16 +61,16 @@ describe('batch recompression', () => {
     expect(recompression.mustWait(batchOf('a'), 'producer')).to.equal(false)
     expect(recompression.mustWait(batchOf('a'), 'gzip')).to.equal(true)
     const runs = [run('a'), run('b'), run('c', gzip), run('d')]
-    expect(recompression.mustWait(batchOf('e', gzip), 'gzip'), 'others are before it').to.equal(true)
+    expect(recompression.mustWait(batchOf('e', gzip), 'gzip'), 'earlier batches are queued').to.equal(true)
     for (let done = 0; done < 3; done++) {
       while (waiting.length === 0) await Promise.resolve()
       waiting.shift()!()
     }
     await Promise.all(runs)
-    expect(stored).to.deep.equal(['a 1', 'b the batch could not be compressed: Error: out of memory', 'c 1', 'd 1'])
+    expect(stored).to.deep.equal(['a 1', 'b failed to compress the batch: Error: out of memory', 'c 1', 'd 1'])
   })
 
-  it('takes a hundred batches at a time', async () => {
+  it('queues at most 100 batches', async () => {
     let release: () => void = () => undefined
     const held = new Promise<void>((resolve) => {
       release = resolve

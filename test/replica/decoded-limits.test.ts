@@ -1,4 +1,4 @@
-// Limits count decoded bytes: what highly compressed records cost in a fetch and a fetch stream.
+// Tests that the size limits of Fetch and FetchStream apply to the decoded size of highly compressed records.
 
 import { expect } from 'chai'
 
@@ -21,7 +21,7 @@ const TOPIC_ID = '1'.repeat(32)
 const KIB = 1024
 const MIB = 1024 * KIB
 
-/** A zstd batch of `count` records with `valueBytes` of zeros each. */
+/** Builds a zstd batch of `count` records whose values are `valueBytes` zero bytes. */
 function zeros(count: number, valueBytes: number): Uint8Array {
   const record = { key: null, value: new Uint8Array(valueBytes), headers: [], timestamp: 1 }
   return buildBatch(
@@ -36,7 +36,7 @@ const offsetsOf = (results: readonly FetchResult[]) =>
 const valueBytesOf = (results: readonly FetchResult[]) =>
   results.flatMap(({ records }) => records).reduce((sum, { value }) => sum + value!.length, 0)
 
-/** A broker that leads one partition of `orders` for each list of batches. */
+/** Starts a broker that leads one partition of `orders` for each list of batches. */
 async function brokerWith(...logs: readonly (readonly Uint8Array[])[]) {
   const time = new FakeTime()
   const broker = await start(time, fakeData(time))
@@ -132,13 +132,13 @@ describe('Fetch of highly compressed records', () => {
     })
   }
 
-  it('counts empty records, too', async () => {
+  it('counts empty records toward the limit', async () => {
     await using bench = await brokerWith([zeros(15_000, 0)])
     const [result] = await bench.fetch(0)
     expect([result!.records.length, result!.nextOffset]).to.deep.equal([10_000, 10_000])
   })
 
-  it('shares max_bytes among the partitions, and leaves the others at their offsets', async () => {
+  it('shares max_bytes among the partitions and leaves the remaining ones at their offsets', async () => {
     await using bench = await brokerWith(...Array.from({ length: 20 }, () => [zeros(1, 3 * MIB)]))
     const response = await bench.fetch(...Array.from({ length: 20 }, () => 0))
     expect(response.map(({ nextOffset }) => nextOffset).join('')).to.equal('11'.padEnd(20, '0'))
@@ -150,7 +150,7 @@ describe('Fetch of highly compressed records', () => {
     expect(offsetsOf(await bench.fetch(0))).to.deep.equal([0])
   })
 
-  it('returns a record with very many headers without an object for each', async () => {
+  it('returns a record with very many headers without allocating an object per header', async () => {
     const kinds = [
       { key: '' },
       { key: 'é', value: new Uint8Array(0) },
@@ -183,7 +183,7 @@ describe('Fetch of highly compressed records', () => {
     ])
   })
 
-  it('takes several turns for very many headers, and keeps the order of a stream', async () => {
+  it('spreads very many headers over several ticks and keeps the stream in order', async () => {
     const headers = Array.from({ length: 200_000 }, () => ({ key: '', value: null }))
     await using bench = await brokerWith([buildBatch([{ key: null, value: null, headers, timestamp: 1 }]), zeros(1, 1)])
     const { messages } = bench.openStream(MIB)
@@ -199,7 +199,7 @@ describe('Fetch of highly compressed records', () => {
   })
 
   for (const hasEnded of [false, true]) {
-    it(`gives a batch that expands very far to the compression thread${hasEnded ? ', which fails' : ''}`, async () => {
+    it(`sends a batch with extreme expansion to the compression thread${hasEnded ? ', which fails' : ''}`, async () => {
       await using bench = await brokerWith([zeros(1, 1), zeros(9, MIB)])
       let calls = 0
       Object.defineProperty(bench.deps.replicas, 'recompress', {
@@ -238,7 +238,7 @@ describe('Fetch of highly compressed records', () => {
 })
 
 describe('FetchStream of highly compressed records', () => {
-  it('spends credit on decoded bytes, and continues within a batch when it gets more', async () => {
+  it('charges credit for decoded bytes and resumes within a batch when credit is added', async () => {
     await using bench = await brokerWith([zeros(100, 100 * KIB)])
     const { grant, messages } = bench.openStream(4 * MIB)
     await bench.time.advance(100)
@@ -248,7 +248,7 @@ describe('FetchStream of highly compressed records', () => {
     expect(offsetsOf(messages.flat())).to.deep.equal([...Array.from({ length: 100 }).keys()])
   })
 
-  it('keeps each message small, and serves the partitions in turn', async () => {
+  it('keeps each message small and serves the partitions round-robin', async () => {
     await using bench = await brokerWith(...Array.from({ length: 3 }, () => copies(60, zeros(1, 100 * KIB))))
     const { messages } = bench.openStream(64 * MIB)
     await bench.time.advance(100)
@@ -260,7 +260,7 @@ describe('FetchStream of highly compressed records', () => {
 })
 
 describe('FetchStream of highly compressed records on disk', () => {
-  it('does not exceed its credit by a message for each partition', async () => {
+  it('does not overshoot its credit by one message per partition', async () => {
     const value = Buffer.concat([crypto.getRandomValues(new Uint8Array(60 * KIB)), new Uint8Array(MIB)])
     const batch = buildBatch([{ key: null, value, headers: [], timestamp: 1 }], { codec: codecByName('zstd') })
     await using bench = await brokerWith(...Array.from({ length: 12 }, () => copies(8, batch)))

@@ -1,4 +1,4 @@
-// Highly compressed batches beyond the budget of one event loop turn are appended in later turns.
+// Tests that highly compressed batches are deferred when they exceed the decompression budget of one tick.
 
 import { expect } from 'chai'
 
@@ -20,10 +20,10 @@ function zeros(bytes: number, options: Parameters<typeof buildBatch>[1] = {}): U
   return buildBatch([record], { codec: codecByName('zstd'), ...options })
 }
 
-describe('a batch beyond the expansion budget', () => {
+describe('a batch that exceeds the expansion budget', () => {
   let time: FakeTime
   let broker: ReplicaBench
-  /** Two of these spend the budget of a turn. */
+  /** Two of these batches use up the budget of one tick. */
   let large: Uint8Array
 
   before(() => {
@@ -71,7 +71,7 @@ describe('a batch beyond the expansion budget', () => {
     ])
   }
 
-  it('is appended in a later turn, within the budget of that turn', async () => {
+  it('is appended in a later tick, within the budget of that tick', async () => {
     const sent = send([0, 1, 2, 0, 1].map((partition) => [partition, large]))
     const appended = () => log(0).logEndOffset + log(1).logEndOffset + log(2).logEndOffset
     const byTurn = [appended()]
@@ -82,7 +82,7 @@ describe('a batch beyond the expansion budget', () => {
     expect(byTurn).to.deep.equal([2, 4])
   })
 
-  it('delays later batches of its partition, and no others', async () => {
+  it('delays later batches of its own partition only', async () => {
     spendBudget()
     const sent = [
       send([[0, large]]),
@@ -110,7 +110,7 @@ describe('a batch beyond the expansion budget', () => {
     ).to.deep.equal(['MESSAGE_TOO_LARGE', 'INVALID_RECORD', 0])
   })
 
-  it('is rejected when its transaction was aborted meanwhile', async () => {
+  it('is rejected when its transaction was aborted during the wait', async () => {
     const producer = { producerId: 7, producerEpoch: 0 }
     spendBudget()
     const sent = send([[0, zeros(2 * MIB, { ...producer, baseSequence: 0, transactional: true })]])
@@ -130,7 +130,7 @@ describe('a batch beyond the expansion budget', () => {
     expect(log(0).transactions.has(7)).to.equal(false)
   })
 
-  it('is rejected when the topic was re-created meanwhile', async () => {
+  it('is rejected when the topic was re-created during the wait', async () => {
     spendBudget()
     const sent = send([[0, large]])
     await broker.apply({ kind: 'removeTopic', topicId: TOPIC_ID }, ...topic(NEW_TOPIC_ID, 't', [1]))

@@ -1,5 +1,5 @@
-// A batch that waits for its transaction coordinator or for recompression is checked again when it is appended. So is
-// the marker that aborts a hanging transaction.
+// Tests that a batch is checked again at append time after it has waited for its transaction coordinator or for
+// recompression. The same applies to the marker that aborts a hanging transaction.
 
 import { expect } from 'chai'
 
@@ -20,7 +20,7 @@ const PARTITION = { topic: 't', partition: 0 }
 describe('a delayed append', () => {
   let time: FakeTime
   let broker: ReplicaBench
-  /** Each call lets the coordinator accept one request of the leader. */
+  /** Calling one of these makes the coordinator accept one verification request from the leader. */
   let verifications: ((error: undefined) => void)[]
 
   beforeEach(async () => {
@@ -73,7 +73,7 @@ describe('a delayed append', () => {
     return time.result(Promise.all(sent))
   }
 
-  /** The marker is appended before this returns. */
+  /** Appends an abort marker synchronously. */
   function abort({ producerEpoch = 0, raisesEpoch = false } = {}): void {
     void writeMarker(
       deps(),
@@ -97,19 +97,19 @@ describe('a delayed append', () => {
     expect([log().logEndOffset, log().transactions.has(7)]).to.deep.equal([2, false])
   })
 
-  it('is rejected when the transaction was aborted during verification, unlike a batch of the next one', async () => {
+  it('is rejected when its transaction was aborted during verification, unlike a batch of the next transaction', async () => {
     const late = send(0)
     abort()
     expect(await verified(late, send(0))).to.deep.equal(['INVALID_TXN_STATE', 'NONE'])
   })
 
-  it('is rejected after the abort also when a batch of another epoch is being verified', async () => {
+  it('is rejected after an abort even while a batch of another epoch is being verified', async () => {
     const [late, zombie] = [send(0, 1), send(0, 0)]
     abort({ producerEpoch: 1 })
     expect(await verified(late, zombie)).to.deep.equal(['INVALID_TXN_STATE', 'INVALID_PRODUCER_EPOCH'])
   })
 
-  it('is accepted after the marker that began its epoch', async () => {
+  it('is accepted after the marker that started its epoch', async () => {
     const next = send(0, 1)
     abort({ producerEpoch: 1, raisesEpoch: true })
     expect(await verified(next)).to.deep.equal(['NONE'])
@@ -139,7 +139,7 @@ describe('a delayed append', () => {
     expect(log().logEndOffset).to.equal(0)
   })
 
-  it('of an abort marker is rejected when the producer wrote while the coordinators were asked', async () => {
+  it('of an abort marker is rejected when the producer wrote while the coordinators were being queried', async () => {
     await verified(send(0))
     const abortHanging = async (meanwhile: () => Promise<unknown>) => {
       const waited = deferred<boolean>()

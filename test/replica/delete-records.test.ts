@@ -1,4 +1,4 @@
-// Deleting records that an admin names: from where to where, and when it is answered.
+// Tests DeleteRecords on the leader: the valid offset range, and when the request completes.
 
 import { expect } from 'chai'
 
@@ -14,7 +14,10 @@ import { start, topic, type ReplicaBench } from './replica-bench.ts'
 const TOPIC_ID = '1'.repeat(32)
 const TIMEOUT_MS = 1_000
 
-/** Broker 1 leads `orders-0` with five records, the last of them not committed; broker 2 has the other four. */
+/**
+ * Starts broker 1 as the leader of `orders-0` with five records. Broker 2 has the first four, so the last is
+ * uncommitted.
+ */
 async function filled(time: FakeTime, settings: Readonly<Record<string, string>> = {}) {
   const broker = await start(time, fakeData(time), settings)
   await broker.apply(...topic(TOPIC_ID, 'orders', [1, 2]))
@@ -48,8 +51,8 @@ function ask(time: FakeTime, { ports, replicas, image }: ReplicaBench, beforeOff
   return answer
 }
 
-describe('deletion of records', () => {
-  it('is answered when the follower has deleted them, too', async () => {
+describe('record deletion', () => {
+  it('completes once the follower has also deleted the records', async () => {
     const time = new FakeTime()
     const { broker, leader, partition } = await filled(time)
     const answer = ask(time, broker, 3)
@@ -61,7 +64,7 @@ describe('deletion of records', () => {
     await broker.stop()
   })
 
-  it('reaches up to the high watermark, which -1 stands for', async () => {
+  it('is limited to the high watermark, which -1 selects', async () => {
     const time = new FakeTime()
     const { broker, leader, partition } = await filled(time)
     for (const offset of [5, -2]) {
@@ -77,7 +80,7 @@ describe('deletion of records', () => {
     await broker.stop()
   })
 
-  it('times out without the follower, and is refused while too many requests wait', async () => {
+  it('times out without the follower, and is rejected at the limit on parked requests', async () => {
     const time = new FakeTime()
     const { broker } = await filled(time, { 'max.parked.requests': '1' })
     const first = ask(time, broker, 1)
@@ -89,7 +92,7 @@ describe('deletion of records', () => {
     await broker.stop()
   })
 
-  it('ends with the leadership', async () => {
+  it('fails when leadership is lost', async () => {
     const time = new FakeTime()
     const { broker } = await filled(time)
     const answer = ask(time, broker, 1)

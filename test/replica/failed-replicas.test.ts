@@ -1,4 +1,4 @@
-// What failed is reported first and opened later, with growing pauses, and said once.
+// Tests that a failed replica is reported to the controller and then reopened with backoff.
 
 import { expect } from 'chai'
 
@@ -40,7 +40,7 @@ function bench() {
 }
 
 describe('failed replicas of a broker', () => {
-  it('stay closed until the controller knows', async () => {
+  it('stay closed until the controller has processed the report', async () => {
     const { time, seen, failed } = bench()
     seen.reachable = false
     failed.add(REPLICA)
@@ -52,7 +52,7 @@ describe('failed replicas of a broker', () => {
     expect(seen.tries).to.have.length(1)
   })
 
-  it('are tried again at most 8 s later, and the cause is said once', async () => {
+  it('are retried with a backoff of at most 8 s, and the cause is logged once', async () => {
     const { time, logger, seen, failed } = bench()
     failed.add(REPLICA)
     await time.advance(40_000)
@@ -72,7 +72,7 @@ describe('failed replicas of a broker', () => {
     failed.close()
   })
 
-  it('are reported and tried again when the opened log fails at its first use', async () => {
+  it('are reported and retried when the reopened log fails on first use', async () => {
     const { time, logger, seen, failed } = bench()
     seen.opens = true
     seen.failsInUse = true
@@ -83,6 +83,6 @@ describe('failed replicas of a broker', () => {
     seen.failsInUse = false
     await time.advance(20_000)
     expect([seen.reports, seen.tries.length, failed.count]).to.deep.equal([5, 5, 0])
-    expect(logger.texts('info')).to.deep.equal(['a failed replica serves again'])
+    expect(logger.texts('info')).to.deep.equal(['failed replica is back online'])
   })
 })

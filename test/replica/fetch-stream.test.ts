@@ -1,5 +1,5 @@
-// Readers of structured records where a batch is damaged: they get what comes before it and are told, and nobody else
-// notices.
+// Tests reading structured records across a corrupt batch. The reader gets the preceding records and then an error, and
+// other subscriptions are not affected.
 
 import { expect } from 'chai'
 
@@ -18,7 +18,7 @@ import { start, topic } from './replica-bench.ts'
 
 const TOPIC_ID = '1'.repeat(32)
 
-/** A batch whose records cannot be read, as after a fault of the disk. */
+/** Builds a batch whose records cannot be decoded, as after disk corruption. */
 function damaged(baseOffset: number): Uint8Array {
   const bytes = batch(baseOffset, { records: 2 })
   bytes.fill(0xff, 61)
@@ -26,7 +26,7 @@ function damaged(baseOffset: number): Uint8Array {
 }
 
 describe('structured records', () => {
-  it('end before a damaged batch, which is a fault once it comes first', () => {
+  it('stop before a corrupt batch, and return an error when that batch comes first', () => {
     const decode = (batches: readonly Uint8Array[], from: number) =>
       new RecordDecoder(10_000, recompressHere).decode(batches, { from, nextOffset: 6, maxBytes: 10_000 }).next()
         .value as DecodedRecords
@@ -37,7 +37,7 @@ describe('structured records', () => {
     expect([errorName(rest.fault!.code), rest.nextOffset, rest.records]).to.deep.equal(['CORRUPT_MESSAGE', 3, []])
   })
 
-  it('are pushed up to the damaged batch; then their subscription ends, and no other', async () => {
+  it('are pushed up to a corrupt batch, which then closes only their subscription', async () => {
     const time = new FakeTime()
     const broker = await start(time, fakeData(time))
     await broker.apply(...topic(TOPIC_ID, 'orders', [1], [1]))

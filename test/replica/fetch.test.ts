@@ -1,4 +1,4 @@
-// The long poll: when an answer leaves, and what is in it. Time is virtual, so each test says to the millisecond when.
+// Tests the timing and contents of long-poll fetch responses. Time is virtual, so timings are exact to the millisecond.
 
 import { expect } from 'chai'
 
@@ -44,7 +44,7 @@ class Reading {
     }
   }
 
-  /** Everything appended so far is committed. */
+  /** Waits until all appended records are committed. */
   async committed(): Promise<void> {
     await this.time.until('all is committed', () =>
       [0, 1].every((index) => this.partition(index).log.highWatermark === this.partition(index).log.logEndOffset)
@@ -87,7 +87,7 @@ class Reading {
   }
 }
 
-/** First and last offset of what came without a gap, `0-19`, or the fault. */
+/** Formats an outcome as its contiguous offset range, such as `0-19`, or as its error. */
 function outline({ fault, parts, bytes, nextOffset }: FetchOutcome): string {
   if (fault !== undefined) return errorName(fault.code)
   let first: number | undefined
@@ -115,8 +115,8 @@ const config = (key: string, value: string): MetadataRecord => ({
   value
 })
 
-describe('fetch, how much', () => {
-  it('gives as many batches as fit, at once, from memory and files, over the ends of segments', async () => {
+describe('fetch size limits', () => {
+  it('immediately returns as many batches as fit, from cache and disk and across segments', async () => {
     for (const segmentBytes of [MIB * 16, 120_000]) {
       const reading = await new Reading().start({}, config('segment.bytes', String(segmentBytes)))
       reading.append(40, 50_000)
@@ -132,7 +132,7 @@ describe('fetch, how much', () => {
         expect([afterMs, ...outcomes.map(outline)]).to.deep.equal([0, expected])
       }
       await reading.broker.stop()
-      // Nothing is in memory now.
+      // The cache is now empty.
       await reading.start()
       const { afterMs, outcomes } = await reading.fetch([{ offset: 3 }], { minBytes: MIB })
       expect([afterMs, ...outcomes.map(outline)]).to.deep.equal([0, '3-22'])
@@ -140,7 +140,7 @@ describe('fetch, how much', () => {
     }
   })
 
-  it('gives small batches by the thousand', async () => {
+  it('returns thousands of small batches', async () => {
     const reading = await new Reading().start()
     reading.append(8_000, 100)
     await reading.committed()
@@ -151,7 +151,7 @@ describe('fetch, how much', () => {
     await reading.broker.stop()
   })
 
-  it('shares the limit of the answer among partitions, and gives the first batch whatever the limits are', async () => {
+  it('shares the response limit among partitions, and always returns the first batch', async () => {
     const reading = await new Reading().start()
     for (const index of [0, 1]) reading.append(20, 50_000, index)
     await reading.committed()
@@ -170,8 +170,8 @@ describe('fetch, how much', () => {
   })
 })
 
-describe('fetch, how long', () => {
-  it('waits for what was asked for, and not for more than the limits allow', async () => {
+describe('fetch waiting', () => {
+  it('waits for minBytes, capped by the size limits', async () => {
     const reading = await new Reading().start()
     reading.append(10, 50_000)
     await reading.committed()
@@ -187,7 +187,7 @@ describe('fetch, how long', () => {
     await reading.broker.stop()
   })
 
-  it('leaves with all there is as soon as enough has come', async () => {
+  it('returns all available records as soon as minBytes is reached', async () => {
     const reading = await new Reading().start()
     reading.append(1, 50_000)
     for (const afterMs of [100, 200, 300])
@@ -203,7 +203,7 @@ describe('fetch, how long', () => {
     await reading.broker.stop()
   })
 
-  it('reads what came before only once more, however often it is woken', async () => {
+  it('rereads earlier records only once, however often it is woken', async () => {
     const reading = await new Reading().start()
     reading.append(10, 50_000)
     await reading.committed()
@@ -224,7 +224,7 @@ describe('fetch, how long', () => {
     await reading.broker.stop()
   })
 
-  it('answers without records, and without an error, when too many wait', async () => {
+  it('returns no records and no error at the limit on parked requests', async () => {
     const reading = await new Reading().start({ 'max.parked.requests': '1' })
     const parked = reading.fetch([{}])
     await reading.time.settle()
@@ -237,10 +237,10 @@ describe('fetch, how long', () => {
   })
 })
 
-describe('fetch, faults', () => {
+describe('fetch errors', () => {
   const gone = { topic: 'gone' }
 
-  it('a topic that is not there neither ends the wait for others nor holds them up', async () => {
+  it('neither cuts short nor delays the wait for other topics when one topic is unknown', async () => {
     const reading = await new Reading().start()
     for (const absent of [gone, { topic: 'gone', topicId: '9'.repeat(32) }, { partition: 7 }]) {
       const code = 'topicId' in absent ? 'UNKNOWN_TOPIC_ID' : 'UNKNOWN_TOPIC_OR_PARTITION'
@@ -257,7 +257,7 @@ describe('fetch, faults', () => {
     await reading.broker.stop()
   })
 
-  it('a topic that comes while others are waited for is read', async () => {
+  it('reads a topic that is created during the wait', async () => {
     const reading = await new Reading().start()
     const id = '3'.repeat(32)
     reading.time.after(130, () => {
@@ -271,7 +271,7 @@ describe('fetch, faults', () => {
     await reading.broker.stop()
   })
 
-  it('a topic that goes while its records are waited for is told at once', async () => {
+  it('responds immediately when a topic is deleted during the wait', async () => {
     const reading = await new Reading().start()
     reading.time.after(40, () => {
       void reading.broker.apply({ kind: 'removeTopic', topicId: ID.orders })
@@ -281,7 +281,7 @@ describe('fetch, faults', () => {
     await reading.broker.stop()
   })
 
-  it('any other fault is told at once, and again only after a while', async () => {
+  it('returns any other error immediately, and delays it when it repeats', async () => {
     const reading = await new Reading().start()
     const beyond = { offset: 9 }
     const first = await reading.fetch([beyond, { partition: 1 }])
@@ -291,7 +291,7 @@ describe('fetch, faults', () => {
     await reading.broker.stop()
   })
 
-  it('who was told that this broker does not lead gets records as soon as it does', async () => {
+  it('returns records as soon as this broker becomes leader after a not-leader error', async () => {
     const reading = await new Reading().start()
     reading.append(1, 10)
     await reading.committed()
@@ -316,7 +316,7 @@ describe('fetch, faults', () => {
     await reading.broker.stop()
   })
 
-  it('records that are deleted while they are read are out of range', async () => {
+  it('returns OFFSET_OUT_OF_RANGE when records are deleted during the read', async () => {
     const reading = await new Reading().start()
     reading.append(5, 10)
     await reading.committed()
@@ -330,7 +330,7 @@ describe('fetch, faults', () => {
     await reading.broker.stop()
   })
 
-  it('an internal error fails its partition only, and is reported', async () => {
+  it('reports an internal error and fails only the affected partition', async () => {
     const reading = await new Reading().start()
     reading.append(1, 10)
     reading.append(1, 10, 1)
@@ -346,8 +346,8 @@ describe('fetch, faults', () => {
   })
 })
 
-describe('offsets by time', () => {
-  it('a log that cannot be searched is a fault, whatever it throws', async () => {
+describe('offset lookup by timestamp', () => {
+  it('returns an error when the log search throws any exception', async () => {
     const reading = await new Reading().start()
     const damaged = batch(0, { records: 2, timestamp: 2_000 })
     damaged.fill(0xff, 61)
@@ -366,7 +366,7 @@ describe('offsets by time', () => {
 })
 
 describe('a fetch of very many partitions', () => {
-  it('lets other work run while it reads them', async () => {
+  it('yields to the event loop while it reads them', async () => {
     const { broker, time } = await new Reading().start()
     const partitions = Array.from({ length: 2_500 }, (_, partition) => ({
       topic: 'unknown',

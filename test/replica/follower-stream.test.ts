@@ -1,4 +1,4 @@
-// The leader's side of a follower's stream: from where it may follow, and how far ahead of it the leader sends.
+// Tests the leader's side of a replication stream: position validation and flow control.
 
 import { expect } from 'chai'
 
@@ -24,11 +24,11 @@ const FROM_START: FollowRequest = {
 }
 const ACCEPTED = ok(undefined)
 
-/** Broker 1 leads `orders-0`; the test is follower 2. */
+/** A fixture in which broker 1 leads `orders-0` and the test acts as follower 2. */
 class Followed {
   readonly time = new FakeTime()
   readonly sent: string[] = []
-  /** What the stream answers: false as when its buffer is full. */
+  /** The value that the stream's `emit` returns. False simulates a full buffer. */
   hasRoom = true
   broker!: ReplicaBench
   stream!: FollowerStream
@@ -82,7 +82,7 @@ class Followed {
     this.stream.subscribe(this.partition, request)
   }
 
-  /** All pushes since the last call. */
+  /** Returns the pushes since the previous call. */
   async pushed(): Promise<string[]> {
     await this.time.advance(20)
     return this.sent.splice(0)
@@ -94,8 +94,8 @@ class Followed {
   }
 }
 
-describe('position of a follower', () => {
-  it('is accepted where the logs agree', async () => {
+describe('follower position', () => {
+  it('is accepted when the logs match', async () => {
     const followed = await new Followed().start()
     followed.append(3)
     for (const fetchOffset of [1, 3]) {
@@ -105,7 +105,7 @@ describe('position of a follower', () => {
     await followed.broker.stop()
   })
 
-  it('diverges where the leader has other records, or fewer', async () => {
+  it('diverges when the leader has different or fewer records', async () => {
     const followed = await new Followed().start()
     followed.append(3)
     expect(followed.check({ fetchOffset: 5, lastFetchedEpoch: 0 })).to.deep.equal(ok({ epoch: 0, endOffset: 3 }))
@@ -113,7 +113,7 @@ describe('position of a follower', () => {
     await followed.broker.stop()
   })
 
-  it('is refused in another epoch, before the log, and to a broker that is no replica', async () => {
+  it('is rejected in another epoch, before the log start offset, or from a broker that is not a replica', async () => {
     const followed = await new Followed().start()
     followed.append(3)
     await followed.time.advance(10)
@@ -128,7 +128,7 @@ describe('position of a follower', () => {
 })
 
 describe('stream to a follower', () => {
-  it('carries records as they are appended, and the high watermark when it moves', async () => {
+  it('sends records as they are appended, and the high watermark when it advances', async () => {
     const followed = await new Followed().start()
     followed.append(2)
     followed.follow(1)
@@ -140,7 +140,7 @@ describe('stream to a follower', () => {
     await followed.broker.stop()
   })
 
-  it('tells high watermarks that have moved beside the next records, of whatever partition', async () => {
+  it('piggybacks high watermark updates on the next records of any partition', async () => {
     const followed = await new Followed().start()
     await followed.broker.apply(...topic('2'.repeat(32), 'payments', [1, 2]))
     const other = followed.broker.replicas.partition('2'.repeat(32), 0)!
@@ -156,12 +156,12 @@ describe('stream to a follower', () => {
     await followed.broker.stop()
   })
 
-  it('sends no more ahead of the acknowledgements than the window', async () => {
+  it('limits unacknowledged data to the window size', async () => {
     const followed = await new Followed().start(2 * BATCH_BYTES)
     followed.follow(0)
     followed.append(5)
     expect(await followed.pushed()).to.deep.equal(['0-1'])
-    // More than was sent: no acknowledgement of this stream.
+    // An acknowledgement beyond the offset that was sent is ignored.
     followed.stream.acknowledge(1, { ackOffset: 4, logStartOffset: 0 })
     expect(await followed.pushed()).to.deep.equal([])
     followed.stream.acknowledge(1, { ackOffset: 2, logStartOffset: 0 })
@@ -169,7 +169,7 @@ describe('stream to a follower', () => {
     await followed.broker.stop()
   })
 
-  it('waits while its buffer is full', async () => {
+  it('pauses while its buffer is full', async () => {
     const followed = await new Followed().start()
     followed.hasRoom = false
     followed.follow(0)
@@ -183,7 +183,7 @@ describe('stream to a follower', () => {
     await followed.broker.stop()
   })
 
-  it('ends a subscription with the reason, and sends nothing after it', async () => {
+  it('closes a subscription with an error code and sends nothing afterwards', async () => {
     const followed = await new Followed().start()
     followed.follow(0)
     await followed.pushed()

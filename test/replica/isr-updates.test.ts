@@ -1,4 +1,4 @@
-// What becomes of an ISR proposal: taken, refused, overtaken by newer metadata, or without an answer.
+// Tests ISR proposals that are accepted, rejected, superseded by newer metadata, or left without a response.
 
 import { expect } from 'chai'
 
@@ -17,12 +17,15 @@ import { brokers, start, topic, type ReplicaBench } from './replica-bench.ts'
 
 const TOPIC_ID = '1'.repeat(32)
 
-/** Broker 1 leads two partitions with ISR 1; broker 2 may join them. The controller answers what the test says. */
+/**
+ * A fixture in which broker 1 leads two partitions whose ISR broker 2 may join. The test sets the controller's
+ * responses.
+ */
 class Proposing {
   readonly time = new FakeTime()
   readonly network = new FakeNetwork(this.time)
   readonly requests: AlterPartitionsRequest[] = []
-  /** Fault of the next answers; 'silence': there is none. */
+  /** The error for the following responses, or 'silence' to send no response. */
   answer: ErrorName | 'silence' | undefined
   broker!: ReplicaBench
   updates!: IsrUpdates
@@ -39,9 +42,9 @@ class Proposing {
         this.requests.push(request)
         if (this.answer === 'silence')
           return new Promise<never>(() => {
-            /* never */
+            /* Never responds. */
           })
-        const status = this.answer === undefined ? okStatus : statusOf(fault(this.answer, 'refused by the test'))
+        const status = this.answer === undefined ? okStatus : statusOf(fault(this.answer, 'rejected by the test'))
         return {
           status: okStatus,
           partitions: request.partitions.map(({ leaderEpoch, newIsr, partition, partitionEpoch, topicId }) => ({
@@ -76,7 +79,7 @@ class Proposing {
     return this.broker.replicas.partition(TOPIC_ID, index)!
   }
 
-  /** The follower has caught up, so the leader proposes to add it. */
+  /** Makes the follower catch up, so that the leader proposes to add it. */
   join(index: number): void {
     const { length } = this.broker.proposals
     const partition = this.partition(index)
@@ -92,7 +95,7 @@ class Proposing {
 }
 
 describe('ISR proposals', () => {
-  it('of one turn go in one request, and change the partitions as soon as they are taken', async () => {
+  it('from one tick share a request, and take effect as soon as they are accepted', async () => {
     const proposing = await new Proposing().start()
     for (const index of [0, 1]) proposing.join(index)
     await proposing.time.advance(10)
@@ -117,7 +120,7 @@ describe('ISR proposals', () => {
     await proposing.stop()
   })
 
-  it('are sent again until there is an answer, and count meanwhile', async () => {
+  it('are retried until there is a response, and count toward the maximal ISR meanwhile', async () => {
     const proposing = await new Proposing().start()
     proposing.answer = 'silence'
     proposing.join(0)
@@ -129,7 +132,7 @@ describe('ISR proposals', () => {
     await proposing.stop()
   })
 
-  it('are dropped when the new member is not eligible, and may be made again', async () => {
+  it('are dropped when the new member is ineligible, and can be proposed again', async () => {
     const proposing = await new Proposing().start()
     proposing.answer = 'INELIGIBLE_REPLICA'
     proposing.join(0)
@@ -142,7 +145,7 @@ describe('ISR proposals', () => {
     await proposing.stop()
   })
 
-  it('stay open without another request when the controller knows newer metadata', async () => {
+  it('stay pending without a retry when the controller has newer metadata', async () => {
     const proposing = await new Proposing().start()
     proposing.answer = 'INVALID_UPDATE_VERSION'
     proposing.join(0)
@@ -159,7 +162,7 @@ describe('ISR proposals', () => {
     await proposing.stop()
   })
 
-  it('change nothing when another broker leads by the time they are answered', async () => {
+  it('have no effect when leadership moved before the response', async () => {
     const proposing = await new Proposing().start()
     proposing.join(0)
     const { image } = proposing.partition(0)

@@ -1,4 +1,4 @@
-// Who is in sync, and where the high watermark may stand.
+// Tests the rules for ISR membership and for the high and low watermarks.
 
 import { expect } from 'chai'
 
@@ -24,17 +24,17 @@ function followers(...list: FollowerState[]): Map<number, FollowerState> {
 describe('isr: high watermark', () => {
   const base = { leaderId: 1, ownEnd: 100, isr: [1, 2, 3], additions: [], minIsr: 2 }
 
-  it('is the least acknowledged end over the ISR', () => {
+  it('is the lowest acknowledged offset in the ISR', () => {
     const known = followers(follower(2, { ackOffset: 90 }), follower(3, { ackOffset: 95 }))
     expect(highWatermark({ ...base, followers: known })).to.equal(90)
   })
 
-  it('counts the leader by its own share only: what it has not flushed is not there', () => {
+  it('counts only the records that the leader has flushed', () => {
     const known = followers(follower(2, { ackOffset: 90 }), follower(3, { ackOffset: 95 }))
     expect(highWatermark({ ...base, ownEnd: 70, followers: known })).to.equal(70)
   })
 
-  it('waits for a member being added: the controller may have committed it already (maximal ISR)', () => {
+  it('waits for a proposed member, which the controller may already have added (maximal ISR)', () => {
     const known = followers(follower(2, { ackOffset: 100 }), follower(3, { ackOffset: 40 }))
     expect(highWatermark({ ...base, isr: [1, 2], additions: [1, 2, 3], followers: known })).to.equal(40)
   })
@@ -44,26 +44,26 @@ describe('isr: high watermark', () => {
     expect(highWatermark({ ...base, isr: [1, 2], followers: known })).to.equal(100)
   })
 
-  it('stays while the ISR is smaller than min.insync.replicas (KIP-966)', () => {
+  it('does not advance while the ISR is smaller than min.insync.replicas (KIP-966)', () => {
     expect(highWatermark({ ...base, isr: [1], followers: followers() })).to.equal(undefined)
     expect(highWatermark({ ...base, isr: [1], minIsr: 1, followers: followers() })).to.equal(100)
   })
 
-  it('stays until every member has subscribed in this epoch', () => {
+  it('does not advance until every member has subscribed in this epoch', () => {
     const known = followers(follower(2, { ackOffset: 90 }), follower(3))
     expect(highWatermark({ ...base, followers: known })).to.equal(undefined)
     expect(highWatermark({ ...base, followers: followers(follower(2, { ackOffset: 90 })) })).to.equal(undefined)
   })
 })
 
-describe('isr: caught up and late', () => {
-  it('a follower that reaches the end is caught up now', () => {
+describe('isr: follower lag', () => {
+  it('counts a follower at the log end as caught up now', () => {
     const state = follower(2)
     recordAck(state, { logStartOffset: 0, offset: 10, leaderEnd: 10, nowMs: 500 })
     expect(state.lastCaughtUpMs).to.equal(500)
   })
 
-  it('one that reaches what was the end at its last acknowledgement was caught up then', () => {
+  it('counts a follower that reaches the previous log end as caught up at its previous acknowledgement', () => {
     const state = follower(2)
     recordAck(state, { logStartOffset: 0, offset: 5, leaderEnd: 10, nowMs: 500 })
     expect(state.lastCaughtUpMs).to.equal(0)
@@ -71,7 +71,7 @@ describe('isr: caught up and late', () => {
     expect(state.lastCaughtUpMs).to.equal(500)
   })
 
-  it('one that is always a sync behind was caught up when the end that it reaches now was the end', () => {
+  it('counts a follower that is always one fsync behind as caught up at the time of the sample', () => {
     const state = follower(2)
     for (let nowMs = 100; nowMs <= 1_000; nowMs += 100) {
       recordAck(state, { logStartOffset: 0, offset: nowMs - 101, leaderEnd: nowMs, nowMs })
@@ -79,7 +79,7 @@ describe('isr: caught up and late', () => {
     expect(state.lastCaughtUpMs).to.equal(800)
   })
 
-  it('acknowledgements never go back', () => {
+  it('never moves the acknowledged offset backwards', () => {
     const state = follower(2)
     recordAck(state, { logStartOffset: 0, offset: 10, leaderEnd: 20, nowMs: 1 })
     recordAck(state, { logStartOffset: 0, offset: 4, leaderEnd: 20, nowMs: 2 })
@@ -88,7 +88,7 @@ describe('isr: caught up and late', () => {
 
   const base = { leaderId: 1, leaderEnd: 100, isr: [1, 2, 3], nowMs: 20_000, lagMaxMs: 10_000, minIsr: 2 }
 
-  it('late is behind, and for longer than the lag time; neither alone', () => {
+  it('marks a follower as lagging only if it is behind and has exceeded the lag time', () => {
     const known = followers(
       follower(2, { ackOffset: 100, lastCaughtUpMs: 0 }),
       follower(3, { ackOffset: 99, lastCaughtUpMs: 10_000 })
@@ -97,7 +97,7 @@ describe('isr: caught up and late', () => {
     expect(outOfSync({ ...base, nowMs: 20_001, followers: known })).to.deep.equal([3])
   })
 
-  it('a member nobody knows is late', () => {
+  it('marks an unknown member as lagging', () => {
     expect(outOfSync({ ...base, followers: followers(follower(2, { ackOffset: 100 })) })).to.deep.equal([3])
   })
 })
@@ -106,29 +106,29 @@ describe('isr: joining', () => {
   const at = { highWatermark: 50, epochStartOffset: 40, logStartOffset: 20, eligibleBrokerEpoch: 7 }
   const ready = { ackOffset: 50, logStartOffset: 20, brokerEpoch: 7 }
 
-  it('takes the high watermark, the epoch start, and the current registration', () => {
+  it('requires the high watermark, the epoch start offset and the current broker epoch', () => {
     expect(mayJoinIsr(follower(2, ready), at)).to.equal(true)
     expect(mayJoinIsr(follower(2, { ...ready, ackOffset: 49 }), at)).to.equal(false)
   })
 
-  it('refuses one below the start of the leader epoch, wherever the mark is (KAFKA-7128)', () => {
+  it('rejects a follower below the start of the leader epoch, regardless of the high watermark (KAFKA-7128)', () => {
     expect(mayJoinIsr(follower(2, ready), { ...at, epochStartOffset: 51 })).to.equal(false)
   })
 
-  it('refuses acknowledgements of a former incarnation, and fenced or draining brokers', () => {
+  it('rejects acknowledgements from a stale broker epoch, and fenced or draining brokers', () => {
     expect(mayJoinIsr(follower(2, { ...ready, brokerEpoch: 6 }), at)).to.equal(false)
     expect(mayJoinIsr(follower(2, ready), { ...at, eligibleBrokerEpoch: undefined })).to.equal(false)
   })
 
-  it('refuses one that still has what the leader deleted: as a leader it would bring it back', () => {
+  it('rejects a follower that still has records that the leader deleted', () => {
     expect(mayJoinIsr(follower(2, { ...ready, logStartOffset: 19 }), at)).to.equal(false)
   })
 })
 
-describe('isr: the high watermark waits for a follower', () => {
+describe('isr: holding back the high watermark', () => {
   const lagMaxMs = 10_000
 
-  it('that is close behind and does not join by itself, for a bounded time, and again later', () => {
+  it('waits periodically, for a bounded time, for a follower that is close but does not catch up', () => {
     const state = follower(2)
     const waits: number[] = []
     for (let nowMs = 100_000; nowMs < 120_000; nowMs += 500) {
@@ -138,7 +138,7 @@ describe('isr: the high watermark waits for a follower', () => {
     expect([waits.length, waits[0], waits[9], waits[10], waits[19]]).to.deep.equal([20, 500, 5_000, 10_500, 15_000])
   })
 
-  it('but not for one that is far behind, or has stopped', () => {
+  it('does not wait for a follower that is far behind or has stopped', () => {
     const state = follower(2, { lastCaughtUpMs: 100_000 })
     expect(isAwaited(state, { nowMs: 100_000, lagMaxMs })).to.equal(false)
     expect(isAwaited(state, { nowMs: 101_000, lagMaxMs })).to.equal(true)
@@ -149,7 +149,7 @@ describe('isr: the high watermark waits for a follower', () => {
 describe('isr: low watermark', () => {
   const base = { leaderId: 1, ownStart: 30, members: [1, 2] }
 
-  it('is the least log start over the leader and the maximal ISR', () => {
+  it('is the lowest log start offset among the leader and the maximal ISR', () => {
     const known = followers(follower(2, { logStartOffset: 20 }), follower(3, { logStartOffset: 10 }))
     expect(lowWatermark({ ...base, followers: known })).to.equal(20)
     expect(lowWatermark({ ...base, ownStart: 15, followers: known })).to.equal(15)

@@ -1,4 +1,5 @@
-// A gRPC Produce with very many records or partitions takes several turns, and is not overtaken on its connection.
+// Tests that a gRPC Produce with very many records or partitions is spread over several ticks, and stays in order on
+// its connection.
 
 import { expect } from 'chai'
 
@@ -27,7 +28,7 @@ const SMALL: Shape = { partitions: 1, records: 1, bytes: 1 }
 
 const copies = <T>(length: number, item: T) => Array.from({ length }, () => item)
 
-/** One record whose 21,000 headers take several turns, and 63 KB in the log. */
+/** One record with 21,000 headers, which takes several ticks to convert and 63 KB in the log. */
 const MANY_HEADERS = {
   acks: 1,
   timeoutMs: 0,
@@ -88,9 +89,9 @@ describe('a large gRPC Produce', () => {
   for (const [name, shape, compression] of [
     ['many records', { ...SMALL, records: 25_000 }, ''],
     ['many partitions', { ...SMALL, partitions: 1_200 }, ''],
-    ['much to compress', { ...SMALL, bytes: 2 * 1024 * 1024 }, 'gzip']
+    ['a lot of data to compress', { ...SMALL, bytes: 2 * 1024 * 1024 }, 'gzip']
   ] as const) {
-    it(`with ${name} lets other connections go first, but not its own`, async () => {
+    it(`with ${name} can be overtaken by other connections, but not by its own`, async () => {
       const time = new FakeTime()
       const broker = await start(time, fakeData(time))
       await broker.apply(...brokers(1), ...topic('1'.repeat(32), 'orders', [1]))
@@ -124,7 +125,7 @@ describe('a large gRPC Produce', () => {
     })
   }
 
-  it('is followed by the small requests of its connection in a single turn', async () => {
+  it('is followed by the queued small requests of its connection in a single tick', async () => {
     await using service = await startDataService()
     const calls = [MANY_HEADERS, ...copies(50, oneRecord(1))].map((one) => service.run(methods.data.produce, 'a', one))
     const written = new Set<number>()
@@ -159,7 +160,7 @@ describe('a large gRPC Produce', () => {
     ])
   })
 
-  it('pauses its stream, so that requests do not pile up behind it', async () => {
+  it('pauses its stream, so that later requests do not pile up', async () => {
     await using service = await startDataService()
     let stream!: StreamHandlers<unknown>
     let isPaused = false
@@ -192,10 +193,10 @@ describe('a large gRPC Produce', () => {
     expect(waitingMax).to.be.at.most(2)
   })
 
-  it('counts against the quota while it is converted, and only once', async () => {
+  it('is charged to the quota exactly once, during conversion', async () => {
     await using service = await startDataService(31_500)
     const calls = ['a', 'a', 'b', 'c'].map((peer) => service.run(methods.data.produce, peer, MANY_HEADERS))
-    // One second's worth is free, and each request takes two.
+    // The quota allows a burst of one second, and each request uses two seconds' worth.
     await service.time.advance(500)
     expect(service.written()).to.equal(1)
     await service.time.advance(6_000)

@@ -1,4 +1,4 @@
-// A leader that was cut off asks the other replicas whether it still leads.
+// Tests how a leader confirms with the other replicas that it still leads the partition.
 
 import { expect } from 'chai'
 
@@ -14,7 +14,7 @@ const EPOCH = 3
 describe('leadership of a partition', () => {
   let time: FakeTime
   let broker: ReplicaBench
-  /** What the other brokers know; undefined = no answer. */
+  /** The leader epoch that each other broker reports. Undefined means that it does not respond. */
   let known: Map<number, number | undefined>
   let asked: number[]
   let leadership: Leadership
@@ -48,12 +48,12 @@ describe('leadership of a partition', () => {
   }
   afterEach(() => broker.stop())
 
-  it('is certain when no other replica is in sync', async () => {
+  it('is confirmed immediately when no other replica is in sync', async () => {
     await lead([1])
     expect([await leadership.confirm(), asked]).to.deep.equal([true, []])
   })
 
-  it('is confirmed by all in-sync replicas, once for all who ask together', async () => {
+  it('is confirmed by all in-sync replicas, in one round for concurrent callers', async () => {
     await lead([1, 2, 3])
     const answers = Promise.all([leadership.confirm(), leadership.confirm()])
     expect([await time.result(answers), asked]).to.deep.equal([
@@ -63,13 +63,13 @@ describe('leadership of a partition', () => {
     expect([await time.result(leadership.confirm()), asked.length]).to.deep.equal([true, 4])
   })
 
-  it('is over when one of them knows a newer epoch', async () => {
+  it('is not confirmed when a replica knows a newer epoch', async () => {
     await lead([1, 2, 3])
     known.set(3, EPOCH + 1)
     expect(await time.result(leadership.confirm())).to.equal(false)
   })
 
-  it('waits for a replica that is silent until it is no longer in sync', async () => {
+  it('waits for an unresponsive replica until it leaves the ISR', async () => {
     await lead([1, 2, 3])
     known.set(3, undefined)
     let answer: boolean | undefined
@@ -83,7 +83,7 @@ describe('leadership of a partition', () => {
     expect(answer).to.equal(true)
   })
 
-  it('is over when this broker hears that another leads', async () => {
+  it('is not confirmed when this broker learns of a new leader', async () => {
     await lead([1, 2, 3])
     known.set(2, undefined)
     const answer = leadership.confirm()

@@ -1,4 +1,5 @@
-// A marker that is appended after its call has timed out could end the producer's next transaction.
+// Tests that all markers of a large request are appended before its deadline. A marker appended after the request has
+// timed out could complete the producer's next transaction.
 
 import { expect } from 'chai'
 
@@ -14,7 +15,7 @@ const TOPIC_ID = '1'.repeat(32)
 const MARKERS = 2_100
 
 describe('a call with very many transaction markers', () => {
-  it('appends them all and responds before its deadline, even if a follower is silent', async () => {
+  it('appends them all and responds before its deadline, even if a follower is unresponsive', async () => {
     const time = new FakeTime()
     const broker = await start(time, fakeData(time))
     await broker.apply(...brokers(1, 2), ...topic(TOPIC_ID, 'orders', [1, 2]))

@@ -1,4 +1,5 @@
-// A message with very many subscriptions, as followers of earlier releases send it, takes several turns.
+// Tests that a message with very many subscriptions, as sent by followers of earlier releases, is spread over several
+// ticks.
 
 import { expect } from 'chai'
 
@@ -10,7 +11,7 @@ import { failOnInternalError } from '../support/fake-ports.ts'
 import { FakeTime } from '../support/fake-time.ts'
 
 describe('a message with very many subscriptions', () => {
-  it('is answered in parts, before the stream reads the next one', async () => {
+  it('is processed in parts before the stream reads the next message', async () => {
     const time = new FakeTime()
     const [handler] = replicaService({
       brokerId: 1,

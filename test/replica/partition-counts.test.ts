@@ -1,4 +1,4 @@
-// The gauges of hosted and led partitions, which are counted only for the topics that change.
+// Tests the gauges for hosted and led partitions, which are recounted only for the topics that change.
 
 import { expect } from 'chai'
 
@@ -9,7 +9,7 @@ import { start, topic } from './replica-bench.ts'
 const ID = { first: '1'.repeat(32), second: '2'.repeat(32) }
 
 describe('replica manager, gauges', () => {
-  it('follow new topics, new leaders and deletions', async () => {
+  it('track new topics, leader changes and deletions', async () => {
     const time = new FakeTime()
     const metrics = new FakeMetrics()
     const bench = await start(time, fakeData(time), {}, { metrics })

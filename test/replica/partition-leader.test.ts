@@ -1,4 +1,4 @@
-// What a partition has while its replica leads: followers, ISR proposals, high watermark, waiting requests.
+// Tests the leader state of a partition: follower progress, ISR proposals, the high watermark and parked requests.
 
 import { expect } from 'chai'
 
@@ -14,7 +14,7 @@ import { brokers, start, topic, type ReplicaBench } from './replica-bench.ts'
 const TOPIC_ID = '1'.repeat(32)
 const LAG_MAX_MS = 10_000
 
-/** Broker 1 leads `orders-0`; the test speaks for followers 2 and 3 and for the controller. */
+/** A fixture in which broker 1 leads `orders-0`. The test acts as followers 2 and 3 and as the controller. */
 class Led {
   readonly time = new FakeTime()
   readonly woken: string[] = []
@@ -41,7 +41,7 @@ class Led {
     return this.partition.log.highWatermark
   }
 
-  /** Appends batches of one record, and waits until they are on this broker's disk. */
+  /** Appends single-record batches, and waits until the leader has flushed them. */
   async append(count: number): Promise<void> {
     for (let left = count; left > 0; left--) this.leader.append(batch(0))
     await this.time.until('all is flushed', () => this.partition.log.flushedOffset === this.partition.log.logEndOffset)
@@ -58,7 +58,7 @@ class Led {
     })
   }
 
-  /** The controller has decided: the next image of the same leader epoch. */
+  /** Applies a controller decision as the next partition image in the same leader epoch. */
   decide(change: Partial<PartitionImage>): void {
     const { image } = this.partition
     this.partition.update({ ...image, partitionEpoch: image.partitionEpoch + 1, ...change })
@@ -66,7 +66,7 @@ class Led {
 }
 
 describe('partition leader, high watermark', () => {
-  it('is where the slowest in-sync replica is, and wakes the produces before it', async () => {
+  it('follows the slowest in-sync replica, and completes the produce requests below it', async () => {
     const led = await new Led().start()
     await led.append(2)
     led.produce(1)
@@ -82,7 +82,7 @@ describe('partition leader, high watermark', () => {
     await led.broker.stop()
   })
 
-  it('ignores acknowledgements of another leader epoch or an earlier registration, and beyond the log', async () => {
+  it('ignores acknowledgements from another leader epoch, from a stale broker epoch, or beyond the log end', async () => {
     const led = await new Led().start({ isr: [1, 2] })
     await led.append(2)
     led.ack(2, 0)
@@ -91,11 +91,13 @@ describe('partition leader, high watermark', () => {
     led.ack(2, 3)
     led.ack(9, 2)
     expect([led.highWatermark, led.leader.followers.get(2)!.ackOffset]).to.deep.equal([0, 0])
-    expect(led.broker.ports.logger.texts('error')).to.deep.equal(['acknowledgement beyond the log end offset ignored'])
+    expect(led.broker.ports.logger.texts('error')).to.deep.equal([
+      'ignoring follower acknowledgement beyond the log end offset'
+    ])
     await led.broker.stop()
   })
 
-  it('counts a follower that was restarted by what it has now', async () => {
+  it('discards the earlier progress of a follower that has restarted', async () => {
     const led = await new Led().start({ isr: [1, 2] })
     await led.append(3)
     led.ack(2, 2)
@@ -108,7 +110,7 @@ describe('partition leader, high watermark', () => {
 })
 
 describe('partition leader, ISR', () => {
-  it('proposes once to drop a member that lags, and counts it until the controller has decided', async () => {
+  it('proposes once to remove a lagging member, and counts it until the controller decides', async () => {
     const led = await new Led().start()
     await led.append(1)
     led.produce(1)
@@ -124,7 +126,7 @@ describe('partition leader, ISR', () => {
     await led.broker.stop()
   })
 
-  it('proposes a follower that has caught up, and waits for it from then on', async () => {
+  it('proposes to add a follower that has caught up, and waits for it from then on', async () => {
     const led = await new Led().start({ isr: [1, 2] })
     await led.append(1)
     led.ack(2, 1)
@@ -140,7 +142,7 @@ describe('partition leader, ISR', () => {
     await led.broker.stop()
   })
 
-  it('does not propose a follower that is fenced, or acknowledged before its last registration', async () => {
+  it('does not propose a follower that is fenced or whose acknowledgements have a stale broker epoch', async () => {
     const led = await new Led().start({ isr: [1, 2] })
     led.ack(3, 0, { brokerEpoch: 30 })
     expect(led.broker.proposals).to.deep.equal([])
@@ -150,7 +152,7 @@ describe('partition leader, ISR', () => {
     await led.broker.stop()
   })
 
-  it('proposes itself alone after an unclean election, then its followers', async () => {
+  it('proposes only itself after an unclean election, and then its followers', async () => {
     const led = await new Led().start({ isr: [1], leaderRecovering: true })
     led.ack(2, 0)
     expect(led.broker.proposals).to.deep.equal([[1]])
@@ -159,7 +161,7 @@ describe('partition leader, ISR', () => {
     await led.broker.stop()
   })
 
-  it('forgets replicas that leave the partition, and knows those that come', async () => {
+  it('tracks replicas that are added to or removed from the partition', async () => {
     const led = await new Led().start()
     led.decide({ replicas: [1, 3, 4], isr: [1, 3] })
     expect([...led.leader.followers.keys()]).to.deep.equal([3, 4])
@@ -167,8 +169,8 @@ describe('partition leader, ISR', () => {
   })
 })
 
-describe('partition leader, deletion of records', () => {
-  it('is done when no in-sync replica has them on its disk any more', async () => {
+describe('partition leader, record deletion', () => {
+  it('completes once the deletion is durable on all in-sync replicas', async () => {
     const led = await new Led().start({ isr: [1, 2] })
     await led.append(3)
     led.ack(2, 3)
@@ -185,8 +187,8 @@ describe('partition leader, deletion of records', () => {
   })
 })
 
-describe('partition leader, end', () => {
-  it('fails waiting requests once another replica leads, and is gone', async () => {
+describe('partition leader, resignation', () => {
+  it('fails parked requests and is discarded when another replica becomes leader', async () => {
     const led = await new Led().start()
     await led.append(2)
     led.produce(2)

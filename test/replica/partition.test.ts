@@ -1,4 +1,4 @@
-// The changes of role of one replica, and whom it serves in each role.
+// Tests the role changes of a replica, and which requests it serves in each role.
 
 import { expect } from 'chai'
 
@@ -23,7 +23,7 @@ function nextEpoch(image: PartitionImage, leader: number): PartitionImage {
 }
 
 describe('partition', () => {
-  it('says why it does not serve: an old epoch, one that is not known yet, another role', async () => {
+  it('returns distinct errors for a stale epoch, an unknown epoch and the wrong role', async () => {
     const time = new FakeTime()
     const { broker, partition } = await hosted(time)
     await time.result(partition.lead(nextEpoch(partition.image, 1)))
@@ -42,7 +42,7 @@ describe('partition', () => {
     await broker.stop()
   })
 
-  it('takes only the newest role when changes come faster than they are done', async () => {
+  it('takes only the latest role when role changes overlap', async () => {
     const time = new FakeTime()
     const { broker, partition } = await hosted(time)
     const roles: string[] = []
@@ -59,7 +59,7 @@ describe('partition', () => {
     await broker.stop()
   })
 
-  it('tells its watchers once that it leads no more', async () => {
+  it('notifies its watchers once when it loses leadership', async () => {
     const time = new FakeTime()
     const { broker, partition } = await hosted(time)
     const seen: string[] = []
@@ -90,7 +90,7 @@ describe('partition', () => {
     await broker.stop()
   })
 
-  it('follows high watermark and log start of its leader within its own log, and knows its lag', async () => {
+  it("follows the leader's high watermark and log start offset within its own log, and reports its lag", async () => {
     const time = new FakeTime()
     const { broker, partition } = await hosted(time)
     const { log } = partition

@@ -1,4 +1,4 @@
-// When a produce is answered, with what, and whether its records were written.
+// Tests when a produce request completes, what it returns, and whether its records are written.
 
 import { expect } from 'chai'
 
@@ -17,7 +17,7 @@ import { brokers, start, topic, type ReplicaBench } from './replica-bench.ts'
 const TOPIC_ID = '1'.repeat(32)
 const TIMEOUT_MS = 1_000
 
-/** Broker 1 leads `orders-0`, which broker 2 follows, and `orders-1`, which is its own. */
+/** A fixture in which broker 1 leads `orders-0`, with broker 2 as follower, and `orders-1`, which has no followers. */
 class Producing {
   readonly time = new FakeTime()
   broker!: ReplicaBench
@@ -32,7 +32,7 @@ class Producing {
     return this.broker.replicas.partition(TOPIC_ID, partition)!.log
   }
 
-  /** The follower has `offset` records on its disk. */
+  /** Acknowledges all records before `offset` on behalf of the follower. */
   ack(offset: number): void {
     this.broker.replicas.partition(TOPIC_ID, 0)!.leader!.acknowledge({
       replicaId: 2,
@@ -43,7 +43,7 @@ class Producing {
     })
   }
 
-  /** The answer as text, once it is there: `base offset` or the fault, for each partition. */
+  /** Sends a request. Once it completes, the result shows the base offset or the error of each partition as text. */
   produce(acks: number, ...partitions: readonly Partial<ProducePartition>[]): { text?: string; afterMs?: number } {
     const answer: { text?: string; afterMs?: number } = {}
     const fromMs = this.time.monotonicMs()
@@ -84,7 +84,7 @@ function outline({ baseOffset, fault }: ProduceOutcome): string {
 }
 
 describe('produce', () => {
-  it('is answered after the append with acks 0 and 1, after the high watermark has passed with acks -1', async () => {
+  it('completes after the append with acks 0 and 1, and after replication with acks -1', async () => {
     const producing = await new Producing().start()
     expect([0, 1].map((acks) => producing.produce(acks, {}, { partition: 1 }).text)).to.deep.equal(['0,0', '1,1'])
     const all = producing.produce(-1, {}, { partition: 1 })
@@ -98,7 +98,7 @@ describe('produce', () => {
     await producing.broker.stop()
   })
 
-  it('gives up at its deadline, and says of each partition what it knows', async () => {
+  it('times out at its deadline and reports a separate outcome for each partition', async () => {
     const producing = await new Producing().start()
     const answer = producing.produce(-1, {}, { partition: 1 })
     await producing.time.advance(2 * TIMEOUT_MS)
@@ -108,7 +108,7 @@ describe('produce', () => {
     await producing.broker.stop()
   })
 
-  it('fails at once when another broker becomes leader, since the records may be lost', async () => {
+  it('fails immediately when another broker becomes leader, because the records may be lost', async () => {
     const producing = await new Producing().start()
     const answer = producing.produce(-1, {})
     await producing.time.advance(10)
@@ -148,7 +148,7 @@ describe('produce', () => {
     await producing.broker.stop()
   })
 
-  it('writes nothing while too many requests wait', async () => {
+  it('writes nothing at the limit on parked requests', async () => {
     const producing = await new Producing().start({ 'max.parked.requests': '2' })
     const waiting = [producing.produce(-1, {}), producing.produce(-1, {})]
     expect(producing.produce(-1, {}).text).to.equal('THROTTLING_QUOTA_EXCEEDED')
@@ -163,7 +163,7 @@ describe('produce', () => {
     await producing.broker.stop()
   })
 
-  it('refuses one partition and takes the other', async () => {
+  it('rejects one partition and accepts the other', async () => {
     const producing = await new Producing().start()
     const damaged = batch(0)
     damaged[damaged.length - 1]! ^= 1
@@ -176,7 +176,7 @@ describe('produce', () => {
     await producing.broker.stop()
   })
 
-  it('stores batches as compression.type says, in the order in which they came', async () => {
+  it('recompresses batches according to compression.type and keeps their order', async () => {
     const setting = (key: string, value: string): MetadataRecord => ({
       kind: 'config',
       scope: 'topic',

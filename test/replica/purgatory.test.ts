@@ -1,11 +1,11 @@
-// Parked requests wake once, in order, or not at all.
+// Tests that parked requests are woken in order and at most once.
 
 import { expect } from 'chai'
 
 import { Purgatory, WaiterLimit } from '../../broker/replica/purgatory.ts'
 
 describe('purgatory', () => {
-  it('wakes what the mark has passed, in order, and leaves the rest', () => {
+  it('wakes the requests whose offset was reached, in order, and leaves the rest parked', () => {
     const purgatory = new Purgatory(new WaiterLimit(10), 10)
     const woken: string[] = []
     for (const end of [5, 7, 9])
@@ -18,7 +18,7 @@ describe('purgatory', () => {
     expect(woken).to.deep.equal(['5:0', '7:0', '9:0'])
   })
 
-  it('fails everyone at once with the code given', () => {
+  it('fails all requests with the given code', () => {
     const purgatory = new Purgatory(new WaiterLimit(10), 10)
     const woken: number[] = []
     purgatory.park(5, (code) => {
@@ -32,7 +32,7 @@ describe('purgatory', () => {
     expect(woken).to.deep.equal([6, 6])
   })
 
-  it('forgets who gave up, and gives the limit back exactly once', () => {
+  it('does not wake a canceled request, and releases its slot exactly once', () => {
     const limit = new WaiterLimit(2)
     const purgatory = new Purgatory(limit, 10)
     const woken: number[] = []
@@ -48,13 +48,13 @@ describe('purgatory', () => {
     expect(limit.used).to.equal(0)
   })
 
-  it('refuses above its own bound and above the bound that partitions share', () => {
+  it('rejects requests above its own limit or the limit shared by all partitions', () => {
     const limit = new WaiterLimit(3)
     const small = new Purgatory(limit, 2)
     const other = new Purgatory(limit, 2)
     const park = (purgatory: Purgatory) =>
       purgatory.park(1, () => {
-        /* not asked */
+        /* Never called. */
       }) !== undefined
     expect([park(small), park(small), park(small)]).to.deep.equal([true, true, false])
     expect([park(other), park(other)]).to.deep.equal([true, false])

@@ -1,4 +1,4 @@
-// A broker's logs and replicas on virtual time, without listeners: tests hand it metadata records.
+// A fixture with a broker's logs and replicas, on virtual time and without listeners. Tests feed it metadata records.
 
 import { Quotas } from '../../src/access/quotas.ts'
 import { OPEN_ACCESS } from '../../src/access/authorizer.ts'
@@ -15,7 +15,7 @@ import { FakeNetwork } from '../support/fake-network.ts'
 import { fakePorts, noMetrics, type FakeData } from '../support/fake-ports.ts'
 import type { FakeTime } from '../support/fake-time.ts'
 
-/** A topic whose partitions have these replicas, the first of each leads. */
+/** Returns the records for a topic with the given replica lists. The first replica of each partition is its leader. */
 export function topic(topicId: string, name: string, ...replicas: readonly (readonly number[])[]): MetadataRecord[] {
   return [
     { kind: 'topic', topicId, name },
@@ -37,7 +37,7 @@ export function topic(topicId: string, name: string, ...replicas: readonly (read
   ]
 }
 
-/** Unfenced brokers; the id of each is its broker epoch, too. */
+/** Returns the records for unfenced brokers. Each broker's epoch equals its ID. */
 export function brokers(...ids: readonly number[]): MetadataRecord[] {
   return ids.flatMap((id) => registered(id, id))
 }
@@ -127,7 +127,7 @@ export async function start(
     ports: { ...ports, access: OPEN_ACCESS, quotas: new Quotas(time, () => new Map()) },
     logs,
     replicas,
-    /** ISRs proposed to the controller, which answers when a test says so. */
+    /** The ISRs proposed to the controller. Tests apply the controller's decisions themselves. */
     proposals,
     get faults() {
       return faults

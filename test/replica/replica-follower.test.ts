@@ -1,4 +1,4 @@
-// A follower and its leader, each with its own disk, over a network that can be cut.
+// Tests replication between a follower and its leader, each with its own disk, over a network that can be partitioned.
 
 import { expect } from 'chai'
 
@@ -16,7 +16,7 @@ import { brokers, registered, start, topic, type ReplicaBench } from './replica-
 
 const TOPIC_ID = '1'.repeat(32)
 
-/** Brokers 1 and 2 have a replica of `orders-0` each; the first leads. */
+/** A fixture in which brokers 1 and 2 each have a replica of `orders-0`, and broker 1 is the leader. */
 class Pair {
   readonly time = new FakeTime()
   readonly network = new FakeNetwork(this.time)
@@ -79,7 +79,7 @@ class Pair {
     for (let left = count; left > 0; left--) this.replica(brokerId).leader!.append(batch(0))
   }
 
-  /** Both logs have `end` records, and all of them are committed. */
+  /** Waits until both logs end at `end` and all records are committed. */
   async agree(end: number): Promise<void> {
     await this.time.until(`both have ${end} records`, () =>
       [1, 2].every((id) => {
@@ -95,7 +95,7 @@ class Pair {
 }
 
 describe('replica follower', () => {
-  it('appends what its leader sends, and acknowledges it from its disk', async () => {
+  it("appends the leader's records and acknowledges them once they are on disk", async () => {
     const pair = await new Pair().start()
     pair.append(1, 3)
     expect(pair.replica(1).log.highWatermark).to.equal(0)
@@ -117,7 +117,7 @@ describe('replica follower', () => {
     await pair.stop()
   })
 
-  it('subscribes again after its stream broke, and misses nothing', async () => {
+  it('resubscribes after its stream breaks, without missing records', async () => {
     const pair = await new Pair().start()
     pair.append(1, 1)
     await pair.agree(1)
@@ -130,8 +130,9 @@ describe('replica follower', () => {
     await pair.stop()
   })
 
-  // Found by seed 1156 of the simulator: a late registration of an earlier process made the broker register again.
-  it('joins the ISR after its broker has registered again without a restart', async () => {
+  // Regression test for simulator seed 1156, where a delayed registration from an earlier process forced the broker to
+  // re-register.
+  it('joins the ISR after its broker re-registers without a restart', async () => {
     const pair = await new Pair().start()
     await pair.time.advance(200)
     await pair.apply([
@@ -143,7 +144,7 @@ describe('replica follower', () => {
     await pair.stop()
   })
 
-  it('asks a lost leader for a few partitions only, and for all once it answers', async () => {
+  it('probes a lost leader with a few partitions, and subscribes to all once it responds', async () => {
     const pair = await new Pair().start()
     await pair.apply(topic('2'.repeat(32), 'many', ...Array.from({ length: 39 }, () => [1, 2])))
     await pair.time.advance(200)
@@ -159,7 +160,7 @@ describe('replica follower', () => {
     await pair.stop()
   })
 
-  it('cuts the records that its new leader does not have', async () => {
+  it('truncates the records that its new leader does not have', async () => {
     const pair = await new Pair().start()
     pair.append(1, 2)
     await pair.agree(2)
@@ -171,7 +172,7 @@ describe('replica follower', () => {
     pair.append(2, 1)
     pair.network.healAll()
     await pair.agree(3)
-    expect(pair.brokers[0]!.ports.logger.texts('info')).to.include('truncates to where the logs agree')
+    expect(pair.brokers[0]!.ports.logger.texts('info')).to.include('truncating log that diverges from the leader')
     expect(pair.brokers[0]!.ports.logger.texts('error')).to.deep.equal([])
     await pair.stop()
   })
@@ -183,7 +184,7 @@ describe('replica follower', () => {
     pair.network.cut('b1', 'b2')
     pair.append(1, 3)
     await pair.time.advance(50)
-    // As if broker 2 had acknowledged these records and then lost them.
+    // Simulate broker 2 acknowledging these records and then losing them.
     pair.replica(1).log.setHighWatermark(5)
     await pair.elect(2)
     pair.append(2, 1)
@@ -193,7 +194,7 @@ describe('replica follower', () => {
     await pair.stop()
   })
 
-  it('starts again at the log start of a leader that has deleted the records in between', async () => {
+  it("restarts at the leader's log start offset when the leader has deleted the missing records", async () => {
     const pair = await new Pair().start()
     pair.append(1, 1)
     await pair.agree(1)
@@ -210,7 +211,7 @@ describe('replica follower', () => {
   })
 
   for (const unreplicated of [1, 3]) {
-    it(`forgets ${unreplicated} batches that diverge before the log start offset of its leader`, async () => {
+    it(`discards ${unreplicated} batches that diverge before the leader's log start offset`, async () => {
       const pair = await new Pair().start()
       pair.append(1, 2)
       await pair.agree(2)
@@ -233,7 +234,7 @@ describe('replica follower', () => {
     })
   }
 
-  it('forgets a record that diverges before the first batch of a leader that copied a compacted log', async () => {
+  it('discards a record that diverges before the first batch of a leader that copied a compacted log', async () => {
     const pair = await new Pair().start()
     pair.network.cut('b1', 'b2')
     pair.append(1, 3)
@@ -250,11 +251,11 @@ describe('replica follower', () => {
   })
 
   for (const isr of [[1, 2], [2]]) {
-    it(`keeps the producers of deleted records that its leader had too, ISR ${isr.join()}`, async () => {
+    it(`keeps the producer state of deleted records that the leader also had, with ISR ${isr.join()}`, async () => {
       const pair = await new Pair().start()
       pair.replica(1).leader!.append(batch(0, { producerId: 7, producerEpoch: 0, baseSequence: 0 }))
       await pair.agree(1)
-      // Outside the ISR it is known only because the follower has deleted them too.
+      // For a follower outside the ISR, the only evidence that the logs match is that it has deleted these records too.
       if (isr.length === 1) pair.replica(1).leader!.deleteRecordsBefore(1, noop)
       await pair.time.advance(500)
       pair.network.cut('b1', 'b2')
@@ -268,7 +269,7 @@ describe('replica follower', () => {
     })
   }
 
-  it('deletes the records that its leader deletes, and tells when they are gone', async () => {
+  it('deletes the records that its leader deletes, and acknowledges the deletion', async () => {
     const pair = await new Pair().start()
     pair.append(1, 3)
     await pair.agree(3)

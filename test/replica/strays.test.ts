@@ -1,4 +1,4 @@
-// Directories of partitions that the first image does not assign to this broker go out of the way, once, and no others.
+// Tests that partition directories are moved aside if the first metadata image does not assign them to this broker.
 
 import { expect } from 'chai'
 
@@ -9,8 +9,8 @@ import { start, topic } from './replica-bench.ts'
 
 const ID = { kept: '1'.repeat(32), moved: '2'.repeat(32), late: '3'.repeat(32) }
 
-describe('replica manager, strays', () => {
-  it('sets them aside after the first image, and never later', async () => {
+describe('replica manager, stray directories', () => {
+  it('moves them aside after the first image only', async () => {
     const time = new FakeTime()
     const data = fakeData(time)
     const first = await start(time, data)
@@ -19,9 +19,9 @@ describe('replica manager, strays', () => {
     await first.stop()
 
     const second = await start(time, data)
-    // Meanwhile: one partition moved away, and `gone` was deleted, which had an open name twin.
+    // While the broker was down, one partition was reassigned and the topic `gone` was deleted.
     await data.disk.makeDir('/data/gone-0')
-    expect((await second.dirs()).length, 'nothing before the image').to.equal(5)
+    expect((await second.dirs()).length, 'nothing is moved before the first image').to.equal(5)
     await second.apply(...topic(ID.kept, 'kept', [1], [2, 1]), ...topic(ID.moved, 'moved', [2], [1]))
     expect(await second.dirs()).to.deep.equal(['gone-0-stray', 'kept-0', 'kept-1', 'moved-0-stray', 'moved-1'])
     expect(second.replicas.partition(ID.moved, 0)).to.equal(undefined)
@@ -41,7 +41,7 @@ describe('replica manager, strays', () => {
     await second.stop()
   })
 
-  it('keeps the records of a client whose topic made way for that of a coordinator', async () => {
+  it("keeps the records of a client topic that was replaced by a coordinator's internal topic", async () => {
     const time = new FakeTime()
     const bench = await start(time, fakeData(time))
     const offsets = (id: string) => topic(id, '__consumer_offsets', [1], [1])
@@ -82,7 +82,7 @@ describe('replica manager, strays', () => {
     await second.stop()
   })
 
-  it('goes on when the disk refuses', async () => {
+  it('continues after a disk error', async () => {
     const time = new FakeTime()
     const data = fakeData(time)
     const first = await start(time, data)
@@ -90,7 +90,7 @@ describe('replica manager, strays', () => {
     data.disk.failNext('rename', /gone-0/, 'EIO')
     await first.apply(...topic(ID.kept, 'kept', [1]))
     expect(await first.dirs()).to.deep.equal(['gone-0', 'kept-0'])
-    expect(first.ports.logger.texts('error')).to.deep.equal(['stray directories could not be set aside'])
+    expect(first.ports.logger.texts('error')).to.deep.equal(['failed to move stray partition directories aside'])
     expect(first.replicas.partition(ID.kept, 0)?.role).to.equal('leader')
     await first.stop()
   })

@@ -1,4 +1,4 @@
-// The effect of Kafka's settings for flushing, segment jitter, compression levels and record sizes on a partition.
+// Tests the effect of Kafka's topic settings for flushing, segment jitter, compression levels and record sizes.
 
 import { expect } from 'chai'
 
@@ -26,7 +26,7 @@ function settingRecords(settings: Readonly<Record<string, string>>): MetadataRec
   }))
 }
 
-/** A broker with the only replicas of the partitions of `orders`. */
+/** Starts a broker that hosts the only replica of each partition of `orders`. */
 async function brokerWith(settings: Readonly<Record<string, string>>, partitions = 1) {
   const time = new FakeTime()
   const broker = await start(time, fakeData(time))
@@ -39,7 +39,7 @@ async function brokerWith(settings: Readonly<Record<string, string>>, partitions
     addOrVerifyPartition: () => Promise.resolve(undefined)
   }
   const logOf = (partition: number) => broker.replicas.partition(TOPIC_ID, partition)!.log
-  /** Resolves with the error, or with the number of records that were not flushed at the acknowledgement. */
+  /** Produces a batch. Resolves with the error, or with the number of unflushed records when it was acknowledged. */
   const send = (bytes: Uint8Array, acks = -1, partition = 0) =>
     new Promise<number | string>((resolve) => {
       const sent = { topic: 'orders', partition, leaderEpoch: -1, batch: bytes }
@@ -60,7 +60,7 @@ async function brokerWith(settings: Readonly<Record<string, string>>, partitions
 
 describe('flush.messages', () => {
   for (const acks of [-1, 1]) {
-    it(`delays the acknowledgement that reaches it until the flush, with acks=${acks}`, async () => {
+    it(`delays the acknowledgement that reaches the limit until the flush, with acks=${acks}`, async () => {
       await using bench = await brokerWith({ ...REPLICATED, 'flush.messages': '3' })
       const unflushed = []
       for (const records of [1, 1, 1, 2, 2, 1]) unflushed.push(await bench.send(batch(0, { records }), acks))
@@ -85,7 +85,7 @@ describe('flush.messages', () => {
 })
 
 describe('flush.ms', () => {
-  it('flushes a record that has waited this long, even when no other follows', async () => {
+  it('flushes a record after this delay, even if no other record follows', async () => {
     await using bench = await brokerWith({ ...REPLICATED, 'flush.ms': '1000' })
     for (const end of [1, 2]) {
       expect(await bench.send(batch(0))).to.equal(1)
@@ -96,7 +96,7 @@ describe('flush.ms', () => {
     }
   })
 
-  it('applies to waiting records when it is lowered', async () => {
+  it('applies to unflushed records when it is lowered', async () => {
     await using bench = await brokerWith({ ...REPLICATED, 'flush.ms': '1000000' })
     await bench.send(batch(0))
     await bench.broker.apply(...settingRecords({ 'flush.ms': '10' }))
@@ -106,7 +106,7 @@ describe('flush.ms', () => {
 })
 
 describe('segment.jitter.ms', () => {
-  it('rolls the segments of different partitions at different ages, up to this much before segment.ms', async () => {
+  it('rolls the segments of different partitions at different ages, up to the jitter before segment.ms', async () => {
     const partitions = 8
     await using bench = await brokerWith({ 'segment.ms': '100', 'segment.jitter.ms': '50' }, partitions)
     const ages: number[] = []

@@ -4,14 +4,14 @@
 /** Log messages of the production code that mark a rare state, word for word. */
 const LOGGED = [
   'truncated torn log tail during recovery',
-  'truncates to where the logs agree',
+  'truncating log that diverges from the leader',
   'replication stream lost',
-  'ISR proposal not taken',
-  'followers lag: asks to shrink the ISR',
+  'controller rejected ISR proposal',
+  'followers are lagging, proposing to shrink the ISR',
   'fencing broker',
-  'registration not taken',
-  'the controller is silent: tries another',
-  'gap in the metadata feed: asks again',
+  'controller rejected broker registration',
+  'controller is not responding to heartbeats, trying another',
+  'gap in the metadata feed, reconnecting',
   'controller stalled, extending broker sessions',
   'partition log is offline',
   'renaming stray partition directory',
@@ -19,14 +19,14 @@ const LOGGED = [
   'wrote metadata snapshot',
   'no longer the active controller',
   'low disk space, rejecting produce requests',
-  'no space for what the leader sends: this replica waits',
+  'low disk space, pausing replication of partition',
   'log compacted',
   'data loss detected: flushed records are missing from this disk',
-  'committed records are cut from this replica',
-  'records are damaged on this disk',
-  'damaged records are repaired',
+  'truncating committed records from this replica',
+  'found corrupt records on disk',
+  'repaired corrupt records',
   'brokers cannot reach each other',
-  'replica cannot continue from the compacted log of its leader, rebuilding it'
+  "replica cannot resume from the leader's compacted log, rebuilding it"
 ] as const
 
 /** Rare states that the checkers observe. */

@@ -15,7 +15,7 @@ const TURNS: readonly (readonly [RegExp, string])[] = [
   [/^(KILL|POWER LOSS|DIED|STOPPED) /, '.'],
   [/^START /, ':'],
   [/^info Raft role changed: role=leader/, 'L'],
-  [/^info (Raft role changed: role=|controller became a voter|broker state: state=active)/, '|'],
+  [/^info (Raft role changed: role=|controller became a voter|broker state changed: state=active)/, '|'],
   [/^info broker state/, ':']
 ]
 /** Frequent messages, which get a row only when they change the node's symbol. */

@@ -394,7 +394,7 @@ describe('checkers of replication and metadata', () => {
     partition.elect(3, [3])
     partition.learn(last)
     check(last)
-    second.loggedProblems.add('committed records are cut from this replica')
+    second.loggedProblems.add('truncating committed records from this replica')
     partition.learn(second)
     check(second)
     expect(second.end).to.equal(1)

@@ -26,8 +26,8 @@ interface Seen {
 }
 
 const LOST = 'data loss detected: flushed records are missing from this disk'
-const CUT = 'committed records are cut from this replica'
-const REBUILT = 'replica cannot continue from the compacted log of its leader, rebuilding it'
+const CUT = 'truncating committed records from this replica'
+const REBUILT = "replica cannot resume from the leader's compacted log, rebuilding it"
 
 export class Replication implements GroundTruth {
   /** Logs (`topic-partition`) that may have lost acknowledged records. */
