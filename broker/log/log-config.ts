@@ -3,7 +3,7 @@
 import type { CompactionRules } from './compaction/cleanable.ts'
 
 export interface CompactionConfig extends CompactionRules {
-  /** delete.retention.ms */
+  /** How long tombstones and markers are kept after compaction (delete.retention.ms). */
   readonly deleteRetentionMs: number
 }
 

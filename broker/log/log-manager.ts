@@ -54,16 +54,16 @@ export interface LogManagerOptions {
   readonly tailCacheBytes: number
   readonly checkpointIntervalMs: number
   readonly retentionCheckIntervalMs: number
-  /** log.min.free.bytes */
+  /** The free space below which produce requests are rejected, or -1 for automatic (log.min.free.bytes). */
   readonly minFreeBytes: number
   readonly scrub: ScrubSettings
   readonly cleaner: {
     readonly cleaning: SegmentCleaning
-    /** log.cleaner.backoff.ms */
+    /** The interval between checks for logs to compact (log.cleaner.backoff.ms). */
     readonly intervalMs: number
-    /** log.cleaner.dedupe.buffer.size */
+    /** The maximum size of the offset map (log.cleaner.dedupe.buffer.size). */
     readonly mapBytesMax: number
-    /** log.cleaner.io.max.bytes.per.second */
+    /** The I/O rate limit for compaction (log.cleaner.io.max.bytes.per.second). */
     readonly ioBytesPerSecond: number
   }
 }

@@ -122,7 +122,9 @@ export function loadLogFromSummary(
   for (const aborted of decodeAborted(summary.aborted).entries) producers.aborted.add(aborted)
   const epochs = new LeaderEpochs(summary.epochs)
   epochs.truncateFromEnd(end)
-  const segments = summary.segments.map((one) => Segment.fromSummary(segmentOptions(deps, config, one.baseOffset), one))
+  const segments = summary.segments.map((segment) =>
+    Segment.fromSummary(segmentOptions(deps, config, segment.baseOffset), segment)
+  )
   return {
     segments,
     epochs,

@@ -17,7 +17,8 @@ export function checkReplicated(bytes: Uint8Array, logEndOffset: number, isEmpty
     if (first < next || lastOffset(bytes, at) - next > RELATIVE_OFFSET_MAX) {
       return refuse(
         'OFFSET_OUT_OF_RANGE',
-        `replicated batch with offsets ${baseOffset(bytes, at)} to ${lastOffset(bytes, at)} cannot be appended at log end offset ${next}`
+        `replicated batch with offsets ${baseOffset(bytes, at)} to ${lastOffset(bytes, at)} cannot be ` +
+          `appended at log end offset ${next}`
       )
     }
     next = lastOffset(bytes, at) + 1

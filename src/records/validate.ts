@@ -171,7 +171,8 @@ function walkRecords(header: Uint8Array, records: Uint8Array, from: number, limi
   const end = records.length
   if (count > (end - from) / RECORD_BYTES_MIN) {
     return invalid(
-      `record count ${count} is too large for ${end - from} bytes of records (a record needs at least ${RECORD_BYTES_MIN} bytes)`
+      `record count ${count} is too large for ${end - from} bytes of records ` +
+        `(a record needs at least ${RECORD_BYTES_MIN} bytes)`
     )
   }
   const base = batch.baseTimestamp(header)

@@ -97,7 +97,7 @@ export function offsetFault(
   const relative = lastOffset(bytes, at) - segment.segmentBase
   return relative <= RELATIVE_OFFSET_MAX
     ? undefined
-    : `last offset ${lastOffset(bytes, at)} exceeds the segment's base offset ${segment.segmentBase} by more than 2^31−1`
+    : `last offset ${lastOffset(bytes, at)} is more than 2^31−1 past segment base offset ${segment.segmentBase}`
 }
 
 /**

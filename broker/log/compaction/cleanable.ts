@@ -4,11 +4,11 @@
 const RELATIVE_OFFSET_MAX = 2 ** 31 - 1
 
 export interface CompactionRules {
-  /** min.cleanable.dirty.ratio */
+  /** The dirty ratio above which compaction is due (min.cleanable.dirty.ratio). */
   readonly minDirtyRatio: number
-  /** min.compaction.lag.ms */
+  /** The minimum age of a record before it is compacted (min.compaction.lag.ms). */
   readonly minLagMs: number
-  /** max.compaction.lag.ms */
+  /** The record age above which compaction is due regardless of the dirty ratio (max.compaction.lag.ms). */
   readonly maxLagMs: number
 }
 

@@ -102,8 +102,7 @@ export class CleanedSegment {
     this.#flush()
     assert(
       this.#segment.nextOffset === this.#options.endOffset,
-      () =>
-        `the cleaned segment ends at offset ${this.#segment.nextOffset}, but the next segment starts at ${this.#options.endOffset}`
+      () => `the cleaned segment ends at offset ${this.#segment.nextOffset}, expected ${this.#options.endOffset}`
     )
     await this.#segment.seal()
     await this.#segment.close()
@@ -128,6 +127,7 @@ async function checkSpace(disk: Disk, { dir, minFreeBytes }: CleanedSegmentOptio
   throw new DiskError(
     'ENOSPC',
     dir,
-    `the volume of ${dir} has ${usableBytes} bytes free, but compaction requires at least ${minFreeBytes} (log.min.free.bytes)`
+    `the volume of ${dir} has ${usableBytes} bytes free, but compaction ` +
+      `requires at least ${minFreeBytes} (log.min.free.bytes)`
   )
 }

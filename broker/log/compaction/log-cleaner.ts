@@ -26,7 +26,7 @@ export interface LogCleanerDependencies {
   readonly logger: Logger
   readonly metrics: Metrics
   readonly cleaning: SegmentCleaning
-  /** log.cleaner.backoff.ms */
+  /** The interval between checks for logs to compact (log.cleaner.backoff.ms). */
   readonly intervalMs: number
   /** Returns the logs that may need compaction. */
   logs(): Iterable<HostedLog>

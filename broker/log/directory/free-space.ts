@@ -16,11 +16,11 @@ const RESERVE_BYTES_MAX = MIB
 
 export interface FreeSpaceDependencies {
   readonly disk: Disk
-  /** data.dir */
+  /** The data directory (data.dir). */
   readonly dir: string
   readonly logger: Logger
   readonly metrics: Metrics
-  /** log.min.free.bytes */
+  /** The free space below which produce requests are rejected, or -1 for automatic (log.min.free.bytes). */
   readonly minFreeBytes: number
 }
 

@@ -62,8 +62,10 @@ export async function removeSnapshots(
 
 /** Deletes the snapshots before `offset` except the newest one, which preserves the state of idle producers. */
 export async function removeOldSnapshots(location: SnapshotLocation, offset: number): Promise<void> {
-  const newest = snapshotOffsets(await location.disk.list(location.dir)).findLast((one) => one < offset)
-  if (newest !== undefined) await removeSnapshots(location, (one) => one < newest)
+  const newest = snapshotOffsets(await location.disk.list(location.dir)).findLast(
+    (snapshotOffset) => snapshotOffset < offset
+  )
+  if (newest !== undefined) await removeSnapshots(location, (snapshotOffset) => snapshotOffset < newest)
 }
 
 /**

@@ -13,9 +13,9 @@ const READ_BYTES = 1024 * 1024
 const READ_BYTES_MIN = 512 * 1024
 
 export interface ScrubSettings {
-  /** log.scrub.bytes.per.second. A value of 0 disables scrubbing. */
+  /** The read rate of the scrubber, or 0 to disable it (log.scrub.bytes.per.second). */
   readonly bytesPerSecond: number
-  /** log.scrub.interval.ms */
+  /** The interval between the starts of two scrub passes (log.scrub.interval.ms). */
   readonly intervalMs: number
 }
 

@@ -79,7 +79,7 @@ export function baseOffsetOrEpochFault(
     const isBatch = headerFault(next, 0, expected.end.position - position) === undefined
     const limit = isBatch ? baseOffset(next) : expected.end.offset
     if (lastOffset(bytes, at) >= limit)
-      return `base offset ${baseOffset(bytes, at)} makes the batch overlap the next one, which starts at offset ${limit}`
+      return `base offset ${baseOffset(bytes, at)} makes the batch overlap the next batch at offset ${limit}`
   }
   return epochMismatch(bytes, at, expected.epochs)
 }

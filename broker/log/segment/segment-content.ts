@@ -93,7 +93,7 @@ export class SegmentContent {
   }
 
   removeCorruptRanges(shouldRemove: (range: CorruptRange) => boolean): void {
-    if (this.corruptRanges.length > 0) this.corruptRanges = this.corruptRanges.filter((one) => !shouldRemove(one))
+    if (this.corruptRanges.length > 0) this.corruptRanges = this.corruptRanges.filter((range) => !shouldRemove(range))
     this.generation++
   }
 }

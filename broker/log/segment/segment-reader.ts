@@ -188,7 +188,7 @@ export class SegmentReader {
     if (from.bytes > request.maxBytes) return request.atLeastOneBatch ? { from, length: from.bytes } : undefined
     const limit = Math.min(
       content.offsetIndex.positionAtOrAfter(request.endOffset) ?? Infinity,
-      content.corruptRanges.find((one) => one.from.offset > request.offset)?.from.position ?? content.sizeBytes
+      content.corruptRanges.find((range) => range.from.offset > request.offset)?.from.position ?? content.sizeBytes
     )
     return { from, length: Math.max(from.bytes, Math.min(request.maxBytes, limit - from.position)) }
   }

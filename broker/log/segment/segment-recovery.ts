@@ -54,7 +54,7 @@ export async function readTail(content: SegmentContent): Promise<string | undefi
   const entry = offsetIndex.last
   const from = new SegmentReader(content).boundaryBefore(entry.offset + 1)
   if (from.position < entry.position) {
-    return `${offsetIndex.entries.file.path}: the last entry has offset ${entry.offset}, which does not match the batch at its position`
+    return `${offsetIndex.entries.file.path}: the last entry (offset ${entry.offset}) does not match its batch`
   }
   readTimestamps(content)
   content.bytesSinceIndexEntry = sizeBytes - entry.position

@@ -316,8 +316,7 @@ export class Segment {
   #checkAppend(bytes: Uint8Array, at: number, length: number, next: number): void {
     assert(
       this.#needsRecovery === undefined && !this.#changing && !this.#content.isClosed,
-      () =>
-        `cannot append to ${this.#content.file.path}: ${this.#needsRecovery ?? 'the segment is closed or being modified'}`
+      () => `cannot append to ${this.#content.file.path}: ${this.#needsRecovery ?? 'it is closed or being modified'}`
     )
     assert(
       length >= BATCH_HEADER_BYTES && length === batchBytes(bytes, at) && at + length <= bytes.length,
@@ -369,7 +368,7 @@ export class Segment {
 
   /** Makes a corrupt range readable again. It must have been completely overwritten and synced. */
   markRepaired(range: CorruptRange): void {
-    this.#content.removeCorruptRanges((one) => one === range)
+    this.#content.removeCorruptRanges((known) => known === range)
   }
 
   // ---- look up and read -----------------------------------------------------------------------------------
