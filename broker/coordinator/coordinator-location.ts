@@ -1,4 +1,5 @@
-// Where a coordinator keeps what belongs to an id: its partition of an internal topic, and the broker that leads that.
+// Locates the coordinator of a group id or transactional id: the partition of the internal topic that stores its state,
+// and the leader of that partition.
 
 import { coordinatorTopic } from '../../src/metadata/coordinator-topic.ts'
 import type { MetadataImage } from '../../src/metadata/image.ts'
@@ -7,11 +8,11 @@ import { partitionOfId } from './partition-of-id.ts'
 export interface CoordinatorLocation {
   readonly topic: string
   readonly partition: number
-  /** Broker id; -1 = none now. */
+  /** The broker id of the leader, or -1 if the partition has no leader. */
   readonly leader: number
 }
 
-/** Undefined while there is no such topic. */
+/** Returns undefined if the internal topic does not exist yet. */
 export function coordinatorPartition(image: MetadataImage, topic: string, id: string): CoordinatorLocation | undefined {
   const partitions = coordinatorTopic(image, topic)?.partitions
   if (partitions === undefined) return undefined

@@ -1,5 +1,5 @@
-// Limits the groups, or the transactional ids, that one broker coordinates. Only new ids are checked: a shard loads
-// everything that is stored, and serves it.
+// Limits the number of groups or transactional ids that one broker coordinates. The limit applies only to new ids: a
+// shard always loads and serves everything in its log.
 
 import { fault, type ErrorName, type Fault } from '../../src/base/error-code.ts'
 import type { Clock, Logger } from '../../src/ports.ts'
@@ -7,16 +7,16 @@ import type { Clock, Logger } from '../../src/ports.ts'
 const LOG_INTERVAL_MS = 60_000
 
 export interface IdLimitOptions {
-  /** What the ids are, in the plural. */
+  /** The plural noun for the ids in error messages, such as "groups". */
   readonly noun: string
   readonly setting: string
   readonly max: number
   readonly error: ErrorName
-  /** The ids in all shards of this broker. */
+  /** Returns the number of ids in all shards of this broker. */
   count(): number
 }
 
-/** Returns why no id may be added now, if that is so. */
+/** Returns an error if the limit has been reached and no id may be added. */
 export type IdLimit = () => Fault | undefined
 
 export function createIdLimit(
@@ -28,15 +28,15 @@ export function createIdLimit(
   return () => {
     const count = options.count()
     if (count < max) return undefined
-    // Most of Kafka's responses carry only the error code.
+    // Log the reason, because most Kafka responses carry only the error code.
     if (clock.monotonicMs() - loggedMs >= LOG_INTERVAL_MS) {
       loggedMs = clock.monotonicMs()
       logger.warn('coordinator limit reached, rejecting new ids', { setting, max, count })
     }
     return fault(
       error,
-      `this broker coordinates ${count} ${noun}: at most ${setting}=${max}`,
-      `use fewer ${noun}, or raise the setting`
+      `this broker already coordinates ${count} ${noun} (limit: ${setting}=${max})`,
+      `use fewer ${noun}, or increase ${setting}`
     )
   }
 }

@@ -1,13 +1,13 @@
-// The records of a piece of log that count for a coordinator: of those with one key the last, in the order of the log.
-// Compaction leaves the same, so a shard that replays only these is the same shard. Most commits of a busy group are
-// overwritten soon, and need not be decoded.
+// Deduplicates a range of a coordinator's log before it is replayed, keeping the last record for each key in log order.
+// Compaction retains the same records, so replaying only these yields the same state. Most offset commits of a busy
+// group are soon overwritten and never need to be decoded.
 
 import { StringMap } from '../../src/base/string-map.ts'
 import { RecordWalker, type StoredRecord } from '../../src/records/record.ts'
 
 export type KeyedRecord = Pick<StoredRecord, 'offset' | 'key' | 'value'>
 
-/** Where a record is in `bytes`; a null value begins at -1. */
+/** The position of a record's key and value in `bytes`. A null key or value has a start of -1. */
 interface RecordSpan {
   readonly bytes: Uint8Array
   readonly offset: number
@@ -18,14 +18,14 @@ interface RecordSpan {
 }
 
 export class LatestRecords {
-  /** By the bytes of the key, each as one character. */
+  /** The last record for each key. The map key is the record key decoded as Latin-1, one character per byte. */
   readonly #spans = new StringMap<RecordSpan>()
-  /** The bytes in which the latest batch has its records. */
+  /** A Buffer view of the bytes that hold the records of the most recently added batch. */
   #buffer: Buffer = Buffer.alloc(0)
 
   /**
-   * Takes the records of the batch at `at`, and returns their number. Throws WeirError CORRUPT_MESSAGE when it reaches
-   * a malformed one; those before it count.
+   * Adds the records of the batch at position `at` and returns their count. Throws a WeirError with CORRUPT_MESSAGE on
+   * a malformed record; the records before it are kept.
    */
   add(batches: Uint8Array, at: number): number {
     const walker = new RecordWalker(batches, at)
@@ -38,7 +38,7 @@ export class LatestRecords {
       const { keyEnd, keyStart, offset, valueEnd, valueStart } = walker
       count++
       const key = keyStart < 0 ? '' : this.#buffer.toString('latin1', keyStart, keyEnd)
-      // A key that is set again keeps its former place in the order of a Map.
+      // Delete first, because setting an existing key would keep its old position in the Map's iteration order.
       this.#spans.delete(key)
       this.#spans.set(key, { bytes, offset, keyStart, keyEnd, valueStart, valueEnd })
     }

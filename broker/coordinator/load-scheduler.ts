@@ -1,11 +1,11 @@
-// Lets many coordinators read their logs without holding up the broker: each turn of the event loop belongs to one of
-// them, and requests, timers and the heartbeat to the controller come between two.
+// Lets many shards load their logs without blocking the broker. Only one shard runs per event loop iteration, so
+// requests, timers and controller heartbeats are processed in between.
 
 import type { Timers } from '../../src/ports.ts'
 
 export class LoadScheduler {
   readonly #timers: Timers
-  /** By load, in the order in which they began. */
+  /** The callbacks of the waiting loads, keyed by registration number. */
   readonly #waiting = new Map<number, () => void>()
   #loads = 0
   #isScheduled = false
@@ -15,8 +15,8 @@ export class LoadScheduler {
   }
 
   /**
-   * Begins a load. The result resolves at the beginning of a turn that no other load gets. Loads that began earlier go
-   * first: their groups are served while later ones still wait.
+   * Registers a load and returns a function that waits for an event loop iteration reserved for that load. Earlier
+   * loads have priority, so their groups are served while later loads are still waiting.
    */
   register(): () => Promise<void> {
     const load = ++this.#loads

@@ -9,5 +9,5 @@ export function checkPartitionExists(
 ): Fault | undefined {
   return topicByName(image, topic)?.partitions[partition] !== undefined
     ? undefined
-    : fault('UNKNOWN_TOPIC_OR_PARTITION', `there is no partition ${topic.slice(0, 249)}-${partition}`)
+    : fault('UNKNOWN_TOPIC_OR_PARTITION', `partition ${topic.slice(0, 249)}-${partition} does not exist`)
 }

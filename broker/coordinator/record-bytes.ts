@@ -1,4 +1,4 @@
-// Keys and values of the records of coordinators: a version number, then the fields of that version.
+// Encodes and decodes the keys and values of coordinator records: a version number followed by that version's fields.
 
 import type { ByteReader } from '../../src/base/bytes.ts'
 import { codecFor } from '../../src/kafka/message-codec.ts'
@@ -23,14 +23,14 @@ function concat(parts: readonly Uint8Array[]): Uint8Array {
   return all
 }
 
-/** `reader` is behind the version number. */
+/** Decodes the fields of a key or value. `reader` must be positioned after the version number. */
 export function readFields(
   shape: Shape,
   version: number,
   flexible: boolean,
   reader: ByteReader
 ): Record<string, unknown> {
-  // Whatever was written must load, so only the size of the record limits its elements.
+  // Every record that was written must be loadable, so the element count is limited only by the record's size.
   const source = { reader, elementsLeft: Infinity, itemSurcharge: 0, stringBytes: 0, isOneSlice: false }
   return codecFor(shape, { version, flexible }).read(source) as Record<string, unknown>
 }

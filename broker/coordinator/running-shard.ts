@@ -1,7 +1,7 @@
-// One shard on the broker that leads its partition: reads the partition's log, then writes to it for the shard.
+// Runs one shard on the leader of its partition: replays the partition's log, then appends records for the shard.
 //
-// A record is appended before the shard replays it, in one turn, so the shard never knows more than its log does.
-// Whoever is answered waits until the replicas have the records as well.
+// A record is appended and then replayed synchronously, so the shard's state is never ahead of its log. Responses to
+// clients are delayed until the records are replicated.
 
 import { assert } from '../../src/base/assert.ts'
 import { deferred, noop, sleep } from '../../src/base/async.ts'
@@ -30,7 +30,7 @@ import { ShardTimers } from './shard-timers.ts'
 import type { LoadScheduler } from './load-scheduler.ts'
 
 export interface CoordinatorRuntimeDependencies<R, S extends Shard<R>> extends BoundaryDependencies {
-  /** The internal topic. */
+  /** The name of the internal topic. */
   readonly topic: string
   readonly brokerId: number
   readonly codec: RecordCodec<R>
@@ -38,29 +38,33 @@ export interface CoordinatorRuntimeDependencies<R, S extends Shard<R>> extends B
   readonly random: Random
   readonly logger: Logger
   readonly metrics: Metrics
-  /** Longest wait for the replicas of one write, ms. */
+  /** The maximum time to wait for a write to be replicated, in ms. */
   readonly writeTimeoutMs: number
   image(): MetadataImage
   newShard(context: ShardContext<R>): S
 }
 
-const NOT_COORDINATOR = fault('NOT_COORDINATOR', 'this broker is no longer the coordinator', 'look for it again')
-export const LOADING = fault('COORDINATOR_LOAD_IN_PROGRESS', 'the coordinator still reads its log', 'retry')
-/** Time until a log that could not be read is tried again. */
+const NOT_COORDINATOR = fault(
+  'NOT_COORDINATOR',
+  'this broker is no longer the coordinator',
+  'rediscover the coordinator and retry'
+)
+export const LOADING = fault('COORDINATOR_LOAD_IN_PROGRESS', 'the coordinator is still loading its log', 'retry')
+/** The delay before a failed log read is retried. */
 const READ_RETRY_MS = 1_000
-/** Replayed in one turn, at most: a few milliseconds. */
+/** The maximum number of records replayed per event loop iteration. This many take a few milliseconds. */
 const SLICE_RECORDS = 500
-/** Looked at in one turn, more or less, to find those that are replayed. */
+/** The approximate number of records scanned for duplicate keys per event loop iteration. */
 const SLICE_SCANNED_RECORDS = 2_000
 
 export class RunningShard<R, S extends Shard<R>> implements ShardHandle<S> {
   readonly #deps: CoordinatorRuntimeDependencies<R, S>
-  /** Resolves when this shard may replay some records. */
+  /** Resolves when this shard may load its next slice of records. */
   readonly #nextSlice: () => Promise<void>
   readonly #partition: CoordinatorLog
   readonly #boundary: ErrorBoundary
   readonly #timers: ShardTimers
-  /** Ends each request in progress. */
+  /** One callback for each request in progress, which fails that request with NOT_COORDINATOR. */
   readonly #requests = new Set<() => void>()
   readonly #shard: S
   #state: 'loading' | 'serving' | 'stopped' = 'loading'
@@ -78,7 +82,7 @@ export class RunningShard<R, S extends Shard<R>> implements ShardHandle<S> {
     this.#boundary = new ErrorBoundary(deps, { coordinator: `${deps.topic}-${partition.index}` }, () => {
       const wasStopped = this.#state === 'stopped'
       this.stop()
-      // The shard may have lost track of requests that wait.
+      // A failed shard may have lost track of its pending requests, so fail them here.
       for (const end of this.#requests) end()
       this.#requests.clear()
       if (!wasStopped) onFailure()
@@ -108,7 +112,7 @@ export class RunningShard<R, S extends Shard<R>> implements ShardHandle<S> {
     return this.#state === 'serving'
   }
 
-  /** Replays the whole log, then lets the shard serve. */
+  /** Replays the whole log, then starts serving requests. */
   start(): void {
     this.#boundary.spawn(this.#load())
   }
@@ -167,7 +171,7 @@ export class RunningShard<R, S extends Shard<R>> implements ShardHandle<S> {
         offset = nextOffset
         continue
       }
-      if (!isReported) logger.error('the log of a coordinator cannot be read', { topic, partition: index, offset })
+      if (!isReported) logger.error('failed to read coordinator log, retrying', { topic, partition: index, offset })
       isReported = true
       await sleep(this.#timers, READ_RETRY_MS)
     }
@@ -183,9 +187,12 @@ export class RunningShard<R, S extends Shard<R>> implements ShardHandle<S> {
     })
   }
 
-  /** Replays the records in `read` that count, and resolves with the number of all. */
+  /**
+   * Replays the batches in `read`, skipping overwritten records. Resolves with the count of all records, including the
+   * skipped ones.
+   */
   async #replayAll(read: Uint8Array): Promise<number> {
-    // Views of a Buffer are slower to make, and each record has two.
+    // Use a plain Uint8Array: each record needs two views, and Buffer views are slower to create.
     const bytes = new Uint8Array(read.buffer, read.byteOffset, read.length)
     let latest = new LatestRecords()
     let count = 0
@@ -197,7 +204,7 @@ export class RunningShard<R, S extends Shard<R>> implements ShardHandle<S> {
       }
       try {
         if (isTransactional(bytes, at)) {
-          // A marker decides about records before it, and later ones replace those.
+          // Order matters here: a marker applies to the records before it, and later records overwrite those.
           await this.#replayLatest(latest)
           latest = new LatestRecords()
           count += this.#replayTransaction(bytes, at)
@@ -221,7 +228,7 @@ export class RunningShard<R, S extends Shard<R>> implements ShardHandle<S> {
     }
   }
 
-  /** Returns the number of records. */
+  /** Replays a transactional batch or a transaction marker, and returns the number of data records in it. */
   #replayTransaction(bytes: Uint8Array, at: number): number {
     if (this.#state !== 'loading') return 0
     const id = producerId(bytes, at)
@@ -239,23 +246,23 @@ export class RunningShard<R, S extends Shard<R>> implements ShardHandle<S> {
 
   #decode({ offset, key, value }: KeyedRecord): R | undefined {
     const decoded: Result<R | undefined> =
-      key === null ? refuse('INVALID_RECORD', 'a record without a key') : this.#deps.codec.decode(key, value)
+      key === null ? refuse('INVALID_RECORD', 'coordinator record has no key') : this.#deps.codec.decode(key, value)
     if (decoded.ok) return decoded.value
     this.#reportUnreadable(offset, decoded.fault)
     return undefined
   }
 
-  /** A marker was appended to the partition. */
+  /** Applies a transaction marker that was just appended to the partition. */
   endTransaction(producer: number, isCommitted: boolean): void {
-    // While it loads it will find the marker in the log.
+    // The call is ignored while the shard is loading, because the shard will read the marker from the log.
     this.call((shard) => {
       shard.endTransaction?.(producer, isCommitted)
     }, noop)
   }
 
-  /** Only what is written there is lost: the other groups go on. */
+  /** Logs a corrupt record or batch. Only its own contents are lost, and loading continues. */
   #reportUnreadable(offset: number, { message }: { readonly message: string }): void {
-    this.#deps.logger.error('records of a coordinator cannot be read, and are left out', {
+    this.#deps.logger.error('skipping corrupt coordinator records', {
       topic: this.#deps.topic,
       partition: this.#partition.index,
       offset,
@@ -276,13 +283,14 @@ export class RunningShard<R, S extends Shard<R>> implements ShardHandle<S> {
       const { key, value } = this.#deps.codec.encode(record)
       encoded.push({ key, value, headers: [], timestamp })
       bytes += key.length + (value?.length ?? 0)
-      // The append rejects the batch already. The rest, each with a long group id in its key, may be gigabytes.
+      // Stop encoding, because the append will reject the batch anyway. With a long group id in every key, the
+      // remaining records could take gigabytes.
       if (bytes > batchBytesMax) break
     }
     const batch = buildBatch(encoded, producer === undefined ? {} : { ...producer, transactional: true })
     const appended = this.#partition.append(batch)
     if (!appended.ok) return failedWrite(asCoordinatorFault(appended.fault))
-    assert(encoded.length === records.length, 'a partition rejects a batch above its limit')
+    assert(encoded.length === records.length, 'the partition must reject a batch larger than batchBytesMax')
     for (const [index, record] of records.entries()) {
       const offset = appended.value - records.length + index
       if (producer === undefined) this.#shard.replay(record, offset)
@@ -311,8 +319,8 @@ export class RunningShard<R, S extends Shard<R>> implements ShardHandle<S> {
         resolve(
           refuse(
             'COORDINATOR_NOT_AVAILABLE',
-            `the replicas of ${topic}-${this.#partition.index} did not say ` +
-              `within offsets.commit.timeout.ms=${writeTimeoutMs} who leads it`,
+            `the replicas of ${topic}-${this.#partition.index} did not confirm its leader ` +
+              `within offsets.commit.timeout.ms=${writeTimeoutMs}`,
             'retry'
           )
         )
@@ -333,12 +341,16 @@ export class RunningShard<R, S extends Shard<R>> implements ShardHandle<S> {
       timedOut: () =>
         refuse(
           'COORDINATOR_NOT_AVAILABLE',
-          `the replicas of ${topic}-${this.#partition.index} did not confirm ` +
+          `the replicas of ${topic}-${this.#partition.index} did not acknowledge the write ` +
             `within offsets.commit.timeout.ms=${writeTimeoutMs}`,
           'retry'
         ),
       queueFull: () =>
-        refuse('COORDINATOR_NOT_AVAILABLE', 'too many requests wait for replicas (max.parked.requests)', 'retry')
+        refuse(
+          'COORDINATOR_NOT_AVAILABLE',
+          'too many requests are waiting for replication (max.parked.requests)',
+          'retry'
+        )
     })
   }
 }
@@ -347,7 +359,7 @@ function failedWrite(error: Fault): ShardWrite {
   return { isAppended: false, replication: Promise.resolve(refuseWith(error)) }
 }
 
-/** Clients look for the coordinator again after these, and then retry. */
+/** Maps an append error to a coordinator error, after which clients rediscover the coordinator and retry. */
 function asCoordinatorFault(refused: Fault): Fault {
   const { code, message } = refused
   if (code === ErrorCode.RECORD_LIST_TOO_LARGE || code === ErrorCode.MESSAGE_TOO_LARGE) return refused

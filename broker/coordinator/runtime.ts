@@ -1,5 +1,5 @@
-// The coordinators on this broker: one shard for each partition of an internal topic that this broker leads. An id,
-// such as that of a consumer group, belongs to one partition, and so to one broker.
+// Manages the coordinator shards of this broker: one for each partition of an internal topic that the broker leads.
+// Each group id or transactional id maps to one partition, and therefore to one broker.
 
 import { backoffMs, noop, sleep } from '../../src/base/async.ts'
 import { ok, refuse, refuseWith, type Result } from '../../src/base/error-code.ts'
@@ -13,19 +13,19 @@ import type { CoordinatorLog, Shard } from './shard.ts'
 import type { ShardHandle } from './shard-calls.ts'
 import { LoadScheduler } from './load-scheduler.ts'
 
-/** Longest wait for a shard that loads, ms. Clients that are sent away ask again after 100 ms at the soonest. */
+/** The maximum time a request waits for a loading shard, in ms. A rejected client backs off for at least 100 ms. */
 const LOAD_WAIT_MS = 500
 const POLL_MS = 5
-/** The wait before a failed shard is loaded again doubles from the first to the maximum, ms. */
+/** The exponential backoff for reloading a failed shard. */
 const RELOAD_BACKOFF = { firstMs: 100, maxMs: 10_000 }
-/** The backoff starts over when a shard has run for this long, ms. */
+/** The reload backoff is reset after a shard has run for this long, in ms. */
 const STABLE_MS = 30_000
 
-/** A partition that this broker leads. While `reload` is set, `running` has failed. */
+/** The shard of a partition that this broker leads. If `reload` is set, `running` has failed and will be reloaded. */
 interface ShardSlot<R, S extends Shard<R>> {
   readonly partition: CoordinatorLog
   readonly running: RunningShard<R, S>
-  /** When `running` began to load, on the monotonic clock. */
+  /** The time at which `running` started loading, on the monotonic clock. */
   readonly startedMs: number
   readonly isReload: boolean
   reload: Timer | undefined
@@ -35,7 +35,7 @@ export class CoordinatorRuntime<R, S extends Shard<R>> {
   readonly #deps: CoordinatorRuntimeDependencies<R, S>
   readonly #scheduler: LoadScheduler
   readonly #slots = new Map<number, ShardSlot<R, S>>()
-  /** One timer for all who wait for a shard. */
+  /** A poll timer shared by all requests that are waiting for a shard to load. */
   #nextPoll: Promise<void> | undefined
 
   constructor(deps: CoordinatorRuntimeDependencies<R, S>) {
@@ -43,7 +43,7 @@ export class CoordinatorRuntime<R, S extends Shard<R>> {
     this.#scheduler = new LoadScheduler(deps.timers)
   }
 
-  /** This broker has begun to lead `partition` of the internal topic. */
+  /** Loads the shard of `partition` after this broker has become its leader. */
   lead(partition: CoordinatorLog): void {
     this.#load(partition, 0)
     partition.onLost(() => {
@@ -74,25 +74,30 @@ export class CoordinatorRuntime<R, S extends Shard<R>> {
     if (slot?.reload !== undefined) this.#deps.timers.cancel(slot.reload)
   }
 
-  /** A marker was appended to partition `index` of the internal topic. */
+  /** Applies a transaction marker that was just appended to partition `index` of the internal topic. */
   endTransaction(index: number, producerId: number, isCommitted: boolean): void {
     this.#slots.get(index)?.running.endTransaction(producerId, isCommitted)
   }
 
-  /** The shard that has `id`, or why it is not here. */
+  /** Returns the shard that owns `id`, or an error if that shard is still loading or is on another broker. */
   find(id: string): Result<ShardHandle<S>> {
     const { topic: name } = this.#deps
     const topic = coordinatorTopic(this.#deps.image(), name)
-    if (topic === undefined) return refuse('COORDINATOR_NOT_AVAILABLE', `there is no topic ${name} yet`, 'retry')
+    if (topic === undefined)
+      return refuse('COORDINATOR_NOT_AVAILABLE', `internal topic ${name} does not exist yet`, 'retry')
     const index = partitionOfId(id, topic.partitions.length)
     const running = this.#slots.get(index)?.running
     if (running !== undefined) return running.isServing ? ok(running) : refuseWith(LOADING)
-    // This broker has been elected, and opens the log.
+    // This broker has been elected leader but is still opening the log.
     if (topic.partitions[index]!.leader === this.#deps.brokerId) return refuseWith(LOADING)
-    return refuse('NOT_COORDINATOR', `this broker does not lead ${name}-${index}`, 'look for the coordinator again')
+    return refuse(
+      'NOT_COORDINATOR',
+      `this broker is not the leader of ${name}-${index}`,
+      'rediscover the coordinator and retry'
+    )
   }
 
-  /** As `find`, but waits a moment while the shard loads, as it does after the death of the coordinator before. */
+  /** Like `find`, but waits briefly if the shard is still loading, for example after a coordinator failover. */
   async findLoaded(id: string): Promise<Result<ShardHandle<S>>> {
     const { clock, timers } = this.#deps
     const deadlineMs = clock.monotonicMs() + LOAD_WAIT_MS
@@ -107,24 +112,25 @@ export class CoordinatorRuntime<R, S extends Shard<R>> {
     }
   }
 
-  /** What `list` finds in all shards of this broker, by partition. An error while any log is opened or read. */
+  /** Concatenates the results of `list` for all shards in partition order. Fails while any shard is not loaded. */
   listAll<T>(list: (shard: S) => readonly T[]): Result<readonly T[]> {
     const { brokerId, topic } = this.#deps
     const partitions = coordinatorTopic(this.#deps.image(), topic)?.partitions ?? []
     const opening = partitions.filter(({ leader }, index) => leader === brokerId && !this.#slots.has(index)).length
     const serving = this.#servingShards()
     const missing = opening + this.#slots.size - serving.length
-    if (missing > 0) return refuse('COORDINATOR_LOAD_IN_PROGRESS', `${missing} coordinators still read their logs`)
+    if (missing > 0)
+      return refuse('COORDINATOR_LOAD_IN_PROGRESS', `${missing} coordinator partitions are still loading`)
     const lists = serving.map((handle) => handle.call<Result<readonly T[]>>((shard) => ok(list(shard)), refuseWith))
     return lists.find((one) => !one.ok) ?? ok(lists.flatMap((one) => (one.ok ? one.value : [])))
   }
 
-  /** Adds up `countOf` over the shards that are loaded. */
+  /** Returns the sum of `countOf` over all loaded shards. */
   sum(countOf: (shard: S) => number): number {
     return this.#servingShards().reduce((sum, handle) => sum + handle.call(countOf, () => 0), 0)
   }
 
-  /** The shards that have not recovered from a failure, or have been loading for `loadingMs`. */
+  /** Counts the shards that have not recovered from a failure, or have been loading for at least `loadingMs`. */
   countUnavailable(loadingMs: number): number {
     const nowMs = this.#deps.clock.monotonicMs()
     return [...this.#slots.values()].filter(
@@ -137,7 +143,7 @@ export class CoordinatorRuntime<R, S extends Shard<R>> {
     return [...this.#slots].sort(([a], [b]) => a - b).flatMap(([, { running }]) => (running.isServing ? [running] : []))
   }
 
-  /** Metadata subscriber. */
+  /** Forwards a metadata change to all loaded shards. */
   metadataChanged(delta: MetadataDelta, previous: MetadataImage, next: MetadataImage): void {
     for (const handle of this.#servingShards())
       handle.call((shard) => {

@@ -1,12 +1,12 @@
-// The only way for a request to reach a coordinator shard. An unexpected error may leave the shard half changed, so it
-// fails the request and has the shard loaded again from its log.
+// The only way for a request to reach a coordinator shard. An unexpected error may leave the shard's state
+// inconsistent, so the request fails and the shard is reloaded from its log.
 
 import type { Fault, Result } from '../../src/base/error-code.ts'
 
-/** `refused` turns an error into the result of the request. */
+/** Guarded access to a shard. In both methods, `onError` converts an error into the result of the request. */
 export interface ShardHandle<S> {
   call<T>(use: (shard: S) => T, onError: (reason: Fault) => T): T
-  /** Calls `use` in this turn. Also resolves when the shard fails while the request waits. */
+  /** Calls `use` synchronously. The promise also resolves if the shard fails while the request is pending. */
   callAsync<T>(use: (shard: S) => Promise<T>, onError: (reason: Fault) => T): Promise<T>
 }
 
@@ -26,7 +26,7 @@ export function callShardAsync<S, T>(
   return found.ok ? found.value.callAsync(use, onError) : Promise.resolve(onError(found.fault))
 }
 
-/** For requests whose result is the error itself. */
+/** The `onError` callback for requests that return the error unchanged. */
 export function asFault(reason: Fault): Fault {
   return reason
 }

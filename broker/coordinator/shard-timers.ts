@@ -1,4 +1,4 @@
-// The timers of one shard, which end with it.
+// The timers of one coordinator shard. They are all canceled when the shard stops.
 
 import type { Timer, Timers } from '../../src/ports.ts'
 

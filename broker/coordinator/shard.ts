@@ -1,5 +1,5 @@
-// What a coordinator is made of: a state machine for each partition of an internal topic, which keeps all that must
-// survive as records of that partition. Consumer groups are one kind, transactions another.
+// The interfaces of a coordinator. A coordinator runs one state machine (shard) for each partition of an internal topic
+// and stores its durable state as records in that partition. Groups and transactions each have a coordinator.
 
 import type { Result } from '../../src/base/error-code.ts'
 import type { ProducerIdAndEpoch } from '../../src/base/producer-id-and-epoch.ts'
@@ -8,20 +8,20 @@ import type { MetadataImage } from '../../src/metadata/image.ts'
 import type { Clock, Logger, Metrics, Random, Timers } from '../../src/ports.ts'
 
 /**
- * The state that one partition holds, on the broker that leads it. `replay` alone changes what must survive: a shard
- * that has replayed the same records is the same shard. Everything else, such as who waits for an answer, may be lost.
+ * The in-memory state of one partition, held by the partition's leader. Only `replay` may change durable state, so two
+ * shards that have replayed the same records are equivalent. All other state, such as pending requests, may be lost.
  */
 export interface Shard<R> {
-  /** Applies one record, in the order of the log. */
+  /** Applies one record. Records are replayed in log order. */
   replay(record: R, offset: number): void
-  /** A record that counts once its transaction is committed. Only shards whose topic has transactions need it. */
+  /** Applies a record that takes effect when its transaction commits. Needed only if the topic has transactions. */
   replayInTransaction?(producerId: number, record: R, offset: number): void
   endTransaction?(producerId: number, isCommitted: boolean): void
-  /** All records are replayed. Requests come from now on. */
+  /** Called when the whole log has been replayed, before the first request. */
   start(): void
-  /** This broker no longer leads the partition: whoever waits is told NOT_COORDINATOR. The last call. */
+  /** Called last, when this broker stops leading the partition. Pending requests must fail with NOT_COORDINATOR. */
   stop(): void
-  /** Topics, partitions or brokers changed. Only between `start` and `stop`. */
+  /** Called when the cluster metadata changes, and only between `start` and `stop`. */
   metadataChanged(delta: MetadataDelta, previous: MetadataImage, next: MetadataImage): void
 }
 
@@ -36,18 +36,18 @@ export interface ShardWrite {
   readonly replication: Promise<Result<undefined>>
 }
 
-/** What a shard may use. */
+/** The services that the coordinator runtime provides to a shard. */
 export interface ShardContext<R> {
   readonly partition: number
   readonly leaderEpoch: number
   readonly clock: Clock
-  /** None of these fires after `stop`. */
+  /** Timers that never fire after the shard has stopped. */
   readonly timers: Timers
   readonly random: Random
   readonly logger: Logger
   readonly metrics: Metrics
   image(): MetadataImage
-  /** Takes a promise that nobody awaits. If it rejects, or if a timer throws, the shard is loaded again. */
+  /** Runs a background task. If the task rejects, or if a timer callback throws, the shard is reloaded. */
   spawn(task: Promise<unknown>): void
   /**
    * Synchronously appends `records` as one atomic batch and replays them. If `producer` is given, the records belong to
@@ -64,32 +64,32 @@ export interface ShardContext<R> {
   readBarrier(): Promise<Result<undefined>>
 }
 
-/** Bytes of the records of one internal topic. */
+/** Encodes and decodes the records of one internal topic. */
 export interface RecordCodec<R> {
   encode(record: R): { readonly key: Uint8Array; readonly value: Uint8Array | null }
-  /** Undefined for a kind of record that this release does not know. A fault when it is damaged. */
+  /** Returns undefined for a record type that this release does not know, and an error for a corrupt record. */
   decode(key: Uint8Array, value: Uint8Array | null): Result<R | undefined>
 }
 
-/** A partition of an internal topic, as long as this broker leads it. */
+/** The log of a partition of an internal topic. It is valid while this broker is the partition's leader. */
 export interface CoordinatorLog {
   readonly index: number
   readonly leaderEpoch: number
   readonly logStartOffset: number
   readonly logEndOffset: number
-  /** Size of the largest batch that `append` accepts. */
+  /** The size of the largest batch that `append` accepts, in bytes. */
   readonly batchBytesMax: number
-  /** Whole batches from `offset` on, at least one; empty when the log cannot be read. */
+  /** Reads one or more whole batches starting at `offset`. `bytes` is empty if the log cannot be read. */
   read(offset: number): Promise<{ readonly bytes: Uint8Array; readonly nextOffset: number }>
-  /** Appends a batch; the value is the new log end offset. */
+  /** Appends a batch and returns the new log end offset. */
   append(batch: Uint8Array): Result<number>
   /**
-   * Calls `wake` when everything before `endOffset` is replicated, with 0, or with why it will not be. Returns a
-   * function that gives up waiting, or undefined when too many wait.
+   * Calls `wake` with 0 when all records before `endOffset` are replicated, or with an error code if the wait fails.
+   * Returns a function that cancels the wait, or undefined if too many requests are already waiting.
    */
   awaitReplicas(endOffset: number, wake: (code: number) => void): (() => void) | undefined
-  /** Resolves with false when another broker led the partition at the time of the call. */
+  /** Resolves with false if another broker was the partition's leader at the time of the call. */
   confirmLeadership(): Promise<boolean>
-  /** Calls `lost` once, when this broker no longer leads the partition in this epoch. */
+  /** Calls `listener` once, when this broker stops being the partition's leader for this leader epoch. */
   onLost(listener: () => void): void
 }

@@ -1,4 +1,4 @@
-// The consumer groups that this broker coordinates, for every listener. Finds the shard of a group and asks it.
+// The group coordinator's API for all listeners. It authorizes each request and passes it to the group's shard.
 
 import type { ActionName } from '../../src/access/actions.ts'
 import type { Access } from '../../src/access/authorizer.ts'
@@ -33,17 +33,21 @@ import type {
 } from './requests.ts'
 import { visibleDescription, type VisibleDescription } from './visible-description.ts'
 
-/** The longest string that Kafka's records can hold. */
+/** The maximum length of a string in Kafka's record format, in bytes. */
 const GROUP_ID_BYTES_MAX = 32_767
 /** The reason that Kafka's admin client gives by default when it removes members. */
 const ADMIN_REASON = 'member was removed by an admin'
 const AUDIT_LINES_PER_TURN = 1_000
 const TOPICS_PER_TURN = 5_000
-const MOVED = fault('NOT_COORDINATOR', 'the group has moved', 'ask again')
+const MOVED = fault(
+  'NOT_COORDINATOR',
+  'the group has moved to another coordinator',
+  'rediscover the coordinator and retry'
+)
 
 type GroupShardLookup = Result<ShardHandle<GroupShard>>
 
-/** In which transaction offsets are committed, and by whom. */
+/** The transaction and producer that a transactional offset commit belongs to. */
 export interface CommitTransaction extends ProducerIdAndEpoch {
   readonly transactionalId: string
   /**
@@ -53,7 +57,7 @@ export interface CommitTransaction extends ProducerIdAndEpoch {
   readonly verifyOnly: boolean
 }
 
-/** Lets producers write to the partition in which a group keeps its offsets. */
+/** Holds back a transactional offset commit until the group's offsets partition is part of the transaction. */
 export interface GroupAdmission {
   mustWait(producer: ProducerIdAndEpoch): boolean
   run(
@@ -70,7 +74,9 @@ export class GroupCoordinator {
   readonly #timers: Timers
   readonly #admission: (groupId: string) => GroupAdmission | undefined
 
-  /** `admission`: that of the partition with the offsets of a group; undefined when it is not on this broker. */
+  /**
+   * `admission` returns the admission control of a group's offsets partition, or undefined if it is not on this broker.
+   */
   constructor(
     runtime: CoordinatorRuntime<GroupRecord, GroupShard>,
     access: Access,
@@ -84,8 +90,8 @@ export class GroupCoordinator {
   }
 
   /**
-   * The shard of a group in which members join, for somebody who may do `action`. A group of simple consumers may have
-   * an empty name.
+   * Checks that `principal` may perform `action` on the group, and returns the group's shard. `mayBeEmpty` allows an
+   * empty group id, which is valid for a group that only commits offsets.
    */
   #authorizeAndFindShard(
     principal: Principal,
@@ -100,12 +106,15 @@ export class GroupCoordinator {
   #findShard(groupId: string, mayBeEmpty = false): GroupShardLookup {
     const bytes = Buffer.byteLength(groupId)
     if ((bytes === 0 && !mayBeEmpty) || bytes > GROUP_ID_BYTES_MAX) {
-      return refuse('INVALID_GROUP_ID', `a group id of ${bytes} bytes: 1 to ${GROUP_ID_BYTES_MAX}`)
+      return refuse(
+        'INVALID_GROUP_ID',
+        `invalid group id length of ${bytes} bytes: expected 1 to ${GROUP_ID_BYTES_MAX}`
+      )
     }
     return this.#runtime.find(groupId)
   }
 
-  /** Calls `use` in this turn, or as soon as the shard of the group is loaded, if it is about to be. */
+  /** Calls `use` synchronously with the group's shard, or after a short wait if the shard is still loading. */
   #whenLoaded<T>(
     principal: Principal,
     action: ActionName,
@@ -152,14 +161,14 @@ export class GroupCoordinator {
     )
     if (!left.ok) return left
     for (const [index, member] of members.entries()) {
-      // A member that leaves by itself gives its member id.
+      // Audit only removals by an administrator. A member that leaves on its own always sends its member id.
       const isRemoved = member.memberId === '' || member.reason === ADMIN_REASON
       if (isRemoved) this.#audit(principal, 'RemoveMembers', groupId, left.value[index]!.fault, member)
     }
     return left
   }
 
-  // ---- new protocol -----------------------------------------------------------------------------------------
+  // ---- consumer protocol ------------------------------------------------------------------------------------
 
   async consumerHeartbeat(request: ConsumerHeartbeat, client: GroupClient): Promise<Result<ConsumerHeartbeatResponse>> {
     const { groupId } = request
@@ -176,8 +185,8 @@ export class GroupCoordinator {
   }
 
   /**
-   * Calls `onChange` in a later turn whenever the member's next heartbeat would bring something new: other partitions,
-   * another epoch, or that the member, its group or this coordinator is gone. Ends with the function returned.
+   * Calls `onChange` asynchronously whenever the member's next heartbeat would report a change: new partitions, a new
+   * epoch, or the loss of the member, its group or this coordinator. Returns a function that stops watching.
    */
   watchMember(groupId: string, memberId: string, onChange: () => void): () => void {
     const shard = this.#findShard(groupId)
@@ -198,7 +207,7 @@ export class GroupCoordinator {
 
   // ---- offsets ----------------------------------------------------------------------------------------------
 
-  /** With `transaction` the offsets count once it is committed. */
+  /** Commits offsets. If `transaction` is given, they take effect only when that transaction commits. */
   async commit(
     request: CommitRequest,
     principal: Principal,
@@ -279,7 +288,7 @@ export class GroupCoordinator {
 
   // ---- administration ---------------------------------------------------------------------------------------
 
-  /** The groups of this broker that `who` may see. Each broker has others. */
+  /** Lists the groups that this broker coordinates and that `principal` may describe. */
   list(principal: Principal): Result<readonly GroupListing[]> {
     const listed = this.#runtime.listAll((shard) => shard.list())
     if (!listed.ok) return listed
@@ -311,7 +320,7 @@ export class GroupCoordinator {
     return failure
   }
 
-  /** Whether the request has an offset below the one that the group has committed. */
+  /** Returns true if any offset in the request is lower than the group's committed offset for that partition. */
   movesBack(request: CommitRequest): boolean {
     return callShard(
       this.#findShard(request.groupId, true),
@@ -321,8 +330,8 @@ export class GroupCoordinator {
   }
 
   /**
-   * As `commit`, for an administrator who moves the offsets of a group. Each partition gets an audit line, unless
-   * `isLogged` returns false for the outcome.
+   * Like `commit`, but for an administrator who resets a group's offsets. Writes an audit log line for each partition,
+   * unless `isLogged` returns false for the outcome.
    */
   async reset(
     request: CommitRequest,
@@ -351,5 +360,5 @@ function partitionError({ partition, topic }: TopicPartition, error: Fault): Par
 }
 
 function groupNotFound(groupId: string): Fault {
-  return fault('GROUP_ID_NOT_FOUND', `there is no group ${groupId}`, '`weir group list` shows all')
+  return fault('GROUP_ID_NOT_FOUND', `group ${groupId} does not exist`, 'run `weir group list` to see all groups')
 }

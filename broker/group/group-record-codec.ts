@@ -1,5 +1,5 @@
-// The bytes of the records in `__consumer_offsets`, as Kafka writes them. The version number at the start of a key says
-// what kind of record it is; the one at the start of a value, which fields follow.
+// Encodes and decodes the records of `__consumer_offsets` in Kafka's format. The version number at the start of a key
+// identifies the record type. The version number at the start of a value determines which fields follow.
 
 import { ByteReader } from '../../src/base/bytes.ts'
 import { ok, refuse, type Result } from '../../src/base/error-code.ts'
@@ -14,10 +14,10 @@ type GroupRecordFields = Readonly<Record<string, unknown>>
 
 export interface RecordFormat {
   readonly kind: GroupRecordKind
-  /** Versions of the key that mean this kind; the last is written. */
+  /** The key versions that identify this record type. The last one is used for writing. */
   readonly keys: readonly number[]
   readonly key: Shape
-  /** Latest version of the value that is read, and the one written. */
+  /** `latest` is the highest value version that can be read, and `written` is the version used for writing. */
   readonly latest: number
   readonly written: number
   readonly flexibleFrom: number
@@ -167,25 +167,25 @@ const byKind = new Map(RECORD_FORMATS.map((format) => [format.kind, format]))
 const byKey = new Map(RECORD_FORMATS.flatMap((format) => format.keys.map((version) => [version, format])))
 
 /**
- * The only version of an offset that has room for a retention chosen by the client. Kafka's format has no topic id in
- * it, so we append one. Kafka and earlier releases ignore bytes after the last field.
+ * The only offset value version that can store a client-specified retention time. Kafka's format for this version has
+ * no topic id, so Weir appends one. Kafka and earlier Weir releases ignore bytes after the last field.
  */
 const RETENTION_VERSION = 1
 const TOPIC_ID_SUFFIX = { topicId: uuid }
 const OFFSET_WITH_SUFFIX = { ...byKind.get('offset')!.value, ...TOPIC_ID_SUFFIX }
 
-/** Appended in the same way, with its own version number, to a member that has a `regexSubscriber`. UTF-8. */
+/** A versioned suffix after the last field of a member record, which stores its `regexSubscriber` in UTF-8. */
 const SUBSCRIBER_SUFFIX = { type: bytes, name: bytes, host: bytes }
 const SUBSCRIBER_VERSION = 0
 
-/** The value of a tagged field that was left out. */
+/** The default values of tagged fields, which apply when a record omits the field. */
 const ABSENT: Readonly<Partial<Record<GroupRecordKind, GroupRecordFields>>> = {
   offset: { topicId: '' },
   groupEpoch: { metadataHash: 0 },
   member: { classicMemberMetadata: null }
 }
 
-/** Kinds of records with fields that are read as views. */
+/** The record types that have byte fields, which are decoded as views into the source buffer. */
 const HAVE_BYTES: ReadonlySet<GroupRecordKind> = new Set(['classicGroup', 'member'])
 
 export const recordCodec: RecordCodec<GroupRecord> = {
@@ -205,11 +205,11 @@ export const recordCodec: RecordCodec<GroupRecord> = {
     key['kind'] = format.kind
     key['value'] = null
     if (valueBytes === null) return ok(key as unknown as GroupRecord)
-    // Groups keep the bytes of their members: not the whole batch in which these are.
+    // Copy the value, so that the byte fields that a group retains do not keep the whole batch in memory.
     const reader = new ByteReader(HAVE_BYTES.has(format.kind) ? new Uint8Array(valueBytes) : valueBytes)
     const version = reader.int16()
     if (version < 0 || version > format.latest) {
-      reader.fail(`version ${version} of ${format.kind}, known are 0 to ${format.latest}`)
+      reader.fail(`unsupported version ${version} of ${format.kind}, expected 0 to ${format.latest}`)
     }
     const value =
       reader.fault !== undefined ? {} : readFields(format.value, version, version >= format.flexibleFrom, reader)
@@ -252,7 +252,7 @@ function readSubscriber(reader: ByteReader): Principal {
   return { type: text('type'), name: text('name'), ...(text('host') === '' ? {} : { host: text('host') }) }
 }
 
-/** A tagged field with its usual value is left out. */
+/** Returns `fields` without the tagged fields that have their default value. */
 function withoutAbsent(kind: GroupRecordKind, fields: GroupRecordFields): GroupRecordFields {
   const absent = ABSENT[kind]
   if (absent === undefined) return fields
@@ -263,7 +263,7 @@ function withoutAbsent(kind: GroupRecordKind, fields: GroupRecordFields): GroupR
   return written
 }
 
-/** Changes `fields`, which were just read. */
+/** Sets the omitted tagged fields to their default values, modifying `fields` in place. */
 function withAbsent(kind: GroupRecordKind, fields: Record<string, unknown>): GroupRecordFields {
   const absent = ABSENT[kind] ?? {}
   for (const name of Object.keys(absent)) if (fields[name] === undefined) fields[name] = absent[name]
@@ -271,5 +271,5 @@ function withAbsent(kind: GroupRecordKind, fields: Record<string, unknown>): Gro
 }
 
 function corruptRecord(part: string, { fault }: ByteReader): Result<never> {
-  return refuse('INVALID_RECORD', `the ${part} of a group's record is damaged: ${fault}`)
+  return refuse('INVALID_RECORD', `corrupt group record ${part}: ${fault}`)
 }

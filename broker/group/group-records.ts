@@ -1,11 +1,11 @@
-// What a group coordinator keeps in `__consumer_offsets`, decoded. Kafka's own records, with its names: offsets, groups
-// of the classic protocol, and groups of the new one (KIP-848). `record-codec.ts` has their bytes.
+// The decoded form of the records in `__consumer_offsets`, with Kafka's field names: committed offsets, classic groups
+// and consumer protocol groups (KIP-848). group-record-codec.ts defines their encoding.
 //
-// A value of null deletes what the key names. Topic ids are 32 hex digits, times are ms since the epoch.
+// A null value is a tombstone. Topic ids are 32 hex digits, and timestamps are Unix time in ms.
 
 import type { Principal } from '../../src/base/principal.ts'
 
-/** Kafka's name for partitions of one topic. */
+/** A set of partitions of one topic. */
 export interface TopicPartitions {
   readonly topicId: string
   readonly partitions: readonly number[]
@@ -13,23 +13,26 @@ export interface TopicPartitions {
 
 export interface CommittedOffset {
   readonly offset: number
-  /** Epoch of the last record consumed; -1 = unknown. */
+  /** The leader epoch of the last consumed record, or -1 if it is unknown. */
   readonly leaderEpoch: number
   readonly metadata: string
   readonly commitTimestamp: number
-  /** From old clients that chose their own retention; -1 = none. */
+  /** The expiration time if an old client specified its own retention time, otherwise -1. */
   readonly expireTimestamp: number
-  /** Empty when the record has none: Kafka's before version 4, and ours with a retention from earlier releases. */
+  /**
+   * Empty if the record has no topic id. This applies to Kafka's records before version 4, and to records with a
+   * retention time that earlier Weir releases wrote.
+   */
   readonly topicId: string
 }
 
-/** A group of the classic protocol at the end of a rebalance. */
+/** The state of a classic group at the end of a rebalance. */
 export interface ClassicGroupRecord {
   readonly protocolType: string
   readonly generation: number
   readonly protocol: string | null
   readonly leader: string | null
-  /** When the group entered its state; -1 = unknown. */
+  /** The time at which the group entered its current state, or -1 if it is unknown. */
   readonly currentStateTimestamp: number
   readonly members: readonly ClassicMemberRecord[]
 }
@@ -45,7 +48,7 @@ export interface ClassicMemberRecord {
   readonly assignment: Uint8Array
 }
 
-/** A member of a group of the new protocol, as it described itself. */
+/** The subscription and client details of a member of a consumer protocol group. */
 export interface ConsumerMemberRecord {
   readonly instanceId: string | null
   readonly rackId: string | null
@@ -53,18 +56,18 @@ export interface ConsumerMemberRecord {
   readonly clientHost: string
   readonly subscribedTopicNames: readonly string[]
   readonly subscribedTopicRegex: string | null
-  /** Whose ACLs limit the regex subscription. Absent without a regex, or when ACLs are not enforced. */
+  /** The principal whose ACLs limit the regex subscription. Absent if there is no regex or ACLs are not enforced. */
   readonly regexSubscriber?: Principal | undefined
   readonly rebalanceTimeoutMs: number
   readonly serverAssignor: string | null
-  /** Set while the member speaks the classic protocol. */
+  /** Set if the member uses the classic protocol. */
   readonly classicMemberMetadata: {
     readonly sessionTimeoutMs: number
     readonly supportedProtocols: readonly { readonly name: string; readonly metadata: Uint8Array }[]
   } | null
 }
 
-/** Kafka's `MemberState`, by its number in the records. */
+/** The values of Kafka's `MemberState` enum, as stored in records. */
 export const MemberState = { stable: 0, unrevokedPartitions: 1, unreleasedPartitions: 2, unknown: 127 } as const
 
 export interface CurrentAssignment {
@@ -76,7 +79,7 @@ export interface CurrentAssignment {
   readonly partitionsPendingRevocation: readonly TopicPartitions[]
 }
 
-/** `group` is the group id. */
+/** A record of `__consumer_offsets`. In every record type, `group` is the group id. */
 export type GroupRecord =
   | {
       readonly kind: 'offset'
@@ -86,7 +89,7 @@ export type GroupRecord =
       readonly value: CommittedOffset | null
     }
   | { readonly kind: 'classicGroup'; readonly group: string; readonly value: ClassicGroupRecord | null }
-  /** The group epoch, which makes the group one of the new protocol. */
+  /** The group epoch. This record's presence marks the group as a consumer protocol group. */
   | {
       readonly kind: 'groupEpoch'
       readonly group: string
@@ -126,5 +129,5 @@ export type GroupRecord =
         readonly timestamp: number
       } | null
     }
-  /** Kafka up to 4.0 kept the partition counts of subscribed topics here. Nobody needs them. */
+  /** Kafka up to 4.0 stored the partition counts of subscribed topics in this record. Weir ignores it. */
   | { readonly kind: 'partitionMetadata'; readonly group: string; readonly value: object | null }

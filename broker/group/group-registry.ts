@@ -1,4 +1,5 @@
-// The groups of one partition of `__consumer_offsets`, of both protocols, and requests of their members.
+// Holds the classic and consumer protocol groups of one `__consumer_offsets` partition, dispatches member requests to
+// them, and migrates groups between the two protocols.
 
 import type { Access } from '../../src/access/authorizer.ts'
 import { assert } from '../../src/base/assert.ts'
@@ -39,16 +40,20 @@ import type {
 import type { GroupCoordinatorSettings } from './group-settings.ts'
 import { TopicExpressions, type TopicPattern } from './consumer/regex-subscriptions.ts'
 
-const STOPPED = fault('NOT_COORDINATOR', 'this broker is no longer the coordinator of the group', 'look for it again')
+const STOPPED = fault(
+  'NOT_COORDINATOR',
+  'this broker is no longer the coordinator of the group',
+  'rediscover the coordinator and retry'
+)
 
 export class GroupRegistry {
   readonly #context: ShardContext<GroupRecord>
   readonly #deps: ConsumerGroupDependencies
   readonly #expressions: TopicExpressions
-  /** Why no group may be created now. */
+  /** Returns an error if no more groups may be created. */
   readonly checkLimit: IdLimit
   readonly #groups = new StringMap<Group>()
-  /** Classic groups that were read from the log, and are not alive yet. */
+  /** The records of classic groups that have been replayed but not yet restored as `ClassicGroup` objects. */
   readonly #saved = new StringMap<ClassicGroupRecord>()
 
   constructor(
@@ -82,19 +87,19 @@ export class GroupRegistry {
     return this.#groups.get(id)
   }
 
-  /** Makes an empty group when there is none. */
+  /** Returns the group, creating an empty classic group if it does not exist. */
   getOrCreate(id: string): Group {
     let group = this.#groups.get(id)
     if (group === undefined) this.#groups.set(id, (group = new ClassicGroup(this.#deps, id)))
     return group
   }
 
-  // ---- life -------------------------------------------------------------------------------------------------
+  // ---- lifecycle --------------------------------------------------------------------------------------------
 
   replay(record: ConsumerRecord | Extract<GroupRecord, { readonly kind: 'classicGroup' }>): void {
     if (record.kind !== 'classicGroup') return this.#replayConsumer(record)
     const { group: id, value } = record
-    // A living group has changed already when its record comes back.
+    // An active classic group updates its state before it writes the record, so there is nothing to apply.
     if (this.#groups.has(id)) return
     if (value === null) this.#saved.delete(id)
     else this.#saved.set(id, value)
@@ -135,10 +140,10 @@ export class GroupRegistry {
     this.#groups.clear()
   }
 
-  /** Its records are gone, or it has none. */
+  /** Removes a group from memory. Its records, if it had any, must already be deleted. */
   remove(group: Group): void {
     if (this.#groups.get(group.id) === group) this.#groups.delete(group.id)
-    group.stop(fault('UNKNOWN_MEMBER_ID', `group ${group.id} was removed`))
+    group.stop(fault('UNKNOWN_MEMBER_ID', `group ${group.id} was deleted`))
   }
 
   // ---- topics -----------------------------------------------------------------------------------------------
@@ -163,7 +168,7 @@ export class GroupRegistry {
 
   // ---- classic protocol -------------------------------------------------------------------------------------
 
-  /** A coordinator that was replaced, and does not know it yet, must not begin generations of its own. */
+  /** Handles JoinGroup. The read barrier prevents a deposed coordinator from handing out a new generation. */
   async join(request: ClassicJoinRequest, client: GroupClient): Promise<ClassicJoinResponse> {
     const response = await this.#join(request, client)
     if (response.fault !== undefined) return response
@@ -179,7 +184,7 @@ export class GroupRegistry {
       return reject(
         fault(
           'INVALID_SESSION_TIMEOUT',
-          `session time-out of ${sessionTimeoutMs} ms: from ${min} ` +
+          `invalid session timeout of ${sessionTimeoutMs} ms: expected ${min} ` +
             `(group.min.session.timeout.ms) to ${max} (group.max.session.timeout.ms)`
         )
       )
@@ -192,10 +197,10 @@ export class GroupRegistry {
       return joinConsumerGroup(this.#classicDeps, known, request, client)
     }
     if (memberId !== '' && !(known instanceof ClassicGroup)) return reject(unknownMember(groupId))
-    // An empty group has no protocol.
+    // An empty consumer protocol group can be replaced by a classic group.
     if (known instanceof ConsumerGroup && !this.#tryAppend(known.tombstones())) return reject(notWritable(groupId))
     const group = this.getOrCreate(groupId)
-    assert(group instanceof ClassicGroup, 'the tombstones have removed the consumer group')
+    assert(group instanceof ClassicGroup, 'the tombstones must have removed the consumer protocol group')
     return group.join(request, client)
   }
 
@@ -228,7 +233,7 @@ export class GroupRegistry {
     return { random, settings: this.#deps.settings, image: () => this.#context.image() }
   }
 
-  // ---- new protocol -----------------------------------------------------------------------------------------
+  // ---- consumer protocol ------------------------------------------------------------------------------------
 
   async consumerHeartbeat(request: ConsumerHeartbeat, client: GroupClient): Promise<Result<ConsumerHeartbeatResponse>> {
     const error = checkHeartbeat(request, client.clientId)
@@ -244,7 +249,8 @@ export class GroupRegistry {
     const deps = { random: this.#context.random, settings: this.#deps.settings, expressions, subscriber }
     const known = this.#groups.get(groupId)
     if (known instanceof ConsumerGroup) return heartbeat(deps, known, request, client)
-    if (request.memberEpoch !== JOIN_EPOCH) return refuse('GROUP_ID_NOT_FOUND', `there is no group ${groupId}`, 'join')
+    if (request.memberEpoch !== JOIN_EPOCH)
+      return refuse('GROUP_ID_NOT_FOUND', `group ${groupId} does not exist`, 'join with member epoch 0')
     if (known instanceof ClassicGroup && known.state !== 'Empty') {
       const upgraded = this.#upgrade(known)
       return upgraded.ok ? heartbeat(deps, upgraded.value, request, client) : upgraded
@@ -260,7 +266,7 @@ export class GroupRegistry {
     return response
   }
 
-  /** Undefined when there is no such group of the new protocol. */
+  /** Returns a function that stops watching, or undefined if there is no consumer protocol group with this id. */
   watchMember(groupId: string, memberId: string, onChange: () => void): (() => void) | undefined {
     const group = this.#groups.get(groupId)
     return group instanceof ConsumerGroup ? group.watch(memberId, onChange) : undefined
@@ -273,10 +279,10 @@ export class GroupRegistry {
     if (!records.ok) return records
     if (!this.#tryAppend(records.value)) return refuseWith(notWritable(classic.id))
     const group = this.#groups.get(classic.id)
-    assert(group instanceof ConsumerGroup, 'the upgrade records have created a consumer group')
+    assert(group instanceof ConsumerGroup, 'the upgrade records must have created a consumer protocol group')
     classic.stop(changedProtocol(classic.id))
     group.start()
-    this.#context.logger.info('a consumer group has changed to the new protocol', { group: group.id })
+    this.#context.logger.info('upgraded group to the consumer protocol', { group: group.id })
     return { ok: true, value: group }
   }
 
@@ -289,7 +295,7 @@ export class GroupRegistry {
     if (classic === undefined) return
     group.stop()
     classic.requestRebalance('left')
-    this.#context.logger.info('a consumer group is back at the classic protocol', { group: group.id })
+    this.#context.logger.info('downgraded group to the classic protocol', { group: group.id })
   }
 
   /** Writes `records` without waiting for replication. Returns true if they were appended. */
@@ -301,13 +307,13 @@ export class GroupRegistry {
 }
 
 function notWritable(groupId: string): Fault {
-  return fault('COORDINATOR_NOT_AVAILABLE', `nothing can be written for group ${groupId} now`, 'retry')
+  return fault('COORDINATOR_NOT_AVAILABLE', `failed to write the state of group ${groupId}`, 'retry')
 }
 
 function changedProtocol(groupId: string): Fault {
-  return fault('REBALANCE_IN_PROGRESS', `group ${groupId} changes to the new protocol`, 'join again')
+  return fault('REBALANCE_IN_PROGRESS', `group ${groupId} is migrating to the consumer protocol`, 'rejoin the group')
 }
 
 function unknownMember(groupId: string): Fault {
-  return fault('UNKNOWN_MEMBER_ID', `group ${groupId} does not know this member`, 'join again')
+  return fault('UNKNOWN_MEMBER_ID', `unknown member in group ${groupId}`, 'rejoin the group')
 }

@@ -1,6 +1,6 @@
-// The broker's settings for consumer groups, with Kafka's names.
+// The broker settings of the group coordinator. The comments give the Kafka name of each setting.
 
-/** To what the first member of the other protocol may change a group. */
+/** The directions in which a group with members may migrate between the classic and the consumer protocol. */
 export type MigrationPolicy = 'bidirectional' | 'disabled' | 'downgrade' | 'upgrade'
 
 export interface GroupCoordinatorSettings {
@@ -12,8 +12,9 @@ export interface GroupCoordinatorSettings {
   /** group.max.size */
   readonly membersMax: number
   /**
-   * How long a member may take to reconnect, by the protocol of its client. With 0 lost connections are ignored. With
-   * -1 they remove no member, but a static member without a connection can be replaced by its next incarnation.
+   * How long a member may take to reconnect after losing its connection, for each client protocol. With 0, lost
+   * connections are ignored. With -1, a lost connection never removes a member, but a disconnected static member can be
+   * replaced by its next incarnation.
    */
   readonly connectionLossGraceMs: { readonly kafka: number; readonly grpc: number }
   /** offsets.retention.minutes, in ms */

@@ -1,4 +1,4 @@
-// The groups of one partition of `__consumer_offsets`, with what they have committed.
+// The coordinator shard for one `__consumer_offsets` partition: its groups and their committed offsets.
 
 import type { Access } from '../../src/access/authorizer.ts'
 import { fault, ok, refuse, refuseWith, type Fault, type Result } from '../../src/base/error-code.ts'
@@ -29,25 +29,25 @@ import type {
 import type { GroupCoordinatorSettings } from './group-settings.ts'
 import type { TopicPattern } from './consumer/regex-subscriptions.ts'
 
-/** A commit with more offsets is searched for repeated partitions: encoding 200,000 records takes seconds. */
+/** A commit with more offsets than this is deduplicated first, because encoding 200,000 records takes seconds. */
 const UNCHECKED_OFFSETS_MAX = 10_000
 
 type OffsetRecord = Extract<GroupRecord, { readonly kind: 'offset' }>
 
-const UNSTABLE = fault('UNSTABLE_OFFSET_COMMIT', 'a transaction with another offset is still open', 'retry')
-/** Records in one write that no request waits for. */
+const UNSTABLE = fault('UNSTABLE_OFFSET_COMMIT', 'an open transaction has a pending offset for this partition', 'retry')
+/** The maximum number of records in one background write. */
 const BATCH_RECORDS_MAX = 1_000
 
 export class GroupShard implements Shard<GroupRecord> {
   readonly #context: ShardContext<GroupRecord>
   readonly #settings: GroupCoordinatorSettings
-  /** With the requests of their members. */
+  /** The groups of this shard. Member requests go directly to this registry. */
   readonly groups: GroupRegistry
   readonly #offsets = new CommittedOffsets()
   readonly #pending = new PendingOffsets()
   #isStarted = false
 
-  /** `compile` reads the regular expressions to which members subscribe. */
+  /** `compile` compiles the regular expressions that members subscribe to. */
   constructor(
     context: ShardContext<GroupRecord>,
     settings: GroupCoordinatorSettings,
@@ -76,7 +76,7 @@ export class GroupShard implements Shard<GroupRecord> {
     for (const { offset, record } of this.#pending.end(producerId)) {
       if (!isCommitted) continue
       this.replay(record, offset)
-      // Before, the groups are being read.
+      // During loading, `start` creates the groups.
       if (this.#isStarted) this.groups.getOrCreate(record.group)
     }
   }
@@ -99,27 +99,27 @@ export class GroupShard implements Shard<GroupRecord> {
     this.groups.metadataChanged(delta, previous, next)
   }
 
-  /** Ties offsets that were stored without a topic id to the topic that has their name now. */
+  /** Binds each offset that was stored without a topic id to the topic that currently has that name. */
   #addMissingTopicIds(): void {
     const { topicIdByName } = this.#context.image()
     const records = this.#offsets
       .find(({ topicId }) => topicId === '')
       .map((record) => ({ ...record, value: { ...record.value!, topicId: topicIdByName.get(record.topic) ?? '' } }))
     for (const record of records) this.#offsets.replay(record)
-    // A later record would supersede a pending offset.
+    // Skip partitions with a pending transactional offset, because a later record would supersede that offset.
     this.#writeInBatches(records.filter((record) => !this.#hasPending(record.group, record)))
   }
 
   /**
-   * A re-created topic must not inherit the offsets of the deleted one. Requests do not rely on these tombstones, which
-   * may fail to be written: they ignore offsets whose topic id no longer exists.
+   * Writes tombstones for the offsets of deleted topics, so that a re-created topic does not inherit them. The writes
+   * may fail, so requests also ignore any offset whose topic id no longer exists.
    */
   #deleteOffsetsOfDeletedTopics(): void {
     const obsolete = [
       ...this.#offsets.find((committed) => !this.#topicExists(committed)),
       ...this.#pending.all.filter(({ value }) => !this.#topicExists(value))
     ]
-    // A tombstone would also delete an offset that is pending for the new topic.
+    // Skip partitions with a pending offset for the re-created topic, because a tombstone would delete that offset too.
     this.#writeInBatches(
       obsolete
         .filter((record) => !this.#hasPending(record.group, record))
@@ -131,7 +131,7 @@ export class GroupShard implements Shard<GroupRecord> {
     return this.#context.image().topics.has(committed?.topicId ?? '')
   }
 
-  /** Whether an open transaction has an offset of `group` for the partition, in the topic that has the name now. */
+  /** Returns true if an open transaction has an offset of `group` for this partition of an existing topic. */
   #hasPending(group: string, { partition, topic }: TopicPartition): boolean {
     return this.#pending.get(group, topic, partition).some(({ value }) => this.#topicExists(value))
   }
@@ -152,7 +152,7 @@ export class GroupShard implements Shard<GroupRecord> {
       const expired = expiredOffsets(group, offsets, { nowMs, retentionMs: this.#settings.offsetsRetentionMs }).filter(
         (one) => !this.#hasPending(group.id, one)
       )
-      // A new member that was given an id is about to join.
+      // Keep the group if a pending member is about to join it.
       const awaitsMember = group instanceof ClassicGroup && group.members.pendingCount > 0
       const isExpired =
         group.state === 'Empty' &&
@@ -167,7 +167,9 @@ export class GroupShard implements Shard<GroupRecord> {
     }
   }
 
-  /** What cannot be written now is found again: at the next check, or by the next coordinator. */
+  /**
+   * Writes records in the background. Failed writes are repeated by the next expiration check or the next coordinator.
+   */
   #writeInBatches(records: readonly GroupRecord[]): void {
     for (let at = 0; at < records.length; at += BATCH_RECORDS_MAX) {
       this.#context.spawn(this.#context.write(records.slice(at, at + BATCH_RECORDS_MAX)).replication)
@@ -176,7 +178,10 @@ export class GroupShard implements Shard<GroupRecord> {
 
   // ---- offsets ----------------------------------------------------------------------------------------------
 
-  /** Resolves when the offsets are replicated. With `producer` they count once its transaction is committed. */
+  /**
+   * Commits offsets and resolves when they are replicated. If `producer` is given, they take effect only when its
+   * transaction commits.
+   */
   async commit(
     request: CommitRequest,
     producer?: ProducerIdAndEpoch
@@ -231,7 +236,7 @@ export class GroupShard implements Shard<GroupRecord> {
     const { generationIdOrMemberEpoch, groupInstanceId, isTxnOffsetCommit = false, memberId } = request
     const namesMember = generationIdOrMemberEpoch >= 0 || memberId !== '' || groupInstanceId !== null
     const group = this.groups.get(request.groupId)
-    // TxnOffsetCommit has no member before version 3, and many clients leave it out later too.
+    // TxnOffsetCommit has no member fields before version 3, and many clients omit them in later versions too.
     if (group !== undefined) return isTxnOffsetCommit && !namesMember ? undefined : group.checkCommit(request)
     if (generationIdOrMemberEpoch >= 0) return unknownGroup(request.groupId)
     return this.groups.checkLimit()
@@ -239,24 +244,27 @@ export class GroupShard implements Shard<GroupRecord> {
 
   #checkOffset(image: MetadataImage, { metadata, partition, topic, topicId = '' }: OffsetToCommit): Fault | undefined {
     if (topicId !== '' && topicId !== image.topicIdByName.get(topic)) {
-      return fault('UNKNOWN_TOPIC_ID', `there is no topic ${topic.slice(0, 249)} with id ${topicId.slice(0, 100)}`)
+      return fault('UNKNOWN_TOPIC_ID', `topic ${topic.slice(0, 249)} with id ${topicId.slice(0, 100)} does not exist`)
     }
     const unknown = checkPartitionExists(image, { topic, partition })
     const { metadataBytesMax } = this.#settings
     if (unknown !== undefined) return unknown
     const bytes = Buffer.byteLength(metadata)
     if (bytes > STRING_BYTES_MAX) {
-      return fault('OFFSET_METADATA_TOO_LARGE', `the metadata has ${bytes} bytes, the limit is ${STRING_BYTES_MAX}`)
+      return fault(
+        'OFFSET_METADATA_TOO_LARGE',
+        `the offset metadata has ${bytes} bytes, the limit is ${STRING_BYTES_MAX}`
+      )
     }
-    // Like Kafka, this counts characters.
+    // As in Kafka, this limit applies to characters rather than bytes.
     if (metadata.length <= metadataBytesMax) return undefined
     return fault(
       'OFFSET_METADATA_TOO_LARGE',
-      `metadata of ${metadata.length} characters: at most offset.metadata.max.bytes=${metadataBytesMax}`
+      `the offset metadata has ${metadata.length} characters (limit: offset.metadata.max.bytes=${metadataBytesMax})`
     )
   }
 
-  /** Offsets that a change of coordinator cannot take back. */
+  /** Returns committed offsets once they are replicated, so that a coordinator failover cannot roll them back. */
   async fetch({
     groupId,
     memberEpoch,
@@ -287,8 +295,8 @@ export class GroupShard implements Shard<GroupRecord> {
     if (state !== 'Empty' && group.protocolType !== 'consumer') {
       return refuse(
         'NON_EMPTY_GROUP',
-        `group ${groupId} has members, and nobody knows what they read`,
-        'stop them first'
+        `group ${groupId} has active members whose subscriptions are unknown`,
+        'stop the members of the group first'
       )
     }
     const image = this.#context.image()
@@ -301,7 +309,11 @@ export class GroupShard implements Shard<GroupRecord> {
           checkPartitionExists(image, one) ??
           (isUnused(one.topic)
             ? undefined
-            : fault('GROUP_SUBSCRIBED_TO_TOPIC', `members of group ${groupId} read ${one.topic}`, 'stop them first'))
+            : fault(
+                'GROUP_SUBSCRIBED_TO_TOPIC',
+                `group ${groupId} is subscribed to topic ${one.topic}`,
+                'stop the members of the group first'
+              ))
       })
     )
     const written = await this.#context.write(
@@ -331,18 +343,19 @@ export class GroupShard implements Shard<GroupRecord> {
     return this.groups.get(groupId)?.describe()
   }
 
-  /** Removes an empty group with its committed and pending offsets. */
+  /** Deletes an empty group together with its committed and pending offsets. */
   async delete(groupId: string): Promise<Fault | undefined> {
     const group = this.groups.get(groupId)
     if (group === undefined) return unknownGroup(groupId)
-    if (group.state !== 'Empty') return fault('NON_EMPTY_GROUP', `group ${groupId} has members`, 'stop them first')
+    if (group.state !== 'Empty')
+      return fault('NON_EMPTY_GROUP', `group ${groupId} has active members`, 'stop the members of the group first')
     const offsets = [...this.#offsets.of(groupId), ...this.#pending.all.filter((record) => record.group === groupId)]
     const written = await this.#context.write([
       ...offsets.map((one) => offsetTombstone(groupId, one)),
       ...group.tombstones()
     ]).replication
     if (!written.ok) return written.fault
-    // A member may have joined meanwhile.
+    // A member may have joined while the tombstones were being replicated.
     if (group.state === 'Empty') this.groups.remove(group)
     return undefined
   }
@@ -353,7 +366,7 @@ function fetched({ committed: { leaderEpoch, metadata, offset }, partition, topi
 }
 
 function unknownGroup(groupId: string): Fault {
-  return fault('GROUP_ID_NOT_FOUND', `there is no group ${groupId}`, '`weir group list` shows all')
+  return fault('GROUP_ID_NOT_FOUND', `group ${groupId} does not exist`, 'run `weir group list` to see all groups')
 }
 
 function lastOfEachPartition(records: readonly OffsetRecord[]): readonly OffsetRecord[] {

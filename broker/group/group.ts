@@ -1,4 +1,4 @@
-// What the coordinator asks of every group, whichever protocol its members speak.
+// The interface that classic groups and consumer protocol groups have in common.
 
 import type { Fault } from '../../src/base/error-code.ts'
 import type { GroupRecord } from './group-records.ts'
@@ -8,19 +8,19 @@ export interface Group {
   readonly id: string
   readonly type: GroupType
   readonly state: GroupState
-  /** `consumer` when its members read topics; empty while nobody has joined. */
+  /** The protocol type, which is `consumer` for a group of consumers. Empty if no member has ever joined. */
   readonly protocolType: string
-  /** When the last member left, wall clock; undefined while there are members, or when there never was one. */
+  /** The wall-clock time at which the last member left. Undefined if the group has members or has never had any. */
   readonly emptySinceMs: number | undefined
-  /** Undefined when the subscriptions cannot be read, so that any topic may be in use. */
+  /** Returns the subscribed topics, or undefined if the subscriptions cannot be decoded and any topic may be in use. */
   subscribedTopics(): ReadonlySet<string> | undefined
-  /** Why this request may not commit offsets. A member that may is alive. */
+  /** Returns an error if the request may not commit offsets. In a classic group, a commit also renews the session. */
   checkCommit(request: CommitRequest): Fault | undefined
-  /** Why this request may not read committed offsets. */
+  /** Returns an error if the request may not fetch committed offsets. */
   checkFetch(request: Omit<OffsetFetchRequest, 'partitions'>): Fault | undefined
   describe(): GroupDescription
-  /** The records that remove this group, without its offsets. */
+  /** Returns the tombstones that delete this group, excluding its offsets. */
   tombstones(): readonly GroupRecord[]
-  /** The group is gone, or this broker is no longer its coordinator: whoever waits gets `fault`. */
+  /** Called when the group is deleted or this broker stops coordinating it. Pending requests fail with `fault`. */
   stop(fault: Fault): void
 }

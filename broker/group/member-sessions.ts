@@ -1,31 +1,31 @@
-// Notices when members of a group are gone: no request within the session time-out, or a lost connection.
+// Detects failed group members, either by session timeout or by a lost connection.
 
 import { AUTHENTICATION_ENDED } from '../../src/base/principal.ts'
 import type { Timer, Timers } from '../../src/ports.ts'
 import type { GroupClient, RebalanceCause } from './requests.ts'
 import type { GroupCoordinatorSettings } from './group-settings.ts'
 
-/** A new member that waits in its first JoinGroup cannot send heartbeats. It is given up after this long, ms. */
+/** The session timeout of a new member while it waits in its first JoinGroup and cannot send heartbeats. */
 const FIRST_JOIN_MAX_MS = 300_000
 
 export interface SessionMember {
   readonly instanceId: string | null
   readonly sessionTimeoutMs: number
-  /** Ends the membership unless the member is heard of before. */
+  /** The timer that expires the member's session unless another request arrives first. */
   session: Timer | undefined
-  /** The connection from which it was last heard; undefined when lost connections say nothing. */
+  /** The abort signal of the connection that carried the last request. Undefined if lost connections are ignored. */
   connection: AbortSignal | undefined
 }
 
 export interface MemberSessionsDependencies<M extends SessionMember> {
   readonly timers: Timers
   readonly connectionLossGraceMs: GroupCoordinatorSettings['connectionLossGraceMs']
-  /** Whether a request of the member waits for its answer: then it is alive. */
+  /** Returns true if the member has a pending request, in which case its session does not expire. */
   isWaiting?(member: M): boolean
   onExpired(member: M, cause: RebalanceCause): void
 }
 
-/** For each connection, the members that watch it and what its loss means for each. One listener serves all of them. */
+/** For each connection, the members that use it and their disconnect callbacks. They share one abort listener. */
 const watchers = new WeakMap<AbortSignal, Map<SessionMember, () => void>>()
 
 function notifyWatchers(this: AbortSignal): void {
@@ -34,7 +34,7 @@ function notifyWatchers(this: AbortSignal): void {
 
 function watch(member: SessionMember, signal: AbortSignal, onLost: () => void): void {
   watchers.set(signal, (watchers.get(signal) ?? new Map<SessionMember, () => void>()).set(member, onLost))
-  // A listener that is already registered is not added again.
+  // `addEventListener` ignores a listener that is already registered.
   signal.addEventListener('abort', notifyWatchers, { once: true })
 }
 
@@ -52,7 +52,7 @@ export class MemberSessions<M extends SessionMember> {
     this.#deps = deps
   }
 
-  /** A request of the member came: its session begins anew. */
+  /** Renews the member's session after a request, and watches the connection that carried the request. */
   onRequest(member: M, client: GroupClient): void {
     this.#watchConnection(member, client)
     this.renew(member)
@@ -65,7 +65,7 @@ export class MemberSessions<M extends SessionMember> {
     })
   }
 
-  /** The member waits in its first JoinGroup. */
+  /** Starts the longer session timeout that applies while a new member waits in its first JoinGroup. */
   onFirstJoin(member: M, client: GroupClient): void {
     this.#watchConnection(member, client)
     this.#expireAfter(member, FIRST_JOIN_MAX_MS, () => {
@@ -86,9 +86,11 @@ export class MemberSessions<M extends SessionMember> {
   }
 
   /**
-   * A client that was killed loses its connections at once. The SDK reconnects at once if it is alive, but a Kafka
-   * client may not do so before its next heartbeat, so by default only gRPC members have a grace period. Static members
-   * may take their whole session to restart, and so may a member that the broker disconnected itself.
+   * Expires a member that loses its connection and does not reconnect within the grace period.
+   *
+   * A killed client loses its connections immediately. A live SDK client reconnects immediately, but a Kafka client may
+   * wait until its next heartbeat, so by default only gRPC members are removed this way. Static members keep their full
+   * session timeout, as do members that the broker itself disconnected when their authentication ended.
    */
   #watchConnection(member: M, client: GroupClient): void {
     const { protocol, signal } = client

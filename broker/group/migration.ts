@@ -1,5 +1,5 @@
-// Groups that change from one protocol to the other while their members live. The first member of the new protocol
-// makes a classic group one of the new; when the last of them has left, the group is classic again.
+// Online migration of a group between protocols. A classic group is upgraded when the first consumer protocol member
+// joins, and downgraded again when the last such member leaves.
 
 import { ok, refuse, type Result } from '../../src/base/error-code.ts'
 import {
@@ -19,22 +19,26 @@ import type { GroupCoordinatorSettings } from './group-settings.ts'
 
 // ---- upgrade ----------------------------------------------------------------------------------------------
 
-/** The records that make `group` one of the new protocol, with all members and what they have. */
+/** Returns the records that convert `group` to the consumer protocol, preserving its members and their assignments. */
 export function upgradeRecords(
   group: ClassicGroup,
   { membersMax, migrationPolicy }: GroupCoordinatorSettings,
   image: MetadataImage
 ): Result<readonly GroupRecord[]> {
   const reject = (reason: string) =>
-    refuse('GROUP_ID_NOT_FOUND', `group ${group.id} has the classic protocol, and ${reason}`, 'stop its members first')
+    refuse(
+      'GROUP_ID_NOT_FOUND',
+      `cannot upgrade classic group ${group.id} to the consumer protocol: ${reason}`,
+      'stop its members first'
+    )
   if (migrationPolicy !== 'bidirectional' && migrationPolicy !== 'upgrade') {
     return reject(`group.consumer.migration.policy=${migrationPolicy}`)
   }
-  if (group.protocolType !== CONSUMER) return reject(`its members are of type ${group.protocolType}`)
-  if (group.members.size >= membersMax) return reject(`group.max.size=${membersMax} members`)
+  if (group.protocolType !== CONSUMER) return reject(`its protocol type is ${group.protocolType}`)
+  if (group.members.size >= membersMax) return reject(`it has reached its maximum size (group.max.size=${membersMax})`)
   const epoch = Math.max(group.generation, 1)
   const members = group.members.all.map((member) => memberRecords(group, member, epoch, image))
-  if (members.includes(undefined)) return reject('its members use a partition assignor that only they know')
+  if (members.includes(undefined)) return reject('its members use a custom partition assignor')
   const of = { group: group.id }
   return ok([
     ...group.tombstones(),
@@ -44,7 +48,10 @@ export function upgradeRecords(
   ])
 }
 
-/** Undefined when the member's protocol cannot be read, or holds data of a custom assignor, which would be lost. */
+/**
+ * Returns the records of one upgraded member. Returns undefined if its metadata cannot be decoded, or if its assignment
+ * has user data from a custom assignor, which the upgrade would lose.
+ */
 function memberRecords(
   group: ClassicGroup,
   member: ClassicMember,
@@ -97,7 +104,7 @@ export function allowsDowngrade({ migrationPolicy }: GroupCoordinatorSettings): 
   return migrationPolicy === 'bidirectional' || migrationPolicy === 'downgrade'
 }
 
-/** The classic group of the members of `group`, which all speak that protocol. */
+/** Returns the classic group record for `group`. All of its members must use the classic protocol. */
 export function classicRecordOf(group: ConsumerGroup, image: MetadataImage, nowMs: number): ClassicGroupRecord {
   const members = [...group.members.values()].map(({ current, id, metadata }) => ({
     id,
@@ -108,7 +115,7 @@ export function classicRecordOf(group: ConsumerGroup, image: MetadataImage, nowM
   const [first] = members
   const protocol = commonProtocols(members.map(({ classic }) => ({ protocols: classic.supportedProtocols })))[0]!
   return {
-    // No member has seen the last epoch, which the departure of the last other member began.
+    // No member has seen the current epoch, which was bumped when the last consumer protocol member left.
     generation: Math.max(group.epoch - 1, ...members.map(({ current }) => current.memberEpoch)),
     protocolType: CONSUMER,
     protocol,

@@ -1,4 +1,4 @@
-// The last rebalances of a group, for people who ask why it does not stand still.
+// Records the most recent rebalances of a group, to help operators diagnose a group that keeps rebalancing.
 
 import type { Clock, Metrics } from '../../src/ports.ts'
 import type { RebalanceSummary, RebalanceCause } from './requests.ts'
@@ -16,7 +16,7 @@ export class RebalanceHistory {
     this.#metrics = metrics
   }
 
-  /** A cause that comes up during a rebalance is part of it. */
+  /** Records the start of a rebalance. A further cause during a rebalance does not start a new entry. */
   begin(cause: RebalanceCause, memberId: string): void {
     this.#current ??= { startedMs: this.#clock.wallMs(), startMs: this.#clock.monotonicMs(), cause, memberId }
   }
@@ -32,7 +32,7 @@ export class RebalanceHistory {
     if (this.#completed.length > HISTORY_MAX) this.#completed.shift()
   }
 
-  /** Oldest first. */
+  /** Returns the recorded rebalances, oldest first, including the one in progress. */
   list(epoch: number, members: number): readonly RebalanceSummary[] {
     if (this.#current === undefined) return [...this.#completed]
     const { startMs: _startMs, ...begun } = this.#current

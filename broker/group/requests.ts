@@ -1,20 +1,20 @@
-// What clients ask of a group coordinator, and what they get, for both protocols and all listeners. Fields are named as
-// in Kafka's messages, so that requests of its protocol need no translation.
+// The requests and responses of the group coordinator, for both group protocols and all listeners. Fields are named as
+// in Kafka's messages, so that Kafka requests need no translation.
 
 import type { Fault } from '../../src/base/error-code.ts'
 import type { Principal } from '../../src/base/principal.ts'
 import type { TopicPartitions } from './group-records.ts'
 
-/** Who asks, as far as a group keeps it. */
+/** The client that sent a group request. */
 export interface GroupClient {
   readonly protocol: 'kafka' | 'grpc'
   readonly principal: Principal
   readonly clientId: string
-  /** Address without port. */
+  /** The client's address without the port. */
   readonly host: string
-  /** Aborted when the client's connection or stream is closed: with AUTHENTICATION_ENDED if that was the cause. */
+  /** Aborted when the client's connection or stream closes. The reason is AUTHENTICATION_ENDED if that caused it. */
   readonly signal: AbortSignal
-  /** Whether the client has connected again after `signal` was aborted. */
+  /** Returns true if the client has reconnected since `signal` was aborted. */
   hasReconnected(): boolean
 }
 
@@ -29,16 +29,16 @@ export interface ClassicJoinRequest {
   readonly groupId: string
   readonly sessionTimeoutMs: number
   readonly rebalanceTimeoutMs: number
-  /** Empty = a new member. */
+  /** Empty for a new member. */
   readonly memberId: string
   readonly groupInstanceId: string | null
   readonly protocolType: string
-  /** In the order that the member prefers. */
+  /** The protocols that the member supports, in order of preference. */
   readonly protocols: readonly ClassicProtocol[]
   readonly reason: string | null
-  /** A new dynamic member first gets an id, and joins with it (from version 4 on). */
+  /** True from JoinGroup version 4, where a new dynamic member first receives a member id and then joins with it. */
   readonly requiresKnownMemberId: boolean
-  /** The client understands `skipAssignment` (from version 9 on). */
+  /** True from JoinGroup version 9, where the client supports `skipAssignment`. */
   readonly supportsSkippingAssignment: boolean
 }
 
@@ -50,18 +50,18 @@ export interface JoinedMember {
 
 export interface ClassicJoinResponse {
   readonly fault: Fault | undefined
-  /** With MEMBER_ID_REQUIRED: the id to join with. */
+  /** The member's id. With MEMBER_ID_REQUIRED, this is the id that the client must rejoin with. */
   readonly memberId: string
   readonly generationId: number
   readonly protocolType: string | null
   readonly protocolName: string | null
   readonly leader: string
   readonly skipAssignment: boolean
-  /** Only the leader gets them. */
+  /** The members of the group. Empty unless the response goes to the group leader. */
   readonly members: readonly JoinedMember[]
 }
 
-/** A member of a classic group, as its requests name it. */
+/** The fields that identify the member in a classic protocol request. */
 export interface MemberIdentity {
   readonly groupId: string
   readonly generationId: number
@@ -70,10 +70,10 @@ export interface MemberIdentity {
 }
 
 export interface ClassicSyncRequest extends MemberIdentity {
-  /** Null = unchecked. */
+  /** The expected protocol type and name. A null value is not checked. */
   readonly protocolType: string | null
   readonly protocolName: string | null
-  /** From the leader only. */
+  /** The assignment of each member. Only the group leader sends this. */
   readonly assignments: readonly { readonly memberId: string; readonly assignment: Uint8Array }[]
 }
 
@@ -93,23 +93,23 @@ export interface MemberLeaveResult extends Omit<LeavingMember, 'reason'> {
   readonly fault: Fault | undefined
 }
 
-// ---- new protocol -----------------------------------------------------------------------------------------
+// ---- consumer protocol ------------------------------------------------------------------------------------
 
-/** Null fields have not changed since the last heartbeat. */
+/** A ConsumerGroupHeartbeat request. A null field has not changed since the last heartbeat. */
 export interface ConsumerHeartbeat {
   readonly groupId: string
   readonly memberId: string
-  /** 0 = join, -1 = leave, -2 = a static member that will come back. */
+  /** The member epoch, or 0 to join, -1 to leave, or -2 for a static member that leaves temporarily. */
   readonly memberEpoch: number
   readonly instanceId: string | null
   readonly rackId: string | null
-  /** -1 = unchanged. */
+  /** The rebalance timeout, or -1 if it has not changed. */
   readonly rebalanceTimeoutMs: number
   readonly subscribedTopicNames: readonly string[] | null
   readonly subscribedTopicRegex: string | null
   readonly serverAssignor: string | null
   readonly topicPartitions: readonly TopicPartitions[] | null
-  /** Why the member leaves, when a listener leaves on its behalf. Default 'left'. */
+  /** The cause to record when the broker leaves the group on a member's behalf. Default: 'left'. */
   readonly leaveCause?: RebalanceCause
 }
 
@@ -117,7 +117,7 @@ export interface ConsumerHeartbeatResponse {
   readonly memberId: string
   readonly memberEpoch: number
   readonly heartbeatIntervalMs: number
-  /** Null = unchanged. */
+  /** The member's assignment, or null if it has not changed. */
   readonly assignment: readonly TopicPartitions[] | null
 }
 
@@ -125,11 +125,11 @@ export interface ConsumerHeartbeatResponse {
 
 export interface OffsetToCommit {
   readonly topic: string
-  /** Unless absent or empty, the offset is rejected when `topic` no longer has this id. */
+  /** If set and not empty, the offset is rejected when `topic` no longer has this id. */
   readonly topicId?: string | undefined
   readonly partition: number
   readonly offset: number
-  /** -1 = unknown. */
+  /** The leader epoch of the last consumed record, or -1 if it is unknown. */
   readonly leaderEpoch: number
   readonly metadata: string
 }
@@ -138,13 +138,16 @@ export interface CommitRequest {
   readonly groupId: string
   readonly memberId: string
   readonly groupInstanceId: string | null
-  /** Generation, or member epoch in a group of the new protocol; -1 = no member: a simple consumer, or an admin. */
+  /**
+   * The generation in a classic group, or the member epoch in a consumer protocol group. It is -1 if the caller is not
+   * a member, such as a standalone consumer or an admin tool.
+   */
   readonly generationIdOrMemberEpoch: number
-  /** From old clients; -1 = the broker's setting. */
+  /** The retention time that an old client requested, or -1 to use the broker's setting. */
   readonly retentionTimeMs: number
-  /** Kafka's TxnOffsetCommit is accepted during a rebalance, and without a member while the group has members. */
+  /** True for TxnOffsetCommit, which is accepted during a rebalance, and without a member id in an active group. */
   readonly isTxnOffsetCommit?: boolean
-  /** The request has a version that members of the new group protocol may not use. */
+  /** True if the request version is too old for members that use the consumer protocol. */
   readonly isClassicOnly?: boolean
   readonly offsets: readonly OffsetToCommit[]
 }
@@ -157,12 +160,12 @@ export interface PartitionCommitResult {
 
 export interface OffsetFetchRequest {
   readonly groupId: string
-  /** Null = unchecked, as `memberEpoch` -1. */
+  /** The member id. Membership is not checked if this is null and `memberEpoch` is -1. */
   readonly memberId: string | null
   readonly memberEpoch: number
-  /** Null = all that are committed. */
+  /** The partitions to fetch, or null for all partitions that have a committed offset. */
   readonly partitions: readonly { readonly topic: string; readonly partition: number }[] | null
-  /** Refuses partitions for which an open transaction has another offset. */
+  /** If true, a partition with a pending transactional offset fails with UNSTABLE_OFFSET_COMMIT. */
   readonly requireStable?: boolean
 }
 
@@ -172,11 +175,11 @@ export const NOT_A_MEMBER = { memberId: null, memberEpoch: -1 } as const
 export interface FetchedOffset {
   readonly topic: string
   readonly partition: number
-  /** -1 = nothing is committed. */
+  /** The committed offset, or -1 if there is none. */
   readonly offset: number
   readonly leaderEpoch: number
   readonly metadata: string
-  /** Why it is not told. */
+  /** Set if the offset could not be returned. */
   readonly fault?: Fault | undefined
 }
 
@@ -184,7 +187,7 @@ export interface FetchedOffset {
 
 export type GroupType = 'classic' | 'consumer'
 
-/** As Kafka names them. */
+/** The states of a group, with the names that Kafka uses. */
 export type GroupState =
   'PreparingRebalance' | 'CompletingRebalance' | 'Stable' | 'Dead' | 'Empty' | 'Assigning' | 'Reconciling'
 
@@ -200,33 +203,33 @@ export interface MemberDescription {
   readonly instanceId: string | null
   readonly clientId: string
   readonly clientHost: string
-  /** -1 in classic groups. */
+  /** The member epoch, or -1 in a classic group. */
   readonly memberEpoch: number
   readonly rackId: string | null
   readonly subscribedTopicNames: readonly string[]
   readonly subscribedTopicRegex: string | null
-  /** What it has now, by topic name. */
+  /** The partitions that the member currently owns, grouped by topic name. */
   readonly assignment: readonly { readonly topic: string; readonly partitions: readonly number[] }[]
-  /** What it will have after the rebalance under way. The same as `assignment` in classic groups. */
+  /** The partitions that the member will own after the current rebalance. Equals `assignment` in a classic group. */
   readonly targetAssignment: MemberDescription['assignment']
-  /** Only in classic groups: bytes of the client's own protocol. */
+  /** The raw protocol metadata and assignment. Set only in a classic group. */
   readonly classic: { readonly metadata: Uint8Array; readonly assignment: Uint8Array } | undefined
-  /** Whether a member of a `consumer` group speaks the classic protocol. */
+  /** True if the member uses the classic protocol, which is also possible in a `consumer` group during migration. */
   readonly isClassic: boolean
 }
 
-/** One rebalance, from its cause until all members had their partitions. */
+/** One rebalance, from the event that triggered it until all members had their partitions. */
 export interface RebalanceSummary {
-  /** Wall clock. */
+  /** The wall-clock time at which the rebalance started. */
   readonly startedMs: number
-  /** -1 = under way. */
+  /** The duration of the rebalance, or -1 if it is still in progress. */
   readonly durationMs: number
   readonly cause: RebalanceCause
-  /** The member that caused it; empty = none. */
+  /** The id of the member that triggered the rebalance. Empty if no member did. */
   readonly memberId: string
-  /** Generation or group epoch to which it led. */
+  /** The resulting generation or group epoch. */
   readonly epoch: number
-  /** Members in the end. */
+  /** The number of members after the rebalance. */
   readonly members: number
 }
 
@@ -234,13 +237,13 @@ export type RebalanceCause =
   'joined' | 'left' | 'timed out' | 'disconnected' | 'subscription changed' | 'topics changed' | 'restarted'
 
 export interface GroupDescription extends GroupListing {
-  /** Generation or group epoch. */
+  /** The generation of a classic group, or the group epoch of a consumer protocol group. */
   readonly epoch: number
-  /** -1 in classic groups. */
+  /** The epoch of the target assignment, or -1 in a classic group. */
   readonly assignmentEpoch: number
-  /** Protocol that the members chose, or the server's assignor; empty = none. */
+  /** The selected protocol of a classic group, or the server-side assignor. Empty if there is none. */
   readonly assignor: string
   readonly members: readonly MemberDescription[]
-  /** Oldest first; since this broker became the coordinator. */
+  /** The most recent rebalances since this broker became the coordinator, oldest first. */
   readonly rebalances: readonly RebalanceSummary[]
 }

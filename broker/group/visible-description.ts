@@ -1,13 +1,13 @@
-// Removes the topics that a caller may not describe from the description of a group.
+// Filters a group description, removing the topics that the caller is not authorized to describe.
 
 import type { GroupDescription, MemberDescription } from './requests.ts'
 
 export interface VisibleDescription extends GroupDescription {
-  /** Whether a topic was removed from a current or target assignment. */
+  /** True if a topic was removed from a current or target assignment. */
   readonly hasHiddenAssignments: boolean
 }
 
-/** The bytes in `classic` stay as they are: they belong to the clients' own protocol. */
+/** Returns the description without the hidden topics. The raw bytes in `classic` are opaque and are not filtered. */
 export function visibleDescription(group: GroupDescription, isVisible: (topic: string) => boolean): VisibleDescription {
   let hasHiddenAssignments = false
   const visible = (assignment: MemberDescription['assignment']) => {

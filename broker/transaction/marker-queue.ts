@@ -1,10 +1,11 @@
-// The markers on their way to one broker. Only a few calls are under way at a time, and the markers that come meanwhile
-// share the next one. With a call each, thousands of transactions that end together would all run out of time.
+// Batches the transaction markers sent to one broker. The number of calls in flight is limited, and markers that arrive
+// in the meantime share the next call. With one call per transaction, thousands of transactions that complete together
+// would all time out.
 
 import { deferred, type Deferred } from '../../src/base/async.ts'
 
 const CALLS_MAX = 16
-/** A call takes no markers of further transactions once it has so many. */
+/** A batch that has reached this many markers accepts no markers from further transactions. */
 const MARKERS_PER_CALL = 200
 
 interface MarkerBatch<M, A> {
@@ -14,11 +15,11 @@ interface MarkerBatch<M, A> {
 
 export class MarkerQueue<M, A> {
   readonly #send: (markers: readonly M[]) => Promise<readonly A[]>
-  /** Each transaction that is ending has its markers in one of them at most. */
+  /** The batches that have not been sent yet. Each completing transaction has markers in at most one of them. */
   readonly #waiting: MarkerBatch<M, A>[] = []
   #running = 0
 
-  /** `send` resolves with an answer for each marker, in their order. */
+  /** `send` must resolve with one result for each marker, in the same order. */
   constructor(send: (markers: readonly M[]) => Promise<readonly A[]>) {
     this.#send = send
   }

@@ -1,4 +1,4 @@
-// Writes the marker that ends a transaction to all of its partitions, again and again until every leader has taken it.
+// Writes a commit or abort marker to every partition of a transaction, retrying until each leader has accepted it.
 
 import { backoffMs, sleep } from '../../src/base/async.ts'
 import { ErrorCode, WeirError } from '../../src/base/error-code.ts'
@@ -21,7 +21,10 @@ export interface TransactionMarker {
 }
 
 export interface MarkerWriter {
-  /** Resolves when all partitions have the marker, or need none. `timers`: those of the coordinator, which may end. */
+  /**
+   * Resolves when every partition has the marker or no longer needs it. Retries use the shard's `timers`, so they stop
+   * with the shard.
+   */
   write(marker: TransactionMarker, partitions: TransactionPartitions, timers: Timers): Promise<void>
 }
 
@@ -34,10 +37,10 @@ export interface MarkerWriterDependencies {
 const CALLER = { principal: NODE, timeoutMs: 5_000 }
 const RETRY_MS = 10
 const RETRY_MAX_MS = 500
-/** Most topics that the controller is asked about in one attempt. */
+/** The maximum number of topics that are looked up on the controller per attempt. */
 const DESCRIBED_TOPICS_MAX = 1_000
 
-/** The partition needs no marker any more: a newer producer, or a newer coordinator, has ended the transaction. */
+/** The errors that mean a newer producer or coordinator has already completed the transaction in the partition. */
 const NOT_NEEDED: ReadonlySet<number> = new Set([
   ErrorCode.INVALID_PRODUCER_EPOCH,
   ErrorCode.TRANSACTION_COORDINATOR_FENCED
@@ -47,7 +50,10 @@ export function createMarkerWriter(
   { brokerCalls, calls, image }: MarkerWriterDependencies,
   random: Random
 ): MarkerWriter {
-  /** Resolves with whether each is still needed. It looks for the leaders again, since the markers may have waited. */
+  /**
+   * Sends markers and resolves with whether each one must be retried. The leaders are looked up again because they may
+   * have changed while the markers were queued.
+   */
   const send = async (markers: readonly (TransactionMarker & TopicPartition)[]) => {
     const codes = (await brokerCalls.askLeaders(methods.replica.writeMarkers, markers, CALLER)).map((response) =>
       'code' in response ? response.code : (response.status?.code ?? 0)
@@ -56,15 +62,16 @@ export function createMarkerWriter(
     const deleted = new Set(unknown.length === 0 ? [] : await findDeletedPartitions(unknown, calls))
     return codes.map((code, index) => code !== 0 && !NOT_NEEDED.has(code) && !deleted.has(markers[index]!))
   }
-  /** By broker id, so that a silent broker holds up no other. */
+  /** One queue per broker id, so that an unresponsive broker does not delay the markers for other brokers. */
   const queues = new Map<number, MarkerQueue<TransactionMarker & TopicPartition, boolean>>()
   const queueOf = (leader: number) => {
     if (!queues.has(leader)) queues.set(leader, new MarkerQueue(send))
     return queues.get(leader)!
   }
   /**
-   * The attempts in progress, by producer id and coordinator epoch. A reloaded coordinator keeps its epoch, so it waits
-   * for the attempt from before the reload: a marker that arrived late would end the producer's next transaction.
+   * The attempts in progress, keyed by producer id and coordinator epoch. A reloaded coordinator keeps its epoch, so it
+   * must wait for any attempt from before the reload. Otherwise a late marker could complete the producer's next
+   * transaction.
    */
   const attempts = new Map<string, Promise<unknown>>()
   /** Resolves with the partitions that still need the marker. */
@@ -108,7 +115,10 @@ export function createMarkerWriter(
   }
 }
 
-/** Only the active controller can tell: a broker that does not know a partition may have old metadata. */
+/**
+ * Returns the partitions that have been deleted. Only the active controller knows for certain, because a broker that
+ * reports an unknown partition may have stale metadata.
+ */
 async function findDeletedPartitions(
   topicPartitions: readonly TopicPartition[],
   calls: AdminCalls
@@ -129,7 +139,7 @@ async function findDeletedPartitions(
   }
 }
 
-/** Those without a leader are under -1. */
+/** Groups partitions by the broker id of their leader. Partitions without a leader have the key -1. */
 function groupByLeader(
   image: MetadataImage,
   topicPartitions: readonly TopicPartition[]

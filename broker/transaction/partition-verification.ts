@@ -1,4 +1,5 @@
-// How the leader of a partition asks the coordinator of a transaction whether a producer may write.
+// Lets a partition leader ask the transaction coordinator to add the partition to a transaction, or to verify that it
+// was added, before the producer's first batch is appended.
 
 import { sleep } from '../../src/base/async.ts'
 import { ErrorCode, fault, WeirError, type Fault } from '../../src/base/error-code.ts'
@@ -12,12 +13,12 @@ import type { BrokerCalls } from '../cluster/broker-calls.ts'
 import { coordinatorPartition } from '../coordinator/coordinator-location.ts'
 import type { AddOrVerifyPartition } from '../replica/transaction-admission.ts'
 
-/** Longest wait for an answer; then the client sends its batch again. */
+/** The maximum time to wait for the coordinator. After that, the client gets a retriable error. */
 const TIMEOUT_MS = 2_000
 const RETRY_MS = 10
 const RETRY_MAX_MS = 100
 
-/** The coordinator changes, or still ends the transaction before. */
+/** The errors that occur during a coordinator change, or while the previous transaction is still completing. */
 const TRANSIENT_ERRORS: ReadonlySet<number> = new Set([
   ErrorCode.CONCURRENT_TRANSACTIONS,
   ErrorCode.NOT_COORDINATOR,
@@ -46,7 +47,7 @@ export function createPartitionVerifier({
     timeoutMs: number
   ): Promise<Fault | undefined> => {
     const leader = coordinatorPartition(image(), TRANSACTIONS_TOPIC, id)?.leader ?? -1
-    if (leader < 0) return fault('COORDINATOR_NOT_AVAILABLE', 'the transaction has no coordinator now', 'retry')
+    if (leader < 0) return fault('COORDINATOR_NOT_AVAILABLE', 'the transaction coordinator is not available', 'retry')
     try {
       const response = await brokerCalls.call(leader, methods.replica.joinTransaction, request, {
         principal: NODE,
@@ -65,19 +66,19 @@ export function createPartitionVerifier({
       const error = await callCoordinator(request, transactionalId, deadlineMs - clock.monotonicMs())
       if (error === undefined) return undefined
       if (!TRANSIENT_ERRORS.has(error.code)) return toProduceFault(error)
-      // A code after which every client sends the batch again.
+      // Return NOT_ENOUGH_REPLICAS, because every Kafka client retries a batch after that error.
       if (clock.monotonicMs() + waitMs >= deadlineMs) return { ...error, code: ErrorCode.NOT_ENOUGH_REPLICAS }
       await sleep(timers, waitMs)
     }
   }
 }
 
-/** Clients expect this one after Produce. */
+/** Maps PRODUCER_FENCED to INVALID_PRODUCER_EPOCH, which is the error that clients expect in a Produce response. */
 function toProduceFault(error: Fault): Fault {
   return error.code === ErrorCode.PRODUCER_FENCED ? { ...error, code: ErrorCode.INVALID_PRODUCER_EPOCH } : error
 }
 
-/** The answer for offsets of a group. Clients give up after NOT_ENOUGH_REPLICAS, which they know of Produce only. */
+/** Adapts the error for an offset commit. Clients retry NOT_ENOUGH_REPLICAS only in a Produce response. */
 export function toOffsetCommitFault(error: Fault | undefined): Fault | undefined {
   return error?.code === ErrorCode.NOT_ENOUGH_REPLICAS ? { ...error, code: ErrorCode.COORDINATOR_NOT_AVAILABLE } : error
 }

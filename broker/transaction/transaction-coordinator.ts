@@ -1,4 +1,5 @@
-// The transactions that this broker coordinates, for every listener and for the leaders of their partitions.
+// The transaction coordinator's API for listeners and partition leaders. It authorizes each request and passes it to
+// the shard that owns the transactional id.
 
 import type { ActionName } from '../../src/access/actions.ts'
 import type { Access } from '../../src/access/authorizer.ts'
@@ -14,7 +15,7 @@ import { unknownId, type TransactionListing, type TransactionShard } from './tra
 import type { TopicPartition } from '../../src/base/topic-partition.ts'
 import type { EndTxnRequest } from './transitions.ts'
 
-/** The longest string that Kafka's records can hold. */
+/** The maximum length of a string in Kafka's record format, in bytes. */
 const ID_BYTES_MAX = 32_767
 
 export type TransactionRuntime = CoordinatorRuntime<TransactionRecord, TransactionShard>
@@ -40,7 +41,9 @@ export class TransactionCoordinator {
   #findShard(id: string): Promise<TransactionShardLookup> {
     const bytes = Buffer.byteLength(id)
     if (bytes > 0 && bytes <= ID_BYTES_MAX) return this.#runtime.findLoaded(id)
-    return Promise.resolve(refuse('INVALID_REQUEST', `a transactional id of ${bytes} bytes: 1 to ${ID_BYTES_MAX}`))
+    return Promise.resolve(
+      refuse('INVALID_REQUEST', `invalid transactional id length of ${bytes} bytes: expected 1 to ${ID_BYTES_MAX}`)
+    )
   }
 
   // ---- producers --------------------------------------------------------------------------------------------
@@ -60,7 +63,7 @@ export class TransactionCoordinator {
       )
     const before = currentState()
     const result = await callShardAsync(found, (shard) => shard.initialize(id, timeoutMs, expected), refuseWith)
-    // Kafka's tools abort a transaction in this way, by posing as a new instance of its producer.
+    // Kafka's admin tools abort a transaction by initializing a new instance of its producer, so audit the abort.
     if (expected === undefined && before?.status === 'Ongoing' && currentState() !== before) {
       const isAborted = result.ok || result.fault.code === ErrorCode.CONCURRENT_TRANSACTIONS
       this.#auditAbort(principal, id, isAborted ? undefined : result.fault, { by: 'InitProducerId' })
@@ -68,7 +71,7 @@ export class TransactionCoordinator {
     return result
   }
 
-  /** Why the partitions are not in the transaction, for each of them. */
+  /** Adds the partitions to the transaction. Returns an error, or undefined on success, for each partition. */
   async addPartitions(
     id: string,
     producer: ProducerIdAndEpoch,
@@ -88,7 +91,7 @@ export class TransactionCoordinator {
     return topicPartitions.map(() => error)
   }
 
-  /** `place`: where the group keeps its offsets. */
+  /** Adds a group's offsets to the transaction. `topicPartition` is the group's partition of `__consumer_offsets`. */
   async addOffsets(
     id: string,
     producer: ProducerIdAndEpoch,
@@ -104,7 +107,10 @@ export class TransactionCoordinator {
     return callShardAsync(found, (shard) => shard.end(id, end), refuseWith)
   }
 
-  /** For the leader of `place`, which has a batch of the producer. With `joins` the place becomes part of it. */
+  /**
+   * Called for a partition leader that has received a transactional batch. Adds the partition to the transaction or,
+   * with `verifyOnly`, checks that the producer has already added it.
+   */
   async addOrVerifyPartition(
     id: string,
     producer: ProducerIdAndEpoch,
@@ -124,9 +130,9 @@ export class TransactionCoordinator {
 
   // ---- administration ---------------------------------------------------------------------------------------
 
-  /** The transactional ids of this broker that `who` may see. Each broker has others. */
+  /** Lists the transactional ids that this broker coordinates and that `principal` may describe. */
   list(principal: Principal): Result<readonly TransactionListing[]> {
-    // The list must be complete: a transaction that is missing from it can be aborted as a hanging one.
+    // The list must be complete, because a transaction that is missing from it can be aborted as a hanging transaction.
     const listed = this.#runtime.listAll((shard) => shard.list())
     if (!listed.ok) return listed
     return ok(
@@ -136,7 +142,7 @@ export class TransactionCoordinator {
     )
   }
 
-  /** Leaves out the partitions of topics that `who` may not describe. */
+  /** Returns the state of a transactional id, omitting the partitions of topics that `principal` may not describe. */
   async describe(id: string, principal: Principal): Promise<Result<TransactionState>> {
     const found = await this.#authorizeAndFindShard(principal, 'describeTransaction', id)
     return callShard(
@@ -171,4 +177,7 @@ export class TransactionCoordinator {
   }
 }
 
-const NOT_ATTEMPTED = fault('OPERATION_NOT_ATTEMPTED', 'another partition of the request was refused')
+const NOT_ATTEMPTED = fault(
+  'OPERATION_NOT_ATTEMPTED',
+  'not attempted because another partition in the request was rejected'
+)

@@ -1,4 +1,4 @@
-// The bytes of the records in `__transaction_state`, as Kafka writes them.
+// Encodes and decodes the records of `__transaction_state` in Kafka's format.
 
 import { ByteReader } from '../../src/base/bytes.ts'
 import { ok, refuse, type Result } from '../../src/base/error-code.ts'
@@ -10,7 +10,7 @@ import { STATUSES, type TransactionRecord, type TransactionState } from './trans
 const KEY_VERSION = 0
 const VALUE_VERSION = 1
 const FLEXIBLE_FROM = 1
-/** Kafka's `transaction.version` in which each end of a transaction raises the epoch. */
+/** The Kafka `transaction.version` from which every commit or abort bumps the producer epoch (KIP-890). */
 const EPOCH_BUMP_VERSION = 2
 
 const KEY = { transactionalId: string }
@@ -40,14 +40,15 @@ export const transactionCodec: RecordCodec<TransactionRecord> = {
     if (valueBytes === null) return ok({ transactionalId, value: null })
     const reader = new ByteReader(valueBytes)
     const version = reader.int16()
-    if (version < 0 || version > VALUE_VERSION) reader.fail(`version ${version}, known are 0 to ${VALUE_VERSION}`)
+    if (version < 0 || version > VALUE_VERSION)
+      reader.fail(`unsupported version ${version}, expected 0 to ${VALUE_VERSION}`)
     const fields =
       reader.fault !== undefined
         ? undefined
         : (readFields(VALUE, version, version >= FLEXIBLE_FROM, reader) as Received<typeof VALUE>)
     const status = STATUSES[fields?.transactionStatus ?? -1]
     if (fields === undefined || reader.fault !== undefined) return corruptRecord('value', reader)
-    if (status === undefined) return refuse('INVALID_RECORD', `there is no status ${fields.transactionStatus}`)
+    if (status === undefined) return refuse('INVALID_RECORD', `unknown transaction status ${fields.transactionStatus}`)
     return ok({
       transactionalId,
       value: {
@@ -88,5 +89,5 @@ function fieldsOf(state: TransactionState): Readonly<Record<string, unknown>> {
 }
 
 function corruptRecord(part: string, { fault }: ByteReader): Result<never> {
-  return refuse('INVALID_RECORD', `the ${part} of a transaction's record is damaged: ${fault}`)
+  return refuse('INVALID_RECORD', `corrupt transaction record ${part}: ${fault}`)
 }

@@ -1,6 +1,6 @@
-// What the coordinator of transactions keeps in `__transaction_state`, decoded: Kafka's own records.
+// The decoded form of the records that the transaction coordinator stores in `__transaction_state`, as in Kafka.
 
-/** By Kafka's number. `Dead` and what follows it is never written. */
+/** The transaction states, indexed by their code in Kafka's records. `Dead` and later codes are never written. */
 export const STATUSES = [
   'Empty',
   'Ongoing',
@@ -11,21 +11,21 @@ export const STATUSES = [
 ] as const
 export type TransactionStatus = (typeof STATUSES)[number]
 
-/** Partitions by topic. */
+/** The partitions of a transaction: a set of partition indexes for each topic name. */
 export type TransactionPartitions = ReadonlyMap<string, ReadonlySet<number>>
 
-/** Times are ms since the epoch, ids and times -1 when there is none. */
+/** The state of a transactional id. Timestamps are Unix time in ms. An unset id or timestamp is -1. */
 export interface TransactionState {
   readonly producerId: number
   readonly producerEpoch: number
-  /** Before `producerId` its epochs were used up. */
+  /** The producer id that was replaced by `producerId` when its epochs were exhausted. */
   readonly previousProducerId: number
-  /** What `producerId` will be once the transaction is over. */
+  /** The producer id that will replace `producerId` when the transaction completes. */
   readonly nextProducerId: number
   readonly timeoutMs: number
   readonly status: TransactionStatus
   readonly partitions: TransactionPartitions
-  /** The epoch was raised when the transaction ended: its markers are the first with that epoch. */
+  /** True if ending the transaction bumped the epoch, so that its markers are the first batches with the new epoch. */
   readonly bumpsEpoch: boolean
   readonly lastUpdateMs: number
   readonly startMs: number
@@ -33,6 +33,6 @@ export interface TransactionState {
 
 export interface TransactionRecord {
   readonly transactionalId: string
-  /** Null: nobody has used the id for long. */
+  /** Null is a tombstone, written when the transactional id expires. */
   readonly value: TransactionState | null
 }

@@ -1,5 +1,6 @@
-// The transactional ids of one partition of `__transaction_state`. A transaction is decided once its `Prepare…` record
-// is replicated: then its markers are written, by this coordinator or the next one, until every partition has one.
+// Manages the transactional ids of one `__transaction_state` partition. A transaction's outcome is final once its
+// PrepareCommit or PrepareAbort record is replicated. This coordinator, or its successor, then writes a marker to every
+// partition of the transaction.
 
 import { sleep } from '../../src/base/async.ts'
 import { fault, ok, refuse, refuseWith, type Fault, type Result } from '../../src/base/error-code.ts'
@@ -38,25 +39,25 @@ export interface TransactionSettings {
 export interface TransactionShardDependencies {
   readonly settings: TransactionSettings
   readonly markers: MarkerWriter
-  /** Why no transactional id may be registered now. */
+  /** Returns an error if no more transactional ids may be registered. */
   readonly checkLimit: IdLimit
   newProducerId(): Promise<Result<number>>
 }
 
 const RETRY_MS = 50
-/** How long a request waits for the markers of the transaction before. Then the client asks again. */
+/** How long a request waits for the previous transaction to complete before the client is told to retry. */
 const COMPLETION_WAIT_MS = 1_000
 const EXPIRY_CHECK_MS = 3_600_000
 const TOMBSTONES_MAX = 1_000
 
-/** One transactional id. */
+/** The in-memory state of one transactional id. */
 interface TransactionEntry {
   readonly id: string
   state: TransactionState
-  /** The epoch before the present one; it may ask again what made the present one. */
+  /** The previous epoch. A retry of the request that bumped it is still accepted. */
   previousEpoch: number
   timer: Timer | undefined
-  /** Woken when the transaction before is over. */
+  /** Callbacks of the requests that are waiting for the previous transaction to complete. */
   completionWaiters: (() => void)[]
 }
 
@@ -97,10 +98,12 @@ export class TransactionShard implements Shard<TransactionRecord> {
   }
 
   metadataChanged(): void {
-    /* the markers look for their leaders themselves */
+    /* The marker writer looks up partition leaders on every attempt. */
   }
 
-  /** What the present state of the transaction demands: a time limit, or markers. */
+  /**
+   * Starts the work that the new state requires: a timeout if the transaction is open, or markers if it is prepared.
+   */
   #onStateChanged(transaction: TransactionEntry): void {
     const {
       state: { startMs, status, timeoutMs },
@@ -119,7 +122,7 @@ export class TransactionShard implements Shard<TransactionRecord> {
     for (const wake of transaction.completionWaiters.splice(0)) wake()
   }
 
-  /** Resolves when the transaction before has all its markers: that takes a few ms, a retry of the client longer. */
+  /** Waits until the previous transaction's markers are written. This takes a few ms, less than a client retry. */
   #awaitCompletion(transaction: TransactionEntry): Promise<void> {
     if (checkNotCompleting(transaction.state) === undefined) return Promise.resolve()
     const { timers } = this.#context
@@ -135,7 +138,7 @@ export class TransactionShard implements Shard<TransactionRecord> {
   #onTimeout(transaction: TransactionEntry): void {
     const { id, state } = transaction
     if (state.status !== 'Ongoing') return
-    this.#context.logger.info('a transaction took too long, and is aborted', {
+    this.#context.logger.info('transaction timed out, aborting', {
       transactionalId: id,
       producerId: state.producerId,
       timeoutMs: state.timeoutMs
@@ -143,7 +146,9 @@ export class TransactionShard implements Shard<TransactionRecord> {
     this.#context.spawn(this.#abort(transaction))
   }
 
-  /** Fences the producer. What cannot be written now is tried again, since nothing else would end the transaction. */
+  /**
+   * Aborts the transaction and fences its producer. A failed append is retried, because nothing else would abort it.
+   */
   async #abort(transaction: TransactionEntry): Promise<Result<undefined>> {
     const { isAppended, replication } = this.#save(
       transaction,
@@ -157,12 +162,12 @@ export class TransactionShard implements Shard<TransactionRecord> {
     return replication
   }
 
-  /** Writes markers until the transaction is over. Ends with the shard. */
+  /** Writes the transaction's markers and then its completion record, retrying until it succeeds or the shard stops. */
   async #complete(transaction: TransactionEntry): Promise<void> {
     const { state } = transaction
     const { clock, timers } = this.#context
-    // Whoever sees a marker must never hear of another decision. A replicated one is final whoever leads by now, so the
-    // replicas need not be asked for that.
+    // The decision must be replicated before any marker is visible. A replicated decision is final even if leadership
+    // has moved, so leadership does not need to be confirmed.
     while (!(await this.#context.awaitReplication()).ok) await sleep(timers, RETRY_MS)
     if (transaction.state !== state) return
     await this.#deps.markers.write(
@@ -218,8 +223,8 @@ export class TransactionShard implements Shard<TransactionRecord> {
   // ---- producers --------------------------------------------------------------------------------------------
 
   /**
-   * A new instance of a producer fences those before it, and ends what they left open. `former`: the producer itself,
-   * which goes on after an error.
+   * Handles InitProducerId. A new producer instance fences all earlier ones and aborts their open transaction.
+   * `expected` is the current id and epoch of an existing instance that is recovering from an error.
    */
   async initialize(
     id: string,
@@ -230,7 +235,7 @@ export class TransactionShard implements Shard<TransactionRecord> {
     if (timeoutMs <= 0 || timeoutMs > timeoutMaxMs) {
       return refuse(
         'INVALID_TRANSACTION_TIMEOUT',
-        `a time limit of ${timeoutMs} ms: 1 to transaction.max.timeout.ms=${timeoutMaxMs}`
+        `invalid transaction timeout of ${timeoutMs} ms: expected 1 to transaction.max.timeout.ms=${timeoutMaxMs}`
       )
     }
     const transaction = this.#transactions.get(id)
@@ -244,8 +249,9 @@ export class TransactionShard implements Shard<TransactionRecord> {
     if (!isExpectedProducer(transaction, expected)) return refuseWith(producerFenced(expected!, state))
     const concurrent = checkNotCompleting(state)
     if (concurrent !== undefined) return refuseWith(concurrent)
-    if (state.status === 'Ongoing') return refuse('CONCURRENT_TRANSACTIONS', 'another instance was faster', 'retry')
-    // The producer already has its next epoch: the abort raised it, or the response to this request was lost.
+    if (state.status === 'Ongoing')
+      return refuse('CONCURRENT_TRANSACTIONS', 'another producer is concurrently using this transactional id', 'retry')
+    // The epoch has already been bumped, either by the abort or by an earlier attempt whose response was lost.
     if (
       expected?.producerId === state.producerId &&
       expected.producerEpoch !== state.producerEpoch &&
@@ -264,12 +270,13 @@ export class TransactionShard implements Shard<TransactionRecord> {
     }
     const newId = isEpochExhausted(state) ? await this.#deps.newProducerId() : ok(undefined)
     if (!newId.ok) return newId
-    if (transaction.state !== state) return refuse('CONCURRENT_TRANSACTIONS', 'another instance was faster', 'retry')
+    if (transaction.state !== state)
+      return refuse('CONCURRENT_TRANSACTIONS', 'another producer is concurrently using this transactional id', 'retry')
     const { replication } = this.#save(
       transaction,
       prepareIncrementEpoch(state, timeoutMs, this.#context.clock.wallMs(), newId.value, expected !== undefined)
     )
-    // No instance before this one may go on.
+    // A new instance fences all earlier ones, so the previous epoch is no longer accepted.
     if (expected === undefined) transaction.previousEpoch = -1
     return this.#producerAfter(replication, transaction)
   }
@@ -277,7 +284,8 @@ export class TransactionShard implements Shard<TransactionRecord> {
   async #registerTransactionalId(id: string, timeoutMs: number): Promise<Result<ProducerIdAndEpoch>> {
     const newId = await this.#deps.newProducerId()
     if (!newId.ok) return newId
-    if (this.#transactions.has(id)) return refuse('CONCURRENT_TRANSACTIONS', 'another instance was faster', 'retry')
+    if (this.#transactions.has(id))
+      return refuse('CONCURRENT_TRANSACTIONS', 'another producer is concurrently using this transactional id', 'retry')
     const exceeded = this.#deps.checkLimit()
     if (exceeded !== undefined) return refuseWith(exceeded)
     const value = initialState(newId.value, timeoutMs, this.#context.clock.wallMs())
@@ -293,7 +301,7 @@ export class TransactionShard implements Shard<TransactionRecord> {
     return result.ok ? ok(producerOf(state)) : result
   }
 
-  /** Resolves when the partitions are in the transaction for good: then they will get a marker. */
+  /** Adds partitions to the transaction. Resolves when the change is replicated, which guarantees them a marker. */
   async addPartitions(
     id: string,
     producer: ProducerIdAndEpoch,
@@ -310,7 +318,7 @@ export class TransactionShard implements Shard<TransactionRecord> {
     return written.ok ? undefined : written.fault
   }
 
-  /** Why this producer may not write to `place` now. */
+  /** Returns an error unless the partition belongs to this producer's open transaction. */
   async verifyPartition(
     id: string,
     producer: ProducerIdAndEpoch,
@@ -322,14 +330,17 @@ export class TransactionShard implements Shard<TransactionRecord> {
     if (state.status !== 'Ongoing' || !hasPartition(state, topicPartition)) {
       return (
         checkNotCompleting(state) ??
-        fault('INVALID_TXN_STATE', `${topicPartition.topic}-${topicPartition.partition} is in no open transaction`)
+        fault(
+          'INVALID_TXN_STATE',
+          `${topicPartition.topic}-${topicPartition.partition} is not part of an open transaction`
+        )
       )
     }
     const replicated = await this.#context.readBarrier()
     return replicated.ok ? undefined : replicated.fault
   }
 
-  /** Resolves when the end is decided; the markers follow. */
+  /** Handles EndTxn. Resolves when the decision is replicated; the markers are written afterward. */
   async end(id: string, end: EndTxnRequest): Promise<Result<ProducerIdAndEpoch>> {
     const transaction = this.#transactions.get(id)
     if (transaction === undefined) return refuseWith(unknownProducer(id))
@@ -359,7 +370,7 @@ export class TransactionShard implements Shard<TransactionRecord> {
     return this.#transactions.get(id)?.state
   }
 
-  /** Ends an open transaction, whoever it belongs to. */
+  /** Aborts the open transaction of `id` on behalf of an administrator, and fences its producer. */
   async abort(id: string): Promise<Fault | undefined> {
     const transaction = this.#transactions.get(id)
     if (transaction === undefined) return unknownId(id)
@@ -370,7 +381,7 @@ export class TransactionShard implements Shard<TransactionRecord> {
         fault(
           'INVALID_TXN_STATE',
           `transactional id ${id} has no open transaction`,
-          'if a partition still has one, use `weir transaction abort PRODUCER_ID --partition TOPIC:P`'
+          'to abort a hanging transaction in a partition, use `weir transaction abort PRODUCER_ID --partition TOPIC:P`'
         )
       )
     }
@@ -382,18 +393,18 @@ export class TransactionShard implements Shard<TransactionRecord> {
 export function unknownId(id: string): Fault {
   return fault(
     'TRANSACTIONAL_ID_NOT_FOUND',
-    `there is no transactional id ${JSON.stringify(id.slice(0, 249))}`,
-    '`weir transaction list` shows all'
+    `transactional id ${JSON.stringify(id.slice(0, 249))} does not exist`,
+    'run `weir transaction list` to see all transactional ids'
   )
 }
 
-/** Whether `former` may go on: it is this producer, or none was named. */
+/** Returns true if `expected` is undefined, or is the current or the immediately preceding producer id and epoch. */
 function isExpectedProducer(
-  { previousEpoch: formerEpoch, state }: TransactionEntry,
+  { previousEpoch, state }: TransactionEntry,
   expected: ProducerIdAndEpoch | undefined
 ): boolean {
   if (expected === undefined) return true
   const { producerEpoch, producerId } = expected
   if (producerId !== state.producerId) return producerId === state.previousProducerId
-  return producerEpoch === state.producerEpoch || producerEpoch === formerEpoch
+  return producerEpoch === state.producerEpoch || producerEpoch === previousEpoch
 }

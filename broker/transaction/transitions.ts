@@ -1,37 +1,39 @@
-// What a request makes of the state of one transactional id: the next state, or why there is none. Pure.
+// The state transitions of a transactional id, as pure functions that return the next state or an error.
 //
-// Two protocols: with the old one a producer keeps its epoch for many transactions. With the new one (KIP-890) each end
-// raises it, so that nothing that was sent late can get into the next transaction.
+// In transaction protocol version 1, a producer keeps its epoch across transactions. In version 2 (KIP-890), every
+// commit or abort bumps the epoch, so that a delayed batch cannot become part of the next transaction.
 
 import { fault, ok, refuse, refuseWith, type Fault, type Result } from '../../src/base/error-code.ts'
 import type { ProducerIdAndEpoch } from '../../src/base/producer-id-and-epoch.ts'
 import type { TopicPartition } from '../../src/base/topic-partition.ts'
 import type { TransactionPartitions, TransactionState } from './transaction-records.ts'
 
-/** The last one with which a producer may begin transactions; the next one ends what is open. */
+/** The last epoch in which a producer may begin a transaction. The epoch after it is reserved for markers. */
 const EPOCH_MAX = 32_766
 const NO_PARTITIONS: TransactionPartitions = new Map()
 
 const concurrentTransaction = (outcome: string): Fault =>
-  fault('CONCURRENT_TRANSACTIONS', `the transaction before is still being ${outcome}`, 'retry')
+  fault('CONCURRENT_TRANSACTIONS', `the previous transaction is still being ${outcome}`, 'retry')
 
 export function producerFenced({ producerEpoch }: ProducerIdAndEpoch, state: TransactionState): Fault {
   return fault(
     'PRODUCER_FENCED',
-    `epoch ${producerEpoch} of this producer is over; it is ${state.producerEpoch} now`,
-    'a newer instance is at work, or the transaction took too long: begin again'
+    `producer fenced: epoch ${producerEpoch} is not valid, the current epoch is ${state.producerEpoch}`,
+    'a newer producer uses this transactional id, or the transaction timed out; initialize the producer again'
   )
 }
 
 export function unknownProducer(transactionalId: string): Fault {
   return fault(
     'INVALID_PRODUCER_ID_MAPPING',
-    `transactional id ${JSON.stringify(transactionalId.slice(0, 249))} has no such producer`,
-    'initialize it first'
+    `the producer id is not assigned to transactional id ${JSON.stringify(transactionalId.slice(0, 249))}`,
+    'initialize the producer first'
   )
 }
 
-/** Why the state may not change now; undefined when the last transaction is over, or one is open. */
+/**
+ * Returns CONCURRENT_TRANSACTIONS if a commit or abort is still in progress, during which the state must not change.
+ */
 export function checkNotCompleting({ status }: TransactionState): Fault | undefined {
   if (status === 'PrepareCommit') return concurrentTransaction('committed')
   return status === 'PrepareAbort' ? concurrentTransaction('aborted') : undefined
@@ -56,14 +58,14 @@ export function isEpochExhausted({ producerEpoch }: TransactionState): boolean {
   return producerEpoch >= EPOCH_MAX
 }
 
-/** False for the epoch after the last one, which only markers may use. */
+/** Returns false if the epoch is above `EPOCH_MAX`, which only markers may use. */
 export function hasUsableEpoch({ producerEpoch }: TransactionState): boolean {
   return producerEpoch <= EPOCH_MAX
 }
 
 /**
- * The next epoch. `newId` is needed when the epochs are used up. `isSame`: the producer itself goes on; otherwise this
- * is a new instance, and all before it are fenced.
+ * Returns the state with the next epoch, or with producer id `newId` and epoch 0 if the epochs are exhausted.
+ * `isSameInstance` is false for a new producer instance, which fences all earlier ones.
  */
 export function prepareIncrementEpoch(
   state: TransactionState,
@@ -89,7 +91,7 @@ export function prepareIncrementEpoch(
   }
 }
 
-/** The same state when all of `places` are in the transaction. */
+/** Returns the state with the partitions added, or `state` itself if the open transaction already has all of them. */
 export function prepareAddPartitions(
   id: string,
   state: TransactionState,
@@ -126,7 +128,7 @@ export function hasPartition({ partitions }: TransactionState, { partition, topi
   return partitions.get(topic)?.has(partition) === true
 }
 
-/** The decision about an open transaction, by somebody else than its producer, which is fenced by that. */
+/** Returns the state for an abort that the producer did not request. Bumping the epoch fences the producer. */
 export function prepareFenceAndAbort(state: TransactionState, nowMs: number): TransactionState {
   return {
     ...state,
@@ -139,17 +141,19 @@ export function prepareFenceAndAbort(state: TransactionState, nowMs: number): Tr
 
 export interface EndTxnRequest extends ProducerIdAndEpoch {
   readonly isCommitted: boolean
-  /** The new protocol: the producer goes on with the next epoch, or another id. */
+  /** True with KIP-890, where the producer continues with the next epoch or with a new producer id. */
   readonly bumpsEpoch: boolean
   /**
-   * Reject the commit of a transaction that timed out with PRODUCER_FENCED instead of INVALID_TXN_STATE. Kafka Streams
-   * recovers only from the former, while gRPC clients take it to mean that another producer has their id.
+   * If true, committing a transaction that has timed out fails with PRODUCER_FENCED instead of INVALID_TXN_STATE. Kafka
+   * Streams recovers only from PRODUCER_FENCED, while gRPC clients take it to mean that another producer is using their
+   * transactional id.
    */
   readonly fencesIfAborted?: boolean
 }
 
 /**
- * The next state, or the same one when this end was carried out before. `nextId` is needed when the epochs are used up.
+ * Returns the state after a commit or abort request, or `state` itself if the request is a retry that has already
+ * completed. `nextId` is the new producer id to use if the epochs are exhausted.
  */
 export function prepareEndTxn(
   id: string,
@@ -162,7 +166,7 @@ export function prepareEndTxn(
   const isRetry = bumpsEpoch && isPreviousProducer(state, end)
   if (!isRetry && end.producerId !== state.producerId) return refuseWith(unknownProducer(id))
   if (!isRetry && end.producerEpoch !== state.producerEpoch) return refuseWith(producerFenced(end, state))
-  // No EndTxn began the current epoch, or the next transaction is open: this is no retry, but a former producer.
+  // This is a fenced producer rather than a retry: EndTxn did not bump the epoch, or the next transaction is open.
   if (isRetry && !state.bumpsEpoch) return refuseWith(producerFenced(end, state))
   const isAborted = state.status === 'PrepareAbort' || state.status === 'CompleteAbort'
   if (isRetry && isCommitted && isAborted && end.fencesIfAborted === true) return refuseWith(producerFenced(end, state))
@@ -174,10 +178,10 @@ export function prepareEndTxn(
     return ok({ ...state, ...next, status: prepared, bumpsEpoch, lastUpdateMs: nowMs })
   }
   if (state.status === prepared) return refuseWith(checkNotCompleting(state)!)
-  // The coordinator aborted a transaction of the last epoch, so the producer needs a new id to continue.
+  // If the coordinator aborted a transaction in the last epoch, the producer needs a new id to continue.
   const needsNewId = isRetry && state.status === 'CompleteAbort' && !hasUsableEpoch(state)
   if (state.status === complete && (isRetry || !bumpsEpoch) && !needsNewId) return ok(state)
-  // Nothing was written in this transaction: there is nothing to end, but the producer begins its sequences again.
+  // Aborting an empty transaction needs no markers, but bumps the epoch because the producer resets its sequences.
   const isIdle = checkNotCompleting(state) === undefined
   if (bumpsEpoch && (!isRetry || needsNewId) && !isCommitted && isIdle) {
     return ok({
@@ -193,14 +197,14 @@ export function prepareEndTxn(
   )
 }
 
-/** Whether this is the producer as it was before the last transaction ended. */
+/** Returns true if the given id and epoch are the ones that the producer had before the last epoch bump. */
 function isPreviousProducer(state: TransactionState, { producerEpoch, producerId }: ProducerIdAndEpoch): boolean {
   return producerId === state.producerId
     ? producerEpoch === state.producerEpoch - 1
     : producerId === state.previousProducerId && producerEpoch === EPOCH_MAX && state.producerEpoch === 0
 }
 
-/** All partitions have their markers. */
+/** Returns the state after the markers have been written to all partitions. */
 export function prepareComplete(state: TransactionState, nowMs: number): TransactionState {
   const { nextProducerId, producerId } = state
   const producer =
@@ -216,7 +220,7 @@ export function prepareComplete(state: TransactionState, nowMs: number): Transac
   }
 }
 
-/** With whom the producer goes on after its request. */
+/** Returns the producer id and epoch to send to the client. */
 export function producerOf({ nextProducerId, producerEpoch, producerId }: TransactionState): ProducerIdAndEpoch {
   return nextProducerId < 0 ? { producerId, producerEpoch } : { producerId: nextProducerId, producerEpoch: 0 }
 }

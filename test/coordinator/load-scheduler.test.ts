@@ -1,28 +1,28 @@
-// How coordinators that read their logs share the event loop.
+// Tests how loading coordinator shards share the event loop.
 
 import { expect } from 'chai'
 
 import { LoadScheduler } from '../../broker/coordinator/load-scheduler.ts'
 import type { Timers } from '../../src/ports.ts'
 
-describe('turns', () => {
-  it('give each turn of the event loop to one load, the earliest first', async () => {
+describe('LoadScheduler', () => {
+  it('runs one load per event loop iteration, earliest first', async () => {
     let waiting: (() => void)[] = []
     const timers: Timers = {
       after: () => {
-        throw new Error('no timer is needed')
+        throw new Error('unexpected timer')
       },
       cancel: () => {
-        /* none */
+        /* There are no timers to cancel. */
       },
       soon: (run) => {
         waiting.push(run)
       }
     }
-    const turns = new LoadScheduler(timers)
+    const scheduler = new LoadScheduler(timers)
     const order: string[] = []
     const load = async (name: string) => {
-      const nextTurn = turns.register()
+      const nextTurn = scheduler.register()
       for (let slice = 1; slice <= 2; slice++) {
         await nextTurn()
         order.push(`${name}${slice}`)

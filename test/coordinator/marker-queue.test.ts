@@ -1,11 +1,11 @@
-// The queue of markers for one broker: few calls, and each transaction gets its own answers.
+// Tests that the marker queue limits the calls to one broker and returns each transaction's own results.
 
 import { expect } from 'chai'
 
 import { MarkerQueue } from '../../broker/transaction/marker-queue.ts'
 
-describe('a queue of markers', () => {
-  it('sends the first ones at once, and the rest together', async () => {
+describe('MarkerQueue', () => {
+  it('sends the first markers immediately and batches the rest', async () => {
     const sizes: number[] = []
     const queue = new MarkerQueue((markers: readonly number[]) => {
       sizes.push(markers.length)
@@ -18,7 +18,7 @@ describe('a queue of markers', () => {
     expect(sizes.slice(16)).to.deep.equal([200, 100])
   })
 
-  it('goes on after calls that have failed', async () => {
+  it('keeps sending after failed calls', async () => {
     const queue = new MarkerQueue((markers: readonly string[]) =>
       markers.includes('bad') ? Promise.reject(new Error('broken')) : Promise.resolve(markers)
     )

@@ -1,4 +1,4 @@
-// The markers of a coordinator that is loaded again in the same leader epoch, which fences none of its earlier ones.
+// Tests marker ordering when a coordinator is reloaded in the same leader epoch, so its earlier markers are not fenced.
 
 import { expect } from 'chai'
 
@@ -19,7 +19,7 @@ function markerOf(producerId: number): TransactionMarker {
 }
 
 describe('the markers of a reloaded coordinator', () => {
-  it('do not overtake those from before the reload, which would end the next transaction', async () => {
+  it('wait for markers from before the reload, which could otherwise complete the next transaction', async () => {
     const time = new FakeTime()
     const partition = { leader: 1 }
     const timedOut = deferred<void>()
@@ -41,7 +41,7 @@ describe('the markers of a reloaded coordinator', () => {
       seededRandom(1)
     )
     const failed = new ShardTimers(time)
-    // Broker 1 is silent, and the marker of producer 99 waits behind the calls to it.
+    // Broker 1 does not respond, so the marker of producer 99 is queued after the calls in flight.
     const before = Array.from({ length: 100 }, (_, id) => markers.write(markerOf(id), PARTITIONS, failed))
     await time.settle()
     failed.close()

@@ -1,4 +1,4 @@
-// The runtime that every coordinator shares, on virtual time, with a shard that only remembers what it replayed.
+// Tests the coordinator runtime on virtual time, with a shard that only collects the records it replays.
 
 import { expect } from 'chai'
 
@@ -21,7 +21,7 @@ const codec: RecordCodec<string> = {
   encode: (record) => ({ key: Buffer.from(record), value: null }),
   decode: (key) => {
     const record = Buffer.from(key).toString()
-    return record === 'damaged' ? refuse('INVALID_RECORD', 'damaged') : ok(record === 'unknown' ? undefined : record)
+    return record === 'corrupt' ? refuse('INVALID_RECORD', 'corrupt') : ok(record === 'unknown' ? undefined : record)
   }
 }
 
@@ -47,14 +47,14 @@ class RecordingShard implements Shard<string> {
     this.state = 'stopped'
   }
   metadataChanged(): void {
-    /* nothing depends on it */
+    /* This shard does not use metadata. */
   }
   endTransaction(): void {
-    /* it has no transactions */
+    /* This shard has no transactions. */
   }
 }
 
-/** A log in memory, with the hands of its replicas and of its disk in those of the test. */
+/** An in-memory log whose replication and read failures are controlled by the test. */
 class TestPartition implements CoordinatorLog {
   readonly index = 0
   readonly leaderEpoch = 1
@@ -67,7 +67,7 @@ class TestPartition implements CoordinatorLog {
   readonly batchBytesMax = Infinity
   readonly waiting: ((code: number) => void)[] = []
   lose: () => void = () => {
-    /* nobody leads yet */
+    /* Replaced by `onLost`. */
   }
 
   constructor(...batches: readonly (readonly string[])[]) {
@@ -159,7 +159,7 @@ describe('coordinator runtime', () => {
   const nameOf = ({ code }: Fault) => errorName(code)
   const found = (handle = runtime.find('any')) => callShard(handle, ({ state }) => state, nameOf)
 
-  /** What `answer` is by now: `ok`, the name of an error, or `waiting`. */
+  /** Returns the current state of `response`: `ok`, an error name, or `waiting`. */
   async function stateOf(response: Promise<Result<undefined>>): Promise<string> {
     let state = 'waiting'
     void response.then((result) => {
@@ -169,8 +169,8 @@ describe('coordinator runtime', () => {
     return state
   }
 
-  describe('when this broker begins to lead a partition', () => {
-    it('replays its log before anybody is served', async () => {
+  describe('when this broker becomes the leader of a partition', () => {
+    it('replays the log before serving requests', async () => {
       expect(found()).to.equal('COORDINATOR_LOAD_IN_PROGRESS')
       const loading = lead(new TestPartition(['a', 'b'], ['c']))
       expect([found(), runtime.listAll(() => []).ok]).to.deep.equal(['COORDINATOR_LOAD_IN_PROGRESS', false])
@@ -178,11 +178,11 @@ describe('coordinator runtime', () => {
       expect([found(), runtime.listAll(() => []).ok]).to.deep.equal(['started', true])
     })
 
-    it('lets requests wait a moment for it, and then sends them away', async () => {
+    it('holds requests briefly while loading, then rejects them', async () => {
       const states = async (waiting: ReturnType<typeof runtime.findLoaded>) => found(await time.result(waiting))
       const many = [runtime.findLoaded('any'), runtime.findLoaded('any')]
       await time.settle()
-      expect(time.pending, 'one timer for all').to.equal(1)
+      expect(time.pending, 'waiting requests share one timer').to.equal(1)
       await lead(new TestPartition(['a']))
       expect(await Promise.all(many.map(states))).to.deep.equal(['started', 'started'])
       runtime.close()
@@ -191,14 +191,14 @@ describe('coordinator runtime', () => {
       expect(time.monotonicMs() - beganMs).to.be.within(500, 510)
     })
 
-    it('replays of the records with one key the last, in the order of the log', async () => {
+    it('replays only the last record for each key, in log order', async () => {
       expect((await lead(new TestPartition(['a', 'b', 'a', 'c', 'b']))).replayed).to.deep.equal(['a', 'c', 'b'])
     })
 
-    it('leaves out what it cannot read, and says so', async () => {
+    it('skips and logs corrupt records', async () => {
       const torn = batchOf(['x', 'y'])
       torn.fill(255, torn.length - 4)
-      const partition = new TestPartition(['a', 'damaged', 'unknown', 'b'], ['x'], ['c'])
+      const partition = new TestPartition(['a', 'corrupt', 'unknown', 'b'], ['x'], ['c'])
       partition.batches[1] = torn
       expect((await lead(partition)).replayed).to.include.members(['a', 'b', 'c'])
       expect(logger.lines.filter(({ level }) => level === 'error').map(({ fields }) => fields['offset'])).to.deep.equal(
@@ -206,7 +206,7 @@ describe('coordinator runtime', () => {
       )
     })
 
-    it('goes on with a log that could not be read for a while', async () => {
+    it('retries until an unreadable log can be read', async () => {
       const partition = new TestPartition(['a'], ['b'])
       partition.isReadable = false
       const shard = await lead(partition)
@@ -218,7 +218,7 @@ describe('coordinator runtime', () => {
       expect([found(), ...shard.replayed]).to.deep.equal(['started', 'a', 'b'])
     })
 
-    it('forgets what it has read when it is no longer the leader', async () => {
+    it('discards the loaded state when it loses leadership', async () => {
       const partition = new TestPartition(['a'])
       runtime.lead(partition)
       partition.lose()
@@ -230,7 +230,7 @@ describe('coordinator runtime', () => {
   })
 
   describe('a write', () => {
-    it('counts for the shard at once, and for the client when it is replicated', async () => {
+    it('is replayed immediately and resolves when it is replicated', async () => {
       const partition = new TestPartition()
       const shard = await lead(partition)
       const { isAppended, replication: written } = shard.context.write(['a', 'b'])
@@ -252,7 +252,7 @@ describe('coordinator runtime', () => {
       expect(await stateOf(replication)).to.equal('ok')
     })
 
-    it('is not needed to learn that another broker has taken over', async () => {
+    it('is not needed to detect that another broker has become the leader', async () => {
       const partition = new TestPartition()
       const shard = await lead(partition)
       partition.isStillLeader = false
@@ -261,7 +261,7 @@ describe('coordinator runtime', () => {
       expect(await stateOf(read)).to.equal('NOT_COORDINATOR')
     })
 
-    it('that is refused changes nothing', async () => {
+    it('changes nothing when the append is rejected', async () => {
       const partition = new TestPartition()
       const shard = await lead(partition)
       for (const [appendError, expected] of [
@@ -276,7 +276,7 @@ describe('coordinator runtime', () => {
       expect(shard.replayed).to.deep.equal([])
     })
 
-    it('is answered when the replicas take too long, when too many wait, and when the leader changes', async () => {
+    it('fails on a replication timeout, with too many waiting requests, and on a leader change', async () => {
       const partition = new TestPartition()
       const shard = await lead(partition)
       const slow = shard.context.write(['a']).replication
@@ -295,7 +295,7 @@ describe('coordinator runtime', () => {
     })
   })
 
-  it('ends the timers of a shard with it', async () => {
+  it('cancels the timers of a shard when it stops', async () => {
     const partition = new TestPartition()
     const {
       context: { timers }
@@ -341,7 +341,7 @@ describe('coordinator runtime', () => {
       }
     }
     for (const [source, fail] of Object.entries(failures)) {
-      it(`in ${source}, loads the shard again from its log`, async () => {
+      it(`reloads the shard from its log after an error in ${source}`, async () => {
         const failed = await lead(new TestPartition(['a']))
         failed.replayed.push('half a change')
         await fail(failed)
@@ -353,7 +353,7 @@ describe('coordinator runtime', () => {
       })
     }
 
-    it('answers the requests that wait, even if the shard cannot be stopped', async () => {
+    it('fails pending requests even if the shard cannot be stopped', async () => {
       const failed = await lead(new TestPartition())
       const waiting = callShardAsync(runtime.find('any'), () => new Promise<string>(() => undefined), nameOf)
       failed.stop = bug
@@ -364,7 +364,7 @@ describe('coordinator runtime', () => {
       expect(internalErrors.splice(0)).to.deep.equal(['bug', 'bug'])
     })
 
-    it('in the replay, never serves half of the log, and backs off to one attempt in 5 to 10 s', async () => {
+    it('never serves a partly replayed log, and backs off to one attempt every 5 to 10 s', async () => {
       await lead(new TestPartition(['a'], ['poison']))
       await time.advance(60_000)
       const attempts = internalErrors.splice(0).length
@@ -373,7 +373,7 @@ describe('coordinator runtime', () => {
       expect(found()).to.equal('COORDINATOR_LOAD_IN_PROGRESS')
     })
 
-    it('does not load a partition again that has another leader by then', async () => {
+    it('does not reload a partition after its leader has changed', async () => {
       const partition = new TestPartition(['poison'])
       await lead(partition)
       partition.lose()
@@ -381,7 +381,7 @@ describe('coordinator runtime', () => {
       expect(internalErrors.splice(0)).to.deep.equal(['bug'])
     })
 
-    it('leaves the new shard alone when a promise of the old one rejects late', async () => {
+    it('keeps the new shard running when a promise of the old shard rejects late', async () => {
       const { context } = await lead(new TestPartition())
       await lead(new TestPartition())
       context.spawn(Promise.resolve().then(bug))

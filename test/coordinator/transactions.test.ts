@@ -1,4 +1,4 @@
-// The transaction coordinator on virtual time: the end of a producer id's epochs, and listing during a failover.
+// Tests the transaction coordinator on virtual time: epoch exhaustion, and listing transactions during a failover.
 
 import { expect } from 'chai'
 
@@ -28,7 +28,7 @@ const LAST: ProducerIdAndEpoch = { producerId: 7, producerEpoch: 32_766 }
 const NEXT: ProducerIdAndEpoch = { producerId: 8, producerEpoch: 0 }
 const TOPIC_ID = '1'.repeat(32)
 
-/** The coordinator on a broker that was elected to lead the only partition of `__transaction_state`. */
+/** Creates the coordinator of a broker that was just elected leader of the only `__transaction_state` partition. */
 function elected() {
   const time = new FakeTime()
   const delta = new MetadataDelta(EMPTY_IMAGE)
@@ -116,7 +116,7 @@ describe('a transaction in the last epoch of its producer id', () => {
 })
 
 describe('the list of transactions', () => {
-  it('is an error rather than incomplete while a newly elected coordinator opens its log', () => {
+  it('fails instead of being incomplete while a newly elected coordinator opens its log', () => {
     const { coordinator, openLog } = elected()
     const early = coordinator.list(NODE)
     expect(early.ok ? early.value : errorName(early.fault.code)).to.equal('COORDINATOR_LOAD_IN_PROGRESS')

@@ -1,5 +1,5 @@
-// Assignment and reconciliation run on the broker's event loop, so their work must not grow with the square of the
-// number of partitions, nor with partitions times members.
+// Assignment and reconciliation run on the broker's event loop, so their cost must not be quadratic in the number of
+// partitions, or proportional to partitions times members.
 
 import { once } from 'node:events'
 import { Worker } from 'node:worker_threads'

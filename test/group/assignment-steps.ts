@@ -1,6 +1,6 @@
-// A worker thread that counts the steps of work on 10,000 partitions, and posts them by scenario. A step is one
-// execution of a block of code, as V8 counts them for coverage, or one element that goes into or out of a Set in bulk.
-// V8 counts blocks only in code that it compiles after coverage was turned on, hence the thread and the late imports.
+// A worker thread that counts the steps needed for 10,000 partitions in each scenario. A step is one execution of a
+// code block, as counted by V8 coverage, or one element copied into or out of a Set. V8 counts only code compiled after
+// coverage is enabled, which is why this uses a thread and dynamic imports.
 
 import { Session } from 'node:inspector/promises'
 import { parentPort } from 'node:worker_threads'
@@ -9,15 +9,15 @@ import { seededRandom } from '../../src/base/seeded-random.ts'
 
 const PARTITIONS = 10_000
 
-/** By scenario. */
+/** The number of steps per partition, keyed by scenario name. */
 export type StepsPerPartition = Record<string, number>
 
 interface Shape {
   readonly topics: number
-  /** Members that have all partitions, and members that join them. */
+  /** The number of members that initially own all partitions, and the number of members that join them. */
   readonly existing: number
   readonly joining: number
-  /** Default: every topic. */
+  /** The topics that each member subscribes to. Default: every topic. */
   readonly subscription?: (member: number, topicIds: readonly string[]) => readonly string[]
 }
 

@@ -1,4 +1,4 @@
-// The assignors of the new group protocol, on fixed and on random groups.
+// Tests the server-side assignors of the consumer protocol on fixed and random groups.
 
 import { expect } from 'chai'
 
@@ -34,7 +34,7 @@ function expectComplete(
 }
 
 describe('assignors', () => {
-  it('range: neighbouring partitions, alike in topics that are alike', () => {
+  it('range: assigns consecutive partitions, and the same ranges for equally sized topics', () => {
     const members = [member('b', ['t', 'u']), member('a', ['t', 'u']), member('c', ['t', 'u'])]
     const assigned = assign('range', members, { t: 7, u: 7 })
     for (const [id, partitions] of [
@@ -49,7 +49,7 @@ describe('assignors', () => {
     }
   })
 
-  it('uniform: a new member takes from the largest only, and no more than it needs', () => {
+  it('uniform: moves only as many partitions as a new member needs, from the most loaded members', () => {
     const before = [
       member('a', ['t'], [{ topicId: 't', partitions: [0, 1, 2, 3] }]),
       member('b', ['t'], [{ topicId: 't', partitions: [4, 5, 6, 7, 8] }]),
@@ -61,14 +61,14 @@ describe('assignors', () => {
     expect(countOf(intersection(before[1]!.previous, assigned.get('b')!))).to.equal(3)
   })
 
-  it('uniform: previous claims of two members to one partition, or to one that is gone, do no harm', () => {
+  it('uniform: tolerates previous assignments with duplicate or deleted partitions', () => {
     const both = [{ topicId: 't', partitions: [0, 1, 9] }]
     const members = [member('a', ['t'], both), member('b', ['t'], both)]
     expectComplete(assign('uniform', members, { t: 2 }), members, { t: 2 })
   })
 
   for (const name of ASSIGNORS.keys()) {
-    it(`${name}: every partition that is read has one reader, which subscribes to it`, () => {
+    it(`${name}: assigns every subscribed partition to exactly one subscriber`, () => {
       for (let seed = 1; seed <= 50; seed++) {
         const random = seededRandom(seed)
         const sizes = { t: random.below(12), u: random.below(5), v: random.below(30), w: 1 }
@@ -124,7 +124,7 @@ describe('assignors', () => {
     expect(assigned.get('b')).to.have.deep.members(['t', 'u'].map((topicId) => ({ topicId, partitions: [2, 3] })))
   })
 
-  it('uniform: members that read the same differ by one partition at most, and nothing moves without need', () => {
+  it('uniform: balances equal subscriptions to within one partition, without unnecessary moves', () => {
     for (let seed = 1; seed <= 50; seed++) {
       const random = seededRandom(seed)
       const sizes = { t: random.below(40), u: random.below(9) }
@@ -135,7 +135,7 @@ describe('assignors', () => {
         const assigned = assign('uniform', members, sizes)
         const counts = [...assigned.values()].map(countOf)
         expect(Math.max(...counts) - Math.min(...counts)).to.be.at.most(1)
-        // Nobody loses a partition and has fewer than its even share.
+        // A member that loses a partition must not end up with fewer than its even share.
         for (const { id, previous } of members) {
           const now = assigned.get(id)!
           const lost = countOf(previous) - countOf(intersection(previous, now))

@@ -1,4 +1,4 @@
-// Members that ask for too much, or talk nonsense: the group coordinator keeps little of it, and others notice nothing.
+// Tests that oversized and malformed requests use little coordinator memory and do not affect other members.
 
 import { expect } from 'chai'
 
@@ -21,7 +21,7 @@ describe('bad input for a group coordinator', () => {
     expect(fixture.time.pending).to.equal(0)
   })
 
-  it('keeps few of the ids that new members were given and do not use, and does not wait for them', async () => {
+  it('limits unused pending member ids and does not wait for them', async () => {
     const [a, b] = [new ClassicTestMember(fixture, 'a'), new ClassicTestMember(fixture, 'b')]
     await formGroup(fixture, [a])
     const before = fixture.time.pending
@@ -40,7 +40,7 @@ describe('bad input for a group coordinator', () => {
     expect((await joining).fault).to.equal(undefined)
   })
 
-  it('refuses offset metadata that is within the limit of characters, but that no record can hold', async () => {
+  it('rejects offset metadata that is within the character limit but too large for a record', async () => {
     const lenient = await new CoordinatorFixture({ metadataBytesMax: LONG }).start()
     lenient.setTopic('t', 1)
     const committed = await lenient.groups.commit({
@@ -55,12 +55,12 @@ describe('bad input for a group coordinator', () => {
     expect(valueOf(committed)[0]!.fault?.code).to.equal(ErrorCode.OFFSET_METADATA_TOO_LARGE)
   })
 
-  it('quotes the longest group id in an error message that a Kafka response can hold', () => {
+  it('quotes the longest group id in an error message that fits in a Kafka response', () => {
     const described = fixture.groups.describe('€'.repeat(LONG / 3))
     expect(described.ok || Buffer.byteLength(described.fault.message)).to.be.within(1, LONG)
   })
 
-  it('limits the metadata of all members together', async () => {
+  it('limits the total metadata of all members', async () => {
     const protocols = [{ name: 'range', metadata: new Uint8Array(2 ** 20) }]
     const joining = Array.from({ length: 20 }, (_, index) =>
       new ClassicTestMember(fixture, String(index), { protocols, groupInstanceId: String(index) }).join()
@@ -72,7 +72,7 @@ describe('bad input for a group coordinator', () => {
     expect((await small.send({ groupId: 'other' })).fault?.code).to.equal(ErrorCode.MEMBER_ID_REQUIRED)
   })
 
-  it('saves members with the longest names that a request can have', async () => {
+  it('stores members with the longest names that a request allows', async () => {
     const text = 'é'.repeat(LONG / 2)
     const member = new ClassicTestMember(fixture, 'a', { groupInstanceId: text, protocolType: text })
     member.client = new TestClient(text)
@@ -81,14 +81,14 @@ describe('bad input for a group coordinator', () => {
     expect(member.heartbeat()).to.equal(undefined)
   })
 
-  it('gives back an id that was cut within a character', async () => {
+  it('accepts a member id whose client id was truncated inside a character', async () => {
     const member = new ClassicTestMember(fixture, `${'x'.repeat(254)}🙂`)
     await member.send()
     member.memberId = Buffer.from(member.memberId).toString()
     expect((await fixture.time.result(member.send())).fault).to.equal(undefined)
   })
 
-  it('refuses group ids that no record can hold', async () => {
+  it('rejects group ids that are too long for a record', async () => {
     for (const groupId of ['g'.repeat(40_000), 'é'.repeat(LONG / 2 + 1)]) {
       const member = new ClassicTestMember(fixture, 'a')
       expect((await member.send({ groupId })).fault?.code).to.equal(ErrorCode.INVALID_GROUP_ID)
@@ -104,7 +104,7 @@ describe('bad input for a group coordinator', () => {
     }
   })
 
-  it('passes on assignments that are none, and takes them for nothing', async () => {
+  it('forwards malformed assignments and describes them as empty', async () => {
     const member = new ClassicTestMember(fixture, 'a')
     await fixture.time.result(member.join())
     const assignment = Buffer.from('0001ffffff7f', 'hex')
@@ -128,7 +128,7 @@ describe('bad input for a group coordinator', () => {
     expect(described).to.have.nested.property('value.members[0].assignment').that.deep.equals([])
   })
 
-  it('forgets groups whose first member was refused', async () => {
+  it('discards a group whose first member was rejected', async () => {
     for (let index = 0; index < 100; index++) {
       const stranger = new ClassicTestMember(fixture, 'a')
       await stranger.send({ groupId: `g${index}`, protocols: [] })

@@ -1,5 +1,5 @@
-// What clients of the classic group protocol say to a coordinator, one conversation for each rule. The answers of Kafka
-// are in kafka-responses.txt.
+// Request sequences for the classic group protocol, one conversation for each rule. Kafka's responses are recorded in
+// kafka-responses.txt.
 
 import {
   deleteGroups,
@@ -11,7 +11,7 @@ import {
 } from '../../src/kafka/messages/group-messages.ts'
 import { subscription, text, type Conversation, type Member, type Recorder } from './conversation-recorder.ts'
 
-/** Two members in a stable group; the first is its leader. */
+/** Creates a stable group with two members. The first is the leader. */
 async function pair(
   recorder: Recorder,
   instances: readonly (string | null)[] = [null, null]
@@ -97,17 +97,17 @@ export const CLASSIC: readonly Conversation[] = [
     }
   },
   {
-    title: 'members join again although nothing changed',
+    title: 'members rejoin with unchanged metadata',
     play: async (recorder) => {
       const [a, b] = await pair(recorder)
       await b.join()
       await b.heartbeat()
-      recorder.note('the leader does')
+      recorder.note('the leader rejoins')
       const again = a.join()
       await recorder.until('PreparingRebalance', 2)
       await b.heartbeat()
       await Promise.all([again, b.join()])
-      recorder.note('while assignments are awaited')
+      recorder.note('while the group waits for assignments')
       await b.join()
       await a.join()
       await Promise.all([b.sync(), a.sync([a, b])])
@@ -120,7 +120,7 @@ export const CLASSIC: readonly Conversation[] = [
       const changed = b.join({ metadata: text('other') })
       await recorder.until('PreparingRebalance', 2)
       await Promise.all([changed, a.join()])
-      recorder.note('while assignments are awaited')
+      recorder.note('while the group waits for assignments')
       const syncing = a.sync([a, b])
       await syncing
       const again = b.join({ metadata: text('third') })
@@ -134,7 +134,7 @@ export const CLASSIC: readonly Conversation[] = [
     }
   },
   {
-    title: 'a member joins while assignments are awaited',
+    title: 'a member joins while the group waits for assignments',
     play: async (recorder) => {
       const [a, b, c] = [await recorder.member('a'), await recorder.member('b'), await recorder.member('c')]
       await a.enter()
@@ -156,7 +156,7 @@ export const CLASSIC: readonly Conversation[] = [
     }
   },
   {
-    title: 'requests of another generation, and of strangers',
+    title: 'requests from another generation and from unknown members',
     play: async (recorder) => {
       const [a, b] = await pair(recorder)
       for (const generationId of [a.generationId - 1, a.generationId + 1, -1]) {
@@ -194,7 +194,7 @@ export const CLASSIC: readonly Conversation[] = [
     }
   },
   {
-    title: 'protocols that do not fit',
+    title: 'incompatible protocols',
     play: async (recorder) => {
       const [a, b] = [await recorder.member('a'), await recorder.member('b')]
       await a.enter({ protocolType: '' })
@@ -231,7 +231,7 @@ export const CLASSIC: readonly Conversation[] = [
     }
   },
   {
-    title: 'time-outs out of range',
+    title: 'timeouts out of range',
     play: async (recorder) => {
       const a = await recorder.member('a')
       for (const sessionTimeoutMs of [999, 0, -1, 1_800_001]) await a.join({ sessionTimeoutMs })
@@ -322,7 +322,7 @@ export const CLASSIC: readonly Conversation[] = [
     }
   },
   {
-    title: 'offsets of a topic that members read are deleted',
+    title: 'offsets of a subscribed topic are deleted',
     play: async (recorder) => {
       const a = await recorder.member('a')
       const metadata = subscription('talk')
@@ -343,7 +343,7 @@ export const CLASSIC: readonly Conversation[] = [
     }
   },
   {
-    title: 'offsets are deleted while members speak another protocol',
+    title: 'offsets are deleted while members use another protocol type',
     play: async (recorder) => {
       const a = await recorder.member('a')
       await a.enter({ protocolType: 'connect' })
@@ -356,7 +356,7 @@ export const CLASSIC: readonly Conversation[] = [
     }
   },
   {
-    title: 'a subscription that is not one',
+    title: 'a malformed subscription',
     play: async (recorder) => {
       const a = await recorder.member('a')
       await a.enter({ metadata: Buffer.from('00017fffffff0002', 'hex') })
@@ -416,7 +416,7 @@ export const CLASSIC: readonly Conversation[] = [
     }
   },
   {
-    title: 'a member falls silent',
+    title: 'a member stops sending heartbeats',
     play: async (recorder) => {
       const [a, b] = [await recorder.member('a'), await recorder.member('b')]
       await a.enter()
@@ -432,7 +432,7 @@ export const CLASSIC: readonly Conversation[] = [
     }
   },
   {
-    title: 'a member does not join again in time',
+    title: 'a member does not rejoin in time',
     play: async (recorder) => {
       const [a, b] = [await recorder.member('a'), await recorder.member('b')]
       await a.enter({ rebalanceTimeoutMs: 1_500 })
@@ -444,7 +444,7 @@ export const CLASSIC: readonly Conversation[] = [
     }
   },
   {
-    title: 'an id that was given is not used',
+    title: 'a pending member id is not used',
     only: 'newest',
     play: async (recorder) => {
       const a = await recorder.member('a')
@@ -489,13 +489,13 @@ export const CLASSIC: readonly Conversation[] = [
       await a.heartbeat()
       await b.heartbeat()
       await b.sync()
-      recorder.note('as its former self')
+      recorder.note('with its previous member id')
       await b.heartbeat(old)
       await b.sync([], old)
       await b.commit(1, old)
       await b.leave(old)
       await b.join(old)
-      recorder.note('under a wrong name')
+      recorder.note('with mismatched ids')
       await b.heartbeat({ groupInstanceId: 'first' })
       await b.heartbeat({ groupInstanceId: 'third' })
       await b.heartbeat({ groupInstanceId: null })
@@ -536,7 +536,7 @@ export const CLASSIC: readonly Conversation[] = [
       await recorder.until('PreparingRebalance', 2)
       b.memberId = ''
       await Promise.all([again, b.join()])
-      recorder.note('while assignments are awaited')
+      recorder.note('while the group waits for assignments')
       b.memberId = ''
       const joining = b.join()
       await recorder.until('PreparingRebalance', 2)
@@ -559,7 +559,7 @@ export const CLASSIC: readonly Conversation[] = [
     }
   },
   {
-    title: 'a group id as long as can be',
+    title: 'a group id of maximum length',
     play: async (recorder) => {
       const a = await recorder.member('a')
       const groupId = recorder.group.padEnd(32_767, '.')
@@ -572,7 +572,7 @@ export const CLASSIC: readonly Conversation[] = [
     }
   },
   {
-    title: 'coordinators are sought',
+    title: 'coordinators are looked up',
     play: async (recorder) => {
       const a = await recorder.member('a')
       const find = async (keyType: number, key = recorder.group) => {

@@ -1,5 +1,5 @@
-// Groups of the classic protocol on virtual time: what a conversation over the network cannot show
-// (kafka-responses.test.ts has those).
+// Tests classic groups on virtual time. Behavior that is observable over the network is tested in
+// kafka-responses.test.ts.
 
 import { getEventListeners } from 'node:events'
 
@@ -21,7 +21,7 @@ function codeOf(response: Result<unknown> | ClassicJoinResponse | Fault | undefi
   return 'fault' in response ? (response.fault?.code ?? 0) : response.code
 }
 
-describe('a group of the classic protocol', () => {
+describe('a classic group', () => {
   let fixture: CoordinatorFixture
   afterEach(() => {
     fixture.close()
@@ -46,7 +46,7 @@ describe('a group of the classic protocol', () => {
     return found.value
   }
 
-  /** Whether `promise` has settled by now. */
+  /** Returns true if `promise` has already settled. */
   async function isSettled(promise: Promise<unknown>): Promise<boolean> {
     let settled = false
     void promise.finally(() => {
@@ -57,7 +57,7 @@ describe('a group of the classic protocol', () => {
   }
 
   describe('in its first rebalance', () => {
-    it('waits for members as long as more of them come', async () => {
+    it('extends the initial delay while more members join', async () => {
       await start({ initialRebalanceDelayMs: 3_000 })
       const [a, b] = [member('a'), member('b')]
       const first = a.join()
@@ -69,7 +69,7 @@ describe('a group of the classic protocol', () => {
       expect((await first).members.length + (await second).members.length).to.equal(2)
     })
 
-    it('does not wait longer than the rebalance time-out', async () => {
+    it('does not wait longer than the rebalance timeout', async () => {
       await start({ initialRebalanceDelayMs: 3_000 })
       const joins = [member('0').join({ rebalanceTimeoutMs: 7_000 })]
       for (let index = 1; index <= 3; index++) {
@@ -83,7 +83,7 @@ describe('a group of the classic protocol', () => {
     })
   })
 
-  it('keeps its members when it is full, also while they join again', async () => {
+  it('lets existing members rejoin when it is full', async () => {
     await start({ membersMax: 2 })
     const [a, b, c] = [member('a'), member('b'), member('c')]
     await joined(a, b)
@@ -93,7 +93,7 @@ describe('a group of the classic protocol', () => {
     expect([codeOf(await b.send()), codeOf(await again)]).to.deep.equal([0, 0])
   })
 
-  it('is not removed while its first member is about to join', async () => {
+  it('does not expire while its first member is pending', async () => {
     await start({ offsetsCheckIntervalMs: 1_000 })
     const a = member('a')
     expect(codeOf(await a.send())).to.equal(ErrorCode.MEMBER_ID_REQUIRED)
@@ -101,8 +101,8 @@ describe('a group of the classic protocol', () => {
     expect(codeOf(await fixture.time.result(a.send()))).to.equal(0)
   })
 
-  describe('without a sign of a member', () => {
-    it('drops it when its session ends, but not while it waits for an answer', async () => {
+  describe('with an unresponsive member', () => {
+    it('removes the member when its session expires, but not while it has a pending request', async () => {
       await start()
       const [a, b] = [member('a'), member('b')]
       await joined(a, b)
@@ -125,7 +125,7 @@ describe('a group of the classic protocol', () => {
       expect(codeOf(await joining)).to.equal(0)
     })
 
-    it('keeps it for its whole session after its connection was lost', async () => {
+    it('keeps the member for its whole session after a lost connection', async () => {
       await start()
       const a = member('a')
       await joined(a)
@@ -136,7 +136,7 @@ describe('a group of the classic protocol', () => {
       expect(described().rebalances.at(-1)?.cause).to.equal('timed out')
     })
 
-    it('drops it after the grace period, if one is set, unless it reconnects', async () => {
+    it('removes the member after a configured grace period unless it reconnects', async () => {
       await start(GRACE)
       const [a, b, c, d] = [member('a'), member('b'), member('c'), member('d', 'static')]
       await joined(a, b, c, d)
@@ -152,7 +152,7 @@ describe('a group of the classic protocol', () => {
       )
     })
 
-    it('watches a connection with one listener for all of its members, until the last has left', async () => {
+    it('uses one listener per connection until the last member on it has left', async () => {
       await start(GRACE)
       const members = [member('a'), member('b'), member('c')]
       const { client } = members[0]!
@@ -163,7 +163,7 @@ describe('a group of the classic protocol', () => {
       expect(getEventListeners(client.signal, 'abort')).to.have.length(0)
     })
 
-    it('keeps it when it was heard on another connection', async () => {
+    it('keeps the member if it sent a request on another connection', async () => {
       await start(GRACE)
       const a = member('a')
       await joined(a)
@@ -175,7 +175,7 @@ describe('a group of the classic protocol', () => {
       expect(codeOf(a.heartbeat())).to.equal(0)
     })
 
-    it('goes on without it when it does not join or sync in time; a static member may still come', async () => {
+    it('continues without a member that does not join or sync in time, but keeps a static member', async () => {
       await start()
       const [a, b, c] = [member('a'), member('b'), member('c', 'static')]
       await joined(a, b, c)
@@ -215,8 +215,8 @@ describe('a group of the classic protocol', () => {
     }
   })
 
-  describe('whose members revoke partitions step by step', () => {
-    it('begins another rebalance when a member that gave partitions up joins again', async () => {
+  describe('with cooperative rebalancing', () => {
+    it('starts another rebalance when a member rejoins after revoking partitions', async () => {
       await start()
       const [a, b] = [member('a'), member('b')]
       await joined(a, b)
@@ -233,7 +233,7 @@ describe('a group of the classic protocol', () => {
   })
 
   describe('and its log', () => {
-    it('answers only what is replicated', async () => {
+    it('responds only after replication', async () => {
       await start()
       const a = member('a')
       await fixture.time.result(a.join())
@@ -259,7 +259,7 @@ describe('a group of the classic protocol', () => {
       expect(await fetch).to.have.nested.property('value[0].offset', 5)
     })
 
-    it('begins no generation when another coordinator has taken over unnoticed', async () => {
+    it('starts no generation after another coordinator has taken over unnoticed', async () => {
       await start()
       const a = member('a')
       await joined(a)
@@ -282,7 +282,7 @@ describe('a group of the classic protocol', () => {
       expect(codeOf(await a.sync([a]))).to.equal(0)
     })
 
-    it('sends everybody who waits to the next coordinator, where members go on', async () => {
+    it('redirects pending requests to the next coordinator, where the members continue', async () => {
       await start()
       const [a, b, c] = [member('a'), member('b'), member('c')]
       await joined(a, b)
@@ -319,7 +319,7 @@ describe('a group of the classic protocol', () => {
       return found.ok ? found.value.map(({ partition, topic }) => `${topic}-${partition}`) : [found.fault.message]
     }
 
-    it('a retention time after the last member left, whoever coordinates it then', async () => {
+    it('one retention period after the last member left, even across a failover', async () => {
       await start({ offsetsRetentionMs: DAY_MS, sessionTimeoutMaxMs: 10 * DAY_MS })
       const a = new ClassicTestMember(fixture, 'a', { sessionTimeoutMs: 5 * DAY_MS })
       await joined(a)
@@ -339,7 +339,7 @@ describe('a group of the classic protocol', () => {
       expect(fixture.groups.describe('g').ok).to.equal(false)
     })
 
-    it('a retention time after the commit, when there never was a member', async () => {
+    it('one retention period after the commit if the group never had a member', async () => {
       await start({ offsetsRetentionMs: DAY_MS })
       const a = member('a')
       await a.commit(1)
@@ -352,7 +352,7 @@ describe('a group of the classic protocol', () => {
       expect(fixture.groups.list()).to.deep.equal({ ok: true, value: [] })
     })
 
-    it('after the time that an old client has chosen', async () => {
+    it('after the retention time that an old client specified', async () => {
       await start({ offsetsRetentionMs: DAY_MS })
       const a = member('a')
       await a.commit(1, 't', 0, 2 * DAY_MS)
@@ -363,7 +363,7 @@ describe('a group of the classic protocol', () => {
       expect(await committed()).to.deep.equal([])
     })
 
-    it('of a topic that is deleted, also when another coordinator did not see it', async () => {
+    it('of a deleted topic, even if the deletion happened during a failover', async () => {
       await start()
       const a = member('a')
       await a.commit(5)

@@ -1,4 +1,4 @@
-// Members of the classic protocol on virtual time, each with its own client.
+// Classic protocol members for tests on virtual time, each with its own client.
 
 import { ErrorCode, type Fault, type Result } from '../../src/base/error-code.ts'
 import type {
@@ -28,7 +28,7 @@ export class ClassicTestMember {
     this.#request = request
   }
 
-  /** One JoinGroup, as it is. */
+  /** Sends a single JoinGroup request. */
   async send(request: Partial<ClassicJoinRequest> = {}): Promise<ClassicJoinResponse> {
     const joined = await this.#fixture.groups.join(
       {
@@ -55,7 +55,7 @@ export class ClassicTestMember {
     return joined
   }
 
-  /** As a client does: again with the id that it was given. */
+  /** Joins like a real client, retrying with the assigned member id after MEMBER_ID_REQUIRED. */
   async join(request: Partial<ClassicJoinRequest> = {}): Promise<ClassicJoinResponse> {
     const joined = await this.send(request)
     return joined.fault?.code === ErrorCode.MEMBER_ID_REQUIRED ? this.send(request) : joined
@@ -101,7 +101,7 @@ export class ClassicTestMember {
   }
 }
 
-/** Lets `members` join one after the other. The leader assigns to each its own name. */
+/** Joins `members` one at a time and syncs them. Each member's assignment is its own name. */
 export async function formGroup({ time }: CoordinatorFixture, members: readonly ClassicTestMember[]): Promise<void> {
   for (const [index, member] of members.entries()) {
     const joining = member.join()

@@ -1,4 +1,4 @@
-// What clients of the new group protocol (KIP-848) say to a coordinator, one conversation for each rule.
+// Request sequences for the consumer protocol (KIP-848), one conversation for each rule.
 
 import {
   consumerGroupDescribe,
@@ -14,7 +14,7 @@ import { subscription, type Conversation, type Member, type Recorder } from './c
 type Heartbeat = Sent<typeof consumerGroupHeartbeat.request>
 type Partitions = NonNullable<Heartbeat['topicPartitions']>
 
-/** A member that does what it is told. */
+/** A member that accepts every assignment it receives. */
 class ConsumerMember {
   readonly member: Member
   readonly #recorder: Recorder
@@ -61,7 +61,7 @@ class ConsumerMember {
     return response
   }
 
-  /** Says that it has what it was told to have. */
+  /** Acknowledges the last assignment by reporting its partitions as owned. */
   confirm(): Promise<unknown> {
     return this.beat({ topicPartitions: this.owned })
   }
@@ -104,7 +104,7 @@ export const CONSUMER: readonly Conversation[] = [
     }
   },
   {
-    title: 'heartbeats that are wrong',
+    title: 'invalid heartbeats',
     only: 'newest',
     play: async (recorder) => {
       const a = await ConsumerMember.of(recorder, 'a')
@@ -130,7 +130,7 @@ export const CONSUMER: readonly Conversation[] = [
     }
   },
   {
-    title: 'partitions go from one consumer to another',
+    title: 'partitions move from one consumer to another',
     only: 'newest',
     play: async (recorder) => {
       const [a, b] = [await ConsumerMember.of(recorder, 'a'), await ConsumerMember.of(recorder, 'b')]
@@ -176,7 +176,7 @@ export const CONSUMER: readonly Conversation[] = [
     }
   },
   {
-    title: 'members of the classic protocol find a group of the new one',
+    title: 'classic requests are sent to a consumer protocol group',
     only: 'newest',
     play: async (recorder) => {
       const a = await ConsumerMember.of(recorder, 'a')
@@ -188,7 +188,7 @@ export const CONSUMER: readonly Conversation[] = [
     }
   },
   {
-    title: 'members of the classic protocol take over an empty group of the new one',
+    title: 'classic members take over an empty consumer protocol group',
     only: 'newest',
     play: async (recorder) => {
       const request = { groupId: recorder.group, memberId: 'early', rebalanceTimeoutMs: 30_000 }
@@ -207,10 +207,10 @@ export const CONSUMER: readonly Conversation[] = [
     }
   },
   {
-    title: 'a member of the classic protocol in a group of the new one',
+    title: 'a classic member joins a consumer protocol group',
     only: 'newest',
     play: async (recorder) => {
-      // Assignors go by ids: this one comes before all that brokers make.
+      // Assignors order members by id, and this id sorts before any id that a broker generates.
       const a = await ConsumerMember.of(recorder, '!')
       await a.join({ serverAssignor: 'range' })
       await a.confirm()

@@ -1,4 +1,4 @@
-// Groups of the new protocol (KIP-848) on virtual time.
+// Tests consumer protocol groups (KIP-848) on virtual time.
 
 import { expect } from 'chai'
 
@@ -11,7 +11,7 @@ function codeOf(result: Result<unknown>): number {
   return result.ok ? 0 : result.fault.code
 }
 
-describe('a consumer group of the new protocol', () => {
+describe('a consumer protocol group', () => {
   let fixture: CoordinatorFixture
   beforeEach(async () => {
     fixture = await new CoordinatorFixture().start()
@@ -43,20 +43,20 @@ describe('a consumer group of the new protocol', () => {
   }
 
   describe('assignment', () => {
-    it('gives the first member everything in its first answer', async () => {
+    it('gives the first member all partitions in its first response', async () => {
       const a = new TestMember(fixture, 'a')
       await a.join()
       expect(a.partitions()).to.deep.equal([0, 1, 2, 3])
       expect(stateOf()).to.equal('Stable')
     })
 
-    it('hands a partition over only after its owner gave it up', async () => {
+    it('reassigns a partition only after its owner has released it', async () => {
       const [a] = await joined('a')
       const b = new TestMember(fixture, 'b')
       await b.join()
       expect(b.partitions()).to.deep.equal([])
       const before = a!.owned
-      // Told to give two up, it still reads them.
+      // The member still owns the two partitions that it was told to revoke.
       const reported = await a!.send({ topicPartitions: before })
       expect(reported.ok && reported.value.assignment?.[0]?.partitions.length).to.equal(2)
       await b.heartbeat()
@@ -71,14 +71,14 @@ describe('a consumer group of the new protocol', () => {
       expect(a!.epoch).to.equal(b.epoch)
     })
 
-    it('gives the partitions of a member that leaves to the others', async () => {
+    it('gives the partitions of a departing member to the others', async () => {
       const [a, b] = await joined('a', 'b')
       await a!.leave()
       await b!.heartbeat()
       expect(b!.partitions()).to.deep.equal([0, 1, 2, 3])
     })
 
-    it('follows topics that are created, grow, and are deleted', async () => {
+    it('follows topic creation, partition increases and topic deletion', async () => {
       const member = new TestMember(fixture, 'a', { subscribedTopicNames: ['t', 'late'] })
       await member.join()
       fixture.setTopic('late', 2)
@@ -92,7 +92,7 @@ describe('a consumer group of the new protocol', () => {
       expect(stateOf()).to.equal('Stable')
     })
 
-    it('of hundreds that join at once is made for all of them together', async () => {
+    it('is computed once for hundreds of members that join together', async () => {
       fixture.setTopic('t', 200)
       const members = Array.from({ length: 160 }, (_, index) => new TestMember(fixture, `m${index}`))
       for (const member of members) await member.join()
@@ -106,7 +106,7 @@ describe('a consumer group of the new protocol', () => {
       await settleMembers(members)
       const counts = members.map((member) => member.partitions().length)
       expect([Math.min(...counts), Math.max(...counts)]).to.deep.equal([1, 2])
-      // One more has to wait for nobody, also with a new coordinator.
+      // A later member is assigned immediately, and a delayed assignment is completed by the next coordinator.
       await fixture.time.advance(1_000)
       const late = new TestMember(fixture, 'late')
       await late.join()
@@ -119,7 +119,7 @@ describe('a consumer group of the new protocol', () => {
       expect(stateOf()).to.equal('Reconciling')
     })
 
-    it('does not rebalance for topics that nobody reads', async () => {
+    it('does not rebalance for topics without subscribers', async () => {
       const [a] = await joined('a')
       const { epoch } = a!
       fixture.setTopic('other', 3)
@@ -127,7 +127,7 @@ describe('a consumer group of the new protocol', () => {
       expect(a!.epoch).to.equal(epoch)
     })
 
-    it('takes up a change of topics that could not be written at first', async () => {
+    it('applies a topic change whose first write failed', async () => {
       const [a] = await joined('a')
       fixture.rejectsWrites = true
       fixture.setTopic('t', 6)
@@ -140,7 +140,7 @@ describe('a consumer group of the new protocol', () => {
   })
 
   describe('membership', () => {
-    it('ends with the session', async () => {
+    it('ends when the session expires', async () => {
       const [a, b] = await joined('a', 'b')
       await fixture.time.advance(30_000)
       await a!.heartbeat()
@@ -150,14 +150,14 @@ describe('a consumer group of the new protocol', () => {
       expect(codeOf(await b!.heartbeat())).to.equal(ErrorCode.UNKNOWN_MEMBER_ID)
     })
 
-    it('of a Kafka client outlasts a lost connection', async () => {
+    it('of a Kafka client survives a lost connection', async () => {
       const [a] = await joined('a')
       a!.client.disconnect()
       await fixture.time.advance(44_999)
       expect(codeOf(await a!.heartbeat())).to.equal(0)
     })
 
-    it('outlasts a stream that the broker closed to have the client authenticate again', async () => {
+    it('survives a stream that the broker closed to force reauthentication', async () => {
       const [a] = await joinedOverGrpc('a')
       a!.client.disconnect(AUTHENTICATION_ENDED)
       await fixture.time.advance(44_999)
@@ -175,7 +175,7 @@ describe('a consumer group of the new protocol', () => {
       expect(codeOf(await b!.heartbeat())).to.equal(ErrorCode.UNKNOWN_MEMBER_ID)
     })
 
-    it('ends when a member keeps what it has to give up', async () => {
+    it('ends when a member does not release revoked partitions', async () => {
       const [a] = await joined('a')
       const b = new TestMember(fixture, 'b')
       await b.join()
@@ -189,7 +189,7 @@ describe('a consumer group of the new protocol', () => {
       expect(codeOf(await a!.heartbeat())).to.equal(ErrorCode.UNKNOWN_MEMBER_ID)
     })
 
-    it('outlives a coordinator that cannot write', async () => {
+    it('continues while the coordinator cannot write', async () => {
       const [a, b] = await joined('a', 'b')
       fixture.rejectsWrites = true
       await fixture.time.advance(50_000)
@@ -220,7 +220,7 @@ describe('a consumer group of the new protocol', () => {
       expect(codeOf(await first.send({ memberEpoch: other.epoch }))).to.equal(ErrorCode.FENCED_INSTANCE_ID)
     })
 
-    it('of a static member that does not return ends with its session', async () => {
+    it('of a static member that does not return ends when its session expires', async () => {
       const first = new TestMember(fixture, 'a1', { instanceId: 'a' })
       await first.join()
       await first.leave(-2)
@@ -232,13 +232,13 @@ describe('a consumer group of the new protocol', () => {
       expect(other!.partitions().length).to.equal(4)
     })
 
-    it('gives an instance id to nobody else while its member lives', async () => {
+    it('rejects a second member with an instance id that is still in use', async () => {
       await new TestMember(fixture, 'a1', { instanceId: 'a' }).join()
       const thief = new TestMember(fixture, 'a2', { instanceId: 'a' })
       expect(codeOf(await thief.join())).to.equal(ErrorCode.UNRELEASED_INSTANCE_ID)
     })
 
-    it('lets a static member that crashed start again at once', async () => {
+    it('lets a crashed static member rejoin immediately', async () => {
       const first = new TestMember(fixture, 'a1', { instanceId: 'a' })
       await first.join()
       first.client.disconnect()
@@ -251,7 +251,7 @@ describe('a consumer group of the new protocol', () => {
   })
 
   describe('a new coordinator', () => {
-    it('knows all members, epochs and partitions', async () => {
+    it('restores all members, epochs and partitions', async () => {
       const members = await joined('a', 'b')
       const describeGroup = () => {
         const found = fixture.groups.describe('g')
@@ -265,7 +265,7 @@ describe('a consumer group of the new protocol', () => {
       expect(members.map((member) => member.owned)).to.deep.equal(owned)
     })
 
-    it('removes members that do not come back', async () => {
+    it('removes members that do not reconnect', async () => {
       const [a] = await joined('a', 'b')
       await fixture.failOver()
       await fixture.time.advance(40_000)
@@ -275,7 +275,7 @@ describe('a consumer group of the new protocol', () => {
       expect(a!.partitions().length).to.equal(4)
     })
 
-    it('assigns topics that grew while there was none', async () => {
+    it('assigns partitions that were added during the failover', async () => {
       const [a] = await joined('a')
       const moved = fixture.failOver()
       fixture.setTopic('t', 6)
@@ -286,7 +286,7 @@ describe('a consumer group of the new protocol', () => {
   })
 
   describe('member epochs', () => {
-    it('of a lost answer are accepted once more', async () => {
+    it('are accepted once more after a lost response', async () => {
       const [a] = await joined('a')
       const { epoch, owned } = a!
       fixture.setTopic('t', 5)
@@ -297,7 +297,7 @@ describe('a consumer group of the new protocol', () => {
       expect(codeOf(await a!.send({ memberEpoch: epoch + 9 }))).to.equal(ErrorCode.FENCED_MEMBER_EPOCH)
     })
 
-    it('of the assignment before are good for commits of what the member has kept, as in Kafka 4.4', async () => {
+    it('from an earlier assignment are valid for commits of retained partitions, as in Kafka 4.4', async () => {
       const [a] = await joined('a')
       const { epoch, owned } = a!
       await joined('b')
@@ -323,7 +323,7 @@ describe('a consumer group of the new protocol', () => {
       expect(codeOf(await commit(kept[0]!, epoch - 1))).to.equal(ErrorCode.STALE_MEMBER_EPOCH)
     })
 
-    it('guard commits and reads of offsets', async () => {
+    it('are checked in offset commits and offset fetches', async () => {
       const [a] = await joined('a')
       const commit = (memberId: string, epoch: number) =>
         fixture.groups.commit({
@@ -346,19 +346,19 @@ describe('a consumer group of the new protocol', () => {
     })
   })
 
-  describe('refuses', () => {
+  describe('rejects', () => {
     const cases = [
       ['INVALID_REQUEST', 'a join with partitions', { topicPartitions: null }],
       ['INVALID_REQUEST', 'a join without subscription', { subscribedTopicNames: null }],
-      ['INVALID_REQUEST', 'a join without rebalance time-out', { rebalanceTimeoutMs: -1 }],
+      ['INVALID_REQUEST', 'a join without rebalance timeout', { rebalanceTimeoutMs: -1 }],
       ['INVALID_REQUEST', 'an empty instance id', { instanceId: '' }],
-      ['INVALID_REQUEST', 'a name that no record can hold', { rackId: 'é'.repeat(20_000) }],
+      ['INVALID_REQUEST', 'a name that is too long for a record', { rackId: 'é'.repeat(20_000) }],
       ['UNSUPPORTED_ASSIGNOR', 'an unknown assignor', { serverAssignor: 'mine' }],
       ['INVALID_REQUEST', 'an unknown epoch', { memberEpoch: -3 }],
-      ['GROUP_ID_NOT_FOUND', 'a heartbeat to no group', { memberEpoch: 3 }]
+      ['GROUP_ID_NOT_FOUND', 'a heartbeat for an unknown group', { memberEpoch: 3 }]
     ] as const
     for (const [code, what, fields] of cases) {
-      it(`${what} with ${code}, and makes no group`, async () => {
+      it(`${what} with ${code}, and creates no group`, async () => {
         const response = await new TestMember(fixture, 'a').send({
           memberEpoch: 0,
           rebalanceTimeoutMs: 1_000,
@@ -381,7 +381,7 @@ describe('a consumer group of the new protocol', () => {
     })
   })
 
-  it('does not answer before its records are replicated', async () => {
+  it('does not respond before its records are replicated', async () => {
     fixture.holdReplicas()
     let isAnswered = false
     const response = new TestMember(fixture, 'a').join().then(() => {
@@ -393,7 +393,7 @@ describe('a consumer group of the new protocol', () => {
     await response
   })
 
-  it('is made from an empty classic group, with its offsets', async () => {
+  it('replaces an empty classic group and keeps its offsets', async () => {
     await fixture.groups.commit({
       groupId: 'g',
       memberId: '',
@@ -409,7 +409,7 @@ describe('a consumer group of the new protocol', () => {
     expect(stateOf()).to.equal('Stable')
   })
 
-  it('is gone for good once deleted', async () => {
+  it('stays deleted after a failover', async () => {
     const [a] = await joined('a')
     expect((await fixture.groups.delete('g'))?.code).to.equal(ErrorCode.NON_EMPTY_GROUP)
     await a!.leave()
@@ -419,7 +419,7 @@ describe('a consumer group of the new protocol', () => {
     expect(stateOf()).to.equal('none')
   })
 
-  describe('tells watchers of a member', () => {
+  describe('notifies the watchers of a member', () => {
     async function watched(member: TestMember): Promise<() => Promise<number>> {
       let calls = 0
       fixture.groups.watchMember('g', member.id, () => {
@@ -434,7 +434,7 @@ describe('a consumer group of the new protocol', () => {
       }
     }
 
-    it('what its next heartbeat would bring, and nothing else', async () => {
+    it('only when its next heartbeat would report a change', async () => {
       const [a] = await joined('a')
       const news = await watched(a!)
       expect(await news()).to.equal(0)
@@ -451,7 +451,7 @@ describe('a consumer group of the new protocol', () => {
       expect([await news(), await newsOfB()]).to.deep.equal([0, 0])
     })
 
-    it('that it is no longer in the group, and that the coordinator is gone', async () => {
+    it('when the member is removed and when the coordinator stops', async () => {
       const [a, b] = await joined('a', 'b')
       const news = [await watched(a!), await watched(b!)]
       await a!.leave()
@@ -461,7 +461,7 @@ describe('a consumer group of the new protocol', () => {
       expect(await news[1]!()).to.equal(1)
     })
 
-    it('of a group that there is not', async () => {
+    it('when the group does not exist', async () => {
       let calls = 0
       fixture.groups.watchMember('none', 'a', () => {
         calls++
@@ -490,7 +490,7 @@ describe('a consumer group of the new protocol', () => {
     expect(response).to.have.nested.property('value.heartbeatIntervalMs', 1_333)
   })
 
-  it('tells its last rebalances', async () => {
+  it('describes its recent rebalances', async () => {
     const [a, b] = await joinedOverGrpc('a', 'b')
     b!.client.disconnect()
     await fixture.time.advance(300)

@@ -1,5 +1,5 @@
-// Members of the new group protocol that behave as Kafka's clients do: they heartbeat, give up what they are no longer
-// assigned, and say so.
+// Consumer protocol members for tests. Like Kafka's clients, they send heartbeats, release revoked partitions and
+// acknowledge their assignment.
 
 import type { Result } from '../../src/base/error-code.ts'
 import type { TopicPartitions } from '../../broker/group/group-records.ts'
@@ -28,7 +28,7 @@ export class TestMember {
   client: TestClient
   readonly #subscription: Partial<ConsumerHeartbeat>
   epoch = 0
-  /** By topic id. */
+  /** The partitions that the member owns, grouped by topic id. */
   owned: readonly TopicPartitions[] = []
 
   constructor(fixture: CoordinatorFixture, id: string, subscription: Partial<ConsumerHeartbeat> = {}) {
@@ -38,7 +38,7 @@ export class TestMember {
     this.#subscription = { subscribedTopicNames: ['t'], rebalanceTimeoutMs: 30_000, ...subscription }
   }
 
-  /** Sends `fields` as they are. Applies the answer. */
+  /** Sends a heartbeat with `fields` and applies the response. */
   async send(fields: Partial<ConsumerHeartbeat>): Promise<Result<ConsumerHeartbeatResponse>> {
     const { instanceId = null } = this.#subscription
     const response = await this.#fixture.groups.consumerHeartbeat(
@@ -56,7 +56,7 @@ export class TestMember {
     return this.send({ ...this.#subscription, memberEpoch: 0, topicPartitions: [] })
   }
 
-  /** Tells what it has. */
+  /** Sends a heartbeat that reports the owned partitions. */
   heartbeat(): Promise<Result<ConsumerHeartbeatResponse>> {
     return this.send({ topicPartitions: this.owned })
   }
@@ -65,14 +65,14 @@ export class TestMember {
     return this.send({ memberEpoch })
   }
 
-  /** Partition numbers of a topic, or of the only one. */
+  /** Returns the partitions of `topic` that the member owns. */
   partitions(topic = 't'): readonly number[] {
     const topicId = this.#fixture.topicId(topic)
     return this.owned.find((one) => one.topicId === topicId)?.partitions ?? []
   }
 }
 
-/** Heartbeats of all, one after the other, until nothing changes. */
+/** Sends heartbeats for all members in turn until their epochs and assignments stop changing. */
 export async function settleMembers(members: readonly TestMember[]): Promise<void> {
   for (let before = ''; ; ) {
     for (const member of members) await member.heartbeat()

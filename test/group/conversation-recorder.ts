@@ -1,6 +1,6 @@
-// Plays one conversation with a group coordinator over Kafka's protocol, and writes down its answers in a form that is
-// the same on every run and for every broker: with names in place of generated ids, and generations and epochs numbered
-// as they appear, since brokers may skip some.
+// Runs one conversation with a group coordinator over the Kafka protocol and records the responses in a form that is
+// identical across runs and brokers. Generated ids are replaced by names, and generations and epochs are renumbered in
+// order of appearance, because brokers may skip some.
 
 import { ErrorCode, errorName } from '../../src/base/error-code.ts'
 import type { Api } from '../../src/kafka/api.ts'
@@ -20,21 +20,21 @@ import { until } from '../support/ledger.ts'
 
 export type Versions = 'oldest' | 'newest'
 
-/** Longer than anything here waits on purpose. */
+/** The response timeout. It is longer than any deliberate wait in a conversation. */
 const RESPONSE_TIMEOUT_MS = 10_000
 
-/** Fields in which brokers may differ. */
+/** The response fields that are not recorded, because they may differ between brokers. */
 const NOT_SHOWN: ReadonlySet<string> = new Set(['throttleTimeMs', 'errorMessage', 'heartbeatIntervalMs'])
 const EPOCHS: ReadonlySet<string> = new Set(['generationId', 'memberEpoch', 'groupEpoch', 'assignmentEpoch'])
 const SHOWN_BYTES_MAX = 200
 const SHOWN_ELEMENTS_MAX = 100
 
-/** The oldest versions that Kafka 4 still serves, where ours are older. */
+/** The oldest versions that Kafka 4 supports, for the APIs where Weir also supports older ones. */
 const OLDEST: Readonly<Record<string, number>> = { JoinGroup: 2, SyncGroup: 1, Heartbeat: 1, LeaveGroup: 1 }
 
 export interface Conversation {
   readonly title: string
-  /** Default: both. */
+  /** Restricts the conversation to the oldest or the newest API versions. Default: run with both. */
   readonly only?: Versions
   readonly play: (recorder: Recorder) => Promise<void>
 }
@@ -53,7 +53,7 @@ export interface RecorderOptions {
 
 type ErrorCodeResponse = Promise<{ readonly errorCode: number }>
 
-/** Text as the bytes that members pass to each other. */
+/** Encodes text as the opaque bytes that members exchange. */
 export const text = (value: string): Uint8Array => Buffer.from(value)
 
 export class Recorder implements Disposable {
@@ -63,7 +63,7 @@ export class Recorder implements Disposable {
   readonly #address: string
   readonly #clients: KafkaClient[] = []
   readonly #lines: { readonly title: string; response: unknown }[] = []
-  /** By the generated id. */
+  /** The stable name of each generated id. */
   readonly #names = new Map<string, string>()
   readonly #epochs: number[] = []
   #observer: KafkaClient | undefined
@@ -91,7 +91,7 @@ export class Recorder implements Disposable {
     return new Member(this, await this.client(), name, instance)
   }
 
-  /** An answer comes under the line of its request, whenever it comes. */
+  /** Sends a request and records its response. Lines are in request order, regardless of when responses arrive. */
   async send<Req extends Shape, Res extends Shape>(
     client: KafkaClient,
     title: string,
@@ -113,7 +113,7 @@ export class Recorder implements Disposable {
     }
   }
 
-  /** Asks once more on a connection of its own, without a line. */
+  /** Sends a request on a separate connection without recording it. */
   async observe<Req extends Shape, Res extends Shape>(
     api: Api<Req, Res>,
     request: Sent<Req>,
@@ -123,7 +123,7 @@ export class Recorder implements Disposable {
     return this.#observer.send(api, version, request)
   }
 
-  /** Resolves when the group is in `state` with `members`. */
+  /** Resolves when the group is in `state` and has `members` members. */
   async until(state: string, members: number): Promise<void> {
     await until(async () => {
       const {
@@ -143,7 +143,7 @@ export class Recorder implements Disposable {
     if (id !== '' && !this.#names.has(id)) this.#names.set(id, name)
   }
 
-  /** All that was said, a line each. */
+  /** The transcript, with one line for each response or note. */
   get lines(): readonly string[] {
     return this.#lines.map(({ response, title }) =>
       response === undefined ? title : `${title}: ${this.#show(response)}`
@@ -192,14 +192,14 @@ export interface JoinOptions {
   readonly memberId?: string
   readonly groupId?: string
   readonly protocolType?: string
-  /** Names of protocols; the metadata of each says what the member reads. */
+  /** The names of the protocols to offer. Each one is sent with `metadata`. */
   readonly protocols?: readonly string[]
   readonly metadata?: Uint8Array
   readonly sessionTimeoutMs?: number
   readonly rebalanceTimeoutMs?: number
 }
 
-/** A member of the classic protocol, with a connection of its own. */
+/** A classic protocol member with its own connection. */
 export class Member {
   readonly client: KafkaClient
   readonly name: string
@@ -235,13 +235,13 @@ export class Member {
     return joined
   }
 
-  /** Joins as a client does: again with the id that the first answer brings. */
+  /** Joins like a real client, retrying with the assigned member id after MEMBER_ID_REQUIRED. */
   async enter(options: JoinOptions = {}): Promise<Received<typeof joinGroup.response>> {
     const joined = await this.join(options)
     return joined.errorCode === ErrorCode.MEMBER_ID_REQUIRED ? this.join(options) : joined
   }
 
-  /** As the leader: with an assignment for each of `members`. */
+  /** Sends SyncGroup. A leader passes `members` to include an assignment for each of them. */
   sync(members: readonly Member[] = [], changed: Partial<Sent<typeof syncGroup.request>> = {}): ErrorCodeResponse {
     return this.#recorder.send(this.client, this.name, syncGroup, {
       ...this.#identity,
@@ -278,7 +278,7 @@ export class Member {
     })
   }
 
-  /** Without `partitions`: all that are committed. */
+  /** Fetches the committed offsets of `partitions`, or all committed offsets by default. */
   fetch(
     partitions: readonly number[] | null = null,
     topic = this.#recorder.topics[0]!,
@@ -286,7 +286,7 @@ export class Member {
   ): Promise<unknown> {
     const topics = partitions === null ? null : [{ ...topic, partitionIndexes: partitions }]
     const group = { groupId: this.#recorder.group, topics, ...changed }
-    // The oldest version cannot ask for all.
+    // The oldest OffsetFetch version cannot request all partitions.
     return this.#recorder.send(this.client, this.name, offsetFetch, {
       ...group,
       topics: topics ?? (this.#recorder.isNewest ? null : [{ ...topic, partitionIndexes: [0, 1, 2] }]),
@@ -307,7 +307,7 @@ export interface CommitTarget {
   readonly topic: TopicNames
 }
 
-/** What a real consumer tells when it joins. */
+/** Returns the subscription metadata that a real consumer sends in JoinGroup. */
 export function subscription(...topics: readonly string[]): Uint8Array {
   return writeConsumerSubscription({ topics, userData: null }, 1)
 }

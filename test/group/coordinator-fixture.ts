@@ -1,5 +1,5 @@
-// A group coordinator on virtual time, with one partition of __consumer_offsets in memory, which a next coordinator can
-// take over.
+// A group coordinator on virtual time, with one in-memory partition of `__consumer_offsets` that survives a simulated
+// failover.
 
 import { OPEN_ACCESS, type Access } from '../../src/access/authorizer.ts'
 import { NODE, type Principal } from '../../src/base/principal.ts'
@@ -26,7 +26,7 @@ import { failOnInternalError, FakeLogger, noMetrics } from '../support/fake-port
 import { FakeTime } from '../support/fake-time.ts'
 
 const BROKER = 1
-/** Taken in one read. */
+/** The maximum number of batches that one log read returns. */
 const READ_BATCHES = 1_000
 
 export const SETTINGS: GroupCoordinatorSettings = {
@@ -71,7 +71,7 @@ export class TestClient implements GroupClient {
   }
 }
 
-/** Tests that are not about permissions need not say who asks. */
+/** A coordinator that defaults to the node's principal, for tests that are not about authorization. */
 class NodeGroupCoordinator extends GroupCoordinator {
   override leave(groupId: string, members: readonly LeavingMember[], principal = NODE) {
     return super.leave(groupId, members, principal)
@@ -98,14 +98,14 @@ export class CoordinatorFixture {
   readonly logger = new FakeLogger()
   /** The log of the only partition. */
   readonly batches: Uint8Array[] = []
-  /** False when another broker has been elected, and this one was not told. */
+  /** Set to false to simulate that another broker was elected without this broker noticing. */
   isStillLeader = true
-  /** Set to refuse what is written. */
+  /** If true, every append fails. */
   rejectsWrites = false
   groupsMax = Infinity
-  /** Needed for commits in a transaction. */
+  /** Must be set for transactional offset commits. */
   admission: GroupAdmission | undefined
-  /** While false, nothing that is written becomes replicated. */
+  /** While false, writes are appended but not replicated. */
   #replicates = true
   #waiting: (() => void)[] = []
   #image: MetadataImage = EMPTY_IMAGE
@@ -133,7 +133,7 @@ export class CoordinatorFixture {
     return this
   }
 
-  /** Another broker takes over, and reads the log. */
+  /** Simulates a failover: a new coordinator loads the log. */
   async failOver(): Promise<void> {
     this.#lost?.()
     await this.time.settle()
@@ -201,7 +201,7 @@ export class CoordinatorFixture {
             wake(0)
           })
         return () => {
-          /* woken in vain */
+          /* Canceling is not needed, because a late wake-up is harmless. */
         }
       },
       confirmLeadership: () => Promise.resolve(this.isStillLeader),
@@ -222,7 +222,7 @@ export class CoordinatorFixture {
 
   // ---- topics -----------------------------------------------------------------------------------------------
 
-  /** Makes the topic, or lets it grow. */
+  /** Creates the topic, or increases its partition count. */
   setTopic(name: string, partitions: number): void {
     const known = this.#image.topicIdByName.get(name)
     const topicId = known ?? seededRandom(this.#image.offset + 100).id()
@@ -268,7 +268,6 @@ export class CoordinatorFixture {
     this.#runtime.metadataChanged(delta, previous, this.#image)
   }
 
-  /** The records of the log, decoded. */
   expectNoErrors(): void {
     expect(this.logger.texts('error')).to.deep.equal([])
   }

@@ -1,4 +1,4 @@
-// Cases in which `make differential` found that the coordinators responded differently from Kafka 4.4.
+// Regression tests for cases in which `make differential` found that the coordinators differed from Kafka 4.4.
 
 import { expect } from 'chai'
 
@@ -27,7 +27,7 @@ import { batchOf } from '../differential/generators/setup.ts'
 import { connectAs } from '../differential/users.ts'
 import type { KafkaClient } from '../support/kafka-client.ts'
 
-describe('coordinators, where they once differed from Kafka', () => {
+describe('coordinators, like Kafka,', () => {
   let weir: Broker
   let client: KafkaClient
   let groupId: string
@@ -106,7 +106,7 @@ describe('coordinators, where they once differed from Kafka', () => {
     expect(await describeGroup()).to.include({ groupState: 'Dead' })
   })
 
-  it('reject an OffsetCommit below version 9 from a member of the new protocol', async () => {
+  it('reject an OffsetCommit below version 9 from a member of the consumer protocol', async () => {
     expect(await commit('a', (await enter('a')).memberEpoch, ['t'], 8)).to.deep.equal(['UNSUPPORTED_VERSION'])
   })
 
@@ -198,7 +198,7 @@ describe('coordinators, where they once differed from Kafka', () => {
     expect(transactionStates[0]).to.include({ transactionState: 'Empty', transactionTimeoutMs: 70_000 })
   })
 
-  it('reject a first batch of the new transaction protocol unless its sequence is 0', async () => {
+  it('reject a first batch of the KIP-890 transaction protocol unless its sequence is 0', async () => {
     const { transactionalId, ...producer } = await initialize()
     const send = async (baseSequence: number) => {
       const records = batchOf(['v'], { ...producer, baseSequence, transactional: true })
@@ -217,7 +217,7 @@ describe('coordinators, where they once differed from Kafka', () => {
     ])
   })
 
-  it('list no members for a restarted static leader that is not told that it leads', async () => {
+  it('list no members for a restarted static leader whose response does not name it as leader', async () => {
     const { generationId, memberId } = await join('')
     await client.send(syncGroup, 3, { groupId, generationId, memberId, assignments: [] })
     expect(await join('')).to.deep.include({ errorCode: 0, leader: memberId, members: [] })
@@ -298,7 +298,7 @@ describe('coordinators, where they once differed from Kafka', () => {
     expect(entered.assignment?.topicPartitions ?? []).to.deep.equal([])
   })
 
-  it('know every state that Kafka accepts as a filter', async () => {
+  it('accept every state filter that Kafka accepts', async () => {
     const listed = await client.send(listTransactions, 0, { stateFilters: ['Dead', 'x'], producerIdFilters: [] })
     expect(listed.unknownStateFilters).to.deep.equal(['x'])
   })

@@ -1,4 +1,4 @@
-// Weir gives the answers that Kafka gave to the same conversations. `make kafka-responses` asks Kafka again.
+// Checks that Weir's responses match the recorded responses of Kafka. `make kafka-responses` records them again.
 
 import { expect } from 'chai'
 
@@ -17,7 +17,7 @@ describe('conversations with a group coordinator', () => {
   })
   after(() => cluster.close())
 
-  it('are those that Kafka was asked', () => {
+  it('match the conversations recorded from Kafka', () => {
     expect([...responses.keys()]).to.deep.equal(ALL.map(({ title }) => title))
   })
 

@@ -1,4 +1,4 @@
-// Plays all conversations against a broker, and reads and writes the file with the answers of Kafka.
+// Runs the conversations against a broker, and reads and writes the file of Kafka's recorded responses.
 
 import { randomBytes } from 'node:crypto'
 import { readFileSync, writeFileSync } from 'node:fs'
@@ -17,7 +17,7 @@ import { TRANSACTIONS } from './transaction-conversations.ts'
 const FILE = repoPath('test/group/kafka-responses.txt')
 const PARTITIONS = 3
 
-/** What a broker that plays must have set. */
+/** The broker settings that the conversations require. */
 export const SETTINGS = {
   'group.min.session.timeout.ms': '1000',
   'group.max.size': '4',
@@ -27,7 +27,9 @@ export const SETTINGS = {
   'auto.create.topics.enable': 'false'
 }
 
-/** Kafka would assign partitions of the new protocol a second later, in another thread, and abort late. */
+/**
+ * By default Kafka delays consumer protocol assignments, computes them in another thread, and aborts transactions late.
+ */
 export const KAFKA_SETTINGS = {
   ...SETTINGS,
   'group.consumer.assignment.interval.ms': '0',
@@ -47,7 +49,7 @@ export const ALL: readonly ConversationRun[] = [...CLASSIC, ...CONSUMER, ...TRAN
     .map((versions) => ({ title: `${conversation.title}, ${versions} versions`, conversation, versions }))
 )
 
-/** Makes the topics and the coordinator, and resolves when they serve. */
+/** Creates the test topics and the offsets topic, and resolves when all coordinators are available. */
 export async function prepare(address: string): Promise<readonly TopicNames[]> {
   const client = await KafkaClient.connect(address)
   try {
@@ -62,13 +64,13 @@ export async function prepare(address: string): Promise<readonly TopicNames[]> {
         configs: []
       }))
     })
-    // Enough names for every partition of the coordinator.
+    // Use enough group ids to reach every partition of the offsets topic.
     const groups = Array.from({ length: 50 }, (_, index) => `any-${index}`)
     await until(async () => {
       await client.send(findCoordinator, findCoordinator.last, { keyType: 0, coordinatorKeys: groups })
       const found = await client.send(describeGroups, describeGroups.first, { groups })
       const code = found.groups.find(({ errorCode }) => errorCode !== 0)?.errorCode
-      return code === undefined ? undefined : `a coordinator answers ${code}`
+      return code === undefined ? undefined : `a coordinator responds with error ${code}`
     })
     const { topics } = await client.send(metadata, 12, { topics: names.map((name) => ({ name })) })
     return names.map((name) => ({ name, topicId: topics.find((topic) => topic.name === name)!.topicId }))
@@ -91,7 +93,7 @@ export async function responsesOf(
   return recorder.lines
 }
 
-/** Kafka's answers by title. */
+/** Returns Kafka's recorded responses, keyed by conversation title. */
 export function readResponses(): ReadonlyMap<string, readonly string[]> {
   return new Map(
     readFileSync(FILE, 'utf8')

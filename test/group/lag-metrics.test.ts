@@ -1,4 +1,4 @@
-// The lag of groups in /metrics: a sum and an age for each topic, and none for what is gone.
+// Tests the consumer lag metrics: a record count and an age for each topic, which are removed with their group.
 
 import { expect } from 'chai'
 
@@ -10,7 +10,7 @@ import { FakeTime } from '../support/fake-time.ts'
 const NONE = { code: 0, name: 'NONE', message: '', hint: '', leader: null, retriable: false }
 
 describe('the lag of groups in /metrics', () => {
-  it('is there for each topic, also when it is 0, until the group is gone', async () => {
+  it('is reported for each topic, even when it is 0, until the group is deleted', async () => {
     const time = new FakeTime()
     const metrics = createMetrics()
     const committed = new Map([

@@ -1,4 +1,4 @@
-// Bounds that the group coordinator checks before it does the work.
+// Tests the limits that the group coordinator checks before it does expensive work.
 
 import { expect } from 'chai'
 
@@ -50,7 +50,7 @@ describe('max.groups', () => {
     await fixture.failOver()
     expect(fixture.groups.list()).to.have.nested.property('value.length', 3)
     expect(await commit('c')).to.equal('committed')
-    expect(await commit('d')).to.equal('this broker coordinates 3 groups: at most max.groups=1')
+    expect(await commit('d')).to.equal('this broker already coordinates 3 groups (limit: max.groups=1)')
   })
 })
 

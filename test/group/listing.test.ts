@@ -1,4 +1,4 @@
-// Listing the groups of a broker during a failover.
+// Tests listing the groups of a broker during a failover.
 
 import { expect } from 'chai'
 
@@ -6,7 +6,7 @@ import { errorName, valueOf } from '../../src/base/error-code.ts'
 import { CoordinatorFixture } from './coordinator-fixture.ts'
 
 describe('the list of groups', () => {
-  it('is an error rather than incomplete while a newly elected coordinator opens its log', async () => {
+  it('fails instead of being incomplete while a newly elected coordinator opens its log', async () => {
     const former = await new CoordinatorFixture().start()
     former.setTopic('t', 1)
     await former.groups.commit({

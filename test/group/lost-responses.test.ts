@@ -1,4 +1,4 @@
-// Groups of the new protocol converge whichever heartbeat responses are lost.
+// Tests that consumer protocol groups converge no matter which heartbeat responses are lost.
 
 import { expect } from 'chai'
 
@@ -11,8 +11,8 @@ import { CoordinatorFixture, TestClient } from './coordinator-fixture.ts'
 const JOIN = { subscribedTopicNames: ['t'], rebalanceTimeoutMs: 300_000, topicPartitions: [] }
 
 /**
- * Behaves as librdkafka does: it reports its partitions only to acknowledge an assignment that differs from the one it
- * has, and after a request timeout it sends the same kind of heartbeat again, not a full one.
+ * A member that behaves like librdkafka. It reports its partitions only to acknowledge a changed assignment, and after
+ * a request timeout it repeats the same heartbeat instead of sending a full one.
  */
 class TerseMember {
   readonly #fixture: CoordinatorFixture
@@ -69,20 +69,20 @@ describe('a consumer group whose heartbeat responses are lost', () => {
     fixture.close()
   })
 
-  /** No time passes, so no timeout helps. */
+  /** Expects the group to converge without advancing time, so that no timeout can help. */
   async function expectConvergence(members: readonly TerseMember[], partitions = 6): Promise<void> {
     for (let round = 0; round < 12; round++) for (const member of members) await member.heartbeat()
     const counts = members.map(({ owned }) => countOf(owned))
     expect(
       counts.reduce((sum, count) => sum + count, 0),
-      'partitions that are read'
+      'consumed partitions'
     ).to.equal(partitions)
     expect(Math.max(...counts) - Math.min(...counts)).to.be.at.most(1)
     expect(fixture.groups.describe('g')).to.have.nested.property('value.groupState', 'Stable')
     for (const member of members) expect(await member.heartbeat(), 'repeats the assignment').to.equal(false)
   }
 
-  /** `a` has all partitions, and `b` has just joined. */
+  /** Creates a group in which `a` owns all partitions and `b` has just joined. */
   async function pair(): Promise<readonly [TerseMember, TerseMember]> {
     const [a, b] = [new TerseMember(fixture, 'a'), new TerseMember(fixture, 'b')]
     await expectConvergence([a])
@@ -96,7 +96,7 @@ describe('a consumer group whose heartbeat responses are lost', () => {
     await expectConvergence([a, b])
   })
 
-  it('repeats the assignment of released partitions, also after a failover', async () => {
+  it('repeats the assignment of released partitions, even after a failover', async () => {
     const [a, b] = await pair()
     await a.heartbeat()
     await a.heartbeat()
@@ -106,7 +106,7 @@ describe('a consumer group whose heartbeat responses are lost', () => {
     expect(countOf(b.owned)).to.equal(3)
   })
 
-  /** The response that gives `b` its partitions is lost, and then all of them are to move to other members. */
+  /** Drops the response that assigns partitions to `b`, then reassigns all of them to other members. */
   async function reassignUnseenPartitions(): Promise<readonly [TerseMember, TerseMember]> {
     const [a, b] = await pair()
     await a.heartbeat()
@@ -119,13 +119,13 @@ describe('a consumer group whose heartbeat responses are lost', () => {
     return [a, b]
   }
 
-  it('revokes partitions that the member never learned of', async () => {
+  it('revokes partitions that the member never received', async () => {
     const [a, b] = await reassignUnseenPartitions()
     for (let round = 0; round < 4; round++) for (const member of [a, b]) await member.heartbeat()
     expect([countOf(a.owned), countOf(b.owned)]).to.deep.equal([6, 0])
   })
 
-  it('waits for an acknowledgement no longer than the rebalance timeout', async () => {
+  it('waits for an acknowledgment no longer than the rebalance timeout', async () => {
     const [a, b] = await reassignUnseenPartitions()
     for (let elapsedMs = 0; elapsedMs <= JOIN.rebalanceTimeoutMs; elapsedMs += 30_000) {
       await b.heartbeat({ isLost: true })

@@ -1,4 +1,4 @@
-// A LeaveGroup that names many members changes the group once, not once for each of them.
+// Tests that a LeaveGroup request with many members changes the group once instead of once per member.
 
 import { expect } from 'chai'
 
@@ -37,7 +37,7 @@ describe('a LeaveGroup for many members', () => {
     })
   }
 
-  it('completes the rebalance of a classic group without any of them', async () => {
+  it('completes the rebalance of a classic group without the removed members', async () => {
     const fixture = await new CoordinatorFixture().start()
     const members = ['a', 'b', 'c'].map((name) => new ClassicTestMember(fixture, name, { groupInstanceId: name }))
     await formGroup(fixture, members)

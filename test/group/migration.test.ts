@@ -1,4 +1,4 @@
-// Consumer groups whose members change from the classic protocol to the new one, and back.
+// Tests the online migration of groups from the classic protocol to the consumer protocol and back.
 
 import { expect } from 'chai'
 
@@ -14,7 +14,7 @@ import { settleMembers, TestMember } from './consumer-test-member.ts'
 
 const PARTITIONS = 6
 
-/** A client of the classic protocol with the cooperative assignor. As leader it assigns everything to itself. */
+/** A classic protocol client with the cooperative assignor. As the leader, it assigns all partitions to itself. */
 class ClassicMember {
   readonly #fixture: CoordinatorFixture
   readonly #client: TestClient
@@ -22,7 +22,7 @@ class ClassicMember {
   id = ''
   generation = -1
   owned: readonly number[] = []
-  /** Codes of refused requests. */
+  /** The error codes of this member's rejected requests. */
   readonly refusals: number[] = []
 
   constructor(fixture: CoordinatorFixture, name: string, instanceId: string | null = null) {
@@ -67,7 +67,7 @@ class ClassicMember {
     return response
   }
 
-  /** Joins, syncs, and joins again as long as it has partitions to give up. */
+  /** Joins and syncs, and repeats this for as long as the member has partitions to revoke. */
   async rejoin(): Promise<void> {
     const { leader } = await this.join()
     const everything = [{ topic: 't', partitions: Array.from({ length: PARTITIONS }, (_, index) => index) }]
@@ -111,7 +111,7 @@ class ClassicMember {
 describe('a group that changes its protocol', () => {
   let fixture: CoordinatorFixture
   beforeEach(async () => {
-    fixture = await newBench('bidirectional')
+    fixture = await newFixture('bidirectional')
   })
   afterEach(() => {
     fixture.expectNoErrors()
@@ -119,13 +119,13 @@ describe('a group that changes its protocol', () => {
     expect(fixture.time.pending).to.equal(0)
   })
 
-  async function newBench(migrationPolicy: 'bidirectional' | 'disabled' | 'upgrade'): Promise<CoordinatorFixture> {
+  async function newFixture(migrationPolicy: 'bidirectional' | 'disabled' | 'upgrade'): Promise<CoordinatorFixture> {
     const made = await new CoordinatorFixture({ migrationPolicy }).start()
     made.setTopic('t', PARTITIONS)
     return made
   }
 
-  /** All members act until each has what it shall have. */
+  /** Runs all members until each one has its target assignment. */
   async function settleAll(old: readonly ClassicMember[], members: readonly TestMember[]): Promise<void> {
     for (let round = 0; round < 10; round++) {
       for (const member of old) if (member.heartbeat() === ErrorCode.REBALANCE_IN_PROGRESS) await member.rejoin()
@@ -144,13 +144,13 @@ describe('a group that changes its protocol', () => {
     expect(old.owned.length).to.equal(PARTITIONS)
     const member = new TestMember(fixture, 'new')
     expect((await member.join()).ok).to.equal(true)
-    // The old one still reads everything.
+    // The classic member still owns all partitions.
     expect(member.partitions()).to.deep.equal([])
     await settleAll([old], [member])
     return [old, member]
   }
 
-  it('hands partitions over one way, without a pause for the rest', async () => {
+  it('reassigns partitions during an upgrade without pausing the other partitions', async () => {
     const [old, member] = await upgraded()
     expect(groupType()).to.equal('consumer Stable')
     expect([...old.owned, ...member.partitions()].sort((a, b) => a - b)).to.deep.equal([0, 1, 2, 3, 4, 5])
@@ -161,7 +161,7 @@ describe('a group that changes its protocol', () => {
     expect(member.partitions().length).to.equal(PARTITIONS)
   })
 
-  it('and back when the last member of the new protocol leaves', async () => {
+  it('is downgraded when the last consumer protocol member leaves', async () => {
     const [old, member] = await upgraded()
     await member.leave()
     expect(groupType()).to.equal('classic PreparingRebalance')
@@ -173,7 +173,7 @@ describe('a group that changes its protocol', () => {
     expect(old.heartbeat()).to.equal(0)
   })
 
-  it('survives a change of coordinator half way', async () => {
+  it('survives a coordinator failover during the migration', async () => {
     const old = new ClassicMember(fixture, 'old')
     await old.rejoin()
     const member = new TestMember(fixture, 'new')
@@ -183,7 +183,7 @@ describe('a group that changes its protocol', () => {
     expect([old.owned.length, member.partitions().length]).to.deep.equal([3, 3])
   })
 
-  it('takes in old clients as long as new ones are in it', async () => {
+  it('accepts classic members while it has consumer protocol members', async () => {
     const member = new TestMember(fixture, 'new')
     await member.join()
     const old = new ClassicMember(fixture, 'old')
@@ -196,7 +196,7 @@ describe('a group that changes its protocol', () => {
     expect(other.fault?.code).to.equal(ErrorCode.INCONSISTENT_GROUP_PROTOCOL)
   })
 
-  it('removes an old client that does not join again', async () => {
+  it('removes a classic member that does not rejoin', async () => {
     const old = new ClassicMember(fixture, 'old')
     await old.rejoin()
     const member = new TestMember(fixture, 'new')
@@ -211,7 +211,7 @@ describe('a group that changes its protocol', () => {
     expect(old.heartbeat()).to.equal(ErrorCode.UNKNOWN_MEMBER_ID)
   })
 
-  it('lets a static member change its protocol, and keep its partitions', async () => {
+  it('lets a static member change its protocol and keep its partitions', async () => {
     const old = new ClassicMember(fixture, 'old', 'i')
     await old.rejoin()
     const member = new TestMember(fixture, 'new', { instanceId: 'i' })
@@ -220,7 +220,7 @@ describe('a group that changes its protocol', () => {
     expect(old.heartbeat()).to.equal(ErrorCode.FENCED_INSTANCE_ID)
   })
 
-  it('becomes classic at once when nobody is in it', async () => {
+  it('becomes a classic group immediately when it is empty', async () => {
     const member = new TestMember(fixture, 'new')
     await member.join()
     await member.leave()
@@ -231,16 +231,16 @@ describe('a group that changes its protocol', () => {
     expect(groupType()).to.equal('classic Stable')
   })
 
-  it('does so only as group.consumer.migration.policy allows', async () => {
+  it('migrates only as group.consumer.migration.policy allows', async () => {
     fixture.close()
-    fixture = await newBench('disabled')
+    fixture = await newFixture('disabled')
     const old = new ClassicMember(fixture, 'old')
     await old.rejoin()
     const rejected = await new TestMember(fixture, 'new').join()
     expect(rejected.ok ? 0 : rejected.fault.code).to.equal(ErrorCode.GROUP_ID_NOT_FOUND)
     expect(old.heartbeat()).to.equal(0)
     fixture.close()
-    fixture = await newBench('upgrade')
+    fixture = await newFixture('upgrade')
     const [left, member] = await upgraded()
     await member.leave()
     await settleAll([left], [])

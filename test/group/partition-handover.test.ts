@@ -1,4 +1,4 @@
-// What a member with a stream is told to read and to give up, step by step.
+// Tests the assignment and revocation steps that a stream member sends to its client.
 
 import { expect } from 'chai'
 
@@ -16,11 +16,11 @@ const of = (...partitions: readonly number[]) => (partitions.length === 0 ? [] :
 const numbers = (partitions: readonly MemberPartition[] | undefined) => partitions?.map(({ partition }) => partition)
 
 describe('PartitionHandover', () => {
-  it('owns what it has assigned at once, and what it has revoked until that is confirmed', () => {
+  it('owns assigned partitions immediately, and revoked partitions until the client confirms', () => {
     const handover = new PartitionHandover()
     handover.assign(of(0, 1), IMAGE)
     expect(numbers(handover.next()?.assigned)).to.deep.equal([0, 1])
-    expect(handover.next(), 'all is said').to.equal(undefined)
+    expect(handover.next(), 'no further step').to.equal(undefined)
     handover.assign(of(0), IMAGE)
     const step = handover.next()!
     expect(numbers(step.revoked)).to.deep.equal([1])
@@ -35,19 +35,19 @@ describe('PartitionHandover', () => {
     ])
   })
 
-  it('assigns a partition anew that it gets back while the client gives it up', () => {
+  it('reassigns a partition that the member regains while its revocation is unconfirmed', () => {
     const handover = new PartitionHandover()
     handover.assign(of(0), IMAGE)
     handover.next()
     handover.assign([], IMAGE)
     const { number } = handover.next()!
     handover.assign(of(0), IMAGE)
-    expect(handover.next(), 'the client still gives it up').to.equal(undefined)
+    expect(handover.next(), 'the revocation is unconfirmed').to.equal(undefined)
     handover.confirm(number)
     expect(numbers(handover.next()?.assigned)).to.deep.equal([0])
   })
 
-  it('lets a member that comes back go on, unless it was none for a while', () => {
+  it('lets a returning member keep its partitions unless it had dropped out of the group', () => {
     const back = new PartitionHandover()
     back.resume([{ topic: 't', partition: 0 }], IMAGE)
     back.assign(of(0, 1), IMAGE)
@@ -58,8 +58,10 @@ describe('PartitionHandover', () => {
     lost.assign(of(0), IMAGE)
     const step = lost.next()!
     expect(step).to.deep.include({ revoked: [{ topic: 't', topicId: 'id', partition: 0 }], assigned: [] })
-    expect(lost.ownedTopicIds([{ topic: 't', partition: 0 }])[0], 'others may have committed more').to.equal(undefined)
-    expect(lost.next(), 'the client still gives it up').to.equal(undefined)
+    expect(lost.ownedTopicIds([{ topic: 't', partition: 0 }])[0], 'another member may have committed since').to.equal(
+      undefined
+    )
+    expect(lost.next(), 'the revocation is unconfirmed').to.equal(undefined)
     lost.confirm(step.number)
     expect(lost.next()).to.deep.include({ revoked: [], assigned: [{ topic: 't', topicId: 'id', partition: 0 }] })
   })

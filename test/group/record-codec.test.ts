@@ -1,5 +1,5 @@
-// The records of `__consumer_offsets`, from their bytes and back. That the fields are those of Kafka is checked in
-// test/kafka/golden.test.ts.
+// Tests decoding and encoding the records of `__consumer_offsets`. test/kafka/golden.test.ts checks that the fields
+// match Kafka's.
 
 import { expect } from 'chai'
 
@@ -28,20 +28,20 @@ function decoded(key: Uint8Array, value: Uint8Array | null): GroupRecord {
 }
 
 describe('records of consumer groups', () => {
-  it('are read in every version that Kafka has written', () => {
+  it('are decoded in every version that Kafka has written', () => {
     expect(samples).to.have.length(9)
     for (const { key, values } of samples) {
       for (const value of values) {
         const record = decoded(bytesOf(key.key, key.hex), bytesOf(value.version, value.hex))
         const { value: fields } = record as { value: Record<string, unknown> }
-        // Only later versions have a topic id; ours is empty when it is unknown.
+        // Only later versions have a topic id. It is decoded as an empty string if the record has none.
         if (fields['topicId'] === '') fields['topicId'] = undefined
         expect(record, `${key.name} v${value.version}`).to.deep.equal(meant(key, value))
       }
     }
   })
 
-  it('are written as they are read', () => {
+  it('survive an encode and decode round trip', () => {
     for (const { key, values } of samples) {
       const record = decoded(bytesOf(key.key, key.hex), bytesOf(values.at(-1)!.version, values.at(-1)!.hex))
       const written = recordCodec.encode(record)
@@ -52,7 +52,7 @@ describe('records of consumer groups', () => {
     }
   })
 
-  it('keep the retention that an old client chose, in the only version that has it', () => {
+  it('keep a client-specified retention time by using the only version that has the field', () => {
     const record: GroupRecord = {
       kind: 'offset',
       group: 'g',
@@ -76,7 +76,7 @@ describe('records of consumer groups', () => {
     expect(decoded(key, longer)).to.deep.equal(withId)
   })
 
-  it('are left out when their kind is unknown, and refused when they are damaged', () => {
+  it('are skipped if their type is unknown, and rejected if they are corrupt', () => {
     const { key, value } = recordCodec.encode({ kind: 'groupEpoch', group: 'g', value: { epoch: 1, metadataHash: 0 } })
     expect(recordCodec.decode(bytesOf(11, '000167'), value)).to.deep.equal({ ok: true, value: undefined })
     const codes = [
@@ -87,7 +87,7 @@ describe('records of consumer groups', () => {
       recordCodec.decode(key, new Uint8Array(0))
     ].map((result) => (result.ok ? 'read' : result.fault.message))
     expect(codes).to.have.length(5)
-    for (const message of codes) expect(message).to.match(/^the (key|value) of a group's record is damaged: ./)
-    expect(codes[3]).to.include('version 1 of groupEpoch, known are 0 to 0')
+    for (const message of codes) expect(message).to.match(/^corrupt group record (key|value): ./)
+    expect(codes[3]).to.include('version 1 of groupEpoch, expected 0 to 0')
   })
 })

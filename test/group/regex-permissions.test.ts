@@ -1,4 +1,4 @@
-// Regex subscriptions under ACLs: each member gets only the topics that its own user may describe.
+// Tests that a regex subscription gives each member only the topics that its own user may describe.
 
 import { expect } from 'chai'
 
@@ -72,7 +72,7 @@ describe('regex subscriptions under ACLs', () => {
     )
   }
 
-  it('applies the ACLs of each member, also when they share a regex', async () => {
+  it('applies the ACLs of each member, even when members share a regex', async () => {
     await change('acl', 'bob', 'b', '10.0.0.2')
     const members = [await join('alice'), await join('bob'), await join('bob', '10.0.0.2')]
     expect(await topicsOf(...members)).to.deep.equal(['a', '', 'b'])

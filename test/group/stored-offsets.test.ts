@@ -1,4 +1,4 @@
-// Committed and pending offsets belong to one topic id, and pending ones keep the committed ones from expiring.
+// Tests that committed and pending offsets are bound to a topic id, and that pending offsets prevent expiration.
 
 import { expect } from 'chai'
 
@@ -24,7 +24,7 @@ const RECREATE = [DELETE, ...topic(NEW_ID, 't', [1])]
 const PRODUCER = { producerId: 7, producerEpoch: 0 }
 const PARTITION = { topic: 't', partition: 0 }
 
-/** The coordinator of group `g`, which reads `t-0`, with its log in memory. */
+/** The coordinator of group `g`, which consumes `t-0`, with an in-memory log. */
 class Coordinator {
   readonly time = new FakeTime()
   rejectsWrites = false
@@ -37,7 +37,9 @@ class Coordinator {
     this.load(...topic(OLD_ID, 't', [1]))
   }
 
-  /** Replaces the shard by one that reads the log. `missed` changes the metadata while there is no coordinator. */
+  /**
+   * Replaces the shard with one that replays the log. `missed` is applied to the metadata while no shard is running.
+   */
   load(...missed: readonly MetadataRecord[]): void {
     this.#applyToImage(missed)
     this.shard = new GroupShard(
@@ -126,7 +128,7 @@ class Coordinator {
     expect(responses[0]!.fault).to.equal(undefined)
   }
 
-  /** The stable offset or the error. With `null`, all offsets of the group are requested. */
+  /** Returns the stable offset or the error. With `null`, all offsets of the group are requested. */
   async fetch(partitions: readonly (typeof PARTITION)[] | null = [PARTITION]): Promise<number | string | undefined> {
     const [found] = valueOf(
       await this.shard.fetch({
@@ -226,7 +228,7 @@ describe('stored offsets', () => {
     }
   })
 
-  it('are unstable during a transaction also when all of them are fetched', async () => {
+  it('are unstable during a transaction even when all of them are fetched', async () => {
     const coordinator = new Coordinator()
     await coordinator.commit(5)
     await coordinator.commit(6, { inTransaction: true })
@@ -235,7 +237,7 @@ describe('stored offsets', () => {
 })
 
 describe('an offset commit that waits for its transaction coordinator', () => {
-  it('is told to find the group coordinator again when the group has moved meanwhile', async () => {
+  it('fails with NOT_COORDINATOR if the group has moved in the meantime', async () => {
     const fixture = await new CoordinatorFixture().start()
     fixture.admission = {
       mustWait: () => true,

@@ -1,4 +1,4 @@
-// A gRPC member that has lost its stream joins again, and commits what it has read without waiting for the response.
+// Tests a stream member that rejoins after losing its stream and commits without waiting for the join response.
 
 import { expect } from 'chai'
 

@@ -1,4 +1,4 @@
-// Subscriptions by regular expression.
+// Tests subscriptions by regular expression in consumer protocol groups.
 
 import { expect } from 'chai'
 
@@ -34,7 +34,7 @@ describe('a subscription by regular expression', () => {
     expect(topics(all)).to.deep.include('b-1').and.not.include('__consumer_offsets')
   })
 
-  it('takes in new topics, lets go deleted ones, and ignores others', async () => {
+  it('adds new matching topics, drops deleted ones, and ignores other topics', async () => {
     const a = subscribed('a', 'a-.*')
     await a.join()
     const { epoch } = a
@@ -49,7 +49,7 @@ describe('a subscription by regular expression', () => {
     expect(topics(a)).to.deep.equal(['a-2', 'a-3'])
   })
 
-  it('knows its topics after a change of coordinator, also those that came meanwhile', async () => {
+  it('keeps its topics after a failover, and adds topics that were created during it', async () => {
     const a = subscribed('a', 'a-.*')
     await a.join()
     const moved = fixture.failOver()
@@ -60,7 +60,7 @@ describe('a subscription by regular expression', () => {
     expect(topics(a)).to.deep.equal(['a-1', 'a-2', 'a-4'])
   })
 
-  it('can be changed, and given up for names', async () => {
+  it('can be changed, or replaced by a list of topic names', async () => {
     const a = subscribed('a', 'a-.*')
     await a.join()
     await a.send({ subscribedTopicRegex: 'b.*', topicPartitions: a.owned })
@@ -76,16 +76,16 @@ describe('a subscription by regular expression', () => {
     ['look-ahead', 'a(?=b)'],
     ['more characters than allowed', 'a'.repeat(1_001)],
     ['more steps than allowed', '(a{0,30}){30}'],
-    ['nested repeats without end', '((a{999}){999}){999}']
+    ['deeply nested repetition', '((a{999}){999}){999}']
   ] as const) {
-    it(`is refused with ${what}, and makes no group`, async () => {
+    it(`is rejected with ${what}, and creates no group`, async () => {
       const response = await subscribed('a', expression).join()
       expect(response.ok ? 0 : response.fault.code).to.equal(ErrorCode.INVALID_REGULAR_EXPRESSION)
       expect(fixture.groups.describe('g').ok).to.equal(false)
     })
   }
 
-  it('is matched in slices, and ends with its coordinator', async () => {
+  it('is matched in slices, and fails when its coordinator stops', async () => {
     for (let index = 0; index < 200; index++) fixture.setTopic(`a${'a'.repeat(index)}`, 1)
     const slow = subscribed('a', '(a?){200}')
     let code = -1

@@ -1,6 +1,6 @@
-// What transactional producers say to the coordinators of transactions and groups, one conversation for each rule.
-// The oldest versions stand for the old transaction protocol, the newest for KIP-890. A KIP-890 commit of an aborted
-// transaction is left out: docs/kafka.md lists it as a difference.
+// Request sequences from transactional producers to the transaction and group coordinators, one conversation for each
+// rule. The oldest versions use transaction protocol version 1, and the newest use KIP-890. A KIP-890 commit of an
+// aborted transaction is omitted because it is a documented difference from Kafka.
 
 import { errorName } from '../../src/base/error-code.ts'
 import {
@@ -23,11 +23,11 @@ import { buildBatch } from '../../src/records/builder.ts'
 import { until } from '../support/ledger.ts'
 import { subscription, type Conversation, type Member, type Recorder } from './conversation-recorder.ts'
 
-/** The oldest versions that have all fields used here. */
+/** The oldest API versions that have all the fields used here. */
 const OLDEST = { init: 3, addPartitions: 1, addOffsets: 1, commit: 3, produce: 3, end: 1 }
 const NEWEST = { init: 5, addPartitions: 3, addOffsets: 4, commit: 5, produce: 12, end: 5 }
 
-/** Clients retry after these, and whether they occur depends on timing. */
+/** The errors that clients retry. Whether they occur depends on timing. */
 const TRANSIENT: ReadonlySet<string> = new Set([
   'CONCURRENT_TRANSACTIONS',
   'COORDINATOR_LOAD_IN_PROGRESS',
@@ -175,7 +175,7 @@ class Producer {
     })
   }
 
-  /** With `retried`, the request has the id and epoch of an earlier one, and its response is ignored. */
+  /** If `retried` is given, repeats a request with that earlier id and epoch and does not apply the response. */
   async end(result: 'commit' | 'abort', retried?: ProducerIdAndEpoch): Promise<void> {
     await this.#record(`EndTxn ${result}${retried === undefined ? '' : ', retried'}`, async () => {
       const response = await this.#recorder.observe(
@@ -220,7 +220,7 @@ async function noteStableOffset(recorder: Recorder): Promise<void> {
   })
 }
 
-/** Every request of a producer that was fenced. */
+/** Sends every kind of request, to record the errors that a fenced producer receives. */
 async function tryEverything(producer: Producer, { commits = true } = {}): Promise<void> {
   await producer.addPartition()
   await producer.addOffsets()
@@ -306,7 +306,7 @@ export const TRANSACTIONS: readonly Conversation[] = [
     only: 'newest',
     play: async (recorder) => {
       const a = await recorder.member('a')
-      // Version 1 without its last field, the owned partitions.
+      // This is a version 1 subscription without its last field, the owned partitions.
       await a.enter({ metadata: subscription('talk').subarray(0, -4) })
       await a.sync([a])
       await deleteOffset(recorder, 'talk')

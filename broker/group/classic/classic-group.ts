@@ -1,10 +1,10 @@
-// A group of the classic protocol: its members choose a leader among them, which assigns the partitions.
+// A group that uses the classic protocol, in which one member, the group leader, assigns the partitions.
 //
 //   Empty -> PreparingRebalance -> CompletingRebalance -> Stable -> PreparingRebalance …
 //
-// In PreparingRebalance JoinGroup requests wait until all members have sent one; in CompletingRebalance SyncGroup
-// requests wait for the leader's assignment, which is replicated before anybody gets it. Each round is a generation:
-// requests of older ones are refused.
+// In PreparingRebalance, JoinGroup requests wait until every member has sent one. In CompletingRebalance, SyncGroup
+// requests wait for the leader's assignment, which is replicated before any member receives it. Each rebalance starts a
+// new generation, and requests from older generations are rejected.
 
 import { ErrorCode, fault, ok, refuse, refuseWith, type Fault, type Result } from '../../../src/base/error-code.ts'
 import { StringMap } from '../../../src/base/string-map.ts'
@@ -49,7 +49,7 @@ import type {
 import type { GroupCoordinatorSettings } from '../group-settings.ts'
 
 const NO_BYTES = new Uint8Array(0)
-/** How long a rebalance waits for new members that were given an id and did not join with it yet. */
+/** How long a rebalance waits for pending members, which have received a member id but have not joined with it yet. */
 const PENDING_MEMBER_GRACE_MS = 500
 const GENERATION_MAX = 2 ** 31 - 1
 
@@ -65,25 +65,25 @@ export class ClassicGroup implements Group, ClassicGroupView {
   readonly #deps: ClassicGroupDependencies
   readonly #sessions: MemberSessions<ClassicMember>
   readonly #history: RebalanceHistory
-  /** Members that have not sent SyncGroup in this generation. */
+  /** The ids of the members that have not sent SyncGroup in this generation. */
   readonly #unsynced = new StringMap<true>()
   #state: GroupState = 'Empty'
   #stateSinceMs: number
   #generation = 0
-  /** Empty until a member joins: a group that only commits offsets has none. */
+  /** Empty until a member joins. A group that only commits offsets has no protocol type. */
   #protocolType = ''
   #protocol: string | null = null
   #leader: string | null = null
   #emptySinceMs: number | undefined
-  /** Whether the group has a record, which a tombstone must remove. */
+  /** True if the group has a record in the log, so that deleting the group requires a tombstone. */
   #isSaved = false
-  /** Ends the wait for JoinGroup, or for SyncGroup. */
+  /** The timeout of the current wait for JoinGroup or SyncGroup requests. */
   #deadline: Timer | undefined
-  /** Set while an empty group waits for more members: for how long it still may, and whether one came. */
+  /** Set during the initial rebalance delay: the time left for extending it, and whether a member has joined since. */
   #initialDelay: { leftMs: number; newMemberAdded: boolean } | undefined
-  /** Whether all members have joined, and only new ones are awaited. */
+  /** True if all members have joined and the rebalance is waiting only for pending members. */
   #isAwaitingPendingMembers = false
-  /** Generation whose assignment is being replicated; -1 = none. */
+  /** The generation whose assignment is being replicated, or -1 if there is none. */
   #savingGeneration = -1
 
   constructor(deps: ClassicGroupDependencies, id: string) {
@@ -104,7 +104,7 @@ export class ClassicGroup implements Group, ClassicGroupView {
     })
   }
 
-  /** Goes on where the group's former coordinator stopped: its members keep generation and partitions. */
+  /** Restores a group from its stored record. The members keep their generation and assignments. */
   static restore(deps: ClassicGroupDependencies, id: string, saved: ClassicGroupRecord): ClassicGroup {
     const group = new ClassicGroup(deps, id)
     group.#isSaved = true
@@ -166,7 +166,7 @@ export class ClassicGroup implements Group, ClassicGroupView {
     if (known !== undefined) return this.#replaceStaticMember(known, memberId, request, client)
     if (groupInstanceId !== null || !request.requiresKnownMemberId) return this.#add(memberId, request, client)
     this.members.addPendingId(memberId, request.sessionTimeoutMs)
-    const idRequired = fault('MEMBER_ID_REQUIRED', 'join again with the id in this answer')
+    const idRequired = fault('MEMBER_ID_REQUIRED', 'a member id is required: rejoin with the id in this response')
     return Promise.resolve(joinErrorResponse(idRequired, memberId))
   }
 
@@ -189,7 +189,7 @@ export class ClassicGroup implements Group, ClassicGroupView {
       isUnchanged &&
       (this.#state === 'CompletingRebalance' || (this.#state === 'Stable' && member.id !== this.#leader))
     ) {
-      // The client did not get the answer of this generation.
+      // The client missed the JoinGroup response for this generation, so send it again.
       return Promise.resolve(this.#joinResponseFor(member))
     }
     member.protocols = request.protocols
@@ -202,7 +202,10 @@ export class ClassicGroup implements Group, ClassicGroupView {
     return response
   }
 
-  /** A static member is back under a new id. With the same topics and protocol it needs no rebalance. */
+  /**
+   * Replaces a static member that has rejoined with a new member id. No rebalance is needed if its topics and the
+   * group's protocol are unchanged.
+   */
   #replaceStaticMember(
     old: ClassicMember,
     memberId: string,
@@ -210,7 +213,7 @@ export class ClassicGroup implements Group, ClassicGroupView {
     client: GroupClient
   ): Promise<ClassicJoinResponse> {
     const leaderBefore = this.#leader
-    this.#evict(old, fault('FENCED_INSTANCE_ID', `${old.instanceId} has joined again from ${client.host}`))
+    this.#evict(old, fault('FENCED_INSTANCE_ID', `static member ${old.instanceId} has rejoined from ${client.host}`))
     const member = { ...newMember(memberId, request, client), assignment: old.assignment }
     this.members.add(member)
     this.#leader = leaderBefore === old.id ? memberId : leaderBefore
@@ -224,7 +227,10 @@ export class ClassicGroup implements Group, ClassicGroupView {
     return response
   }
 
-  /** `leader`: an old client that finds itself leader would assign, so it is told the former id. */
+  /**
+   * Stores the group after a static member was replaced, and returns the JoinGroup response. For a client that does not
+   * support `skipAssignment`, `leader` is the previous leader id, so that it does not compute an assignment.
+   */
   async #saveReplaced(member: ClassicMember, leader: string | null): Promise<ClassicJoinResponse> {
     const saved = await this.#save()
     if (!saved.ok) return joinErrorResponse(saved.fault, member.id)
@@ -255,7 +261,7 @@ export class ClassicGroup implements Group, ClassicGroupView {
 
   // ---- rebalance --------------------------------------------------------------------------------------------
 
-  /** Asks all members to join again. */
+  /** Starts a rebalance, which makes all members rejoin. */
   requestRebalance(cause: RebalanceCause): void {
     if (this.members.size > 0) this.#prepareRebalance(cause, '')
   }
@@ -268,7 +274,7 @@ export class ClassicGroup implements Group, ClassicGroupView {
           member.clearedAssignment ??= member.assignment
           member.assignment = NO_BYTES
         }
-        this.#respondToSyncs(refuse('REBALANCE_IN_PROGRESS', `group ${this.id} rebalances again`))
+        this.#respondToSyncs(refuse('REBALANCE_IN_PROGRESS', `group ${this.id} has started another rebalance`))
       }
       const isFirst = this.#state === 'Empty'
       this.#transitionTo('PreparingRebalance')
@@ -280,7 +286,7 @@ export class ClassicGroup implements Group, ClassicGroupView {
     this.#maybeCompleteJoin()
   }
 
-  /** The first members of a group seldom come alone: waits for others, up to the rebalance time-out. */
+  /** Delays an empty group's first rebalance while more members keep joining, for at most the rebalance timeout. */
   #delayInitialRebalance(): void {
     const delayMs = this.#deps.settings.initialRebalanceDelayMs
     const initialDelay = { leftMs: Math.max(this.members.rebalanceTimeoutMs - delayMs, 0), newMemberAdded: false }
@@ -300,18 +306,21 @@ export class ClassicGroup implements Group, ClassicGroupView {
     if (!this.members.all.every(({ join }) => join !== undefined)) return
     if (this.members.pendingCount === 0) return this.#completeJoin()
     if (this.#isAwaitingPendingMembers) return
-    // Another rebalance is saved when a new member is between its two requests. It may also never come.
+    // Waiting briefly for a pending member's second JoinGroup avoids another rebalance, but it may never arrive.
     this.#isAwaitingPendingMembers = true
     this.#setDeadline(PENDING_MEMBER_GRACE_MS, () => {
       this.#completeJoin()
     })
   }
 
-  /** Static members that did not join again may be restarting: they stay until their session ends. */
+  /**
+   * Completes the join phase. Dynamic members that did not rejoin are removed. Static members may be restarting, so
+   * they stay until their session expires.
+   */
   #completeJoin(): void {
     for (const member of this.members.all) {
       if (member.join === undefined && member.instanceId === null) {
-        this.#evict(member, fault('UNKNOWN_MEMBER_ID', 'the member did not join in time'))
+        this.#evict(member, fault('UNKNOWN_MEMBER_ID', 'the member did not rejoin within the rebalance timeout'))
       }
     }
     const joined = this.members.all.filter(({ join }) => join !== undefined)
@@ -366,10 +375,11 @@ export class ClassicGroup implements Group, ClassicGroupView {
     this.#deadline = undefined
   }
 
-  /** A member that joins and never syncs would hold the group up for ever (KAFKA-12890). */
+  /** Removes the members that joined but never sent SyncGroup, which would block the group forever (KAFKA-12890). */
   #removeUnsyncedMembers(): void {
     const late = this.members.all.filter(({ id }) => this.#unsynced.has(id))
-    for (const member of late) this.#evict(member, fault('UNKNOWN_MEMBER_ID', 'the member did not sync in time'))
+    for (const member of late)
+      this.#evict(member, fault('UNKNOWN_MEMBER_ID', 'the member did not send SyncGroup within the rebalance timeout'))
     if (late.length > 0) this.#prepareRebalance('timed out', late[0]!.id)
   }
 
@@ -382,13 +392,14 @@ export class ClassicGroup implements Group, ClassicGroupView {
     if (error !== undefined) return Promise.resolve(refuseWith(error))
     const member = found.value
     this.#sessions.onRequest(member, client)
-    if (this.#state === 'PreparingRebalance') return Promise.resolve(refuse('REBALANCE_IN_PROGRESS', 'join again'))
+    if (this.#state === 'PreparingRebalance')
+      return Promise.resolve(refuse('REBALANCE_IN_PROGRESS', 'the group is rebalancing and the member must rejoin'))
     this.#unsynced.delete(member.id)
     if (this.#state === 'Stable') {
       if (this.#unsynced.size === 0) this.#cancelDeadline()
       return Promise.resolve(ok(this.#syncResponseFor(member)))
     }
-    member.sync?.(refuse('REBALANCE_IN_PROGRESS', 'the member has sent another SyncGroup'))
+    member.sync?.(refuse('REBALANCE_IN_PROGRESS', 'superseded by a newer SyncGroup request from the same member'))
     const response = new Promise<Result<ClassicSyncResponse>>((resolve) => {
       member.sync = resolve
     })
@@ -403,7 +414,10 @@ export class ClassicGroup implements Group, ClassicGroupView {
       (protocolType ?? this.#protocolType) === this.#protocolType && (protocolName ?? this.#protocol) === this.#protocol
     return isSame
       ? undefined
-      : fault('INCONSISTENT_GROUP_PROTOCOL', `group ${this.id} uses ${this.#protocolType}/${this.#protocol}`)
+      : fault(
+          'INCONSISTENT_GROUP_PROTOCOL',
+          `protocol mismatch: group ${this.id} uses ${this.#protocolType}/${this.#protocol}`
+        )
   }
 
   async #assign({ assignments }: ClassicSyncRequest): Promise<void> {
@@ -442,7 +456,7 @@ export class ClassicGroup implements Group, ClassicGroupView {
     return { protocolType: this.#protocolType, protocolName: this.#protocol, assignment }
   }
 
-  /** Resolves when the group is replicated, with the assignment that `assigned` names for each member. */
+  /** Writes the group's record, taking each member's assignment from `assigned`. Resolves when it is replicated. */
   #save(assigned = ({ assignment }: ClassicMember): Uint8Array => assignment): Promise<Result<undefined>> {
     this.#isSaved = true
     return this.#deps.context.write([
@@ -457,16 +471,16 @@ export class ClassicGroup implements Group, ClassicGroupView {
     if (!found.ok) return found.fault
     this.#sessions.onRequest(found.value, client)
     return this.#state === 'PreparingRebalance'
-      ? fault('REBALANCE_IN_PROGRESS', `group ${this.id} rebalances: join again`)
+      ? fault('REBALANCE_IN_PROGRESS', `group ${this.id} is rebalancing and the member must rejoin`)
       : undefined
   }
 
-  /** As in Kafka, a rebalance begins or completes only after all of them have left. */
+  /** Removes the given members. As in Kafka, a rebalance starts or completes only after all of them have left. */
   leave(leaving: readonly LeavingMember[]): MemberLeaveResult[] {
     let firstId: string | undefined
     const left = leaving.map(({ groupInstanceId, memberId }): MemberLeaveResult => {
       if (this.members.removePendingId(memberId)) return { memberId, groupInstanceId, fault: undefined }
-      // An admin removes a static member by its instance id alone.
+      // An administrator can remove a static member by its instance id alone.
       const holder = groupInstanceId === null ? undefined : this.members.ofInstance(groupInstanceId)
       const found = this.members.find({ groupInstanceId, memberId: memberId === '' ? (holder?.id ?? '') : memberId })
       if (!found.ok) return { memberId, groupInstanceId, fault: found.fault }
@@ -485,7 +499,7 @@ export class ClassicGroup implements Group, ClassicGroupView {
   }
 
   #removedFault(cause: RebalanceCause): Fault {
-    return fault('UNKNOWN_MEMBER_ID', `the member is no longer in group ${this.id}: ${cause}`)
+    return fault('UNKNOWN_MEMBER_ID', `the member was removed from group ${this.id} (${cause})`)
   }
 
   #onMemberRemoved(memberId: string, cause: RebalanceCause): void {
@@ -493,7 +507,7 @@ export class ClassicGroup implements Group, ClassicGroupView {
     else this.#maybeCompleteJoin()
   }
 
-  /** Takes the member off the list. Its waiting requests get `reason`. */
+  /** Removes the member without starting a rebalance, and fails its pending requests with `reason`. */
   #evict(member: ClassicMember, reason: Fault): void {
     this.#sessions.end(member)
     this.members.delete(member)
@@ -508,11 +522,11 @@ export class ClassicGroup implements Group, ClassicGroupView {
     if (!found.ok || request.generationId === this.#generation) return found
     return refuse(
       'ILLEGAL_GENERATION',
-      `group ${this.id} is in generation ${this.#generation}, the request in ${request.generationId}`
+      `invalid generation ${request.generationId}: group ${this.id} is in generation ${this.#generation}`
     )
   }
 
-  // ---- for offsets and administration -----------------------------------------------------------------------
+  // ---- offsets and administration ---------------------------------------------------------------------------
 
   subscribedTopics(): ReadonlySet<string> | undefined {
     return subscribedTopics(this)
@@ -525,15 +539,15 @@ export class ClassicGroup implements Group, ClassicGroupView {
     if (!isMember) {
       return fault(
         'UNKNOWN_MEMBER_ID',
-        `group ${this.id} has members: only they commit offsets`,
-        'stop them, or commit as one of them'
+        `group ${this.id} is active, so only its members can commit offsets`,
+        'stop the members first, or commit as a member'
       )
     }
     const found = this.#findInGeneration({ ...request, generationId })
     if (!found.ok) return found.fault
     this.#sessions.renew(found.value)
     return this.#state === 'CompletingRebalance' && request.isTxnOffsetCommit !== true
-      ? fault('REBALANCE_IN_PROGRESS', `group ${this.id} waits for its assignment`)
+      ? fault('REBALANCE_IN_PROGRESS', `group ${this.id} is waiting for the leader's assignment`)
       : undefined
   }
 
@@ -556,9 +570,14 @@ export class ClassicGroup implements Group, ClassicGroupView {
   }
 }
 
-/** The answer to the JoinGroup that waits from now on; one that waited before is given up. */
+/** Returns a promise for the member's JoinGroup response. An earlier pending JoinGroup of the member fails. */
 function awaitJoinResponse(member: ClassicMember): Promise<ClassicJoinResponse> {
-  member.join?.(joinErrorResponse(fault('REBALANCE_IN_PROGRESS', 'the member has joined again'), member.id))
+  member.join?.(
+    joinErrorResponse(
+      fault('REBALANCE_IN_PROGRESS', 'superseded by a newer JoinGroup request from the same member'),
+      member.id
+    )
+  )
   return new Promise((resolve) => {
     member.join = resolve
   })

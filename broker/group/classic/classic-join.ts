@@ -1,4 +1,4 @@
-// Whether a member may join a classic group, and the answer when it may not.
+// Validates JoinGroup requests for classic groups and builds the error response.
 
 import { fault, type Fault } from '../../../src/base/error-code.ts'
 import { commonProtocols } from './classic-member.ts'
@@ -6,18 +6,22 @@ import type { ClassicGroupView } from './classic-view.ts'
 import type { ClassicJoinResponse, ClassicJoinRequest, ClassicProtocol } from '../requests.ts'
 import type { GroupCoordinatorSettings } from '../group-settings.ts'
 
-/** Of all members and protocols: more than the largest record of a group can hold. */
+/** The limit on the total protocol metadata of a group's members. It exceeds the largest possible group record. */
 const METADATA_BYTES_MAX = 16 * 1024 * 1024
-/** Longer protocol names count as metadata. */
+/** Protocol names longer than this count toward `METADATA_BYTES_MAX`. */
 const SHORT_NAME_LENGTH = 100
-/** Of one member. Clients offer one protocol for each assignor that they are configured with. */
+/** The maximum number of protocols per member. A client offers one protocol for each configured assignor. */
 const PROTOCOLS_MAX = 32
 
-/** To be checked before anything else looks at the protocols. */
+/** Returns an error if the request has too many protocols. Call it before any other code iterates over them. */
 export function checkProtocolCount({ protocols: { length } }: ClassicJoinRequest): Fault | undefined {
   return length <= PROTOCOLS_MAX
     ? undefined
-    : fault('INCONSISTENT_GROUP_PROTOCOL', `${length} protocols: at most ${PROTOCOLS_MAX}`, 'configure fewer assignors')
+    : fault(
+        'INCONSISTENT_GROUP_PROTOCOL',
+        `too many protocols: ${length}, the limit is ${PROTOCOLS_MAX}`,
+        'configure fewer assignors'
+      )
 }
 
 export function checkClassicJoin(
@@ -27,34 +31,37 @@ export function checkClassicJoin(
 ): Fault | undefined {
   const { groupInstanceId, memberId, protocols, protocolType } = request
   const { id, members, state } = group
-  if (state === 'Dead') return fault('COORDINATOR_NOT_AVAILABLE', `group ${id} is being removed`, 'retry')
+  if (state === 'Dead') return fault('COORDINATOR_NOT_AVAILABLE', `group ${id} is being deleted`, 'retry')
   if (protocolType === '' || protocols.length === 0) {
-    return fault('INCONSISTENT_GROUP_PROTOCOL', 'a member names its protocol type and at least one protocol')
+    return fault(
+      'INCONSISTENT_GROUP_PROTOCOL',
+      'a joining member must specify a protocol type and at least one protocol'
+    )
   }
   const known = groupInstanceId === null ? undefined : members.ofInstance(groupInstanceId)
   const others = members.all.filter((member) => member.id !== memberId && member !== known)
   if (others.length === members.size && members.size >= membersMax) {
-    return fault('GROUP_MAX_SIZE_REACHED', `group ${id} has group.max.size=${membersMax} members`)
+    return fault('GROUP_MAX_SIZE_REACHED', `group ${id} has reached its maximum size (group.max.size=${membersMax})`)
   }
   const bytes = [protocols, ...others.map((member) => member.protocols)].reduce((sum, one) => sum + sizeOf(one), 0)
   if (bytes > METADATA_BYTES_MAX) {
     return fault(
       'GROUP_MAX_SIZE_REACHED',
-      `the members of group ${id} would have ${bytes} bytes of metadata: at most ${METADATA_BYTES_MAX}`
+      `the members of group ${id} would have ${bytes} bytes of metadata, the limit is ${METADATA_BYTES_MAX}`
     )
   }
   if (members.size === 0) return undefined
   if (protocolType !== group.protocolType) {
     return fault(
       'INCONSISTENT_GROUP_PROTOCOL',
-      `group ${id} is of type ${group.protocolType}, not ${protocolType.slice(0, 100)}`
+      `group ${id} has protocol type ${group.protocolType}, not ${protocolType.slice(0, 100)}`
     )
   }
   const common = commonProtocols(members.all)
   if (protocols.some(({ name }) => common.includes(name))) return undefined
   return fault(
     'INCONSISTENT_GROUP_PROTOCOL',
-    `the members of group ${id} share the protocols ${common.join(', ')}: the new one knows none of them`,
+    `the joining member supports none of the protocols of group ${id}: ${common.join(', ')}`,
     'use the same partition assignment strategy in all members'
   )
 }

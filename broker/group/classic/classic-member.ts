@@ -1,4 +1,4 @@
-// A member of a classic group, with the requests of its client that wait for an answer.
+// A member of a classic group, including its pending JoinGroup and SyncGroup requests.
 
 import type { Result } from '../../../src/base/error-code.ts'
 import type { Random } from '../../../src/ports.ts'
@@ -13,7 +13,7 @@ import type {
 } from '../requests.ts'
 
 const NO_BYTES = new Uint8Array(0)
-/** The part of a client's name that is in its member id. */
+/** The maximum number of characters of the client id or instance id that are included in a member id. */
 const NAME_MAX = 255
 
 export interface ClassicMember extends SessionMember {
@@ -25,19 +25,19 @@ export interface ClassicMember extends SessionMember {
   sessionTimeoutMs: number
   protocols: readonly ClassicProtocol[]
   assignment: Uint8Array
-  /** The assignment that an interrupted rebalance cleared. A cooperative member still reads its partitions. */
+  /** The assignment that an interrupted rebalance cleared. A cooperative member is still consuming these partitions. */
   clearedAssignment?: Uint8Array | undefined
-  /** Answers the JoinGroup that waits for the others. */
+  /** Completes the member's pending JoinGroup request. */
   join: ((response: ClassicJoinResponse) => void) | undefined
-  /** Answers the SyncGroup that waits for the assignment. */
+  /** Completes the member's pending SyncGroup request. */
   sync: ((response: Result<ClassicSyncResponse>) => void) | undefined
 }
 
-/** As Kafka makes it: what the client calls itself, and a UUID. */
+/** Generates a member id in Kafka's format: the client id or instance id, followed by a UUID. */
 export function newMemberId(name: string, random: Random): string {
   const id = random.id()
   const uuid = [id.slice(0, 8), id.slice(8, 12), id.slice(12, 16), id.slice(16, 20), id.slice(20)].join('-')
-  // A character that was cut in two would not come back as it was.
+  // Re-encode as UTF-8, because a surrogate pair split by the truncation would not survive being stored and loaded.
   return `${Buffer.from(name.slice(0, NAME_MAX)).toString()}-${uuid}`
 }
 
@@ -58,7 +58,7 @@ export function newMember(id: string, request: ClassicJoinRequest, client: Group
   }
 }
 
-/** The member as its group's record has it, which knows only the protocol that was chosen. */
+/** Restores a member from its group's record, which stores only the metadata of the selected protocol. */
 export function memberFromRecord(from: ClassicMemberRecord, protocol: string | null): ClassicMember {
   return {
     id: from.memberId,
@@ -76,7 +76,7 @@ export function memberFromRecord(from: ClassicMemberRecord, protocol: string | n
   }
 }
 
-/** What the member told about `protocol`. */
+/** Returns the metadata that the member sent for `protocol`. */
 export function metadataOf(member: ClassicMember, protocol: string | null): Uint8Array {
   return member.protocols.find(({ name }) => name === protocol)?.metadata ?? NO_BYTES
 }
@@ -92,11 +92,11 @@ function sameBytes(one: Uint8Array, other: Uint8Array): boolean {
   return one.length === other.length && one.every((byte, index) => byte === other[index])
 }
 
-/** The protocols that all `members` know, in the order of the first. */
+/** Returns the names of the protocols that all `members` support, in the first member's order of preference. */
 export function commonProtocols(members: readonly Pick<ClassicMember, 'protocols'>[]): readonly string[] {
   let common = (members[0]?.protocols ?? []).map(({ name }) => name)
   for (const { protocols } of members) {
-    // The members of a group usually have the same protocols, which needs no set.
+    // Fast path: the members of a group usually list the same protocols, so no set is needed.
     if (common.every((name, index) => protocols[index]?.name === name)) continue
     const known = new Set(protocols.map(({ name }) => name))
     common = common.filter((name) => known.has(name))
@@ -104,7 +104,7 @@ export function commonProtocols(members: readonly Pick<ClassicMember, 'protocols
   return common
 }
 
-/** Each member votes for the first of the common protocols in its own order; most votes win. */
+/** Selects the protocol with the most votes. Each member votes for its most preferred protocol that all support. */
 export function selectProtocol(members: readonly ClassicMember[]): string | null {
   const votes = new Map(commonProtocols(members).map((name) => [name, 0]))
   for (const { protocols } of members) {

@@ -1,4 +1,4 @@
-// What others see of a classic group: its record, its description, the topics that its members read.
+// Read-only views of a classic group: its stored record, its description and its subscribed topics.
 
 import { readConsumerAssignment, readSubscribedTopics } from '../../../src/kafka/consumer-protocol.ts'
 import { metadataOf, type ClassicMember } from './classic-member.ts'
@@ -6,13 +6,13 @@ import type { ClassicMemberRegistry } from './member-registry.ts'
 import type { ClassicGroupRecord } from '../group-records.ts'
 import type { GroupDescription, GroupState, MemberDescription, RebalanceSummary } from '../requests.ts'
 
-/** Protocol type of groups whose members read topics. The bytes of other types are not ours to read. */
+/** The protocol type of consumer groups. The member metadata of other protocol types is opaque to the broker. */
 const CONSUMER = 'consumer'
 
 export interface ClassicGroupView {
   readonly id: string
   readonly state: GroupState
-  /** Wall clock. */
+  /** The wall-clock time at which the group entered its current state. */
   readonly stateSinceMs: number
   readonly generation: number
   readonly protocolType: string
@@ -45,7 +45,7 @@ export function classicGroupRecord(
   }
 }
 
-/** Undefined when nobody but the members knows what they read. */
+/** Returns the topics that the members subscribe to, or undefined if their metadata cannot be decoded. */
 export function subscribedTopics(group: ClassicGroupView): ReadonlySet<string> | undefined {
   const { members, protocolType } = group
   if (members.size === 0) return new Set()
@@ -54,7 +54,7 @@ export function subscribedTopics(group: ClassicGroupView): ReadonlySet<string> |
   return subscriptions.includes(undefined) ? undefined : new Set(subscriptions.flatMap((topics) => topics ?? []))
 }
 
-/** Compares only the topics: the rest of a subscription, such as the owned partitions, changes with every restart. */
+/** Compares only the topics, because other subscription fields, such as owned partitions, change on every restart. */
 export function hasSameTopics(group: ClassicGroupView, one: ClassicMember, other: ClassicMember): boolean {
   if (group.protocolType !== CONSUMER) return true
   const [topics, otherTopics] = [new Set(topicsOf(group, one)), new Set(topicsOf(group, other))]

@@ -1,5 +1,5 @@
-// The members of a classic group, found by member id or, for static members, by instance id; and the ids that new
-// members were given and have not joined with yet.
+// The members of a classic group, indexed by member id and by instance id. Also tracks pending member ids, which were
+// issued to new members that have not joined with them yet.
 
 import { ok, refuse, type Result } from '../../../src/base/error-code.ts'
 import { StringMap } from '../../../src/base/string-map.ts'
@@ -7,7 +7,7 @@ import type { Timer, Timers } from '../../../src/ports.ts'
 import type { ClassicMember } from './classic-member.ts'
 import type { MemberIdentity } from '../requests.ts'
 
-/** Of one group. */
+/** The maximum number of pending member ids per group. */
 const PENDING_IDS_MAX = 1_000
 
 export type ClassicMemberKey = Pick<MemberIdentity, 'groupInstanceId' | 'memberId'>
@@ -16,7 +16,7 @@ export class ClassicMemberRegistry {
   readonly #timers: Timers
   readonly #members = new StringMap<ClassicMember>()
   readonly #byInstance = new StringMap<ClassicMember>()
-  /** With the end of their validity. */
+  /** The pending member ids, each with the timer that expires it. */
   readonly #pendingIds = new StringMap<Timer>()
 
   constructor(timers: Timers) {
@@ -26,7 +26,7 @@ export class ClassicMemberRegistry {
   get size(): number {
     return this.#members.size
   }
-  /** Ids that new members are expected to join with. */
+  /** The number of member ids that were issued to new members and have not been used yet. */
   get pendingCount(): number {
     return this.#pendingIds.size
   }
@@ -60,17 +60,20 @@ export class ClassicMemberRegistry {
   find({ groupInstanceId, memberId }: ClassicMemberKey): Result<ClassicMember> {
     const holder = groupInstanceId === null ? undefined : this.#byInstance.get(groupInstanceId)
     if (holder !== undefined && holder.id !== memberId) {
-      return refuse('FENCED_INSTANCE_ID', `${groupInstanceId} is ${holder.id} now, not ${memberId.slice(0, 100)}`)
+      return refuse(
+        'FENCED_INSTANCE_ID',
+        `instance id ${groupInstanceId} now belongs to member ${holder.id}, not ${memberId.slice(0, 100)}`
+      )
     }
     const found = groupInstanceId === null ? this.#members.get(memberId) : holder
     return found === undefined
-      ? refuse('UNKNOWN_MEMBER_ID', `no member ${memberId.slice(0, 100)} in this group`, 'join again')
+      ? refuse('UNKNOWN_MEMBER_ID', `unknown member ${memberId.slice(0, 100)} in this group`, 'rejoin the group')
       : ok(found)
   }
 
-  /** A new member is expected to join with `memberId` within `validMs`. */
+  /** Registers a member id that a new member must join with within `validMs`. */
   addPendingId(memberId: string, validMs: number): void {
-    // Whoever asks for ids and never joins must not fill the memory. Clients that join do so at once.
+    // Evict the oldest id, so that clients that never join cannot exhaust memory. Real clients rejoin immediately.
     const [oldest] = this.#pendingIds.keys()
     if (oldest !== undefined && this.#pendingIds.size >= PENDING_IDS_MAX) this.removePendingId(oldest)
     this.#pendingIds.set(
@@ -81,7 +84,7 @@ export class ClassicMemberRegistry {
     )
   }
 
-  /** True when `memberId` was given to a new member, once. */
+  /** Removes a pending member id. Returns false if `memberId` was not pending. */
   removePendingId(memberId: string): boolean {
     const timer = this.#pendingIds.get(memberId)
     if (timer === undefined) return false

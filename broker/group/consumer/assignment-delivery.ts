@@ -1,8 +1,8 @@
-// Whether a member of the new protocol has received its assignment.
+// Tracks whether a member that uses the consumer protocol has received its assignment.
 //
-// Kafka sends an assignment once, and expects a full heartbeat from a client that missed a response. librdkafka sends
-// none after a request timeout, and would never learn of the change. So an assignment is repeated until the member has
-// shown that it has it. Clients ignore an assignment that they already have.
+// Kafka sends an assignment once and expects a full heartbeat from a client that missed the response. librdkafka sends
+// no full heartbeat after a request timeout, so it would never learn of the change. Weir therefore repeats an
+// assignment until the member acknowledges it. Clients ignore an assignment that they already have.
 
 import { samePartitions, type Partitions } from './partition-sets.ts'
 import type { CurrentAssignment } from '../group-records.ts'
@@ -18,11 +18,11 @@ export interface DeliveryStep {
   /** The member's state before and after its request. */
   readonly before: CurrentAssignment
   readonly after: CurrentAssignment
-  /** The partitions that the request reports; null = it reports none. */
+  /** The partitions that the request reports as owned, or null if the request omits them. */
   readonly owned: Partitions | null
 }
 
-/** Whether the response has to include the assignment. `delivery` is the state before the step. */
+/** Returns true if the response must include the assignment. `delivery` is the state before the request. */
 export function mustSendAssignment(delivery: AssignmentDelivery, { after, before, owned }: DeliveryStep): boolean {
   if (!samePartitions(before.assignedPartitions, after.assignedPartitions)) return true
   return owned === null ? delivery !== 'confirmed' : !samePartitions(owned, after.assignedPartitions)

@@ -1,4 +1,4 @@
-// The assignors of the new protocol, by Kafka's names.
+// The server-side assignors of the consumer protocol (KIP-848), keyed by the names that Kafka uses.
 
 import type { Assignor } from './assignor.ts'
 import { assignRanges } from './range-assignor.ts'

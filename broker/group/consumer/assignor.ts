@@ -1,5 +1,5 @@
-// What the assignors of the new protocol take and return. They work per distinct subscription, not per member: a
-// thousand members with the same thousand topics would otherwise cost a million steps.
+// The input and output types of the server-side assignors. Assignors iterate over distinct subscriptions instead of
+// members, because 1,000 members with the same 1,000 topics would otherwise take a million steps.
 
 import { getOrCreate } from '../../../src/base/maps.ts'
 import type { Partitions } from './partition-sets.ts'
@@ -7,29 +7,32 @@ import type { Partitions } from './partition-sets.ts'
 export interface AssignorMember {
   readonly id: string
   readonly instanceId: string | null
-  /** Topics that exist, each once. Members with the same topics should share one array, which is then read once. */
+  /**
+   * The distinct ids of the existing subscribed topics. Members with the same topics should share one array, so that it
+   * is read only once.
+   */
   readonly topicIds: readonly string[]
-  /** Its previous target assignment. */
+  /** The member's previous target assignment. */
   readonly previous: Partitions
 }
 
-/** Returns the partitions by member id. Every partition of a subscribed topic gets exactly one member. */
+/** Returns the assignment for each member id. Every partition of a subscribed topic goes to exactly one member. */
 export type Assignor = (
   members: readonly AssignorMember[],
   partitionsOf: (topicId: string) => number
 ) => ReadonlyMap<string, Partitions>
 
-/** The members that subscribe to the same topics. */
+/** A set of topics and the members that subscribe to exactly that set. */
 export interface SharedSubscription {
   readonly topicIds: ReadonlySet<string>
-  /** Indexes into the list of all members, ascending. */
+  /** The members' indexes in the assignor's member list, in ascending order. */
   readonly members: number[]
 }
 
 export interface SubscriptionIndex {
-  /** By the index of a member. */
+  /** The subscription of each member, by the member's index. */
   readonly ofMember: readonly SharedSubscription[]
-  /** By topic id. */
+  /** The subscriptions that include each topic, keyed by topic id. */
   readonly ofTopic: ReadonlyMap<string, readonly SharedSubscription[]>
 }
 

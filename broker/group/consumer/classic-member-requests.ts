@@ -1,6 +1,6 @@
-// Requests of members that still speak the classic protocol in a group of the new one, as in Kafka while a group
-// migrates. To such a client the group looks classic, with another member as the leader: it joins, syncs to get its
-// partitions, and is told to join again whenever there is a step for it.
+// Handles classic protocol requests in a group that has migrated to the consumer protocol, as Kafka does. Such a member
+// sees a classic group in which it is never the leader. It joins, syncs to receive its partitions, and is told to
+// rejoin for every reconciliation step.
 
 import { fault, ok, refuse, refuseWith, type Fault, type Result } from '../../../src/base/error-code.ts'
 import {
@@ -53,7 +53,10 @@ export async function joinConsumerGroup(
   if (!found.ok) return joinErrorResponse(found.fault, '')
   const { member } = found.value
   if (memberId === '' && request.groupInstanceId === null && request.requiresKnownMemberId) {
-    return joinErrorResponse(fault('MEMBER_ID_REQUIRED', 'join again with the id in this answer'), member.id)
+    return joinErrorResponse(
+      fault('MEMBER_ID_REQUIRED', 'a member id is required: rejoin with the id in this response'),
+      member.id
+    )
   }
   const { current, written } = group.advance(
     {
@@ -80,7 +83,7 @@ export async function joinConsumerGroup(
       }
 }
 
-/** The member owes a SyncGroup now, from which its time counts anew. */
+/** Restarts the member's rebalance timeout after JoinGroup, which gives it the full timeout to send SyncGroup. */
 function restartRebalanceTimeout(group: ConsumerGroup, memberId: string): void {
   const member = group.members.get(memberId)
   if (member === undefined) return
@@ -105,7 +108,7 @@ function findJoining(
   const { membersMax } = settings
   return group.members.size < membersMax
     ? ok({ member: blankMember(memberId === '' ? random.id() : memberId) })
-    : refuse('GROUP_MAX_SIZE_REACHED', `group ${group.id} has group.max.size=${membersMax} members`)
+    : refuse('GROUP_MAX_SIZE_REACHED', `group ${group.id} has reached its maximum size (group.max.size=${membersMax})`)
 }
 
 function readSubscription(
@@ -117,11 +120,12 @@ function readSubscription(
   if (read?.ok === true && sharesProtocol(group, protocols)) return read
   return refuse(
     'INCONSISTENT_GROUP_PROTOCOL',
-    `group ${group.id} has members of the new protocol: only consumers that share an assignor may join`
+    `group ${group.id} uses the consumer protocol: a classic member must be a consumer ` +
+      'that shares an assignor with the other classic members'
   )
 }
 
-/** Whether all classic members could go on without the others: they need one assignor that all of them know. */
+/** Returns true if the joining member and all classic members support a common protocol, as a downgrade requires. */
 function sharesProtocol(group: ConsumerGroup, protocols: ClassicJoinRequest['protocols']): boolean {
   const others = [...group.members.values()].flatMap(({ metadata: { classicMemberMetadata: classic } }) =>
     classic === null ? [] : [{ protocols: classic.supportedProtocols }]
@@ -161,7 +165,10 @@ export function syncWithConsumerGroup(
   const { assignedPartitions, memberEpoch, state } = member.current
   const [protocol] = member.metadata.classicMemberMetadata!.supportedProtocols
   if ((request.protocolType ?? CONSUMER) !== CONSUMER || (request.protocolName ?? protocol!.name) !== protocol!.name) {
-    return refuse('INCONSISTENT_GROUP_PROTOCOL', `the member has joined with ${CONSUMER}/${protocol!.name}`)
+    return refuse(
+      'INCONSISTENT_GROUP_PROTOCOL',
+      `protocol mismatch: the member joined with ${CONSUMER}/${protocol!.name}`
+    )
   }
   group.renewSession(member, client)
   const isRevoking = state === MemberState.unrevokedPartitions
@@ -187,20 +194,20 @@ export function heartbeatToConsumerGroup(
 }
 
 function findLeaving(group: ConsumerGroup, { groupInstanceId, memberId }: LeavingMember): Result<ConsumerMember> {
-  // An admin removes a static member by its instance id alone.
+  // An administrator can remove a static member by its instance id alone.
   const holder = memberId === '' && groupInstanceId !== null ? group.ofInstance(groupInstanceId) : undefined
   return findMember(group, { instanceId: groupInstanceId, memberId: holder?.id ?? memberId })
 }
 
 export function leaveConsumerGroup(group: ConsumerGroup, leaving: readonly LeavingMember[]): MemberLeaveResult[] {
-  // As in Kafka, each entry is checked before any member leaves, so a repeated one succeeds too.
+  // As in Kafka, all entries are validated before any member is removed, so a duplicate entry also succeeds.
   const found = leaving.map((one) => findLeaving(group, one))
   const members = new Set(found.flatMap((one) => (one.ok ? [one.value] : [])))
   group.removeInBackground(
     [...members].map(({ id }) => id),
     'left'
   )
-  const notWritten = fault('COORDINATOR_NOT_AVAILABLE', `nothing can be written for group ${group.id} now`, 'retry')
+  const notWritten = fault('COORDINATOR_NOT_AVAILABLE', `failed to write the state of group ${group.id}`, 'retry')
   return leaving.map(({ groupInstanceId, memberId }, index) => {
     const one = found[index]!
     const error = !one.ok ? one.fault : group.members.has(one.value.id) ? notWritten : undefined
@@ -210,7 +217,7 @@ export function leaveConsumerGroup(group: ConsumerGroup, leaving: readonly Leavi
 
 function requestRejoin(group: ConsumerGroup, member: ConsumerMember): Fault {
   group.scheduleRebalanceTimeout(member)
-  return fault('REBALANCE_IN_PROGRESS', `group ${group.id} rebalances: join again`)
+  return fault('REBALANCE_IN_PROGRESS', `group ${group.id} is rebalancing and the member must rejoin`)
 }
 
 function findClassic(
@@ -224,14 +231,14 @@ function findClassic(
     metadata
   } = found.value
   if (metadata.classicMemberMetadata === null) {
-    return refuse('UNKNOWN_MEMBER_ID', `${memberId} speaks the new protocol`, 'join again')
+    return refuse('UNKNOWN_MEMBER_ID', `member ${memberId} does not use the classic protocol`, 'rejoin the group')
   }
   return generationId === memberEpoch
     ? found
-    : refuse('ILLEGAL_GENERATION', `the member is in generation ${memberEpoch}, the request in ${generationId}`)
+    : refuse('ILLEGAL_GENERATION', `invalid generation ${generationId}: the member is in generation ${memberEpoch}`)
 }
 
-/** Version of the consumer protocol in which the client has written `metadata`. */
+/** Returns the version of the subscription format in which the client encoded `metadata`, capped at 3. */
 function versionOf(metadata: Uint8Array): number {
   return Math.min((metadata[0]! << 8) | metadata[1]!, 3)
 }

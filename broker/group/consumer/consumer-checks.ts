@@ -1,4 +1,4 @@
-// Why a heartbeat of the new protocol is refused, in Kafka's order and with its codes.
+// Validates ConsumerGroupHeartbeat requests, with the same order of checks and the same error codes as Kafka.
 
 import { fault, type Fault } from '../../../src/base/error-code.ts'
 import { ASSIGNORS } from './assignor-registry.ts'
@@ -6,16 +6,16 @@ import type { ConsumerMember } from './consumer-state.ts'
 import { isSubset } from './partition-sets.ts'
 import type { ConsumerHeartbeat } from '../requests.ts'
 
-/** Member epochs with a meaning of their own. */
+/** The special member epochs with which a heartbeat joins or leaves the group. */
 export const JOIN_EPOCH = 0
 export const LEAVE_EPOCH = -1
-/** A static member leaves, and will come back. */
+/** The member epoch with which a static member leaves temporarily. */
 export const STATIC_LEAVE_EPOCH = -2
 
-/** The longest string that the records can hold. */
+/** The maximum length of a string in Kafka's record format, in bytes. */
 export const STRING_BYTES_MAX = 32_767
 
-/** What is wrong with the request by itself. */
+/** Validates the fields of a heartbeat without consulting the group's state. */
 export function checkHeartbeat(request: ConsumerHeartbeat, clientId: string): Fault | undefined {
   const { instanceId, memberEpoch, memberId, rackId, serverAssignor, subscribedTopicNames } = request
   const invalid = (message: string) => fault('INVALID_REQUEST', message)
@@ -31,23 +31,24 @@ export function checkHeartbeat(request: ConsumerHeartbeat, clientId: string): Fa
     const bytes = Buffer.byteLength(texts.find(isTooLong) ?? '')
     if (bytes > 0) return invalid(`the ${field} has ${bytes} bytes, the limit is ${STRING_BYTES_MAX}`)
   }
-  if (instanceId?.trim() === '') return invalid('an empty instanceId: leave it out')
-  if (rackId?.trim() === '') return invalid('an empty rackId: leave it out')
-  if (memberEpoch < STATIC_LEAVE_EPOCH) return invalid(`member epoch ${memberEpoch}: at least ${STATIC_LEAVE_EPOCH}`)
-  if (memberId === '' && memberEpoch !== JOIN_EPOCH) return invalid('memberId is empty')
+  if (instanceId?.trim() === '') return invalid('instanceId must not be empty')
+  if (rackId?.trim() === '') return invalid('rackId must not be empty')
+  if (memberEpoch < STATIC_LEAVE_EPOCH)
+    return invalid(`invalid member epoch ${memberEpoch}: expected at least ${STATIC_LEAVE_EPOCH}`)
+  if (memberId === '' && memberEpoch !== JOIN_EPOCH) return invalid('memberId must not be empty')
   if (memberEpoch === STATIC_LEAVE_EPOCH && instanceId === null) {
-    return invalid('only a member with an instanceId comes back')
+    return invalid('instanceId is required to leave the group temporarily')
   }
   if (serverAssignor !== null && !ASSIGNORS.has(serverAssignor)) {
     return fault(
       'UNSUPPORTED_ASSIGNOR',
-      `there is no assignor ${serverAssignor.slice(0, 100)}: there are ${[...ASSIGNORS.keys()].join(', ')}`
+      `unsupported assignor ${serverAssignor.slice(0, 100)}: expected one of ${[...ASSIGNORS.keys()].join(', ')}`
     )
   }
   return memberEpoch === JOIN_EPOCH ? checkJoin(request, invalid) : undefined
 }
 
-/** A UTF-16 code unit takes at most three bytes. */
+/** Skips the byte count for short strings, because a UTF-16 code unit takes at most three bytes in UTF-8. */
 function isTooLong(text: string | null): boolean {
   return text !== null && text.length * 3 > STRING_BYTES_MAX && Buffer.byteLength(text) > STRING_BYTES_MAX
 }
@@ -56,21 +57,21 @@ function checkJoin(
   { rebalanceTimeoutMs, subscribedTopicNames, subscribedTopicRegex, topicPartitions }: ConsumerHeartbeat,
   invalid: (message: string) => Fault
 ): Fault | undefined {
-  if (rebalanceTimeoutMs < 0) return invalid('a joining member names its rebalanceTimeoutMs')
-  if (topicPartitions?.length !== 0) return invalid('a joining member has no partitions: topicPartitions must be empty')
+  if (rebalanceTimeoutMs < 0) return invalid('rebalanceTimeoutMs is required when joining a group')
+  if (topicPartitions?.length !== 0) return invalid('topicPartitions must be an empty list when joining a group')
   if (subscribedTopicNames === null && subscribedTopicRegex === null) {
-    return invalid('a joining member names subscribedTopicNames or subscribedTopicRegex')
+    return invalid('subscribedTopicNames or subscribedTopicRegex is required when joining a group')
   }
   return undefined
 }
 
-/** Whether the member and its coordinator know the same epoch. */
+/** Returns FENCED_MEMBER_EPOCH if the heartbeat's member epoch is not valid for the member. */
 export function checkEpoch(
   { current }: ConsumerMember,
   { memberEpoch, topicPartitions }: ConsumerHeartbeat
 ): Fault | undefined {
   if (memberEpoch === JOIN_EPOCH || memberEpoch === current.memberEpoch) return undefined
-  // The answer with the new epoch was lost.
+  // The response with the new epoch was lost. Accept the previous epoch if the reported partitions are still assigned.
   if (
     memberEpoch === current.previousMemberEpoch &&
     topicPartitions !== null &&
@@ -79,7 +80,7 @@ export function checkEpoch(
     return undefined
   return fault(
     'FENCED_MEMBER_EPOCH',
-    `member epoch ${memberEpoch}: the coordinator has ${current.memberEpoch}`,
-    'give up all partitions and join again'
+    `member epoch ${memberEpoch} is fenced: the current epoch is ${current.memberEpoch}`,
+    'release all partitions and rejoin the group'
   )
 }

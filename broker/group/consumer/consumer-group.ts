@@ -1,9 +1,9 @@
-// A group of the new protocol (KIP-848): the coordinator assigns the partitions, and leads each member to its own.
+// A group that uses the consumer protocol (KIP-848), in which the coordinator assigns the partitions.
 //
-// A member that joins, leaves or wants other topics raises the group epoch, and all get a new target in the same write.
-// Each member then goes towards its target on its own, one step with each request (reconciliation.ts), and has the
-// group's epoch when it has arrived. `consumer-heartbeats.ts` serves members of the new protocol, `classic-requests.ts`
-// those that still speak the classic one.
+// When a member joins, leaves or changes its subscription, the group epoch is bumped and a new target assignment is
+// computed, usually in the same write. Each member then reconciles independently, one step per request
+// (reconciliation.ts), until it has its target and the group's epoch. consumer-heartbeats.ts handles the members that
+// use the consumer protocol, and classic-member-requests.ts those that still use the classic protocol.
 
 import { fault, type Fault, type Result } from '../../../src/base/error-code.ts'
 import type { Timer } from '../../../src/ports.ts'
@@ -38,14 +38,17 @@ import type { GroupCoordinatorSettings } from '../group-settings.ts'
 import { assignPartitions, subscribedTopics, subscriptionHash } from './target-assignment.ts'
 
 /**
- * An assignment takes time for each member. Hundreds that come at once get one together: between two there is this much
- * time for each member, ms.
+ * The minimum interval between two target assignments, in ms per member. The cost of an assignment grows with the
+ * group, so hundreds of members that join together share a single assignment.
  */
 const WAIT_PER_MEMBER_MS = 0.2
 const WAIT_MIN_MS = 20
-/** After an assignment that could not be written. */
+/** The delay before retrying a target assignment that could not be written. */
 const RETRY_MS = 1_000
-/** Of the ids in one write that removes members. With three tombstones for each, it stays well below 1 MiB. */
+/**
+ * The limit on the total length of the ids in one write that removes members. With three tombstones per member, the
+ * batch stays well below 1 MiB.
+ */
 const REMOVAL_CHARACTERS_MAX = 32_000
 const RECORD_OVERHEAD_BYTES = 20
 
@@ -53,31 +56,31 @@ export interface ConsumerGroupDependencies {
   readonly context: ShardContext<GroupRecord>
   readonly settings: GroupCoordinatorSettings
   readonly permissions: RegexPermissions
-  /** Only members of the classic protocol are left. */
+  /** Called when all remaining members use the classic protocol. */
   onOnlyClassic(group: ConsumerGroup): void
 }
 
-/** The topics that match regular expressions, by expression. */
+/** The names of the matching topics for each regular expression. */
 export type MatchingTopics = ReadonlyMap<string, readonly string[]>
 export const NO_EXPRESSIONS: MatchingTopics = new Map()
 
-/** What a member asks for with one request. */
+/** The input from one member's request to a reconciliation step. */
 export interface MemberStep {
-  /** As it is now, or as it begins. */
+  /** The member's state before the request, or its initial state if it is new. */
   readonly member: ConsumerMember
-  /** The static member in whose place it comes. */
+  /** The static member that this member replaces. */
   readonly replaced?: ConsumerMember
-  /** What it tells about itself now. */
+  /** The member's metadata with the request's changes applied. */
   readonly metadata: ConsumerMemberRecord
-  /** Null = it does not say. */
+  /** The partitions that the member reports as owned, or null if the request omits them. */
   readonly owned: Partitions | null
   readonly expressions: MatchingTopics
 }
 
 export interface MemberStepResult {
-  /** Valid once `written` has resolved. */
+  /** The member's assignment after the step. It is valid only if `written` resolves successfully. */
   readonly current: CurrentAssignment
-  /** Whether the member may not know `current.assignedPartitions`. */
+  /** True if the response must include `current.assignedPartitions`, because the member may not know them. */
   readonly mustSend: boolean
   readonly written: Promise<Result<undefined>>
 }
@@ -92,11 +95,11 @@ export class ConsumerGroup implements Group {
   readonly #liveness: MemberLiveness
   readonly #history: RebalanceHistory
   #emptySinceMs: number | undefined
-  /** Set while a change of topics could not be written. */
+  /** The regex matches from a topic change whose new assignment has not been written yet. */
   #unwrittenMatches: MatchingTopics | undefined
-  /** When partitions were last assigned, monotonic. */
+  /** The time of the last target assignment, on the monotonic clock. */
   #assignedMs = -Infinity
-  /** Assigns them the next time. */
+  /** The timer for a delayed target assignment. */
   #assignmentTimer: Timer | undefined
 
   constructor(deps: ConsumerGroupDependencies, id: string) {
@@ -123,15 +126,15 @@ export class ConsumerGroup implements Group {
     }
   }
 
-  /** All records are replayed: members have a whole session to be heard of. */
+  /** Starts the group after its records are replayed. Every member gets a full session timeout to reconnect. */
   start(): void {
     for (const member of this.#state.members.values()) this.#liveness.restore(member)
-    // Nobody knows when the last one left. Its offsets are kept rather too long than too short.
+    // The time at which the group became empty is not stored. Use the current time, so that offsets never expire early.
     if (this.#state.members.size === 0) this.#emptySinceMs = this.#deps.context.clock.wallMs()
     else if (this.#state.epoch > this.#state.assignmentEpoch) this.#assignLater(0)
   }
 
-  /** Whether a record of this group has ever been written. */
+  /** True if the group has been written to the log. */
   get exists(): boolean {
     return this.#state.epoch > 0
   }
@@ -169,7 +172,7 @@ export class ConsumerGroup implements Group {
     const state = draft ?? this.#state
     const next = this.#reconcile(state, { ...member, target: state.members.get(member.id)!.target }, owned)
     const delivery = this.#liveness.deliveryOf(member.id)
-    // A member that never learned of a partition would not acknowledge its revocation, so that has to wait.
+    // Postpone the revocation, because a member that never received a partition would not acknowledge losing it.
     const isPostponed = delivery === 'sent' && owned === null && next.state === MemberState.unrevokedPartitions
     const current = isPostponed ? member.current : next
     const records = [...before, ...(draft?.records ?? [])]
@@ -192,7 +195,7 @@ export class ConsumerGroup implements Group {
     return { current, mustSend, written: replication }
   }
 
-  /** The group after what the member says about itself; undefined when nothing changes. */
+  /** Returns a draft of the group with the member's new metadata applied, or undefined if nothing changes. */
   #draftAfter({ expressions, member, metadata, replaced }: MemberStep): ConsumerDraft | undefined {
     const { id: memberId } = member
     const group = this.id
@@ -224,7 +227,7 @@ export class ConsumerGroup implements Group {
     })
   }
 
-  /** A static member goes, and keeps its partitions until it is back or its session ends. */
+  /** Marks a static member as temporarily gone. It keeps its partitions until it rejoins or its session expires. */
   leaveTemporarily({ current, id }: ConsumerMember, memberEpoch: number): Promise<Result<undefined>> {
     return this.#write([
       this.#currentRecord(id, {
@@ -243,7 +246,7 @@ export class ConsumerGroup implements Group {
     return replication
   }
 
-  /** As `remove`, for callers that do not wait for the writes. */
+  /** Removes several members without waiting for replication. */
   removeInBackground(memberIds: readonly string[], cause: RebalanceCause): void {
     let hasRemoved = false
     const idLengthMax = memberIds.reduce((max, { length }) => Math.max(max, length), 0)
@@ -274,18 +277,18 @@ export class ConsumerGroup implements Group {
     if (members.size > 0 && [...members.values()].every(isClassic)) this.#deps.onOnlyClassic(this)
   }
 
-  /** Whether the next request of the member would lead it a step on. */
+  /** Returns true if the member's next heartbeat would change its assignment or epoch, or if it has been removed. */
   needsReconciliation(memberId: string): boolean {
     const member = this.#state.members.get(memberId)
     return member === undefined || this.#reconcile(this.#state, member, null) !== member.current
   }
 
-  /** Calls `onChange` whenever that becomes so. */
+  /** Calls `onChange` whenever the member needs reconciliation. Returns a function that stops watching. */
   watch(memberId: string, onChange: () => void): () => void {
     return this.#liveness.watch(memberId, onChange)
   }
 
-  /** Whether the member waits for partitions, and all of them are free now. */
+  /** Returns true if the member's next step completes its reconciliation, because its target partitions are free. */
   canComplete(member: ConsumerMember): boolean {
     const next = this.#reconcile(this.#state, member, null)
     return next !== member.current && next.state === MemberState.stable
@@ -294,11 +297,10 @@ export class ConsumerGroup implements Group {
   isDisconnected({ id }: ConsumerMember): boolean {
     return this.#liveness.isDisconnected(id)
   }
-  /** The member is alive. */
   renewSession(member: ConsumerMember, client: GroupClient): void {
     this.#liveness.renewSession(member, client)
   }
-  /** The member has to do its part within its rebalance time-out, or is removed. */
+  /** Removes the member unless it completes its part of the rebalance within its rebalance timeout. */
   scheduleRebalanceTimeout(member: ConsumerMember): void {
     this.#liveness.scheduleRebalanceTimeout(member)
   }
@@ -308,13 +310,13 @@ export class ConsumerGroup implements Group {
 
   // ---- assignment -------------------------------------------------------------------------------------------
 
-  /** A topic was created, deleted or has grown, or the ACLs have changed. It may not concern this group. */
+  /** Recomputes the assignment if a topic creation, deletion, partition increase or ACL change affects this group. */
   onTopicsChanged(expressions: MatchingTopics): void {
     if (this.#state.members.size === 0) return
     const draft = new ConsumerDraft(this.#state)
     this.#matchTopics(draft, expressions)
     if (subscriptionHash(draft, this.#deps.context.image(), this.#deps.permissions) === this.#state.metadataHash) {
-      // No member may describe the new matches, but a later one might.
+      // Store the new regex matches anyway. No current member may describe them, but a future member might.
       if (draft.records.length > 0) this.#deps.context.spawn(this.#write(draft.records).replication)
       return
     }
@@ -324,13 +326,13 @@ export class ConsumerGroup implements Group {
     if (this.#state.epoch === draft.epoch) this.#beginRebalance('topics changed', '')
   }
 
-  /** Raises the epoch, and gives each member a new target: at once, or soon when there are many members. */
+  /** Bumps the group epoch and computes a new target assignment, immediately or, in a large group, after a delay. */
   #assign(draft: ConsumerDraft, expressions: MatchingTopics): void {
     this.#matchTopics(draft, new Map([...(this.#unwrittenMatches ?? []), ...expressions]))
     const waitMs = this.#assignedMs + draft.members.size * WAIT_PER_MEMBER_MS - this.#deps.context.clock.monotonicMs()
     if (waitMs < WAIT_MIN_MS) return this.#assignNow(draft)
     this.#assignLater(waitMs)
-    // One that is being waited for will do.
+    // If an assignment is already pending, the epoch has already been bumped for it.
     if (draft.epoch > draft.assignmentEpoch) return
     const { epoch, metadataHash } = draft
     draft.add({ kind: 'groupEpoch', group: this.id, value: { epoch: epoch + 1, metadataHash } })
@@ -362,7 +364,7 @@ export class ConsumerGroup implements Group {
     draft.add({ kind: 'targetAssignmentEpoch', group, value: { assignmentEpoch: epoch } })
   }
 
-  /** Keeps the topics of each expression to which a member subscribes, and of no other. */
+  /** Updates the stored matches of the regular expressions in use, and deletes those that no member uses. */
   #matchTopics(draft: ConsumerDraft, expressions: MatchingTopics): void {
     if (draft.expressions.size === 0 && expressions.size === 0) return
     const { context } = this.#deps
@@ -415,7 +417,7 @@ export class ConsumerGroup implements Group {
     if (state === 'Stable' || state === 'Empty') this.#history.end(this.#state.epoch, this.#state.members.size)
   }
 
-  // ---- for offsets and administration -----------------------------------------------------------------------
+  // ---- offsets and administration ---------------------------------------------------------------------------
 
   subscribedTopics(): ReadonlySet<string> {
     return subscribedTopics(this.#state, this.#deps.permissions)
@@ -426,9 +428,12 @@ export class ConsumerGroup implements Group {
     if (memberEpoch < 0 && this.#state.members.size === 0) return undefined
     const member = this.#state.members.get(memberId)
     if (request.isClassicOnly === true && member?.metadata.classicMemberMetadata === null) {
-      return fault('UNSUPPORTED_VERSION', 'members of the new group protocol need OffsetCommit version 9 or later')
+      return fault(
+        'UNSUPPORTED_VERSION',
+        'members that use the consumer protocol require OffsetCommit version 9 or later'
+      )
     }
-    // An earlier epoch is valid for partitions that the member has held ever since (KIP-1251).
+    // Accept an earlier epoch for partitions that the member has owned continuously since that epoch (KIP-1251).
     if (member !== undefined && memberEpoch < member.current.memberEpoch) {
       const image = this.#deps.context.image()
       const isKept = includedIn(
@@ -450,14 +455,18 @@ export class ConsumerGroup implements Group {
   #checkMember(memberId: string, memberEpoch: number): Fault | undefined {
     const member = this.#state.members.get(memberId)
     if (member === undefined) {
-      return fault('UNKNOWN_MEMBER_ID', `no member ${memberId.slice(0, 100)} in group ${this.id}`, 'join again')
+      return fault(
+        'UNKNOWN_MEMBER_ID',
+        `unknown member ${memberId.slice(0, 100)} in group ${this.id}`,
+        'rejoin the group'
+      )
     }
     if (memberEpoch === member.current.memberEpoch) return undefined
     const isClassic = member.metadata.classicMemberMetadata !== null
     return fault(
       isClassic ? 'ILLEGAL_GENERATION' : 'STALE_MEMBER_EPOCH',
-      `epoch ${memberEpoch} of ${memberId}: the coordinator has ${member.current.memberEpoch}`,
-      'retry with the epoch that the coordinator tells next'
+      `invalid epoch ${memberEpoch} for member ${memberId}: the current epoch is ${member.current.memberEpoch}`,
+      'retry with the next epoch that the coordinator returns'
     )
   }
 

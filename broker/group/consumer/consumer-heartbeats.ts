@@ -1,4 +1,4 @@
-// Requests of members that speak the new protocol: one kind for joining, staying and leaving.
+// Handles ConsumerGroupHeartbeat, the one request with which consumer protocol members join, stay in and leave a group.
 
 import { fault, ok, refuse, refuseWith, type Fault, type Result } from '../../../src/base/error-code.ts'
 import type { Principal } from '../../../src/base/principal.ts'
@@ -17,13 +17,16 @@ const HEARTBEATS_PER_SESSION_MIN = 3
 export interface HeartbeatDependencies {
   readonly random: Random
   readonly settings: GroupCoordinatorSettings
-  /** The topics of the expression to which the member subscribes. */
+  /** The topics that match the regular expression in the request, if it has one. */
   readonly expressions: MatchingTopics
-  /** Whose ACLs limit that subscription; undefined when ACLs are not enforced. */
+  /** The principal whose ACLs limit the regex subscription. Undefined if ACLs are not enforced. */
   readonly subscriber: Principal | undefined
 }
 
-/** `before` are records to write in front. Whatever the group does, it has done when this returns. */
+/**
+ * Handles a heartbeat. The records in `before` are written first, in the same batch. The group is updated
+ * synchronously; only the response waits for replication.
+ */
 export async function heartbeat(
   deps: HeartbeatDependencies,
   group: ConsumerGroup,
@@ -58,8 +61,8 @@ export async function heartbeat(
 }
 
 /**
- * The configured interval, unless sessions would expire between heartbeats. librdkafka also uses it as the timeout of
- * its heartbeats, so it is never shortened just to speed up rebalances.
+ * Returns the configured heartbeat interval, capped at a third of the session timeout. librdkafka also uses the
+ * interval as its heartbeat request timeout, so it is never shortened just to speed up a rebalance.
  */
 function heartbeatIntervalMs({
   consumerHeartbeatIntervalMs,
@@ -70,7 +73,7 @@ function heartbeatIntervalMs({
 
 type MemberLookup = Result<Pick<MemberStep, 'member' | 'replaced'>>
 
-/** A new member, one that joins anew, or one that takes the place of a static member that has left. */
+/** Resolves a join to a new member, a rejoining member, or the replacement of a static member that has left. */
 function findJoiningMember(
   { random, settings }: HeartbeatDependencies,
   group: ConsumerGroup,
@@ -82,17 +85,20 @@ function findJoiningMember(
   if (holder === undefined) {
     const { membersMax } = settings
     if (group.members.size < membersMax) return ok({ member: blankMember(memberId) })
-    return refuse('GROUP_MAX_SIZE_REACHED', `group ${group.id} has group.max.size=${membersMax} members`)
+    return refuse(
+      'GROUP_MAX_SIZE_REACHED',
+      `group ${group.id} has reached its maximum size (group.max.size=${membersMax})`
+    )
   }
   const hasLeft = holder.current.memberEpoch === STATIC_LEAVE_EPOCH
-  // A static member, too, joins again under its own id when it was fenced or has missed the response to its join.
+  // Even a static member rejoins with its own member id after it was fenced or missed the response to its join.
   if (instanceId === null || (holder.id === memberId && !hasLeft)) return ok({ member: holder })
-  // A client that crashed, or has changed to the new protocol, takes over from its former self.
+  // A client that has crashed or switched to the consumer protocol replaces its previous incarnation.
   const isReleased = hasLeft || group.isDisconnected(holder)
   if (!isReleased && holder.metadata.classicMemberMetadata === null) {
     return refuse(
       'UNRELEASED_INSTANCE_ID',
-      `${instanceId} is ${holder.id}, which has not left`,
+      `instance id ${instanceId} is still in use by member ${holder.id}`,
       'stop that member first'
     )
   }
@@ -106,7 +112,7 @@ function findExistingMember(group: ConsumerGroup, request: ConsumerHeartbeat): M
   return error === undefined ? ok({ member: found.value }) : refuseWith(error)
 }
 
-/** A client sends all fields when it joins, and after an error. */
+/** Returns true if the heartbeat has all fields set, which clients do when they join and after an error. */
 function isFullRequest(request: ConsumerHeartbeat): boolean {
   const { memberEpoch, rebalanceTimeoutMs, subscribedTopicNames, subscribedTopicRegex, topicPartitions } = request
   return (
@@ -125,7 +131,7 @@ async function leave(group: ConsumerGroup, request: ConsumerHeartbeat): Promise<
   return written.ok ? ok({ memberId, memberEpoch, heartbeatIntervalMs: 0, assignment: null }) : written
 }
 
-/** The member by its id, which must still be the holder of its instance id. */
+/** Finds a member by id. Returns FENCED_INSTANCE_ID if another member now holds the instance id. */
 export function findMember(
   group: ConsumerGroup,
   { instanceId, memberId }: { readonly instanceId: string | null; readonly memberId: string }
@@ -137,10 +143,13 @@ export function findMember(
       ? unknownMemberFault(group, memberId)
       : holder.id === memberId
         ? undefined
-        : fault('FENCED_INSTANCE_ID', `${instanceId} is ${holder.id} now, not ${memberId.slice(0, 100)}`)
+        : fault(
+            'FENCED_INSTANCE_ID',
+            `instance id ${instanceId} now belongs to member ${holder.id}, not ${memberId.slice(0, 100)}`
+          )
   return error === undefined ? ok(holder!) : refuseWith(error)
 }
 
 function unknownMemberFault(group: ConsumerGroup, memberId: string): Fault {
-  return fault('UNKNOWN_MEMBER_ID', `no member ${memberId.slice(0, 100)} in group ${group.id}`, 'join again')
+  return fault('UNKNOWN_MEMBER_ID', `unknown member ${memberId.slice(0, 100)} in group ${group.id}`, 'rejoin the group')
 }

@@ -1,22 +1,22 @@
-// A group of the new protocol as its records tell it. Replaying them is the only way to change it, so every coordinator
-// of the group comes to the same state.
+// The durable state of a consumer protocol group. It changes only by replaying records, so every coordinator that loads
+// the group arrives at the same state.
 
 import { StringMap } from '../../../src/base/string-map.ts'
 import { difference, intersection, union, type Partitions } from './partition-sets.ts'
 import { UNASSIGNED } from './reconciliation.ts'
 import type { ConsumerMemberRecord, CurrentAssignment, GroupRecord } from '../group-records.ts'
 
-/** Replaced when it changes, never written to. */
+/** A member's durable state. The object is immutable and is replaced on every change. */
 export interface ConsumerMember {
   readonly id: string
-  /** What it told about itself. */
+  /** The subscription and client details from the member's requests. */
   readonly metadata: ConsumerMemberRecord
   readonly current: CurrentAssignment
-  /** What it shall have. */
+  /** The member's target assignment. */
   readonly target: Partitions
   /**
-   * Its assigned and unrevoked partitions, by the epoch since which it has held them. After compaction of the records
-   * that epoch may be a later one.
+   * The member's assigned and not yet revoked partitions, grouped by the epoch since which it has owned them. After log
+   * compaction, that epoch may be later than the real one.
    */
   readonly held: readonly { readonly since: number; readonly partitions: Partitions }[]
 }
@@ -44,15 +44,15 @@ export function blankMember(id: string): ConsumerMember {
 }
 
 export class ConsumerState {
-  /** Rises whenever the partitions must be assigned anew; 0 = there is no group. */
+  /** The group epoch, bumped whenever a new target assignment is needed. It is 0 if the group does not exist. */
   epoch = 0
-  /** Of the subscribed topics, as the last assignment found them. */
+  /** The hash of the subscribed topics' metadata at the time of the last target assignment. */
   metadataHash = 0
-  /** Epoch of the targets. */
+  /** The group epoch for which the target assignment was computed. */
   assignmentEpoch = 0
   readonly members: Map<string, ConsumerMember>
   readonly expressions: Map<string, ResolvedExpression>
-  /** Built when it is first needed after a change of the members. */
+  /** An index from instance id to member id, rebuilt lazily after the members change. */
   #idByInstance: Map<string, string> | undefined
 
   constructor(from?: ConsumerState) {
@@ -85,7 +85,7 @@ export class ConsumerState {
     }
   }
 
-  /** Compaction may leave a member's later records without the first. */
+  /** Applies a member's record. After compaction, its assignment records may precede its metadata record. */
   #replayMember(record: MemberRecord): void {
     const { memberId } = record
     const known = this.members.get(memberId)
@@ -99,7 +99,7 @@ export class ConsumerState {
     this.members.set(memberId, { ...member, ...changeOf(record, member) })
   }
 
-  /** The member that is `instanceId` now. */
+  /** Returns the static member that currently holds `instanceId`. */
   ofInstance(instanceId: string): ConsumerMember | undefined {
     if (this.#idByInstance === undefined) {
       this.#idByInstance = new StringMap()
@@ -141,7 +141,7 @@ function ownedBy({ assignedPartitions, partitionsPendingRevocation }: CurrentAss
 
 // ---- changes ----------------------------------------------------------------------------------------------
 
-/** A change in the making: what the group would be after `records`, while the group itself stays as it is. */
+/** A working copy of a group's state that collects the records of a change. The group itself is not modified. */
 export class ConsumerDraft extends ConsumerState {
   readonly records: GroupRecord[] = []
 
@@ -151,7 +151,7 @@ export class ConsumerDraft extends ConsumerState {
   }
 }
 
-/** The records that remove a member. */
+/** Returns the tombstones that remove a member. */
 export function memberTombstones(group: string, memberId: string): readonly MemberRecord[] {
   return (['currentAssignment', 'targetAssignment', 'member'] as const).map((kind) => ({
     kind,

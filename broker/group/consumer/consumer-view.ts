@@ -1,4 +1,4 @@
-// What a member of the new protocol tells about itself, and what others are told about its group.
+// Derives a consumer protocol member's metadata from its heartbeats, and builds the description of its group.
 
 import type { Principal } from '../../../src/base/principal.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
@@ -16,7 +16,10 @@ import type {
 } from '../requests.ts'
 import { chosenAssignor } from './target-assignment.ts'
 
-/** `before` itself when the heartbeat changes nothing. `subscriber`: see `regexSubscriber`. */
+/**
+ * Applies a heartbeat to a member's metadata. Returns `before` itself if nothing changes. `subscriber` is stored as
+ * `regexSubscriber`.
+ */
 export function metadataAfter(
   before: ConsumerMemberRecord,
   request: ConsumerHeartbeat,
@@ -24,7 +27,7 @@ export function metadataAfter(
   subscriber: Principal | undefined
 ): ConsumerMemberRecord {
   const { rebalanceTimeoutMs, subscribedTopicNames, subscribedTopicRegex } = request
-  // An empty expression ends the subscription by one.
+  // An empty string clears the regex subscription, while null leaves it unchanged.
   const regex = subscribedTopicRegex === '' ? null : (subscribedTopicRegex ?? before.subscribedTopicRegex)
   const after: ConsumerMemberRecord = {
     instanceId: request.instanceId ?? before.instanceId,
@@ -50,12 +53,12 @@ export function metadataAfter(
   return isSame ? before : after
 }
 
-/** Builds no set, which takes far longer than sorting a list that is in order already. */
+/** Sorts and deduplicates without a Set, which would be much slower for a list that is already sorted. */
 function sortedDistinct(names: readonly string[]): string[] {
   return names.toSorted().filter((name, index, sorted) => name !== sorted[index - 1])
 }
 
-/** Whether both lead to the same assignment. */
+/** Returns true if both records have the same inputs to the assignor, so that no new assignment is needed. */
 export function hasSameSubscription(one: ConsumerMemberRecord, other: ConsumerMemberRecord): boolean {
   const names = other.subscribedTopicNames
   return (
@@ -97,7 +100,7 @@ function describeMember({ current, id, metadata, target }: ConsumerMember, image
     rackId,
     subscribedTopicNames: metadata.subscribedTopicNames,
     subscribedTopicRegex: metadata.subscribedTopicRegex,
-    // What it was asked to give up, it still has.
+    // The member still owns the partitions that are pending revocation.
     assignment: toTopicNames(union(current.assignedPartitions, current.partitionsPendingRevocation), image),
     targetAssignment: toTopicNames(target, image),
     classic: undefined,
@@ -105,7 +108,7 @@ function describeMember({ current, id, metadata, target }: ConsumerMember, image
   }
 }
 
-/** Without topics that were deleted. */
+/** Converts topic ids to names, omitting deleted topics. */
 export function toTopicNames(partitions: Partitions, image: MetadataImage): MemberDescription['assignment'] {
   return partitions.flatMap((one) => {
     const topic = image.topics.get(one.topicId)?.name
@@ -113,7 +116,7 @@ export function toTopicNames(partitions: Partitions, image: MetadataImage): Memb
   })
 }
 
-/** Without topics that do not exist. */
+/** Converts topic names to ids, omitting topics that do not exist. */
 export function toTopicIds(assignment: MemberDescription['assignment'], image: MetadataImage): Partitions {
   return assignment.flatMap(({ partitions, topic }) => {
     const topicId = image.topicIdByName.get(topic)

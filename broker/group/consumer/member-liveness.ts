@@ -1,5 +1,5 @@
-// What the coordinator knows of the members of one consumer group beyond its records: when they were last heard of, how
-// long they may take to give partitions up, and who wants to know when there is news for one.
+// The transient state of a consumer protocol group's members: session timeouts, rebalance timeouts, assignment
+// delivery, and the watchers to notify when a member needs reconciliation.
 
 import { StringMap } from '../../../src/base/string-map.ts'
 import type { Timer, Timers } from '../../../src/ports.ts'
@@ -13,7 +13,7 @@ import type { GroupCoordinatorSettings } from '../group-settings.ts'
 interface LiveMember extends SessionMember {
   readonly id: string
   sessionTimeoutMs: number
-  /** Runs while the group waits for the member. */
+  /** The rebalance timeout, which runs while the group is waiting for this member. */
   deadline: Timer | undefined
   delivery: AssignmentDelivery
 }
@@ -22,7 +22,9 @@ export interface MemberLivenessDependencies {
   readonly timers: Timers
   readonly settings: GroupCoordinatorSettings
   needsReconciliation(memberId: string): boolean
-  /** May leave the member in the group, when its end cannot be written now: this asks again. */
+  /**
+   * Removes an expired member. If the removal cannot be written, this is called again after another session timeout.
+   */
   onExpired(memberId: string, cause: RebalanceCause): void
 }
 
@@ -30,7 +32,7 @@ export class MemberLiveness {
   readonly #deps: MemberLivenessDependencies
   readonly #live = new StringMap<LiveMember>()
   readonly #sessions: MemberSessions<LiveMember>
-  /** By member id. */
+  /** The watcher callbacks, keyed by member id. */
   readonly #watchers = new StringMap<Set<() => void>>()
   #willNotify = false
 
@@ -51,13 +53,13 @@ export class MemberLiveness {
     if (this.#live.get(member.id) === member) this.#sessions.renew(member)
   }
 
-  // ---- life -------------------------------------------------------------------------------------------------
+  // ---- sessions ---------------------------------------------------------------------------------------------
 
   renewSession(member: ConsumerMember, client: GroupClient): void {
     this.#sessions.onRequest(this.#liveMember(member), client)
   }
 
-  /** Its coordinator was another broker until now, or another group had it. */
+  /** Starts the timeouts of a member that was loaded from the log or migrated from a classic group. */
   restore(member: ConsumerMember): void {
     this.#sessions.renew(this.#liveMember(member))
     if (member.current.state === MemberState.unrevokedPartitions) this.scheduleRebalanceTimeout(member)
@@ -84,8 +86,8 @@ export class MemberLiveness {
   }
 
   /**
-   * The member has to give up partitions, or to join or sync again, within its rebalance time-out from the first call
-   * on. Otherwise it would hold up the group for ever.
+   * Starts the member's rebalance timeout unless it is already running. The member must revoke its partitions, rejoin
+   * or sync in time, or it is removed so that it cannot block the group.
    */
   scheduleRebalanceTimeout({ id, metadata: { rebalanceTimeoutMs } }: ConsumerMember): void {
     const live = this.#live.get(id)
@@ -111,7 +113,7 @@ export class MemberLiveness {
     this.#liveMember(member).delivery = delivery
   }
 
-  /** Whether the connection is closed from which the member was last heard. */
+  /** Returns true if the connection that carried the member's last request is closed. */
   isDisconnected(memberId: string): boolean {
     return this.#live.get(memberId)?.connection?.aborted === true
   }
@@ -138,7 +140,9 @@ export class MemberLiveness {
     }
   }
 
-  /** The group has changed. Its watchers are told in a later turn, so that several changes are one. */
+  /**
+   * Notifies the watchers of members that need reconciliation. It runs in a later tick, to coalesce several changes.
+   */
   notify(): void {
     if (this.#willNotify || this.#watchers.size === 0) return
     this.#willNotify = true
@@ -150,7 +154,7 @@ export class MemberLiveness {
     })
   }
 
-  /** The group is gone from this broker, which is news for everybody. */
+  /** Cancels all timeouts and notifies every watcher, because this broker no longer has the group. */
   stop(): void {
     for (const id of [...this.#live.keys()]) this.remove(id)
     const watchers = [...this.#watchers.values()].flatMap((ofMember) => [...ofMember])

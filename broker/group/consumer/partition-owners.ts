@@ -1,13 +1,13 @@
-// Which member has a partition of a consumer group, or has yet to give it up.
+// Tracks which member of a consumer group owns each partition, including partitions that are pending revocation.
 
 import type { PartitionFilter, Partitions } from './partition-sets.ts'
 import type { CurrentAssignment } from '../group-records.ts'
 
 export class PartitionOwners {
-  /** Member ids by topic id and partition. */
+  /** The owner's member id, keyed by topic id and partition. */
   readonly #owners = new Map<string, Map<number, string>>()
 
-  /** The member's current assignment has changed. Undefined = it was, or is, no member. */
+  /** Records a change of a member's assignment. `before` is undefined for a new member, `after` for a removed one. */
   update(memberId: string, before: CurrentAssignment | undefined, after: CurrentAssignment | undefined): void {
     if (before === after) return
     for (const { partitions, topicId } of heldIn(before)) {
@@ -24,7 +24,9 @@ export class PartitionOwners {
     }
   }
 
-  /** Whether `memberId` could have a partition, because nobody else of `members` has it. */
+  /**
+   * Returns a filter for the partitions that `memberId` can be given because no other member in `members` owns them.
+   */
   freeFor(memberId: string, members: ReadonlyMap<string, unknown>): PartitionFilter {
     return (topicId, partition) => {
       const owner = this.#owners.get(topicId)?.get(partition)

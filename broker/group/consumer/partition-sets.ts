@@ -1,4 +1,4 @@
-// Sets of partitions, as the records of consumer groups have them: lists by topic, without empty ones.
+// Set operations on partitions in the format of consumer group records: one non-empty partition list per topic.
 
 import type { TopicPartitions } from '../group-records.ts'
 
@@ -6,7 +6,7 @@ export type Partitions = readonly TopicPartitions[]
 
 export type PartitionFilter = (topicId: string, partition: number) => boolean
 
-/** Those of `all` that `filter` takes. */
+/** Returns the partitions in `all` that match `filter`. */
 export function filterPartitions(all: Partitions, filter: PartitionFilter): Partitions {
   return all.flatMap(({ partitions, topicId }) => {
     const kept = partitions.filter((partition) => filter(topicId, partition))
@@ -14,7 +14,7 @@ export function filterPartitions(all: Partitions, filter: PartitionFilter): Part
   })
 }
 
-/** A quick test of whether a partition is in `all`. */
+/** Returns a constant-time membership test for the partitions in `all`. */
 export function includedIn(all: Partitions): PartitionFilter {
   const byTopic = new Map(all.map(({ partitions, topicId }) => [topicId, new Set(partitions)]))
   return (topicId, partition) => byTopic.get(topicId)?.has(partition) === true
@@ -29,7 +29,7 @@ export function difference(one: Partitions, other: Partitions): Partitions {
   return filterPartitions(one, (topicId, partition) => !isInOther(topicId, partition))
 }
 
-/** `one` and `other` have no partition in common. */
+/** Returns the union of two partition sets, which must be disjoint. */
 export function union(one: Partitions, other: Partitions): Partitions {
   if (other.length === 0) return one
   const byTopic = new Map(one.map(({ partitions, topicId }) => [topicId, partitions]))
@@ -50,7 +50,7 @@ export function isSubset(one: Partitions, other: Partitions): boolean {
   return difference(one, other).length === 0
 }
 
-/** Neither names a partition twice. */
+/** Returns true if both sets have the same partitions. Neither set may contain duplicates. */
 export function samePartitions(one: Partitions, other: Partitions): boolean {
   return one === other || (countOf(one) === countOf(other) && isSubset(one, other))
 }

@@ -1,5 +1,6 @@
-// Leads a member of the new protocol from the partitions that it has to those that it shall have: first it gives up
-// what others are to get, then it gets what others have given up. So no partition ever has two owners.
+// Moves a consumer protocol member from its current assignment to its target assignment. The member first revokes the
+// partitions it is losing, then receives new ones as their previous owners release them. A partition therefore never
+// has two owners.
 
 import {
   countOf,
@@ -18,13 +19,13 @@ export interface ReconciliationInput {
   readonly target: Partitions
   /** The epoch of `target`. */
   readonly assignmentEpoch: number
-  /** What the member says it has; null = it does not say. */
+  /** The partitions that the member reports as owned, or null if the request omits them. */
   readonly owned: Partitions | null
-  /** Whether no other member has the partition, or has yet to give it up. */
+  /** Returns true if no other member owns the partition, not even pending revocation. */
   readonly isFree: PartitionFilter
 }
 
-/** Nothing is assigned, and nothing was. */
+/** The assignment of a member that has just joined. */
 export const UNASSIGNED: CurrentAssignment = {
   memberEpoch: 0,
   previousMemberEpoch: 0,
@@ -37,7 +38,7 @@ export function isReconciled({ memberEpoch, state }: CurrentAssignment, assignme
   return state === MemberState.stable && memberEpoch === assignmentEpoch
 }
 
-/** The next step, or `current` itself when the member has to wait or has arrived. */
+/** Returns the member's next assignment, or `current` itself if the member must wait or has reached its target. */
 export function reconcile({ current, target, assignmentEpoch, owned, isFree }: ReconciliationInput): CurrentAssignment {
   if (isReconciled(current, assignmentEpoch)) return current
   const hasReleased = (revoked: Partitions) =>

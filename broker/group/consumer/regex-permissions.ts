@@ -13,7 +13,9 @@ export class RegexPermissions {
   readonly #access: Access
   readonly #image: () => MetadataImage
   #acls: MetadataImage['acls'] | undefined
-  /** The permitted topics under `#acls`, by list of matching topics and by `subscriberKey`. */
+  /**
+   * A cache of the permitted topics, keyed by the list of matching topics and by `subscriberKey`. Valid for `#acls`.
+   */
   #permitted = new WeakMap<readonly string[], Map<string, readonly string[]>>()
 
   constructor(access: Access, image: () => MetadataImage) {
@@ -21,14 +23,14 @@ export class RegexPermissions {
     this.#image = image
   }
 
-  /** The principal to store with a member that subscribes by regex; undefined when ACLs are not enforced. */
+  /** Returns the principal to store with a member that subscribes by regex, or undefined if ACLs are not enforced. */
   subscriberOf(principal: Principal): Principal | undefined {
     return this.#access.isEnforced ? principal : undefined
   }
 
   /**
-   * The topics that the member's regex subscribes it to. A member that was stored without a principal gets one with its
-   * next heartbeat, before it is sent another assignment.
+   * Returns the topics that match the member's regex and that its principal may describe. A member that was stored
+   * without a principal gets one with its next heartbeat, before it is sent another assignment.
    */
   topicsOf({ expressions }: ConsumerState, member: ConsumerMemberRecord): readonly string[] {
     const { regexSubscriber: principal, subscribedTopicRegex: regex } = member
@@ -45,7 +47,7 @@ export class RegexPermissions {
   }
 }
 
-/** Equal for members to whose regex subscriptions the same ACLs apply. */
+/** Returns a key that is equal for members whose regex subscriptions are subject to the same ACLs. */
 export function subscriberKey({ regexSubscriber: principal }: ConsumerMemberRecord): string {
   return principal === undefined ? '' : JSON.stringify([principal.type, principal.name, principal.host])
 }

@@ -1,5 +1,5 @@
-// Which topics match the regular expressions to which members subscribe. Many topics are matched in slices, so that the
-// broker goes on meanwhile.
+// Resolves regex subscriptions to topic names. Topics are matched in slices, so that a large cluster does not block the
+// event loop.
 
 import { ok, refuse, type Result } from '../../../src/base/error-code.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
@@ -7,20 +7,19 @@ import { isInternalTopic } from '../../../src/metadata/topic-name.ts'
 import type { Timers } from '../../../src/ports.ts'
 
 export interface TopicPattern {
-  /** How long it takes to match one topic, roughly. */
+  /** The approximate cost of matching one topic name. */
   readonly steps: number
-  /** Whether the whole name matches. */
+  /** Returns true if the pattern matches the entire name. */
   matches(name: string): boolean
 }
 
-/** Taken in one turn. */
+/** The total matching cost allowed per event loop iteration, in `TopicPattern.steps`. */
 const SLICE_STEPS = 20_000
-/** Compiled patterns that are kept. */
 const CACHED_PATTERNS_MAX = 1_000
 
 interface CachedExpression {
   readonly pattern: TopicPattern
-  /** The topics of the cluster when they were last matched. */
+  /** The cluster's topics at the time this expression was last matched. */
   known: MetadataImage['topicIdByName']
   matching: ReadonlySet<string>
 }
@@ -30,7 +29,7 @@ export class TopicExpressions {
   readonly #image: () => MetadataImage
   readonly #compile: (text: string) => Result<TopicPattern>
   readonly #expressions = new Map<string, CachedExpression>()
-  /** Goes on with what is being matched. */
+  /** Callbacks that resume the matches that have yielded to the event loop. */
   readonly #paused = new Set<() => void>()
   #isClosed = false
 
@@ -40,7 +39,7 @@ export class TopicExpressions {
     this.#image = image
   }
 
-  /** Names of all topics that match `text` as a whole, sorted; internal ones never do. */
+  /** Returns the sorted names of all topics that fully match the expression `text`. Internal topics never match. */
   async topicsOf(text: string): Promise<Result<readonly string[]>> {
     const found = this.#find(text)
     if (!found.ok) return found
@@ -52,7 +51,7 @@ export class TopicExpressions {
     return ok([...expression.matching].sort())
   }
 
-  /** Whoever waits is told NOT_COORDINATOR. */
+  /** Fails all pending matches with NOT_COORDINATOR. */
   close(): void {
     this.#isClosed = true
     for (const resume of this.#paused) resume()
@@ -69,7 +68,7 @@ export class TopicExpressions {
     return ok(expression)
   }
 
-  /** Looks only at topics that are new since the last time. */
+  /** Updates the expression's matches, testing only the topics that were created since the last update. */
   async #match(expression: CachedExpression): Promise<void> {
     const { known, matching, pattern } = expression
     const names = this.#image().topicIdByName

@@ -1,5 +1,4 @@
-// What the members of a consumer group shall have: the topics they subscribe to, divided by the assignor that most of
-// them ask for.
+// Computes the target assignment of a consumer protocol group, using the assignor that most members request.
 
 import { getOrCreate } from '../../../src/base/maps.ts'
 import { StringMap } from '../../../src/base/string-map.ts'
@@ -9,7 +8,7 @@ import type { ConsumerState } from './consumer-state.ts'
 import type { Partitions } from './partition-sets.ts'
 import { subscriberKey, type RegexPermissions } from './regex-permissions.ts'
 
-/** By member id. */
+/** Returns the new target assignment of each member, keyed by member id. */
 export function assignPartitions(
   state: ConsumerState,
   image: MetadataImage,
@@ -37,11 +36,11 @@ export function chosenAssignor({ members }: ConsumerState): string {
   } of members.values()) {
     if (serverAssignor !== null) votes.set(serverAssignor, (votes.get(serverAssignor) ?? 0) + 1)
   }
-  // One from a later release may not be known here.
+  // Ignore unknown assignors, which a newer release may have stored.
   return [...votes].filter(([name]) => ASSIGNORS.has(name)).sort(([, a], [, b]) => b - a)[0]?.[0] ?? DEFAULT_ASSIGNOR
 }
 
-/** The names of all topics to which a member subscribes. Without a filter, the topics may not exist. */
+/** Returns the names of all topics that any member subscribes to. Unless filtered out, missing topics are included. */
 export function subscribedTopics(
   state: ConsumerState,
   permissions: RegexPermissions,
@@ -58,8 +57,8 @@ export function subscribedTopics(
 }
 
 /**
- * Differs when a subscribed topic was created, deleted or has grown, and when a regex subscriber has gained or lost the
- * permission for one. 32 bits, never 0.
+ * Returns a nonzero 32-bit hash of the subscribed topics' metadata. It changes when a subscribed topic is created,
+ * deleted or given more partitions, and when a regex subscriber gains or loses permission for a topic.
  */
 export function subscriptionHash(state: ConsumerState, image: MetadataImage, permissions: RegexPermissions): number {
   let hash = 0x811c9dc5

@@ -1,28 +1,28 @@
-// The uniform assignor: members get equal numbers of partitions as far as their subscriptions allow, and keep what they
-// had unless the balance requires a move. It runs on the broker's event loop, so it finds the member and the partition
-// for each move in heaps: a scan of all members or partitions would make it quadratic.
+// The uniform assignor. It gives members equal numbers of partitions as far as their subscriptions allow, and moves a
+// partition only if the balance requires it. It runs on the broker's event loop, so it uses heaps to pick the member
+// and partition for each move; scanning all members or partitions would take quadratic time.
 
 import { Heap } from '../../../src/base/heap.ts'
 import { getOrCreate } from '../../../src/base/maps.ts'
 import { StringMap } from '../../../src/base/string-map.ts'
 import { subscriptionsOf, type Assignor, type AssignorMember, type SharedSubscription } from './assignor.ts'
 
-/** The partitions of one member. */
+/** The partitions assigned to one member. */
 interface Share {
-  /** The position of the member, which breaks ties. */
+  /** The member's index in the input, which is used to break ties. */
   readonly index: number
-  /** By topic id, in no order. */
+  /** The unsorted partitions of each topic, keyed by topic id. */
   readonly topics: Map<string, number[]>
   size: number
 }
 
-/** A share in a heap, with its size at the time when it was pushed. */
+/** A heap entry: a share and its size at the time it was pushed. */
 interface ShareLoad {
   readonly share: Share
   readonly size: number
 }
 
-/** Skipping a subscription in a heap costs about as much as collecting this many for a new heap. */
+/** Skipping one subscription in a heap costs about as much as adding this many subscriptions to a new heap. */
 const SKIP_COST = 8
 
 type SubscriptionsByTopic = ReadonlyMap<string, readonly SharedSubscription[]>
@@ -39,7 +39,7 @@ export const assignUniformly: Assignor = (members, partitionsOf) => {
   for (const [index, member] of members.entries()) keepPrevious(member, ofMember[index]!, shares[index]!, unassigned)
   assignRemaining(shares, ofTopic, unassigned)
   const subscriptions = [...new Set(ofMember)].filter(({ topicIds }) => topicIds.size > 0)
-  // A member that has given partitions away may now be able to take some from a member that had no taker before.
+  // Repeat, because a member that has given partitions away may now be able to take some from an overloaded member.
   for (let hasMoved = true; hasMoved; ) hasMoved = balance(shares, subscriptions, ofTopic)
   return new StringMap(
     members.map(({ id }, index) => [
@@ -70,7 +70,7 @@ function assignRemaining(
   unassigned: ReadonlyMap<string, ReadonlySet<number>>
 ): void {
   const receivers = new Receivers(shares)
-  // Topics with few subscribers come first: their partitions have the least choice.
+  // Assign topics with few subscribers first, because their partitions have the fewest possible owners.
   const topics = [...ofTopic]
     .filter(([topicId]) => unassigned.get(topicId)!.size > 0)
     .map(([topicId, subscriptions]) => ({
@@ -88,9 +88,9 @@ function assignRemaining(
 }
 
 /**
- * One round of moves, each from the largest share to the smallest one that can take one of its partitions and has at
- * least two fewer. The largest size only falls, so a share that has given receives nothing more in this round.
- * Returns whether anything moved.
+ * Runs one round of moves and returns true if any partition moved. Each move goes from the largest share to the
+ * smallest share that can take one of its partitions and has at least two fewer. The largest size only decreases, so a
+ * share that has given a partition away receives none for the rest of the round.
  */
 function balance(
   shares: readonly Share[],
@@ -116,7 +116,7 @@ function balance(
   return hasMoved
 }
 
-/** Finds the least loaded member of each subscription. It does not notice that a share has shrunk. */
+/** Finds the least loaded member of each subscription. Its heaps are not updated when a share shrinks. */
 class Receivers {
   readonly #shares: readonly Share[]
   readonly #heaps = new Map<SharedSubscription, Heap<ShareLoad>>()
@@ -156,7 +156,7 @@ interface ReceiverCandidate {
   readonly load: ShareLoad
 }
 
-/** Some of the subscriptions, ordered by their least loaded members. */
+/** A heap of subscriptions, ordered by the load of each subscription's least loaded member. */
 class Candidates {
   readonly #receivers: Receivers
   readonly #heap: Heap<ReceiverCandidate>
@@ -169,7 +169,9 @@ class Candidates {
     )
   }
 
-  /** Loads only grow, so an outdated entry needs an update only once it is on top. */
+  /**
+   * Returns the least loaded candidate. Loads only grow, so a stale entry is refreshed only when it reaches the top.
+   */
   best(): ReceiverCandidate | undefined {
     for (let { top } = this.#heap; top !== undefined; { top } = this.#heap) {
       if (top.load === this.#receivers.leastLoaded(top.subscription)) return top
@@ -191,7 +193,7 @@ class Candidates {
   }
 }
 
-/** The partitions that a share has of one topic, with their number at the time when they were pushed on a heap. */
+/** A heap entry: a share's partitions of one topic, and their count at the time the entry was pushed. */
 interface HeldTopic {
   readonly topicId: string
   readonly partitions: number[]
@@ -199,17 +201,18 @@ interface HeldTopic {
 }
 
 /**
- * A share that gives partitions away. It must not receive any while this is in use.
+ * A share that gives partitions away. The share must not receive partitions while its `Donor` is in use.
  *
- * Where subscriptions overlap widely, one of the least loaded members can take a partition, and a heap of takers for
- * each donor would cost donors times subscriptions. So a donor searches the heap of all subscriptions, and builds its
- * own only after it has skipped so many there that this is cheaper. Both heaps yield the same taker.
+ * When subscriptions overlap widely, one of the least loaded members can usually take a partition, and building a heap
+ * of takers for every donor would cost O(donors × subscriptions). A donor therefore searches the shared heap of all
+ * subscriptions, and builds its own heap only once skipping entries has become more expensive. Both heaps yield the
+ * same taker.
  */
 class Donor {
   readonly #share: Share
   readonly #ofTopic: SubscriptionsByTopic
   readonly #receivers: Receivers
-  /** All subscriptions. Shared by the donors of a round. */
+  /** The heap of all subscriptions, shared by all donors of a round. */
   readonly #everyone: Candidates
   /** The subscriptions that may still include one of the share's topics. */
   #takers: Candidates | undefined
@@ -227,7 +230,7 @@ class Donor {
     }
   }
 
-  /** Moves one partition if that improves the balance, and returns the share that got it. */
+  /** Moves one partition if that improves the balance, and returns the share that received it. */
   moveOne(): Share | undefined {
     const skipped: SharedSubscription[] = []
     const taker = this.#findTaker(skipped)
@@ -238,7 +241,10 @@ class Donor {
     return this.#receivers.give(taker, topicId, partitions.pop()!)
   }
 
-  /** Adds the subscriptions that it removes from the shared heap to `skipped`. */
+  /**
+   * Finds the least loaded subscription that can take a partition. Entries popped from the shared heap are added to
+   * `skipped`.
+   */
   #findTaker(skipped: SharedSubscription[]): SharedSubscription | undefined {
     for (;;) {
       const candidates = this.#skipsLeft > 0 ? this.#everyone : (this.#takers ??= this.#collectTakers())
@@ -259,7 +265,7 @@ class Donor {
     return new Candidates([...takers], this.#receivers)
   }
 
-  /** Giving from the topic of which it has most leaves every member with some partitions of each topic. */
+  /** Returns the common topic of which the donor has the most partitions, so that each topic stays spread evenly. */
   #largestTopicFor(taker: SharedSubscription): HeldTopic | undefined {
     const topics = getOrCreate(
       this.#topicsByTaker,
@@ -273,7 +279,7 @@ class Donor {
     return topics.top?.count === 0 ? undefined : topics.top
   }
 
-  /** Iterates over the smaller of the two sets of topics. */
+  /** Returns the donor's topics that the subscription includes, iterating over the smaller of the two sets. */
   #commonTopics({ topicIds }: SharedSubscription): HeldTopic[] {
     const held = this.#share.topics
     const common: HeldTopic[] = []

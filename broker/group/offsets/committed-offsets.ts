@@ -1,4 +1,4 @@
-// The offsets that the groups of one shard have committed.
+// The committed offsets of all groups in one shard.
 
 import { StringMap } from '../../../src/base/string-map.ts'
 import type { CommittedOffset, GroupRecord } from '../group-records.ts'
@@ -14,7 +14,7 @@ export interface StoredOffset {
 type ByPartition = Map<number, CommittedOffset>
 
 export class CommittedOffsets {
-  /** By group, topic and partition. */
+  /** The committed offsets, keyed by group id, topic name and partition. */
   readonly #groups = new StringMap<Map<string, ByPartition>>()
 
   get groups(): Iterable<string> {
@@ -46,7 +46,7 @@ export class CommittedOffsets {
     return this.#groups.get(group)?.get(topic)?.get(partition)
   }
 
-  /** The offsets of all groups for which `matches` is true. */
+  /** Returns the offsets, across all groups, that satisfy `matches`. */
   find(matches: (committed: CommittedOffset) => boolean): readonly OffsetRecord[] {
     const found: OffsetRecord[] = []
     for (const [group, topics] of this.#groups) {
@@ -59,7 +59,7 @@ export class CommittedOffsets {
     return found
   }
 
-  /** All that `group` has committed. */
+  /** Returns all committed offsets of `group`. */
   of(group: string): readonly StoredOffset[] {
     return [...(this.#groups.get(group) ?? [])].flatMap(([topic, partitions]) =>
       [...partitions].map(([partition, committed]) => ({ topic, partition, committed }))
@@ -67,7 +67,7 @@ export class CommittedOffsets {
   }
 }
 
-/** Deletes the offset for good. */
+/** Returns the tombstone that deletes a committed offset. */
 export function offsetTombstone(group: string, { partition, topic }: Omit<StoredOffset, 'committed'>): GroupRecord {
   return { kind: 'offset', group, topic, partition, value: null }
 }

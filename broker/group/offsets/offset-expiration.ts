@@ -1,5 +1,5 @@
-// Which committed offsets are too old to be kept. Those of a group with members stay as long as its members read the
-// topic (KAFKA-13636); otherwise the time runs from when the last member left, or from the commit if that was later.
+// Determines which committed offsets have expired. An offset never expires while a member subscribes to its topic
+// (KAFKA-13636). Otherwise the retention period starts when the last member left or at the commit, whichever is later.
 
 import type { Group } from '../group.ts'
 import type { StoredOffset } from './committed-offsets.ts'
@@ -16,7 +16,7 @@ export function expiredOffsets(
   }
 ): readonly StoredOffset[] {
   const hasMembers = group.state !== 'Empty' && group.state !== 'Dead'
-  // While members join, nobody knows yet what they will read.
+  // During a rebalance the subscriptions are not final, so nothing expires.
   if (hasMembers && group.state !== 'Stable') return []
   const subscribed = group.subscribedTopics()
   return offsets.filter(({ committed: { commitTimestamp, expireTimestamp }, topic }) => {

@@ -1,4 +1,4 @@
-// Groups.ResetOffsets: moves what a group has committed, or says where to it would be moved.
+// Resets the committed offsets of a group, or computes the new offsets for a dry run.
 
 import type { Access } from '../../../src/access/authorizer.ts'
 import { runAuthorized } from '../../../src/access/batch-authorization.ts'
@@ -9,12 +9,12 @@ import { topicByName, type MetadataImage } from '../../../src/metadata/image.ts'
 import type { GroupCoordinator } from '../group-coordinator.ts'
 import { NOT_A_MEMBER, type FetchedOffset, type MemberDescription } from '../requests.ts'
 
-/** Members named in an error. */
+/** The maximum number of members listed in an error message. */
 const NAMED_MAX = 5
-/** As in ListOffsetsPartition. */
+/** The special ListOffsets timestamps for the end and the start of a partition. */
 const END = -1
 const START = -2
-/** Each partition of the topic. */
+/** The partition number that selects every partition of a topic. */
 const ALL = -1
 
 export interface OffsetResetDependencies {
@@ -67,7 +67,7 @@ export async function resetOffsets(
 ): Promise<OffsetResetResult> {
   const { execute, group: groupId } = request
   const found = deps.groups.describe(groupId, principal)
-  // A group may begin with a reset: then its first members start there.
+  // The group does not need to exist. Resetting a new group sets the offsets at which its first members start.
   const members = found.ok ? found.value.members : []
   if (execute && members.length > 0) {
     const error = nonEmptyGroupError(groupId, members)
@@ -101,9 +101,9 @@ function nonEmptyGroupError(groupId: string, members: readonly MemberDescription
   const more = members.length > NAMED_MAX ? ` and ${members.length - NAMED_MAX} more` : ''
   return weirError(
     'NON_EMPTY_GROUP',
-    `group ${groupId} has ${members.length} members, which would go on from where ` +
-      `they are: ${names.join(', ')}${more}`,
-    'stop them first'
+    `cannot reset the offsets of group ${groupId} while it has ` +
+      `${members.length} active members: ${names.join(', ')}${more}`,
+    'stop the members of the group first'
   )
 }
 
@@ -163,15 +163,22 @@ function targetOffset(
   if (typeof shift === 'number') {
     return oldOffset >= 0
       ? oldOffset + shift
-      : fault('INVALID_REQUEST', `${topic}-${partition} has no committed offset to count from`, 'name a position')
+      : fault(
+          'INVALID_REQUEST',
+          `${topic}-${partition} has no committed offset to shift`,
+          'specify an offset or a timestamp instead'
+        )
   }
   if (timestamp === START) return start
   if (timestamp === END) return end
   if (typeof timestamp === 'number' && timestamp >= 0) return found < 0 ? end : found
-  return fault('INVALID_REQUEST', 'the request does not say where to', 'set timestamp, offset or shift')
+  return fault('INVALID_REQUEST', 'the request does not specify a target position', 'set timestamp, offset or shift')
 }
 
-/** `image` is the one that the plan was based on: a topic that was re-created since then gets no offsets. */
+/**
+ * Commits the planned offsets. `image` must be the one used for the plan, so that a topic re-created since then gets no
+ * offsets.
+ */
 async function applyReset(
   deps: OffsetResetDependencies,
   { groupId, image }: { readonly groupId: string; readonly image: MetadataImage },

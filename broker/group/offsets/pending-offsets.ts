@@ -1,5 +1,5 @@
-// Offsets that were committed in transactions which are still open. They count from the marker on, unless somebody has
-// committed another offset for the same partition meanwhile.
+// Offsets committed in transactions that are still open. They take effect at the commit marker, unless a later offset
+// for the same group and partition has taken effect in the meantime.
 
 import { StringMap } from '../../../src/base/string-map.ts'
 import type { GroupRecord } from '../group-records.ts'
@@ -12,17 +12,17 @@ interface PendingOffset {
 }
 
 export class PendingOffsets {
-  /** By group and partition, then by producer id. */
+  /** The pending offsets, keyed by group and partition, then by producer id. */
   readonly #byPartition = new StringMap<Map<number, PendingOffset>>()
   readonly #producers = new Map<number, StringMap<true>>()
 
-  /** The offsets that `group` has committed for the partition in open transactions. */
+  /** Returns the offsets that `group` has committed for the partition in open transactions. */
   get(group: string, topic: string, partition: number): readonly OffsetRecord[] {
     if (this.#byPartition.size === 0) return []
     return Array.from(this.#byPartition.get(keyOf({ group, topic, partition }))?.values() ?? [], ({ record }) => record)
   }
 
-  /** The offsets of all open transactions. */
+  /** The pending offsets of all open transactions. */
   get all(): readonly OffsetRecord[] {
     return [...this.#byPartition.values()].flatMap((byProducer) =>
       Array.from(byProducer.values(), ({ record }) => record)
@@ -37,7 +37,9 @@ export class PendingOffsets {
     this.#producers.set(producerId, keys.set(key, true))
   }
 
-  /** `record` counts: what was committed before it for the same partition does not any more. */
+  /**
+   * Discards the pending offsets that `record` supersedes: those for the same partition that are earlier in the log.
+   */
   replace(record: OffsetRecord, offset: number): void {
     if (this.#byPartition.size === 0) return
     const key = keyOf(record)
@@ -46,7 +48,7 @@ export class PendingOffsets {
     }
   }
 
-  /** Returns what the transaction has committed, in the order of the log, and forgets it. */
+  /** Removes the pending offsets of a producer's transaction and returns them in log order. */
   end(producerId: number): readonly PendingOffset[] {
     const ended = [...(this.#producers.get(producerId)?.keys() ?? [])].map((key) => {
       const pending = this.#byPartition.get(key)!.get(producerId)!

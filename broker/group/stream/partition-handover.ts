@@ -1,12 +1,12 @@
-// What one member of a group reads, between the coordinator, which assigns partitions, and the client, which has to
-// give one up before somebody else may have it.
+// Tracks the partitions that a stream member's client owns, and turns the coordinator's assignments into numbered steps
+// for the client. The client must confirm a revocation before the partition can go to another member.
 
 import { topicByName, type MetadataImage } from '../../../src/metadata/image.ts'
 import type { TopicPartitions } from '../group-records.ts'
 import type { MemberPartition } from './stream-messages.ts'
 
 export interface HandoverStep {
-  /** The client confirms with this number that it gave up `revoked`. */
+  /** The step number, which the client sends back to confirm that it has released the `revoked` partitions. */
   readonly number: number
   readonly revoked: readonly MemberPartition[]
   readonly assigned: readonly MemberPartition[]
@@ -14,22 +14,22 @@ export interface HandoverStep {
 
 interface OwnedPartition extends MemberPartition {
   readonly topicId: string
-  /** Number of the step that revoked it. */
+  /** The number of the step that revoked the partition, if any. */
   revokedIn: number | undefined
 }
 
 export class PartitionHandover {
-  /** Until the client has confirmed that it gave them up. By topic id and partition, as `#target`. */
+  /** The partitions that the client owns, including unconfirmed revocations. Keyed by topic id and partition. */
   readonly #owned = new Map<string, OwnedPartition>()
   #target: ReadonlyMap<string, OwnedPartition> = new Map()
   /**
-   * What the client reads although it was no member for a while: somebody else may have read it since. It is assigned
-   * anew once the client has given it up, from where the group is then.
+   * The partitions that the client kept consuming after it dropped out of the group. Another member may have consumed
+   * them since, so they are revoked before they can be assigned again at the group's committed offset.
    */
   readonly #lost = new Map<string, OwnedPartition>()
   #number = 0
 
-  /** The client still reads these partitions, from before it lost its stream. */
+  /** Registers the partitions that the client is still consuming from before it lost its previous stream. */
   resume(partitions: readonly MemberPartition[], image: MetadataImage): void {
     for (const { partition, topic, topicId: heldId = '' } of partitions) {
       const topicId = heldId === '' ? (topicByName(image, topic)?.id ?? '') : heldId
@@ -37,18 +37,18 @@ export class PartitionHandover {
     }
   }
 
-  /** The client was no member any more. */
+  /** Marks all owned partitions as lost, because the client had dropped out of the group. */
   loseAll(): void {
     for (const [key, one] of this.#owned) this.#lost.set(key, { ...one, revokedIn: undefined })
     this.#owned.clear()
   }
 
-  /** True until the client has confirmed that it gave up what `loseAll` took. */
+  /** True until the client has confirmed the revocation of all lost partitions. */
   get hasLost(): boolean {
     return this.#lost.size > 0
   }
 
-  /** The coordinator wants the client to read these, and no others. */
+  /** Sets the partitions that the coordinator has assigned to the member, replacing the previous assignment. */
   assign(partitions: readonly TopicPartitions[], image: MetadataImage): void {
     this.#target = new Map(
       partitions.flatMap((one) =>
@@ -61,13 +61,15 @@ export class PartitionHandover {
     )
   }
 
-  /** What the client has to be told. Undefined when it knows all; the first step is never undefined. */
+  /**
+   * Returns the next step to send to the client, or undefined if nothing changed. The first call always returns one.
+   */
   next(): HandoverStep | undefined {
     const revoked = [
       ...this.#lost.values(),
       ...[...this.#owned].flatMap(([key, one]) => (this.#target.has(key) ? [] : [one]))
     ].filter(({ revokedIn }) => revokedIn === undefined)
-    // A topic that this broker does not know yet has no name. The next heartbeat brings it again.
+    // Skip topics whose name is not in this broker's metadata yet. They are assigned after a later heartbeat.
     const assigned = [...this.#target].filter(
       ([key, { topic }]) => !this.#owned.has(key) && !this.#lost.has(key) && topic !== ''
     )
@@ -82,7 +84,7 @@ export class PartitionHandover {
     }
   }
 
-  /** The client has given up what step `number`, and those before it, revoked. */
+  /** Records that the client has released the partitions revoked by all steps up to and including `number`. */
   confirm(number: number): void {
     for (const partitions of [this.#owned, this.#lost]) {
       for (const [key, { revokedIn }] of partitions) {
@@ -92,8 +94,8 @@ export class PartitionHandover {
   }
 
   /**
-   * For each partition, the id of the topic in which the client owns it; undefined when it does not own it. During the
-   * handover from a deleted topic to a new one of the same name, the name alone refers to the deleted one.
+   * Returns the topic id under which the client owns each partition, or undefined for a partition it does not own.
+   * During the handover from a deleted topic to a re-created one, a name without an id refers to the deleted topic.
    */
   ownedTopicIds(partitions: readonly MemberPartition[]): readonly (string | undefined)[] {
     let byName: ReadonlyMap<string, string> | undefined

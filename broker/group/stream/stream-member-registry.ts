@@ -1,4 +1,4 @@
-// Tracks the group members that are connected to this broker, their group's coordinator, by a stream.
+// Tracks the stream members that are connected to this broker, which is the coordinator of their groups.
 
 import { refuse, refuseWith, type Result } from '../../../src/base/error-code.ts'
 import type { Principal } from '../../../src/base/principal.ts'
@@ -25,7 +25,7 @@ export class StreamMemberRegistry {
     this.#deps = deps
   }
 
-  /** Creates the member for a new stream and runs it inside `boundary`. An earlier member with the same id is fenced. */
+  /** Creates the member for a new stream and runs it inside `boundary`, fencing any member with the same id. */
   join(options: Omit<StreamMemberOptions, 'hasReconnected' | 'memberId'>, boundary: ErrorBoundary): StreamMember {
     const { caller, join } = options
     const memberId = join.memberId === '' ? this.#deps.random.id() : join.memberId
@@ -57,7 +57,11 @@ export class StreamMemberRegistry {
     if (error !== undefined) return refuseWith(error)
     return (
       this.#members.get(keyOf(groupId, memberId))?.commit(request, principal) ??
-      refuse('UNKNOWN_MEMBER_ID', `no client is connected as member ${memberId} of group ${groupId}`, 'join again')
+      refuse(
+        'UNKNOWN_MEMBER_ID',
+        `no client is connected as member ${memberId} of group ${groupId}`,
+        'rejoin the group'
+      )
     )
   }
 }

@@ -1,5 +1,5 @@
-// One member of a group that is connected by a stream. Sends heartbeats to the group coordinator on its behalf, and
-// tells the client what to read and what to give up.
+// A group member whose client is connected by a gRPC stream. The broker sends consumer protocol heartbeats to the
+// coordinator on the client's behalf, and pushes assignments and revocations to the client.
 
 import type { Access } from '../../../src/access/authorizer.ts'
 import { deferred, nextTurn, sleep } from '../../../src/base/async.ts'
@@ -37,19 +37,19 @@ import type {
 import { checkSessionTimeout, StreamSession } from './stream-session.ts'
 
 const REBALANCE_TIMEOUT_MS = 60_000
-/** How long a coordinator may take to begin its work, ms. Then the client is told, and can try again. */
+/** How long to wait for the coordinator to become available before the client receives a retriable error. */
 const COORDINATOR_TIMEOUT_MS = 30_000
 const RETRY_MS = 10
-/** A transaction that commits offsets ends within a few ms, or when its time is up. */
+/** The interval for polling offsets that are pending in a transaction, which usually completes within a few ms. */
 const UNSTABLE_RETRY_MS = 50
 const PARTITIONS_PER_STEP = 10_000
 const SORTED_TOPICS_MIN = 1_000
-/** More distinct names do not fit into the record of a member. */
+/** The maximum number of subscribed topics. More names would not fit in the member's record. */
 const TOPICS_MAX = 200_000
 const LOST = fault(
   'STALE_MEMBER_EPOCH',
-  'this client was no member for a while, and has not given up its partitions',
-  'another one may read them'
+  'this client dropped out of the group and has not released its partitions yet',
+  'another member may be consuming them'
 )
 
 export interface StreamMemberDependencies {
@@ -68,7 +68,7 @@ export interface StreamMemberOptions {
   readonly join: StreamJoinRequest
   readonly stream: MemberStream
   readonly caller: Pick<Caller, 'peer' | 'principal' | 'signal'>
-  /** True when the same member has joined by another stream. */
+  /** Returns true if the same member has rejoined on another stream. */
   hasReconnected(): boolean
 }
 
@@ -88,18 +88,18 @@ export class StreamMember {
   #session: StreamSession | undefined
   /** Set when the session has expired. */
   #expired: Fault | undefined
-  /** The stream is closed, and the member is kept until its session expires. */
+  /** True if the stream is closed but the member stays in the group until its session expires. */
   #isDetached = false
   #memberEpoch = JOIN_EPOCH
   #heartbeatIntervalMs = 0
-  /** The heartbeat that is being prepared, or has no answer yet. */
+  /** The heartbeat that is being prepared or is waiting for the coordinator's response. */
   #heartbeat: Promise<unknown> | undefined
-  /** Commits with a lower sequence have been superseded. */
+  /** The lowest acceptable commit sequence number. Commits with a lower one have been superseded. */
   #commitSequence: number
   #topics: readonly string[]
   #writeBlocked = false
   #state: 'joined' | 'leaving' | 'closed' = 'joined'
-  /** Resolved when there is something to do before the next regular heartbeat. */
+  /** Resolved to trigger a heartbeat before the regular interval has elapsed. */
   #wakeUp = deferred<void>()
 
   constructor(deps: StreamMemberDependencies, options: StreamMemberOptions) {
@@ -118,7 +118,7 @@ export class StreamMember {
     }
   }
 
-  // ---- events of the stream ---------------------------------------------------------------------------------
+  // ---- stream events ----------------------------------------------------------------------------------------
 
   confirm(number: number): void {
     this.#session?.renew()
@@ -143,8 +143,8 @@ export class StreamMember {
   }
 
   /**
-   * The stream is gone. The group itself notices when the client does not come back. One with an instance id may come
-   * back as another member, which has to find its place free.
+   * Called when the stream has closed. A dynamic member stays in the group, which removes it unless the client
+   * reconnects. A static member leaves temporarily, so that it can rejoin with a new member id.
    */
   onClose(): void {
     if (this.#state === 'joined' && this.#session?.isUnresponsive === true) {
@@ -156,14 +156,14 @@ export class StreamMember {
     this.#wakeUp.resolve()
   }
 
-  /** The same member has joined by another stream. */
+  /** Closes the stream because the same member has rejoined on another stream. */
   fence(): void {
-    this.#close(fault('FENCED_MEMBER_EPOCH', `member ${this.#options.memberId} has joined again by another stream`))
+    this.#close(fault('FENCED_MEMBER_EPOCH', `member ${this.#options.memberId} has rejoined on another stream`))
   }
 
   // ---- membership -------------------------------------------------------------------------------------------
 
-  /** Resolves when the membership is over. */
+  /** Joins the group and sends heartbeats. Resolves when the membership has ended and the stream is closed. */
   async run(): Promise<void> {
     const { sessionTimeoutMs } = this.#options.join
     if (sessionTimeoutMs !== undefined) {
@@ -191,7 +191,7 @@ export class StreamMember {
       this.#wakeUp.resolve()
     }
     const unwatch = this.#deps.groups.watchMember(group, memberId, wakeUp)
-    // The next heartbeat says whether it may still be a member.
+    // After an ACL change, send a heartbeat immediately to check that the member is still authorized.
     const unwatchAccess = this.#deps.access.watch(wakeUp)
     try {
       while (failure === undefined && this.#state === 'joined') {
@@ -213,12 +213,12 @@ export class StreamMember {
     return failure
   }
 
-  /** Only what the member reads: a late commit must not take back what the next reader has committed. */
+  /** Commits offsets only for partitions the member owns, so that a late commit cannot overwrite the next owner's. */
   async commit(
     { offsets, sequence, transaction }: MemberCommit,
     principal: Principal
   ): Promise<Result<readonly PartitionCommitResult[]>> {
-    // It may change the member's epoch, which the commit has to name.
+    // A heartbeat in progress may change the member epoch, which the commit must include.
     while (this.#heartbeat !== undefined) await this.#heartbeat
     if (sequence !== undefined && sequence < this.#commitSequence) {
       return refuse(
@@ -227,7 +227,7 @@ export class StreamMember {
         'commit the current offsets with a new sequence'
       )
     }
-    // Another user must not be able to block the commits of this member.
+    // Only the member's own principal advances the sequence, so that another user cannot block its commits.
     if (principal.name === this.#client.principal.name) this.#commitSequence = sequence ?? this.#commitSequence
     if (this.#handover.hasLost) return ok(offsets.map(({ partition, topic }) => ({ topic, partition, fault: LOST })))
     const {
@@ -254,7 +254,7 @@ export class StreamMember {
     return ok(
       offsets.map(({ partition, topic, topicId = '' }, index) => {
         const response = topicIds[index] === undefined ? undefined : committed.value[next++]!
-        // A client that sends no topic id would retry UNKNOWN_TOPIC_ID in vain.
+        // A client that sends no topic id would retry UNKNOWN_TOPIC_ID forever, so report the partition as unassigned.
         const isDeleted = topicId === '' && response?.fault?.code === ErrorCode.UNKNOWN_TOPIC_ID
         return response !== undefined && !isDeleted
           ? response
@@ -264,7 +264,7 @@ export class StreamMember {
               fault: fault(
                 'STALE_MEMBER_EPOCH',
                 `${topic.slice(0, 249)}-${partition} is not assigned to this member`,
-                'another one may read it'
+                'another member may be consuming it'
               )
             }
       })
@@ -272,12 +272,12 @@ export class StreamMember {
   }
 
   /**
-   * A member that the group still has goes on with what it reads. Any other one gives that up before the group has it
-   * again: if it lost this stream too, nobody could tell that its positions are out of date.
+   * Joins the group. If the group still has this member, the client keeps its partitions. Otherwise the client must
+   * release them before it rejoins, because if it lost this stream too, its stale positions could not be detected.
    */
   async #join(): Promise<Fault | undefined> {
     const { partitions: held, topics } = this.#options.join
-    // The coordinator sorts the names in one turn, which is fast if they are in order.
+    // Sort large subscriptions incrementally here. The coordinator sorts synchronously, which is fast on sorted input.
     if (topics.length > SORTED_TOPICS_MIN) {
       const sorted = sortedNames(topics, pacer(this.#deps.timers))
       this.#heartbeat = sorted
@@ -287,12 +287,12 @@ export class StreamMember {
     if (this.#topics.length > TOPICS_MAX) {
       return fault(
         'INVALID_REQUEST',
-        `${this.#topics.length} topics in a subscription: at most ${TOPICS_MAX}`,
-        'use topic_regex'
+        `too many topics in the subscription: ${this.#topics.length}, the limit is ${TOPICS_MAX}`,
+        'subscribe with topic_regex instead'
       )
     }
     if (held.length > PARTITIONS_PER_STEP && held.length > partitionCount(this.#deps.image())) {
-      // More than exist, so they are out of date. Revoking them all at once would hold the event loop.
+      // The client reports more partitions than exist, so they are stale. Revoke them in slices to avoid blocking.
       for (let at = 0; at < held.length && this.#state === 'joined'; at += PARTITIONS_PER_STEP) {
         this.#handover.resume(held.slice(at, at + PARTITIONS_PER_STEP), this.#deps.image())
         this.#handover.loseAll()
@@ -307,7 +307,7 @@ export class StreamMember {
     return this.#state === 'joined' ? this.#joinGroup([]) : undefined
   }
 
-  /** Resolves when the client has confirmed, or the membership has ended. */
+  /** Revokes the lost partitions. Resolves when the client has confirmed or the membership has ended. */
   async #revokeLost(): Promise<void> {
     await this.#sendAssignment()
     const { timers } = this.#deps
@@ -331,9 +331,9 @@ export class StreamMember {
     let hasResumed = false
     return this.#exchange(() => {
       const group = this.#deps.groups.describe(join.group, this.#client.principal)
-      // Whether it has the member is not known before it has read its log.
+      // Until the coordinator has loaded its log, it cannot tell whether the member still exists.
       if (!group.ok && group.fault.code !== ErrorCode.GROUP_ID_NOT_FOUND) return Promise.resolve(group)
-      // A broker that has just started knows no topics before.
+      // Resolve topic names only now, because a broker that has just started has no metadata until this point.
       if (!hasResumed) this.#handover.resume(held, this.#deps.image())
       hasResumed = true
       const known = group.ok ? group.value.members.find((member) => member.memberId === memberId) : undefined
@@ -396,7 +396,10 @@ export class StreamMember {
     )
   }
 
-  /** A large group is reassigned with a delay. Until then a member may have the assignment of another user. */
+  /**
+   * Returns true if the client may learn the topic's name. A large group is reassigned after a delay, during which a
+   * member may still have an assignment that was computed for another user.
+   */
   #isTopicVisible(topicId: string): boolean {
     const topic = this.#deps.image().topics.get(topicId)?.name
     return (
@@ -416,7 +419,7 @@ export class StreamMember {
     return undefined
   }
 
-  /** Waits for open transactions that commit some of them, and keeps the place of the member meanwhile. */
+  /** Fetches the committed offsets, waiting for open transactions that affect them and heartbeating in the meantime. */
   async #fetchStableOffsets(partitions: readonly MemberPartition[]): Promise<Result<readonly AssignedOffset[]>> {
     if (partitions.length === 0) return ok([])
     const { clock, groups, timers } = this.#deps
@@ -441,7 +444,7 @@ export class StreamMember {
     }
   }
 
-  /** Tries again while this broker is about to coordinate the group. */
+  /** Calls `send` if this broker is the group's coordinator, retrying while the coordinator is not available yet. */
   async #atCoordinator<T>(send: () => Promise<Result<T>>): Promise<Result<T>> {
     const { brokerId, clock, timers } = this.#deps
     const deadlineMs = clock.monotonicMs() + COORDINATOR_TIMEOUT_MS
@@ -459,12 +462,15 @@ export class StreamMember {
   #notCoordinatorFault(id: number): Fault {
     const address = this.#deps.image().brokers.get(id)?.address ?? ''
     return {
-      ...fault('NOT_COORDINATOR', `broker ${id} coordinates the group`, `join at ${address}`),
+      ...fault('NOT_COORDINATOR', `the coordinator of the group is broker ${id}`, `join the group at ${address}`),
       leader: { id, address, leaderEpoch: -1 }
     }
   }
 
-  /** A client that does not read its responses gets no more heartbeats, and so loses its place in time. */
+  /**
+   * Waits until the next heartbeat is due. Heartbeats pause while the client is not reading its stream, so that its
+   * session eventually expires.
+   */
   async #awaitNextHeartbeat(): Promise<void> {
     const { timers } = this.#deps
     do {

@@ -1,12 +1,12 @@
-// The session of a gRPC group member that sends heartbeats. It tells a client that has stopped responding, for example
-// because its event loop is blocked, from one that has exited: only the first keeps its partitions without a stream.
+// The session of a stream member whose client sends heartbeats. It distinguishes an unresponsive client, such as one
+// with a blocked event loop, from a client that has exited. Only the former keeps its partitions without a stream.
 
 import { fault, type Fault } from '../../../src/base/error-code.ts'
 import type { Clock, Timer, Timers } from '../../../src/ports.ts'
 
 const TIMEOUT_MS_MIN = 6_000
 const TIMEOUT_MS_MAX = 1_800_000
-/** Just below the time after which an unanswered HTTP/2 ping closes a connection, ms. */
+/** Slightly less than the time after which an unacknowledged HTTP/2 ping closes a connection. */
 const UNRESPONSIVE_MS = 9_000
 
 export interface StreamSessionDependencies {
@@ -18,12 +18,12 @@ export function checkSessionTimeout(timeoutMs: number): Fault | undefined {
   if (timeoutMs >= TIMEOUT_MS_MIN && timeoutMs <= TIMEOUT_MS_MAX) return undefined
   return fault(
     'INVALID_SESSION_TIMEOUT',
-    `session_timeout_ms=${timeoutMs}: expected ${TIMEOUT_MS_MIN} to ${TIMEOUT_MS_MAX}`
+    `invalid session_timeout_ms=${timeoutMs}: expected ${TIMEOUT_MS_MIN} to ${TIMEOUT_MS_MAX}`
   )
 }
 
 export class StreamSession {
-  /** The number of the latest heartbeat; 0 before the first. */
+  /** The number of the latest heartbeat, or 0 before the first one. */
   lastHeartbeat = 0
   readonly #deps: StreamSessionDependencies
   readonly #timeoutMs: number
@@ -39,7 +39,7 @@ export class StreamSession {
     this.#timer = this.#checkAfter(timeoutMs)
   }
 
-  /** True when the client has been silent for so long that a ping timeout may have closed its connection. */
+  /** True if the client has been silent for long enough that a ping timeout may have closed its connection. */
   get isUnresponsive(): boolean {
     return this.#silentMs >= UNRESPONSIVE_MS
   }
@@ -63,7 +63,11 @@ export class StreamSession {
       if (leftMs > 0) this.#timer = this.#checkAfter(leftMs)
       else {
         this.#onExpired(
-          fault('UNKNOWN_MEMBER_ID', `no heartbeat within session_timeout_ms=${this.#timeoutMs}`, 'join again')
+          fault(
+            'UNKNOWN_MEMBER_ID',
+            `session expired: no heartbeat within session_timeout_ms=${this.#timeoutMs}`,
+            'rejoin the group'
+          )
         )
       }
     })

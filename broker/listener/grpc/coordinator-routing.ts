@@ -1,5 +1,4 @@
-// Carries out a request about a group or a transaction on the broker that is its coordinator, whichever broker the
-// client asked.
+// Routes a group or transaction request to its coordinator, so that a client can send the request to any broker.
 
 import { backoffMs, sleep } from '../../../src/base/async.ts'
 import { ErrorCode, fault, ok, refuseWith, WeirError, weirError, type Result } from '../../../src/base/error-code.ts'
@@ -12,7 +11,7 @@ import { coordinatorPartition } from '../../coordinator/coordinator-location.ts'
 
 const RETRY_FIRST_MS = 5
 const RETRY_MAX_MS = 100
-/** Errors after which the coordinator is looked for again. */
+/** The errors after which the coordinator is looked up again and the call is retried. */
 const COORDINATOR_ERRORS: ReadonlySet<number> = new Set([
   ErrorCode.NOT_COORDINATOR,
   ErrorCode.COORDINATOR_NOT_AVAILABLE,
@@ -33,7 +32,7 @@ export interface CoordinatorRoutingDependencies {
 export interface CoordinatorCall<Req, Res> {
   readonly method: Method<Req, Res>
   readonly request: Req
-  /** Throws WeirError. */
+  /** Handles the request on this broker. Throws a WeirError if the request fails. */
   readonly local: () => Promise<Res>
 }
 
@@ -41,30 +40,38 @@ export class CoordinatorRouting {
   readonly #deps: CoordinatorRoutingDependencies
   readonly #topic: string
 
-  /** `topic`: where the coordinators keep their state. */
+  /** `topic` is the internal topic in which the coordinators store their state. */
   constructor(deps: CoordinatorRoutingDependencies, topic: string) {
     this.#deps = deps
     this.#topic = topic
   }
 
-  /** The coordinator of a group or a transactional id. Makes the topic when this is the first one. */
+  /** Returns the broker id of the coordinator of a group or transactional id. Creates the internal topic if needed. */
   async coordinatorOf(id: string): Promise<Result<number>> {
     await this.#deps.internalTopics.ensure(this.#topic)
     const leader = coordinatorPartition(this.#deps.image(), this.#topic, id)?.leader ?? -1
     if (leader >= 0) return ok(leader)
-    return refuseWith(fault('COORDINATOR_NOT_AVAILABLE', `${this.#topic} has no leader for ${id} now`, 'retry'))
+    return refuseWith(
+      fault(
+        'COORDINATOR_NOT_AVAILABLE',
+        `no coordinator is available for ${id}: its partition of ${this.#topic} has no leader`,
+        'retry'
+      )
+    )
   }
 
-  /** Every broker that coordinates some. */
+  /**
+   * Returns the ids of all brokers that lead a partition of the internal topic. Throws if a partition has no leader.
+   */
   coordinators(): readonly number[] {
     const topic = coordinatorTopic(this.#deps.image(), this.#topic)
     const leaders = new Set(topic?.partitions.map(({ leader }) => leader))
     if (!leaders.has(-1)) return [...leaders]
-    throw weirError('COORDINATOR_NOT_AVAILABLE', `partitions of ${this.#topic} have no leader now`, 'retry')
+    throw weirError('COORDINATOR_NOT_AVAILABLE', `some partitions of ${this.#topic} have no leader`, 'retry')
   }
 
   atCoordinator<Req, Res>(id: string, call: CoordinatorCall<Req, Res>, caller: Caller): Promise<Res> {
-    // Another broker has passed it on, and repeats it where that is needed.
+    // The broker that forwarded this request is responsible for retrying it.
     if (caller.forwarded !== undefined) return call.local()
     return this.retry(caller, async (callFor) => {
       const coordinator = await this.coordinatorOf(id)
@@ -81,7 +88,9 @@ export class CoordinatorRouting {
     return brokerId === this.#deps.brokerId ? local() : this.#deps.brokerCalls.call(brokerId, method, request, callFor)
   }
 
-  /** While coordinators change, repeats the call for as long as the caller waits. Each may be carried out twice. */
+  /**
+   * Retries `attempt` after coordinator errors until the caller's deadline. A request may therefore be executed twice.
+   */
   async retry<T>(caller: Caller, attempt: (callFor: CallFor) => Promise<T>): Promise<T> {
     const { clock, random, timers } = this.#deps
     const { principal, signal, timeoutMs } = caller

@@ -1,4 +1,4 @@
-// What people ask about a group: who reads what, how far behind, and why it was rebalanced.
+// Builds the gRPC description of a group: its members and their assignments, its lag, and its recent rebalances.
 
 import { valueOf, type Fault } from '../../../src/base/error-code.ts'
 import type { Clock } from '../../../src/ports.ts'
@@ -29,7 +29,7 @@ export const NO_DESCRIPTION: Omit<WireDescription, 'status' | 'listing'> = {
   rebalances: []
 }
 
-/** Throws WeirError when there is no such group here. */
+/** Throws a WeirError if the group does not exist on this broker. */
 export async function describeGroup(
   deps: GroupDescriptionDependencies,
   groupId: string,
@@ -84,7 +84,7 @@ interface PartitionProgress {
   readonly memberId: string
 }
 
-/** Of all partitions that are committed or assigned, by topic and number. */
+/** Returns the lag of every partition that is assigned or has a committed offset, sorted by topic and partition. */
 export async function lagsOf(
   deps: GroupDescriptionDependencies,
   committed: readonly FetchedOffset[],
@@ -117,7 +117,7 @@ function wireLag(progress: PartitionProgress, lag: PartitionLag | Fault, nowMs: 
     return { ...progress, status: statusOf(lag), logStartOffset: -1, highWatermark: -1, records: -1, behindMs: -1 }
   }
   const { highWatermark, logStartOffset, records, status, timestamp } = lag
-  // Clocks of producers may be ahead.
+  // Clamp to zero, because a producer's clock may be ahead of this broker's.
   const behindMs = records === 0 ? 0 : timestamp < 0 ? -1 : Math.max(nowMs - timestamp, 0)
   return { ...progress, status, logStartOffset, highWatermark, records, behindMs }
 }

@@ -32,7 +32,7 @@ export function serveJoinStream(
       } else if (member !== undefined && typeof heartbeat === 'number') {
         member.heartbeat(heartbeat)
       } else {
-        incoming.destroy('the first message must be `join`, every other one `confirm` or `heartbeat`')
+        incoming.destroy('expected `join` as the first message, followed only by `confirm` or `heartbeat`')
       }
     },
     drain: () => {

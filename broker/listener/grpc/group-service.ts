@@ -1,4 +1,4 @@
-// The Groups service: translates between gRPC messages and the group coordinator, on whichever broker that is.
+// The gRPC Groups service. It routes each request to the group's coordinator and translates the messages.
 
 import { valueOf, WeirError, weirError, type Fault } from '../../../src/base/error-code.ts'
 import type { Principal } from '../../../src/base/principal.ts'
@@ -23,7 +23,7 @@ import { serveJoinStream } from './group-join-stream.ts'
 import { serveResetOffsets, type GroupResetDependencies } from './group-reset.ts'
 import { CoordinatorRouting, type CoordinatorRoutingDependencies } from './coordinator-routing.ts'
 
-/** In one request. */
+/** The maximum number of groups in one request. */
 const GROUPS_MAX = 1_000
 const PARTITIONS_MAX = 10_000
 
@@ -104,12 +104,13 @@ export function groupService(deps: GroupServiceDependencies): readonly Handler[]
 }
 
 function checkCount(noun: string, items: readonly unknown[], max: number): void {
-  if (items.length > max) throw weirError('INVALID_REQUEST', `${items.length} ${noun}: expected at most ${max}`)
+  if (items.length > max)
+    throw weirError('INVALID_REQUEST', `too many ${noun} in one request: ${items.length}, the limit is ${max}`)
 }
 
 /**
- * One answer for each group; a refusal of one does not concern the others. A call that another broker has passed on is
- * about one group, and fails as a whole: that broker may try again.
+ * Returns one result per group; an error for one group does not affect the others. A forwarded call contains a single
+ * group and fails as a whole, so that the forwarding broker can retry it.
  */
 function mapGroups<T>(
   groups: readonly string[],

@@ -1,4 +1,5 @@
-// What brokers ask of each other for transactions: markers at the leaders of partitions, admission at coordinators.
+// The inter-broker calls for transactions: writing markers on partition leaders, and adding or verifying a partition on
+// the transaction coordinator.
 
 import { forEachYielding, noop } from '../../../src/base/async.ts'
 import type { Fault } from '../../../src/base/error-code.ts'
@@ -9,7 +10,7 @@ import { statusOf } from '../../../src/rpc/status-codec.ts'
 import { writeMarker, type MarkerDependencies } from '../../replica/write-marker.ts'
 import type { TransactionCoordinator } from '../../transaction/transaction-coordinator.ts'
 
-/** Subtracted from the caller's deadline, so that the answer arrives before it, ms. */
+/** The margin subtracted from the caller's timeout so that the response arrives before the deadline, in ms. */
 const MARGIN_MS = 50
 
 export interface TransactionLinkDependencies extends MarkerDependencies {
@@ -19,11 +20,12 @@ export interface TransactionLinkDependencies extends MarkerDependencies {
 export function transactionLinks(deps: TransactionLinkDependencies): readonly Handler[] {
   return [
     unary(methods.replica.writeMarkers, async ({ partitions }, { timeoutMs }) => {
-      // No marker waits for the replication of another: a late one could end the producer's next transaction.
+      // Do not wait for one marker to replicate before writing the next. A late marker could complete the producer's
+      // next transaction.
       const writes: Promise<Fault | undefined>[] = []
       await forEachYielding(deps.timers, partitions, 1, (marker) => {
         const write = writeMarker(deps, marker, Math.max(timeoutMs - MARGIN_MS, MARGIN_MS))
-        // A rejection is rethrown below.
+        // Avoid an unhandled rejection. The error is rethrown when the write is awaited below.
         write.catch(noop)
         writes.push(write)
       })

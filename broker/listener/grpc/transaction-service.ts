@@ -1,5 +1,4 @@
-// The Transactions service: translates between gRPC messages and the coordinator of transactions, on whichever broker
-// that is.
+// The gRPC Transactions service. It routes each request to the transaction coordinator and translates the messages.
 
 import { valueOf, WeirError, weirError, type Fault } from '../../../src/base/error-code.ts'
 import { NODE } from '../../../src/base/principal.ts'
@@ -22,7 +21,7 @@ import type { TransactionCoordinator } from '../../transaction/transaction-coord
 import { CoordinatorRouting, type CoordinatorRoutingDependencies } from './coordinator-routing.ts'
 
 const TIMEOUT_MS = 60_000
-/** In one request. */
+/** The maximum number of transactional ids in one request. */
 const IDS_MAX = 1_000
 
 export interface TransactionServiceDependencies extends CoordinatorRoutingDependencies, MarkerDependencies {
@@ -51,7 +50,12 @@ export function transactionService(deps: TransactionServiceDependencies): readon
       )
     }),
     unary(methods.transactions.endTransaction, ({ commit, transaction }, caller) => {
-      if (transaction === null) throw weirError('INVALID_REQUEST', 'no `transaction` to end', 'name it')
+      if (transaction === null)
+        throw weirError(
+          'INVALID_REQUEST',
+          'the request has no `transaction` field',
+          'specify the transaction to commit or abort'
+        )
       const { transactionalId, ...producer } = transaction
       const local = async () =>
         valueOf(
@@ -74,7 +78,10 @@ export function transactionService(deps: TransactionServiceDependencies): readon
     unary(methods.transactions.listTransactions, (_request, caller) => listTransactions(deps, routing, caller)),
     unary(methods.transactions.describeTransactions, async ({ transactionalIds }, caller) => {
       if (transactionalIds.length > IDS_MAX) {
-        throw weirError('INVALID_REQUEST', `${transactionalIds.length} ids: expected at most ${IDS_MAX}`)
+        throw weirError(
+          'INVALID_REQUEST',
+          `too many transactional ids in one request: ${transactionalIds.length}, the limit is ${IDS_MAX}`
+        )
       }
       checkRepeatedIds(transactionalIds)
       return { transactions: await Promise.all(transactionalIds.map((id) => describe(deps, routing, id, caller))) }
@@ -110,7 +117,9 @@ export function transactionService(deps: TransactionServiceDependencies): readon
   ]
 }
 
-/** Asks as this node, because ACLs may hide the transactional id from the caller. */
+/**
+ * Queries the coordinators with the node's own principal, because ACLs may hide the transactional id from the caller.
+ */
 async function isKnownToCoordinator(
   deps: TransactionServiceDependencies,
   routing: CoordinatorRouting,
@@ -130,7 +139,7 @@ async function isKnownToCoordinator(
 function expectedProducerOf({ producerEpoch, producerId }: InitProducerIdRequest) {
   if (producerId === undefined && producerEpoch === undefined) return undefined
   if (producerId !== undefined && producerEpoch !== undefined) return { producerId, producerEpoch }
-  throw weirError('INVALID_REQUEST', 'producer_id and producer_epoch go together', 'set both, or neither')
+  throw weirError('INVALID_REQUEST', 'only one of producer_id and producer_epoch is set', 'set both or neither')
 }
 
 async function listTransactions(
@@ -161,7 +170,7 @@ async function listTransactions(
   }
 }
 
-/** A refusal of one does not concern the others. */
+/** Describes one transactional id. An error is returned in the description, so that it does not fail the other ids. */
 async function describe(
   { transactions }: TransactionServiceDependencies,
   routing: CoordinatorRouting,
