@@ -40,7 +40,7 @@ export interface CommittedEntry {
   readonly data: Uint8Array
 }
 
-export interface Leadership {
+export interface LeaderAndTerm {
   /** The node id of the Raft leader, or -1 if it is unknown. */
   readonly leaderId: number
   readonly term: number
@@ -83,13 +83,13 @@ const COMMAND_BYTES_MAX = 7 * 1024 * 1024
  * result. A failover may lose the later entries, so each handler orders its records in a way that causes the command to
  * be resubmitted.
  */
-const DIVISIBLE: ReadonlySet<Command['kind']> = new Set([
+const SPLITTABLE_COMMANDS: ReadonlySet<Command['kind']> = new Set([
   'registerBroker',
   'fenceBroker',
   'unfenceBroker',
   'drainBroker',
   'resumeBroker',
-  'leaveFullBrokers',
+  'moveLeadersOffFullBrokers',
   'avoidDisconnections',
   'removeFencedPeers',
   'unregisterBroker'
@@ -101,7 +101,7 @@ const DIVISIBLE: ReadonlySet<Command['kind']> = new Set([
  */
 export class OutcomeUnknown extends WeirError {}
 
-interface Proposal {
+interface ProposedChange {
   readonly delta: MetadataDelta
   readonly next: MetadataImage
 }
@@ -110,12 +110,12 @@ interface Proposal {
 interface PendingCommand {
   readonly offset: number
   /** Set if this command proposed the entry at `offset`. Undefined if the command only waits for that entry. */
-  readonly proposal: Proposal | undefined
-  answer(): void
+  readonly proposal: ProposedChange | undefined
+  reply(): void
   fail(error: WeirError): void
 }
 
-type Role =
+type ControllerRole =
   | { readonly kind: 'standby' }
   /** This node is the Raft leader but has not applied its term's first entry, so its image may be incomplete. */
   | { readonly kind: 'taking-over' }
@@ -126,8 +126,8 @@ export class ActiveController {
   readonly #pending: Fifo<PendingCommand>
   /** The initial offset is 0 because Raft indexes start at 1. */
   #image: MetadataImage = { ...EMPTY_IMAGE, offset: 0 }
-  #role: Role = { kind: 'standby' }
-  #leadership: Leadership = { leaderId: -1, term: 0 }
+  #role: ControllerRole = { kind: 'standby' }
+  #leadership: LeaderAndTerm = { leaderId: -1, term: 0 }
   #commandsWithoutEffect = 0
 
   constructor(deps: ActiveControllerDependencies) {
@@ -142,7 +142,7 @@ export class ActiveController {
   get isActive(): boolean {
     return this.#role.kind === 'active'
   }
-  get leadership(): Leadership {
+  get leadership(): LeaderAndTerm {
     return this.#leadership
   }
   get pendingCommands(): number {
@@ -198,13 +198,13 @@ export class ActiveController {
     else role.speculative = proposal.next
     this.#deps.metrics.count('weir_controller_commands_total')
     return new Promise((resolve, reject) => {
-      const answer = () => {
+      const reply = () => {
         if (result.ok) resolve(result.value.reply)
         else reject(new WeirError(result.fault))
       }
       // Errors are deferred too, because they may be based on proposed entries that could still be lost.
-      if (role.speculative.offset === this.#image.offset) answer()
-      else this.#pending.push({ offset: role.speculative.offset, proposal, answer, fail: reject })
+      if (role.speculative.offset === this.#image.offset) reply()
+      else this.#pending.push({ offset: role.speculative.offset, proposal, reply, fail: reject })
     })
   }
 
@@ -241,12 +241,12 @@ export class ActiveController {
     command: C,
     requestId: string,
     result: CommandResult<ReplyOf<C['kind']>>
-  ): { readonly result: CommandResult<ReplyOf<C['kind']>>; readonly proposed: Result<Proposal | undefined> } {
+  ): { readonly result: CommandResult<ReplyOf<C['kind']>>; readonly proposed: Result<ProposedChange | undefined> } {
     if (!result.ok || result.value.records.length === 0) return { result, proposed: ok(undefined) }
     const proposed = this.#propose(role.speculative, withReplyRecord(result.value, command, requestId))
     const isTooLarge = !proposed.ok && proposed.fault.code === ErrorCode.INVALID_REQUEST
-    if (!isTooLarge || !DIVISIBLE.has(command.kind)) return { result, proposed }
-    const first = this.#propose(role.speculative, leadingRecords(this.#keepingAlive(result.value.records)))
+    if (!isTooLarge || !SPLITTABLE_COMMANDS.has(command.kind)) return { result, proposed }
+    const first = this.#propose(role.speculative, leadingRecords(this.#withKeepAlive(result.value.records)))
     if (!first.ok) return { result, proposed: first }
     role.speculative = first.value.next
     const rest = handle(role.speculative, command, this.#deps.keepAlive)
@@ -261,11 +261,11 @@ export class ActiveController {
     )
   }
 
-  #propose(speculative: MetadataImage, records: readonly MetadataRecord[]): Result<Proposal> {
+  #propose(speculative: MetadataImage, records: readonly MetadataRecord[]): Result<ProposedChange> {
     const delta = new MetadataDelta(speculative)
-    for (const record of this.#keepingAlive(records)) delta.replay(record)
+    for (const record of this.#withKeepAlive(records)) delta.replay(record)
     const next = delta.apply(speculative.offset + 1)
-    const data = joinRecords(this.#keepingAlive(encodeRecords(this.#keepingAlive(records))))
+    const data = joinRecords(this.#withKeepAlive(encodeRecords(this.#withKeepAlive(records))))
     if (data.length > COMMAND_BYTES_MAX) {
       return refuse(
         'INVALID_REQUEST',
@@ -276,7 +276,7 @@ export class ActiveController {
     return this.#deps.propose(data) ? ok({ delta, next }) : refuseWith(this.notController())
   }
 
-  *#keepingAlive<T>(records: readonly T[]): Iterable<T> {
+  *#withKeepAlive<T>(records: readonly T[]): Iterable<T> {
     for (const record of records) {
       this.#deps.keepAlive?.()
       yield record
@@ -286,13 +286,13 @@ export class ActiveController {
   // ---- calls from Raft ----------------------------------------------------------------------------------
 
   /** Called whenever the leader or term changes, before any entries of the new term are committed. */
-  leadershipChanged(leadership: Leadership): void {
+  leadershipChanged(leadership: LeaderAndTerm): void {
     const led = this.#role.kind !== 'standby'
     const leads = leadership.leaderId === this.#deps.nodeId
     const sameTerm = leadership.term === this.#leadership.term
     this.#leadership = leadership
     if (led && leads && sameTerm) return
-    if (led) this.#standDown()
+    if (led) this.#stepDown()
     if (leads) this.#role = { kind: 'taking-over' }
   }
 
@@ -309,11 +309,11 @@ export class ActiveController {
     const own = this.#ownProposal(entry)
     const delta = own?.delta ?? new MetadataDelta(this.#image)
     if (own === undefined) {
-      for (const record of this.#keepingAlive(splitRecords(entry.data))) delta.replay(decodeRecord(record))
+      for (const record of this.#withKeepAlive(splitRecords(entry.data))) delta.replay(decodeRecord(record))
     }
     this.#image = own?.next ?? delta.apply(entry.index)
     this.#deps.applied(entry.data, delta, this.#image)
-    this.#answerUpTo(entry.index)
+    this.#replyUpTo(entry.index)
     if (this.#role.kind === 'taking-over' && entry.term === this.#leadership.term) {
       this.#role = { kind: 'active', speculative: this.#image }
       this.#deps.logger.info('became the active controller', { term: entry.term, metadataOffset: entry.index })
@@ -322,7 +322,7 @@ export class ActiveController {
   }
 
   /** Returns the pending proposal for `entry` if this node proposed it, so that its image need not be recomputed. */
-  #ownProposal(entry: CommittedEntry): Proposal | undefined {
+  #ownProposal(entry: CommittedEntry): ProposedChange | undefined {
     const head = this.#pending.peek()
     if (this.#role.kind !== 'active' || head === undefined || head.offset !== entry.index) return undefined
     // The command is waiting for a no-op entry that Raft appended.
@@ -334,10 +334,10 @@ export class ActiveController {
     return head.proposal
   }
 
-  #answerUpTo(offset: number): void {
+  #replyUpTo(offset: number): void {
     for (let head = this.#pending.peek(); head !== undefined && head.offset <= offset; head = this.#pending.peek()) {
       this.#pending.shift()
-      head.answer()
+      head.reply()
     }
   }
 
@@ -345,10 +345,10 @@ export class ActiveController {
   close(): void {
     if (this.#role.kind === 'standby') return
     this.#leadership = { leaderId: -1, term: this.#leadership.term }
-    this.#standDown()
+    this.#stepDown()
   }
 
-  #standDown(): void {
+  #stepDown(): void {
     const wasActive = this.isActive
     this.#role = { kind: 'standby' }
     const error = new OutcomeUnknown(this.notController())
@@ -397,16 +397,16 @@ function replayedReply<K extends Command['kind']>(
   command: Command & { readonly kind: K },
   requestId: string
 ): CommandResult<ReplyOf<K>> | undefined {
-  const answered = requestId === '' ? undefined : image.requests.get(requestId)
-  if (answered === undefined) return undefined
-  if (answered.command !== command.kind) {
+  const completed = requestId === '' ? undefined : image.requests.get(requestId)
+  if (completed === undefined) return undefined
+  if (completed.command !== command.kind) {
     return refuse(
       'INVALID_REQUEST',
-      `request id ${requestId} was already used for ${answered.command} and cannot be reused for ${command.kind}`,
+      `request id ${requestId} was already used for ${completed.command} and cannot be reused for ${command.kind}`,
       'use a new id for each request'
     )
   }
-  return ok({ reply: (JSON.parse(answered.reply) ?? undefined) as ReplyOf<K>, records: [] })
+  return ok({ reply: (JSON.parse(completed.reply) ?? undefined) as ReplyOf<K>, records: [] })
 }
 
 /** Returns the records of a decision, followed by a record that stores the reply for retries of the request. */

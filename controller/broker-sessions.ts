@@ -42,10 +42,10 @@ export interface BrokerStorage {
 }
 
 /** The same limit that brokers apply. The ranges are scanned periodically and listed in every DescribeCluster. */
-const DAMAGED_RANGES_MAX = 100
+const CORRUPT_RANGES_MAX = 100
 const UNKNOWN_STORAGE: BrokerStorage = { full: false, replicasMax: 0, failedReplicas: 0, damaged: [] }
 
-interface Session {
+interface BrokerSession {
   readonly brokerId: number
   readonly brokerEpoch: number
   lastContactMs: number
@@ -67,7 +67,7 @@ interface Session {
   disconnectedPeers: readonly number[]
 }
 
-interface Waiter {
+interface OffsetWaiter {
   readonly brokers: Set<number>
   readonly offset: number
   done(): void
@@ -75,8 +75,8 @@ interface Waiter {
 
 export class BrokerSessions {
   readonly #deps: SessionsDependencies
-  readonly #sessions = new Map<number, Session>()
-  readonly #waiters = new Set<Waiter>()
+  readonly #sessions = new Map<number, BrokerSession>()
+  readonly #waiters = new Set<OffsetWaiter>()
   /** Timers that re-check a suspected broker after the grace period. */
   readonly #scheduledChecks = new Set<Timer>()
   #timer: Timer | undefined
@@ -90,14 +90,14 @@ export class BrokerSessions {
   }
 
   /** Called when this controller becomes active. */
-  begin(): void {
+  start(): void {
     this.#running = true
     this.#ignoreHintsUntilMs = -1
     this.#schedule()
   }
 
   /** Called when this controller stops being active. Discards all sessions. */
-  end(): void {
+  stop(): void {
     this.#running = false
     if (this.#timer !== undefined) this.#deps.timers.cancel(this.#timer)
     this.#timer = undefined
@@ -114,7 +114,7 @@ export class BrokerSessions {
    * Creates a session for a registration unless one exists. The broker may be fenced. Does nothing while this
    * controller is not active, because the session would be stale by the next `start`.
    */
-  started(brokerId: number, brokerEpoch: number): void {
+  ensureSession(brokerId: number, brokerEpoch: number): void {
     if (!this.#running || this.#sessions.get(brokerId)?.brokerEpoch === brokerEpoch) return
     this.#sessions.set(brokerId, {
       brokerId,
@@ -132,7 +132,7 @@ export class BrokerSessions {
   }
 
   /** Removes the session of a broker that was unregistered. */
-  ended(brokerId: number): void {
+  removeSession(brokerId: number): void {
     this.#sessions.delete(brokerId)
     this.#checkWaiters()
   }
@@ -176,7 +176,7 @@ export class BrokerSessions {
     const session = this.#current(brokerId, brokerEpoch)
     if (session === undefined) return
     const { damaged, failedReplicas, full, replicasMax } = storage
-    session.storage = { full, replicasMax, failedReplicas, damaged: damaged.slice(0, DAMAGED_RANGES_MAX) }
+    session.storage = { full, replicasMax, failedReplicas, damaged: damaged.slice(0, CORRUPT_RANGES_MAX) }
     if (storage.full) session.lastFullMs = this.#nowMs()
     session.fullSinceMs = storage.full ? (session.fullSinceMs ?? this.#nowMs()) : undefined
   }
@@ -232,7 +232,7 @@ export class BrokerSessions {
       .map(({ brokerId }) => brokerId)
   }
   /** True if the broker was in contact within the session timeout. Creating a session counts as contact. */
-  isHeard(brokerId: number): boolean {
+  hasRecentContact(brokerId: number): boolean {
     const session = this.#sessions.get(brokerId)
     return session !== undefined && this.#nowMs() - session.lastContactMs < this.#deps.sessionTimeoutMs
   }
@@ -247,9 +247,9 @@ export class BrokerSessions {
   }
 
   /** Resolves when each of `brokers` has applied `offset`, been fenced or lost its session, or after `timeoutMs`. */
-  whenAt(offset: number, brokers: Iterable<number>, timeoutMs: number): Promise<void> {
+  waitForOffset(offset: number, brokers: Iterable<number>, timeoutMs: number): Promise<void> {
     return new Promise((resolve) => {
-      const waiter: Waiter = {
+      const waiter: OffsetWaiter = {
         brokers: new Set(brokers),
         offset,
         done: () => {
@@ -281,19 +281,19 @@ export class BrokerSessions {
 
   // ---- failure detection --------------------------------------------------------------------------------
 
-  #current(brokerId: number, brokerEpoch: number): Session | undefined {
+  #current(brokerId: number, brokerEpoch: number): BrokerSession | undefined {
     const session = this.#sessions.get(brokerId)
     return session?.brokerEpoch === brokerEpoch ? session : undefined
   }
 
   /** Re-checks the broker after the grace period, which gives the same incarnation time to reconnect. */
-  #scheduleCheck(session: Session, reason: string): void {
+  #scheduleCheck(session: BrokerSession, reason: string): void {
     if (!this.#deps.hints) return
-    const heardMs = session.lastContactMs
+    const lastContactMs = session.lastContactMs
     const timer = this.#deps.timers.after(this.#deps.graceMs, () => {
       this.#scheduledChecks.delete(timer)
-      const stillThere = this.#sessions.get(session.brokerId) === session
-      if (!stillThere || session.streams > 0 || session.lastContactMs > heardMs) return
+      const isCurrent = this.#sessions.get(session.brokerId) === session
+      if (!isCurrent || session.streams > 0 || session.lastContactMs > lastContactMs) return
       const nowMs = this.#nowMs()
       // If the periodic session check is overdue, this process has stalled. Let that check run first.
       if (nowMs >= this.#ignoreHintsUntilMs && nowMs - this.#dueMs <= TICK_MS) this.#expire(session, reason)
@@ -323,7 +323,7 @@ export class BrokerSessions {
     for (const session of this.#sessions.values()) this.#checkSession(session, nowMs)
   }
 
-  #checkSession(session: Session, nowMs: number): void {
+  #checkSession(session: BrokerSession, nowMs: number): void {
     const { sessionTimeoutMs } = this.#deps
     if (nowMs - session.lastContactMs >= sessionTimeoutMs) {
       this.#expire(session, 'session timeout')
@@ -340,11 +340,11 @@ export class BrokerSessions {
     }
   }
 
-  #isSilent({ lastContactMs }: Session): boolean {
+  #isSilent({ lastContactMs }: BrokerSession): boolean {
     return this.#nowMs() - lastContactMs >= this.#deps.sessionTimeoutMs / 3
   }
 
-  #expire(session: Session, reason: string): void {
+  #expire(session: BrokerSession, reason: string): void {
     this.#deps.expire(session.brokerId, session.brokerEpoch, reason)
   }
 

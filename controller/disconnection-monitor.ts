@@ -35,15 +35,15 @@ export class DisconnectionMonitor {
   }
 
   /** Called when this controller becomes active. */
-  begin(): void {
+  start(): void {
     this.#timer = this.#deps.boundary.after(CHECK_MS, () => {
-      this.begin()
+      this.start()
       this.#check()
     })
   }
 
   /** Called when this controller stops being active. */
-  end(): void {
+  stop(): void {
     if (this.#timer !== undefined) this.#deps.boundary.cancel(this.#timer)
     this.#checks = 0
     this.#handled = undefined

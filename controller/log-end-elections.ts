@@ -8,7 +8,7 @@ import type { ReportLogEndsRequest } from '../src/rpc/messages.ts'
 import type { ActiveController } from './active-controller.ts'
 import type { ReportedLogEnd } from './state/recovered-metadata.ts'
 
-interface Reported {
+interface PartitionReports {
   readonly topicId: string
   readonly partition: number
   readonly ends: Map<number, ReportedLogEnd>
@@ -17,7 +17,7 @@ interface Reported {
 export class LogEndElections {
   readonly #controller: ActiveController
   readonly #logger: Logger
-  readonly #reported = new Map<string, Reported>()
+  readonly #reported = new Map<string, PartitionReports>()
 
   constructor(controller: ActiveController, logger: Logger) {
     this.#controller = controller
@@ -26,9 +26,9 @@ export class LogEndElections {
 
   /** Records a broker's report and elects leaders where possible. Rejects as `ActiveController.submit` does. */
   async report({ brokerId, brokerEpoch, logEnds }: ReportLogEndsRequest): Promise<void> {
-    const changed = new Map<string, Reported>()
+    const changed = new Map<string, PartitionReports>()
     for (const { topicId, partition, ...end } of logEnds) {
-      if (!this.#waitsFor(brokerId, topicId, partition)) continue
+      if (!this.#awaitsReport(brokerId, topicId, partition)) continue
       const key = `${topicId}/${partition}`
       const reported = this.#reported.get(key) ?? { topicId, partition, ends: new Map<number, ReportedLogEnd>() }
       reported.ends.set(brokerId, { ...end, brokerEpoch })
@@ -38,11 +38,11 @@ export class LogEndElections {
     const partitions = await this.#controller.submit({ kind: 'electNewestLogs', partitions: [...changed.values()] })
     if (partitions > 0) this.#logger.info('elected the most up-to-date replicas as leaders', { partitions })
     for (const [key, { topicId, partition }] of changed) {
-      if (!this.#waitsFor(brokerId, topicId, partition)) this.#reported.delete(key)
+      if (!this.#awaitsReport(brokerId, topicId, partition)) this.#reported.delete(key)
     }
   }
 
-  #waitsFor(brokerId: number, topicId: string, partition: number): boolean {
+  #awaitsReport(brokerId: number, topicId: string, partition: number): boolean {
     const image = partitionOf(this.#controller.image, topicId, partition)
     return image !== undefined && awaitsLogEnds(image) && image.replicas.includes(brokerId)
   }

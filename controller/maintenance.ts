@@ -79,15 +79,15 @@ export class Maintenance {
       disconnected: () => this.#disconnections.current().keys(),
       fullFor: (ms) => this.sessions.fullFor(ms),
       fullWithin: (ms) => this.sessions.fullWithin(ms),
-      leaveFullBrokers: (full, notTo) => {
-        submit({ kind: 'leaveFullBrokers', full, notTo })
+      moveLeadersOffFullBrokers: (full, excluded) => {
+        submit({ kind: 'moveLeadersOffFullBrokers', full, excluded })
       },
-      damaged: () =>
+      corruptReplicas: () =>
         [...deps.controller().image.brokers.keys()].flatMap((brokerId) =>
           this.sessions.damaged(brokerId).map((range) => ({ brokerId, ...range }))
         ),
-      leaveDamagedReplicas: (damaged) => {
-        submit({ kind: 'leaveDamagedReplicas', damaged })
+      moveLeadersOffCorruptReplicas: (damaged) => {
+        submit({ kind: 'moveLeadersOffCorruptReplicas', corrupt: damaged })
       },
       rebalance: (brokers, max) => {
         submit({ kind: 'rebalanceLeaders', brokers, max })
@@ -96,15 +96,15 @@ export class Maintenance {
   }
 
   /** Called when this controller becomes active. */
-  begin(): void {
+  start(): void {
     const { image } = this.#deps.controller()
     this.#deps.metrics.gauge('weir_controller_active', 1)
-    this.sessions.begin()
-    this.#rebalancer.begin()
-    this.#disconnections.begin()
+    this.sessions.start()
+    this.#rebalancer.start()
+    this.#disconnections.start()
     this.#isrCleanup.scheduleExcept([])
     for (const { id, epoch, fenced } of image.brokers.values()) {
-      this.sessions.started(id, epoch)
+      this.sessions.ensureSession(id, epoch)
       if (!fenced) continue
       // The previous controller may have committed only some of the entries that fence or unfence this broker.
       this.#boundary.spawn(this.#submit({ kind: 'fenceBroker', brokerId: id, brokerEpoch: epoch, responsive: [] }))
@@ -114,11 +114,11 @@ export class Maintenance {
   }
 
   /** Called when this controller stops being active. */
-  end(): void {
+  stop(): void {
     this.#deps.metrics.gauge('weir_controller_active', 0)
-    this.sessions.end()
-    this.#rebalancer.end()
-    this.#disconnections.end()
+    this.sessions.stop()
+    this.#rebalancer.stop()
+    this.#disconnections.stop()
   }
 
   /** Keeps sessions in step with broker registrations. Called for each committed entry on the active controller. */
@@ -126,11 +126,11 @@ export class Maintenance {
     for (const id of delta.changedBrokers) {
       const broker = this.#deps.controller().image.brokers.get(id)
       if (broker === undefined) {
-        this.sessions.ended(id)
+        this.sessions.removeSession(id)
         this.#isrCleanup.forget(id)
         continue
       }
-      this.sessions.started(id, broker.epoch)
+      this.sessions.ensureSession(id, broker.epoch)
       if (broker.fenced) this.sessions.fenced(id)
     }
   }

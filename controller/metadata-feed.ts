@@ -45,19 +45,19 @@ export const FEED_LIMITS: FeedLimits = {
   batchBytes: 1024 * 1024
 }
 
-interface Entry {
+interface FeedEntry {
   readonly offset: number
   readonly records: readonly Uint8Array[]
   readonly bytes: number
 }
 
 /** A placeholder for an evicted entry, which lets the entry's records be garbage-collected immediately. */
-const DROPPED: Entry = { offset: -1, records: [], bytes: 0 }
+const DROPPED: FeedEntry = { offset: -1, records: [], bytes: 0 }
 
 export class MetadataFeed {
   readonly #limits: FeedLimits
   /** Entries with consecutive offsets. The slots before `#from` are evicted and are removed from the array lazily. */
-  #entries: Entry[] = []
+  #entries: FeedEntry[] = []
   #from = 0
   #bytes = 0
   #end: number

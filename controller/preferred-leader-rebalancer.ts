@@ -3,7 +3,7 @@
 
 import type { MetadataImage } from '../src/metadata/image.ts'
 import type { Clock, Timer, Timers } from '../src/ports.ts'
-import type { DamagedReplica } from './state/corrupt-replicas.ts'
+import type { CorruptReplica } from './state/corrupt-replicas.ts'
 
 /** The maximum number of leader changes per command. Any remaining partitions are handled by the next check. */
 const MOVES_MAX = 500
@@ -30,9 +30,9 @@ export interface RebalancerDependencies {
   disconnected(): Iterable<number>
   rebalance(brokers: readonly number[], max: number): void
   /** Moves leadership away from the brokers in `full`, to brokers that are not in `excluded`. */
-  leaveFullBrokers(full: readonly number[], notTo: readonly number[]): void
-  damaged(): readonly (DamagedReplica & { readonly noGoodCopy: boolean })[]
-  leaveDamagedReplicas(damaged: readonly DamagedReplica[]): void
+  moveLeadersOffFullBrokers(full: readonly number[], excluded: readonly number[]): void
+  corruptReplicas(): readonly (CorruptReplica & { readonly noGoodCopy: boolean })[]
+  moveLeadersOffCorruptReplicas(corrupt: readonly CorruptReplica[]): void
 }
 
 export class PreferredLeaderRebalancer {
@@ -49,13 +49,13 @@ export class PreferredLeaderRebalancer {
   }
 
   /** Called when this controller becomes active. */
-  begin(): void {
+  start(): void {
     if (this.#deps.delayMs > 0) this.#schedule()
     this.#scheduleFullCheck()
   }
 
   /** Called when this controller stops being active. */
-  end(): void {
+  stop(): void {
     if (this.#timer !== undefined) this.#deps.timers.cancel(this.#timer)
     if (this.#fullTimer !== undefined) this.#deps.timers.cancel(this.#fullTimer)
     this.#timer = undefined
@@ -67,9 +67,9 @@ export class PreferredLeaderRebalancer {
     this.#fullTimer = this.#deps.timers.after(FULL_CHECK_MS, () => {
       this.#scheduleFullCheck()
       const full = this.#deps.fullFor(FULL_MS)
-      if (full.length > 0) this.#deps.leaveFullBrokers(full, this.#deps.fullWithin(SPACE_MS))
-      const damaged = this.#deps.damaged()
-      if (damaged.length > 0) this.#deps.leaveDamagedReplicas(damaged)
+      if (full.length > 0) this.#deps.moveLeadersOffFullBrokers(full, this.#deps.fullWithin(SPACE_MS))
+      const corrupt = this.#deps.corruptReplicas()
+      if (corrupt.length > 0) this.#deps.moveLeadersOffCorruptReplicas(corrupt)
     })
   }
 
@@ -85,7 +85,7 @@ export class PreferredLeaderRebalancer {
     const ready: number[] = []
     const image = this.#deps.image()
     // Ignore corruption that affects all replicas. It may persist for a long time, and no other leader would be better.
-    const repairing = this.#deps.damaged().filter(({ noGoodCopy }) => !noGoodCopy)
+    const repairing = this.#deps.corruptReplicas().filter(({ noGoodCopy }) => !noGoodCopy)
     const unfit = new Set([
       ...this.#deps.fullFor(0),
       ...this.#deps.disconnected(),

@@ -14,7 +14,7 @@ import { RECOVERY_GAP } from '../src/metadata/recovered-partition.ts'
 import { decodeSnapshot, encodeSnapshot } from '../src/metadata/snapshot.ts'
 import { recoveredImage } from './state/recovered-metadata.ts'
 import { identityPathIn } from './store/directory-identity.ts'
-import type { Loaded } from './store/load-store.ts'
+import type { LoadedStore } from './store/load-store.ts'
 import type { RaftStoreOptions } from './store/open-store.ts'
 import { RaftStore } from './store/raft-store.ts'
 
@@ -68,7 +68,7 @@ export async function recoverQuorum(
 }
 
 /** Applies all entries, including those after the saved commit index, because they may have been committed too. */
-function imageOf({ snapshot, entries }: Loaded): MetadataImage {
+function imageOf({ snapshot, entries }: LoadedStore): MetadataImage {
   let image = snapshot === undefined ? EMPTY_IMAGE : decodeSnapshot(snapshot.data, snapshot.index)
   for (const { index, data } of entries) {
     if (index <= image.offset) continue

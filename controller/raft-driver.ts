@@ -5,9 +5,9 @@
 import { deferred, withTimeout, type Deferred } from '../src/base/async.ts'
 import { weirError } from '../src/base/error-code.ts'
 import type { Logger, Metrics, Random, Timers } from '../src/ports.ts'
-import type { CommittedEntry, Leadership } from './active-controller.ts'
+import type { CommittedEntry, LeaderAndTerm } from './active-controller.ts'
 import { HEARTBEAT_TICKS, RaftTicker } from './raft-ticker.ts'
-import { isOfLeader, RaftNode } from './raft/node.ts'
+import { isFromLeader, RaftNode } from './raft/node.ts'
 import type { Message, Ready, Snapshot, SnapshotMeta } from './raft/types.ts'
 import type { RaftStore } from './store/raft-store.ts'
 
@@ -42,7 +42,7 @@ export interface RaftDriverDependencies {
 
 /** The state machine that applies the Raft log. */
 export interface StateMachine {
-  leadershipChanged(leadership: Leadership): void
+  leadershipChanged(leadership: LeaderAndTerm): void
   committed(entries: readonly CommittedEntry[]): void
   takeSnapshot(): { readonly index: number; readonly data: Uint8Array }
   restore(index: number, data: Uint8Array): void
@@ -57,7 +57,7 @@ export class RaftDriver {
   readonly #reads = new Map<number, Deferred<void>>()
   #lastRead = 0
   #nonVotingTicks = 0
-  #leadership: Leadership = { leaderId: -1, term: 0 }
+  #leadership: LeaderAndTerm = { leaderId: -1, term: 0 }
   #applied: SnapshotMeta = { index: 0, term: 0 }
   #bytesSinceSnapshot = 0
   #snapshotIndex: number
@@ -139,11 +139,11 @@ export class RaftDriver {
   readBarrier(): Promise<void> {
     const context = ++this.#lastRead
     const full = this.#closed || this.#reads.size >= PENDING_READS_MAX
-    if (full || !this.#orDie(() => this.#node.readIndex(context))) return Promise.reject(notLeading())
+    if (full || !this.#orDie(() => this.#node.readIndex(context))) return Promise.reject(notLeaderError())
     const read = deferred<void>()
     this.#reads.set(context, read)
     this.#schedule()
-    return withTimeout(this.#deps.timers, read.promise, READ_TIMEOUT_MS, notLeading).finally(() => {
+    return withTimeout(this.#deps.timers, read.promise, READ_TIMEOUT_MS, notLeaderError).finally(() => {
       this.#reads.delete(context)
     })
   }
@@ -170,7 +170,7 @@ export class RaftDriver {
         node.campaign()
       })
     }
-    const fromLeader = messages.some(({ kind, term }) => isOfLeader(kind) && term === node.term)
+    const fromLeader = messages.some(({ kind, term }) => isFromLeader(kind) && term === node.term)
     // Do not postpone ticks on a deposed leader: if its write is blocked, it needs a tick to step down.
     this.#ticker.changed(fromLeader && this.#leadership.leaderId !== this.#deps.nodeId)
     this.#schedule()
@@ -212,11 +212,11 @@ export class RaftDriver {
   #stop(): void {
     this.#closed = true
     this.#ticker.stop()
-    this.#refuseReads()
+    this.#rejectReads()
   }
 
-  #refuseReads(): void {
-    for (const read of this.#reads.values()) read.reject(notLeading())
+  #rejectReads(): void {
+    for (const read of this.#reads.values()) read.reject(notLeaderError())
     this.#reads.clear()
   }
 
@@ -246,7 +246,7 @@ export class RaftDriver {
 
   #tick(): void {
     this.#node.tick()
-    this.#standDownWhileWriting()
+    this.#stepDownWhileWriting()
     this.#logWhyNonVoting()
     this.#schedule()
   }
@@ -338,21 +338,21 @@ export class RaftDriver {
     this.#deps.metrics.gauge('weir_raft_term', ready.term)
     this.#deps.logger.info('Raft role changed', { role: ready.role, term: ready.term, leaderId })
     this.#stateMachine.leadershipChanged(this.#leadership)
-    if (leaderId !== this.#deps.nodeId) this.#refuseReads()
+    if (leaderId !== this.#deps.nodeId) this.#rejectReads()
   }
 
   /**
    * Reports the loss of leadership to the state machine without waiting for the current write, which can block for a
    * long time on a full disk. Another controller may be the leader by now, and brokers must be redirected to it.
    */
-  #standDownWhileWriting(): void {
+  #stepDownWhileWriting(): void {
     const { leaderId, term } = this.#leadership
     const { role, term: now } = this.#node
     if (!this.#running || leaderId !== this.#deps.nodeId || (role === 'leader' && term === now)) return
     this.#leadership = { leaderId: -1, term }
     this.#deps.logger.info('Raft role changed', { role, term, leaderId: -1 })
     this.#stateMachine.leadershipChanged(this.#leadership)
-    this.#refuseReads()
+    this.#rejectReads()
   }
 
   #apply(ready: Ready): void {
@@ -394,7 +394,7 @@ export class RaftDriver {
   }
 }
 
-function notLeading() {
+function notLeaderError() {
   return weirError(
     'NOT_CONTROLLER',
     'this controller could not confirm that it is the active controller',

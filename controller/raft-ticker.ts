@@ -3,7 +3,7 @@
 
 import type { Timer, Timers } from '../src/ports.ts'
 import type { RaftNode } from './raft/node.ts'
-import type { Role } from './raft/types.ts'
+import type { RaftRole } from './raft/types.ts'
 
 /** The number of ticks per heartbeat interval. */
 export const HEARTBEAT_TICKS = 3
@@ -11,7 +11,7 @@ export const HEARTBEAT_TICKS = 3
 export interface RaftTickerDependencies {
   readonly timers: Timers
   readonly tickMs: number
-  readonly node: Pick<RaftNode, 'role' | 'ticksUntilDue' | 'hasJustHeardLeader'>
+  readonly node: Pick<RaftNode, 'role' | 'ticksUntilDue' | 'hasFreshLeaderContact'>
   tick(): void
 }
 
@@ -20,7 +20,7 @@ export class RaftTicker {
   #timer: Timer | undefined
   /** The number of ticks that the pending timer delivers. `#role` is the node's role when the timer was set. */
   #ticks = 1
-  #role: Role = 'follower'
+  #role: RaftRole = 'follower'
 
   constructor(deps: RaftTickerDependencies) {
     this.#deps = deps
@@ -44,13 +44,13 @@ export class RaftTicker {
     if (this.#timer === undefined) return
     const { node } = this.#deps
     // Subtract half a tick, which is the average time until the next tick of a fixed-rate timer.
-    if (fromLeader && node.hasJustHeardLeader) this.#sleep(HEARTBEAT_TICKS + 1, 0.5)
-    else if (this.#ticks > 1 && !this.#maySleepOn()) this.#sleep(1, 0.5)
+    if (fromLeader && node.hasFreshLeaderContact) this.#sleep(HEARTBEAT_TICKS + 1, 0.5)
+    else if (this.#ticks > 1 && !this.#canKeepSleeping()) this.#sleep(1, 0.5)
   }
 
-  #maySleepOn(): boolean {
+  #canKeepSleeping(): boolean {
     const { node } = this.#deps
-    return node.role === this.#role && (node.role === 'leader' || node.hasJustHeardLeader)
+    return node.role === this.#role && (node.role === 'leader' || node.hasFreshLeaderContact)
   }
 
   #sleep(ticks: number, earlyTicks = 0): void {

@@ -14,7 +14,7 @@ const RECONNECT_MS = 30
 const ENVELOPE_BYTES = 512 * 1024
 const UNREACHABLE_LOG_MS = 30_000
 /** The minimum interval between log lines with the same reason, since a rejected controller reconnects immediately. */
-const REFUSAL_LOG_MS = 10_000
+const REJECTION_LOG_MS = 10_000
 const JOINED_RECOVERY = 'this controller has joined a recovered quorum'
 
 export interface RaftTransportDependencies {
@@ -37,7 +37,7 @@ export interface RaftTransportDependencies {
   snapshotSent(nodeId: number, ok: boolean): void
 }
 
-interface Link {
+interface PeerLink {
   readonly to: number
   peer: Peer | undefined
   stream: MessageStream<RaftEnvelope, RaftReceipt> | undefined
@@ -57,13 +57,13 @@ interface Link {
 
 export class RaftTransport {
   readonly #deps: RaftTransportDependencies
-  readonly #links = new Map<number, Link>()
+  readonly #links = new Map<number, PeerLink>()
   readonly #unreachableLog = new LogThrottle<number>(UNREACHABLE_LOG_MS)
-  readonly #lastHeardMs = new Map<number, number>()
+  readonly #lastContactMs = new Map<number, number>()
   readonly #nearlyFull = new Set<number>()
   /** Maps each incoming stream to the id of its sender, or to undefined until its hello has been accepted. */
   readonly #accepted = new Map<MessageStream<RaftReceipt, RaftEnvelope>, number | undefined>()
-  #refusal = { last: '', atMs: 0 }
+  #lastRejection = { last: '', atMs: 0 }
   #closed = false
 
   constructor(deps: RaftTransportDependencies) {
@@ -85,8 +85,8 @@ export class RaftTransport {
   }
 
   /** Returns the time of the last message from a controller, in monotonic milliseconds. */
-  lastHeardMs(nodeId: number): number | undefined {
-    return this.#lastHeardMs.get(nodeId)
+  lastContactMs(nodeId: number): number | undefined {
+    return this.#lastContactMs.get(nodeId)
   }
 
   /** True if controller `nodeId` has an open stream to this controller. */
@@ -106,7 +106,7 @@ export class RaftTransport {
     }
   }
 
-  #sendOver(link: Link, messages: readonly Message[]): void {
+  #sendOver(link: PeerLink, messages: readonly Message[]): void {
     const stream = this.#openStream(link)
     const snapshot = messages.findLast(({ kind }) => kind === 'snapshot')
     if (stream === undefined || (link.blocked && link.chunks.length === 0)) {
@@ -124,7 +124,7 @@ export class RaftTransport {
     sendChunks(link)
   }
 
-  #openStream(link: Link): Link['stream'] {
+  #openStream(link: PeerLink): PeerLink['stream'] {
     if (link.recoveryEpoch !== this.#recoveryEpoch) {
       link.stream?.destroy(JOINED_RECOVERY)
       link.stream = undefined
@@ -196,10 +196,10 @@ export class RaftTransport {
     stream.handle({
       message: ({ hello, messages, nearlyFull }) => {
         if (from === undefined) {
-          const wrong = hello === null ? 'no hello' : this.#check(hello)
-          if (hello === null || wrong !== undefined) {
-            this.#logRefusal(hello?.from, wrong ?? 'no hello')
-            stream.destroy(wrong ?? 'no hello')
+          const problem = hello === null ? 'no hello' : this.#check(hello)
+          if (hello === null || problem !== undefined) {
+            this.#logRejection(hello?.from, problem ?? 'no hello')
+            stream.destroy(problem ?? 'no hello')
             return
           }
           from = hello.from
@@ -210,7 +210,7 @@ export class RaftTransport {
           stream.destroy(JOINED_RECOVERY)
           return
         }
-        this.#lastHeardMs.set(from, this.#deps.clock.monotonicMs())
+        this.#lastContactMs.set(from, this.#deps.clock.monotonicMs())
         if (nearlyFull) this.#nearlyFull.add(from)
         else this.#nearlyFull.delete(from)
         const sender = from
@@ -241,11 +241,11 @@ export class RaftTransport {
     return voters.includes(hello.from) ? this.#deps.recovery?.admit(hello) : `controller ${hello.from} is not a voter`
   }
 
-  #logRefusal(from: number | undefined, reason: string): void {
+  #logRejection(from: number | undefined, reason: string): void {
     const nowMs = this.#deps.clock.monotonicMs()
-    const { last } = this.#refusal
-    if (last === reason && nowMs - this.#refusal.atMs < REFUSAL_LOG_MS) return
-    this.#refusal = { last: reason, atMs: nowMs }
+    const { last } = this.#lastRejection
+    if (last === reason && nowMs - this.#lastRejection.atMs < REJECTION_LOG_MS) return
+    this.#lastRejection = { last: reason, atMs: nowMs }
     this.#deps.logger.error('rejected connection from controller', { from, reason })
   }
 
@@ -260,7 +260,7 @@ export class RaftTransport {
 }
 
 /** Sends snapshot chunks, one per envelope, until the stream's buffer is full. */
-function sendChunks(link: Link): void {
+function sendChunks(link: PeerLink): void {
   while (!link.blocked && link.chunks.length > 0) {
     const chunk = link.chunks.shift()!
     if (link.stream?.send({ hello: null, messages: [chunk], nearlyFull: link.nearlyFull }) !== true) link.blocked = true
@@ -270,16 +270,16 @@ function sendChunks(link: Link): void {
 /** Encodes messages and groups them into envelopes of about ENVELOPE_BYTES. */
 function envelopes(messages: readonly Message[]): readonly RaftMessage[][] {
   const all: RaftMessage[][] = []
-  let room = 0
+  let remainingBytes = 0
   for (const message of messages) {
     let bytes = 0
     for (const { data } of message.entries) bytes += data.length
-    if (all.length === 0 || room < bytes) {
+    if (all.length === 0 || remainingBytes < bytes) {
       all.push([])
-      room = ENVELOPE_BYTES
+      remainingBytes = ENVELOPE_BYTES
     }
     all.at(-1)!.push(...encodeMessage(message))
-    room -= bytes
+    remainingBytes -= bytes
   }
   return all
 }

@@ -102,39 +102,44 @@ export async function startController(
     timers: ports.timers,
     random: ports.random
   })
-  let parts: Parts
+  let components: ControllerComponents
   let listener: Listener
   try {
-    parts = connect(config, { ...ports, logger }, store, options)
-    options.observe?.(parts)
-    listener = await ports.network.listen(config.listen, parts.handlers)
+    components = connect(config, { ...ports, logger }, store, options)
+    options.observe?.(components)
+    listener = await ports.network.listen(config.listen, components.handlers)
   } catch (error) {
     await store.close()
     throw error
   }
   listener.setServing(false)
-  parts.readiness.onChange = (ready) => {
+  components.readiness.onChange = (ready) => {
     listener.setServing(ready && closing === undefined)
   }
   let closing: Promise<void> | undefined
-  parts.driver.start()
-  void parts.directory.start()
+  components.driver.start()
+  void components.directory.start()
   return {
     id: nodeId,
     address: listener.address,
     status: () => {
-      const { leaderId, term } = parts.controller.leadership
-      return { active: parts.controller.isActive, leaderId, term, metadataOffset: parts.controller.image.offset }
+      const { leaderId, term } = components.controller.leadership
+      return {
+        active: components.controller.isActive,
+        leaderId,
+        term,
+        metadataOffset: components.controller.image.offset
+      }
     },
-    authorizeHttpRequest: parts.authorizeHttpRequest,
+    authorizeHttpRequest: components.authorizeHttpRequest,
     close: () => {
-      closing ??= stop(parts, ports, listener, store)
+      closing ??= stop(components, ports, listener, store)
       return closing
     }
   }
 }
 
-type Parts = ReturnType<typeof connect>
+type ControllerComponents = ReturnType<typeof connect>
 
 /** Reports whether a Raft leader is known, which is when the controller is ready to serve. */
 interface Readiness {
@@ -163,10 +168,10 @@ function connect(config: ControllerConfig, ports: Ports, store: RaftStore, optio
       keepAlive.step()
     },
     activated: () => {
-      maintenance.begin()
+      maintenance.start()
     },
     deactivated: () => {
-      maintenance.end()
+      maintenance.stop()
       for (const stream of [...brokerStreams]) stream.redirect()
     },
     applied: (data, delta, image) => {
@@ -183,7 +188,7 @@ function connect(config: ControllerConfig, ports: Ports, store: RaftStore, optio
       /* `startController` replaces this callback once the listener exists. */
     }
   }
-  const directory = dataDirectory(config, ports, store)
+  const directory = createDataDirectory(config, ports, store)
   const { driver, keepAlive, recovery, transport } = connectRaft(config, ports, {
     store,
     machine: createStateMachine(controller, feed, readiness),
@@ -220,7 +225,7 @@ function connect(config: ControllerConfig, ports: Ports, store: RaftStore, optio
     delays,
     brokerStreams,
     readiness,
-    handlers: handlersOf({ ...ports, logger }, services),
+    handlers: createHandlers({ ...ports, logger }, services),
     authorizeHttpRequest: createHttpAuthorizer(authenticator, access)
   }
 }
@@ -349,7 +354,7 @@ function connectRaft(
   return { driver, keepAlive, recovery, transport }
 }
 
-interface Services {
+interface ServiceDependencies {
   readonly access: Access
   readonly authorizer: Authorizer | undefined
   readonly quotas: Quotas
@@ -367,24 +372,25 @@ interface Services {
   readonly transport: RaftTransport
 }
 
-function handlersOf(ports: Ports, of: Services): readonly Handler[] {
+function createHandlers(ports: Ports, services: ServiceDependencies): readonly Handler[] {
   const { clock, network, random } = ports
-  const { access, config, controller, controllers, delays, driver, forwarder, authenticator, sessions, transport } = of
+  const { access, config, controller, controllers, delays, driver, forwarder, authenticator, sessions, transport } =
+    services
   const nodeId = config['node.id']
-  const stranded = strandedBrokers(ports, of)
+  const stranded = createStrandedBrokers(ports, services)
   return [
     ...forNodesOnly('controller', ({ hello }: RaftEnvelope) => hello?.from, raftService(transport)),
     ...forNodesOnly(
       'broker',
       ({ brokerId }: WatchRequest) => brokerId,
-      brokerService({ ...ports, ...of, nodeId, stranded })
+      brokerService({ ...ports, ...services, nodeId, stranded })
     ),
     ...requireAuthentication(ports, authenticator, [
-      ...topicService({ ...of, random }),
-      ...configService({ ...of, network }),
+      ...topicService({ ...services, random }),
+      ...configService({ ...services, network }),
       ...reassignmentService({ controller, forwarder, random }),
       ...userService({ controller, forwarder }),
-      ...accessService(of),
+      ...accessService(services),
       ...nodeService({ access, nodeId, controller, controllers }),
       ...clusterService({
         access,
@@ -399,14 +405,17 @@ function handlersOf(ports: Ports, of: Services): readonly Handler[] {
         isOpen: config['tls.mode'] !== 'required',
         electionTimeoutMs: config['raft.election.timeout.ms'],
         isConnected: (id) => transport.isConnected(id),
-        lastHeardMs: (id) => transport.lastHeardMs(id),
+        lastContactMs: (id) => transport.lastContactMs(id),
         isNearlyFull: (id) => transport.isNearlyFull(id)
       })
     ])
   ]
 }
 
-function strandedBrokers(ports: Ports, { config, controller, controllers }: Services): StrandedBrokers {
+function createStrandedBrokers(
+  ports: Ports,
+  { config, controller, controllers }: ServiceDependencies
+): StrandedBrokers {
   const { clock, logger, network } = ports
   const boundary = new ErrorBoundary(ports, { task: 'controller takeover' })
   const takeOver = async (leaderId: number) => {
@@ -430,7 +439,7 @@ function strandedBrokers(ports: Ports, { config, controller, controllers }: Serv
   })
 }
 
-function dataDirectory(config: ControllerConfig, ports: Ports, store: RaftStore): DataDirectory {
+function createDataDirectory(config: ControllerConfig, ports: Ports, store: RaftStore): DataDirectory {
   return new DataDirectory({
     dir: config['data.dir'],
     disk: ports.disk,
@@ -449,28 +458,36 @@ function dataDirectory(config: ControllerConfig, ports: Ports, store: RaftStore)
   })
 }
 
-async function stop(parts: Parts, ports: Ports, listener: Listener, store: RaftStore): Promise<void> {
+async function stop(
+  components: ControllerComponents,
+  ports: Ports,
+  listener: Listener,
+  store: RaftStore
+): Promise<void> {
   listener.setServing(false)
-  parts.directory.close()
-  await handOver(parts, ports.clock)
-  for (const stream of [...parts.brokerStreams]) stream.redirect()
-  parts.controller.close()
-  parts.delays.close()
-  parts.transport.close()
-  await parts.driver.close()
+  components.directory.close()
+  await handOver(components, ports.clock)
+  for (const stream of [...components.brokerStreams]) stream.redirect()
+  components.controller.close()
+  components.delays.close()
+  components.transport.close()
+  await components.driver.close()
   await listener.close(CLOSE_GRACE_MS)
-  parts.forwarder.close()
+  components.forwarder.close()
   await store.close()
 }
 
 /** Transfers leadership to the most up-to-date voter that is in recent contact, to avoid an election timeout. */
-async function handOver({ config, driver, controller, transport, delays }: Parts, clock: Clock): Promise<void> {
+async function handOver(
+  { config, driver, controller, transport, delays }: ControllerComponents,
+  clock: Clock
+): Promise<void> {
   const nodeId = config['node.id']
   if (controller.leadership.leaderId !== nodeId) return
   const sinceMs = clock.monotonicMs() - config['raft.election.timeout.ms']
   const [next] = driver
     .status()
-    .followers.filter(({ id, canVote }) => canVote && (transport.lastHeardMs(id) ?? -Infinity) >= sinceMs)
+    .followers.filter(({ id, canVote }) => canVote && (transport.lastContactMs(id) ?? -Infinity) >= sinceMs)
     .sort((a, b) => b.match - a.match)
   if (next === undefined || !driver.transfer(next.id)) return
   const deadlineMs = clock.monotonicMs() + HANDOVER_WAIT_MS

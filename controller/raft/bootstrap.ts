@@ -53,13 +53,13 @@
 //   field `replaced` names that store. Such a cluster never had a leader, so all its directories can safely be emptied.
 
 import { becomeVoter, send, type RaftState } from './state.ts'
-import type { Entry, InitialVoter, Message } from './types.ts'
+import type { LogEntry, InitialVoter, Message } from './types.ts'
 
 const NO_DATA = new Uint8Array()
 
 /** Completes the bootstrap immediately in a single-node cluster, which has no peers to probe. */
 export function beginBootstrap(state: RaftState): void {
-  if (!state.voterState.canVote && state.settings.peers.length === 0) fixVoterSet(state)
+  if (!state.voterState.canVote && state.settings.peers.length === 0) freezeVoterSet(state)
 }
 
 /** Probes all peers once per heartbeat interval while this node is non-voting. */
@@ -75,7 +75,7 @@ export function handleBootstrapProbe(state: RaftState, message: Message): void {
   if (!state.voterState.canVote) {
     bootstrap.storeIds.set(from, storeId)
     const allKnown = bootstrap.storeIds.size === settings.peers.length
-    if (state.voterState.initialVoters.length === 0 && allKnown) fixVoterSet(state)
+    if (state.voterState.initialVoters.length === 0 && allKnown) freezeVoterSet(state)
     if (hasSameVoterSet(state, message)) {
       bootstrap.agreed.add(from)
       const allAgree = bootstrap.agreed.size === settings.peers.length
@@ -101,7 +101,7 @@ export function missingVoters({
   }
 }
 
-function fixVoterSet(state: RaftState): void {
+function freezeVoterSet(state: RaftState): void {
   const { bootstrap, settings, voterState } = state
   const stores = [...bootstrap.storeIds, [settings.id, voterState.storeId] as const]
   const initialVoters = stores
@@ -128,6 +128,6 @@ function sendProbes(state: RaftState): void {
 
 function sendProbe(state: RaftState, to: number): void {
   const { storeId, canVote, initialVoters } = state.voterState
-  const entries = initialVoters.map((voter): Entry => ({ index: voter.id, term: voter.storeId, data: NO_DATA }))
+  const entries = initialVoters.map((voter): LogEntry => ({ index: voter.id, term: voter.storeId, data: NO_DATA }))
   send(state, 'bootstrap-probe', to, { storeId, nonVoting: !canVote, entries })
 }

@@ -25,8 +25,8 @@ export function handleVoteRequest(state: RaftState, message: Message): void {
   const { from, term, index, logTerm } = message
   const preVote = message.kind === 'pre-vote'
   const reply = preVote ? 'pre-vote-reply' : 'vote-reply'
-  const free = state.vote === from || (state.vote === 0 && state.leaderId === 0) || (preVote && term > state.term)
-  if (!free || !state.log.isUpToDate(index, logTerm)) {
+  const canGrant = state.vote === from || (state.vote === 0 && state.leaderId === 0) || (preVote && term > state.term)
+  if (!canGrant || !state.log.isUpToDate(index, logTerm)) {
     send(state, reply, from, { reject: true })
     return
   }

@@ -2,7 +2,7 @@
 // is durable.
 
 import { assert } from '../../src/base/assert.ts'
-import { answer, becomeFollower, becomeVoter, type RaftState } from './state.ts'
+import { replyToLeader, becomeFollower, becomeVoter, type RaftState } from './state.ts'
 import type { Message, SnapshotMessage } from './types.ts'
 
 /** Makes this node a follower of `from`, the leader of the current term, regardless of its previous role. */
@@ -22,18 +22,18 @@ export function handleAppend(state: RaftState, message: Message): void {
   if (!state.voterState.canVote && storeId !== 0 && storeId === state.voterState.storeId) acceptPromotion(state, from)
   if (index < log.committed) {
     // The message is stale. Reply with the local commit index, since the leader has all committed entries.
-    answer(state, 'append-reply', from, { index: log.committed })
+    replyToLeader(state, 'append-reply', from, { index: log.committed })
     return
   }
   if (!log.matches(index, logTerm)) {
     const hint = log.conflictHint(Math.min(index, log.last), logTerm)
-    answer(state, 'append-reply', from, { index, reject: true, rejectHint: hint.index, hintTerm: hint.term })
+    replyToLeader(state, 'append-reply', from, { index, reject: true, rejectHint: hint.index, hintTerm: hint.term })
     return
   }
   const matched = log.merge(index, entries)
   // Commit only up to the last entry that is known to match. Later local entries may come from a different leader.
   log.commitTo(Math.min(commit, matched))
-  answer(state, 'append-reply', from, { index: matched })
+  replyToLeader(state, 'append-reply', from, { index: matched })
 }
 
 /** Becomes a voter after the leader has confirmed that this store caught up. Records the leader as this term's vote. */
@@ -49,7 +49,7 @@ function acceptPromotion(state: RaftState, leader: number): void {
  */
 export function handleHeartbeat(state: RaftState, message: Message): void {
   if (state.voterState.canVote) state.log.commitTo(message.commit)
-  answer(state, 'heartbeat-reply', message.from, { context: message.context })
+  replyToLeader(state, 'heartbeat-reply', message.from, { context: message.context })
 }
 
 /** Installs the snapshot if it is needed, and replies with the last index that is known to match the leader's log. */
@@ -60,5 +60,5 @@ export function handleSnapshot(state: RaftState, message: SnapshotMessage): void
     if (log.matches(snapshot.index, snapshot.term)) log.commitTo(snapshot.index)
     else log.install(snapshot)
   }
-  answer(state, 'snapshot-reply', from, { index: log.committed })
+  replyToLeader(state, 'snapshot-reply', from, { index: log.committed })
 }

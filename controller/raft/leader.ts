@@ -4,20 +4,20 @@ import { assert } from '../../src/base/assert.ts'
 import { entryBytes } from './log.ts'
 import type { Progress } from './progress.ts'
 import { majorityOf, majorityReached } from './quorum.ts'
-import { becomeFollower, send, type Leadership, type RaftState } from './state.ts'
+import { becomeFollower, send, type LeaderState, type RaftState } from './state.ts'
 import { snapshotMessage, type Message } from './types.ts'
 
 /** The number of election timeouts after which an unacknowledged snapshot is considered lost. */
 const SNAPSHOT_ELECTIONS = 10
 
 /** Returns the leader-only state. Must be called only while this node is the leader. */
-export function leadershipOf(state: RaftState): Leadership {
+export function leaderStateOf(state: RaftState): LeaderState {
   assert(state.leadership !== undefined, () => `node ${state.settings.id} must be the leader`)
   return state.leadership
 }
 
 export function tickLeader(state: RaftState): void {
-  const leadership = leadershipOf(state)
+  const leadership = leaderStateOf(state)
   const { electionTicks, heartbeatTicks } = state.settings
   state.electionElapsed++
   if (state.electionElapsed >= electionTicks) {
@@ -38,7 +38,7 @@ export function tickLeader(state: RaftState): void {
 
 /** Returns true if a majority of voters, including this node, was active since the last check. Resets the flags. */
 function checkQuorum(state: RaftState): boolean {
-  const { followers } = leadershipOf(state)
+  const { followers } = leaderStateOf(state)
   let active = 1
   for (const follower of followers.values()) {
     if (follower.recentActive && follower.canVote) active++
@@ -48,7 +48,7 @@ function checkQuorum(state: RaftState): boolean {
 }
 
 function sendHeartbeats(state: RaftState): void {
-  const leadership = leadershipOf(state)
+  const leadership = leaderStateOf(state)
   leadership.heartbeatElapsed = 0
   // Each heartbeat carries the latest ReadIndex round, in case an earlier heartbeat was lost.
   const context = leadership.reads.length > 0 ? leadership.readRound : 0
@@ -61,7 +61,7 @@ function sendHeartbeats(state: RaftState): void {
 
 /** Sends followers the entries that were proposed since the last Ready, and the current commit index. */
 export function flushAppends(state: RaftState): void {
-  const leadership = leadershipOf(state)
+  const leadership = leaderStateOf(state)
   if (!leadership.appendPending) return
   leadership.appendPending = false
   for (const follower of leadership.followers.values()) {
@@ -108,7 +108,7 @@ function sendSnapshot(state: RaftState, follower: Progress): boolean {
 
 export function handleAppendReply(state: RaftState, message: Message): void {
   const follower = followerOf(state, message.from)
-  if (noteReply(state, follower, message) && message.reject) {
+  if (recordReply(state, follower, message) && message.reject) {
     // The rejected append was based on the progress of the follower's previous store.
     sendAppend(state, follower, true)
     return
@@ -119,20 +119,20 @@ export function handleAppendReply(state: RaftState, message: Message): void {
     if (follower.reject(message.index, best)) sendAppend(state, follower, true)
     return
   }
-  noteMatch(state, follower, message.index)
+  recordMatch(state, follower, message.index)
 }
 
 /** Handles a snapshot reply, which acknowledges all entries up to `message.index` just as an append reply does. */
 export function handleSnapshotReply(state: RaftState, message: Message): void {
   const follower = followerOf(state, message.from)
-  noteReply(state, follower, message)
-  noteMatch(state, follower, message.index)
+  recordReply(state, follower, message)
+  recordMatch(state, follower, message.index)
 }
 
 /** Marks the follower as active and records its store id. Returns true if the store id has changed. */
-function noteReply(state: RaftState, follower: Progress, { storeId, nonVoting }: Message): boolean {
+function recordReply(state: RaftState, follower: Progress, { storeId, nonVoting }: Message): boolean {
   const { log, term } = state
-  const leadership = leadershipOf(state)
+  const leadership = leaderStateOf(state)
   const changed = follower.identifyStore(storeId, !nonVoting, log.last + 1)
   follower.recentActive = true
   if (!follower.canVote && follower.promotionIndex === 0 && leadership.transferee === 0) {
@@ -144,7 +144,7 @@ function noteReply(state: RaftState, follower: Progress, { storeId, nonVoting }:
   return changed
 }
 
-function noteMatch(state: RaftState, follower: Progress, index: number): void {
+function recordMatch(state: RaftState, follower: Progress, index: number): void {
   const { log } = state
   assert(
     index <= log.last,
@@ -169,7 +169,7 @@ function noteMatch(state: RaftState, follower: Progress, index: number): void {
  */
 export function advanceCommit(state: RaftState): boolean {
   const { log } = state
-  const leadership = leadershipOf(state)
+  const leadership = leaderStateOf(state)
   const reached = [log.stable]
   for (const follower of leadership.followers.values()) reached.push(follower.countedMatch)
   const index = majorityReached(reached)
@@ -181,7 +181,7 @@ export function advanceCommit(state: RaftState): boolean {
 
 export function handleHeartbeatReply(state: RaftState, message: Message): void {
   const follower = followerOf(state, message.from)
-  noteReply(state, follower, message)
+  recordReply(state, follower, message)
   follower.resume()
   const behind = follower.match < state.log.last || follower.state === 'probe'
   if (behind || follower.promotable(state.log.committed) !== 0) sendAppend(state, follower, true)
@@ -196,7 +196,7 @@ export function markUnreachable(state: RaftState, id: number): void {
   if (follower.state === 'replicate') follower.toProbe()
 }
 
-export function snapshotReported(state: RaftState, id: number, ok: boolean): void {
+export function handleSnapshotStatus(state: RaftState, id: number, ok: boolean): void {
   const follower = followerOf(state, id)
   if (follower.state !== 'snapshot') return
   if (ok) follower.toProbe()
@@ -207,7 +207,7 @@ export function snapshotReported(state: RaftState, id: number, ok: boolean): voi
 
 /** Queues a ReadIndex request. All requests made before the next Ready share one round of heartbeats. */
 export function readIndex(state: RaftState, context: number): void {
-  const leadership = leadershipOf(state)
+  const leadership = leaderStateOf(state)
   const open = leadership.readRoundOpen
   if (!open) {
     leadership.readRound++
@@ -221,7 +221,7 @@ export function readIndex(state: RaftState, context: number): void {
 }
 
 function confirmReads(state: RaftState): void {
-  const leadership = leadershipOf(state)
+  const leadership = leaderStateOf(state)
   if (leadership.reads.length === 0 || state.log.committed < leadership.firstIndex) return
   const rounds = [leadership.readRound]
   for (const follower of leadership.followers.values()) rounds.push(follower.readRound)
@@ -238,7 +238,7 @@ function confirmReads(state: RaftState): void {
  * transfer, which lasts at most one election timeout.
  */
 export function transfer(state: RaftState, to: number): boolean {
-  const leadership = leadershipOf(state)
+  const leadership = leaderStateOf(state)
   const follower = leadership.followers.get(to)
   if (follower?.canVote !== true) return false
   if (leadership.transferee === to) return true
@@ -251,12 +251,12 @@ export function transfer(state: RaftState, to: number): boolean {
 
 /** Sends `timeout-now` to the transfer target once it has the entire log, so that it campaigns immediately. */
 function completeTransfer(state: RaftState, follower: Progress): void {
-  if (leadershipOf(state).transferee !== follower.id || follower.match !== state.log.last) return
+  if (leaderStateOf(state).transferee !== follower.id || follower.match !== state.log.last) return
   send(state, 'timeout-now', follower.id)
 }
 
 function followerOf(state: RaftState, id: number): Progress {
-  const follower = leadershipOf(state).followers.get(id)
+  const follower = leaderStateOf(state).followers.get(id)
   assert(follower !== undefined, () => `node ${id} must be a follower of node ${state.settings.id}`)
   return follower
 }

@@ -4,18 +4,18 @@
 // `advance` has confirmed it or a snapshot covers it.
 
 import { assert } from '../../src/base/assert.ts'
-import type { Entry, Snapshot, SnapshotMeta } from './types.ts'
+import type { LogEntry, Snapshot, SnapshotMeta } from './types.ts'
 
 /** An upper bound on the bytes that the index, term and framing of one entry occupy in a message. */
 const ENTRY_OVERHEAD_BYTES = 24
 
-export function entryBytes(entry: Entry): number {
+export function entryBytes(entry: LogEntry): number {
   return entry.data.length + ENTRY_OVERHEAD_BYTES
 }
 
 export class RaftLog {
   /** Contiguous entries, starting at index `compacted` + 1. */
-  #entries: Entry[]
+  #entries: LogEntry[]
   /** The index and term of the last compacted entry. Both are 0 if the log has never been compacted. */
   #compacted: SnapshotMeta
   #committed: number
@@ -27,7 +27,7 @@ export class RaftLog {
   #pendingSnapshot: Snapshot | undefined
 
   /** Initializes the log from persisted state. Entries that the snapshot covers are dropped. */
-  constructor(snapshot: Snapshot | undefined, entries: readonly Entry[], commit: number, applied: number) {
+  constructor(snapshot: Snapshot | undefined, entries: readonly LogEntry[], commit: number, applied: number) {
     this.#snapshot = snapshot
     this.#pendingSnapshot = undefined
     this.#compacted = snapshot === undefined ? { index: 0, term: 0 } : { index: snapshot.index, term: snapshot.term }
@@ -83,13 +83,13 @@ export class RaftLog {
   }
 
   /** Returns the entries in the inclusive range [from, to], which must not be compacted. */
-  slice(from: number, to: number): readonly Entry[] {
+  slice(from: number, to: number): readonly LogEntry[] {
     assert(from > this.compacted, `entry ${from} must be after the last compacted index ${this.compacted}`)
     return this.#entries.slice(from - this.compacted - 1, Math.max(to - this.compacted, 0))
   }
 
   /** Returns up to `maxBytes` of entries starting at `from`. The first entry is returned even if it is larger. */
-  sliceBytes(from: number, maxBytes: number): readonly Entry[] {
+  sliceBytes(from: number, maxBytes: number): readonly LogEntry[] {
     let bytes = 0
     let to = from - 1
     for (let at = from - this.compacted - 1; at < this.#entries.length; at++) {
@@ -110,7 +110,7 @@ export class RaftLog {
   }
 
   /** Appends entries to the end of the log. */
-  append(entries: readonly Entry[]): void {
+  append(entries: readonly LogEntry[]): void {
     for (const entry of entries) {
       assert(entry.index === this.last + 1, () => `entry ${entry.index} must directly follow last index ${this.last}`)
       assert(
@@ -127,7 +127,7 @@ export class RaftLog {
    * terms conflict, never because a stale message ends before this log does. Returns the last index that is now known
    * to match.
    */
-  merge(prev: number, entries: readonly Entry[]): number {
+  merge(prev: number, entries: readonly LogEntry[]): number {
     entries.forEach((entry, at) => {
       assert(entry.index === prev + 1 + at, () => `entry ${entry.index} must directly follow entry ${prev + at}`)
     })
@@ -150,7 +150,7 @@ export class RaftLog {
   }
 
   /** Returns the entries that are not durable yet. */
-  unstable(): readonly Entry[] {
+  unstable(): readonly LogEntry[] {
     return this.slice(this.#stable + 1, this.last)
   }
 
@@ -163,7 +163,7 @@ export class RaftLog {
     return Math.min(this.#committed, this.#stable)
   }
 
-  toApply(): readonly Entry[] {
+  toApply(): readonly LogEntry[] {
     return this.slice(this.#applied + 1, this.applicable)
   }
 
@@ -172,7 +172,7 @@ export class RaftLog {
    * ignored. While a received snapshot is pending, all entries are ignored, because persisting the snapshot discards
    * the log on disk.
    */
-  stabilize(entries: readonly Entry[]): void {
+  stabilize(entries: readonly LogEntry[]): void {
     if (this.#pendingSnapshot !== undefined) return
     const durable = entries.findLast(({ index, term }) => index > this.compacted && this.matches(index, term))
     if (durable !== undefined) this.#stable = Math.max(this.#stable, durable.index)

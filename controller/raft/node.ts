@@ -13,14 +13,24 @@ import {
   handleHeartbeatReply,
   handleSnapshotReply,
   readIndex,
-  snapshotReported,
+  handleSnapshotStatus,
   tickLeader,
   transfer,
   markUnreachable
 } from './leader.ts'
 import { RaftLog } from './log.ts'
 import { becomeFollower, inLease, initialState, send, type RaftSettings, type RaftState } from './state.ts'
-import type { Entry, HardState, Message, MessageKind, RaftStatus, Ready, Role, Snapshot, VoterState } from './types.ts'
+import type {
+  LogEntry,
+  HardState,
+  Message,
+  MessageKind,
+  RaftStatus,
+  Ready,
+  RaftRole,
+  Snapshot,
+  VoterState
+} from './types.ts'
 
 /** The number of entries kept in memory after compaction, so that a slow follower can catch up without a snapshot. */
 const TAIL_ENTRIES = 1_000
@@ -49,7 +59,7 @@ export interface RaftOptions {
   /** The latest snapshot on disk. It includes the data, because followers may need it. */
   readonly snapshot: Snapshot | undefined
   /** All entries on disk. Entries that the snapshot covers are ignored. */
-  readonly entries: readonly Entry[]
+  readonly entries: readonly LogEntry[]
   /** The index of the last entry applied to the state machine. It is at least the index of the snapshot. */
   readonly applied: number
   /** The number of entries to keep in memory after compaction. Defaults to 1,000. */
@@ -128,20 +138,20 @@ export class RaftNode {
       return
     }
     // A non-voting node does not take part in elections. It only processes messages from a leader.
-    if (!this.#state.voterState.canVote && !isOfLeader(message.kind)) return
-    if (passesTermGate(this.#state, message)) dispatch(this.#state, message)
+    if (!this.#state.voterState.canVote && !isFromLeader(message.kind)) return
+    if (checkTerm(this.#state, message)) dispatch(this.#state, message)
   }
 
   /**
    * Appends one entry for each buffer. The buffers must not be empty, and the node takes ownership of them. Returns
    * undefined if this node is not the leader or is transferring leadership.
    */
-  propose(datas: readonly Uint8Array[]): { first: number; last: number; term: number } | undefined {
+  propose(payloads: readonly Uint8Array[]): { first: number; last: number; term: number } | undefined {
     const { log, leadership, term } = this.#state
     if (leadership === undefined || leadership.transferee !== 0) return undefined
-    assert(datas.length > 0 && datas.every((data) => data.length > 0), 'a proposal must not be empty')
+    assert(payloads.length > 0 && payloads.every((data) => data.length > 0), 'a proposal must not be empty')
     const first = log.last + 1
-    log.append(datas.map((data, at) => ({ index: first + at, term, data })))
+    log.append(payloads.map((data, at) => ({ index: first + at, term, data })))
     leadership.appendPending = true
     return { first, last: log.last, term }
   }
@@ -177,8 +187,8 @@ export class RaftNode {
     // If the lease had already expired, this report must not postpone the election that is already scheduled.
     const latest = state.electionElapsed < settings.electionTicks ? Infinity : state.electionTimeout
     state.electionElapsed = Math.max(state.electionElapsed, settings.electionTicks)
-    const turn = state.electionElapsed + 1 + campaignOrder(id, settings) * Math.ceil(settings.electionTicks / 3)
-    state.electionTimeout = Math.min(latest, turn)
+    const campaignTick = state.electionElapsed + 1 + campaignOrder(id, settings) * Math.ceil(settings.electionTicks / 3)
+    state.electionTimeout = Math.min(latest, campaignTick)
   }
 
   /** Starts an election immediately, as if the election timer had expired. */
@@ -261,13 +271,13 @@ export class RaftNode {
 
   /** Reports whether the transport delivered a snapshot to voter `id`. */
   reportSnapshot(id: number, ok: boolean): void {
-    if (this.#state.leadership?.followers.has(id) === true) snapshotReported(this.#state, id, ok)
+    if (this.#state.leadership?.followers.has(id) === true) handleSnapshotStatus(this.#state, id, ok)
   }
 
   get term(): number {
     return this.#state.term
   }
-  get role(): Role {
+  get role(): RaftRole {
     return this.#state.role
   }
   get commit(): number {
@@ -290,7 +300,7 @@ export class RaftNode {
   }
 
   /** True if this node is a voting follower and no tick has elapsed since the last message from its leader. */
-  get hasJustHeardLeader(): boolean {
+  get hasFreshLeaderContact(): boolean {
     const { electionElapsed, leaderId, role } = this.#state
     return role === 'follower' && leaderId !== 0 && electionElapsed === 0 && this.canVote
   }
@@ -329,20 +339,20 @@ export class RaftNode {
  * Compares the term of a message with the current term. Steps down on a newer term and rejects an older one. Returns
  * true if the message needs further processing.
  */
-function passesTermGate(state: RaftState, message: Message): boolean {
+function checkTerm(state: RaftState, message: Message): boolean {
   const { kind, from, term } = message
   if (term > state.term) {
-    const asksVote = kind === 'pre-vote' || kind === 'vote'
-    if (asksVote && inLease(state) && !isTransferVote(message)) return false
+    const isVoteRequest = kind === 'pre-vote' || kind === 'vote'
+    if (isVoteRequest && inLease(state) && !isTransferVote(message)) return false
     // A pre-vote refers to a future term, so it must not change the current term.
     if (kind === 'pre-vote' || (kind === 'pre-vote-reply' && !message.reject)) return true
-    becomeFollower(state, term, isOfLeader(kind) ? from : 0)
+    becomeFollower(state, term, isFromLeader(kind) ? from : 0)
     return true
   }
   if (term === state.term) return true
   // Tell a stale sender the current term, or it could neither lead nor be elected. A leader learns the term from any
   // append reply, and a candidate learns it from a rejection.
-  if (isOfLeader(kind)) send(state, 'append-reply', from)
+  if (isFromLeader(kind)) send(state, 'append-reply', from)
   else if (kind === 'pre-vote') send(state, 'pre-vote-reply', from, { reject: true })
   else if (kind === 'vote') send(state, 'vote-reply', from, { reject: true })
   return false
@@ -356,12 +366,12 @@ function campaignOrder(id: number, { id: own, voters }: RaftSettings): number {
   return voters.filter(before).length
 }
 
-export function isOfLeader(kind: MessageKind): boolean {
+export function isFromLeader(kind: MessageKind): boolean {
   return kind === 'append' || kind === 'heartbeat' || kind === 'snapshot'
 }
 
 function dispatch(state: RaftState, message: Message): void {
-  if (isOfLeader(message.kind)) followLeader(state, message.from)
+  if (isFromLeader(message.kind)) followLeader(state, message.from)
   switch (message.kind) {
     case 'pre-vote':
     case 'vote':

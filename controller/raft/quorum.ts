@@ -19,7 +19,7 @@ export function majorityReached(reached: readonly number[]): number {
 export function tally(voters: number, votes: ReadonlyMap<number, boolean>): VoteResult {
   let granted = 0
   for (const vote of votes.values()) if (vote) granted++
-  const refused = votes.size - granted
+  const rejected = votes.size - granted
   if (granted >= majorityOf(voters)) return 'won'
-  return refused > voters - majorityOf(voters) ? 'lost' : 'pending'
+  return rejected > voters - majorityOf(voters) ? 'lost' : 'pending'
 }

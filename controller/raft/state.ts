@@ -10,7 +10,7 @@ import {
   type Message,
   type MessageFields,
   type PlainMessage,
-  type Role,
+  type RaftRole,
   type VoterState
 } from './types.ts'
 
@@ -37,7 +37,7 @@ export interface PendingRead extends ConfirmedRead {
 }
 
 /** The volatile state of a leader. It is re-created after each election that this node wins. */
-export interface Leadership {
+export interface LeaderState {
   readonly followers: ReadonlyMap<number, Progress>
   /**
    * The index of the first entry of this term. No entry is committed and no read is served until this entry commits.
@@ -57,7 +57,7 @@ export interface Leadership {
 }
 
 /** The information that a non-voting node has collected from bootstrap probes. It is not persisted. */
-export interface Bootstrap {
+export interface BootstrapState {
   /** The store id of each peer, keyed by node id. */
   readonly storeIds: Map<number, number>
   /** The peers that have frozen the same voter set as this node. */
@@ -73,8 +73,8 @@ export interface RaftState {
   /** The node that this node voted for in the current term, or 0 if it has not voted. */
   vote: number
   voterState: VoterState
-  readonly bootstrap: Bootstrap
-  role: Role
+  readonly bootstrap: BootstrapState
+  role: RaftRole
   /** The id of the current leader, or 0 if it is unknown. */
   leaderId: number
   /** Ticks since the election timer was reset. On a leader, ticks since the last quorum check. */
@@ -83,7 +83,7 @@ export interface RaftState {
   electionTimeout: number
   /** The votes of the current round by node id, including this node's own vote. True means granted. */
   votes: Map<number, boolean>
-  leadership: Leadership | undefined
+  leadership: LeaderState | undefined
   /** Messages that may be sent only after the state in the next Ready is durable. */
   outbox: Message[]
   /** The leader's appends and heartbeats, which may be sent in parallel with its own disk write. */
@@ -108,7 +108,7 @@ export function initialState(
     role: 'follower',
     leaderId: 0,
     electionElapsed: 0,
-    electionTimeout: drawTimeout(settings),
+    electionTimeout: randomElectionTimeout(settings),
     votes: new Map(),
     leadership: undefined,
     outbox: [],
@@ -130,7 +130,7 @@ export function send(
 }
 
 /** Queues a reply to the leader. The reply includes the store id and voter status, as only voters' replies count. */
-export function answer(
+export function replyToLeader(
   state: RaftState,
   kind: 'append-reply' | 'heartbeat-reply' | 'snapshot-reply',
   to: number,
@@ -171,13 +171,13 @@ export function becomeCandidate(state: RaftState): void {
 }
 
 /** Becomes the leader and appends an empty entry. Committing that entry also commits all earlier entries. */
-export function becomeLeader(state: RaftState): Leadership {
+export function becomeLeader(state: RaftState): LeaderState {
   assert(state.role === 'candidate', () => `invalid transition from ${state.role} to leader`)
   const { settings, log } = state
   enterRole(state, 'leader', settings.id)
   const limits = { messages: settings.maxInflightMessages, bytes: WINDOW_APPENDS * settings.maxAppendBytes }
   const followers = new Map(settings.peers.map((id) => [id, new Progress(id, log.last + 1, limits)]))
-  const leadership: Leadership = {
+  const leadership: LeaderState = {
     followers,
     firstIndex: log.last + 1,
     transferee: 0,
@@ -204,15 +204,15 @@ function enterTerm(state: RaftState, term: number): void {
   state.vote = 0
 }
 
-function enterRole(state: RaftState, role: Role, leaderId: number): void {
+function enterRole(state: RaftState, role: RaftRole, leaderId: number): void {
   state.role = role
   state.leaderId = leaderId
   state.electionElapsed = 0
-  state.electionTimeout = drawTimeout(state.settings)
+  state.electionTimeout = randomElectionTimeout(state.settings)
   state.votes = new Map()
   state.leadership = undefined
 }
 
-function drawTimeout(settings: RaftSettings): number {
+function randomElectionTimeout(settings: RaftSettings): number {
   return settings.electionTicks + settings.random(settings.electionTicks)
 }

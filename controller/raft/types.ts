@@ -1,7 +1,7 @@
 // The input and output types of the Raft core: entries, hard state, snapshots, messages and Ready.
 
 /** An entry of the Raft log. Indexes and terms start at 1. An entry without data is a no-op appended by a leader. */
-export interface Entry {
+export interface LogEntry {
   readonly index: number
   readonly term: number
   readonly data: Uint8Array
@@ -44,7 +44,7 @@ export interface Snapshot extends SnapshotMeta {
   readonly data: Uint8Array
 }
 
-export type Role = 'follower' | 'pre-candidate' | 'candidate' | 'leader'
+export type RaftRole = 'follower' | 'pre-candidate' | 'candidate' | 'leader'
 
 export const MESSAGE_KINDS = [
   'pre-vote',
@@ -98,7 +98,7 @@ export interface MessageFields {
    * In an append, the entries to replicate. In a bootstrap-probe, one empty entry per initial voter, with the node id
    * in `index` and the store id in `term`.
    */
-  readonly entries: readonly Entry[]
+  readonly entries: readonly LogEntry[]
   /**
    * In a bootstrap-probe or a reply to the leader, the sender's store id. In an append, the id of the store that is
    * promoted to voter, or 0 for none.
@@ -140,7 +140,7 @@ export interface Ready {
   /** The voter state to persist, or undefined if it has not changed since the last Ready. */
   readonly voterState: VoterState | undefined
   /** The entries to persist. They replace all stored entries starting at `entries[0].index`. */
-  readonly entries: readonly Entry[]
+  readonly entries: readonly LogEntry[]
   /** A snapshot from the leader to persist and restore. Persist it before `entries`, because it replaces the log. */
   readonly snapshot: Snapshot | undefined
   /** Messages to send only after `hardState`, `voterState`, `entries` and `snapshot` are durable. */
@@ -148,10 +148,10 @@ export interface Ready {
   /** The leader's appends and heartbeats, which may be sent before this Ready is durable. */
   readonly immediate: readonly Message[]
   /** The entries to apply, in order, after restoring `snapshot`. They were all durable before this Ready. */
-  readonly committed: readonly Entry[]
+  readonly committed: readonly LogEntry[]
   /** The reads to serve after `committed` has been applied. */
   readonly reads: readonly ConfirmedRead[]
-  readonly role: Role
+  readonly role: RaftRole
   /** The id of the current leader, or 0 if it is unknown. */
   readonly leaderId: number
   readonly term: number
@@ -175,7 +175,7 @@ export interface FollowerStatus {
 export interface RaftStatus {
   readonly id: number
   readonly term: number
-  readonly role: Role
+  readonly role: RaftRole
   /** The id of the current leader, or 0 if it is unknown. */
   readonly leaderId: number
   readonly commit: number
@@ -198,7 +198,7 @@ export function isMessageKind(kind: string): kind is MessageKind {
   return (MESSAGE_KINDS as readonly string[]).includes(kind)
 }
 
-const NO_ENTRIES: readonly Entry[] = []
+const NO_ENTRIES: readonly LogEntry[] = []
 
 /** Creates a message. Fields that are missing from `fields` default to 0, false or empty. */
 export function plainMessage(

@@ -4,7 +4,7 @@ import type { Authorizer, AclDecision } from '../../src/access/authorizer.ts'
 import { valueOf, weirError } from '../../src/base/error-code.ts'
 import { canonicalHost } from '../../src/base/principal.ts'
 import { aclFilterOf, aclOf, matchesAcl, type Operation, type ResourceType } from '../../src/metadata/acl.ts'
-import { bounded } from '../../src/metadata/bounded.ts'
+import { checkItemCount } from '../../src/metadata/item-limit.ts'
 import { quotaEntity, quotaEntityOf, quotaParts } from '../../src/metadata/quota.ts'
 import type { Handler } from '../../src/ports.ts'
 import type { Acl as WireAcl } from '../../src/rpc/messages.ts'
@@ -13,7 +13,7 @@ import { methods } from '../../src/rpc/protos.ts'
 import type { ActiveController } from '../active-controller.ts'
 import type { Forwarder } from './forwarder.ts'
 
-const EVERYTHING: WireAcl = {
+const MATCH_ALL: WireAcl = {
   resourceType: '',
   resourceName: '',
   patternType: '',
@@ -34,7 +34,7 @@ export function accessService(deps: AccessServiceDependencies): readonly Handler
   const { controller, forwarder } = deps
   return [
     forwarder.idempotent(methods.admin.createAcls, async ({ acls, requestId }) => {
-      enforced(deps, acls)
+      requireAuthorizer(deps, acls)
       const read = acls.map(aclOf)
       const created = await controller.submit(
         {
@@ -47,7 +47,7 @@ export function accessService(deps: AccessServiceDependencies): readonly Handler
       return { acls: read.map((acl) => statusOf(acl.ok ? (created[next++] ?? undefined) : acl.fault)) }
     }),
     forwarder.idempotent(methods.admin.deleteAcls, async ({ filters, requestId }) => {
-      enforced(deps, filters)
+      requireAuthorizer(deps, filters)
       const read = filters.map(aclFilterOf)
       const deleted = await controller.submit(
         {
@@ -66,13 +66,13 @@ export function accessService(deps: AccessServiceDependencies): readonly Handler
       }
     }),
     forwarder.active(methods.admin.describeAcls, async ({ filter }) => {
-      enforced(deps, [])
-      const wanted = valueOf(aclFilterOf(filter ?? EVERYTHING))
+      requireAuthorizer(deps, [])
+      const aclFilter = valueOf(aclFilterOf(filter ?? MATCH_ALL))
       const { acls } = await controller.read()
-      return { acls: [...acls.values()].filter((acl) => matchesAcl(wanted, acl)) }
+      return { acls: [...acls.values()].filter((acl) => matchesAcl(aclFilter, acl)) }
     }),
     forwarder.active(methods.admin.explainAccess, async (request) => {
-      const authorizer = enforced(deps, [])
+      const authorizer = requireAuthorizer(deps, [])
       const { host, operation, principal, resourceName, resourceType } = request
       // Validate the request by the same rules as an ACL.
       valueOf(
@@ -89,9 +89,9 @@ export function accessService(deps: AccessServiceDependencies): readonly Handler
       await controller.read()
       authorizer.refresh()
       const colon = principal.indexOf(':')
-      const who = { type: principal.slice(0, colon), name: principal.slice(colon + 1), host: canonicalHost(host) }
+      const subject = { type: principal.slice(0, colon), name: principal.slice(colon + 1), host: canonicalHost(host) }
       const { by, isAllowed } = authorizer.decide(
-        who,
+        subject,
         operation as Operation,
         resourceType as ResourceType,
         resourceName
@@ -99,7 +99,7 @@ export function accessService(deps: AccessServiceDependencies): readonly Handler
       return { allowed: isAllowed, reason: reasonOf(by), acl: typeof by === 'string' ? null : by }
     }),
     forwarder.idempotent(methods.admin.alterQuotas, async ({ quotas, requestId, validateOnly }) => {
-      bounded(quotas)
+      checkItemCount(quotas)
       const read = quotas.map(({ entity, set, unset }) => {
         const found = quotaEntityOf(entity)
         return found.ok ? { ok: true as const, value: { entity: found.value, set, unset } } : found
@@ -130,8 +130,8 @@ export function accessService(deps: AccessServiceDependencies): readonly Handler
 /**
  * Returns the authorizer. Throws if authorization is disabled, since unenforced ACLs would only appear to be secure.
  */
-function enforced({ authorizer }: AccessServiceDependencies, items: readonly unknown[]): Authorizer {
-  bounded(items)
+function requireAuthorizer({ authorizer }: AccessServiceDependencies, items: readonly unknown[]): Authorizer {
+  checkItemCount(items)
   if (authorizer !== undefined) return authorizer
   throw weirError(
     'SECURITY_DISABLED',

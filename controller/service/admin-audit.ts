@@ -12,9 +12,9 @@ import { OutcomeUnknown, type ActiveController } from '../active-controller.ts'
 import { ADMIN_CHANGES, type ResourceChange } from './admin-changes.ts'
 
 const REQUEST_IDS_MAX = 10_000
-const CHANGES_PER_TURN = 1_000
+const CHANGES_PER_TICK = 1_000
 
-export type Handle<Req, Res> = (request: Req, caller: Caller) => Promise<Res>
+export type AdminHandler<Req, Res> = (request: Req, caller: Caller) => Promise<Res>
 
 interface ChangeOptions {
   readonly requestId?: string
@@ -34,7 +34,7 @@ export class AdminAudit {
     this.#timers = timers
   }
 
-  audited<Req, Res>(path: string, handle: Handle<Req, Res>): Handle<Req, Res> {
+  audited<Req, Res>(path: string, handle: AdminHandler<Req, Res>): AdminHandler<Req, Res> {
     const split = ADMIN_CHANGES.get(path)
     assert(split !== undefined, () => `${path} is missing from the table in controller/service/admin-changes.ts`)
     const method = path.slice(path.lastIndexOf('/') + 1)
@@ -50,7 +50,7 @@ export class AdminAudit {
         const seen = new Set<string>()
         let count = 0
         for (const { status, ...change } of changes) {
-          if (++count % CHANGES_PER_TURN === 0) await nextTurn(this.#timers)
+          if (++count % CHANGES_PER_TICK === 0) await nextTurn(this.#timers)
           const fault = failure ?? faultOf(status)
           if (fault === undefined) {
             // A request may list the same change twice.
@@ -95,8 +95,8 @@ function* splitLazily(request: object, split: (part: object) => readonly Resourc
   const list = Object.entries(request).find((entry): entry is [string, unknown[]] => Array.isArray(entry[1]))
   if (list === undefined) return yield* split(request)
   const [name, items] = list
-  for (let at = 0; at < items.length; at += CHANGES_PER_TURN) {
-    yield* split({ ...request, [name]: items.slice(at, at + CHANGES_PER_TURN) })
+  for (let at = 0; at < items.length; at += CHANGES_PER_TICK) {
+    yield* split({ ...request, [name]: items.slice(at, at + CHANGES_PER_TICK) })
   }
 }
 

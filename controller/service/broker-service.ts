@@ -86,7 +86,7 @@ async function register(
     hasState: request.hasState,
     topicIds: request.topicIds
   })
-  deps.sessions.started(brokerId, brokerEpoch)
+  deps.sessions.ensureSession(brokerId, brokerEpoch)
   return { status: okStatus, brokerEpoch, clusterId }
 }
 
@@ -108,10 +108,10 @@ async function alterPartitions(
   const results = await controller.submit({ kind: 'alterPartition', brokerId, brokerEpoch, partitions })
   return {
     status: okStatus,
-    partitions: results.map(({ topicId, partition, fault: refused, image }) => ({
+    partitions: results.map(({ topicId, partition, fault: error, image }) => ({
       topicId,
       partition,
-      status: statusOf(refused),
+      status: statusOf(error),
       leaderEpoch: image?.leaderEpoch ?? -1,
       partitionEpoch: image?.partitionEpoch ?? -1,
       isr: image?.isr ?? []
@@ -156,7 +156,7 @@ export class BrokerStream {
 
   /** Closes the stream with NOT_CONTROLLER, which makes the broker reconnect to the active controller. */
   redirect(): void {
-    this.#refuse(this.#deps.controller.notController())
+    this.#reject(this.#deps.controller.notController())
   }
 
   #open(message: WatchRequest): void {
@@ -169,7 +169,7 @@ export class BrokerStream {
     // A running broker would delete the replicas that the recovered quorum does not know. On startup, it moves them
     // aside instead.
     if (metadataOffset >= 0 && metadataOffset < this.#deps.recovery.epoch) {
-      return this.#refuse(
+      return this.#reject(
         fault(
           'INCONSISTENT_CLUSTER_ID',
           `the broker's metadata (offset ${metadataOffset}) predates the quorum recovery; restart the broker`
@@ -179,9 +179,9 @@ export class BrokerStream {
     const registered = controller.image.brokers.get(brokerId)
     // Brokers of earlier releases send no incarnation id.
     const isOtherProcess = message.incarnationId !== undefined && message.incarnationId !== registered?.incarnationId
-    if (registered?.epoch !== brokerEpoch || isOtherProcess) return this.#refuseStale(brokerId, brokerEpoch)
+    if (registered?.epoch !== brokerEpoch || isOtherProcess) return this.#rejectStale(brokerId, brokerEpoch)
     if (metadataOffset > feed.endOffset) {
-      return this.#refuse(
+      return this.#reject(
         fault(
           'INVALID_REQUEST',
           `the broker's metadata offset ${metadataOffset} is ahead of this controller's offset ${feed.endOffset}`,
@@ -191,7 +191,7 @@ export class BrokerStream {
     }
     this.#broker = { id: brokerId, epoch: brokerEpoch }
     this.#deps.brokerStreams.add(this)
-    sessions.started(brokerId, brokerEpoch)
+    sessions.ensureSession(brokerId, brokerEpoch)
     sessions.connected(brokerId, brokerEpoch)
     sessions.storage(brokerId, brokerEpoch, message)
     this.#reader = feed.open(metadataOffset, (part) => this.#send(part), message.acceptsParts ? PART_BYTES : Infinity)
@@ -204,7 +204,7 @@ export class BrokerStream {
     const { id, epoch } = this.#broker!
     if (!controller.isActive) return this.redirect()
     const broker = controller.image.brokers.get(id)
-    if (broker?.epoch !== epoch) return this.#refuseStale(id, epoch)
+    if (broker?.epoch !== epoch) return this.#rejectStale(id, epoch)
     sessions.heartbeat(id, epoch, message.metadataOffset, message.missesResponses)
     sessions.storage(id, epoch, message)
     this.#recordReports(message)
@@ -235,7 +235,7 @@ export class BrokerStream {
     const { remaining } = await controller.submit({ kind: 'drainBroker', brokerId })
     if (remaining > 0 && canTransferAny(controller.image, brokerId)) return
     const others = [...controller.image.brokers.values()].filter(({ id, fenced }) => id !== brokerId && !fenced)
-    await sessions.whenAt(
+    await sessions.waitForOffset(
       controller.image.offset,
       others.map(({ id }) => id),
       DRAIN_WAIT_MS
@@ -244,12 +244,12 @@ export class BrokerStream {
     if (!this.#ended) this.#sendHeartbeat()
   }
 
-  #submitOnce(act: () => Promise<unknown>): void {
+  #submitOnce(operation: () => Promise<unknown>): void {
     if (this.#submitting || this.#shouldShutdown) return
     this.#submitting = true
     const boundary = streamBoundary(this.#deps, methods.brokerLink.watch.path, this.#stream)
     boundary.spawn(
-      act()
+      operation()
         .catch((error: unknown) => {
           if (!(error instanceof WeirError)) throw error
           this.#deps.logger.debug('broker state change rejected', {
@@ -292,13 +292,13 @@ export class BrokerStream {
     }
   }
 
-  #refuseStale(brokerId: number, brokerEpoch: number): void {
-    this.#refuse(
+  #rejectStale(brokerId: number, brokerEpoch: number): void {
+    this.#reject(
       fault('STALE_BROKER_EPOCH', `broker epoch ${brokerEpoch} of broker ${brokerId} is stale`, 'register again')
     )
   }
 
-  #refuse(reason: Fault): void {
+  #reject(reason: Fault): void {
     if (this.#ended) return
     this.#stream.send({
       controllerEpoch: this.#deps.controller.leadership.term,

@@ -28,7 +28,7 @@ import { resolveTopics } from './resolve-topics.ts'
 const POLL_MS = 10
 
 /** The part of the Raft driver that this service uses. */
-export interface Quorum {
+export interface QuorumDriver {
   status(): {
     readonly term: number
     readonly commit: number
@@ -46,7 +46,7 @@ export interface ClusterServiceDependencies {
   readonly nodeId: number
   readonly controller: ActiveController
   readonly sessions: BrokerSessions
-  readonly quorum: Quorum
+  readonly quorum: QuorumDriver
   readonly forwarder: Forwarder
   readonly clock: Clock
   readonly delays: CancellableDelays
@@ -57,7 +57,7 @@ export interface ClusterServiceDependencies {
   controllers(): readonly NodeAddress[]
   isConnected(nodeId: number): boolean
   /** Returns the time of the last message from a controller in monotonic ms, or undefined if there was none. */
-  lastHeardMs(nodeId: number): number | undefined
+  lastContactMs(nodeId: number): number | undefined
   /** True if the disk of a controller was nearly full according to its last message. */
   isNearlyFull(nodeId: number): boolean
 }
@@ -88,7 +88,7 @@ export function clusterService(deps: ClusterServiceDependencies): readonly Handl
 
 function describeCluster(
   deps: ClusterServiceDependencies,
-  who: Principal,
+  principal: Principal,
   image: MetadataImage
 ): DescribeClusterResponse {
   const { leaderId, term } = deps.controller.leadership
@@ -124,7 +124,10 @@ function describeCluster(
     brokers: [...image.brokers.values()]
       .sort((a, b) => a.id - b.id)
       .map((broker) =>
-        describeBroker(deps, who, broker, { leads: leads.get(broker.id) ?? 0, replicas: replicas.get(broker.id) ?? 0 })
+        describeBroker(deps, principal, broker, {
+          leads: leads.get(broker.id) ?? 0,
+          replicas: replicas.get(broker.id) ?? 0
+        })
       ),
     controllers: deps
       .controllers()
@@ -135,13 +138,13 @@ function describeCluster(
 
 function describeBroker(
   { access, sessions }: ClusterServiceDependencies,
-  who: Principal,
+  principal: Principal,
   broker: BrokerImage,
   counts: { readonly leads: number; readonly replicas: number }
 ): BrokerDescription {
   const { id, address, rack, epoch, httpAddress, kafkaAddress } = broker
   const metadataOffset = sessions.metadataOffset(id)
-  const starting = sessions.isHeard(id) && metadataOffset < 0
+  const starting = sessions.hasRecentContact(id) && metadataOffset < 0
   const state = !broker.fenced ? (broker.draining ? 'draining' : 'active') : starting ? 'starting' : 'fenced'
   return {
     id,
@@ -155,7 +158,7 @@ function describeBroker(
     kafkaAddress,
     full: sessions.fullFor(0).includes(id),
     failedReplicas: sessions.failedReplicas(id),
-    damaged: sessions.damaged(id).filter(({ topic }) => access.isAuthorized(who, 'describeTopic', topic))
+    damaged: sessions.damaged(id).filter(({ topic }) => access.isAuthorized(principal, 'describeTopic', topic))
   }
 }
 
@@ -180,7 +183,7 @@ function describeQuorum(deps: ClusterServiceDependencies): DescribeQuorumRespons
     commitIndex: commit,
     voters: deps.controllers().map(({ id, address }) => {
       if (id === deps.nodeId) return { id, address, role: 'leader', matchIndex: last, lastContactMs: 0 }
-      const silentMs = nowMs - (deps.lastHeardMs(id) ?? -Infinity)
+      const silentMs = nowMs - (deps.lastContactMs(id) ?? -Infinity)
       const follower = followers.find((one) => one.id === id)
       return {
         id,
@@ -212,8 +215,8 @@ async function transfer(
   if (!quorum.transfer(to)) throw new WeirError(controller.notController())
   const deadlineMs = clock.monotonicMs() + timeoutMs / 2
   while (controller.leadership.leaderId !== to) {
-    const givenUp = controller.leadership.leaderId === nodeId && quorum.status().transferee !== to
-    if (givenUp || delays.closed || clock.monotonicMs() >= deadlineMs) {
+    const isAborted = controller.leadership.leaderId === nodeId && quorum.status().transferee !== to
+    if (isAborted || delays.closed || clock.monotonicMs() >= deadlineMs) {
       throw weirError(
         'REQUEST_TIMED_OUT',
         `timed out transferring leadership to controller ${to}`,

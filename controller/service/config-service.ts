@@ -3,7 +3,7 @@
 import type { Access } from '../../src/access/authorizer.ts'
 import { runAuthorized } from '../../src/access/batch-authorization.ts'
 import type { ControllerConfig } from '../../src/config/keys.ts'
-import { bounded } from '../../src/metadata/bounded.ts'
+import { checkItemCount } from '../../src/metadata/item-limit.ts'
 import type { Handler, Network } from '../../src/ports.ts'
 import type { AlterConfigsRequest, AlterConfigsResponse } from '../../src/rpc/messages.ts'
 import { statusOf } from '../../src/rpc/status-codec.ts'
@@ -12,7 +12,7 @@ import type { ActiveController } from '../active-controller.ts'
 import type { BrokerSessions } from '../broker-sessions.ts'
 import { describeConfigs } from './describe-configs.ts'
 import type { Forwarder } from './forwarder.ts'
-import { brokersCaughtUp } from './topic-service.ts'
+import { waitForBrokers } from './topic-service.ts'
 
 const TOPIC_SCOPE = 0
 
@@ -29,7 +29,7 @@ export function configService(deps: ConfigServiceDependencies): readonly Handler
   const { access, controller, forwarder } = deps
   return [
     forwarder.active(methods.admin.describeConfigs, async ({ resources }, { principal }) => {
-      bounded(resources)
+      checkItemCount(resources)
       const image = await controller.read()
       return {
         resources: await runAuthorized(resources, {
@@ -37,22 +37,22 @@ export function configService(deps: ConfigServiceDependencies): readonly Handler
             resource.scope === TOPIC_SCOPE
               ? access.authorize(principal, 'describeTopicConfigs', resource.name)
               : access.authorize(principal, 'describeClusterConfigs'),
-          denied: (resource, why) => ({ resource, status: statusOf(why), values: [] }),
+          denied: (resource, error) => ({ resource, status: statusOf(error), values: [] }),
           run: (allowed) => Promise.all(allowed.map((resource) => describeConfigs(deps, image, resource)))
         })
       }
     }),
     forwarder.idempotent(methods.admin.alterConfigs, async (request, { principal }) => {
-      bounded(request.resources)
+      checkItemCount(request.resources)
       const resources = await runAuthorized(request.resources, {
         authorize: ({ resource }) =>
           (resource?.scope ?? TOPIC_SCOPE) === TOPIC_SCOPE
             ? access.authorize(principal, 'alterTopicConfigs', resource?.name)
             : access.authorize(principal, 'alterClusterConfigs'),
-        denied: ({ resource }, why) => ({ resource, status: statusOf(why) }),
+        denied: ({ resource }, error) => ({ resource, status: statusOf(error) }),
         run: async (allowed) => (await alterConfigs(controller, { ...request, resources: allowed })).resources
       })
-      if (!request.validateOnly) await brokersCaughtUp(deps)
+      if (!request.validateOnly) await waitForBrokers(deps)
       return { resources }
     })
   ]
@@ -73,9 +73,9 @@ async function alterConfigs(controller: ActiveController, request: AlterConfigsR
     request.requestId
   )
   return {
-    resources: results.map(({ fault: refused }, index) => ({
+    resources: results.map(({ fault: error }, index) => ({
       resource: request.resources[index]!.resource,
-      status: statusOf(refused)
+      status: statusOf(error)
     }))
   }
 }

@@ -68,7 +68,7 @@ async function valuesOf(
       'run `weir node list` to list the brokers'
     )
   }
-  const files = await filesOf(deps.network, broker)
+  const files = await fetchStaticConfig(deps.network, broker)
   if (!files.ok) return files
   const named = ['static', kafkaBrokerValues(broker, files.value)] as const
   const own = ['broker', image.configs.brokers.get(broker.id) ?? NO_CONFIGS] as const
@@ -76,7 +76,7 @@ async function valuesOf(
 }
 
 /** Fetches the static configuration from a broker, because only the broker can read its own configuration files. */
-async function filesOf(network: Network, { id, address }: BrokerImage): Promise<Result<ConfigEntries>> {
+async function fetchStaticConfig(network: Network, { id, address }: BrokerImage): Promise<Result<ConfigEntries>> {
   const peer = network.dial(address)
   try {
     const { configs } = await peer.call(methods.data.describeStaticConfig, {}, BROKER_TIMEOUT_MS)

@@ -10,7 +10,7 @@ import type { ActiveController } from '../active-controller.ts'
 import type { CancellableDelays } from './cancellable-delays.ts'
 
 const PARTITIONS_MAX = 100_000
-const PARTITIONS_PER_TURN = 10_000
+const PARTITIONS_PER_TICK = 10_000
 
 export async function electLeaders(
   { controller, delays }: { readonly controller: ActiveController; readonly delays: CancellableDelays },
@@ -26,7 +26,7 @@ export async function electLeaders(
   const seen = new StringMap<Set<number>>()
   const distinct: (typeof partitions)[number][] = []
   for (const [index, one] of partitions.entries()) {
-    if (endsTurn(index, partitions)) await delays.for(1)
+    if (shouldYield(index, partitions)) await delays.for(1)
     const ofTopic = getOrCreate(seen, one.topic, () => new Set<number>())
     if (!ofTopic.has(one.partition)) distinct.push(one)
     ofTopic.add(one.partition)
@@ -34,7 +34,7 @@ export async function electLeaders(
   const results = await controller.submit({ kind: 'electLeaders', partitions: distinct, unclean }, requestId)
   const elected: ElectLeadersResponse['partitions'][number][] = []
   for (const [index, { fault, partition, topic }] of results.entries()) {
-    if (endsTurn(index, results)) await delays.for(1)
+    if (shouldYield(index, results)) await delays.for(1)
     elected.push({ topic, partition, status: statusOf(fault) })
   }
   return { partitions: elected }
@@ -44,6 +44,6 @@ export async function electLeaders(
  * True if the loop should yield at `index`. A long list also yields at its first and last item, because the command and
  * the audit log each process the entire list.
  */
-function endsTurn(index: number, { length }: readonly unknown[]): boolean {
-  return length > PARTITIONS_PER_TURN && (index % PARTITIONS_PER_TURN === 0 || index === length - 1)
+function shouldYield(index: number, { length }: readonly unknown[]): boolean {
+  return length > PARTITIONS_PER_TICK && (index % PARTITIONS_PER_TICK === 0 || index === length - 1)
 }

@@ -19,7 +19,7 @@ import {
   type Timers
 } from '../../src/ports.ts'
 import { OutcomeUnknown, type ActiveController } from '../active-controller.ts'
-import { AdminAudit, type Handle } from './admin-audit.ts'
+import { AdminAudit, type AdminHandler } from './admin-audit.ts'
 import type { CancellableDelays } from './cancellable-delays.ts'
 import { checkNestedItems } from './nested-items.ts'
 
@@ -63,7 +63,7 @@ export class Forwarder {
    * Returns a handler that runs `handle` on the active controller, regardless of which controller receives the request.
    * The request is retried after a failover, so `handle` must be safe to repeat.
    */
-  active<Req, Res>(method: Method<Req, Res>, handle: Handle<Req, Res>): Handler {
+  active<Req, Res>(method: Method<Req, Res>, handle: AdminHandler<Req, Res>): Handler {
     return this.#handler(method, handle, () => true)
   }
 
@@ -71,8 +71,8 @@ export class Forwarder {
    * Like `active`, but for mutating requests. A request is retried only if it has a request id, and `handle` must
    * execute each id only once.
    */
-  idempotent<Req extends WithRequestId, Res>(method: Method<Req, Res>, handle: Handle<Req, Res>): Handler {
-    const checked: Handle<Req, Res> = async (request, caller) => {
+  idempotent<Req extends WithRequestId, Res>(method: Method<Req, Res>, handle: AdminHandler<Req, Res>): Handler {
+    const checked: AdminHandler<Req, Res> = async (request, caller) => {
       checkNestedItems(request)
       return handle(request, caller)
     }
@@ -81,7 +81,7 @@ export class Forwarder {
 
   #handler<Req, Res>(
     method: Method<Req, Res>,
-    handle: Handle<Req, Res>,
+    handle: AdminHandler<Req, Res>,
     repeatable: (request: Req) => boolean
   ): Handler {
     const run = this.#guarded(method.path, handle)
@@ -90,12 +90,12 @@ export class Forwarder {
       const { clock, delays } = this.#deps
       const deadlineMs = clock.monotonicMs() + Math.max(caller.timeoutMs - MARGIN_MS, MARGIN_MS)
       for (;;) {
-        const answer = await this.#attempt(method, request, caller, run, deadlineMs).catch((error: unknown) => {
+        const result = await this.#attempt(method, request, caller, run, deadlineMs).catch((error: unknown) => {
           if (!isResultUnknown(error)) throw error
           if (!mayRepeat) throw resultUnknownError(error)
           return undefined
         })
-        if (answer !== undefined) return answer.response
+        if (result !== undefined) return result.response
         const leftMs = deadlineMs - clock.monotonicMs()
         if (leftMs <= RETRY_MS || caller.signal.aborted || delays.closed) {
           throw weirError(
@@ -113,7 +113,7 @@ export class Forwarder {
    * Wraps `handle` with authorization of cluster-level actions and with audit logging of changes. Methods that act on
    * topics authorize each topic themselves.
    */
-  #guarded<Req, Res>(path: string, handle: Handle<Req, Res>): Handle<Req, Res> {
+  #guarded<Req, Res>(path: string, handle: AdminHandler<Req, Res>): AdminHandler<Req, Res> {
     const { access } = this.#deps
     const actions = actionsOf(path)
     assert(actions.length > 0, () => `${path} is missing from the table in src/access/actions.ts`)
@@ -121,19 +121,19 @@ export class Forwarder {
     const isChange = actions.some((action) => !isDescription(action))
     const run = isChange ? this.#audit.audited(path, handle) : handle
     return async (request, caller) => {
-      const refused = whole === undefined ? undefined : access.authorize(caller.principal, whole)
-      if (refused !== undefined) throw new WeirError(refused)
+      const error = whole === undefined ? undefined : access.authorize(caller.principal, whole)
+      if (error !== undefined) throw new WeirError(error)
       return run(this.#withScopedId(request, caller.principal), caller)
     }
   }
 
   /** Scopes the request id to the principal, so that reusing another user's id cannot reveal that user's response. */
-  #withScopedId<Req>(request: Req, who: Principal): Req {
+  #withScopedId<Req>(request: Req, principal: Principal): Req {
     const { access, controller } = this.#deps
     const { requestId = '' } = request as Partial<WithRequestId>
     // Keep an id that is already stored unscoped, which happened before ACLs were enforced or in an earlier release.
     if (!access.isEnforced || requestId === '' || controller.latestImage.requests.has(requestId)) return request
-    return { ...request, requestId: `${requestId} ${principalText(who).slice(0, PRINCIPAL_CHARS_MAX)}` }
+    return { ...request, requestId: `${requestId} ${principalText(principal).slice(0, PRINCIPAL_CHARS_MAX)}` }
   }
 
   close(): void {
@@ -146,7 +146,7 @@ export class Forwarder {
     method: Method<Req, Res>,
     request: Req,
     caller: Caller,
-    handle: Handle<Req, Res>,
+    handle: AdminHandler<Req, Res>,
     deadlineMs: number
   ): Promise<{ readonly response: Res } | undefined> {
     const { controller, clock } = this.#deps

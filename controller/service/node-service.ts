@@ -18,8 +18,8 @@ export interface NodeServiceDependencies {
 export function nodeService(deps: NodeServiceDependencies): readonly Handler[] {
   return [
     unary(methods.node.describeNode, (_request, { principal }) => {
-      const refused = deps.access.authorize(principal, 'describeCluster')
-      return refused === undefined ? Promise.resolve(describeNode(deps)) : Promise.reject(new WeirError(refused))
+      const error = deps.access.authorize(principal, 'describeCluster')
+      return error === undefined ? Promise.resolve(describeNode(deps)) : Promise.reject(new WeirError(error))
     })
   ]
 }

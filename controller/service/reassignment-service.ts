@@ -37,10 +37,10 @@ export function reassignmentService({
       }
       const results = await controller.submit({ kind: 'movePartitions', moves }, requestId)
       return {
-        partitions: results.map(({ topic, partition, fault: refused }) => ({
+        partitions: results.map(({ topic, partition, fault: error }) => ({
           topic,
           partition,
-          status: statusOf(refused)
+          status: statusOf(error)
         }))
       }
     }),

@@ -13,11 +13,11 @@ import { checkRepeatedTopics } from '../../src/metadata/repeated-names.ts'
  */
 export function resolveTopics(
   access: Access,
-  who: Principal,
+  principal: Principal,
   image: MetadataImage,
   names: readonly string[]
 ): readonly TopicImage[] {
-  if (names.length === 0) return visibleTopics(access, who, image)
+  if (names.length === 0) return visibleTopics(access, principal, image)
   checkRepeatedTopics(image, names)
-  return names.map((name) => valueOf(findTopic(access, who, image, name)))
+  return names.map((name) => valueOf(findTopic(access, principal, image, name)))
 }

@@ -8,7 +8,7 @@ import { findTopic, visibleTopics } from '../../src/access/visible-topics.ts'
 import { fault, type Fault } from '../../src/base/error-code.ts'
 import type { Principal } from '../../src/base/principal.ts'
 import type { ControllerConfig } from '../../src/config/keys.ts'
-import { bounded } from '../../src/metadata/bounded.ts'
+import { checkItemCount } from '../../src/metadata/item-limit.ts'
 import { NO_CONFIGS, topicByName, type MetadataImage } from '../../src/metadata/image.ts'
 import { replicationFactorRange } from '../../src/metadata/reassignment.ts'
 import { isInternalTopic } from '../../src/metadata/topic-name.ts'
@@ -44,28 +44,28 @@ export interface TopicServiceDependencies {
 export function topicService(deps: TopicServiceDependencies): readonly Handler[] {
   const { access, controller, forwarder, quotas } = deps
   /** Returns an error if `principal` is not authorized for `action` or has exceeded its mutation quota. */
-  const changeFault = (who: Principal, action: ActionName, name: string): Fault | undefined =>
-    access.authorize(who, action, name) ??
-    (quotas.delayMs({ principal: who }, MUTATIONS) === 0
+  const changeFault = (principal: Principal, action: ActionName, name: string): Fault | undefined =>
+    access.authorize(principal, action, name) ??
+    (quotas.delayMs({ principal }, MUTATIONS) === 0
       ? undefined
-      : fault('THROTTLING_QUOTA_EXCEEDED', `user ${who.name} has exceeded the ${MUTATIONS} quota`, 'retry later'))
-  const awaitBrokers = () => brokersCaughtUp(deps)
+      : fault('THROTTLING_QUOTA_EXCEEDED', `user ${principal.name} has exceeded the ${MUTATIONS} quota`, 'retry later'))
+  const awaitBrokers = () => waitForBrokers(deps)
   /** Charges the mutation quota for the partitions that were added or deleted since `before`. */
   const chargeChanges = (principal: Principal, before: MetadataImage, results: readonly TopicResult[]) => {
     const countIn = (image: MetadataImage, name: string) => topicByName(image, name)?.partitions.length ?? 0
-    for (const { fault: refused, name } of results) {
-      if (refused !== undefined) continue
+    for (const { fault: error, name } of results) {
+      if (error !== undefined) continue
       quotas.record({ principal }, MUTATIONS, Math.abs(countIn(controller.image, name) - countIn(before, name)))
     }
   }
   return [
     forwarder.idempotent(methods.admin.createTopics, async (request, { principal }) => {
-      bounded(request.topics)
+      checkItemCount(request.topics)
       const topics = await runAuthorized(request.topics, {
         authorize: ({ name }) => changeFault(principal, 'createTopic', name),
-        denied: ({ name }, why) => ({
+        denied: ({ name }, error) => ({
           name,
-          status: statusOf(why),
+          status: statusOf(error),
           topicId: '',
           partitions: 0,
           replicationFactor: 0
@@ -81,11 +81,11 @@ export function topicService(deps: TopicServiceDependencies): readonly Handler[]
       return { topics }
     }),
     forwarder.idempotent(methods.admin.deleteTopics, async ({ names, requestId }, { principal }) => {
-      bounded(names)
+      checkItemCount(names)
       const before = controller.image
       const results = await runAuthorized(names, {
         authorize: (name) => changeFault(principal, 'deleteTopic', name),
-        denied: (name, why) => ({ name, fault: why }),
+        denied: (name, error) => ({ name, fault: error }),
         run: (allowed) => controller.submit({ kind: 'deleteTopics', names: allowed }, requestId)
       })
       chargeChanges(principal, before, results)
@@ -93,11 +93,11 @@ export function topicService(deps: TopicServiceDependencies): readonly Handler[]
       return { topics: results.map(topicStatus) }
     }),
     forwarder.idempotent(methods.admin.addPartitions, async (request, { principal }) => {
-      bounded(request.topics)
+      checkItemCount(request.topics)
       const before = controller.image
       const results = await runAuthorized(request.topics, {
         authorize: ({ name }) => changeFault(principal, 'addPartitions', name),
-        denied: ({ name }, why) => ({ name, fault: why }),
+        denied: ({ name }, error) => ({ name, fault: error }),
         run: (allowed) => addPartitions(deps, { ...request, topics: allowed })
       })
       chargeChanges(principal, before, results)
@@ -105,7 +105,7 @@ export function topicService(deps: TopicServiceDependencies): readonly Handler[]
       return { topics: results.map(topicStatus) }
     }),
     forwarder.active(methods.admin.describeTopics, async ({ names }, { principal }) => {
-      bounded(names)
+      checkItemCount(names)
       const image = await controller.read()
       checkRepeatedTopics(image, names)
       return { topics: names.map((name) => describeTopic(access, principal, image, name)) }
@@ -131,13 +131,13 @@ export function topicService(deps: TopicServiceDependencies): readonly Handler[]
  * Waits until the connected brokers have applied the current metadata, so that a client can produce to a new topic as
  * soon as it receives the response.
  */
-export async function brokersCaughtUp({
+export async function waitForBrokers({
   controller,
   sessions
 }: Pick<TopicServiceDependencies, 'controller' | 'sessions'>): Promise<void> {
   const { image } = controller
   const active = [...image.brokers.values()].filter(({ id, fenced }) => !fenced && sessions.isConnected(id))
-  await sessions.whenAt(
+  await sessions.waitForOffset(
     image.offset,
     active.map(({ id }) => id),
     CATCH_UP_MS
@@ -171,9 +171,9 @@ async function createTopics(
     request.requestId
   )
   return {
-    topics: results.map(({ name, fault: refused, topicId, partitions, replicationFactor }) => ({
+    topics: results.map(({ name, fault: error, topicId, partitions, replicationFactor }) => ({
       name,
-      status: statusOf(refused),
+      status: statusOf(error),
       topicId,
       partitions,
       replicationFactor
@@ -208,18 +208,18 @@ interface TopicResult {
   readonly fault: Fault | undefined
 }
 
-function topicStatus({ name, fault: refused }: TopicResult) {
-  return { name, status: statusOf(refused) }
+function topicStatus({ name, fault: error }: TopicResult) {
+  return { name, status: statusOf(error) }
 }
 
-function describeTopic(access: Access, who: Principal, image: MetadataImage, name: string): TopicDescription {
-  const found = findTopic(access, who, image, name)
+function describeTopic(access: Access, principal: Principal, image: MetadataImage, name: string): TopicDescription {
+  const found = findTopic(access, principal, image, name)
   if (!found.ok) {
     const status = statusOf(found.fault)
     return { topic: { status, name, topicId: '', partitions: [], internal: isInternalTopic(name) }, configs: [] }
   }
   const topic = found.value
-  const showsConfigs = access.isAuthorized(who, 'describeTopicConfigs', name)
+  const showsConfigs = access.isAuthorized(principal, 'describeTopicConfigs', name)
   const configs = (showsConfigs ? image.configs.topics.get(topic.id) : undefined) ?? NO_CONFIGS
   return {
     topic: topicMetadata(topic, isInternalTopic(name)),

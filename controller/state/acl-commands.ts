@@ -48,7 +48,7 @@ export function deleteAcls(image: MetadataImage, { filters }: DeleteAcls): Comma
     getOrCreate(byName, acl.resourceName, () => []).push(acl)
     getOrCreate(byPrincipal, acl.principal, () => []).push(acl)
   }
-  const gone = new Set<Acl>()
+  const deleted = new Set<Acl>()
   const reply = filters.map((filter) => {
     const { patternType, principal, resourceName } = filter
     const candidates =
@@ -57,8 +57,8 @@ export function deleteAcls(image: MetadataImage, { filters }: DeleteAcls): Comma
         : principal !== undefined
           ? byPrincipal.get(principal)
           : all
-    const removed = candidates?.filter((acl) => matchesAcl(filter, acl) && !gone.has(acl)) ?? []
-    for (const acl of removed) gone.add(acl)
+    const removed = candidates?.filter((acl) => matchesAcl(filter, acl) && !deleted.has(acl)) ?? []
+    for (const acl of removed) deleted.add(acl)
     return removed
   })
   return accept(

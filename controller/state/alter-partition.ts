@@ -8,7 +8,7 @@ import { isReassigning } from '../../src/metadata/reassignment.ts'
 import type { MetadataRecord } from '../../src/metadata/records.ts'
 import { checkBrokerEpoch } from './broker-epoch.ts'
 import { partitionChange } from './leadership.ts'
-import { completion } from './reassignment-commands.ts'
+import { completeReassignment } from './reassignment-commands.ts'
 import { accept, type CommandResult } from './command-result.ts'
 
 export interface IsrMember {
@@ -50,20 +50,20 @@ export function alterPartition(
   const reply = command.partitions.map((proposal): AlterPartitionResult => {
     const { topicId, partition } = proposal
     const name = `${topicId}/${partition}`
-    const refused = seen.has(name)
+    const error = seen.has(name)
       ? fault('INVALID_REQUEST', `partition ${partition} of ${topicId} appears more than once in the request`)
       : checkTarget(image, proposal)
     seen.add(name)
-    if (refused !== undefined) return { topicId, partition, fault: refused, image: undefined }
+    if (error !== undefined) return { topicId, partition, fault: error, image: undefined }
     const topic = image.topics.get(topicId)!
     const old = topic.partitions[partition]!
     const isr = old.replicas.filter((id) => proposal.newIsr.some(({ brokerId }) => brokerId === id))
-    if (isAnswered(old, proposal, command.brokerId)) return { topicId, partition, fault: undefined, image: old }
-    const bad = checkEpochs(old, proposal, command.brokerId) ?? checkIsr(image, old, proposal, command.brokerId)
-    if (bad !== undefined) return { topicId, partition, fault: bad, image: undefined }
+    if (isAlreadyApplied(old, proposal, command.brokerId)) return { topicId, partition, fault: undefined, image: old }
+    const invalid = checkEpochs(old, proposal, command.brokerId) ?? checkIsr(image, old, proposal, command.brokerId)
+    if (invalid !== undefined) return { topicId, partition, fault: invalid, image: undefined }
     const recovered = old.leaderRecovering ? { leaderRecovering: false } : {}
-    const arrived = isReassigning(old) ? completion(image, { ...old, isr }) : undefined
-    const change = partitionChange(topic, partition, { isr, ...recovered, ...arrived })
+    const completed = isReassigning(old) ? completeReassignment(image, { ...old, isr }) : undefined
+    const change = partitionChange(topic, partition, { isr, ...recovered, ...completed })
     records.push(change)
     return { topicId, partition, fault: undefined, image: withChange(old, change) }
   })
@@ -83,16 +83,16 @@ function checkTarget(image: MetadataImage, { topicId, partition }: IsrProposal):
  * True if the partition already has the proposed ISR, because the proposal is a no-op or a retry after a lost response
  * (KAFKA-14144). The sender must be the current leader, and its partition epoch must not be ahead of the controller's.
  */
-function isAnswered(old: PartitionImage, proposal: IsrProposal, senderId: number): boolean {
-  const asked = proposal.newIsr.map(({ brokerId }) => brokerId)
+function isAlreadyApplied(old: PartitionImage, proposal: IsrProposal, senderId: number): boolean {
+  const proposed = proposal.newIsr.map(({ brokerId }) => brokerId)
   return (
     senderId === old.leader &&
     proposal.leaderEpoch === old.leaderEpoch &&
     proposal.partitionEpoch <= old.partitionEpoch &&
     !old.leaderRecovering &&
-    asked.length === old.isr.length &&
-    new Set(asked).size === asked.length &&
-    asked.every((id) => old.isr.includes(id))
+    proposed.length === old.isr.length &&
+    new Set(proposed).size === proposed.length &&
+    proposed.every((id) => old.isr.includes(id))
   )
 }
 
@@ -134,24 +134,24 @@ function checkIsr(
   { newIsr }: IsrProposal,
   leaderId: number
 ): Fault | undefined {
-  const asked = newIsr.map(({ brokerId }) => brokerId)
-  const text = `ISR [${asked.join(', ')}]`
-  if (new Set(asked).size !== asked.length) return fault('INVALID_REQUEST', `${text} contains a duplicate broker`)
-  if (!asked.every((id) => old.replicas.includes(id))) {
+  const proposed = newIsr.map(({ brokerId }) => brokerId)
+  const text = `ISR [${proposed.join(', ')}]`
+  if (new Set(proposed).size !== proposed.length) return fault('INVALID_REQUEST', `${text} contains a duplicate broker`)
+  if (!proposed.every((id) => old.replicas.includes(id))) {
     return fault('INVALID_REQUEST', `${text} is not a subset of the replicas [${old.replicas.join(', ')}]`)
   }
-  if (!asked.includes(leaderId)) return fault('INVALID_REQUEST', `${text} does not contain the leader ${leaderId}`)
-  if (old.leaderRecovering && asked.length > 1) {
+  if (!proposed.includes(leaderId)) return fault('INVALID_REQUEST', `${text} does not contain the leader ${leaderId}`)
+  if (old.leaderRecovering && proposed.length > 1) {
     return fault('INVALID_REQUEST', `${text} must contain only the leader while the leader is recovering`)
   }
   for (const member of newIsr) {
-    const reason = ineligible(image, member, old.isr)
+    const reason = ineligibilityReason(image, member, old.isr)
     if (reason !== undefined) return fault('INELIGIBLE_REPLICA', `broker ${member.brokerId} ${reason}`)
   }
   return undefined
 }
 
-function ineligible(
+function ineligibilityReason(
   image: MetadataImage,
   { brokerId, brokerEpoch }: IsrMember,
   isr: readonly number[]

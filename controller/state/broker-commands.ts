@@ -47,8 +47,8 @@ export function registerBroker(
   command: RegisterBroker,
   keepAlive: KeepAlive
 ): CommandResult<RegisterReply> {
-  const refused = checkRegistration(image, command) ?? checkSameHistory(image, command)
-  if (refused !== undefined) return refused
+  const error = checkRegistration(image, command) ?? checkSameHistory(image, command)
+  if (error !== undefined) return error
   const { brokerId, incarnationId, address, httpAddress, kafkaAddress, rack, directoryId } = command
   const before = image.brokers.get(brokerId)
   if (before?.incarnationId === incarnationId) return accept({ brokerEpoch: before.epoch }, [])

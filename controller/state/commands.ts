@@ -18,8 +18,8 @@ import { alterConfigs } from './config-commands.ts'
 import { decommissionBroker } from './decommission.ts'
 import { avoidDisconnections } from './disconnected-brokers.ts'
 import { failReplicas } from './failed-replica-commands.ts'
-import { leaveDamagedReplicas } from './corrupt-replicas.ts'
-import { electLeaders, rebalanceLeaders, leaveFullBrokers, removeFencedPeers } from './leadership.ts'
+import { moveLeadersOffCorruptReplicas } from './corrupt-replicas.ts'
+import { electLeaders, rebalanceLeaders, moveLeadersOffFullBrokers, removeFencedPeers } from './leadership.ts'
 import { movePartitions } from './reassignment-commands.ts'
 import { accept, type CommandResult, type KeepAlive } from './command-result.ts'
 import { alterPartition } from './alter-partition.ts'
@@ -65,13 +65,13 @@ const HANDLERS = {
   decommissionBroker,
   allocateProducerIds,
   failReplicas,
-  leaveFullBrokers,
+  moveLeadersOffFullBrokers,
   alterUsers,
   createAcls,
   deleteAcls,
   alterQuotas,
   electNewestLogs,
-  leaveDamagedReplicas,
+  moveLeadersOffCorruptReplicas,
   avoidDisconnections,
   removeFencedPeers
 }

@@ -63,11 +63,11 @@ function alterTopic(image: MetadataImage, resource: ConfigAlteration): Result<re
     )
   }
   const isCoordinators = coordinatorTopic(image, topic.name) !== undefined
-  const bad =
+  const invalid =
     checkTopicConfigs(after) ??
     checkUnset(resource, checkTopicKey) ??
     (isCoordinators ? compactionFault(topic.name, after) : undefined)
-  if (bad !== undefined) return refuseWith(bad)
+  if (invalid !== undefined) return refuseWith(invalid)
   const records: MetadataRecord[] = differences('topic', topic.id, before, after)
   // If unclean elections were just enabled, elect leaders for the leaderless partitions right away.
   const allowed = (entries: ConfigEntries) => topicSetting(entries, 'unclean.leader.election.enable')
@@ -82,11 +82,11 @@ function alterBroker(image: MetadataImage, resource: ConfigAlteration): Result<r
     return refuse('BROKER_ID_NOT_REGISTERED', `broker ${name} is not registered`)
   }
   for (const { key, value } of resource.set) {
-    const bad = checkBrokerKey(key, value)
-    if (bad !== undefined) return refuseWith(bad)
+    const invalid = checkBrokerKey(key, value)
+    if (invalid !== undefined) return refuseWith(invalid)
   }
-  const bad = checkUnset(resource, (key) => checkBrokerKey(key, undefined))
-  if (bad !== undefined) return refuseWith(bad)
+  const invalid = checkUnset(resource, (key) => checkBrokerKey(key, undefined))
+  if (invalid !== undefined) return refuseWith(invalid)
   const { brokers, cluster } = image.configs
   const before = name === '' ? cluster : (brokers.get(id) ?? NO_CONFIGS)
   return ok(differences('broker', name === '' ? '' : String(id), before, altered(before, resource)))
@@ -117,8 +117,8 @@ function checkUnset(resource: ConfigAlteration, check: (key: string) => Fault | 
     if (setKeys.has(key)) {
       return fault('INVALID_REQUEST', `${key} is both set and unset`)
     }
-    const bad = check(key)
-    if (bad !== undefined) return bad
+    const invalid = check(key)
+    if (invalid !== undefined) return invalid
   }
   return undefined
 }

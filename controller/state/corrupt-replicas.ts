@@ -8,32 +8,35 @@ import { accept, type CommandResult } from './command-result.ts'
 import { activeIn, electLeader } from './election.ts'
 import { partitionChange } from './leadership.ts'
 
-export interface DamagedReplica {
+export interface CorruptReplica {
   readonly brokerId: number
   readonly topic: string
   readonly partition: number
 }
 
-export interface LeaveDamagedReplicas {
-  readonly kind: 'leaveDamagedReplicas'
+export interface MoveLeadersOffCorruptReplicas {
+  readonly kind: 'moveLeadersOffCorruptReplicas'
   /** The corrupt replicas of all brokers. */
-  readonly damaged: readonly DamagedReplica[]
+  readonly corrupt: readonly CorruptReplica[]
 }
 
-function isDamaged(damaged: readonly DamagedReplica[], { brokerId, partition, topic }: DamagedReplica): boolean {
-  return damaged.some((one) => one.brokerId === brokerId && one.partition === partition && one.topic === topic)
+function isCorrupt(corrupt: readonly CorruptReplica[], { brokerId, partition, topic }: CorruptReplica): boolean {
+  return corrupt.some((one) => one.brokerId === brokerId && one.partition === partition && one.topic === topic)
 }
 
 /** The reply is the number of leaders changed. A leader is kept if all other ISR members are corrupt too. */
-export function leaveDamagedReplicas(image: MetadataImage, { damaged }: LeaveDamagedReplicas): CommandResult<number> {
+export function moveLeadersOffCorruptReplicas(
+  image: MetadataImage,
+  { corrupt }: MoveLeadersOffCorruptReplicas
+): CommandResult<number> {
   const active = activeIn(image)
   const changes = new Map<string, PartitionChangeRecord>()
-  for (const replica of damaged) {
+  for (const replica of corrupt) {
     const { partition } = replica
     const topic = topicByName(image, replica.topic)
     const old = topic?.partitions[partition]
     if (topic === undefined || old?.leader !== replica.brokerId) continue
-    const { leader } = electLeader(old, (id) => active(id) && !isDamaged(damaged, { ...replica, brokerId: id }), false)
+    const { leader } = electLeader(old, (id) => active(id) && !isCorrupt(corrupt, { ...replica, brokerId: id }), false)
     if (leader !== -1) changes.set(`${topic.id}/${partition}`, partitionChange(topic, partition, { leader }))
   }
   return accept(changes.size, [...changes.values()])

@@ -7,7 +7,7 @@ import type { MetadataRecord, PartitionChangeRecord } from '../../src/metadata/r
 import { isInternalTopic } from '../../src/metadata/topic-name.ts'
 import { notRegistered } from './broker-epoch.ts'
 import { partitionChange } from './leadership.ts'
-import { beginReassignment } from './reassignment-commands.ts'
+import { startReassignment } from './reassignment-commands.ts'
 import { accept, type CommandResult } from './command-result.ts'
 import { Placement } from './placement.ts'
 
@@ -62,7 +62,7 @@ export function decommissionBroker(
   }
   const staying = held.filter(({ state }) => targetReplicas(state).includes(brokerId))
   const moves = moveOff(
-    withoutNew(image, broker),
+    withDraining(image, broker),
     brokerId,
     staying.slice(0, Math.max(MOVING_MAX - (held.length - staying.length), 0)),
     seed
@@ -85,11 +85,11 @@ export function decommissionBroker(
   )
 }
 
-function withoutNew(image: MetadataImage, broker: BrokerImage): MetadataImage {
+function withDraining(image: MetadataImage, broker: BrokerImage): MetadataImage {
   return { ...image, brokers: new Map(image.brokers).set(broker.id, { ...broker, draining: true }) }
 }
 
-interface Held {
+interface HostedPartition {
   readonly topic: TopicImage
   readonly partition: number
   readonly state: PartitionImage
@@ -98,16 +98,16 @@ interface Held {
 function moveOff(
   image: MetadataImage,
   brokerId: number,
-  held: readonly Held[],
+  held: readonly HostedPartition[],
   seed: number
 ): Result<PartitionChangeRecord[]> {
   const placement = new Placement(image, seed)
   const records: PartitionChangeRecord[] = []
   let current: TopicImage | undefined
   for (const { topic, partition, state } of held) {
-    if (topic !== current) placement.beginTopic(topic.partitions.map(targetReplicas))
+    if (topic !== current) placement.startTopic(topic.partitions.map(targetReplicas))
     current = topic
-    const target = placement.replace(targetReplicas(state), brokerId) ?? withFewer(topic, state, brokerId)
+    const target = placement.replace(targetReplicas(state), brokerId) ?? withoutReplacement(topic, state, brokerId)
     if (target === undefined) {
       return refuse(
         'INVALID_REPLICATION_FACTOR',
@@ -116,7 +116,7 @@ function moveOff(
         'start another broker, or reduce the number of replicas with `weir partition move`'
       )
     }
-    const change = beginReassignment(image, state, target)
+    const change = startReassignment(image, state, target)
     if (!change.ok) return change
     records.push(partitionChange(topic, partition, change.value))
   }
@@ -124,7 +124,11 @@ function moveOff(
 }
 
 /** Drops the replica without a replacement, for internal topics only. They regain it when another broker joins. */
-function withFewer({ name }: TopicImage, state: PartitionImage, brokerId: number): readonly number[] | undefined {
+function withoutReplacement(
+  { name }: TopicImage,
+  state: PartitionImage,
+  brokerId: number
+): readonly number[] | undefined {
   const others = targetReplicas(state).filter((id) => id !== brokerId)
   return isInternalTopic(name) && others.length > 0 ? others : undefined
 }

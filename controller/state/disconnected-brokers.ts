@@ -10,7 +10,7 @@ import { NO_CONFIGS, type MetadataImage, type PartitionImage } from '../../src/m
 import { replicationFactor } from '../../src/metadata/reassignment.ts'
 import { accept, type CommandResult, type KeepAlive } from './command-result.ts'
 import { activeIn, unfencedIn } from './election.ts'
-import { changePartitions, type Change } from './leadership.ts'
+import { changePartitions, type PartitionUpdate } from './leadership.ts'
 
 /** Maps each broker id to the brokers that it cannot reach. The relation is symmetric, and no list is empty. */
 export type Disconnections = ReadonlyMap<number, readonly number[]>
@@ -41,7 +41,7 @@ function decide(
   disconnections: Disconnections,
   old: PartitionImage,
   minIsr: number
-): Change | undefined {
+): PartitionUpdate | undefined {
   const lostBy = (id: number) => disconnections.get(id) ?? []
   const reachedBy = (id: number, among: readonly number[]) => among.filter((other) => !lostBy(id).includes(other))
   const unfenced = old.replicas.filter(unfencedIn(image))

@@ -10,7 +10,7 @@ import { isActive, NO_CONFIGS, type MetadataImage, type PartitionImage } from '.
 /** Returns true if a broker is eligible to become a leader. */
 export type CanLead = (brokerId: number) => boolean
 
-export interface Elected {
+export interface ElectionOutcome {
   /** The broker id of the new leader, or -1 if no replica is eligible. */
   readonly leader: number
   readonly unclean: boolean
@@ -20,7 +20,7 @@ export function electLeader(
   partition: Pick<PartitionImage, 'replicas' | 'isr'>,
   canLead: CanLead,
   uncleanAllowed: boolean
-): Elected {
+): ElectionOutcome {
   const able = partition.replicas.filter(canLead)
   const inSync = able.find((id) => partition.isr.includes(id))
   if (inSync !== undefined) return { leader: inSync, unclean: false }

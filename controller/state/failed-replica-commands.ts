@@ -6,7 +6,7 @@ import type { MetadataImage, PartitionImage, TopicImage } from '../../src/metada
 import type { PartitionChangeRecord } from '../../src/metadata/records.ts'
 import { checkBrokerEpoch } from './broker-epoch.ts'
 import { activeIn, electLeader, uncleanElectionEnabled, unfencedIn } from './election.ts'
-import { electedChange, partitionChange, type Change } from './leadership.ts'
+import { electedChange, partitionChange, type PartitionUpdate } from './leadership.ts'
 import { accept, type CommandResult } from './command-result.ts'
 
 export interface FailReplicas {
@@ -36,7 +36,7 @@ export function failReplicas(image: MetadataImage, command: FailReplicas): Comma
     const topic = image.topics.get(topicId)
     const old = topic?.partitions[partition]
     if (topic === undefined || old?.replicas.includes(command.brokerId) !== true) return -1
-    const change = without(image, topic, old, { brokerId: command.brokerId, lost })
+    const change = removeFailedReplica(image, topic, old, { brokerId: command.brokerId, lost })
     changes.set(`${topicId}/${partition}`, partitionChange(topic, partition, change))
     return old.leaderEpoch + 1
   })
@@ -49,12 +49,12 @@ export function failReplicas(image: MetadataImage, command: FailReplicas): Comma
  * and the partition has no leader until an unclean election. A failed leader also steps down in favor of fenced ISR
  * members, because its log may come back shorter than theirs.
  */
-function without(
+function removeFailedReplica(
   image: MetadataImage,
   topic: TopicImage,
   old: PartitionImage,
   { brokerId, lost }: { readonly brokerId: number; readonly lost: boolean }
-): Change {
+): PartitionUpdate {
   const others = old.isr.filter((id) => id !== brokerId)
   const isr = others.length > 0 || lost ? others : old.isr
   if (old.leader !== brokerId) return { leader: old.leader, isr }

@@ -10,7 +10,7 @@ import type { PartitionChangeRecord } from '../../src/metadata/records.ts'
 import { isInternalTopic } from '../../src/metadata/topic-name.ts'
 import { partitionChange } from './leadership.ts'
 import type { Placement } from './placement.ts'
-import { beginReassignment } from './reassignment-commands.ts'
+import { startReassignment } from './reassignment-commands.ts'
 import type { ReplicaCapacity } from './replica-capacity.ts'
 
 /** Returns the ordinary topic that a client created under an internal name, if any. The internal topic replaces it. */
@@ -50,12 +50,12 @@ export function addReplicas(
 ): readonly PartitionChangeRecord[] {
   const topic = coordinatorTopic(image, name)
   if (topic === undefined) return []
-  placement.beginTopic(topic.partitions.map(({ replicas }) => replicas))
+  placement.startTopic(topic.partitions.map(({ replicas }) => replicas))
   return topic.partitions.flatMap((state, partition) => {
     if (isReassigning(state)) return []
     const target = placement.extend(state.replicas, replicationFactor)
     if (capacity.reserve([target.filter((id) => !state.replicas.includes(id))]) !== undefined) return []
-    const change = beginReassignment(image, state, target)
+    const change = startReassignment(image, state, target)
     return change.ok && Object.keys(change.value).length > 0 ? [partitionChange(topic, partition, change.value)] : []
   })
 }

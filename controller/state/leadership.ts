@@ -12,24 +12,31 @@ import {
 } from '../../src/metadata/image.ts'
 import type { PartitionChangeRecord } from '../../src/metadata/records.ts'
 import { awaitsLogEnds } from '../../src/metadata/recovered-partition.ts'
-import { activeIn, electLeader, uncleanElectionEnabled, unfencedIn, type CanLead, type Elected } from './election.ts'
+import {
+  activeIn,
+  electLeader,
+  uncleanElectionEnabled,
+  unfencedIn,
+  type CanLead,
+  type ElectionOutcome
+} from './election.ts'
 import { accept, type CommandResult, type Decision, type KeepAlive } from './command-result.ts'
 
 /** The changes to one partition. Absent fields are left unchanged. */
-export type Change = Omit<PartitionChangeRecord, 'kind' | 'topicId' | 'partition' | 'partitionEpoch'>
+export type PartitionUpdate = Omit<PartitionChangeRecord, 'kind' | 'topicId' | 'partition' | 'partitionEpoch'>
 
-export function partitionChange(topic: TopicImage, partition: number, change: Change): PartitionChangeRecord {
+export function partitionChange(topic: TopicImage, partition: number, change: PartitionUpdate): PartitionChangeRecord {
   const partitionEpoch = topic.partitions[partition]!.partitionEpoch + 1
   return { kind: 'partitionChange', topicId: topic.id, partition, partitionEpoch, ...change }
 }
 
 /** Returns the change that makes `elected` the leader. After an unclean election, the ISR contains only the leader. */
-export function electedChange(elected: Elected, isr: readonly number[] | undefined): Change {
+export function electedChange(elected: ElectionOutcome, isr: readonly number[] | undefined): PartitionUpdate {
   if (elected.unclean) return { leader: elected.leader, isr: [elected.leader], leaderRecovering: true }
   return isr === undefined ? { leader: elected.leader } : { leader: elected.leader, isr }
 }
 
-export interface Removal {
+export interface RemovalOptions {
   /** If true, the broker leaves an ISR even as its last member. That partition then needs an unclean election. */
   readonly diskLost: boolean
   /** True if a new incarnation of the broker has registered. See `canResumeAlone`. */
@@ -48,7 +55,7 @@ export interface Removal {
 export function removeFromPartitions(
   image: MetadataImage,
   brokerId: number,
-  { diskLost, responsive, restarted }: Removal,
+  { diskLost, responsive, restarted }: RemovalOptions,
   keepAlive: KeepAlive
 ): PartitionChangeRecord[] {
   const active = activeIn(image)
@@ -61,7 +68,7 @@ export function removeFromPartitions(
     if (!inIsr && !leads) return undefined
     const others = old.isr.filter((id) => id !== brokerId)
     const isr =
-      restarted && !diskLost && resumesAlone(image, topic, old, brokerId)
+      restarted && !diskLost && canResumeAlone(image, topic, old, brokerId)
         ? [brokerId]
         : diskLost || others.some((id) => remaining?.has(id) ?? true)
           ? others
@@ -81,7 +88,7 @@ export function removeFromPartitions(
  * including one that never returns. With flush.mode=replicated it must wait, because only a member that has not
  * restarted is certain to have all committed records.
  */
-function resumesAlone(image: MetadataImage, topic: TopicImage, old: PartitionImage, brokerId: number): boolean {
+function canResumeAlone(image: MetadataImage, topic: TopicImage, old: PartitionImage, brokerId: number): boolean {
   const lastLeader = old.leader === -1 ? old.isr.at(-1) : old.leader
   return (
     lastLeader === brokerId &&
@@ -225,7 +232,7 @@ export function electLeaders(
   return accept(reply, records)
 }
 
-function electPreferred(old: PartitionImage, canLead: CanLead): Result<Change> {
+function electPreferred(old: PartitionImage, canLead: CanLead): Result<PartitionUpdate> {
   const preferred = old.replicas[0]!
   if (old.leader === preferred) {
     return refuse('ELECTION_NOT_NEEDED', `the preferred leader ${preferred} is already the leader`)
@@ -240,7 +247,7 @@ function electPreferred(old: PartitionImage, canLead: CanLead): Result<Change> {
   return ok({ leader: preferred })
 }
 
-function electAnyReplica(old: PartitionImage, canLead: CanLead): Result<Change> {
+function electAnyReplica(old: PartitionImage, canLead: CanLead): Result<PartitionUpdate> {
   if (old.leader !== -1) {
     return refuse('ELECTION_NOT_NEEDED', `the partition already has a leader, broker ${old.leader}`)
   }
@@ -279,21 +286,21 @@ export function rebalanceLeaders(image: MetadataImage, command: RebalanceLeaders
 }
 
 /** Moves leadership from brokers whose disks are full to other ISR members. */
-export interface LeaveFullBrokers {
-  readonly kind: 'leaveFullBrokers'
+export interface MoveLeadersOffFullBrokers {
+  readonly kind: 'moveLeadersOffFullBrokers'
   readonly full: readonly number[]
   /** Brokers that must not become leaders, because their disks were full recently. */
-  readonly notTo: readonly number[]
+  readonly excluded: readonly number[]
 }
 
 /** The reply is the number of leaders changed. A leader is kept if no other ISR member has disk space. */
-export function leaveFullBrokers(
+export function moveLeadersOffFullBrokers(
   image: MetadataImage,
-  { full, notTo }: LeaveFullBrokers,
+  { full, excluded }: MoveLeadersOffFullBrokers,
   keepAlive: KeepAlive
 ): CommandResult<number> {
   const active = activeIn(image)
-  const canLead: CanLead = (id) => !full.includes(id) && !notTo.includes(id) && active(id)
+  const canLead: CanLead = (id) => !full.includes(id) && !excluded.includes(id) && active(id)
   const records = changePartitions(image, (_topic, old) => {
     keepAlive()
     if (!full.includes(old.leader)) return undefined
@@ -307,7 +314,7 @@ export function leaveFullBrokers(
 
 export function changePartitions(
   image: MetadataImage,
-  decide: (topic: TopicImage, old: PartitionImage) => Change | undefined
+  decide: (topic: TopicImage, old: PartitionImage) => PartitionUpdate | undefined
 ): PartitionChangeRecord[] {
   const records: PartitionChangeRecord[] = []
   for (const topic of image.topics.values()) records.push(...changeTopicPartitions(topic, (old) => decide(topic, old)))
@@ -316,7 +323,7 @@ export function changePartitions(
 
 function changeTopicPartitions(
   topic: TopicImage,
-  decide: (old: PartitionImage) => Change | undefined
+  decide: (old: PartitionImage) => PartitionUpdate | undefined
 ): PartitionChangeRecord[] {
   const records: PartitionChangeRecord[] = []
   for (const [partition, old] of topic.partitions.entries()) {

@@ -17,7 +17,7 @@ interface BrokerLoad {
   /**
    * 0 for a healthy broker, 1 if its disk is full, 2 if it is inactive. Brokers with a lower value are chosen first.
    */
-  readonly reluctance: 0 | 1 | 2
+  readonly penalty: 0 | 1 | 2
   topicLeaders: number
   topicReplicas: number
   clusterLeaders: number
@@ -45,7 +45,7 @@ export class Placement {
   }
 
   /** Starts placing partitions for a topic. `assignments` holds the replicas of the topic's existing partitions. */
-  beginTopic(assignments: readonly (readonly number[])[]): void {
+  startTopic(assignments: readonly (readonly number[])[]): void {
     const counts = countsOf(assignments)
     for (const broker of this.#loads) {
       broker.topicLeaders = counts.get(broker.id)?.leaders ?? 0
@@ -65,7 +65,7 @@ export class Placement {
     )
     const order = this.#shuffled()
     const leader = leastBy(order, (broker) => [
-      broker.reluctance,
+      broker.penalty,
       broker.topicLeaders,
       broker.clusterLeaders,
       broker.topicReplicas
@@ -94,7 +94,7 @@ export class Placement {
   #withSuccessor([leader, ...followers]: readonly BrokerLoad[]): number[] {
     const ids = [leader!.id]
     if (followers.length > 0) {
-      const successor = leastBy(followers, ({ id, reluctance }) => [
+      const successor = leastBy(followers, ({ id, penalty: reluctance }) => [
         reluctance,
         this.#successions.get(`${leader!.id} ${id}`) ?? 0
       ])
@@ -111,16 +111,16 @@ export class Placement {
   }
 
   /** Returns `replicas` with `removedId` replaced by another active broker, or undefined if none is available. */
-  replace(replicas: readonly number[], goneId: number): number[] | undefined {
-    const free = this.#shuffled().filter(({ id, active }) => active && id !== goneId && !replicas.includes(id))
+  replace(replicas: readonly number[], removedId: number): number[] | undefined {
+    const free = this.#shuffled().filter(({ id, active }) => active && id !== removedId && !replicas.includes(id))
     if (free.length === 0) return undefined
     const replacement = chooseFollower(
-      this.#loads.filter(({ id }) => id !== goneId && replicas.includes(id)),
+      this.#loads.filter(({ id }) => id !== removedId && replicas.includes(id)),
       free
     )
     replacement.topicReplicas++
     replacement.clusterReplicas++
-    return replicas.map((id) => (id === goneId ? replacement.id : id))
+    return replicas.map((id) => (id === removedId ? replacement.id : id))
   }
 
   /**
@@ -141,7 +141,7 @@ export class Placement {
     }
     if (added.length === 0) return replicas
     const before = chosen.find(({ id }) => id === replicas[0])
-    const leader = leastBy(chosen, (broker) => [broker.reluctance, broker.topicLeaders, broker.clusterLeaders])
+    const leader = leastBy(chosen, (broker) => [broker.penalty, broker.topicLeaders, broker.clusterLeaders])
     if (before !== undefined) {
       before.topicLeaders--
       before.clusterLeaders--
@@ -190,7 +190,7 @@ function loadOf(broker: BrokerImage, full: readonly number[], cluster: ReplicaCo
     id: broker.id,
     rack: broker.rack === '' ? `broker ${broker.id}` : broker.rack,
     active,
-    reluctance: !active ? 2 : full.includes(broker.id) ? 1 : 0,
+    penalty: !active ? 2 : full.includes(broker.id) ? 1 : 0,
     topicLeaders: 0,
     topicReplicas: 0,
     clusterLeaders: count?.leaders ?? 0,
@@ -201,7 +201,7 @@ function loadOf(broker: BrokerImage, full: readonly number[], cluster: ReplicaCo
 /** Chooses the next replica from `free`, preferring a rack that `chosen` does not use, and then the lowest load. */
 function chooseFollower(chosen: readonly BrokerLoad[], free: readonly BrokerLoad[]): BrokerLoad {
   return leastBy(free, (broker) => [
-    broker.reluctance,
+    broker.penalty,
     chosen.filter(({ rack }) => rack === broker.rack).length,
     broker.topicReplicas,
     broker.clusterReplicas

@@ -27,8 +27,8 @@ export function alterQuotas(
 ): CommandResult<readonly (Fault | null)[]> {
   const records: MetadataRecord[] = []
   const reply = quotas.map((alteration) => {
-    const wrong = alterationFault(image, alteration)
-    if (wrong !== undefined) return wrong
+    const problem = alterationFault(image, alteration)
+    if (problem !== undefined) return problem
     const entity = quotaKey(alteration.entity)
     const known = image.quotas.get(entity)
     for (const key of alteration.unset) {
@@ -52,9 +52,12 @@ function alterationFault(image: MetadataImage, { entity, set, unset }: QuotaAlte
   }
   if (new Set(named).size < named.length)
     return fault('INVALID_REQUEST', 'a quota key appears more than once for the same entity')
-  const bad = set.find(({ value }) => !(value > 0) || value > Number.MAX_SAFE_INTEGER)
-  if (bad !== undefined)
-    return fault('INVALID_REQUEST', `invalid quota ${bad.key}=${bad.value}: expected a positive number below 2^53`)
+  const invalid = set.find(({ value }) => !(value > 0) || value > Number.MAX_SAFE_INTEGER)
+  if (invalid !== undefined)
+    return fault(
+      'INVALID_REQUEST',
+      `invalid quota ${invalid.key}=${invalid.value}: expected a positive number below 2^53`
+    )
   return set.length > 0 && !image.quotas.has(quotaKey(entity)) && image.quotas.size >= ENTITIES_MAX
     ? fault('POLICY_VIOLATION', `the cluster has reached the limit of ${ENTITIES_MAX} quota entities`)
     : undefined

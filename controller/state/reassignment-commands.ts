@@ -7,7 +7,7 @@ import { topicByName, type MetadataImage, type PartitionImage } from '../../src/
 import { isReassigning, targetReplicas, originalReplicas } from '../../src/metadata/reassignment.ts'
 import type { PartitionChangeRecord } from '../../src/metadata/records.ts'
 import { activeIn, electLeader, unfencedIn } from './election.ts'
-import { partitionChange, type Change } from './leadership.ts'
+import { partitionChange, type PartitionUpdate } from './leadership.ts'
 import { accept, type CommandResult } from './command-result.ts'
 import { replicasFault } from './placement.ts'
 
@@ -43,7 +43,7 @@ export function movePartitions(image: MetadataImage, command: MovePartitions): C
           ? refuse('INVALID_REQUEST', `partition ${partition} of ${name} appears more than once in the request`)
           : replicas.length === 0
             ? cancelReassignment(image, old)
-            : beginReassignment(image, old, replicas)
+            : startReassignment(image, old, replicas)
     seen.add(key)
     if (!change.ok) return { topic: name, partition, fault: change.fault }
     if (Object.keys(change.value).length > 0) records.push(partitionChange(topic!, partition, change.value))
@@ -53,11 +53,11 @@ export function movePartitions(image: MetadataImage, command: MovePartitions): C
 }
 
 /** Returns the change that starts a reassignment. It is empty if `target` already is the partition's target. */
-export function beginReassignment(
+export function startReassignment(
   image: MetadataImage,
   old: PartitionImage,
   target: readonly number[]
-): Result<Change> {
+): Result<PartitionUpdate> {
   const reason = replicasFault(image, target)
   if (reason !== undefined) return refuse('INVALID_REPLICA_ASSIGNMENT', `the target assignment ${reason}`)
   if (target.join() === targetReplicas(old).join()) return ok({})
@@ -73,15 +73,15 @@ export function beginReassignment(
   }
   const before = originalReplicas(old)
   const replicas = [...target, ...old.replicas.filter((id) => !target.includes(id))]
-  const change: Change = {
+  const change: PartitionUpdate = {
     replicas,
     adding: replicas.filter((id) => !before.includes(id)),
     removing: replicas.filter((id) => !target.includes(id))
   }
-  return ok({ ...change, ...completion(image, { ...old, ...change }) })
+  return ok({ ...change, ...completeReassignment(image, { ...old, ...change }) })
 }
 
-function cancelReassignment(image: MetadataImage, old: PartitionImage): Result<Change> {
+function cancelReassignment(image: MetadataImage, old: PartitionImage): Result<PartitionUpdate> {
   if (!isReassigning(old)) return refuse('NO_REASSIGNMENT_IN_PROGRESS', 'the partition is not being reassigned')
   const replicas = originalReplicas(old)
   const inSync = replicas.filter((id) => old.isr.includes(id))
@@ -99,7 +99,7 @@ function cancelReassignment(image: MetadataImage, old: PartitionImage): Result<C
  * Returns the change that completes a partition's reassignment, or undefined while a target replica is not in sync.
  * Must be called after every change that may add a replica to the ISR of a partition that is being reassigned.
  */
-export function completion(image: MetadataImage, state: PartitionImage): Change | undefined {
+export function completeReassignment(image: MetadataImage, state: PartitionImage): PartitionUpdate | undefined {
   const target = targetReplicas(state)
   const reordered = target.length === state.replicas.length && state.adding.length === 0
   return reordered || target.every((id) => state.isr.includes(id)) ? withReplicas(image, state, target) : undefined
@@ -110,8 +110,8 @@ export function completion(image: MetadataImage, state: PartitionImage): Change 
  * Otherwise, if that replica were added back with an empty log before the leader learned of its removal, its earlier
  * acknowledgments would still count, and it would appear in sync without having the records.
  */
-function withReplicas(image: MetadataImage, state: PartitionImage, replicas: readonly number[]): Change {
-  const change: Change = {
+function withReplicas(image: MetadataImage, state: PartitionImage, replicas: readonly number[]): PartitionUpdate {
+  const change: PartitionUpdate = {
     replicas,
     isr: replicas.filter((id) => state.isr.includes(id)),
     adding: [],

@@ -30,7 +30,7 @@ export interface NewTopic {
   readonly replicationFactor: number
   readonly configs: readonly { readonly key: string; readonly value: string }[]
   /** An explicit replica assignment, or empty for automatic placement. */
-  readonly assignment: Assignment
+  readonly assignment: ReplicaAssignment
 }
 
 export interface CreateTopics {
@@ -67,7 +67,7 @@ interface CreationBatch {
   commandPartitions: number
 }
 
-function beginBatch(image: MetadataImage, command: CreateTopics | AddPartitions): CreationBatch {
+function startBatch(image: MetadataImage, command: CreateTopics | AddPartitions): CreationBatch {
   const { seed, partitionsMax: clusterMax, limits = NO_LIMITS } = command
   let clusterPartitions = 0
   for (const topic of image.topics.values()) clusterPartitions += topic.partitions.length
@@ -85,7 +85,7 @@ function beginBatch(image: MetadataImage, command: CreateTopics | AddPartitions)
 }
 
 export function createTopics(image: MetadataImage, command: CreateTopics): CommandResult<readonly CreateTopicResult[]> {
-  const batch = beginBatch(image, command)
+  const batch = startBatch(image, command)
   const records: MetadataRecord[] = []
   const reply = command.topics.map((topic): CreateTopicResult => {
     records.push(...addReplicas(image, batch.placement, batch.capacity, topic))
@@ -107,19 +107,19 @@ export function createTopics(image: MetadataImage, command: CreateTopics): Comma
 }
 
 /** The replicas of each partition, preferred leader first. */
-type Assignment = readonly (readonly number[])[]
+type ReplicaAssignment = readonly (readonly number[])[]
 
-interface Creation {
+interface TopicCreation {
   readonly records: readonly MetadataRecord[]
-  readonly assignment: Assignment
+  readonly assignment: ReplicaAssignment
 }
 
-function createTopic(batch: CreationBatch, topic: NewTopic, defaults: CreateTopics['defaults']): Result<Creation> {
+function createTopic(batch: CreationBatch, topic: NewTopic, defaults: CreateTopics['defaults']): Result<TopicCreation> {
   const configs = newTopicConfigs(topic.name, topic.configs)
   const replaced = replacedTopic(batch.image, topic.name)
-  const bad =
+  const invalid =
     checkName(batch, topic.name, replaced) ?? checkTopicConfigs(configs) ?? compactionFault(topic.name, configs)
-  if (bad !== undefined) return refuseWith(bad)
+  if (invalid !== undefined) return refuseWith(invalid)
   const chosen = topic.assignment.length > 0 ? checkAssignment(batch, topic) : assign(batch, topic, defaults)
   if (!chosen.ok) return chosen
   const assignment = chosen.value
@@ -180,20 +180,20 @@ function checkName(
   name: string,
   replaced: TopicImage | undefined
 ): Fault | undefined {
-  const bad = topicNameFault(name)
-  if (bad !== undefined) return bad
+  const invalid = topicNameFault(name)
+  if (invalid !== undefined) return invalid
   const exists = image.topicIdByName.has(name) && replaced === undefined
   if (exists) return fault('TOPIC_ALREADY_EXISTS', `topic ${name} already exists`)
   if (takenNames.has(name)) return fault('INVALID_REQUEST', `topic ${name} appears more than once in the request`)
   return collisions.check(name)
 }
 
-function assign(batch: CreationBatch, topic: NewTopic, defaults: CreateTopics['defaults']): Result<Assignment> {
+function assign(batch: CreationBatch, topic: NewTopic, defaults: CreateTopics['defaults']): Result<ReplicaAssignment> {
   const { placement } = batch
   const partitions = topic.partitions === 0 ? defaults.partitions : topic.partitions
-  const wanted = topic.replicationFactor === 0 ? defaults.replicationFactor : topic.replicationFactor
+  const requestedFactor = topic.replicationFactor === 0 ? defaults.replicationFactor : topic.replicationFactor
   const mayHaveFewer = topic.replicationFactor === 0 || isInternalTopic(topic.name)
-  const factor = mayHaveFewer ? Math.min(wanted, placement.brokers) : wanted
+  const factor = mayHaveFewer ? Math.min(requestedFactor, placement.brokers) : requestedFactor
   if (partitions < 1 || partitions > PARTITIONS_MAX) {
     return refuse('INVALID_PARTITIONS', `invalid partition count ${partitions}: expected 1 to ${PARTITIONS_MAX}`)
   }
@@ -212,11 +212,11 @@ function assign(batch: CreationBatch, topic: NewTopic, defaults: CreateTopics['d
   }
   const full = reservePartitions(batch, partitions)
   if (full !== undefined) return refuseWith(full)
-  placement.beginTopic([])
+  placement.startTopic([])
   return ok(Array.from({ length: partitions }, () => placement.next(factor)))
 }
 
-function checkAssignment(batch: CreationBatch, topic: NewTopic): Result<Assignment> {
+function checkAssignment(batch: CreationBatch, topic: NewTopic): Result<ReplicaAssignment> {
   const { assignment } = topic
   const factor = assignment[0]!.length
   if (topic.partitions !== 0 && topic.partitions !== assignment.length) {
@@ -249,8 +249,8 @@ function assignmentFault(
   replicas: readonly number[],
   factor: number
 ): string | undefined {
-  const wrong = replicasFault(image, replicas)
-  if (wrong !== undefined) return wrong
+  const problem = replicasFault(image, replicas)
+  if (problem !== undefined) return problem
   if (replicas.length !== factor) return `has ${replicas.length} replicas, but partition 0 has ${factor}`
   return replicas.some(active) ? undefined : `has no active broker in [${replicas.join(', ')}]`
 }
@@ -317,21 +317,21 @@ interface PartitionIncrease {
   readonly name: string
   readonly total: number
   /** The replicas of the new partitions. If absent or empty, they are placed automatically. */
-  readonly assignment?: Assignment
+  readonly assignment?: ReplicaAssignment
 }
 
 export function addPartitions(image: MetadataImage, command: AddPartitions): CommandResult<readonly TopicResult[]> {
-  const batch = beginBatch(image, command)
+  const batch = startBatch(image, command)
   const records: MetadataRecord[] = []
   const reply = command.topics.map(({ name, total, assignment = [] }): TopicResult => {
     const topic = topicByName(image, name)
-    const bad =
+    const invalid =
       topic === undefined
         ? fault('UNKNOWN_TOPIC_OR_PARTITION', `topic ${name} does not exist`)
         : (checkIncrease(batch, topic, total) ?? checkNewReplicas(batch, topic, total, assignment))
-    if (topic === undefined || bad !== undefined) return { name, fault: bad }
+    if (topic === undefined || invalid !== undefined) return { name, fault: invalid }
     batch.takenNames.add(name)
-    batch.placement.beginTopic(topic.partitions.map(targetReplicas))
+    batch.placement.startTopic(topic.partitions.map(targetReplicas))
     const factor = Math.min(targetReplicas(topic.partitions[0]!).length, batch.placement.brokers)
     const first = topic.partitions.length
     const added = Array.from(
@@ -351,17 +351,17 @@ function checkNewReplicas(
   batch: CreationBatch,
   { partitions }: TopicImage,
   total: number,
-  assignment: Assignment
+  assignment: ReplicaAssignment
 ): Fault | undefined {
   if (assignment.length === 0) return undefined
   const count = total - partitions.length
-  const wrong =
+  const problem =
     assignment.length !== count
       ? `covers ${assignment.length} partitions, but ${count} are being added`
       : assignment
           .map((replicas) => assignmentFault(batch, replicas, targetReplicas(partitions[0]!).length))
           .find((reason) => reason !== undefined)
-  return wrong === undefined ? undefined : fault('INVALID_REPLICA_ASSIGNMENT', `the assignment ${wrong}`)
+  return problem === undefined ? undefined : fault('INVALID_REPLICA_ASSIGNMENT', `the assignment ${problem}`)
 }
 
 function checkIncrease(batch: CreationBatch, topic: TopicImage, total: number): Fault | undefined {

@@ -37,13 +37,13 @@ export function alterUsers(image: MetadataImage, { users }: AlterUsers): Command
   const reply = users.map((alteration): AlterUserResult => {
     const { remove, set, user } = alteration
     const isNew = !image.users.has(user) && set.length > 0
-    const wrong = seen.has(user)
+    const problem = seen.has(user)
       ? fault('DUPLICATE_RESOURCE', `user ${user} appears more than once in the request`)
       : isNew && left <= 0
         ? fault('POLICY_VIOLATION', `the cluster has reached the limit of ${USERS_MAX} users`)
         : alterationFault(image, alteration)
     seen.add(user)
-    if (wrong !== undefined) return { user, fault: wrong }
+    if (problem !== undefined) return { user, fault: problem }
     if (isNew) left--
     for (const mechanism of remove) {
       records.push({ kind: 'removeCredential', user, mechanism: mechanism as ScramMechanism })

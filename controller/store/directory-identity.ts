@@ -7,7 +7,7 @@ import { crc32c } from '../../src/records/crc32c.ts'
 import { encodeProperties, IDENTITY_FILE, parseProperties } from '../../src/storage/properties.ts'
 import { readSmallFile, writeSmallFile } from '../../src/storage/small-file.ts'
 
-export interface Identity {
+export interface ControllerIdentity {
   readonly clusterId: string
   readonly nodeId: number
   /** Identifies the set of voters, which never changes during the lifetime of a cluster. */
@@ -18,7 +18,7 @@ export interface Identity {
   readonly recoveryEpoch: number
 }
 
-export type WantedIdentity = Omit<Identity, 'directoryId' | 'recoveryEpoch'>
+export type ExpectedIdentity = Omit<ControllerIdentity, 'directoryId' | 'recoveryEpoch'>
 
 const VERSION = '1'
 const ROLE = 'controller'
@@ -43,7 +43,11 @@ export async function lockDirectory(disk: Disk, dir: string): Promise<DiskLock> 
  * belongs to another cluster. Rejects with KAFKA_STORAGE_ERROR if it belongs to another node, role or set of voters, or
  * if the file is corrupt.
  */
-export async function readIdentity(disk: Disk, dir: string, wanted: WantedIdentity): Promise<Identity | undefined> {
+export async function readIdentity(
+  disk: Disk,
+  dir: string,
+  configured: ExpectedIdentity
+): Promise<ControllerIdentity | undefined> {
   const path = identityPathIn(dir)
   const text = await readSmallFile(disk, path)
   if (text === undefined) return undefined
@@ -52,11 +56,11 @@ export async function readIdentity(disk: Disk, dir: string, wanted: WantedIdenti
   const recoveryEpoch = Number(found.get('recovery.epoch') ?? 0)
   // `directory.check` is optional because older releases did not write it. The remaining properties are validated
   // against the configuration below.
-  const whole =
+  const isValid =
     text.endsWith('\n') &&
     directoryId !== undefined &&
     (found.get('directory.check') ?? checksumOf(directoryId, 0)) === checksumOf(directoryId, recoveryEpoch)
-  if (found.get('version') !== VERSION || !whole) {
+  if (found.get('version') !== VERSION || !isValid) {
     throw weirError(
       'KAFKA_STORAGE_ERROR',
       `${path} is not a valid version ${VERSION} identity file`,
@@ -64,20 +68,20 @@ export async function readIdentity(disk: Disk, dir: string, wanted: WantedIdenti
         'all other controllers are running'
     )
   }
-  const expected = [
-    ['cluster.id', wanted.clusterId],
-    ['node.id', String(wanted.nodeId)],
+  const properties = [
+    ['cluster.id', configured.clusterId],
+    ['node.id', String(configured.nodeId)],
     ['role', ROLE],
-    ['voters.hash', wanted.votersHash]
+    ['voters.hash', configured.votersHash]
   ] as const
-  for (const [name, value] of expected) {
+  for (const [name, value] of properties) {
     if (found.get(name) !== value) throw mismatch(path, name, found.get(name), value)
   }
-  return { ...wanted, directoryId, recoveryEpoch }
+  return { ...configured, directoryId, recoveryEpoch }
 }
 
 /** Writes the identity file and resolves when it is durable. */
-export function writeIdentity(disk: Disk, dir: string, identity: Identity): Promise<void> {
+export function writeIdentity(disk: Disk, dir: string, identity: ControllerIdentity): Promise<void> {
   return writeSmallFile(
     disk,
     identityPathIn(dir),
@@ -107,18 +111,18 @@ export function identityPathIn(dir: string): string {
   return `${dir}/${IDENTITY_FILE}`
 }
 
-function mismatch(path: string, name: string, found: string | undefined, wanted: string): WeirError {
-  const what = `${path} contains ${name}=${found ?? '(nothing)'}, but the configuration requires ${name}=${wanted}`
+function mismatch(path: string, name: string, found: string | undefined, configured: string): WeirError {
+  const reason = `${path} contains ${name}=${found ?? '(nothing)'}, but the configuration requires ${name}=${configured}`
   switch (name) {
     case 'cluster.id':
-      return weirError('INCONSISTENT_CLUSTER_ID', what, 'correct cluster.id or data.dir')
+      return weirError('INCONSISTENT_CLUSTER_ID', reason, 'correct cluster.id or data.dir')
     case 'voters.hash':
       return weirError(
         'KAFKA_STORAGE_ERROR',
-        what,
+        reason,
         'the set of controllers cannot change after the first start; restore the original value of `controllers`'
       )
     default:
-      return weirError('KAFKA_STORAGE_ERROR', what, `correct ${name === 'role' ? 'data.dir' : `${name} or data.dir`}`)
+      return weirError('KAFKA_STORAGE_ERROR', reason, `correct ${name === 'role' ? 'data.dir' : `${name} or data.dir`}`)
   }
 }

@@ -11,14 +11,14 @@ const RETRY_MS = 500
  */
 const RESERVE_BYTES = 8 * 1024 * 1024
 /** The reserve file is created only if the free space is at least this multiple of its size. */
-const RESERVE_PART = 8
+const RESERVE_FREE_FACTOR = 8
 /** The reserve file is created only after this many free-space measurements, so that it does not delay startup. */
-const MEASUREMENTS = 10
-const PIECE_BYTES = 1024 * 1024
-const FULL: ReadonlySet<string> = new Set(['ENOSPC', 'EDQUOT'])
+const RESERVE_DELAY_MEASUREMENTS = 10
+const CHUNK_BYTES = 1024 * 1024
+const DISK_FULL_CODES: ReadonlySet<string> = new Set(['ENOSPC', 'EDQUOT'])
 
-export function isForLackOfSpace(error: unknown): error is DiskError {
-  return error instanceof DiskError && FULL.has(error.code)
+export function isDiskFullError(error: unknown): error is DiskError {
+  return error instanceof DiskError && DISK_FULL_CODES.has(error.code)
 }
 
 export interface FullVolumeDependencies {
@@ -46,29 +46,29 @@ export class FullVolume {
    * Runs `operation`, and retries it for as long as it fails because the disk is full. `renew` runs before each retry
    * and may fail for the same reason. After `close`, failures are no longer retried.
    */
-  async retry<T>(act: () => Promise<T>, renew: () => Promise<void> = () => Promise.resolve()): Promise<T> {
+  async retry<T>(operation: () => Promise<T>, renew: () => Promise<void> = () => Promise.resolve()): Promise<T> {
     for (let mustRenew = false; ; mustRenew = true) {
       try {
         if (mustRenew) await renew()
-        const result = await act()
+        const result = await operation()
         if (mustRenew) this.#recovered()
         return result
       } catch (error) {
-        if (!isForLackOfSpace(error) || this.#closed) throw error
-        await this.#makeSpace(error)
+        if (!isDiskFullError(error) || this.#closed) throw error
+        await this.#freeOrAwaitSpace(error)
       }
     }
   }
 
   /** Creates the reserve file if it is missing and there is enough free space. Must be called about once per second. */
   async measured({ usableBytes }: DiskSpace): Promise<void> {
-    if (this.#isReserved || this.#isFull || this.#closed || usableBytes < RESERVE_BYTES * RESERVE_PART) return
-    if (++this.#measured < MEASUREMENTS) return
+    if (this.#isReserved || this.#isFull || this.#closed || usableBytes < RESERVE_BYTES * RESERVE_FREE_FACTOR) return
+    if (++this.#measured < RESERVE_DELAY_MEASUREMENTS) return
     this.#isReserved = true
     const file = await this.#deps.disk.open(this.#path, { create: true })
     try {
-      for (let at = file.size(); at < RESERVE_BYTES; at += PIECE_BYTES) {
-        file.writeNow([new Uint8Array(PIECE_BYTES)], at)
+      for (let at = file.size(); at < RESERVE_BYTES; at += CHUNK_BYTES) {
+        file.writeNow([new Uint8Array(CHUNK_BYTES)], at)
         await file.sync()
       }
     } finally {
@@ -93,7 +93,7 @@ export class FullVolume {
   /**
    * Deletes the reserve file so that the caller can retry immediately. If there is none, waits for RETRY_MS instead.
    */
-  async #makeSpace(error: DiskError): Promise<void> {
+  async #freeOrAwaitSpace(error: DiskError): Promise<void> {
     const { disk, logger, timers } = this.#deps
     if (!this.#isFull) {
       this.#isFull = true

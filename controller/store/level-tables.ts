@@ -14,7 +14,7 @@ const KIND_BYTES = 1
 const CRC_BYTES = 4
 const PLAIN = 0
 
-interface Block {
+interface TableBlock {
   readonly bytes: Uint8Array
   readonly kind: number
 }
@@ -23,12 +23,12 @@ interface Block {
  * Renames the corrupt tables in `dir` to *.damaged. LevelDB then fails to open if it needs one of them; it never needs
  * a table that was only partially written before a crash. Rejects with DiskError if the disk fails.
  */
-export async function setDamagedTablesAside(disk: Disk, dir: string): Promise<void> {
+export async function quarantineCorruptTables(disk: Disk, dir: string): Promise<void> {
   if (!(await disk.exists(dir))) return
   for (const name of await disk.list(dir)) {
     if (!name.endsWith('.ldb')) continue
     const path = `${dir}/${name}`
-    if (!isSound(await contentOf(disk, path))) await disk.rename(path, `${path}.damaged`)
+    if (!isIntact(await contentOf(disk, path))) await disk.rename(path, `${path}.damaged`)
   }
 }
 
@@ -42,22 +42,22 @@ async function contentOf(disk: Disk, path: string): Promise<Uint8Array> {
   }
 }
 
-function isSound(table: Uint8Array): boolean {
+function isIntact(table: Uint8Array): boolean {
   const end = table.length - MAGIC.length
   if (table.length < FOOTER_BYTES || MAGIC.some((byte, at) => table[end + at] !== byte)) return false
   const footer = new ByteReader(table, table.length - FOOTER_BYTES, end)
   return [nextBlock(table, footer), nextBlock(table, footer)].every(
-    (index) => index !== undefined && (index.kind !== PLAIN || allSound(table, index.bytes))
+    (index) => index !== undefined && (index.kind !== PLAIN || areBlocksIntact(table, index.bytes))
   )
 }
 
 /** Reads a block handle (offset and length) and returns the block, or undefined if the block is corrupt. */
-function nextBlock(table: Uint8Array, place: ByteReader): Block | undefined {
-  const offset = place.uvarint()
-  const reader = new ByteReader(table, offset, offset + place.uvarint() + KIND_BYTES + CRC_BYTES)
+function nextBlock(table: Uint8Array, handle: ByteReader): TableBlock | undefined {
+  const offset = handle.uvarint()
+  const reader = new ByteReader(table, offset, offset + handle.uvarint() + KIND_BYTES + CRC_BYTES)
   const covered = reader.bytes(reader.remaining - CRC_BYTES)
   const [a, b, c, d] = reader.bytes(CRC_BYTES)
-  if (place.fault !== undefined || reader.fault !== undefined) return undefined
+  if (handle.fault !== undefined || reader.fault !== undefined) return undefined
   const stored = (a! | (b! << 8) | (c! << 16) | (d! << 24)) >>> 0
   return stored === masked(crc32c(covered))
     ? { bytes: covered.subarray(0, -KIND_BYTES), kind: covered.at(-1)! }
@@ -70,16 +70,16 @@ function masked(crc: number): number {
 }
 
 /** True if every block that the entries of `index` point to is intact. */
-function allSound(table: Uint8Array, index: Uint8Array): boolean {
+function areBlocksIntact(table: Uint8Array, index: Uint8Array): boolean {
   const [a, b, c, d] = index.subarray(-4)
   const restarts = (a! | (b! << 8) | (c! << 16) | (d! << 24)) >>> 0
   const entries = new ByteReader(index, 0, index.length - 4 * (restarts + 1))
   while (entries.remaining > 0) {
     entries.uvarint()
     const keyBytes = entries.uvarint()
-    const placeBytes = entries.uvarint()
+    const handleBytes = entries.uvarint()
     entries.skip(keyBytes)
-    if (nextBlock(table, new ByteReader(entries.bytes(placeBytes))) === undefined) return false
+    if (nextBlock(table, new ByteReader(entries.bytes(handleBytes))) === undefined) return false
   }
   return entries.fault === undefined
 }

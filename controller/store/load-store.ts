@@ -3,17 +3,17 @@
 
 import { ok, refuse, type Result } from '../../src/base/error-code.ts'
 import type { KeyValueStore, Logger } from '../../src/ports.ts'
-import type { Entry, HardState, Snapshot, VoterState } from '../raft/types.ts'
+import type { LogEntry, HardState, Snapshot, VoterState } from '../raft/types.ts'
 import { END_KEY, STATE_KEY, decodeEntry, decodeState, entryKey, indexOfKey, type StoreState } from './log-codec.ts'
 import type { SnapshotFiles } from './snapshot-files.ts'
 import type { GuardRecord } from './rollback-guard.ts'
 
-export interface Loaded {
+export interface LoadedStore {
   readonly hardState: HardState
   readonly voterState: VoterState
   readonly snapshot: Snapshot | undefined
   /** All stored entries, without gaps. The oldest entries may also be covered by the snapshot. */
-  readonly entries: readonly Entry[]
+  readonly entries: readonly LogEntry[]
 }
 
 /** The number of entries per LevelDB read, which bounds memory use. */
@@ -45,8 +45,8 @@ export async function loadState(kv: KeyValueStore, guard: GuardRecord): Promise<
   const value = await kv.get(STATE_KEY)
   const decoded = value === undefined ? ok(EMPTY_STATE) : decodeState(value)
   if (!decoded.ok) return decoded
-  const wrong = guardFault(guardRecordOf(decoded.value), guard)
-  return wrong === undefined ? decoded : refuse('KAFKA_STORAGE_ERROR', wrong)
+  const problem = guardFault(guardRecordOf(decoded.value), guard)
+  return problem === undefined ? decoded : refuse('KAFKA_STORAGE_ERROR', problem)
 }
 
 /**
@@ -55,7 +55,7 @@ export async function loadState(kv: KeyValueStore, guard: GuardRecord): Promise<
  * works even if overwriting conflicting entries has shortened the log or lowered its last term.
  */
 function guardFault(found: GuardRecord, guard: GuardRecord): string | undefined {
-  const both = `LevelDB has ${show(found)}, but the witness file has ${show(guard)}`
+  const both = `LevelDB has ${formatRecord(found)}, but the witness file has ${formatRecord(guard)}`
   if (found.sequence < guard.sequence) return `acknowledged writes were lost: ${both}`
   if (found.term < guard.term) return `the term has decreased: ${both}`
   const differs =
@@ -67,7 +67,7 @@ function guardFault(found: GuardRecord, guard: GuardRecord): string | undefined 
   return undefined
 }
 
-function show(record: GuardRecord): string {
+function formatRecord(record: GuardRecord): string {
   return (
     `write ${record.sequence} (term ${record.term}, vote ${record.vote}, ` +
     `last entry ${record.lastIndex} of term ${record.lastTerm})`
@@ -78,27 +78,29 @@ function show(record: GuardRecord): string {
  * Loads the entries in [state.firstIndex, state.lastIndex]. Returns an error if an entry is missing, corrupt,
  * unexpected or out of order.
  */
-export async function loadEntries(kv: KeyValueStore, state: StoreState): Promise<Result<readonly Entry[]>> {
-  const entries: Entry[] = []
+export async function loadEntries(kv: KeyValueStore, state: StoreState): Promise<Result<readonly LogEntry[]>> {
+  const entries: LogEntry[] = []
   let next = state.firstIndex
   let term = state.firstIndex > state.snapshot.index ? state.snapshot.term : undefined
   for (;;) {
     const page = await kv.range(entryKey(next), END_KEY, PAGE_ENTRIES)
     for (const { key, value } of page) {
       const index = indexOfKey(key)
-      if (index === undefined) return damaged(`LevelDB contains an unknown key of ${key.length} bytes`)
-      if (index > state.lastIndex) return damaged(`entry ${index} is beyond the last index ${state.lastIndex}`)
-      if (index !== next) return damaged(`entry ${next} is missing (the next stored entry is ${index})`)
+      if (index === undefined) return corruptionError(`LevelDB contains an unknown key of ${key.length} bytes`)
+      if (index > state.lastIndex) return corruptionError(`entry ${index} is beyond the last index ${state.lastIndex}`)
+      if (index !== next) return corruptionError(`entry ${next} is missing (the next stored entry is ${index})`)
       const stored = decodeEntry(index, value)
       if (!stored.ok) return stored
       const { entry, previousTerm } = stored.value
       if (previousTerm !== (term ?? previousTerm)) {
-        return damaged(
+        return corruptionError(
           `entry ${index} expects a previous entry of term ${previousTerm}, but that entry has term ${term}`
         )
       }
       if (entry.term < previousTerm || entry.term > state.hardState.term) {
-        return damaged(`entry ${index} has term ${entry.term}, outside [${previousTerm}, ${state.hardState.term}]`)
+        return corruptionError(
+          `entry ${index} has term ${entry.term}, outside [${previousTerm}, ${state.hardState.term}]`
+        )
       }
       term = entry.term
       entries.push(entry)
@@ -106,10 +108,11 @@ export async function loadEntries(kv: KeyValueStore, state: StoreState): Promise
     }
     if (page.length < PAGE_ENTRIES) break
   }
-  if (next !== state.lastIndex + 1) return damaged(`entry ${next} is missing (the last index is ${state.lastIndex})`)
+  if (next !== state.lastIndex + 1)
+    return corruptionError(`entry ${next} is missing (the last index is ${state.lastIndex})`)
   const lastTerm = entries.at(-1)?.term ?? state.snapshot.term
   if (lastTerm !== state.lastTerm) {
-    return damaged(`the last entry, ${state.lastIndex}, has term ${lastTerm}, expected ${state.lastTerm}`)
+    return corruptionError(`the last entry, ${state.lastIndex}, has term ${lastTerm}, expected ${state.lastTerm}`)
   }
   return ok(entries)
 }
@@ -121,21 +124,23 @@ export async function loadEntries(kv: KeyValueStore, state: StoreState): Promise
 export async function loadSnapshot(
   files: SnapshotFiles,
   state: StoreState,
-  entries: readonly Entry[],
+  entries: readonly LogEntry[],
   logger: Logger
 ): Promise<Result<Snapshot | undefined>> {
-  const wanted = state.snapshot
-  if (wanted.index === 0)
-    return state.firstIndex === 1 ? ok(undefined) : damaged('the log is compacted but there is no snapshot')
+  const expected = state.snapshot
+  if (expected.index === 0)
+    return state.firstIndex === 1 ? ok(undefined) : corruptionError('the log is compacted but there is no snapshot')
   const termAt = (index: number): number | undefined => entries[index - state.firstIndex]?.term
-  if ((termAt(wanted.index) ?? wanted.term) !== wanted.term) {
-    return damaged(`entry ${wanted.index} has term ${termAt(wanted.index)}, but its snapshot has term ${wanted.term}`)
+  if ((termAt(expected.index) ?? expected.term) !== expected.term) {
+    return corruptionError(
+      `entry ${expected.index} has term ${termAt(expected.index)}, but its snapshot has term ${expected.term}`
+    )
   }
-  const newest = await files.read(wanted)
+  const newest = await files.read(expected)
   if (newest.ok) return newest
   for (const older of await files.list()) {
     const usable =
-      older.index < wanted.index &&
+      older.index < expected.index &&
       state.firstIndex <= older.index + 1 &&
       (termAt(older.index) ?? older.term) === older.term
     if (!usable) continue
@@ -150,6 +155,6 @@ export async function loadSnapshot(
   return newest
 }
 
-function damaged(what: string) {
-  return refuse('KAFKA_STORAGE_ERROR', what)
+function corruptionError(reason: string) {
+  return refuse('KAFKA_STORAGE_ERROR', reason)
 }

@@ -4,7 +4,7 @@
 import { refuse, ok, type Result } from '../../src/base/error-code.ts'
 import { readInt64, readUint32, writeInt32, writeInt64 } from '../../src/base/int64.ts'
 import { crc32c } from '../../src/records/crc32c.ts'
-import type { Entry, InitialVoter, HardState, SnapshotMeta, VoterState } from '../raft/types.ts'
+import type { LogEntry, InitialVoter, HardState, SnapshotMeta, VoterState } from '../raft/types.ts'
 
 /** The state record, which holds everything except the entries. Every write replaces it atomically with the entries. */
 export interface StoreState {
@@ -49,7 +49,7 @@ function key(kind: number, index: number): Uint8Array {
 }
 
 export interface StoredEntry {
-  readonly entry: Entry
+  readonly entry: LogEntry
   /**
    * The term of the previous entry. It reveals a stale value that has a valid checksum but was later overwritten,
    * because such a value does not match its neighbors.
@@ -69,8 +69,8 @@ export function encodeEntry({ entry, previousTerm }: StoredEntry): Uint8Array {
 
 /** Decodes the entry stored under `index`. Its data is a view of `value`. */
 export function decodeEntry(index: number, value: Uint8Array): Result<StoredEntry> {
-  const wrong = valueFault(value, ENTRY_OVERHEAD_BYTES)
-  if (wrong !== undefined) return refuse('KAFKA_STORAGE_ERROR', `entry ${index} ${wrong}`)
+  const problem = valueFault(value, ENTRY_OVERHEAD_BYTES)
+  if (problem !== undefined) return refuse('KAFKA_STORAGE_ERROR', `entry ${index} ${problem}`)
   const found = readInt64(value, HEADER_BYTES)
   if (found !== index) return refuse('KAFKA_STORAGE_ERROR', `the key of entry ${index} contains entry ${found}`)
   return ok({
@@ -108,8 +108,8 @@ export function encodeState(state: StoreState): Uint8Array {
 }
 
 export function decodeState(value: Uint8Array): Result<StoreState> {
-  const wrong = valueFault(value, STATE_BYTES)
-  if (wrong !== undefined) return refuse('KAFKA_STORAGE_ERROR', `the hard state ${wrong}`)
+  const problem = valueFault(value, STATE_BYTES)
+  if (problem !== undefined) return refuse('KAFKA_STORAGE_ERROR', `the hard state ${problem}`)
   const field = (at: number): number => readInt64(value, HEADER_BYTES + at * 8)
   const initialVoters = Array.from(
     { length: (value.length - STATE_BYTES) / 16 },
@@ -136,10 +136,10 @@ function withChecksum(value: Uint8Array): Uint8Array {
   return value
 }
 
-function valueFault(value: Uint8Array, leastBytes: number): string | undefined {
-  if (value.length < leastBytes) return `has ${value.length} bytes, expected at least ${leastBytes}`
-  const wanted = readUint32(value, 0)
+function valueFault(value: Uint8Array, minBytes: number): string | undefined {
+  if (value.length < minBytes) return `has ${value.length} bytes, expected at least ${minBytes}`
+  const expected = readUint32(value, 0)
   const found = crc32c(value.subarray(4))
-  if (wanted !== found) return `has CRC-32C ${found.toString(16)}, expected ${wanted.toString(16)}`
+  if (expected !== found) return `has CRC-32C ${found.toString(16)}, expected ${expected.toString(16)}`
   return value[4] === VERSION ? undefined : `has version ${value[4]}, but this release supports only version ${VERSION}`
 }

@@ -18,11 +18,11 @@ import { rejectKafkaDirectory } from '../../src/storage/kafka-directory.ts'
 import { FullVolume } from './full-volume.ts'
 import { lockDirectory, lockPathIn, readIdentity, writeIdentity } from './directory-identity.ts'
 import { ReopeningStore } from './reopening-store.ts'
-import { setDamagedTablesAside } from './level-tables.ts'
-import { EMPTY_STATE, loadEntries, loadSnapshot, loadState, guardRecordOf, type Loaded } from './load-store.ts'
+import { quarantineCorruptTables } from './level-tables.ts'
+import { EMPTY_STATE, loadEntries, loadSnapshot, loadState, guardRecordOf, type LoadedStore } from './load-store.ts'
 import { STATE_KEY, encodeState, entryKey, type StoreState } from './log-codec.ts'
 import { SnapshotFiles } from './snapshot-files.ts'
-import { damagedState } from './damaged-state.ts'
+import { corruptStateError } from './corrupt-state.ts'
 import { RollbackGuard, guardPathIn } from './rollback-guard.ts'
 
 export interface RaftStoreOptions {
@@ -43,32 +43,32 @@ export interface RaftStoreOptions {
 }
 
 /** The components of an open store. */
-export interface StoreParts {
+export interface StoreComponents {
   readonly kv: KeyValueStore
   readonly guard: RollbackGuard
   readonly snapshots: SnapshotFiles
   readonly lock: DiskLock
   readonly volume: FullVolume
   /** Maps the path of each file that the store keeps open to its file identity, to detect removal or replacement. */
-  readonly held: ReadonlyMap<string, string | undefined>
+  readonly openFiles: ReadonlyMap<string, string | undefined>
 }
 
 export interface OpenedStore {
-  readonly parts: StoreParts
+  readonly parts: StoreComponents
   readonly directoryId: string
   readonly recoveryEpoch: number
   readonly state: StoreState
-  readonly loaded: Loaded
+  readonly loaded: LoadedStore
 }
 
-type Checked = Pick<OpenedStore, 'state'> & { readonly loaded: Omit<Loaded, 'voterState'> }
+type CheckedStore = Pick<OpenedStore, 'state'> & { readonly loaded: Omit<LoadedStore, 'voterState'> }
 
 /** The batch size for deleting compacted entries that were left behind by a crash. */
 const DELETE_BATCH = 64
 /** The number of hex digits of the directory id that form the store id. 48 bits fit exactly in a JavaScript number. */
 const STORE_ID_DIGITS = 12
 /** Error codes that show that a parent directory is not writable, so this process cannot have created it. */
-const NOT_OURS: ReadonlySet<string> = new Set(['EACCES', 'EPERM', 'EROFS'])
+const NOT_WRITABLE_CODES: ReadonlySet<string> = new Set(['EACCES', 'EPERM', 'EROFS'])
 
 /** Opens the store. Rejects with the same errors as `RaftStore.open`, after closing everything that it opened. */
 export async function openStore(options: RaftStoreOptions): Promise<OpenedStore> {
@@ -87,7 +87,7 @@ export async function openStore(options: RaftStoreOptions): Promise<OpenedStore>
       volume,
       open: () => openLevel(options, identity === undefined && guard.current.sequence === 0),
       check: async (again) => {
-        orDamaged(dir, await loadState(again, guard.current))
+        valueOrThrow(dir, await loadState(again, guard.current))
       }
     })
     undo.push(() => kv.close())
@@ -105,12 +105,12 @@ export async function openStore(options: RaftStoreOptions): Promise<OpenedStore>
     // Sync an existing directory too: the process that created it may have been killed before syncing its entries.
     await disk.syncDir(dir)
     const voterState = { storeId: storeIdOf(directoryId), ...state.voterState }
-    const parts = { kv, guard, snapshots, lock, volume, held: await identities(disk, dir) }
+    const parts = { kv, guard, snapshots, lock, volume, openFiles: await identities(disk, dir) }
     return { parts, directoryId, recoveryEpoch, state, loaded: { ...loaded, voterState } }
   } catch (error) {
     for (const step of undo.toReversed()) await step()
     // LevelDB reports inconsistent files as EBADMSG, which means that the state is corrupt.
-    if (error instanceof DiskError && error.code === 'EBADMSG') throw damagedState(dir, error.message)
+    if (error instanceof DiskError && error.code === 'EBADMSG') throw corruptStateError(dir, error.message)
     throw error
   }
 }
@@ -126,7 +126,7 @@ async function syncParents(disk: Disk, dir: string): Promise<void> {
     try {
       await disk.syncDir(parent)
     } catch (error) {
-      if (error instanceof DiskError && NOT_OURS.has(error.code)) return
+      if (error instanceof DiskError && NOT_WRITABLE_CODES.has(error.code)) return
       throw error
     }
   }
@@ -139,7 +139,8 @@ async function syncParents(disk: Disk, dir: string): Promise<void> {
 async function openGuard({ disk, dir }: RaftStoreOptions, isNew: boolean): Promise<RollbackGuard> {
   const found = await RollbackGuard.open(disk, dir)
   if (found !== undefined) return found
-  if (!isNew) throw damagedState(dir, 'the witness file is missing, so lost votes or log entries cannot be detected')
+  if (!isNew)
+    throw corruptStateError(dir, 'the witness file is missing, so lost votes or log entries cannot be detected')
   return RollbackGuard.create(disk, dir, guardRecordOf(EMPTY_STATE))
 }
 
@@ -149,7 +150,7 @@ async function openGuard({ disk, dir }: RaftStoreOptions, isNew: boolean): Promi
  */
 async function openLevel({ disk, dir, openKeyValueStore }: RaftStoreOptions, isNew: boolean): Promise<KeyValueStore> {
   const path = `${dir}/meta`
-  await setDamagedTablesAside(disk, path)
+  await quarantineCorruptTables(disk, path)
   try {
     return await openKeyValueStore(path)
   } catch (error) {
@@ -161,13 +162,13 @@ async function openLevel({ disk, dir, openKeyValueStore }: RaftStoreOptions, isN
 
 async function checkStore(
   { dir, logger }: RaftStoreOptions,
-  { kv, guard, snapshots }: Pick<StoreParts, 'kv' | 'guard' | 'snapshots'>
-): Promise<Checked> {
-  const state = orDamaged(dir, await loadState(kv, guard.current))
-  const entries = orDamaged(dir, await loadEntries(kv, state))
-  const snapshot = orDamaged(dir, await loadSnapshot(snapshots, state, entries, logger))
+  { kv, guard, snapshots }: Pick<StoreComponents, 'kv' | 'guard' | 'snapshots'>
+): Promise<CheckedStore> {
+  const state = valueOrThrow(dir, await loadState(kv, guard.current))
+  const entries = valueOrThrow(dir, await loadEntries(kv, state))
+  const snapshot = valueOrThrow(dir, await loadSnapshot(snapshots, state, entries, logger))
   if (state.hardState.commit > state.lastIndex) {
-    throw damagedState(dir, `the commit index ${state.hardState.commit} exceeds the last index ${state.lastIndex}`)
+    throw corruptStateError(dir, `the commit index ${state.hardState.commit} exceeds the last index ${state.lastIndex}`)
   }
   await deleteCompacted(kv, state.firstIndex)
   for (const meta of await snapshots.list()) {
@@ -182,8 +183,8 @@ async function checkStore(
   return { state, loaded: { hardState: state.hardState, snapshot, entries } }
 }
 
-function orDamaged<T>(dir: string, result: Result<T>): T {
-  if (!result.ok) throw damagedState(dir, result.fault.message)
+function valueOrThrow<T>(dir: string, result: Result<T>): T {
+  if (!result.ok) throw corruptStateError(dir, result.fault.message)
   return result.value
 }
 
@@ -208,7 +209,7 @@ function storeIdOf(directoryId: string): number {
 async function claimDirectory(options: RaftStoreOptions, state: StoreState): Promise<string> {
   const { disk, dir, nodeId, clusterId, votersHash, random } = options
   if (state.sequence > 0) {
-    throw damagedState(dir, 'the directory contains data, but its identity file meta.properties is missing')
+    throw corruptStateError(dir, 'the directory contains data, but its identity file meta.properties is missing')
   }
   const directoryId = random.id()
   await syncParents(disk, dir)

@@ -5,42 +5,42 @@ import { assert } from '../../src/base/assert.ts'
 import { SerialQueue } from '../../src/base/async.ts'
 import { WeirError, fault, weirError } from '../../src/base/error-code.ts'
 import type { Disk, DiskSpace, KvOp } from '../../src/ports.ts'
-import type { Entry, HardState, Snapshot, SnapshotMeta, VoterState } from '../raft/types.ts'
-import { isForLackOfSpace } from './full-volume.ts'
-import { identityPathIn, writeIdentity, type Identity } from './directory-identity.ts'
-import { guardRecordOf, type Loaded } from './load-store.ts'
+import type { LogEntry, HardState, Snapshot, SnapshotMeta, VoterState } from '../raft/types.ts'
+import { isDiskFullError } from './full-volume.ts'
+import { identityPathIn, writeIdentity, type ControllerIdentity } from './directory-identity.ts'
+import { guardRecordOf, type LoadedStore } from './load-store.ts'
 import { STATE_KEY, encodeEntry, encodeState, entryKey, type StoreState } from './log-codec.ts'
 import { LogSummary } from './log-summary.ts'
-import { openStore, type OpenedStore, type RaftStoreOptions, type StoreParts } from './open-store.ts'
+import { openStore, type OpenedStore, type RaftStoreOptions, type StoreComponents } from './open-store.ts'
 
 /** The maximum data size of one entry, and of all entries in one LevelDB batch. */
 export const ENTRY_BYTES_MAX = 8 * 1024 * 1024
 /** The number of compacted entries that are deleted per batch. Other writes can run between batches. */
 const DELETE_BATCH = 1_000
 
-export interface Change {
+export interface StoreUpdate {
   readonly hardState: HardState | undefined
   readonly voterState?: VoterState | undefined
   /** Entries with consecutive indexes. They replace all stored entries starting at the first of these indexes. */
-  readonly entries: readonly Entry[]
+  readonly entries: readonly LogEntry[]
   /** A snapshot received from the leader. Stored entries after the snapshot are kept only if the log matches it. */
   readonly snapshot: Snapshot | undefined
 }
 
 export class RaftStore {
   /** The contents of the store at the time it was opened. */
-  readonly loaded: Loaded
+  readonly loaded: LoadedStore
   /** The id of the data directory, generated when the directory was created. */
   readonly directoryId: string
   readonly #disk: Disk
   readonly #dir: string
-  readonly #parts: StoreParts
+  readonly #parts: StoreComponents
   readonly #log: LogSummary
   readonly #writes = new SerialQueue()
   /** Runs one compaction at a time, concurrently with `#writes`. */
   readonly #compactions = new SerialQueue()
   #state: StoreState
-  #identity: Identity
+  #identity: ControllerIdentity
   #failure: unknown
   #closed = false
 
@@ -83,7 +83,7 @@ export class RaftStore {
    *
    * After a rejection (DiskError), the state on disk is unknown. Every later call rejects, and the node must exit.
    */
-  save(change: Change): Promise<void> {
+  save(change: StoreUpdate): Promise<void> {
     return this.#writes.run(() => this.#guarded(() => this.#save(change)))
   }
 
@@ -121,7 +121,7 @@ export class RaftStore {
   compactTo(snapshot: Snapshot, keepFrom: number): Promise<boolean> {
     return this.#compactions.run(async () => {
       if (snapshot.index <= this.#state.snapshot.index) return true
-      if (!(await this.#guarded(() => this.#hasSpaceFor(snapshot)))) return false
+      if (!(await this.#guarded(() => this.#tryWriteSnapshot(snapshot)))) return false
       const from = this.#log.firstIndex
       await this.#writes.run(() => this.#guarded(() => this.#compact(snapshot, keepFrom)))
       await this.#deleteCompacted(from, this.#log.firstIndex, (task) => this.#writes.run(() => this.#guarded(task)))
@@ -135,8 +135,8 @@ export class RaftStore {
    * lost. Returns undefined if all files are in place. See `KeyValueStore.lostFile`.
    */
   async lostFile(): Promise<string | undefined> {
-    const { kv, held, snapshots } = this.#parts
-    for (const [path, identity] of held) {
+    const { kv, openFiles, snapshots } = this.#parts
+    for (const [path, identity] of openFiles) {
       const found = await this.#disk.identityOf(path)
       if (found === undefined || found !== identity) return path
     }
@@ -198,10 +198,10 @@ export class RaftStore {
     }
   }
 
-  async #save(change: Change): Promise<void> {
+  async #save(change: StoreUpdate): Promise<void> {
     const { hardState = this.#state.hardState, voterState = this.#state.voterState, entries, snapshot } = change
-    const stays = hardState === this.#state.hardState && voterState === this.#state.voterState
-    if (stays && entries.length === 0 && snapshot === undefined) return
+    const isUnchanged = hardState === this.#state.hardState && voterState === this.#state.voterState
+    if (isUnchanged && entries.length === 0 && snapshot === undefined) return
     this.#checkVoterState(voterState)
     this.#checkHardState(hardState)
     const { firstIndex: from, lastIndex: lastBefore } = this.#log
@@ -210,7 +210,7 @@ export class RaftStore {
     if (entries.length > 0) this.#checkEntries(entries, hardState, meta)
     const last = entries.at(-1)?.index ?? this.#log.lastIndex
     assert(hardState.commit <= last, () => `commit index ${hardState.commit} must not exceed last index ${last}`)
-    for (const group of groups(entries)) {
+    for (const group of splitIntoBatches(entries)) {
       this.#append(group, meta, ops)
       await this.#write(ops, hardState, voterState, meta)
       ops = []
@@ -241,12 +241,12 @@ export class RaftStore {
    * Writes the snapshot file. Returns false if the disk is full, without using the reserve file: the snapshot is
    * optional, and the log needs the reserved space more.
    */
-  async #hasSpaceFor(snapshot: Snapshot): Promise<boolean> {
+  async #tryWriteSnapshot(snapshot: Snapshot): Promise<boolean> {
     try {
       await this.#parts.snapshots.write(snapshot)
       return true
     } catch (error) {
-      if (!isForLackOfSpace(error)) throw error
+      if (!isDiskFullError(error)) throw error
       return false
     }
   }
@@ -265,13 +265,13 @@ export class RaftStore {
       this.#log.dropBefore(snapshot.index + 1)
       return []
     }
-    const ops = deletes(snapshot.index + 1, this.#log.lastIndex + 1)
+    const ops = deleteOps(snapshot.index + 1, this.#log.lastIndex + 1)
     this.#log.restartAt(snapshot.index + 1)
     return ops
   }
 
   /** Adds operations to `ops` that store `group` and delete all entries after it. */
-  #append(group: readonly Entry[], snapshot: SnapshotMeta, ops: KvOp[]): void {
+  #append(group: readonly LogEntry[], snapshot: SnapshotMeta, ops: KvOp[]): void {
     const first = group[0]
     if (first === undefined) return
     const end = this.#log.lastIndex + 1
@@ -282,7 +282,7 @@ export class RaftStore {
       ops.push({ kind: 'put', key: entryKey(entry.index), value: encodeEntry({ entry, previousTerm }) })
       previousTerm = entry.term
     }
-    for (const op of deletes(this.#log.lastIndex + 1, end)) ops.push(op)
+    for (const op of deleteOps(this.#log.lastIndex + 1, end)) ops.push(op)
   }
 
   /** Writes `ops` and the resulting state record in one synced batch. */
@@ -328,7 +328,7 @@ export class RaftStore {
     )
   }
 
-  #checkEntries(entries: readonly Entry[], { term }: HardState, snapshot: SnapshotMeta): void {
+  #checkEntries(entries: readonly LogEntry[], { term }: HardState, snapshot: SnapshotMeta): void {
     const from = entries[0]!.index
     const { commit } = this.#state.hardState
     assert(
@@ -357,7 +357,7 @@ export class RaftStore {
   /** Deletes the compacted entries in [from, to). If a crash interrupts the deletion, the next `open` completes it. */
   async #deleteCompacted(from: number, to: number, run: (task: () => Promise<void>) => Promise<void>): Promise<void> {
     for (let at = from; at < to; at += DELETE_BATCH) {
-      const ops = deletes(at, Math.min(at + DELETE_BATCH, to))
+      const ops = deleteOps(at, Math.min(at + DELETE_BATCH, to))
       await run(() => this.#parts.kv.write(ops, 'lazy'))
     }
   }
@@ -370,7 +370,7 @@ export class RaftStore {
   }
 }
 
-function deletes(from: number, to: number): KvOp[] {
+function deleteOps(from: number, to: number): KvOp[] {
   const ops: KvOp[] = []
   for (let index = from; index < to; index++) ops.push({ kind: 'delete', key: entryKey(index) })
   return ops
@@ -379,9 +379,9 @@ function deletes(from: number, to: number): KvOp[] {
 /**
  * Splits entries into groups of at most ENTRY_BYTES_MAX data bytes. Returns one empty group if there are no entries.
  */
-function groups(entries: readonly Entry[]): readonly (readonly Entry[])[] {
-  const all: Entry[][] = []
-  let group: Entry[] = []
+function splitIntoBatches(entries: readonly LogEntry[]): readonly (readonly LogEntry[])[] {
+  const all: LogEntry[][] = []
+  let group: LogEntry[] = []
   let bytes = 0
   for (const entry of entries) {
     if (group.length > 0 && bytes + entry.data.length > ENTRY_BYTES_MAX) {

@@ -7,7 +7,7 @@ import { readInt32, readInt64, readUint32, writeInt32, writeInt64 } from '../../
 import { crc32c } from '../../src/records/crc32c.ts'
 import { DiskError, type Disk, type DiskFile } from '../../src/ports.ts'
 import { writeSmallFile } from '../../src/storage/small-file.ts'
-import { damagedState } from './damaged-state.ts'
+import { corruptStateError } from './corrupt-state.ts'
 
 const SLOT_BYTES = 512
 /** The distance between the two slots. Each slot has its own page, so a torn write corrupts at most one of them. */
@@ -58,7 +58,7 @@ export class RollbackGuard {
       const at = (slots[1]?.sequence ?? -1) > (slots[0]?.sequence ?? -1) ? 1 : 0
       const current = slots[at]
       if (current === undefined) {
-        throw damagedState(
+        throw corruptStateError(
           dir,
           `both slots of ${guardPathIn(dir)} are corrupt, so lost votes or log entries cannot be detected`
         )
@@ -133,12 +133,12 @@ function encodeSlot(into: Uint8Array, record: GuardRecord): void {
 async function readSlot(file: DiskFile, at: 0 | 1): Promise<GuardRecord | undefined> {
   const slot = new Uint8Array(SLOT_BYTES)
   const read = await file.read(slot, at * SLOT_STRIDE)
-  const whole =
+  const isValid =
     read === SLOT_BYTES &&
     readUint32(slot, 0) === MAGIC &&
     readInt32(slot, 4) === VERSION &&
     readUint32(slot, CRC_AT) === crc32c(slot.subarray(0, CRC_AT))
-  if (!whole) return undefined
+  if (!isValid) return undefined
   return {
     sequence: readInt64(slot, 8),
     term: readInt64(slot, 16),

@@ -54,7 +54,7 @@ export function aclKey(acl: Acl): string {
 
 // ---- parsing ----------------------------------------------------------------------------------------------
 
-type Texts = { readonly [Name in keyof Acl]: string }
+type AclStrings = { readonly [Name in keyof Acl]: string }
 
 /**
  * Selects ACLs. An undefined field matches any value. The pattern type MATCH selects all literal, prefixed and wildcard
@@ -65,9 +65,9 @@ export type AclFilter = Partial<Omit<Acl, 'patternType'>> & { readonly patternTy
 const NAME_BYTES_MAX = 1_024
 const PRINCIPAL = /^[A-Za-z]+:./s
 
-export function aclOf(given: Texts): Result<Acl> {
+export function aclOf(given: AclStrings): Result<Acl> {
   const { host, principal, resourceName, resourceType } = given
-  const wrong =
+  const problem =
     nameFault(given, RESOURCE_TYPES, 'resourceType') ??
     nameFault(given, PATTERN_TYPES, 'patternType') ??
     nameFault(given, OPERATIONS, 'operation') ??
@@ -82,22 +82,22 @@ export function aclOf(given: Texts): Result<Acl> {
       ? undefined
       : `invalid principal ${JSON.stringify(principal.slice(0, 100))}: expected TYPE:NAME, such as User:alice`) ??
     [resourceName, principal, host].map(lengthFault).find((one) => one !== undefined)
-  return wrong === undefined ? { ok: true, value: { ...given } as Acl } : refuse('INVALID_REQUEST', wrong)
+  return problem === undefined ? { ok: true, value: { ...given } as Acl } : refuse('INVALID_REQUEST', problem)
 }
 
 /** Parses and validates an ACL filter. An empty field matches any value. */
-export function aclFilterOf(given: Texts): Result<AclFilter> {
-  const set = Object.fromEntries(Object.entries(given).filter(([, value]) => value !== '')) as Partial<Texts>
-  const wrong =
+export function aclFilterOf(given: AclStrings): Result<AclFilter> {
+  const set = Object.fromEntries(Object.entries(given).filter(([, value]) => value !== '')) as Partial<AclStrings>
+  const problem =
     nameFault(set, RESOURCE_TYPES, 'resourceType') ??
     nameFault(set, { ...PATTERN_TYPES, MATCH: 2 }, 'patternType') ??
     nameFault(set, OPERATIONS, 'operation') ??
     nameFault(set, PERMISSIONS, 'permission')
-  return wrong === undefined ? { ok: true, value: set as AclFilter } : refuse('INVALID_REQUEST', wrong)
+  return problem === undefined ? { ok: true, value: set as AclFilter } : refuse('INVALID_REQUEST', problem)
 }
 
 function nameFault(
-  given: Partial<Texts>,
+  given: Partial<AclStrings>,
   names: Readonly<Record<string, number>>,
   field: keyof Acl
 ): string | undefined {

@@ -12,7 +12,7 @@ import {
   type BrokerImage,
   type ConfigEntries,
   type MetadataImage,
-  type AnsweredRequest,
+  type CompletedRequest,
   type TopicImage,
   type UserCredentials
 } from './image.ts'
@@ -59,7 +59,7 @@ export class MetadataDelta {
   #clusterConfigs: Map<string, string> | undefined
   #clusterId: string
   #nextProducerId: number
-  #requests: Map<string, AnsweredRequest> | undefined
+  #requests: Map<string, CompletedRequest> | undefined
 
   constructor(base: MetadataImage) {
     this.base = base
@@ -197,12 +197,12 @@ export class MetadataDelta {
       topics,
       topicIdByName,
       configs: this.#applyConfigs(),
-      users: patched(this.base.users, emptyIsGone(this.#users)),
+      users: patched(this.base.users, emptyAsRemoved(this.#users)),
       acls: patched(this.base.acls, this.#acls),
-      quotas: patched(this.base.quotas, emptyIsGone(this.#quotas)),
+      quotas: patched(this.base.quotas, emptyAsRemoved(this.#quotas)),
       deletedTopicNames: withDeletedNames(this.base.deletedTopicNames, this.#deletedNames),
       nextProducerId: this.#nextProducerId,
-      requests: newest(this.#requests) ?? this.base.requests
+      requests: evictOldRequests(this.#requests) ?? this.base.requests
     }
   }
 
@@ -301,13 +301,13 @@ export class MetadataDelta {
   }
 
   #register(record: RegisterBrokerRecord): void {
-    const { kind: _kind, brokerId: id, brokerEpoch: epoch, ...told } = record
+    const { kind: _kind, brokerId: id, brokerEpoch: epoch, ...registration } = record
     const before = this.#broker(id)
     assert(
       before === undefined || epoch >= before.epoch,
       () => `the epoch of broker ${id} must not decrease to ${epoch}`
     )
-    this.#brokers.set(id, { id, epoch, ...told, fenced: true, draining: false })
+    this.#brokers.set(id, { id, epoch, ...registration, fenced: true, draining: false })
   }
 
   // ---- configuration ------------------------------------------------------------------------------------
@@ -335,8 +335,8 @@ export class MetadataDelta {
       return configs
     }
     return {
-      topics: patched(configs.topics, emptyIsGone(this.#topicConfigs)),
-      brokers: patched(configs.brokers, emptyIsGone(this.#brokerConfigs)),
+      topics: patched(configs.topics, emptyAsRemoved(this.#topicConfigs)),
+      brokers: patched(configs.brokers, emptyAsRemoved(this.#brokerConfigs)),
       cluster: this.#clusterConfigs ?? configs.cluster
     }
   }
@@ -358,14 +358,16 @@ function draftOf<K, Name, Value>(
   return draft
 }
 
-function emptyIsGone<K, Entries extends ReadonlyMap<unknown, unknown>>(
+function emptyAsRemoved<K, Entries extends ReadonlyMap<unknown, unknown>>(
   drafts: ReadonlyMap<K, Entries>
 ): Map<K, Entries | undefined> {
   return new Map([...drafts].map(([key, entries]) => [key, entries.size === 0 ? undefined : entries]))
 }
 
 /** Evicts the oldest requests until the cache is within its limits. The newest request is always kept. */
-function newest(requests: Map<string, AnsweredRequest> | undefined): ReadonlyMap<string, AnsweredRequest> | undefined {
+function evictOldRequests(
+  requests: Map<string, CompletedRequest> | undefined
+): ReadonlyMap<string, CompletedRequest> | undefined {
   if (requests === undefined) return undefined
   let chars = 0
   for (const [id, { reply }] of requests) chars += id.length + reply.length
@@ -423,8 +425,8 @@ function* difference(base: MetadataImage, next: MetadataImage): Generator<Metada
     yield* quotaDifference(entity, base.quotas.get(entity), next.quotas.get(entity))
   }
   // Requests that were evicted from `next` need no record, because `apply` evicts them by the same limits.
-  for (const [requestId, answered] of next.requests) {
-    if (!base.requests.has(requestId)) yield { kind: 'request', requestId, ...answered }
+  for (const [requestId, completed] of next.requests) {
+    if (!base.requests.has(requestId)) yield { kind: 'request', requestId, ...completed }
   }
 }
 

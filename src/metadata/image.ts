@@ -58,7 +58,7 @@ export interface ConfigsImage {
 export type UserCredentials = ReadonlyMap<ScramMechanism, ScramCredential>
 
 /** The stored reply to an admin request that changed the metadata. */
-export interface AnsweredRequest {
+export interface CompletedRequest {
   readonly command: string
   /** The reply, encoded as JSON. */
   readonly reply: string
@@ -84,7 +84,7 @@ export interface MetadataImage {
   /** The lowest producer id that has not been allocated yet. */
   readonly nextProducerId: number
   /** The most recent requests that had a request id, keyed by that id, oldest first. Used to deduplicate retries. */
-  readonly requests: ReadonlyMap<string, AnsweredRequest>
+  readonly requests: ReadonlyMap<string, CompletedRequest>
 }
 
 export const NO_CONFIGS: ConfigEntries = new Map()
@@ -165,13 +165,13 @@ export function recordsOf(image: MetadataImage): MetadataRecord[] {
   for (const [entity, limits] of sorted(image.quotas, byText)) {
     for (const [key, value] of sorted(limits, byText)) records.push({ kind: 'quota', entity, key, value })
   }
-  for (const [requestId, answered] of image.requests) records.push({ kind: 'request', requestId, ...answered })
+  for (const [requestId, completed] of image.requests) records.push({ kind: 'request', requestId, ...completed })
   return records
 }
 
 export function brokerRecords(broker: BrokerImage): MetadataRecord[] {
-  const { id: brokerId, epoch: brokerEpoch, fenced: _fenced, draining: _draining, ...told } = broker
-  const records: MetadataRecord[] = [{ kind: 'registerBroker', brokerId, brokerEpoch, ...told }]
+  const { id: brokerId, epoch: brokerEpoch, fenced: _fenced, draining: _draining, ...registration } = broker
+  const records: MetadataRecord[] = [{ kind: 'registerBroker', brokerId, brokerEpoch, ...registration }]
   if (!broker.fenced || broker.draining) {
     records.push({
       kind: 'brokerChange',

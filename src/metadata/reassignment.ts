@@ -4,31 +4,31 @@
 
 import type { PartitionImage } from './records.ts'
 
-type Replicas = Pick<PartitionImage, 'replicas' | 'adding' | 'removing'>
+type ReplicaLists = Pick<PartitionImage, 'replicas' | 'adding' | 'removing'>
 
-export function isReassigning({ adding, removing }: Replicas): boolean {
+export function isReassigning({ adding, removing }: ReplicaLists): boolean {
   return adding.length > 0 || removing.length > 0
 }
 
 /** Returns the replicas that the partition reverts to if the reassignment is canceled. */
-export function originalReplicas({ replicas, adding }: Replicas): readonly number[] {
+export function originalReplicas({ replicas, adding }: ReplicaLists): readonly number[] {
   return adding.length === 0 ? replicas : replicas.filter((id) => !adding.includes(id))
 }
 
 /** Returns the replicas that the partition has after the reassignment, preferred leader first. */
-export function targetReplicas({ replicas, removing }: Replicas): readonly number[] {
+export function targetReplicas({ replicas, removing }: ReplicaLists): readonly number[] {
   return removing.length === 0 ? replicas : replicas.filter((id) => !removing.includes(id))
 }
 
 /** Returns the replication factor. During a reassignment, this is the lower of the original and the target factor. */
-export function replicationFactor(partition: Replicas): number {
+export function replicationFactor(partition: ReplicaLists): number {
   return Math.min(originalReplicas(partition).length, targetReplicas(partition).length)
 }
 
 /**
  * Returns the lowest and highest replication factor among a topic's partitions, which reassignments can make differ.
  */
-export function replicationFactorRange(partitions: readonly Replicas[]): {
+export function replicationFactorRange(partitions: readonly ReplicaLists[]): {
   readonly replicationFactor: number
   readonly maxReplicationFactor: number
 } {
@@ -36,6 +36,6 @@ export function replicationFactorRange(partitions: readonly Replicas[]): {
   return { replicationFactor: factors[0] ?? 0, maxReplicationFactor: factors.at(-1) ?? 0 }
 }
 
-export function isUnderReplicated(partition: Replicas & Pick<PartitionImage, 'isr'>): boolean {
+export function isUnderReplicated(partition: ReplicaLists & Pick<PartitionImage, 'isr'>): boolean {
   return partition.isr.length < replicationFactor(partition)
 }

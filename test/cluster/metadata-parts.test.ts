@@ -7,14 +7,14 @@ import { deferred } from '../../src/base/async.ts'
 import { imageHash } from '../../src/metadata/image.ts'
 import type { WatchResponse } from '../../src/rpc/messages.ts'
 import { methods } from '../../src/rpc/protos.ts'
-import { ControllerBench } from '../controller/controller-bench.ts'
+import { ControllerFixture } from '../controller/controller-fixture.ts'
 import { FakeLogger } from '../support/fake-ports.ts'
 import { FakeTime } from '../support/fake-time.ts'
 
 const MESSAGE_BYTES_MAX = 300_000
 
 describe('metadata split into parts', () => {
-  let bench: ControllerBench
+  let bench: ControllerFixture
   /** The topic metadata as received by a broker that does not accept parts. */
   let expectedHash = ''
   let wholeBytes = 0
@@ -67,7 +67,7 @@ describe('metadata split into parts', () => {
   }
 
   before(async () => {
-    bench = await new ControllerBench(1).start()
+    bench = await new ControllerFixture(1).start()
     const old = await bench.registered(1)
     old.open()
     await bench.time.advance(500)

@@ -15,7 +15,7 @@ import { creation, newTopic, registration } from './state/cluster.ts'
 const ADDRESSES: Readonly<Record<number, string>> = { 1: 'c1:1', 2: 'c2:1', 3: 'c3:1' }
 
 /** Controller 1 and its Raft log. */
-class Bench {
+class ActiveControllerFixture {
   readonly events: string[] = []
   readonly log: CommittedEntry[] = []
   readonly reads: Deferred<void>[] = []
@@ -113,17 +113,17 @@ class Bench {
 }
 
 /** Returns an active controller with brokers 1 to 3 registered and unfenced. */
-async function activeBench(queueMax?: number): Promise<Bench> {
-  const bench = new Bench(queueMax).active()
-  bench.commit()
+async function activeFixture(queueMax?: number): Promise<ActiveControllerFixture> {
+  const fixture = new ActiveControllerFixture(queueMax).active()
+  fixture.commit()
   await Promise.resolve()
-  bench.commit()
+  fixture.commit()
   await new Promise<void>((resolve) => {
     setImmediate(resolve)
   })
-  bench.commit()
-  expect([...bench.controller.image.brokers.values()].every(({ fenced }) => !fenced)).to.equal(true)
-  return bench
+  fixture.commit()
+  expect([...fixture.controller.image.brokers.values()].every(({ fenced }) => !fenced)).to.equal(true)
+  return fixture
 }
 
 /** Wraps a promise so that a test can check whether it has settled without awaiting it. */
@@ -149,109 +149,109 @@ const create = (name: string) => creation([{ ...newTopic(name), topicId: name.pa
 describe('active controller', () => {
   describe('commands', () => {
     it('replies only after the entry is committed', async () => {
-      const bench = await activeBench()
-      const reply = watched(bench.controller.submit(create('a')))
+      const fixture = await activeFixture()
+      const reply = watched(fixture.controller.submit(create('a')))
       await turn()
       expect(reply.state).to.equal('waits')
-      expect(topicByName(bench.controller.image, 'a')).to.equal(undefined)
-      bench.commit()
+      expect(topicByName(fixture.controller.image, 'a')).to.equal(undefined)
+      fixture.commit()
       expect((await reply.promise)[0]).to.include({ name: 'a', partitions: 1, replicationFactor: 3, fault: undefined })
-      expect(topicByName(bench.controller.image, 'a')).to.not.equal(undefined)
+      expect(topicByName(fixture.controller.image, 'a')).to.not.equal(undefined)
     })
 
     it('replies only after the entry is committed, even when Raft appends no-op entries', async () => {
-      const bench = await activeBench()
-      bench.append(new Uint8Array(0))
-      const first = watched(bench.controller.submit(create('a')))
-      bench.append(new Uint8Array(0))
-      const second = watched(bench.controller.submit({ ...registration(1), incarnationId: 'next' }))
+      const fixture = await activeFixture()
+      fixture.append(new Uint8Array(0))
+      const first = watched(fixture.controller.submit(create('a')))
+      fixture.append(new Uint8Array(0))
+      const second = watched(fixture.controller.submit({ ...registration(1), incarnationId: 'next' }))
       for (const states of ['waits waits', 'resolved waits', 'resolved waits', 'resolved resolved']) {
-        bench.commit(bench.controller.image.offset + 1)
+        fixture.commit(fixture.controller.image.offset + 1)
         await turn()
         expect(`${first.state} ${second.state}`).to.equal(states)
       }
-      expect((await second.promise).brokerEpoch).to.equal(bench.log.length)
-      expect(bench.controller.image.brokers.get(1)!.epoch).to.equal(bench.log.length)
+      expect((await second.promise).brokerEpoch).to.equal(fixture.log.length)
+      expect(fixture.controller.image.brokers.get(1)!.epoch).to.equal(fixture.log.length)
     })
 
     it('rejects a duplicate topic name even if the first creation is not committed yet', async () => {
-      const bench = await activeBench()
-      const replies = [bench.controller.submit(create('a')), bench.controller.submit(create('a'))]
-      bench.commit()
+      const fixture = await activeFixture()
+      const replies = [fixture.controller.submit(create('a')), fixture.controller.submit(create('a'))]
+      fixture.commit()
       const [first, second] = await Promise.all(replies)
       expect(first![0]!.fault).to.equal(undefined)
       expect(second![0]!.fault!.message).to.equal('topic a already exists')
     })
 
     it('defers an error until the entries that caused it are committed', async () => {
-      const bench = await activeBench()
-      const epoch = bench.controller.image.brokers.get(1)!.epoch
-      void bench.controller.submit({ ...registration(1), incarnationId: 'next' })
+      const fixture = await activeFixture()
+      const epoch = fixture.controller.image.brokers.get(1)!.epoch
+      void fixture.controller.submit({ ...registration(1), incarnationId: 'next' })
       const refused = watched(
-        failureOf(bench.controller.submit({ kind: 'fenceBroker', brokerId: 1, brokerEpoch: epoch }))
+        failureOf(fixture.controller.submit({ kind: 'fenceBroker', brokerId: 1, brokerEpoch: epoch }))
       )
       await turn()
       expect(refused.state).to.equal('waits')
-      bench.commit()
+      fixture.commit()
       expect(await refused.promise).to.include({ name: 'STALE_BROKER_EPOCH' })
     })
 
     it('does not return an error that was caused by a lost entry', async () => {
-      const bench = await activeBench()
-      const epoch = bench.controller.image.brokers.get(1)!.epoch
-      const lost = failureOf(bench.controller.submit({ ...registration(1), incarnationId: 'next' }))
-      const refused = failureOf(bench.controller.submit({ kind: 'fenceBroker', brokerId: 1, brokerEpoch: epoch }))
-      bench.depose(2)
+      const fixture = await activeFixture()
+      const epoch = fixture.controller.image.brokers.get(1)!.epoch
+      const lost = failureOf(fixture.controller.submit({ ...registration(1), incarnationId: 'next' }))
+      const refused = failureOf(fixture.controller.submit({ kind: 'fenceBroker', brokerId: 1, brokerEpoch: epoch }))
+      fixture.depose(2)
       expect(await lost).to.include({ name: 'NOT_CONTROLLER' })
       expect(await refused).to.include({ name: 'NOT_CONTROLLER' })
     })
 
     it('replies immediately to a command without records when nothing is pending', async () => {
-      const bench = await activeBench()
-      const { length } = bench.log
-      const epoch = bench.controller.image.brokers.get(1)!.epoch
-      expect(await bench.controller.submit({ ...registration(1), incarnationId: 'i1' })).to.deep.equal({
+      const fixture = await activeFixture()
+      const { length } = fixture.log
+      const epoch = fixture.controller.image.brokers.get(1)!.epoch
+      expect(await fixture.controller.submit({ ...registration(1), incarnationId: 'i1' })).to.deep.equal({
         brokerEpoch: epoch
       })
-      expect(bench.log.length).to.equal(length)
+      expect(fixture.log.length).to.equal(length)
     })
 
     it('replies in the order in which commands were submitted', async () => {
-      const bench = await activeBench()
+      const fixture = await activeFixture()
       const order: string[] = []
       for (const name of ['a', 'b', 'a', 'c']) {
-        void bench.controller
+        void fixture.controller
           .submit(create(name))
           .then(([result]) => order.push(`${name}${result!.fault === undefined ? '' : ' refused'}`))
       }
-      bench.commit()
+      fixture.commit()
       await turn()
       expect(order).to.deep.equal(['a', 'b', 'a refused', 'c'])
     })
 
     it('rejects commands while the queue is full, and accepts them again later', async () => {
-      const bench = await activeBench(3)
-      const replies = ['a', 'b', 'c'].map((name) => bench.controller.submit(create(name)))
-      const { length } = bench.log
-      expect(await failureOf(bench.controller.submit(create('d')))).to.include({
+      const fixture = await activeFixture(3)
+      const replies = ['a', 'b', 'c'].map((name) => fixture.controller.submit(create(name)))
+      const { length } = fixture.log
+      expect(await failureOf(fixture.controller.submit(create('d')))).to.include({
         name: 'THROTTLING_QUOTA_EXCEEDED',
         message: '3 commands are waiting to be committed, which is the limit (controller.queue.max)'
       })
-      expect(bench.log.length).to.equal(length)
-      expect(bench.controller.pendingCommands).to.equal(3)
-      bench.commit()
+      expect(fixture.log.length).to.equal(length)
+      expect(fixture.controller.pendingCommands).to.equal(3)
+      fixture.commit()
       await Promise.all(replies)
-      const last = bench.controller.submit(create('d'))
-      bench.commit()
+      const last = fixture.controller.submit(create('d'))
+      fixture.commit()
       expect((await last)[0]!.fault).to.equal(undefined)
     })
 
     it('fences, registers and unfences a broker whose partitions do not fit in one entry', async () => {
-      const bench = await activeBench()
-      const { controller } = bench
+      const fixture = await activeFixture()
+      const { controller } = fixture
       const run = <C extends Command>(command: C) => {
         const reply = controller.submit(command)
-        bench.commit()
+        fixture.commit()
         return reply
       }
       // With long topic ids, 600 partitions take as much space as 400,000 partitions with real ids.
@@ -266,47 +266,49 @@ describe('active controller', () => {
       expect([brokerEpoch, leaders()]).to.deep.equal([controller.image.offset, [-1]])
       await run({ kind: 'unfenceBroker', brokerId: 1, brokerEpoch })
       expect([controller.image.brokers.get(1)!.fenced, leaders()]).to.deep.equal([false, [1]])
-      const before = bench.images.length
+      const before = fixture.images.length
       await run({ kind: 'fenceBroker', brokerId: 1, brokerEpoch })
-      expect(bench.images.slice(before).map((image) => [image.brokers.get(1)!.fenced, leaders(image)])).to.deep.equal([
-        [true, [-1, 1]],
-        [true, [-1, 1]],
-        [true, [-1]]
-      ])
-      expect(Math.max(...bench.log.map(({ data }) => data.length))).to.be.at.most(7 * 1024 * 1024)
+      expect(fixture.images.slice(before).map((image) => [image.brokers.get(1)!.fenced, leaders(image)])).to.deep.equal(
+        [
+          [true, [-1, 1]],
+          [true, [-1, 1]],
+          [true, [-1]]
+        ]
+      )
+      expect(Math.max(...fixture.log.map(({ data }) => data.length))).to.be.at.most(7 * 1024 * 1024)
     })
 
     it('rejects a command whose entry is too large, without changing any state', async () => {
-      const bench = await activeBench()
+      const fixture = await activeFixture()
       const topics = Array.from({ length: 150 }, (_unset, at) => newTopic(`t${at}`))
       const endless = topics.map((topic) => ({ ...topic, topicId: topic.topicId.padEnd(30_000, 'x') }))
-      const { length } = bench.log
-      const failure = await failureOf(bench.controller.submit(creation(endless)))
+      const { length } = fixture.log
+      const failure = await failureOf(fixture.controller.submit(creation(endless)))
       expect(failure).to.include({ name: 'INVALID_REQUEST', hint: 'split it into smaller requests' })
-      expect(bench.log.length).to.equal(length)
-      const reply = bench.controller.submit(creation(topics))
-      bench.commit()
+      expect(fixture.log.length).to.equal(length)
+      const reply = fixture.controller.submit(creation(topics))
+      fixture.commit()
       expect((await reply).every(({ fault }) => fault === undefined)).to.equal(true)
     })
 
     it('rejects a command after Raft leadership is lost, without changing any state', async () => {
-      const bench = await activeBench()
-      bench.leads = false
-      expect(await failureOf(bench.controller.submit(create('a')))).to.include({ name: 'NOT_CONTROLLER' })
-      bench.leads = true
-      const reply = bench.controller.submit(create('a'))
-      bench.commit()
+      const fixture = await activeFixture()
+      fixture.leads = false
+      expect(await failureOf(fixture.controller.submit(create('a')))).to.include({ name: 'NOT_CONTROLLER' })
+      fixture.leads = true
+      const reply = fixture.controller.submit(create('a'))
+      fixture.commit()
       expect((await reply)[0]!.fault).to.equal(undefined)
     })
 
     it('increments the image offset for every entry, regardless of who proposed it', async () => {
-      const bench = await activeBench()
-      void bench.controller.submit(create('a'))
-      bench.commit()
-      const replayed = new Bench()
-      replayed.controller.committed(bench.log)
-      expect(recordsOf(replayed.controller.image)).to.deep.equal(recordsOf(bench.controller.image))
-      expect(replayed.images.map(({ offset }) => offset)).to.deep.equal(bench.log.map(({ index }) => index))
+      const fixture = await activeFixture()
+      void fixture.controller.submit(create('a'))
+      fixture.commit()
+      const replayed = new ActiveControllerFixture()
+      replayed.controller.committed(fixture.log)
+      expect(recordsOf(replayed.controller.image)).to.deep.equal(recordsOf(fixture.controller.image))
+      expect(replayed.images.map(({ offset }) => offset)).to.deep.equal(fixture.log.map(({ index }) => index))
     })
   })
 
@@ -316,138 +318,138 @@ describe('active controller', () => {
     const retry = (name: string) => creation([{ ...newTopic(name), topicId: 'r'.repeat(32) }])
 
     it('are executed once if retried while pending, and both attempts get the reply after the commit', async () => {
-      const bench = await activeBench()
-      const { length } = bench.log
-      const first = watched(bench.controller.submit(create('a'), 'q1'))
-      const second = watched(bench.controller.submit(retry('a'), 'q1'))
+      const fixture = await activeFixture()
+      const { length } = fixture.log
+      const first = watched(fixture.controller.submit(create('a'), 'q1'))
+      const second = watched(fixture.controller.submit(retry('a'), 'q1'))
       await turn()
       expect([first.state, second.state]).to.deep.equal(['waits', 'waits'])
-      expect(bench.log.length).to.equal(length + 1)
-      bench.commit()
+      expect(fixture.log.length).to.equal(length + 1)
+      fixture.commit()
       expect(await second.promise).to.deep.equal(JSON.parse(JSON.stringify(await first.promise)))
       expect(topicIdOf(await second.promise)).to.equal('a'.padEnd(32, '-'))
     })
 
     it('get the original reply even after the topic was deleted', async () => {
-      const bench = await activeBench()
-      void bench.controller.submit(create('a'), 'q1')
-      void bench.controller.submit({ kind: 'deleteTopics', names: ['a'] }, 'q2')
-      bench.commit()
-      const { length } = bench.log
-      expect((await bench.controller.submit(retry('a'), 'q1'))[0]).to.include({ name: 'a', partitions: 1 })
-      expect((await bench.controller.submit({ kind: 'deleteTopics', names: ['a'] }, 'q2'))[0]).to.deep.equal({
+      const fixture = await activeFixture()
+      void fixture.controller.submit(create('a'), 'q1')
+      void fixture.controller.submit({ kind: 'deleteTopics', names: ['a'] }, 'q2')
+      fixture.commit()
+      const { length } = fixture.log
+      expect((await fixture.controller.submit(retry('a'), 'q1'))[0]).to.include({ name: 'a', partitions: 1 })
+      expect((await fixture.controller.submit({ kind: 'deleteTopics', names: ['a'] }, 'q2'))[0]).to.deep.equal({
         name: 'a'
       })
-      expect(bench.log.length).to.equal(length)
-      expect(topicByName(bench.controller.image, 'a')).to.equal(undefined)
+      expect(fixture.log.length).to.equal(length)
+      expect(topicByName(fixture.controller.image, 'a')).to.equal(undefined)
     })
 
     it('are deduplicated by the next active controller, from the log or from a snapshot', async () => {
-      const bench = await activeBench()
-      const lost = failureOf(bench.controller.submit(create('a'), 'q1'))
-      bench.depose(2)
+      const fixture = await activeFixture()
+      const lost = failureOf(fixture.controller.submit(create('a'), 'q1'))
+      fixture.depose(2)
       expect(await lost).to.be.instanceOf(OutcomeUnknown)
-      const fromLog = new Bench()
-      fromLog.log.push(...bench.log)
+      const fromLog = new ActiveControllerFixture()
+      fromLog.log.push(...fixture.log)
       fromLog.term = 7
       fromLog.elect().commit()
       expect(topicIdOf(await fromLog.controller.submit(retry('a'), 'q1'))).to.equal('a'.padEnd(32, '-'))
 
       const { index, data } = fromLog.controller.takeSnapshot()
-      const fromSnapshot = new Bench()
+      const fromSnapshot = new ActiveControllerFixture()
       fromSnapshot.restore(index, data)
       fromSnapshot.elect().commit()
       expect(topicIdOf(await fromSnapshot.controller.submit(retry('a'), 'q1'))).to.equal('a'.padEnd(32, '-'))
     })
 
     it('are executed again if their entry was lost in a failover', async () => {
-      const bench = await activeBench()
-      const lost = failureOf(bench.controller.submit(create('a'), 'q1'))
-      bench.depose(2)
+      const fixture = await activeFixture()
+      const lost = failureOf(fixture.controller.submit(create('a'), 'q1'))
+      fixture.depose(2)
       await lost
-      bench.cut()
-      bench.elect().commit()
-      const reply = bench.controller.submit(retry('a'), 'q1')
-      bench.commit()
+      fixture.cut()
+      fixture.elect().commit()
+      const reply = fixture.controller.submit(retry('a'), 'q1')
+      fixture.commit()
       expect(topicIdOf(await reply)).to.equal('r'.repeat(32))
     })
 
     it('are evaluated again if they changed nothing', async () => {
-      const bench = await activeBench()
-      void bench.controller.submit(create('a'))
-      bench.commit()
-      expect((await bench.controller.submit(retry('a'), 'q1'))[0]!.fault!.message).to.equal('topic a already exists')
-      void bench.controller.submit({ kind: 'deleteTopics', names: ['a'] })
-      const again = bench.controller.submit(retry('a'), 'q1')
-      bench.commit()
+      const fixture = await activeFixture()
+      void fixture.controller.submit(create('a'))
+      fixture.commit()
+      expect((await fixture.controller.submit(retry('a'), 'q1'))[0]!.fault!.message).to.equal('topic a already exists')
+      void fixture.controller.submit({ kind: 'deleteTopics', names: ['a'] })
+      const again = fixture.controller.submit(retry('a'), 'q1')
+      fixture.commit()
       expect((await again)[0]!.fault).to.equal(undefined)
     })
 
     it('are rejected if the id was used for a different kind of command', async () => {
-      const bench = await activeBench()
-      void bench.controller.submit(create('a'), 'q1')
-      bench.commit()
-      expect(await failureOf(bench.controller.submit({ kind: 'deleteTopics', names: ['a'] }, 'q1'))).to.include({
+      const fixture = await activeFixture()
+      void fixture.controller.submit(create('a'), 'q1')
+      fixture.commit()
+      expect(await failureOf(fixture.controller.submit({ kind: 'deleteTopics', names: ['a'] }, 'q1'))).to.include({
         name: 'INVALID_REQUEST',
         message: 'request id q1 was already used for createTopics and cannot be reused for deleteTopics'
       })
     })
 
     it('are deduplicated even if they have no reply value', async () => {
-      const bench = await activeBench()
-      void bench.controller.submit({ kind: 'drainBroker', brokerId: 1 }, 'q1')
-      void bench.controller.submit({ kind: 'resumeBroker', brokerId: 1 }, 'q2')
-      void bench.controller.submit({ kind: 'drainBroker', brokerId: 1 }, 'q3')
-      bench.commit()
-      const { length } = bench.log
-      expect(await bench.controller.submit({ kind: 'resumeBroker', brokerId: 1 }, 'q2')).to.equal(undefined)
-      expect(bench.controller.image.brokers.get(1)!.draining).to.equal(true)
-      expect(bench.log.length).to.equal(length)
+      const fixture = await activeFixture()
+      void fixture.controller.submit({ kind: 'drainBroker', brokerId: 1 }, 'q1')
+      void fixture.controller.submit({ kind: 'resumeBroker', brokerId: 1 }, 'q2')
+      void fixture.controller.submit({ kind: 'drainBroker', brokerId: 1 }, 'q3')
+      fixture.commit()
+      const { length } = fixture.log
+      expect(await fixture.controller.submit({ kind: 'resumeBroker', brokerId: 1 }, 'q2')).to.equal(undefined)
+      expect(fixture.controller.image.brokers.get(1)!.draining).to.equal(true)
+      expect(fixture.log.length).to.equal(length)
     })
   })
 
   describe('leadership', () => {
     it('becomes active only after an entry of its own term is applied', async () => {
-      const bench = new Bench().elect()
-      expect(bench.controller.isActive).to.equal(false)
-      expect(await failureOf(bench.controller.submit(create('a')))).to.include({ name: 'NOT_CONTROLLER' })
-      bench.commit()
-      expect(bench.controller.isActive).to.equal(true)
-      expect(bench.events).to.deep.equal(['activated 1'])
+      const fixture = new ActiveControllerFixture().elect()
+      expect(fixture.controller.isActive).to.equal(false)
+      expect(await failureOf(fixture.controller.submit(create('a')))).to.include({ name: 'NOT_CONTROLLER' })
+      fixture.commit()
+      expect(fixture.controller.isActive).to.equal(true)
+      expect(fixture.events).to.deep.equal(['activated 1'])
     })
 
     it('applies the entries of earlier terms before it becomes active', async () => {
-      const bench = await activeBench()
-      const lost = failureOf(bench.controller.submit(create('a')))
-      bench.depose(2)
+      const fixture = await activeFixture()
+      const lost = failureOf(fixture.controller.submit(create('a')))
+      fixture.depose(2)
       expect(await lost).to.include({ name: 'NOT_CONTROLLER' })
       // The entry was replicated, and is committed in the next term, in which this node leads again.
-      bench.elect()
-      bench.commit(bench.log.length - 1)
-      expect(topicByName(bench.controller.image, 'a')).to.not.equal(undefined)
-      expect(bench.controller.isActive).to.equal(false)
-      bench.commit()
-      expect(bench.controller.isActive).to.equal(true)
-      const again = bench.controller.submit(create('a'))
+      fixture.elect()
+      fixture.commit(fixture.log.length - 1)
+      expect(topicByName(fixture.controller.image, 'a')).to.not.equal(undefined)
+      expect(fixture.controller.isActive).to.equal(false)
+      fixture.commit()
+      expect(fixture.controller.isActive).to.equal(true)
+      const again = fixture.controller.submit(create('a'))
       expect((await again)[0]!.fault!.message).to.equal('topic a already exists')
     })
 
     it('drops entries that were proposed and then truncated', async () => {
-      const bench = await activeBench()
-      const lost = failureOf(bench.controller.submit(create('a')))
-      bench.depose(2)
+      const fixture = await activeFixture()
+      const lost = failureOf(fixture.controller.submit(create('a')))
+      fixture.depose(2)
       await lost
-      bench.cut()
-      bench.elect().commit()
-      const reply = bench.controller.submit(create('a'))
-      bench.commit()
+      fixture.cut()
+      fixture.elect().commit()
+      const reply = fixture.controller.submit(create('a'))
+      fixture.commit()
       expect((await reply)[0]!.fault).to.equal(undefined)
     })
 
     it('rejects pending commands with OutcomeUnknown and the new leader when leadership is lost', async () => {
-      const bench = await activeBench()
-      const failures = ['a', 'b'].map((name) => failureOf(bench.controller.submit(create(name))))
-      bench.depose(3)
+      const fixture = await activeFixture()
+      const failures = ['a', 'b'].map((name) => failureOf(fixture.controller.submit(create(name))))
+      fixture.depose(3)
       for (const failure of await Promise.all(failures)) {
         expect(failure).to.be.instanceOf(OutcomeUnknown)
         expect((failure as WeirError).fault()).to.deep.equal({
@@ -457,14 +459,14 @@ describe('active controller', () => {
           leader: { id: 3, address: 'c3:1', leaderEpoch: 2 }
         })
       }
-      expect(bench.events).to.deep.equal(['activated 1', 'deactivated'])
-      expect(bench.controller.pendingCommands).to.equal(0)
+      expect(fixture.events).to.deep.equal(['activated 1', 'deactivated'])
+      expect(fixture.controller.pendingCommands).to.equal(0)
     })
 
     it('rejects commands with a definite NOT_CONTROLLER while it is not active', async () => {
-      const bench = new Bench()
-      bench.controller.leadershipChanged({ leaderId: -1, term: 4 })
-      const failure = await failureOf(bench.controller.submit(create('a')))
+      const fixture = new ActiveControllerFixture()
+      fixture.controller.leadershipChanged({ leaderId: -1, term: 4 })
+      const failure = await failureOf(fixture.controller.submit(create('a')))
       expect(failure).to.be.instanceOf(WeirError).and.not.instanceOf(OutcomeUnknown)
       expect((failure as WeirError).fault()).to.deep.include({
         hint: 'an election is in progress; retry shortly',
@@ -473,38 +475,38 @@ describe('active controller', () => {
     })
 
     it('deactivates and reactivates when leadership is lost and immediately regained', async () => {
-      const bench = await activeBench()
-      const lost = failureOf(bench.controller.submit(create('a')))
-      bench.cut()
-      bench.elect()
+      const fixture = await activeFixture()
+      const lost = failureOf(fixture.controller.submit(create('a')))
+      fixture.cut()
+      fixture.elect()
       expect(await lost).to.be.instanceOf(OutcomeUnknown)
-      expect(bench.controller.isActive).to.equal(false)
-      bench.commit()
-      expect(bench.events).to.deep.equal(['activated 1', 'deactivated', 'activated 2'])
+      expect(fixture.controller.isActive).to.equal(false)
+      fixture.commit()
+      expect(fixture.events).to.deep.equal(['activated 1', 'deactivated', 'activated 2'])
     })
 
     it('ignores a repeated notification', async () => {
-      const bench = await activeBench()
-      const reply = watched(bench.controller.submit(create('a')))
-      bench.controller.leadershipChanged({ leaderId: 1, term: 1 })
-      bench.commit()
+      const fixture = await activeFixture()
+      const reply = watched(fixture.controller.submit(create('a')))
+      fixture.controller.leadershipChanged({ leaderId: 1, term: 1 })
+      fixture.commit()
       await reply.promise
-      expect(bench.events).to.deep.equal(['activated 1'])
+      expect(fixture.events).to.deep.equal(['activated 1'])
     })
 
     it('reports nothing if leadership is lost before the controller became active', () => {
-      const bench = new Bench().elect()
-      bench.depose(2)
-      expect(bench.events).to.deep.equal([])
+      const fixture = new ActiveControllerFixture().elect()
+      fixture.depose(2)
+      expect(fixture.events).to.deep.equal([])
     })
 
     it('rejects pending commands on close, which does nothing on a standby', async () => {
-      const bench = await activeBench()
-      const lost = failureOf(bench.controller.submit(create('a')))
-      bench.controller.close()
+      const fixture = await activeFixture()
+      const lost = failureOf(fixture.controller.submit(create('a')))
+      fixture.controller.close()
       expect(await lost).to.be.instanceOf(OutcomeUnknown)
-      expect(bench.events).to.deep.equal(['activated 1', 'deactivated'])
-      const standby = new Bench()
+      expect(fixture.events).to.deep.equal(['activated 1', 'deactivated'])
+      const standby = new ActiveControllerFixture()
       standby.depose(2)
       standby.controller.close()
       expect(standby.events).to.deep.equal([])
@@ -514,64 +516,64 @@ describe('active controller', () => {
 
   describe('reads', () => {
     it('wait until a majority confirms that this controller is the leader', async () => {
-      const bench = await activeBench()
-      const read = watched(bench.controller.read())
+      const fixture = await activeFixture()
+      const read = watched(fixture.controller.read())
       await turn()
       expect(read.state).to.equal('waits')
-      void bench.controller.submit(create('a'))
-      bench.commit()
-      bench.reads[0]!.resolve()
+      void fixture.controller.submit(create('a'))
+      fixture.commit()
+      fixture.reads[0]!.resolve()
       expect(topicByName(await read.promise, 'a')).to.not.equal(undefined)
     })
 
     it('are rejected on a standby, and when leadership is lost while they wait', async () => {
-      expect(await failureOf(new Bench().controller.read())).to.include({ name: 'NOT_CONTROLLER' })
-      const bench = await activeBench()
-      const read = failureOf(bench.controller.read())
-      bench.depose(2)
-      bench.reads[0]!.resolve()
+      expect(await failureOf(new ActiveControllerFixture().controller.read())).to.include({ name: 'NOT_CONTROLLER' })
+      const fixture = await activeFixture()
+      const read = failureOf(fixture.controller.read())
+      fixture.depose(2)
+      fixture.reads[0]!.resolve()
       expect(await read).to.include({ name: 'NOT_CONTROLLER' })
     })
   })
 
   describe('snapshots', () => {
     it('restore the same state, byte for byte', async () => {
-      const bench = await activeBench()
-      void bench.controller.submit(create('a'))
-      bench.commit()
-      const { index, data } = bench.controller.takeSnapshot()
-      expect(index).to.equal(bench.log.length)
-      const other = new Bench()
+      const fixture = await activeFixture()
+      void fixture.controller.submit(create('a'))
+      fixture.commit()
+      const { index, data } = fixture.controller.takeSnapshot()
+      expect(index).to.equal(fixture.log.length)
+      const other = new ActiveControllerFixture()
       other.controller.restore(index, data)
       expect(other.controller.image.offset).to.equal(index)
-      expect(recordsOf(other.controller.image)).to.deep.equal(recordsOf(bench.controller.image))
+      expect(recordsOf(other.controller.image)).to.deep.equal(recordsOf(fixture.controller.image))
       expect(other.controller.takeSnapshot().data).to.deep.equal(data)
       expect(other.events).to.deep.equal(['restored'])
     })
 
     it('are followed by the entries after the snapshot index', async () => {
-      const bench = await activeBench()
-      const { index, data } = bench.controller.takeSnapshot()
-      void bench.controller.submit(create('a'))
-      bench.commit()
-      const other = new Bench()
+      const fixture = await activeFixture()
+      const { index, data } = fixture.controller.takeSnapshot()
+      void fixture.controller.submit(create('a'))
+      fixture.commit()
+      const other = new ActiveControllerFixture()
       other.controller.restore(index, data)
-      other.controller.committed(bench.log.slice(index))
-      expect(recordsOf(other.controller.image)).to.deep.equal(recordsOf(bench.controller.image))
+      other.controller.committed(fixture.log.slice(index))
+      expect(recordsOf(other.controller.image)).to.deep.equal(recordsOf(fixture.controller.image))
     })
 
     it('never replace newer state, nor the state of an active controller', async () => {
-      const bench = await activeBench()
-      const { index, data } = bench.controller.takeSnapshot()
+      const fixture = await activeFixture()
+      const { index, data } = fixture.controller.takeSnapshot()
       expect(
         throwing(() => {
-          bench.controller.restore(index + 1, data)
+          fixture.controller.restore(index + 1, data)
         })
       ).to.include({ name: 'AssertionError' })
-      bench.depose(2)
+      fixture.depose(2)
       expect(
         throwing(() => {
-          bench.controller.restore(index, data)
+          fixture.controller.restore(index, data)
         })
       ).to.include({ name: 'AssertionError' })
     })
@@ -581,7 +583,7 @@ describe('active controller', () => {
     const data = joinRecords([encodeRecord({ kind: 'clusterId', clusterId: 'c' })])
     expect(
       throwing(() => {
-        new Bench().controller.committed([{ index: 2, term: 1, data }])
+        new ActiveControllerFixture().controller.committed([{ index: 2, term: 1, data }])
       })
     ).to.include({ name: 'AssertionError' })
   })
@@ -589,15 +591,15 @@ describe('active controller', () => {
 
 describe('a command that changes many partitions', () => {
   it('keeps sending heartbeats while the command is evaluated, replayed, encoded and applied', async () => {
-    const bench = await activeBench()
-    void bench.controller.submit(creation([{ ...newTopic('many'), partitions: 500 }]))
-    bench.commit()
-    bench.keptAlive = 0
-    const brokerEpoch = bench.controller.image.brokers.get(1)!.epoch
-    void bench.controller.submit({ kind: 'fenceBroker', brokerId: 1, brokerEpoch })
-    expect(bench.keptAlive).to.be.at.least(4 * 500)
-    const standby = new Bench()
-    standby.controller.committed(bench.log)
+    const fixture = await activeFixture()
+    void fixture.controller.submit(creation([{ ...newTopic('many'), partitions: 500 }]))
+    fixture.commit()
+    fixture.keptAlive = 0
+    const brokerEpoch = fixture.controller.image.brokers.get(1)!.epoch
+    void fixture.controller.submit({ kind: 'fenceBroker', brokerId: 1, brokerEpoch })
+    expect(fixture.keptAlive).to.be.at.least(4 * 500)
+    const standby = new ActiveControllerFixture()
+    standby.controller.committed(fixture.log)
     expect(standby.keptAlive).to.be.at.least(2 * 500)
   })
 })

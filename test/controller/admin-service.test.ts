@@ -6,7 +6,7 @@ import { NetworkError, unary } from '../../src/ports.ts'
 import type { ConfigResource } from '../../src/rpc/messages.ts'
 import { methods } from '../../src/rpc/protos.ts'
 import { failureOf } from '../support/failures.ts'
-import { ControllerBench, topic, type ControllerNode, type Settings } from './controller-bench.ts'
+import { ControllerFixture, topic, type ControllerNode, type Settings } from './controller-fixture.ts'
 
 const TOPIC = 0
 const BROKER = 1
@@ -15,34 +15,34 @@ const { admin } = methods
 const resource = (scope: Scope, name: string): ConfigResource => ({ scope, name })
 
 describe('admin service', () => {
-  let bench: ControllerBench
+  let fixture: ControllerFixture
   afterEach(async () => {
-    await bench.stop()
-    await bench.time.advance(0)
-    expect(bench.time.pending).to.equal(0)
-    expect(bench.network.open).to.equal(0)
-    expect(bench.network.unexpected).to.deep.equal([])
+    await fixture.stop()
+    await fixture.time.advance(0)
+    expect(fixture.time.pending).to.equal(0)
+    expect(fixture.network.open).to.equal(0)
+    expect(fixture.network.unexpected).to.deep.equal([])
   })
   const alone = async (settings?: Settings) => {
-    bench = await new ControllerBench(1, settings).start()
+    fixture = await new ControllerFixture(1, settings).start()
   }
   const brokers = async (...ids: number[]) => {
     const all = []
-    for (const id of ids) all.push(await bench.broker(id))
+    for (const id of ids) all.push(await fixture.broker(id))
     return all
   }
 
   it('reports a cluster without TLS as open when its nodes are not on loopback', async () => {
     await alone()
-    expect((await bench.call(admin.describeCluster, {})).health!.open).to.equal(true)
+    expect((await fixture.call(admin.describeCluster, {})).health!.open).to.equal(true)
   })
 
   describe('topics', () => {
     it('use the defaults, and fewer replicas when there are fewer brokers', async () => {
       await alone({ 'num.partitions': '4' })
       await brokers(1, 2)
-      expect(await bench.create('a')).to.deep.include({ partitions: 4, replicationFactor: 2 })
-      expect(await bench.create('b', { partitions: 2, replicationFactor: 1 })).to.deep.include({
+      expect(await fixture.create('a')).to.deep.include({ partitions: 4, replicationFactor: 2 })
+      expect(await fixture.create('b', { partitions: 2, replicationFactor: 1 })).to.deep.include({
         partitions: 2,
         replicationFactor: 1
       })
@@ -51,7 +51,7 @@ describe('admin service', () => {
     it('are rejected individually when they are invalid', async () => {
       await alone()
       await brokers(1)
-      const { topics } = await bench.call(admin.createTopics, {
+      const { topics } = await fixture.call(admin.createTopics, {
         requestId: '',
         topics: [topic('a'), topic('b/c'), topic('d', { replicationFactor: 2 }), topic('a'), topic('e')],
         validateOnly: false
@@ -68,43 +68,43 @@ describe('admin service', () => {
     it('are not created when validateOnly is set', async () => {
       await alone()
       await brokers(1)
-      const { topics } = await bench.call(admin.createTopics, {
+      const { topics } = await fixture.call(admin.createTopics, {
         requestId: '',
         topics: [topic('a')],
         validateOnly: true
       })
       expect(topics[0]).to.deep.include({ name: 'a', topicId: '', partitions: 1, replicationFactor: 1 })
-      expect((await bench.call(admin.listTopics, {})).topics).to.deep.equal([])
+      expect((await fixture.call(admin.listTopics, {})).topics).to.deep.equal([])
     })
 
     it('are limited by max.partitions', async () => {
       await alone({ 'max.partitions': '5' })
       await brokers(1)
-      await bench.create('a', { partitions: 3 })
-      const refused = await bench.create('b', { partitions: 3 })
+      await fixture.create('a', { partitions: 3 })
+      const refused = await fixture.create('b', { partitions: 3 })
       expect(refused.status).to.deep.include({
         name: 'POLICY_VIOLATION',
         hint: 'delete topics, or raise max.partitions on the controllers'
       })
-      expect((await bench.create('c', { partitions: 2 })).status!.name).to.equal('NONE')
+      expect((await fixture.create('c', { partitions: 2 })).status!.name).to.equal('NONE')
     })
 
     it('are acknowledged once the brokers have applied them, or after the maximum wait', async () => {
       await alone()
       const [quick, slow] = await brokers(1, 2)
-      const before = bench.time.monotonicMs()
+      const before = fixture.time.monotonicMs()
       slow!.freeze()
-      await bench.create('a')
+      await fixture.create('a')
       // The frozen broker is fenced after its session timeout, which ends the wait.
-      expect(bench.time.monotonicMs() - before).to.be.within(500, 800)
+      expect(fixture.time.monotonicMs() - before).to.be.within(500, 800)
       expect([...quick!.image.topicIdByName.keys()]).to.deep.equal(['a'])
     })
 
     it('can be given more partitions, listed in name order, described and deleted', async () => {
       await alone()
       await brokers(1, 2)
-      for (const name of ['b', 'a']) await bench.create(name, { configs: [{ key: 'retention.ms', value: '5' }] })
-      const grown = await bench.call(admin.addPartitions, {
+      for (const name of ['b', 'a']) await fixture.create(name, { configs: [{ key: 'retention.ms', value: '5' }] })
+      const grown = await fixture.call(admin.addPartitions, {
         requestId: '',
         validateOnly: false,
         topics: [['a', 3] as const, ['b', 1] as const, ['x', 1] as const].map(([name, total]) => ({
@@ -118,26 +118,26 @@ describe('admin service', () => {
         'b INVALID_PARTITIONS',
         'x UNKNOWN_TOPIC_OR_PARTITION'
       ])
-      const { topics } = await bench.call(admin.listTopics, {})
+      const { topics } = await fixture.call(admin.listTopics, {})
       expect(
         topics.map(({ name, partitions, replicationFactor }) => [name, partitions, replicationFactor])
       ).to.deep.equal([
         ['a', 3, 2],
         ['b', 1, 2]
       ])
-      const described = await bench.call(admin.describeTopics, { names: ['a', 'x'] })
+      const described = await fixture.call(admin.describeTopics, { names: ['a', 'x'] })
       expect(described.topics[0]!.topic!.partitions.map(({ partition }) => partition)).to.deep.equal([0, 1, 2])
       expect(described.topics[0]!.configs).to.deep.equal([{ key: 'retention.ms', value: '5' }])
       expect(described.topics[1]!.topic!.status!.name).to.equal('UNKNOWN_TOPIC_OR_PARTITION')
-      const gone = await bench.call(admin.deleteTopics, { requestId: '', names: ['a', 'x'] })
+      const gone = await fixture.call(admin.deleteTopics, { requestId: '', names: ['a', 'x'] })
       expect(gone.topics.map(({ status }) => status!.name)).to.deep.equal(['NONE', 'UNKNOWN_TOPIC_OR_PARTITION'])
-      expect((await bench.call(admin.listTopics, {})).topics.map(({ name }) => name)).to.deep.equal(['b'])
+      expect((await fixture.call(admin.listTopics, {})).topics.map(({ name }) => name)).to.deep.equal(['b'])
     })
 
     it('are rejected when a request has more than 65,000 settings in total', async () => {
       await alone()
       const alter = (count: number) =>
-        bench.call(admin.alterConfigs, {
+        fixture.call(admin.alterConfigs, {
           requestId: '',
           validateOnly: true,
           resources: [{ resource: resource(TOPIC, 'a'), set: [], unset: new Array<string>(count).fill('') }]
@@ -154,23 +154,23 @@ describe('admin service', () => {
       const names = Array.from({ length: 1_001 }, (_unset, at) => `t${at}`)
       const resources = names.map((name) => resource(TOPIC, name))
       const calls = [
-        () => bench.call(admin.describeTopics, { names }),
-        () => bench.call(admin.deleteTopics, { requestId: '', names }),
+        () => fixture.call(admin.describeTopics, { names }),
+        () => fixture.call(admin.deleteTopics, { requestId: '', names }),
         () =>
-          bench.call(admin.createTopics, {
+          fixture.call(admin.createTopics, {
             requestId: '',
             topics: names.map((name) => topic(name)),
             validateOnly: false
           }),
         () =>
-          bench.call(admin.addPartitions, {
+          fixture.call(admin.addPartitions, {
             requestId: '',
             validateOnly: false,
             topics: names.map((name) => ({ name, total: 1, assignment: [] }))
           }),
-        () => bench.call(admin.describeConfigs, { resources }),
+        () => fixture.call(admin.describeConfigs, { resources }),
         () =>
-          bench.call(admin.alterConfigs, {
+          fixture.call(admin.alterConfigs, {
             requestId: '',
             resources: resources.map((one) => ({ resource: one, set: [], unset: [] })),
             validateOnly: false
@@ -188,7 +188,7 @@ describe('admin service', () => {
 
   describe('configuration', () => {
     const alter = async (scope: Scope, name: string, set: Settings, unset: string[] = [], validateOnly = false) => {
-      const { resources } = await bench.call(admin.alterConfigs, {
+      const { resources } = await fixture.call(admin.alterConfigs, {
         requestId: '',
         validateOnly,
         resources: [
@@ -202,7 +202,7 @@ describe('admin service', () => {
       return resources[0]!.status!.name
     }
     const describeOf = async (scope: Scope, name: string) => {
-      const { resources } = await bench.call(admin.describeConfigs, { resources: [resource(scope, name)] })
+      const { resources } = await fixture.call(admin.describeConfigs, { resources: [resource(scope, name)] })
       return resources[0]!
     }
     const valueOf = async (scope: Scope, name: string, key: string) => {
@@ -213,7 +213,7 @@ describe('admin service', () => {
     it('lists every topic setting with its value and default', async () => {
       await alone()
       await brokers(1)
-      await bench.create('a')
+      await fixture.create('a')
       expect(await alter(TOPIC, 'a', { 'retention.ms': '1000', 'flush.mode': 'replicated' })).to.equal('NONE')
       expect(await valueOf(TOPIC, 'a', 'retention.ms')).to.equal('1000 topic')
       expect(await valueOf(TOPIC, 'a', 'retention.bytes')).to.equal('-1 default')
@@ -232,7 +232,7 @@ describe('admin service', () => {
     it('rejects an invalid topic setting and changes nothing', async () => {
       await alone()
       await brokers(1)
-      await bench.create('a')
+      await fixture.create('a')
       expect(await alter(TOPIC, 'a', { 'retention.ms': 'x' })).to.equal('INVALID_CONFIG')
       expect(await alter(TOPIC, 'a', { ['__proto__']: 'x' })).to.equal('INVALID_CONFIG')
       expect(await alter(TOPIC, 'a', { nonsense: 'x' })).to.equal('INVALID_CONFIG')
@@ -245,7 +245,7 @@ describe('admin service', () => {
     it('sets and clears Kafka-only topic settings, but rejects misleading values', async () => {
       await alone()
       await brokers(1)
-      await bench.create('a', { configs: [{ key: 'preallocate', value: 'false' }] })
+      await fixture.create('a', { configs: [{ key: 'preallocate', value: 'false' }] })
       expect(await valueOf(TOPIC, 'a', 'preallocate')).to.equal('false topic')
       expect(await alter(TOPIC, 'a', { 'flush.messages': '9223372036854775807' }, ['preallocate'])).to.equal('NONE')
       expect(await valueOf(TOPIC, 'a', 'preallocate')).to.equal('false default')
@@ -257,7 +257,7 @@ describe('admin service', () => {
     it('fetches the static configuration of a broker from that broker', async () => {
       await alone({ 'num.partitions': '4' })
       await brokers(1, 2)
-      const listener = await bench.network
+      const listener = await fixture.network
         .node('b1')
         .listen('b1:1', [
           unary(methods.data.describeStaticConfig, () => Promise.resolve({ configs: [{ key: 'rack', value: 'r1' }] }))
@@ -278,13 +278,13 @@ describe('admin service', () => {
     it('describes brokers, controllers and health', async () => {
       await alone()
       const [first] = await brokers(1, 2, 3)
-      await bench.create('a', {
+      await fixture.create('a', {
         partitions: 3,
         replicationFactor: 3,
         configs: [{ key: 'min.insync.replicas', value: '3' }]
       })
-      await bench.time.advance(200)
-      const well = await bench.call(admin.describeCluster, {})
+      await fixture.time.advance(200)
+      const well = await fixture.call(admin.describeCluster, {})
       expect(well.health).to.deep.equal({
         topics: 1,
         partitions: 3,
@@ -306,8 +306,8 @@ describe('admin service', () => {
       ])
       expect(well.controllers).to.deep.equal([{ id: 1, address: 'c1:1', active: true, nearlyFull: false }])
       first!.kill()
-      await bench.time.advance(50)
-      const ill = await bench.call(admin.describeCluster, {})
+      await fixture.time.advance(50)
+      const ill = await fixture.call(admin.describeCluster, {})
       expect(ill.health).to.deep.equal({
         topics: 1,
         partitions: 3,
@@ -323,15 +323,15 @@ describe('admin service', () => {
     it('lists all partitions, or only the unhealthy ones', async () => {
       await alone()
       const [first] = await brokers(1, 2)
-      await bench.create('a', { assignment: [{ brokers: [1, 2] }] })
-      await bench.create('b', { assignment: [{ brokers: [2] }] })
-      await bench.create('c', { assignment: [{ brokers: [1] }] })
+      await fixture.create('a', { assignment: [{ brokers: [1, 2] }] })
+      await fixture.create('b', { assignment: [{ brokers: [2] }] })
+      await fixture.create('c', { assignment: [{ brokers: [1] }] })
       const list = async (topics: string[], onlyUnhealthy: boolean) =>
-        (await bench.call(admin.listPartitions, { topics, onlyUnhealthy })).partitions.map((one) => one.topic)
+        (await fixture.call(admin.listPartitions, { topics, onlyUnhealthy })).partitions.map((one) => one.topic)
       expect(await list([], false)).to.have.members(['a', 'b', 'c'])
       expect(await list([], true)).to.deep.equal([])
       first!.kill()
-      await bench.time.advance(50)
+      await fixture.time.advance(50)
       expect(await list([], true)).to.have.members(['a', 'c'])
       expect(await list(['b'], false)).to.deep.equal(['b'])
       expect(await failureOf(list(['b', 'x'], false))).to.include({ name: 'UNKNOWN_TOPIC_OR_PARTITION' })
@@ -340,14 +340,14 @@ describe('admin service', () => {
     it('elects preferred leaders, and rejects too many partitions in one request', async () => {
       await alone({ 'leader.rebalance.delay.ms': '0' })
       const [first] = await brokers(1, 2)
-      await bench.create('a', { assignment: [{ brokers: [1, 2] }] })
+      await fixture.create('a', { assignment: [{ brokers: [1, 2] }] })
       const leader = async () =>
-        (await bench.call(admin.describeTopics, { names: ['a'] })).topics[0]!.topic!.partitions[0]!.leader
-      await bench.call(admin.drainBroker, { requestId: '', id: 1 })
+        (await fixture.call(admin.describeTopics, { names: ['a'] })).topics[0]!.topic!.partitions[0]!.leader
+      await fixture.call(admin.drainBroker, { requestId: '', id: 1 })
       expect(await leader()).to.equal(2)
-      await bench.call(admin.resumeBroker, { requestId: '', id: 1 })
+      await fixture.call(admin.resumeBroker, { requestId: '', id: 1 })
       const elect = (count: number) =>
-        bench.call(admin.electLeaders, {
+        fixture.call(admin.electLeaders, {
           requestId: '',
           partitions: Array.from({ length: count }, () => ({ topic: 'a', partition: 0 })),
           unclean: false
@@ -362,16 +362,16 @@ describe('admin service', () => {
     it('drains and resumes a broker', async () => {
       await alone()
       await brokers(1, 2)
-      await bench.create('a', { partitions: 4, replicationFactor: 2 })
-      expect(await bench.call(admin.drainBroker, { requestId: '', id: 1 })).to.deep.equal({ moved: 2, remaining: 0 })
-      const state = async () => (await bench.call(admin.describeCluster, {})).brokers[0]!.state
+      await fixture.create('a', { partitions: 4, replicationFactor: 2 })
+      expect(await fixture.call(admin.drainBroker, { requestId: '', id: 1 })).to.deep.equal({ moved: 2, remaining: 0 })
+      const state = async () => (await fixture.call(admin.describeCluster, {})).brokers[0]!.state
       expect(await state()).to.equal('draining')
-      expect(await bench.call(admin.resumeBroker, { requestId: '', id: 1 })).to.deep.equal({})
+      expect(await fixture.call(admin.resumeBroker, { requestId: '', id: 1 })).to.deep.equal({})
       expect(await state()).to.equal('active')
-      expect(await failureOf(bench.call(admin.drainBroker, { requestId: '', id: 9 }))).to.include({
+      expect(await failureOf(fixture.call(admin.drainBroker, { requestId: '', id: 9 }))).to.include({
         name: 'BROKER_ID_NOT_REGISTERED'
       })
-      expect(await failureOf(bench.call(admin.resumeBroker, { requestId: '', id: 9 }))).to.include({
+      expect(await failureOf(fixture.call(admin.resumeBroker, { requestId: '', id: 9 }))).to.include({
         name: 'BROKER_ID_NOT_REGISTERED'
       })
     })
@@ -379,15 +379,15 @@ describe('admin service', () => {
     it('moves leadership back to a preferred leader that has been unfenced for long enough', async () => {
       await alone({ 'leader.rebalance.delay.ms': '2000' })
       const [first, second] = await brokers(1, 2)
-      const { topicId } = await bench.create('a', { assignment: [{ brokers: [1, 2] }] })
+      const { topicId } = await fixture.create('a', { assignment: [{ brokers: [1, 2] }] })
       first!.kill()
-      await bench.time.advance(100)
+      await fixture.time.advance(100)
       const partition = () => second!.image.topics.get(topicId)!.partitions[0]!
       expect(partition()).to.include({ leader: 2 })
       first!.open()
-      await bench.time.advance(300)
+      await fixture.time.advance(300)
       // Broker 1 is in the ISR again.
-      await bench.call(methods.brokerLink.alterPartitions, {
+      await fixture.call(methods.brokerLink.alterPartitions, {
         brokerId: 2,
         brokerEpoch: second!.epoch,
         partitions: [
@@ -403,25 +403,25 @@ describe('admin service', () => {
           }
         ]
       })
-      await bench.time.advance(1_300)
+      await fixture.time.advance(1_300)
       expect(partition()).to.include({ leader: 2 })
-      await bench.time.advance(1_500)
+      await fixture.time.advance(1_500)
       expect(partition()).to.include({ leader: 1 })
     })
   })
 
   describe('quorum', () => {
     beforeEach(async () => {
-      bench = await new ControllerBench(3).start()
-      await bench.time.advance(300)
+      fixture = await new ControllerFixture(3).start()
+      await fixture.time.advance(300)
     })
 
     it('describes the leader, and the match index and last contact of each voter', async () => {
-      const active = bench.activeNode!
-      const [standby, other] = bench.standbys
+      const active = fixture.activeNode!
+      const [standby, other] = fixture.standbys
       await other!.kill()
-      await bench.time.advance(1_000)
-      const { leaderId, term, commitIndex, voters } = await bench.call(admin.describeQuorum, {}, standby)
+      await fixture.time.advance(1_000)
+      const { leaderId, term, commitIndex, voters } = await fixture.call(admin.describeQuorum, {}, standby)
       expect({ leaderId, term }).to.deep.equal({ leaderId: active.id, term: 1 })
       const of = (node: ControllerNode) => voters.find(({ id }) => id === node.id)!
       expect(of(active)).to.deep.equal({
@@ -438,45 +438,45 @@ describe('admin service', () => {
     })
 
     it('transfers leadership to a voter, regardless of which controller receives the request', async () => {
-      const [standby, other] = bench.standbys
-      expect(await bench.call(admin.transferLeadership, { to: other!.id }, standby)).to.deep.equal({
+      const [standby, other] = fixture.standbys
+      expect(await fixture.call(admin.transferLeadership, { to: other!.id }, standby)).to.deep.equal({
         leaderId: other!.id
       })
-      expect(await bench.active()).to.equal(other)
-      expect(await bench.call(admin.transferLeadership, { to: other!.id })).to.deep.equal({ leaderId: other!.id })
+      expect(await fixture.active()).to.equal(other)
+      expect(await fixture.call(admin.transferLeadership, { to: other!.id })).to.deep.equal({ leaderId: other!.id })
     })
 
     it('rejects a transfer to an unknown or dead controller, and keeps working', async () => {
-      const active = bench.activeNode!
-      expect(await failureOf(bench.call(admin.transferLeadership, { to: 9 }))).to.include({
+      const active = fixture.activeNode!
+      expect(await failureOf(fixture.call(admin.transferLeadership, { to: 9 }))).to.include({
         name: 'INVALID_REQUEST',
         message: 'controller 9 is not one of the voters'
       })
-      const dead = bench.standbys[0]!
+      const dead = fixture.standbys[0]!
       await dead.kill()
-      const startMs = bench.time.monotonicMs()
-      expect(await failureOf(bench.call(admin.transferLeadership, { to: dead.id }))).to.include({
+      const startMs = fixture.time.monotonicMs()
+      expect(await failureOf(fixture.call(admin.transferLeadership, { to: dead.id }))).to.include({
         name: 'REQUEST_TIMED_OUT',
         message: `timed out transferring leadership to controller ${dead.id}`
       })
       // The request fails as soon as Raft aborts the transfer, before the caller's timeout.
-      expect(bench.time.monotonicMs() - startMs).to.be.below(400)
-      expect(bench.activeNode).to.equal(active)
-      await bench.broker(1)
-      expect((await bench.create('a')).status!.name).to.equal('NONE')
+      expect(fixture.time.monotonicMs() - startMs).to.be.below(400)
+      expect(fixture.activeNode).to.equal(active)
+      await fixture.broker(1)
+      expect((await fixture.create('a')).status!.name).to.equal('NONE')
     })
   })
 
   describe('a request to a standby', () => {
     beforeEach(async () => {
-      bench = await new ControllerBench(3).start()
-      await bench.time.advance(300)
+      fixture = await new ControllerFixture(3).start()
+      await fixture.time.advance(300)
     })
 
     it('is forwarded, and errors are returned with all their details', async () => {
-      await bench.broker(1)
-      const [standby] = bench.standbys
-      const { topics } = await bench.call(
+      await fixture.broker(1)
+      const [standby] = fixture.standbys
+      const { topics } = await fixture.call(
         admin.createTopics,
         {
           requestId: '',
@@ -486,31 +486,31 @@ describe('admin service', () => {
         standby
       )
       expect(topics[0]!.status!.name).to.equal('NONE')
-      expect((await bench.call(admin.listTopics, {}, standby)).topics.map(({ name }) => name)).to.deep.equal(['a'])
-      expect(await failureOf(bench.call(admin.drainBroker, { requestId: '', id: 9 }, standby))).to.include({
+      expect((await fixture.call(admin.listTopics, {}, standby)).topics.map(({ name }) => name)).to.deep.equal(['a'])
+      expect(await failureOf(fixture.call(admin.drainBroker, { requestId: '', id: 9 }, standby))).to.include({
         name: 'BROKER_ID_NOT_REGISTERED',
         hint: 'run `weir node list` to list the brokers'
       })
     })
 
     it('waits for an election to finish', async () => {
-      const [standby, other] = bench.standbys
-      await bench.activeNode!.kill()
+      const [standby, other] = fixture.standbys
+      await fixture.activeNode!.kill()
       await other!.kill()
       await standby!.kill()
       await standby!.start()
-      const call = bench.network.node('app').dial(standby!.address).call(admin.listTopics, {}, 5_000)
-      await bench.time.advance(1_000)
+      const call = fixture.network.node('app').dial(standby!.address).call(admin.listTopics, {}, 5_000)
+      await fixture.time.advance(1_000)
       await other!.start()
-      expect(await bench.time.result(call)).to.deep.equal({ topics: [] })
+      expect(await fixture.time.result(call)).to.deep.equal({ topics: [] })
     })
 
     it('is not retried when the active controller is lost during the request', async () => {
-      const active = bench.activeNode!
-      const [standby] = bench.standbys
-      const broker = await bench.broker(1)
+      const active = fixture.activeNode!
+      const [standby] = fixture.standbys
+      const broker = await fixture.broker(1)
       broker.freeze()
-      const peer = bench.network.node('app').dial(standby!.address)
+      const peer = fixture.network.node('app').dial(standby!.address)
       const call = failureOf(
         peer.call(
           admin.createTopics,
@@ -523,23 +523,23 @@ describe('admin service', () => {
         )
       )
       // The command is committed, but the response is deferred until the broker has applied it.
-      await bench.time.advance(20)
+      await fixture.time.advance(20)
       await active.kill()
-      expect(await bench.time.result(call)).to.include({
+      expect(await fixture.time.result(call)).to.include({
         name: 'NETWORK_EXCEPTION',
         retriable: true,
         hint: 'check whether the request took effect before retrying it'
       })
-      await bench.active()
-      expect((await bench.call(admin.listTopics, {})).topics.map(({ name }) => name)).to.deep.equal(['a'])
+      await fixture.active()
+      expect((await fixture.call(admin.listTopics, {})).topics.map(({ name }) => name)).to.deep.equal(['a'])
     })
 
     it('is retried if it has a request id when the active controller is lost, and is executed once', async () => {
-      const active = bench.activeNode!
-      const [standby] = bench.standbys
-      const broker = await bench.broker(1)
+      const active = fixture.activeNode!
+      const [standby] = fixture.standbys
+      const broker = await fixture.broker(1)
       broker.freeze()
-      const call = bench.network
+      const call = fixture.network
         .node('app')
         .dial(standby!.address)
         .call(
@@ -551,75 +551,75 @@ describe('admin service', () => {
           },
           5_000
         )
-      await bench.time.advance(20)
+      await fixture.time.advance(20)
       await active.kill()
-      const { topics } = await bench.time.result(call)
+      const { topics } = await fixture.time.result(call)
       expect(topics[0]).to.deep.include({ name: 'a', partitions: 1 })
       expect(topics[0]!.status!.name).to.equal('NONE')
-      expect((await bench.call(admin.describeTopics, { names: ['a'] })).topics[0]!.topic!.topicId).to.equal(
+      expect((await fixture.call(admin.describeTopics, { names: ['a'] })).topics[0]!.topic!.topicId).to.equal(
         topics[0]!.topicId
       )
     })
 
     it('is rejected if its request id is malformed', async () => {
       for (const requestId of ['x'.repeat(65), 'a b', 'ü']) {
-        expect(await failureOf(bench.call(admin.deleteTopics, { requestId, names: ['a'] }))).to.include({
+        expect(await failureOf(fixture.call(admin.deleteTopics, { requestId, names: ['a'] }))).to.include({
           name: 'INVALID_REQUEST'
         })
       }
     })
 
     it('is not retried when the active controller loses leadership during the request', async () => {
-      const active = bench.activeNode!
-      await bench.broker(1)
-      const [standby, other] = bench.standbys
+      const active = fixture.activeNode!
+      await fixture.broker(1)
+      const [standby, other] = fixture.standbys
       // Without a majority, the command cannot commit. The standby can still reach the active controller.
-      for (const node of [standby!, other!]) bench.network.cut(active.name, node.name)
+      for (const node of [standby!, other!]) fixture.network.cut(active.name, node.name)
       const call = failureOf(
-        bench.network
+        fixture.network
           .node('app')
           .dial(active.address)
           .call(admin.createTopics, { requestId: '', topics: [topic('a')], validateOnly: false }, 5_000)
       )
-      await bench.time.until('the active controller steps down', () => !active.isActive)
-      expect(await bench.time.result(call)).to.include({ name: 'NETWORK_EXCEPTION' })
-      bench.network.healAll()
+      await fixture.time.until('the active controller steps down', () => !active.isActive)
+      expect(await fixture.time.result(call)).to.include({ name: 'NETWORK_EXCEPTION' })
+      fixture.network.healAll()
     })
 
     it('is retried when it definitely was not executed, such as during a leadership transfer', async () => {
-      await bench.broker(1)
-      const [standby, other] = bench.standbys
-      const peer = bench.network.node('app').dial(bench.activeNode!.address)
+      await fixture.broker(1)
+      const [standby, other] = fixture.standbys
+      const peer = fixture.network.node('app').dial(fixture.activeNode!.address)
       const transfer = peer.call(admin.transferLeadership, { to: other!.id }, 5_000)
-      const created = bench.network
+      const created = fixture.network
         .node('app')
         .dial(standby!.address)
         .call(admin.createTopics, { requestId: '', topics: [topic('a')], validateOnly: false }, 5_000)
-      expect(await bench.time.result(transfer)).to.deep.equal({ leaderId: other!.id })
-      expect((await bench.time.result(created)).topics[0]!.status!.name).to.equal('NONE')
-      expect(await bench.active()).to.equal(other)
+      expect(await fixture.time.result(transfer)).to.deep.equal({ leaderId: other!.id })
+      expect((await fixture.time.result(created)).topics[0]!.status!.name).to.equal('NONE')
+      expect(await fixture.active()).to.equal(other)
     })
 
     it("fails before the caller's deadline when there is no majority, and leaks no timer", async () => {
-      const [standby, other] = bench.standbys
-      await bench.activeNode!.kill()
+      const [standby, other] = fixture.standbys
+      await fixture.activeNode!.kill()
       await other!.kill()
-      await bench.time.advance(1_000)
-      const startMs = bench.time.monotonicMs()
-      const failure = await failureOf(bench.call(admin.listTopics, {}, standby, 700))
+      await fixture.time.advance(1_000)
+      const startMs = fixture.time.monotonicMs()
+      const failure = await failureOf(fixture.call(admin.listTopics, {}, standby, 700))
       expect(failure).to.include({ name: 'REQUEST_TIMED_OUT' })
-      expect(bench.time.monotonicMs() - startMs).to.be.within(600, 700)
+      expect(fixture.time.monotonicMs() - startMs).to.be.within(600, 700)
     })
 
     it('fails immediately when the standby shuts down', async () => {
-      const [standby, other] = bench.standbys
-      await bench.activeNode!.kill()
+      const [standby, other] = fixture.standbys
+      await fixture.activeNode!.kill()
       await other!.kill()
-      await bench.time.advance(1_000)
-      const call = failureOf(bench.network.node('app').dial(standby!.address).call(admin.listTopics, {}, 60_000))
-      await bench.time.advance(100)
+      await fixture.time.advance(1_000)
+      const call = failureOf(fixture.network.node('app').dial(standby!.address).call(admin.listTopics, {}, 60_000))
+      await fixture.time.advance(100)
       await standby!.stop()
-      const failure = await bench.time.result(call)
+      const failure = await fixture.time.result(call)
       expect(failure).to.not.be.instanceOf(NetworkError)
       expect(failure).to.include({ name: 'REQUEST_TIMED_OUT' })
     })

@@ -7,22 +7,22 @@ import { ErrorCode } from '../../src/base/error-code.ts'
 import { recordsOf } from '../../src/metadata/image.ts'
 import { methods } from '../../src/rpc/protos.ts'
 import { failureOf } from '../support/failures.ts'
-import { ControllerBench, type FakeBroker } from './controller-bench.ts'
+import { ControllerFixture, type FakeBroker } from './controller-fixture.ts'
 
 describe('broker service', () => {
-  let bench: ControllerBench
+  let fixture: ControllerFixture
   afterEach(async () => {
-    await bench.stop()
-    await bench.time.advance(0)
-    expect(bench.time.pending).to.equal(0)
-    expect(bench.network.open).to.equal(0)
-    expect(bench.network.unexpected).to.deep.equal([])
+    await fixture.stop()
+    await fixture.time.advance(0)
+    expect(fixture.time.pending).to.equal(0)
+    expect(fixture.network.open).to.equal(0)
+    expect(fixture.network.unexpected).to.deep.equal([])
   })
   const alone = async () => {
-    bench = await new ControllerBench(1).start()
+    fixture = await new ControllerFixture(1).start()
   }
   const states = async () => {
-    const { brokers } = await bench.call(methods.admin.describeCluster, {})
+    const { brokers } = await fixture.call(methods.admin.describeCluster, {})
     return brokers.map(({ id, state }) => `${id} ${state}`)
   }
   const statuses = ({ responses }: FakeBroker) => responses.map(({ status }) => status!.name)
@@ -30,22 +30,22 @@ describe('broker service', () => {
   describe('registration', () => {
     it('assigns the same epoch to a retry, and a higher epoch to a new incarnation', async () => {
       await alone()
-      const broker = await bench.registered(1)
+      const broker = await fixture.registered(1)
       const { epoch } = broker
-      expect(epoch).to.equal(bench.nodes[0]!.server!.status().metadataOffset)
+      expect(epoch).to.equal(fixture.nodes[0]!.server!.status().metadataOffset)
       await broker.register()
       expect(broker.epoch).to.be.greaterThan(epoch)
     })
 
     it('is rejected by a standby, which returns the active controller', async () => {
-      bench = await new ControllerBench(3).start()
-      await bench.time.advance(200)
-      const active = bench.activeNode!
-      const [standby] = bench.standbys
+      fixture = await new ControllerFixture(3).start()
+      await fixture.time.advance(200)
+      const active = fixture.activeNode!
+      const [standby] = fixture.standbys
       const failure = await failureOf(
         new Promise((resolve, reject) => {
-          bench.registered(1).then(resolve, reject)
-        }).then(() => bench.brokers[0]!.register(standby))
+          fixture.registered(1).then(resolve, reject)
+        }).then(() => fixture.brokers[0]!.register(standby))
       )
       expect(failure).to.deep.include({
         name: 'NOT_CONTROLLER',
@@ -56,7 +56,7 @@ describe('broker service', () => {
     it('is rejected for a broker from another cluster', async () => {
       await alone()
       const failure = await failureOf(
-        bench.call(methods.brokerLink.register, {
+        fixture.call(methods.brokerLink.register, {
           clusterId: 'x',
           brokerId: 1,
           incarnationId: 'i',
@@ -77,27 +77,27 @@ describe('broker service', () => {
   describe('the stream', () => {
     it('is rejected for a different process with the same broker epoch, which can happen after a quorum loss', async () => {
       await alone()
-      const broker = await bench.registered(1)
+      const broker = await fixture.registered(1)
       broker.heartbeatFields = { incarnationId: 'of a lost quorum' }
       broker.open()
-      await bench.time.advance(50)
+      await fixture.time.advance(50)
       expect(broker.responses.map(({ status }) => status?.code)).to.deep.equal([ErrorCode.STALE_BROKER_EPOCH])
     })
 
     it('starts with a full image, and unfences the broker only after it has applied its own registration', async () => {
       await alone()
-      const broker = await bench.registered(1)
+      const broker = await fixture.registered(1)
       expect(await states()).to.deep.equal(['1 starting'])
       broker.open()
       // The broker never reports that it has applied its own registration.
       broker.heartbeatFields = { metadataOffset: broker.epoch - 1 }
-      await bench.time.advance(1_000)
+      await fixture.time.advance(1_000)
       expect(broker.responses.length).to.equal(11)
       expect(broker.responses.every(({ fenced }) => fenced)).to.equal(true)
       expect(await states()).to.deep.equal(['1 fenced'])
       broker.kill()
-      await bench.time.advance(100)
-      const next = await bench.broker(1)
+      await fixture.time.advance(100)
+      const next = await fixture.broker(1)
       expect(next.responses[0]).to.include({ image: true, fromOffset: -1, fenced: true })
       expect(next.image.brokers.get(1)).to.include({ fenced: false, epoch: next.epoch })
       expect(await states()).to.deep.equal(['1 active'])
@@ -105,22 +105,22 @@ describe('broker service', () => {
 
     it('does not unfence a broker that is not receiving responses', async () => {
       await alone()
-      const broker = await bench.registered(1)
+      const broker = await fixture.registered(1)
       broker.heartbeatFields = { missesResponses: true }
       broker.open()
-      await bench.time.advance(1_000)
+      await fixture.time.advance(1_000)
       expect(await states()).to.deep.equal(['1 fenced'])
       broker.heartbeatFields = {}
-      await bench.time.advance(200)
+      await fixture.time.advance(200)
       expect(await states()).to.deep.equal(['1 active'])
     })
 
     it('responds to each heartbeat, with or without new metadata', async () => {
       await alone()
-      const broker = await bench.broker(1)
-      await bench.time.advance(200)
+      const broker = await fixture.broker(1)
+      await fixture.time.advance(200)
       broker.responses = []
-      await bench.time.advance(1_000)
+      await fixture.time.advance(1_000)
       expect(broker.responses.length).to.equal(10)
       const offset = broker.image.offset
       for (const response of broker.responses) {
@@ -138,26 +138,26 @@ describe('broker service', () => {
 
     it('sends metadata changes to every broker immediately', async () => {
       await alone()
-      const brokers = [await bench.broker(1), await bench.broker(2)]
-      await bench.time.advance(200)
-      const startMs = bench.time.monotonicMs()
-      await bench.create('a')
-      expect(bench.time.monotonicMs() - startMs).to.be.below(150)
+      const brokers = [await fixture.broker(1), await fixture.broker(2)]
+      await fixture.time.advance(200)
+      const startMs = fixture.time.monotonicMs()
+      await fixture.create('a')
+      expect(fixture.time.monotonicMs() - startMs).to.be.below(150)
       for (const { image } of brokers) expect([...image.topicIdByName.keys()]).to.deep.equal(['a'])
     })
 
     it('rejects a stale broker epoch, both when it opens and later', async () => {
       await alone()
-      const broker = await bench.broker(1)
+      const broker = await fixture.broker(1)
       await broker.register()
-      await bench.time.advance(200)
+      await fixture.time.advance(200)
       // Send the new epoch on the old registration's stream, which stays bound to the epoch that it was opened with.
       expect(statuses(broker).at(-1)).to.equal('STALE_BROKER_EPOCH')
       expect(broker.closed).to.equal(true)
       broker.responses = []
       broker.heartbeatFields = { brokerEpoch: 1 }
       broker.open()
-      await bench.time.settle()
+      await fixture.time.settle()
       expect(statuses(broker)).to.deep.equal(['STALE_BROKER_EPOCH'])
       expect(broker.last!.status!.hint).to.equal('register again')
       expect(broker.closed).to.equal(true)
@@ -165,21 +165,21 @@ describe('broker service', () => {
 
     it("rejects a broker whose metadata is newer than the controller's", async () => {
       await alone()
-      const broker = await bench.registered(1)
+      const broker = await fixture.registered(1)
       broker.heartbeatFields = { metadataOffset: 99 }
       broker.open()
-      await bench.time.settle()
+      await fixture.time.settle()
       expect(statuses(broker)).to.deep.equal(['INVALID_REQUEST'])
       expect(broker.closed).to.equal(true)
     })
 
     it('is rejected and closed by a standby, which returns the active controller', async () => {
-      bench = await new ControllerBench(3).start()
-      const broker = await bench.registered(1)
-      await bench.time.advance(200)
-      broker.open(bench.standbys[0])
-      await bench.time.settle()
-      const active = bench.activeNode!
+      fixture = await new ControllerFixture(3).start()
+      const broker = await fixture.registered(1)
+      await fixture.time.advance(200)
+      broker.open(fixture.standbys[0])
+      await fixture.time.settle()
+      const active = fixture.activeNode!
       expect(broker.last!.status).to.deep.include({
         name: 'NOT_CONTROLLER',
         leader: { id: active.id, address: active.address, leaderEpoch: 1 }
@@ -188,28 +188,28 @@ describe('broker service', () => {
     })
 
     it('is closed when its controller stops being active', async () => {
-      bench = await new ControllerBench(3).start()
-      const broker = await bench.broker(1)
-      const [next] = bench.standbys
-      await bench.call(methods.admin.transferLeadership, { to: next!.id })
-      await bench.time.settle()
+      fixture = await new ControllerFixture(3).start()
+      const broker = await fixture.broker(1)
+      const [next] = fixture.standbys
+      await fixture.call(methods.admin.transferLeadership, { to: next!.id })
+      await fixture.time.settle()
       expect(broker.last!.status!.name).to.equal('NOT_CONTROLLER')
       expect(broker.closed).to.equal(true)
     })
 
     it('pauses for a slow broker, sends no heartbeats meanwhile, and resumes without a gap', async () => {
       await alone()
-      const broker = await bench.broker(1)
-      await bench.time.advance(200)
-      bench.network.highWaterBytes = 1_000
+      const broker = await fixture.broker(1)
+      await fixture.time.advance(200)
+      fixture.network.highWaterBytes = 1_000
       broker.pause()
       broker.responses = []
       let sent = 0
-      bench.network.onSent = ({ from }) => {
+      fixture.network.onSent = ({ from }) => {
         if (from === 'c1') sent++
       }
       for (let at = 0; at < 30; at++) {
-        void bench.network
+        void fixture.network
           .node('app')
           .dial('c1:1')
           .call(
@@ -221,11 +221,11 @@ describe('broker service', () => {
             },
             5_000
           )
-        await bench.time.advance(100)
+        await fixture.time.advance(100)
       }
       expect(sent).to.be.below(30)
       broker.resume()
-      await bench.time.advance(1_100)
+      await fixture.time.advance(1_100)
       expect(broker.image.topics.size).to.equal(30)
       expect(broker.last!.fenced).to.equal(false)
     })
@@ -234,11 +234,11 @@ describe('broker service', () => {
   describe('loss of a broker', () => {
     it('moves leadership within the grace period when the connection is lost', async () => {
       await alone()
-      const brokers = [await bench.broker(1), await bench.broker(2), await bench.broker(3)]
-      await bench.create('a', { partitions: 3, replicationFactor: 3 })
+      const brokers = [await fixture.broker(1), await fixture.broker(2), await fixture.broker(3)]
+      await fixture.create('a', { partitions: 3, replicationFactor: 3 })
       brokers[0]!.kill()
-      await bench.time.advance(21)
-      await bench.time.settle()
+      await fixture.time.advance(21)
+      await fixture.time.settle()
       for (const { image } of brokers.slice(1)) {
         expect(image.brokers.get(1)!.fenced).to.equal(true)
         for (const { partitions } of image.topics.values()) {
@@ -252,46 +252,46 @@ describe('broker service', () => {
 
     it('moves leadership after the session timeout when the broker freezes', async () => {
       await alone()
-      const brokers = [await bench.broker(1), await bench.broker(2)]
-      await bench.time.advance(100)
+      const brokers = [await fixture.broker(1), await fixture.broker(2)]
+      await fixture.time.advance(100)
       brokers[0]!.freeze()
-      await bench.time.advance(590)
+      await fixture.time.advance(590)
       expect(brokers[1]!.image.brokers.get(1)!.fenced).to.equal(false)
-      await bench.time.advance(170)
+      await fixture.time.advance(170)
       expect(brokers[1]!.image.brokers.get(1)!.fenced).to.equal(true)
-      expect(bench.nodes[0]!.ports.logger.lines.filter(({ text }) => text === 'fencing broker').length).to.equal(1)
+      expect(fixture.nodes[0]!.ports.logger.lines.filter(({ text }) => text === 'fencing broker').length).to.equal(1)
     })
 
     it('unfences a frozen broker when its heartbeats resume', async () => {
       await alone()
-      const brokers = [await bench.broker(1), await bench.broker(2)]
+      const brokers = [await fixture.broker(1), await fixture.broker(2)]
       brokers[0]!.freeze()
-      await bench.time.advance(1_000)
+      await fixture.time.advance(1_000)
       brokers[0]!.beat()
-      await bench.time.advance(200)
+      await fixture.time.advance(200)
       expect(brokers[1]!.image.brokers.get(1)!.fenced).to.equal(false)
     })
 
     it('does not move leadership from a broker that reconnects in time', async () => {
       await alone()
-      const broker = await bench.broker(1)
-      await bench.time.advance(150)
+      const broker = await fixture.broker(1)
+      await fixture.time.advance(150)
       const { offset } = broker.image
-      bench.network.reset('b1', 'c1')
-      await bench.time.advance(10)
+      fixture.network.reset('b1', 'c1')
+      await fixture.time.advance(10)
       expect(broker.closed).to.equal(true)
       broker.open()
-      await bench.time.advance(1_000)
+      await fixture.time.advance(1_000)
       expect(broker.image.offset).to.equal(offset)
     })
 
     it('fences an isolated broker before its session expires when other brokers report it', async () => {
       await alone()
-      const brokers = [await bench.broker(1), await bench.broker(2), await bench.broker(3)]
-      await bench.time.advance(100)
-      bench.network.cut('b1', 'c1')
+      const brokers = [await fixture.broker(1), await fixture.broker(2), await fixture.broker(3)]
+      await fixture.time.advance(100)
+      fixture.network.cut('b1', 'c1')
       for (const broker of brokers.slice(1)) broker.heartbeatFields = { unreachable: [1] }
-      await bench.time.advance(450)
+      await fixture.time.advance(450)
       expect(brokers[1]!.image.brokers.get(1)!.fenced).to.equal(true)
     })
   })
@@ -299,27 +299,27 @@ describe('broker service', () => {
   describe('requests in heartbeats', () => {
     it('want_fence fences the broker once, for as long as it is set', async () => {
       await alone()
-      const broker = await bench.broker(1)
+      const broker = await fixture.broker(1)
       broker.heartbeatFields = { wantFence: true }
-      await bench.time.advance(1_000)
+      await fixture.time.advance(1_000)
       expect(broker.last!.fenced).to.equal(true)
       const { offset } = broker.image
-      await bench.time.advance(1_000)
+      await fixture.time.advance(1_000)
       expect(broker.image.offset).to.equal(offset)
       broker.heartbeatFields = {}
-      await bench.time.advance(200)
+      await fixture.time.advance(200)
       expect(broker.last!.fenced).to.equal(false)
     })
 
     it('want_shutdown moves leadership, and is granted once all other brokers have the new metadata', async () => {
       await alone()
-      const brokers = [await bench.broker(1), await bench.broker(2), await bench.broker(3)]
-      await bench.create('a', { partitions: 6, replicationFactor: 3 })
-      await bench.time.advance(200)
+      const brokers = [await fixture.broker(1), await fixture.broker(2), await fixture.broker(3)]
+      await fixture.create('a', { partitions: 6, replicationFactor: 3 })
+      await fixture.time.advance(200)
       // Broker 2 reads its stream, but sends no heartbeats for a while.
       brokers[1]!.freeze()
       brokers[0]!.heartbeatFields = { wantShutdown: true }
-      await bench.time.advance(300)
+      await fixture.time.advance(300)
       expect(await states()).to.deep.equal(['1 draining', '2 active', '3 active'])
       expect(brokers[0]!.last!.shouldShutdown).to.equal(false)
       const leaders = [...brokers[2]!.image.topics.values()].flatMap(({ partitions }) =>
@@ -327,29 +327,29 @@ describe('broker service', () => {
       )
       expect(leaders).to.not.include(1)
       brokers[1]!.beat()
-      await bench.time.settle()
+      await fixture.time.settle()
       expect(brokers[0]!.last!.shouldShutdown).to.equal(true)
     })
 
     it('want_shutdown does not wait for a broker that is fenced in the meantime', async () => {
       await alone()
-      const brokers = [await bench.broker(1), await bench.broker(2)]
-      await bench.time.advance(200)
+      const brokers = [await fixture.broker(1), await fixture.broker(2)]
+      await fixture.time.advance(200)
       brokers[1]!.freeze()
       brokers[0]!.heartbeatFields = { wantShutdown: true }
-      await bench.time.advance(100)
+      await fixture.time.advance(100)
       expect(brokers[0]!.last!.shouldShutdown).to.equal(false)
       brokers[1]!.kill()
-      await bench.time.advance(30)
-      await bench.time.settle()
+      await fixture.time.advance(30)
+      await fixture.time.settle()
       expect(brokers[0]!.last!.shouldShutdown).to.equal(true)
     })
 
     it('want_shutdown is granted to the only broker although no leadership can move', async () => {
       await alone()
-      const broker = await bench.broker(1)
+      const broker = await fixture.broker(1)
       broker.heartbeatFields = { wantShutdown: true }
-      await bench.time.advance(300)
+      await fixture.time.advance(300)
       expect(broker.last!.shouldShutdown).to.equal(true)
     })
   })
@@ -357,14 +357,14 @@ describe('broker service', () => {
   describe('requests', () => {
     it('AlterPartitions returns a result for each partition', async () => {
       await alone()
-      const brokers = [await bench.broker(1), await bench.broker(2)]
-      const { topicId } = await bench.create('a', { assignment: [{ brokers: [1, 2] }] })
+      const brokers = [await fixture.broker(1), await fixture.broker(2)]
+      const { topicId } = await fixture.create('a', { assignment: [{ brokers: [1, 2] }] })
       const isr = (ids: number[]) => ids.map((id) => ({ brokerId: id, brokerEpoch: brokers[id - 1]!.epoch }))
       const { alterPartitions } = methods.brokerLink
-      await bench.time.settle()
+      await fixture.time.settle()
       const { leaderEpoch } = brokers[0]!.image.topics.get(topicId)!.partitions[0]!
       const ask = (partitionEpoch: number, ids: number[], id = topicId) =>
-        bench.call(alterPartitions, {
+        fixture.call(alterPartitions, {
           brokerId: 1,
           brokerEpoch: brokers[0]!.epoch,
           partitions: [{ topicId: id, partition: 0, leaderEpoch, partitionEpoch, newIsr: isr(ids) }]
@@ -374,16 +374,16 @@ describe('broker service', () => {
       expect(done.partitions[0]!.status!.name).to.equal('NONE')
       expect((await ask(0, [1, 2])).partitions[0]!.status!.name).to.equal('INVALID_UPDATE_VERSION')
       expect((await ask(0, [1], 'f'.repeat(32))).partitions[0]).to.deep.include({ partitionEpoch: -1, isr: [] })
-      await bench.time.settle()
+      await fixture.time.settle()
       expect(brokers[1]!.image.topics.get(topicId)!.partitions[0]!.isr).to.deep.equal([1])
     })
 
     it('AlterPartitions is rejected from a previous incarnation, or with too many partitions', async () => {
       await alone()
-      const broker = await bench.broker(1)
+      const broker = await fixture.broker(1)
       const ask = (brokerEpoch: number, count: number) =>
         failureOf(
-          bench.call(methods.brokerLink.alterPartitions, {
+          fixture.call(methods.brokerLink.alterPartitions, {
             brokerId: 1,
             brokerEpoch,
             partitions: Array.from({ length: count }, (_unset, partition) => ({
@@ -403,39 +403,39 @@ describe('broker service', () => {
     })
 
     it('producer id blocks never overlap, even after a failover', async () => {
-      bench = await new ControllerBench(3).start()
-      const broker = await bench.broker(1)
+      fixture = await new ControllerFixture(3).start()
+      const broker = await fixture.broker(1)
       const ask = () =>
-        bench.call(methods.brokerLink.allocateProducerIds, {
+        fixture.call(methods.brokerLink.allocateProducerIds, {
           brokerId: 1,
           brokerEpoch: broker.epoch
         })
       expect(await ask()).to.include({ first: 0, count: 1000 })
       const blocks = await Promise.all([ask(), ask()])
-      await bench.activeNode!.kill()
-      await bench.active()
+      await fixture.activeNode!.kill()
+      await fixture.active()
       blocks.push(await ask())
       expect(blocks.map(({ first }) => first)).to.deep.equal([1000, 2000, 3000])
       expect(
-        await failureOf(bench.call(methods.brokerLink.allocateProducerIds, { brokerId: 1, brokerEpoch: 0 }))
+        await failureOf(fixture.call(methods.brokerLink.allocateProducerIds, { brokerId: 1, brokerEpoch: 0 }))
       ).to.include({ name: 'STALE_BROKER_EPOCH' })
     })
   })
 
   it('any controller sends a full image to a broker that lags far, and only the missing records otherwise', async () => {
-    bench = await new ControllerBench(3).start()
-    const ahead = await bench.broker(1)
-    const behind = await bench.broker(2)
-    await bench.time.advance(200)
+    fixture = await new ControllerFixture(3).start()
+    const ahead = await fixture.broker(1)
+    const behind = await fixture.broker(2)
+    await fixture.time.advance(200)
     behind.kill()
-    await bench.time.advance(100)
-    await bench.create('a')
-    await bench.activeNode!.kill()
-    await bench.active()
+    await fixture.time.advance(100)
+    await fixture.create('a')
+    await fixture.activeNode!.kill()
+    await fixture.active()
     behind.responses = []
     behind.open()
     ahead.open()
-    await bench.time.advance(300)
+    await fixture.time.advance(300)
     expect(behind.responses.some(({ image }) => image)).to.equal(false)
     expect(recordsOf(behind.image)).to.deep.equal(recordsOf(ahead.image))
   })

@@ -32,7 +32,7 @@ describe('broker sessions', () => {
       },
       ...more
     })
-    sessions.begin()
+    sessions.start()
   }
   beforeEach(() => {
     make()
@@ -54,14 +54,14 @@ describe('broker sessions', () => {
       lastOffset: 0,
       noGoodCopy: false
     }))
-    sessions.started(1, 10)
+    sessions.ensureSession(1, 10)
     sessions.storage(1, 10, { full: false, replicasMax: 0, failedReplicas: 0, damaged })
     expect(sessions.damaged(1)).to.deep.equal(damaged.slice(0, 100))
   })
 
   it('considers a broker responsive while heartbeats and responses flow on the same stream', async () => {
     const ids = [1, 2, 3, 4, 5]
-    for (const id of [...ids, 6]) sessions.started(id, 10)
+    for (const id of [...ids, 6]) sessions.ensureSession(id, 10)
     for (const id of ids) sessions.connected(id, 10)
     await beat(ids, 100)
     expect(sessions.responsive()).to.deep.equal(ids)
@@ -75,7 +75,7 @@ describe('broker sessions', () => {
   describe('session timeout', () => {
     it('fences only the broker that sends no heartbeat within the timeout', async () => {
       for (const id of [1, 2]) {
-        sessions.started(id, 10)
+        sessions.ensureSession(id, 10)
         sessions.connected(id, 10)
       }
       await beat([1], 600)
@@ -86,7 +86,7 @@ describe('broker sessions', () => {
 
     it('fences at the first check after the timeout', async () => {
       await time.advance(30)
-      sessions.started(1, 10)
+      sessions.ensureSession(1, 10)
       await time.advance(TIMEOUT_MS - 1)
       expect(expired).to.deep.equal([])
       await time.advance(LOOK_MS + 1)
@@ -94,7 +94,7 @@ describe('broker sessions', () => {
     })
 
     it('ignores heartbeats of an older registration', async () => {
-      sessions.started(1, 20)
+      sessions.ensureSession(1, 20)
       for (let at = 0; at < 8; at++) {
         sessions.heartbeat(1, 10, 99)
         await time.advance(100)
@@ -104,19 +104,19 @@ describe('broker sessions', () => {
     })
 
     it('keeps the session for a repeated registration, and starts a new session for a new one', async () => {
-      sessions.started(1, 10)
+      sessions.ensureSession(1, 10)
       await time.advance(600)
-      sessions.started(1, 10)
+      sessions.ensureSession(1, 10)
       await time.advance(100)
       expect(expired).to.deep.equal(['1/10 session timeout'])
-      sessions.started(1, 30)
+      sessions.ensureSession(1, 30)
       await time.advance(600)
       expect(expired).to.deep.equal(['1/10 session timeout'])
     })
 
     it('discards the session of an unregistered broker', async () => {
-      sessions.started(1, 10)
-      sessions.ended(1)
+      sessions.ensureSession(1, 10)
+      sessions.removeSession(1)
       await time.advance(2 * TIMEOUT_MS)
       expect(expired).to.deep.equal([])
     })
@@ -124,7 +124,7 @@ describe('broker sessions', () => {
 
   describe('loss of the stream', () => {
     beforeEach(() => {
-      sessions.started(1, 10)
+      sessions.ensureSession(1, 10)
       sessions.connected(1, 10)
     })
 
@@ -156,7 +156,7 @@ describe('broker sessions', () => {
     })
 
     it('does not fence a new registration when the stream of an earlier one is lost', async () => {
-      sessions.started(1, 30)
+      sessions.ensureSession(1, 30)
       sessions.disconnected(1, 10)
       await time.advance(100)
       expect(expired).to.deep.equal([])
@@ -164,7 +164,7 @@ describe('broker sessions', () => {
 
     it('does nothing when broker.fence.on.connection.loss is false', async () => {
       make({ hints: false })
-      sessions.started(1, 10)
+      sessions.ensureSession(1, 10)
       sessions.connected(1, 10)
       sessions.disconnected(1, 10)
       sessions.unreachable(1, 2)
@@ -179,7 +179,7 @@ describe('broker sessions', () => {
   describe('reports of other brokers', () => {
     beforeEach(() => {
       for (const id of [1, 2, 3]) {
-        sessions.started(id, 10)
+        sessions.ensureSession(id, 10)
         sessions.connected(id, 10)
       }
     })
@@ -192,7 +192,7 @@ describe('broker sessions', () => {
 
     it('fences a broker without a stream after one report and the grace period', async () => {
       make()
-      sessions.started(1, 10)
+      sessions.ensureSession(1, 10)
       sessions.unreachable(1, 2)
       await time.advance(GRACE_MS - 1)
       expect(expired).to.deep.equal([])
@@ -236,7 +236,7 @@ describe('broker sessions', () => {
       await beat([2, 3], 600)
       expect(expired).to.deep.equal([])
       make()
-      sessions.started(1, 10)
+      sessions.ensureSession(1, 10)
       sessions.connected(1, 10)
       sessions.unreachable(1, 2)
       await beat([1], 800)
@@ -254,7 +254,7 @@ describe('broker sessions', () => {
 
   describe('a stall of this process', () => {
     beforeEach(() => {
-      sessions.started(1, 10)
+      sessions.ensureSession(1, 10)
       sessions.connected(1, 10)
       sessions.heartbeat(1, 10, 10)
     })
@@ -302,12 +302,12 @@ describe('broker sessions', () => {
     let done: boolean
     const wait = (offset: number, brokers: number[]) => {
       done = false
-      void sessions.whenAt(offset, brokers, 1_000).then(() => {
+      void sessions.waitForOffset(offset, brokers, 1_000).then(() => {
         done = true
       })
     }
     beforeEach(() => {
-      for (const id of [1, 2]) sessions.started(id, 10)
+      for (const id of [1, 2]) sessions.ensureSession(id, 10)
     })
 
     it('resolves when all brokers have applied the offset', async () => {
@@ -324,7 +324,7 @@ describe('broker sessions', () => {
     it('does not wait for fenced or unknown brokers', async () => {
       wait(20, [1, 2, 9])
       sessions.fenced(2)
-      sessions.ended(1)
+      sessions.removeSession(1)
       await time.settle()
       expect(done).to.equal(true)
     })
@@ -343,33 +343,33 @@ describe('broker sessions', () => {
       await time.settle()
       expect(done).to.equal(true)
       wait(20, [1])
-      sessions.end()
+      sessions.stop()
       await time.settle()
       expect(done).to.equal(true)
     })
   })
 
   it('discards all state and cancels all timers on stop', async () => {
-    sessions.started(1, 10)
+    sessions.ensureSession(1, 10)
     sessions.connected(1, 10)
     sessions.heartbeat(1, 10, 10)
     sessions.disconnected(1, 10)
     sessions.unreachable(1, 2)
-    void sessions.whenAt(99, [1], 1_000)
-    sessions.end()
+    void sessions.waitForOffset(99, [1], 1_000)
+    sessions.stop()
     expect(time.pending).to.equal(0)
-    sessions.started(1, 10)
+    sessions.ensureSession(1, 10)
     expect(sessions.metadataOffset(1)).to.equal(-1)
     await time.advance(5_000)
     expect(expired).to.deep.equal([])
   })
 
   it('starts with new sessions after a restart, even if a broker registered while it was stopped', async () => {
-    sessions.end()
-    sessions.started(1, 10)
+    sessions.stop()
+    sessions.ensureSession(1, 10)
     await time.advance(5_000)
-    sessions.begin()
-    sessions.started(1, 10)
+    sessions.start()
+    sessions.ensureSession(1, 10)
     await time.advance(TIMEOUT_MS - 1)
     expect(expired).to.deep.equal([])
   })

@@ -22,9 +22,9 @@ describe('disconnection monitor', () => {
       reportedBy: (id) => reports.get(id) ?? [],
       avoid: () => Promise.resolve(true)
     })
-    monitor.begin()
+    monitor.start()
     await time.advance(5_000)
-    monitor.end()
+    monitor.stop()
     expect(logger.lines).to.deep.equal([
       { level: 'warn', text: 'brokers cannot reach each other', fields: { pairs: '1-2' } }
     ])

@@ -8,7 +8,7 @@ import { EMPTY_IMAGE } from '../../src/metadata/image.ts'
 import { FakeLogger } from '../support/fake-ports.ts'
 import { FakeTime } from '../support/fake-time.ts'
 
-function bench() {
+function fixture() {
   const time = new FakeTime()
   const moves: string[] = []
   const sessions = new BrokerSessions({
@@ -34,16 +34,16 @@ function bench() {
     fullFor: (ms) => sessions.fullFor(ms),
     fullWithin: (ms) => sessions.fullWithin(ms),
     disconnected: () => [],
-    damaged: () => [],
-    leaveDamagedReplicas: () => {},
-    leaveFullBrokers: (full, notTo) => {
-      const fit = [1, 2, 3].filter((id) => !full.includes(id) && !notTo.includes(id))
+    corruptReplicas: () => [],
+    moveLeadersOffCorruptReplicas: () => {},
+    moveLeadersOffFullBrokers: (full, excluded) => {
+      const fit = [1, 2, 3].filter((id) => !full.includes(id) && !excluded.includes(id))
       if (fit.length > 0) moves.push(`${full.join()} to ${fit.join()}`)
     }
   })
-  sessions.begin()
-  rebalancer.begin()
-  for (const id of [1, 2, 3]) sessions.started(id, 10)
+  sessions.start()
+  rebalancer.start()
+  for (const id of [1, 2, 3]) sessions.ensureSession(id, 10)
   /** Sends heartbeats for `ms` milliseconds, in which the given brokers report a full disk. */
   const beat = async (full: readonly number[], ms: number) => {
     for (let passed = 0; passed < ms; passed += 100) {
@@ -59,7 +59,7 @@ function bench() {
 
 describe('brokers with a full disk', () => {
   it('lose leadership after two seconds when other brokers have space', async () => {
-    const { moves, beat } = bench()
+    const { moves, beat } = fixture()
     await beat([2], 1_900)
     expect(moves).to.deep.equal([])
     await beat([2], 600)
@@ -67,7 +67,7 @@ describe('brokers with a full disk', () => {
   })
 
   it('keep leadership when they share a disk, regardless of the order in which they report it full or free', async () => {
-    const { moves, beat } = bench()
+    const { moves, beat } = fixture()
     await beat([1], 1_000)
     await beat([1, 3], 500)
     await beat([1, 2, 3], 5_000)

@@ -20,7 +20,7 @@ const REBALANCE_MS = 2_000
 const CHECK_MS = 50
 const HEARTBEAT_MS = 100
 
-class Bench {
+class MaintenanceFixture {
   readonly time = new FakeTime()
   readonly logger = new FakeLogger()
   /** The kinds of the commands that the maintenance tasks have submitted. */
@@ -61,10 +61,10 @@ class Bench {
       readBarrier: () => Promise.resolve(),
       addressOf: () => '',
       activated: () => {
-        this.maintenance.begin()
+        this.maintenance.start()
       },
       deactivated: () => {
-        this.maintenance.end()
+        this.maintenance.stop()
       },
       applied: (_data, delta) => {
         if (this.controller.isActive) this.maintenance.committed(delta)
@@ -199,26 +199,26 @@ class Bench {
 
 describe('controller maintenance', () => {
   it('assigns the id of a new cluster only once', async () => {
-    const bench = await new Bench().elect()
-    expect(bench.controller.image.clusterId).to.equal('c')
-    await bench.depose()
-    await bench.elect()
-    expect(bench.submitted).to.deep.equal(['formCluster'])
+    const fixture = await new MaintenanceFixture().elect()
+    expect(fixture.controller.image.clusterId).to.equal('c')
+    await fixture.depose()
+    await fixture.elect()
+    expect(fixture.submitted).to.deep.equal(['formCluster'])
   })
 
   it('reports in its metrics whether this controller is active', async () => {
-    const bench = await new Bench().elect()
-    expect(bench.metrics.get('weir_controller_active')).to.equal(1)
-    await bench.depose()
-    expect(bench.metrics.get('weir_controller_active')).to.equal(0)
+    const fixture = await new MaintenanceFixture().elect()
+    expect(fixture.metrics.get('weir_controller_active')).to.equal(1)
+    await fixture.depose()
+    expect(fixture.metrics.get('weir_controller_active')).to.equal(0)
   })
 
   describe('a failover between the entries of one command', () => {
     /** Makes broker 1 the only replica of more partitions than one entry can change, by using long topic ids. */
     async function largeBroker() {
-      const bench = await new Bench().elect()
-      await bench.join(1)
-      const { controller, time } = bench
+      const fixture = await new MaintenanceFixture().elect()
+      await fixture.join(1)
+      const { controller, time } = fixture
       for (const name of ['a', 'b']) {
         const assignment = Array.from({ length: 150 }, () => [1])
         const topic = { ...newTopic(name), topicId: name.padEnd(30_000, 'x'), assignment }
@@ -227,9 +227,9 @@ describe('controller maintenance', () => {
       const own = { brokerId: 1, brokerEpoch: controller.image.brokers.get(1)!.epoch }
       const submit = (kind: 'fenceBroker' | 'unfenceBroker') => controller.submit({ kind, ...own })
       const interrupt = async (kind: 'fenceBroker' | 'unfenceBroker') => {
-        bench.commits = false
+        fixture.commits = false
         const failure = failureOf(submit(kind))
-        await bench.failOverAfterOneEntry()
+        await fixture.failOverAfterOneEntry()
         expect(await failure).to.be.instanceOf(OutcomeUnknown)
       }
       const leaders = () => [
@@ -237,168 +237,168 @@ describe('controller maintenance', () => {
           [...controller.image.topics.values()].flatMap(({ partitions }) => partitions.map(({ leader }) => leader))
         )
       ]
-      return { bench, submit, interrupt, leaders }
+      return { fixture, submit, interrupt, leaders }
     }
 
     it('leaves no partition leaderless when the broker that was being fenced returns', async () => {
-      const { bench, submit, interrupt, leaders } = await largeBroker()
+      const { fixture, submit, interrupt, leaders } = await largeBroker()
       await interrupt('fenceBroker')
       // Only the heartbeat of a fenced broker has this effect.
-      if (bench.isFenced(1)) await bench.time.result(submit('unfenceBroker'))
-      await bench.pass(2 * SESSION_MS)
-      expect([bench.isFenced(1), leaders()]).to.deep.equal([false, [1]])
+      if (fixture.isFenced(1)) await fixture.time.result(submit('unfenceBroker'))
+      await fixture.pass(2 * SESSION_MS)
+      expect([fixture.isFenced(1), leaders()]).to.deep.equal([false, [1]])
     })
 
     for (const kind of ['fenceBroker', 'unfenceBroker'] as const) {
       it(`leaves no partition with a dead leader (${kind})`, async () => {
-        const { bench, submit, interrupt, leaders } = await largeBroker()
-        if (kind === 'unfenceBroker') await bench.time.result(submit('fenceBroker'))
-        bench.beating.delete(1)
+        const { fixture, submit, interrupt, leaders } = await largeBroker()
+        if (kind === 'unfenceBroker') await fixture.time.result(submit('fenceBroker'))
+        fixture.beating.delete(1)
         await interrupt(kind)
-        await bench.pass(2 * SESSION_MS)
-        expect([bench.isFenced(1), leaders()]).to.deep.equal([true, [-1]])
+        await fixture.pass(2 * SESSION_MS)
+        expect([fixture.isFenced(1), leaders()]).to.deep.equal([true, [-1]])
       })
     }
   })
 
   describe('brokers whose heartbeats stop at the same time', () => {
     async function allSilent() {
-      const bench = await new Bench().cluster()
-      const storage = bench.beating.get(1)!
+      const fixture = await new MaintenanceFixture().cluster()
+      const storage = fixture.beating.get(1)!
       for (const id of [1, 2, 3]) {
-        await bench.pass(HEARTBEAT_MS)
-        bench.beating.delete(id)
+        await fixture.pass(HEARTBEAT_MS)
+        fixture.beating.delete(id)
       }
-      await bench.pass(2 * SESSION_MS)
+      await fixture.pass(2 * SESSION_MS)
       const comeBack = async (brokerId: number) => {
-        const { controller, time } = bench
-        bench.beating.set(brokerId, storage)
-        await bench.pass(HEARTBEAT_MS)
+        const { controller, time } = fixture
+        fixture.beating.set(brokerId, storage)
+        await fixture.pass(HEARTBEAT_MS)
         const brokerEpoch = controller.image.brokers.get(brokerId)!.epoch
         await time.result(controller.submit({ kind: 'unfenceBroker', brokerId, brokerEpoch }))
       }
-      return { bench, comeBack }
+      return { fixture, comeBack }
     }
 
     it('stay in the ISR until three session timeouts after the first has returned', async () => {
-      const { bench, comeBack } = await allSilent()
-      expect([bench.leader, bench.isr]).to.deep.equal([-1, [1, 2, 3]])
+      const { fixture, comeBack } = await allSilent()
+      expect([fixture.leader, fixture.isr]).to.deep.equal([-1, [1, 2, 3]])
       await comeBack(2)
-      await bench.pass(3 * SESSION_MS - 3 * HEARTBEAT_MS)
+      await fixture.pass(3 * SESSION_MS - 3 * HEARTBEAT_MS)
       await comeBack(1)
-      expect([bench.leader, bench.isr]).to.deep.equal([2, [1, 2, 3]])
-      await bench.pass(3 * HEARTBEAT_MS)
-      expect([bench.leader, bench.isr]).to.deep.equal([2, [1, 2]])
+      expect([fixture.leader, fixture.isr]).to.deep.equal([2, [1, 2, 3]])
+      await fixture.pass(3 * HEARTBEAT_MS)
+      expect([fixture.leader, fixture.isr]).to.deep.equal([2, [1, 2]])
     })
 
     it('are removed from the ISR by the next active controller', async () => {
-      const { bench, comeBack } = await allSilent()
+      const { fixture, comeBack } = await allSilent()
       await comeBack(2)
-      await bench.pass(SESSION_MS / 2)
-      await bench.depose()
-      await bench.elect()
-      expect(bench.isr).to.deep.equal([1, 2, 3])
-      await bench.pass(3 * SESSION_MS)
-      expect(bench.isr).to.deep.equal([2])
+      await fixture.pass(SESSION_MS / 2)
+      await fixture.depose()
+      await fixture.elect()
+      expect(fixture.isr).to.deep.equal([1, 2, 3])
+      await fixture.pass(3 * SESSION_MS)
+      expect(fixture.isr).to.deep.equal([2])
     })
 
     it('leave the ISR on the next heartbeat of a member that was merely late', async () => {
-      const bench = await new Bench().cluster()
-      const storage = bench.beating.get(1)!
-      await bench.pass(2 * SESSION_MS)
-      bench.beating.delete(1)
-      await bench.pass(SESSION_MS / 2)
-      bench.beating.clear()
-      await bench.pass(SESSION_MS / 3)
-      expect([bench.isFenced(1), bench.isr]).to.deep.equal([true, [1, 2, 3]])
-      bench.beating.set(2, storage)
-      await bench.pass(HEARTBEAT_MS / 2)
-      expect([bench.leader, bench.isr.includes(1)]).to.deep.equal([2, false])
+      const fixture = await new MaintenanceFixture().cluster()
+      const storage = fixture.beating.get(1)!
+      await fixture.pass(2 * SESSION_MS)
+      fixture.beating.delete(1)
+      await fixture.pass(SESSION_MS / 2)
+      fixture.beating.clear()
+      await fixture.pass(SESSION_MS / 3)
+      expect([fixture.isFenced(1), fixture.isr]).to.deep.equal([true, [1, 2, 3]])
+      fixture.beating.set(2, storage)
+      await fixture.pass(HEARTBEAT_MS / 2)
+      expect([fixture.leader, fixture.isr.includes(1)]).to.deep.equal([2, false])
     })
   })
 
   describe('fencing', () => {
     it('shrinks the ISR in the same command while another member is responsive', async () => {
-      const bench = await new Bench().cluster()
-      await bench.pass(HEARTBEAT_MS)
-      bench.beating.delete(1)
-      await bench.pass(2 * SESSION_MS)
-      expect([bench.submitted, bench.isr]).to.deep.equal([['fenceBroker'], [2, 3]])
+      const fixture = await new MaintenanceFixture().cluster()
+      await fixture.pass(HEARTBEAT_MS)
+      fixture.beating.delete(1)
+      await fixture.pass(2 * SESSION_MS)
+      expect([fixture.submitted, fixture.isr]).to.deep.equal([['fenceBroker'], [2, 3]])
     })
 
     it('fences a silent broker after the session timeout, and moves leadership away from it', async () => {
-      const bench = await new Bench().cluster()
-      await bench.pass(1_000)
-      bench.beating.delete(1)
+      const fixture = await new MaintenanceFixture().cluster()
+      await fixture.pass(1_000)
+      fixture.beating.delete(1)
       // The last heartbeat was one interval ago.
-      await bench.pass(SESSION_MS - 2 * HEARTBEAT_MS)
-      expect([bench.isFenced(1), bench.leader]).to.deep.equal([false, 1])
-      await bench.pass(HEARTBEAT_MS + CHECK_MS)
-      expect([1, 2, 3].map((id) => bench.isFenced(id))).to.deep.equal([true, false, false])
-      expect(bench.leader).to.equal(2)
+      await fixture.pass(SESSION_MS - 2 * HEARTBEAT_MS)
+      expect([fixture.isFenced(1), fixture.leader]).to.deep.equal([false, 1])
+      await fixture.pass(HEARTBEAT_MS + CHECK_MS)
+      expect([1, 2, 3].map((id) => fixture.isFenced(id))).to.deep.equal([true, false, false])
+      expect(fixture.leader).to.equal(2)
     })
 
     it('submits one command for each failure, however long its commit takes', async () => {
-      const bench = await new Bench().cluster()
-      bench.commits = false
-      bench.beating.delete(1)
-      await bench.pass(5_000)
-      expect(bench.isFenced(1)).to.equal(false)
-      bench.commits = true
-      bench.commit()
-      await bench.pass(5_000)
-      expect(bench.isFenced(1)).to.equal(true)
-      expect(bench.submitted.filter((kind) => kind === 'fenceBroker')).to.have.length(1)
-      expect(bench.metrics.get('weir_broker_fences_total')).to.equal(1)
+      const fixture = await new MaintenanceFixture().cluster()
+      fixture.commits = false
+      fixture.beating.delete(1)
+      await fixture.pass(5_000)
+      expect(fixture.isFenced(1)).to.equal(false)
+      fixture.commits = true
+      fixture.commit()
+      await fixture.pass(5_000)
+      expect(fixture.isFenced(1)).to.equal(true)
+      expect(fixture.submitted.filter((kind) => kind === 'fenceBroker')).to.have.length(1)
+      expect(fixture.metrics.get('weir_broker_fences_total')).to.equal(1)
     })
 
     it('resubmits a command that was rejected', async () => {
-      const bench = await new Bench({}, 1).cluster()
-      bench.commits = false
-      const other = bench.controller.submit({ kind: 'drainBroker', brokerId: 3 })
-      bench.beating.delete(1)
-      await bench.pass(1_000)
-      expect(bench.logger.lines.find(({ text }) => text === 'maintenance command rejected')?.fields).to.include({
+      const fixture = await new MaintenanceFixture({}, 1).cluster()
+      fixture.commits = false
+      const other = fixture.controller.submit({ kind: 'drainBroker', brokerId: 3 })
+      fixture.beating.delete(1)
+      await fixture.pass(1_000)
+      expect(fixture.logger.lines.find(({ text }) => text === 'maintenance command rejected')?.fields).to.include({
         code: 'THROTTLING_QUOTA_EXCEEDED'
       })
-      bench.commits = true
-      bench.commit()
+      fixture.commits = true
+      fixture.commit()
       await other
-      await bench.pass(CHECK_MS)
-      expect(bench.isFenced(1)).to.equal(true)
+      await fixture.pass(CHECK_MS)
+      expect(fixture.isFenced(1)).to.equal(true)
     })
 
     it('gives every broker a full session timeout when this controller becomes active', async () => {
-      const bench = await new Bench().cluster()
-      await bench.depose()
-      bench.beating.clear()
-      await bench.pass(10_000)
-      await bench.elect()
-      await bench.pass(SESSION_MS - HEARTBEAT_MS)
-      expect([1, 2, 3].map((id) => bench.isFenced(id))).to.deep.equal([false, false, false])
-      await bench.pass(HEARTBEAT_MS + CHECK_MS)
-      expect([1, 2, 3].map((id) => bench.isFenced(id))).to.deep.equal([true, true, true])
+      const fixture = await new MaintenanceFixture().cluster()
+      await fixture.depose()
+      fixture.beating.clear()
+      await fixture.pass(10_000)
+      await fixture.elect()
+      await fixture.pass(SESSION_MS - HEARTBEAT_MS)
+      expect([1, 2, 3].map((id) => fixture.isFenced(id))).to.deep.equal([false, false, false])
+      await fixture.pass(HEARTBEAT_MS + CHECK_MS)
+      expect([1, 2, 3].map((id) => fixture.isFenced(id))).to.deep.equal([true, true, true])
     })
 
     it('stops once another controller is active', async () => {
-      const bench = await new Bench().cluster()
-      await bench.depose()
-      await bench.pass(10_000)
-      expect(bench.submitted).to.deep.equal([])
-      expect(bench.time.pending).to.equal(0)
+      const fixture = await new MaintenanceFixture().cluster()
+      await fixture.depose()
+      await fixture.pass(10_000)
+      expect(fixture.submitted).to.deep.equal([])
+      expect(fixture.time.pending).to.equal(0)
     })
   })
 
   it('does not wait for a broker that is fenced or unregistered', async () => {
-    const bench = await new Bench().cluster()
+    const fixture = await new MaintenanceFixture().cluster()
     const {
       controller,
       maintenance: { sessions },
       time
-    } = bench
+    } = fixture
     for (const kind of ['fenceBroker', 'unregisterBroker'] as const) {
       let isDone = false
-      void sessions.whenAt(controller.image.offset + 10, [3], 60_000).then(() => {
+      void sessions.waitForOffset(controller.image.offset + 10, [3], 60_000).then(() => {
         isDone = true
       })
       await time.settle()
@@ -407,42 +407,42 @@ describe('controller maintenance', () => {
       await time.settle()
       expect(isDone, kind).to.equal(true)
     }
-    expect(sessions.isHeard(3)).to.equal(false)
+    expect(sessions.hasRecentContact(3)).to.equal(false)
   })
 
   describe('preferred leaders', () => {
     /** Sets up a state in which broker 2 leads, and broker 1 is back in the ISR after being fenced. */
-    const afterRestart = async (more: Partial<MaintenanceDependencies> = {}): Promise<Bench> => {
-      const bench = await new Bench(more).cluster()
-      bench.beating.delete(1)
-      await bench.pass(SESSION_MS + HEARTBEAT_MS)
-      await bench.rejoin(1)
-      expect(bench.leader).to.equal(2)
-      return bench
+    const afterRestart = async (more: Partial<MaintenanceDependencies> = {}): Promise<MaintenanceFixture> => {
+      const fixture = await new MaintenanceFixture(more).cluster()
+      fixture.beating.delete(1)
+      await fixture.pass(SESSION_MS + HEARTBEAT_MS)
+      await fixture.rejoin(1)
+      expect(fixture.leader).to.equal(2)
+      return fixture
     }
 
     it('regain leadership only after the delay', async () => {
-      const bench = await afterRestart()
-      await bench.pass(REBALANCE_MS - HEARTBEAT_MS)
-      expect(bench.leader).to.equal(2)
+      const fixture = await afterRestart()
+      await fixture.pass(REBALANCE_MS - HEARTBEAT_MS)
+      expect(fixture.leader).to.equal(2)
       // Checks run every quarter of the delay. One check must see the broker unfenced, and another must follow the
       // delay.
-      await bench.pass(REBALANCE_MS / 2 + HEARTBEAT_MS)
-      expect(bench.leader).to.equal(1)
+      await fixture.pass(REBALANCE_MS / 2 + HEARTBEAT_MS)
+      expect(fixture.leader).to.equal(1)
     })
 
     it('wait for the full delay again after a restart', async () => {
-      const bench = await afterRestart()
-      await bench.pass(REBALANCE_MS / 2)
-      await bench.rejoin(1)
-      await bench.pass(REBALANCE_MS - HEARTBEAT_MS)
-      expect(bench.leader).to.equal(2)
+      const fixture = await afterRestart()
+      await fixture.pass(REBALANCE_MS / 2)
+      await fixture.rejoin(1)
+      await fixture.pass(REBALANCE_MS - HEARTBEAT_MS)
+      expect(fixture.leader).to.equal(2)
     })
 
     it('do not regain leadership when the delay is 0', async () => {
-      const bench = await afterRestart({ rebalanceDelayMs: 0 })
-      await bench.pass(60_000)
-      expect(bench.leader).to.equal(2)
+      const fixture = await afterRestart({ rebalanceDelayMs: 0 })
+      await fixture.pass(60_000)
+      expect(fixture.leader).to.equal(2)
     })
   })
 
@@ -451,34 +451,34 @@ describe('controller maintenance', () => {
     const free = { full: false, replicasMax: 0, failedReplicas: 0, damaged: [] }
 
     it('lose leadership after 2 s to a broker that has space', async () => {
-      const bench = await new Bench().cluster()
-      bench.beating.set(1, full)
-      await bench.pass(1_000)
+      const fixture = await new MaintenanceFixture().cluster()
+      fixture.beating.set(1, full)
+      await fixture.pass(1_000)
       // Broker 2 is next in order, but its disk has just become full too.
-      bench.beating.set(2, full)
-      await bench.pass(900)
-      expect(bench.leader).to.equal(1)
-      await bench.pass(700)
-      expect(bench.leader).to.equal(3)
+      fixture.beating.set(2, full)
+      await fixture.pass(900)
+      expect(fixture.leader).to.equal(1)
+      await fixture.pass(700)
+      expect(fixture.leader).to.equal(3)
     })
 
     it('keep leadership when no other replica has space', async () => {
-      const bench = await new Bench().cluster()
-      for (const id of [1, 2, 3]) bench.beating.set(id, full)
-      await bench.pass(10_000)
-      expect(bench.leader).to.equal(1)
+      const fixture = await new MaintenanceFixture().cluster()
+      for (const id of [1, 2, 3]) fixture.beating.set(id, full)
+      await fixture.pass(10_000)
+      expect(fixture.leader).to.equal(1)
     })
 
     it('regain leadership once they have had space for the rebalance delay', async () => {
-      const bench = await new Bench().cluster()
-      bench.beating.set(1, full)
-      await bench.pass(10_000)
-      expect(bench.leader).to.equal(2)
-      bench.beating.set(1, free)
-      await bench.pass(REBALANCE_MS - HEARTBEAT_MS)
-      expect(bench.leader).to.equal(2)
-      await bench.pass(REBALANCE_MS / 2 + HEARTBEAT_MS)
-      expect(bench.leader).to.equal(1)
+      const fixture = await new MaintenanceFixture().cluster()
+      fixture.beating.set(1, full)
+      await fixture.pass(10_000)
+      expect(fixture.leader).to.equal(2)
+      fixture.beating.set(1, free)
+      await fixture.pass(REBALANCE_MS - HEARTBEAT_MS)
+      expect(fixture.leader).to.equal(2)
+      await fixture.pass(REBALANCE_MS / 2 + HEARTBEAT_MS)
+      expect(fixture.leader).to.equal(1)
     })
   })
 })

@@ -11,7 +11,7 @@ import type { MetadataRecord } from '../../src/metadata/records.ts'
 const topic = (name: string): MetadataRecord => ({ kind: 'topic', topicId: name.padEnd(32, '-'), name })
 
 /** A feed of the records that commands produce, along with the image at each offset. */
-class Source {
+class FeedSource {
   image: MetadataImage = { ...EMPTY_IMAGE, offset: 0 }
   readonly feed: MetadataFeed
 
@@ -33,13 +33,13 @@ class Source {
 }
 
 /** A reader that applies the records it receives, as a broker does. It throws on a gap. */
-class Reader {
+class TestReader {
   image: MetadataImage
   readonly batches: FeedBatch[] = []
   readonly reader: FeedReader
   full = false
 
-  constructor(source: Source, from: MetadataImage = EMPTY_IMAGE) {
+  constructor(source: FeedSource, from: MetadataImage = EMPTY_IMAGE) {
     this.image = from
     this.reader = source.feed.open(from.offset, (batch) => {
       if (batch.image) this.image = EMPTY_IMAGE
@@ -64,9 +64,9 @@ const same = (a: MetadataImage, b: MetadataImage) => {
 
 describe('metadata feed', () => {
   it('sends a new reader a full image, followed by later records', () => {
-    const source = new Source()
+    const source = new FeedSource()
     source.topics(3)
-    const reader = new Reader(source)
+    const reader = new TestReader(source)
     expect(reader.reader.pump()).to.equal(true)
     expect(reader.reader.pump()).to.equal(false)
     source.topics(2)
@@ -76,11 +76,11 @@ describe('metadata feed', () => {
   })
 
   it('sends only the missing records to a reader whose offset is within the ring', () => {
-    const source = new Source()
+    const source = new FeedSource()
     source.topics(2)
     const then = source.image
     source.topics(3)
-    const reader = new Reader(source, then)
+    const reader = new TestReader(source, then)
     reader.reader.pump()
     expect(reader.ranges).to.deep.equal(['2..5'])
     same(reader.image, source.image)
@@ -91,14 +91,14 @@ describe('metadata feed', () => {
     ['bytes', { ringBytesMax: 4 * 45 }]
   ] as const) {
     it(`sends a full image to a reader whose offset was evicted by the limit on ${what}`, () => {
-      const source = new Source(limits)
+      const source = new FeedSource(limits)
       const images = [source.image]
       for (let at = 0; at < 10; at++) {
         source.topics(1)
         images.push(source.image)
       }
       const kinds = images.slice(0, -1).map((image) => {
-        const reader = new Reader(source, image)
+        const reader = new TestReader(source, image)
         reader.reader.pump()
         same(reader.image, source.image)
         return reader.batches[0]!.image
@@ -110,8 +110,8 @@ describe('metadata feed', () => {
   }
 
   it('keeps the ring in order over thousands of entries', () => {
-    const source = new Source({ ringEntriesMax: 10 })
-    const reader = new Reader(source)
+    const source = new FeedSource({ ringEntriesMax: 10 })
+    const reader = new TestReader(source)
     for (let at = 0; at < 3_000; at++) {
       source.commit({ kind: 'producerIds', nextProducerId: 1000 * (at + 1) })
       if (at % 7 === 0) source.feed.flush()
@@ -122,18 +122,18 @@ describe('metadata feed', () => {
   })
 
   it('cuts a batch at its size limit, but never within an entry', () => {
-    const source = new Source({ batchBytes: 1 })
+    const source = new FeedSource({ batchBytes: 1 })
     source.commit(topic('a'), topic('b'))
     source.commit(topic('c'), topic('d'))
-    const reader = new Reader(source, { ...EMPTY_IMAGE, offset: 0 })
+    const reader = new TestReader(source, { ...EMPTY_IMAGE, offset: 0 })
     reader.reader.pump()
     expect(reader.batches.map(({ records }) => records.length)).to.deep.equal([2, 2])
     same(reader.image, source.image)
   })
 
   it('sends entries without records too, so that offsets have no gap', () => {
-    const source = new Source()
-    const reader = new Reader(source, source.image)
+    const source = new FeedSource()
+    const reader = new TestReader(source, source.image)
     source.commit()
     source.feed.flush()
     expect(reader.ranges).to.deep.equal(['0..1'])
@@ -141,9 +141,9 @@ describe('metadata feed', () => {
   })
 
   it('pauses for a blocked reader and resumes without a gap', () => {
-    const source = new Source()
-    const slow = new Reader(source, source.image)
-    const quick = new Reader(source, source.image)
+    const source = new FeedSource()
+    const slow = new TestReader(source, source.image)
+    const quick = new TestReader(source, source.image)
     slow.full = true
     for (let at = 0; at < 5; at++) {
       source.topics(1)
@@ -160,8 +160,8 @@ describe('metadata feed', () => {
   })
 
   it('sends a full image to a reader that was blocked for too long', () => {
-    const source = new Source({ ringEntriesMax: 3 })
-    const reader = new Reader(source, source.image)
+    const source = new FeedSource({ ringEntriesMax: 3 })
+    const reader = new TestReader(source, source.image)
     reader.full = true
     for (let at = 0; at < 9; at++) {
       source.topics(1)
@@ -174,35 +174,35 @@ describe('metadata feed', () => {
   })
 
   it('encodes the image once for all readers at the same offset, and again after a change', () => {
-    const source = new Source()
+    const source = new FeedSource()
     source.topics(5)
-    const [first, second] = [new Reader(source), new Reader(source)]
+    const [first, second] = [new TestReader(source), new TestReader(source)]
     first.reader.pump()
     second.reader.pump()
     expect(first.batches[0]!.records[0]).to.equal(second.batches[0]!.records[0])
     source.topics(1)
-    const third = new Reader(source)
+    const third = new TestReader(source)
     third.reader.pump()
     expect(third.batches[0]!.records.length).to.equal(6)
   })
 
   it('sends every reader a full image after a snapshot is restored, even a reader within the old ring', () => {
-    const source = new Source()
+    const source = new FeedSource()
     source.topics(5)
     const then = source.image
     const restored = { ...then, offset: 9 }
     source.feed.restart(restored)
     source.image = restored
     source.topics(1)
-    const reader = new Reader(source, then)
+    const reader = new TestReader(source, then)
     reader.reader.pump()
     expect(reader.ranges).to.deep.equal(['-1..10 image'])
     same(reader.image, source.image)
   })
 
   it('sends nothing to a closed reader', () => {
-    const source = new Source()
-    const reader = new Reader(source, source.image)
+    const source = new FeedSource()
+    const reader = new TestReader(source, source.image)
     reader.reader.close()
     source.topics(1)
     source.feed.flush()
@@ -210,7 +210,7 @@ describe('metadata feed', () => {
   })
 
   it('rejects an entry after a gap, and a reader beyond the last offset', () => {
-    const source = new Source()
+    const source = new FeedSource()
     expect(() => source.feed.append(new Uint8Array(0), { ...source.image, offset: 5 })).to.throw('feed entry 5')
     expect(() => source.feed.open(3, () => true)).to.throw('reader offset 3')
   })

@@ -16,7 +16,7 @@ import { methods } from '../../src/rpc/protos.ts'
 const CHUNK_BYTES = 256 * 1024
 
 /** Encodes and decodes messages, as a stream does. */
-function carried(messages: readonly RaftMessage[]): readonly RaftMessage[] {
+function roundTrip(messages: readonly RaftMessage[]): readonly RaftMessage[] {
   const { exchange } = methods.raft
   return exchange.decodeRequest(exchange.encodeRequest({ hello: null, messages, nearlyFull: false })).messages
 }
@@ -29,7 +29,7 @@ function snapshotOf(bytes: number, index = 7): SnapshotMessage {
 /** Returns the messages that a receiver decodes from `chunks`. */
 function received(chunks: readonly RaftMessage[]): Message[] {
   const assembly = new SnapshotAssembly()
-  return carried(chunks)
+  return roundTrip(chunks)
     .map((chunk) => decodeMessage(chunk, assembly))
     .filter((message) => message !== undefined)
 }
@@ -59,7 +59,7 @@ describe('raft codec', () => {
   }
 
   it('copies entry data out of the received buffer', () => {
-    const [encoded] = carried(
+    const [encoded] = roundTrip(
       encodeMessage(
         plainMessage('append', 1, 2, 1, {
           entries: [{ index: 1, term: 1, data: Uint8Array.of(1, 2, 3) }]

@@ -7,42 +7,42 @@ import { plainMessage } from '../../controller/raft/types.ts'
 import { bytes } from '../support/bytes.ts'
 import { failureOf } from '../support/failures.ts'
 import { injectBug, restoreMethods } from '../support/injected-bugs.ts'
-import { RaftBench, type DriverOptions } from './raft-bench.ts'
+import { RaftFixture, type DriverOptions } from './raft-fixture.ts'
 
 describe('raft driver', () => {
-  let bench: RaftBench
+  let fixture: RaftFixture
   const begin = async (count: number, options?: DriverOptions) => {
-    bench = await new RaftBench(count, options).start()
-    return bench.elected()
+    fixture = await new RaftFixture(count, options).start()
+    return fixture.elected()
   }
   /** Checks that no timer has leaked. */
   afterEach(async () => {
-    await bench.stop()
-    await bench.time.advance(0)
-    expect(bench.time.pending).to.equal(0)
-    expect(bench.network.open).to.equal(0)
+    await fixture.stop()
+    await fixture.time.advance(0)
+    expect(fixture.time.pending).to.equal(0)
+    expect(fixture.network.open).to.equal(0)
   })
 
   it('elects a single leader, known to all nodes, within a few election timeouts', async () => {
     const leader = await begin(3)
-    expect(bench.time.monotonicMs() - 1_000).to.be.below(1_000)
-    await bench.time.advance(200)
-    expect(bench.nodes.map(({ leadership }) => leadership.leaderId)).to.deep.equal(bench.nodes.map(() => leader.id))
-    await bench.time.advance(5_000)
-    expect(bench.leader).to.equal(leader)
+    expect(fixture.time.monotonicMs() - 1_000).to.be.below(1_000)
+    await fixture.time.advance(200)
+    expect(fixture.nodes.map(({ leadership }) => leadership.leaderId)).to.deep.equal(fixture.nodes.map(() => leader.id))
+    await fixture.time.advance(5_000)
+    expect(fixture.leader).to.equal(leader)
     expect(leader.leadership.term).to.equal(1)
   })
 
   it('elects the first leader of a new cluster without waiting for an election timeout', async () => {
     await begin(3)
-    expect(bench.time.monotonicMs() - 1_000).to.be.below(150)
+    expect(fixture.time.monotonicMs() - 1_000).to.be.below(150)
   })
 
   it('wakes an idle quorum about once per heartbeat', async () => {
     await begin(3)
-    await bench.time.advance(500)
+    await fixture.time.advance(500)
     let wakeUps = 0
-    for (const timers of new Set(bench.nodes.map(({ ports }) => ports.timers))) {
+    for (const timers of new Set(fixture.nodes.map(({ ports }) => ports.timers))) {
       const after = timers.after.bind(timers)
       // The shorter timers belong to the fake network.
       timers.after = (delayMs, fire) =>
@@ -51,23 +51,23 @@ describe('raft driver', () => {
           fire()
         })
     }
-    await bench.time.advance(100 * 45)
+    await fixture.time.advance(100 * 45)
     expect(wakeUps).to.be.within(100, 130)
   })
 
   it('replicates in order to every node', async () => {
     await begin(3)
     const words = Array.from({ length: 40 }, (_unset, at) => `w${at}`)
-    for (const word of words) await bench.commit(word)
-    for (const { applied } of bench.nodes) expect(applied).to.deep.equal(words)
+    for (const word of words) await fixture.commit(word)
+    for (const { applied } of fixture.nodes) expect(applied).to.deep.equal(words)
   })
 
   it('writes the proposals of one event loop iteration with a single sync', async () => {
     const leader = await begin(3)
-    await bench.commit('first')
+    await fixture.commit('first')
     leader.saves = []
     for (let at = 0; at < 100; at++) expect(leader.driver.propose(bytes(`w${at}`))).to.equal(true)
-    await bench.time.until('all are applied', () => leader.applied.length === 101)
+    await fixture.time.until('all are applied', () => leader.applied.length === 101)
     expect(leader.saves.filter(({ entries }) => entries.length > 0).map(({ entries }) => entries.length)).to.deep.equal(
       [100]
     )
@@ -75,12 +75,12 @@ describe('raft driver', () => {
 
   it('does not write when only the commit index changes', async () => {
     const leader = await begin(3)
-    await bench.commit('a')
-    await bench.time.advance(500)
-    for (const node of bench.nodes) node.saves = []
-    await bench.commit('b')
-    await bench.time.advance(500)
-    for (const node of bench.nodes) {
+    await fixture.commit('a')
+    await fixture.time.advance(500)
+    for (const node of fixture.nodes) node.saves = []
+    await fixture.commit('b')
+    await fixture.time.advance(500)
+    for (const node of fixture.nodes) {
       expect(node.applied).to.deep.equal(['a', 'b'])
       expect(node.saves.map(({ entries }) => entries.length)).to.deep.equal([1])
     }
@@ -89,14 +89,14 @@ describe('raft driver', () => {
 
   it('writes nothing and sends only heartbeats when idle', async () => {
     const leader = await begin(3)
-    await bench.commit('a')
-    await bench.time.advance(500)
-    for (const node of bench.nodes) {
+    await fixture.commit('a')
+    await fixture.time.advance(500)
+    for (const node of fixture.nodes) {
       node.saves = []
       node.sent = []
     }
-    await bench.time.advance(4_500)
-    for (const node of bench.nodes) expect(node.saves).to.deep.equal([])
+    await fixture.time.advance(4_500)
+    for (const node of fixture.nodes) expect(node.saves).to.deep.equal([])
     // Each follower gets one heartbeat every 45 ms.
     expect(leader.sent.map(({ kind }) => kind)).to.deep.equal(Array.from({ length: 200 }, () => 'heartbeat'))
   })
@@ -113,8 +113,8 @@ describe('raft driver', () => {
 
   it('rejects proposals and transfers on a follower', async () => {
     const leader = await begin(3)
-    await bench.time.advance(100)
-    for (const node of bench.others(leader)) {
+    await fixture.time.advance(100)
+    for (const node of fixture.others(leader)) {
       expect(node.driver.propose(bytes('x'))).to.equal(false)
       expect(node.driver.transfer(leader.id)).to.equal(false)
       expect(await failureOf(node.driver.readBarrier())).to.include({ name: 'NOT_CONTROLLER' })
@@ -124,62 +124,62 @@ describe('raft driver', () => {
 
   it('transfers leadership immediately', async () => {
     const leader = await begin(3)
-    await bench.commit('a')
-    const [next] = bench.others(leader)
+    await fixture.commit('a')
+    const [next] = fixture.others(leader)
     expect(leader.driver.transfer(next!.id)).to.equal(true)
     expect(leader.driver.propose(bytes('x'))).to.equal(false)
-    const startMs = bench.time.monotonicMs()
-    await bench.time.until('it leads', () => next!.leads && !leader.leads)
-    expect(bench.time.monotonicMs() - startMs).to.be.below(20)
-    await bench.commit('b')
+    const startMs = fixture.time.monotonicMs()
+    await fixture.time.until('it leads', () => next!.leads && !leader.leads)
+    expect(fixture.time.monotonicMs() - startMs).to.be.below(20)
+    await fixture.commit('b')
   })
 
   it('keeps all committed entries when every node restarts at the same time', async () => {
     await begin(3)
-    for (const word of ['a', 'b', 'c']) await bench.commit(word)
-    const term = bench.leader!.leadership.term
-    for (const node of bench.nodes) await node.powerLoss()
-    for (const node of bench.nodes) await node.start()
-    const leader = await bench.elected()
+    for (const word of ['a', 'b', 'c']) await fixture.commit(word)
+    const term = fixture.leader!.leadership.term
+    for (const node of fixture.nodes) await node.powerLoss()
+    for (const node of fixture.nodes) await node.start()
+    const leader = await fixture.elected()
     expect(leader.leadership.term).to.be.greaterThan(term)
-    await bench.commit('d')
-    for (const { applied } of bench.nodes) expect(applied).to.deep.equal(['a', 'b', 'c', 'd'])
+    await fixture.commit('d')
+    for (const { applied } of fixture.nodes) expect(applied).to.deep.equal(['a', 'b', 'c', 'd'])
   })
 
   it('continues without the old leader, which catches up later', async () => {
     const leader = await begin(3)
-    await bench.commit('a')
+    await fixture.commit('a')
     await leader.powerLoss()
-    await bench.time.until('another leads', () => bench.leader !== undefined)
-    await bench.commit('b')
+    await fixture.time.until('another leads', () => fixture.leader !== undefined)
+    await fixture.commit('b')
     await leader.start()
-    await bench.time.until('the node has caught up', () => leader.applied.join() === 'a,b')
+    await fixture.time.until('the node has caught up', () => leader.applied.join() === 'a,b')
   })
 
   it('an isolated leader steps down, and its uncommitted entries are lost', async () => {
     const leader = await begin(3)
-    await bench.commit('a')
-    bench.isolate(leader)
+    await fixture.commit('a')
+    fixture.isolate(leader)
     expect(leader.driver.propose(bytes('lost'))).to.equal(true)
-    await bench.time.until('the leader steps down', () => !leader.leads)
+    await fixture.time.until('the leader steps down', () => !leader.leads)
     expect(leader.driver.propose(bytes('x'))).to.equal(false)
-    await bench.commit('b', bench.others(leader))
-    bench.network.healAll()
-    await bench.time.until('the node has caught up', () => leader.applied.join() === 'a,b')
+    await fixture.commit('b', fixture.others(leader))
+    fixture.network.healAll()
+    await fixture.time.until('the node has caught up', () => leader.applied.join() === 'a,b')
   })
 
   it('rejects proposals while the state machine is still in an earlier term', async () => {
     const leader = await begin(3)
-    await bench.commit('a')
+    await fixture.commit('a')
     const { term } = leader.leadership
-    const [other] = bench.others(leader)
+    const [other] = fixture.others(leader)
     let release: (() => void) | undefined
     leader.store.save = () =>
       new Promise<void>((resolve) => {
         release = resolve
       })
     leader.driver.propose(bytes('b'))
-    await bench.time.until('it writes', () => release !== undefined)
+    await fixture.time.until('it writes', () => release !== undefined)
     // During the write, the node loses leadership and regains it.
     leader.driver.step([
       plainMessage('heartbeat', other!.id, leader.id, term + 1),
@@ -198,20 +198,20 @@ describe('raft driver', () => {
   describe('reads', () => {
     it('are confirmed by a round of heartbeats, which serves many reads', async () => {
       const leader = await begin(3)
-      await bench.commit('a')
-      await bench.time.advance(100)
+      await fixture.commit('a')
+      await fixture.time.advance(100)
       leader.sent = []
-      const startMs = bench.time.monotonicMs()
-      await bench.time.result(Promise.all(Array.from({ length: 50 }, () => leader.driver.readBarrier())))
-      expect(bench.time.monotonicMs() - startMs).to.be.below(5)
+      const startMs = fixture.time.monotonicMs()
+      await fixture.time.result(Promise.all(Array.from({ length: 50 }, () => leader.driver.readBarrier())))
+      expect(fixture.time.monotonicMs() - startMs).to.be.below(5)
       expect(leader.sent.length).to.be.at.most(4)
     })
 
     it('fail on an isolated leader', async () => {
       const leader = await begin(3)
-      await bench.commit('a')
-      bench.isolate(leader)
-      expect(await bench.time.result(failureOf(leader.driver.readBarrier()))).to.include({ name: 'NOT_CONTROLLER' })
+      await fixture.commit('a')
+      fixture.isolate(leader)
+      expect(await fixture.time.result(failureOf(leader.driver.readBarrier()))).to.include({ name: 'NOT_CONTROLLER' })
     })
 
     it('fail when the node closes', async () => {
@@ -230,13 +230,13 @@ describe('raft driver', () => {
       const leader = await begin(1, { snapshotEntries: 50 })
       const all = words(1_300)
       for (const word of all) leader.driver.propose(bytes(word))
-      await bench.time.until('all are applied', () => leader.applied.length === all.length)
-      await bench.time.settle()
+      await fixture.time.until('all are applied', () => leader.applied.length === all.length)
+      await fixture.time.settle()
       const { snapshot } = (await reopened()).loaded
       expect(snapshot!.index).to.be.within(1_251, 1_301)
       expect(leader.store.loaded.entries[0]!.index).to.equal(snapshot!.index + 1 - 1_000)
-      await bench.elected()
-      await bench.commit('more')
+      await fixture.elected()
+      await fixture.commit('more')
       expect(leader.applied).to.deep.equal([...all, 'more'])
       expect(leader.restores).to.equal(1)
 
@@ -249,13 +249,13 @@ describe('raft driver', () => {
 
     it('are taken after a number of bytes', async () => {
       const leader = await begin(1, { snapshotBytes: 1_000 })
-      await bench.commit('x'.repeat(990))
+      await fixture.commit('x'.repeat(990))
       expect(leader.ports.logger.texts('info')).to.not.include('wrote metadata snapshot')
-      await bench.commit('y'.repeat(10))
-      await bench.time.settle()
+      await fixture.commit('y'.repeat(10))
+      await fixture.time.settle()
       expect(leader.ports.logger.texts('info').filter((line) => line === 'wrote metadata snapshot').length).to.equal(1)
-      await bench.commit('z'.repeat(990))
-      await bench.time.settle()
+      await fixture.commit('z'.repeat(990))
+      await fixture.time.settle()
       expect(leader.ports.logger.texts('info').filter((line) => line === 'wrote metadata snapshot').length).to.equal(1)
     })
 
@@ -271,58 +271,58 @@ describe('raft driver', () => {
         })
         return compactTo(snapshot, keepFrom)
       }
-      for (const word of words(20)) await bench.commit(word)
+      for (const word of words(20)) await fixture.commit(word)
       expect(leader.ports.logger.texts('info')).to.not.include('wrote metadata snapshot')
-      expect(bench.leader).to.equal(leader)
+      expect(fixture.leader).to.equal(leader)
       expect(begun).to.equal(1)
       release!()
-      await bench.time.settle()
+      await fixture.time.settle()
       expect(leader.ports.logger.texts('info')).to.include('wrote metadata snapshot')
     })
 
     it('are sent to a follower that needs compacted entries', async () => {
       const leader = await begin(3, { snapshotEntries: 100 })
-      await bench.commit('a')
-      const [slow, other] = bench.others(leader)
+      await fixture.commit('a')
+      const [slow, other] = fixture.others(leader)
       await slow!.powerLoss()
       const all = words(1_500)
       for (const word of all) leader.driver.propose(bytes(word))
-      await bench.time.until('all are applied', () => other!.applied.length === all.length + 1)
+      await fixture.time.until('all are applied', () => other!.applied.length === all.length + 1)
       await slow!.start()
-      await bench.time.until('the follower has caught up', () => slow!.applied.length === all.length + 1)
+      await fixture.time.until('the follower has caught up', () => slow!.applied.length === all.length + 1)
       expect(slow!.restores).to.equal(1)
-      await bench.commit('b')
+      await fixture.commit('b')
       expect(slow!.applied).to.deep.equal(leader.applied)
       await slow!.powerLoss()
       await slow!.start()
-      await bench.time.until('the follower has caught up again', () => slow!.applied.length === all.length + 2)
+      await fixture.time.until('the follower has caught up again', () => slow!.applied.length === all.length + 2)
       expect(slow!.applied).to.deep.equal(leader.applied)
     })
 
     it('with many chunks arrive even if the stream is interrupted', async () => {
       const leader = await begin(3, { snapshotEntries: 400 })
-      const [slow, other] = bench.others(leader)
+      const [slow, other] = fixture.others(leader)
       await slow!.powerLoss()
       // The snapshot is 2.4 MB, which makes ten chunks.
       const all = Array.from({ length: 1_200 }, (_unset, at) => `${at} `.padEnd(2_000, 'x'))
       for (const word of all) leader.driver.propose(bytes(word))
-      await bench.time.until('all are applied', () => other!.applied.length === all.length)
-      await bench.time.settle()
+      await fixture.time.until('all are applied', () => other!.applied.length === all.length)
+      await fixture.time.settle()
       let chunks = 0
-      bench.network.onSent = ({ from, message }) => {
+      fixture.network.onSent = ({ from, message }) => {
         const { messages } = message as { messages?: { kind: string }[] }
         if (from !== leader.name || messages?.[0]?.kind !== 'snapshot') return
         if (++chunks === 4)
-          bench.time.soon(() => {
-            bench.network.reset(leader.name, slow!.name)
+          fixture.time.soon(() => {
+            fixture.network.reset(leader.name, slow!.name)
           })
       }
       await slow!.start()
-      const startMs = bench.time.monotonicMs()
-      await bench.time.until('the follower has caught up', () => slow!.applied.length === all.length)
+      const startMs = fixture.time.monotonicMs()
+      await fixture.time.until('the follower has caught up', () => slow!.applied.length === all.length)
       expect(chunks).to.be.greaterThan(10)
       // The snapshot was resent as soon as the stream was lost, without waiting for Raft's own timeout.
-      expect(bench.time.monotonicMs() - startMs).to.be.below(1_000)
+      expect(fixture.time.monotonicMs() - startMs).to.be.below(1_000)
       expect(slow!.applied).to.deep.equal(leader.applied)
     })
   })
@@ -341,25 +341,25 @@ describe('raft driver', () => {
           data.disk.failNext('sync', /witness/, 'EIO')
         }
       ]
-    ] as const satisfies [string, (data: RaftBench['nodes'][number]['data']) => void][]) {
+    ] as const satisfies [string, (data: RaftFixture['nodes'][number]['data']) => void][]) {
       it(`${what} shuts the node down before it sends anything else`, async () => {
         const leader = await begin(3)
-        await bench.commit('a')
-        const [follower] = bench.others(leader)
+        await fixture.commit('a')
+        const [follower] = fixture.others(leader)
         follower!.sent = []
         fail(follower!.data)
         const before = follower!.sent.length
         leader.driver.propose(bytes('b'))
-        await bench.time.until('it died', () => !follower!.running)
+        await fixture.time.until('it died', () => !follower!.running)
         const acknowledged = () => follower!.sent.slice(before).filter(({ kind }) => kind === 'append-reply')
         expect(acknowledged()).to.deep.equal([])
         const { length } = follower!.sent
-        await bench.time.advance(2_000)
+        await fixture.time.advance(2_000)
         expect(follower!.sent.length).to.equal(length)
         expect(follower!.ports.deaths.map(({ reason }) => reason)).to.deep.equal([
           'failed to persist or apply Raft state'
         ])
-        expect(bench.leader!.applied).to.deep.equal(['a', 'b'])
+        expect(fixture.leader!.applied).to.deep.equal(['a', 'b'])
         await follower!.powerLoss()
       })
     }
@@ -368,7 +368,7 @@ describe('raft driver', () => {
       const leader = await begin(1, { snapshotEntries: 5 })
       leader.data.disk.failNext('sync', /snapshot/, 'EIO')
       for (let at = 0; at < 6; at++) leader.driver.propose(bytes(`w${at}`))
-      await bench.time.until('it died', () => !leader.running)
+      await fixture.time.until('it died', () => !leader.running)
       expect(leader.ports.deaths.length).to.equal(1)
       await leader.powerLoss()
     })
@@ -379,41 +379,41 @@ describe('raft driver', () => {
 
     it('makes the leader step down, loses no acknowledged entry, and recovers once there is space', async () => {
       const leader = await begin(3)
-      await bench.commit('a')
+      await fixture.commit('a')
       leader.data.stores.setFull(level, true)
       leader.driver.propose(bytes('b'))
-      const startMs = bench.time.monotonicMs()
-      await bench.time.until('the leader steps down', () => !leader.leads)
-      await bench.time.until('another leads', () => bench.leader !== undefined)
-      expect(bench.time.monotonicMs() - startMs).to.be.below(3_000)
+      const startMs = fixture.time.monotonicMs()
+      await fixture.time.until('the leader steps down', () => !leader.leads)
+      await fixture.time.until('another leads', () => fixture.leader !== undefined)
+      expect(fixture.time.monotonicMs() - startMs).to.be.below(3_000)
       leader.sent = []
-      await bench.commit('c', bench.others(leader))
-      await bench.time.advance(20_000)
+      await fixture.commit('c', fixture.others(leader))
+      await fixture.time.advance(20_000)
       expect(leader.sent.filter(({ kind }) => /reply/.test(kind))).to.deep.equal([])
       expect(leader.ports.logger.texts('error')).to.have.length(1)
       leader.data.stores.setFull(level, false)
-      const freeMs = bench.time.monotonicMs()
-      await bench.time.until('the node has caught up', () => leader.applied.at(-1) === 'c')
-      expect(bench.time.monotonicMs() - freeMs).to.be.below(2_000)
+      const freeMs = fixture.time.monotonicMs()
+      await fixture.time.until('the node has caught up', () => leader.applied.at(-1) === 'c')
+      expect(fixture.time.monotonicMs() - freeMs).to.be.below(2_000)
       expect(leader.ports.deaths).to.deep.equal([])
-      await bench.commit('d')
+      await fixture.commit('d')
       await leader.powerLoss()
       await leader.start()
-      await bench.time.until('the node has caught up again', () => leader.applied.at(-1) === 'd')
-      expect(leader.applied).to.deep.equal(bench.others(leader)[0]!.applied)
+      await fixture.time.until('the node has caught up again', () => leader.applied.at(-1) === 'd')
+      expect(leader.applied).to.deep.equal(fixture.others(leader)[0]!.applied)
     })
 
     it('on all voters loses nothing, and all of them resume once there is space', async () => {
       const leader = await begin(3)
-      await bench.commit('a')
-      for (const { data } of bench.nodes) data.stores.setFull(level, true)
+      await fixture.commit('a')
+      for (const { data } of fixture.nodes) data.stores.setFull(level, true)
       leader.driver.propose(bytes('b'))
-      await bench.time.advance(10_000)
-      for (const { applied } of bench.nodes) expect(applied).to.deep.equal(['a'])
-      for (const { data } of bench.nodes) data.stores.setFull(level, false)
-      await bench.time.until('somebody leads', () => bench.leader !== undefined)
-      await bench.commit('c')
-      for (const { ports, applied } of bench.nodes) {
+      await fixture.time.advance(10_000)
+      for (const { applied } of fixture.nodes) expect(applied).to.deep.equal(['a'])
+      for (const { data } of fixture.nodes) data.stores.setFull(level, false)
+      await fixture.time.until('somebody leads', () => fixture.leader !== undefined)
+      await fixture.commit('c')
+      for (const { ports, applied } of fixture.nodes) {
         expect(ports.deaths).to.deep.equal([])
         expect(applied.filter((word) => word !== 'b')).to.deep.equal(['a', 'c'])
       }
@@ -423,10 +423,10 @@ describe('raft driver', () => {
       const leader = await begin(1, { snapshotEntries: 5 })
       leader.data.disk.failNext('sync', /snapshot/, 'ENOSPC')
       for (let at = 0; at < 6; at++) leader.driver.propose(bytes(`w${at}`))
-      await bench.time.until('it tried', () => leader.ports.logger.texts('warn').length > 0)
+      await fixture.time.until('it tried', () => leader.ports.logger.texts('warn').length > 0)
       expect(leader.ports.logger.texts('info')).to.not.include('wrote metadata snapshot')
-      for (let at = 0; at < 6; at++) await bench.commit(`x${at}`)
-      await bench.time.until('a snapshot is written', () =>
+      for (let at = 0; at < 6; at++) await fixture.commit(`x${at}`)
+      await fixture.time.until('a snapshot is written', () =>
         leader.ports.logger.texts('info').includes('wrote metadata snapshot')
       )
       expect(leader.ports.deaths).to.deep.equal([])
@@ -434,24 +434,24 @@ describe('raft driver', () => {
 
     it('does not block startup or shutdown indefinitely', async () => {
       const leader = await begin(3)
-      const [follower] = bench.others(leader)
+      const [follower] = fixture.others(leader)
       follower!.data.stores.setFull(level, true)
       leader.driver.propose(bytes('b'))
-      await bench.time.advance(3_000)
+      await fixture.time.advance(3_000)
       await follower!.stop()
       const starting = follower!.start()
       setImmediate(() => {
         follower!.data.stores.setFull(level, false)
       })
       await starting
-      await bench.time.until('the follower has caught up', () => follower!.applied.at(-1) === 'b')
+      await fixture.time.until('the follower has caught up', () => follower!.applied.at(-1) === 'b')
     })
   })
 
   it('closes in the middle of a write without acknowledging it', async () => {
     const leader = await begin(3)
-    await bench.commit('a')
-    const [follower] = bench.others(leader)
+    await fixture.commit('a')
+    const [follower] = fixture.others(leader)
     let release: (() => void) | undefined
     const save = follower!.store.save.bind(follower!.store)
     follower!.store.save = async (change) => {
@@ -461,16 +461,16 @@ describe('raft driver', () => {
       await save(change)
     }
     leader.driver.propose(bytes('b'))
-    await bench.time.until('it writes', () => release !== undefined)
+    await fixture.time.until('it writes', () => release !== undefined)
     follower!.sent = []
     let closed = false
     const closing = follower!.driver.close().then(() => {
       closed = true
     })
-    await bench.time.advance(10)
+    await fixture.time.advance(10)
     expect(closed).to.equal(false)
     release!()
-    await bench.time.result(closing)
+    await fixture.time.result(closing)
     expect(follower!.sent).to.deep.equal([])
   })
 })

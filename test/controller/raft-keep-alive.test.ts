@@ -3,10 +3,10 @@
 import { expect } from 'chai'
 
 import { RaftKeepAlive } from '../../controller/raft-keep-alive.ts'
-import { plainMessage, type Message, type Role } from '../../controller/raft/types.ts'
+import { plainMessage, type Message, type RaftRole } from '../../controller/raft/types.ts'
 import { FakeTime } from '../support/fake-time.ts'
 
-function sentDuringWork(role: Role, before: readonly Message[] = []): readonly (readonly Message[])[] {
+function sentDuringWork(role: RaftRole, before: readonly Message[] = []): readonly (readonly Message[])[] {
   const clock = new FakeTime()
   const sent: (readonly Message[])[] = []
   const keepAlive = new RaftKeepAlive({

@@ -11,7 +11,7 @@ import { FakeNetwork } from '../support/fake-network.ts'
 import { FakeLogger } from '../support/fake-ports.ts'
 import { FakeTime } from '../support/fake-time.ts'
 
-interface Side {
+interface TransportSide {
   readonly transport: RaftTransport
   readonly received: Message[]
   readonly events: string[]
@@ -22,7 +22,7 @@ interface Side {
 describe('raft transport', () => {
   let time: FakeTime
   let network: FakeNetwork
-  let sides: Side[]
+  let sides: TransportSide[]
   beforeEach(() => {
     time = new FakeTime()
     network = new FakeNetwork(time)
@@ -38,7 +38,7 @@ describe('raft transport', () => {
     expect(network.open).to.equal(0)
   })
 
-  const side = async (nodeId: number, more: Partial<RaftTransportDependencies> = {}): Promise<Side> => {
+  const side = async (nodeId: number, more: Partial<RaftTransportDependencies> = {}): Promise<TransportSide> => {
     const received: Message[] = []
     const events: string[] = []
     const logger = new FakeLogger()
@@ -71,7 +71,7 @@ describe('raft transport', () => {
     return made
   }
   const heartbeat = (from: number, to: number, term = 1) => plainMessage('heartbeat', from, to, term)
-  const terms = ({ received }: Side) => received.map(({ term }) => term)
+  const terms = ({ received }: TransportSide) => received.map(({ term }) => term)
 
   it('delivers messages in order to their receivers', async () => {
     const [a, b, c] = [await side(1), await side(2), await side(3)]
@@ -84,15 +84,15 @@ describe('raft transport', () => {
 
   it('reports the time of the last message from each controller', async () => {
     const [a, b] = [await side(1), await side(2)]
-    expect(b.transport.lastHeardMs(1)).to.equal(undefined)
+    expect(b.transport.lastContactMs(1)).to.equal(undefined)
     await time.advance(500)
     a.transport.send([heartbeat(1, 2)])
     await time.settle()
-    expect(b.transport.lastHeardMs(1)).to.equal(time.monotonicMs())
+    expect(b.transport.lastContactMs(1)).to.equal(time.monotonicMs())
     const heardMs = time.monotonicMs()
     await time.advance(500)
-    expect(b.transport.lastHeardMs(1)).to.equal(heardMs)
-    expect(b.transport.lastHeardMs(3)).to.equal(undefined)
+    expect(b.transport.lastContactMs(1)).to.equal(heardMs)
+    expect(b.transport.lastContactMs(3)).to.equal(undefined)
   })
 
   it('logs an unreachable controller every 30 s', async () => {
@@ -107,7 +107,7 @@ describe('raft transport', () => {
   })
 
   describe('rejects', () => {
-    const refusals: readonly [string, Partial<RaftTransportDependencies>, string][] = [
+    const rejections: readonly [string, Partial<RaftTransportDependencies>, string][] = [
       ['a controller from another cluster', { clusterId: 'x' }, 'the peer has cluster.id x, expected c'],
       [
         'a controller with different voters',
@@ -121,7 +121,7 @@ describe('raft transport', () => {
         'the peer expected controller 3 but reached 2: check controllers='
       ]
     ]
-    for (const [what, more, reason] of refusals) {
+    for (const [what, more, reason] of rejections) {
       it(what, async () => {
         const b = await side(2)
         const from = more.nodeId ?? 1
@@ -133,7 +133,7 @@ describe('raft transport', () => {
         expect(b.logger.lines).to.deep.equal([
           { level: 'error', text: 'rejected connection from controller', fields: { from, reason } }
         ])
-        expect(b.transport.lastHeardMs(from)).to.equal(undefined)
+        expect(b.transport.lastContactMs(from)).to.equal(undefined)
         expect(a.events).to.deep.equal([`unreachable ${to}`])
       })
     }

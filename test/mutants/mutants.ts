@@ -161,7 +161,7 @@ const SIMULATOR_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'controller/store/raft-store.ts',
-        find: 'if (!(await this.#guarded(() => this.#hasSpaceFor(snapshot)))) return false',
+        find: 'if (!(await this.#guarded(() => this.#tryWriteSnapshot(snapshot)))) return false',
         replace: ''
       },
       {

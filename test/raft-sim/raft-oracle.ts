@@ -1,9 +1,9 @@
 // Checks Raft's invariants (R1 to R14 of test/sim/INVARIANTS.md) over all nodes: after each event, at each write, each
 // message sent and each entry applied. It sees what no node sees: every disk, and what earlier processes promised.
 
-import { describe as rendered, type Entry, type Message, type VoterState } from '../../controller/raft/types.ts'
-import type { Change } from '../../controller/store/raft-store.ts'
-import type { Loaded } from '../../controller/store/load-store.ts'
+import { describe as rendered, type LogEntry, type Message, type VoterState } from '../../controller/raft/types.ts'
+import type { StoreUpdate } from '../../controller/store/raft-store.ts'
+import type { LoadedStore } from '../../controller/store/load-store.ts'
 import { decodeState, type StoreState } from '../../controller/store/log-codec.ts'
 import { assert } from '../../src/base/assert.ts'
 
@@ -130,7 +130,7 @@ export class RaftOracle {
   // ---- disks ------------------------------------------------------------------------------------------------
 
   /** Called before a write. R5, R6, R9. */
-  saving({ id, promised, status }: Watched, { hardState, entries, voterState }: Change): void {
+  saving({ id, promised, status }: Watched, { hardState, entries, voterState }: StoreUpdate): void {
     if (hardState !== undefined) {
       const { term } = hardState
       assert(term >= promised.term, () => `R9: node ${id} writes term ${term} after ${promised.term}`)
@@ -154,11 +154,11 @@ export class RaftOracle {
   }
 
   /** Called when a write is acknowledged. */
-  saved(node: Watched, change: Change): void {
+  saved(node: Watched, change: StoreUpdate): void {
     this.#apply(node.promised, change, node.id)
   }
 
-  #apply(promised: PromisedState, { hardState, entries, snapshot, voterState }: Change, id: number): void {
+  #apply(promised: PromisedState, { hardState, entries, snapshot, voterState }: StoreUpdate, id: number): void {
     if (hardState !== undefined) {
       promised.term = hardState.term
       promised.vote = hardState.vote
@@ -176,7 +176,7 @@ export class RaftOracle {
   }
 
   /** R3: entries with the same index and term are equal on all nodes, and so are the terms before them. */
-  #put(promised: PromisedState, { index, term, data }: Entry, id: number): void {
+  #put(promised: PromisedState, { index, term, data }: LogEntry, id: number): void {
     promised.terms.length = index - 1
     promised.values.length = index - 1
     const value = valueOf(data)
@@ -205,7 +205,11 @@ export class RaftOracle {
   /**
    * Called when a store was opened. It must hold all acknowledged writes, and the pending one entirely or not at all.
    */
-  opened(node: Watched, { hardState, voterState, snapshot, entries }: Loaded, pending: Change | undefined): void {
+  opened(
+    node: Watched,
+    { hardState, voterState, snapshot, entries }: LoadedStore,
+    pending: StoreUpdate | undefined
+  ): void {
     const { id, promised } = node
     const begin = entries[0]?.index ?? (snapshot?.index ?? 0) + 1
     if (snapshot !== undefined) this.#checkSnapshot(snapshot.index, snapshot.term, id)
@@ -289,7 +293,7 @@ export class RaftOracle {
   // ---- state machine ----------------------------------------------------------------------------------------
 
   /** R5, R7: committed entries are applied once each, in order. */
-  applied(id: number, before: Applied, { index, term, data }: Entry): Applied {
+  applied(id: number, before: Applied, { index, term, data }: LogEntry): Applied {
     assert(index === before.index + 1, () => `R7: node ${id} applies ${index} after ${before.index}`)
     const value = valueOf(data)
     assert(
@@ -334,6 +338,9 @@ function stateOf(bytes: Uint8Array): StoreState {
   return decoded.value
 }
 
-function summary({ term, vote }: { readonly term: number; readonly vote: number }, entries: readonly Entry[]): string {
+function summary(
+  { term, vote }: { readonly term: number; readonly vote: number },
+  entries: readonly LogEntry[]
+): string {
   return `term ${term}, vote ${vote}, last ${entries.at(-1)?.index ?? '-'}/${entries.at(-1)?.term ?? '-'}`
 }

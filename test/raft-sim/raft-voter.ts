@@ -4,7 +4,7 @@
 import { RaftDriver, type RaftDriverDependencies } from '../../controller/raft-driver.ts'
 import type { Message, VoterState } from '../../controller/raft/types.ts'
 import { STATE_KEY, decodeState } from '../../controller/store/log-codec.ts'
-import { RaftStore, type Change } from '../../controller/store/raft-store.ts'
+import { RaftStore, type StoreUpdate } from '../../controller/store/raft-store.ts'
 import { noop } from '../../src/base/async.ts'
 import { WeirError } from '../../src/base/error-code.ts'
 import type { SeededRandom } from '../../src/base/seeded-random.ts'
@@ -62,7 +62,7 @@ export class SimVoter implements Watched {
   /** Sequence number of the last acknowledged write. */
   #acknowledged = 0
   #life = 0
-  #pending: Change | undefined
+  #pending: StoreUpdate | undefined
   /** Callbacks of pending I/O, oldest first, of the disk and of LevelDB. */
   #diskIo: (() => void)[] = []
   #kvIo: (() => void)[] = []

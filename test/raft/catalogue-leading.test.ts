@@ -4,15 +4,15 @@ import { expect } from 'chai'
 
 import { RaftLog } from '../../controller/raft/log.ts'
 import type { RaftOptions } from '../../controller/raft/node.ts'
-import { plainMessage, snapshotMessage, type Entry } from '../../controller/raft/types.ts'
-import { RaftBench } from '../controller/raft-bench.ts'
-import { hard, memoryBench, refusal } from '../store/bench.ts'
+import { plainMessage, snapshotMessage, type LogEntry } from '../../controller/raft/types.ts'
+import { RaftFixture } from '../controller/raft-fixture.ts'
+import { hard, memoryStoreFixture, rejectionOf } from '../store/store-fixture.ts'
 import { failureOf } from '../support/failures.ts'
 import { bytes } from './raft-cluster.ts'
 import { cluster, done, log, single } from './small-cluster.ts'
 
 describe('known Raft failures: elections, reads, voters', () => {
-  let bench: RaftBench | undefined
+  let bench: RaftFixture | undefined
   afterEach(async () => {
     await bench?.stop()
     bench = undefined
@@ -89,7 +89,7 @@ describe('known Raft failures: elections, reads, voters', () => {
   })
 
   it('A17 an isolated leader answers no read after another leader was elected', async () => {
-    bench = await new RaftBench(3).start()
+    bench = await new RaftFixture(3).start()
     const old = await bench.elected()
     await bench.commit('a')
     const read = failureOf(old.driver.readBarrier())
@@ -103,9 +103,9 @@ describe('known Raft failures: elections, reads, voters', () => {
   })
 
   it('A18 a store that was written with another set of voters is refused', async () => {
-    const place = memoryBench()
+    const place = memoryStoreFixture()
     await (await place.open()).close()
-    expect((await refusal(place.open({ votersHash: 'other' }))).message).to.contain('voters.hash')
+    expect((await rejectionOf(place.open({ votersHash: 'other' }))).message).to.contain('voters.hash')
   })
 
   it('A19 one of several voters never elects itself alone, whatever state it restarts with', () => {
@@ -208,7 +208,7 @@ describe('known Raft failures: elections, reads, voters', () => {
 
   it('A26 the end of an old write does not acknowledge entries that have replaced the written ones', () => {
     const node = single({ hardState: hard(1, 0, 0) })
-    const append = (term: number, entry: Entry) => plainMessage('append', term, 1, term, { entries: [entry] })
+    const append = (term: number, entry: LogEntry) => plainMessage('append', term, 1, term, { entries: [entry] })
     node.step(append(2, { index: 1, term: 2, data: bytes('old') }))
     const old = node.ready()
     node.step(append(3, { index: 1, term: 3, data: bytes('new') }))

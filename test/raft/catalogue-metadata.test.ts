@@ -6,7 +6,7 @@ import { MetadataLoader } from '../../broker/cluster/metadata-loader.ts'
 import { ActiveController, OutcomeUnknown, type CommittedEntry } from '../../controller/active-controller.ts'
 import { MetadataFeed } from '../../controller/metadata-feed.ts'
 import { RaftLog } from '../../controller/raft/log.ts'
-import type { Entry } from '../../controller/raft/types.ts'
+import type { LogEntry } from '../../controller/raft/types.ts'
 import { AssertionError } from '../../src/base/assert.ts'
 import { RECORD_KINDS, decodeRecord, encodeRecord, joinRecords } from '../../src/metadata/codec.ts'
 import { MetadataDelta } from '../../src/metadata/delta.ts'
@@ -14,10 +14,18 @@ import { EMPTY_IMAGE, imageHash, recordsOf, topicByName, type MetadataImage } fr
 import type { MetadataRecord } from '../../src/metadata/records.ts'
 import { decodeSnapshot, encodeSnapshot } from '../../src/metadata/snapshot.ts'
 import type { WatchResponse } from '../../src/rpc/messages.ts'
-import { RaftBench } from '../controller/raft-bench.ts'
+import { RaftFixture } from '../controller/raft-fixture.ts'
 import { creation, nameOf, newTopic, registration, StateCluster } from '../controller/state/cluster.ts'
 import { EACH_KIND, replayed } from '../metadata/samples.ts'
-import { change, entries as run, entry, hard, memoryBench, refusal, snapshot } from '../store/bench.ts'
+import {
+  change,
+  entries as run,
+  entry,
+  hard,
+  memoryStoreFixture,
+  rejectionOf,
+  snapshot
+} from '../store/store-fixture.ts'
 import { bytes } from '../support/bytes.ts'
 import { failureOf } from '../support/failures.ts'
 import { FakeLogger, noMetrics } from '../support/fake-ports.ts'
@@ -86,7 +94,7 @@ function controllerBench() {
 }
 
 describe('known metadata failures', () => {
-  let bench: RaftBench | undefined
+  let bench: RaftFixture | undefined
   afterEach(async () => {
     await bench?.stop()
     bench = undefined
@@ -106,7 +114,7 @@ describe('known metadata failures', () => {
   })
 
   it('C02 a snapshot may be taken at any index, the first included', async () => {
-    bench = await new RaftBench(3, { snapshotEntries: 1 }).start()
+    bench = await new RaftFixture(3, { snapshotEntries: 1 }).start()
     const words: string[] = []
     for (let at = 0; at < 8; at++) {
       await bench.elected()
@@ -122,7 +130,7 @@ describe('known metadata failures', () => {
   })
 
   it('C03 the log is never compacted beyond its snapshot', async () => {
-    const place = memoryBench()
+    const place = memoryStoreFixture()
     let store = await place.open()
     await store.save(change({ hardState: hard(1, 1, 6), entries: run(1, 6, 1) }))
     let error: unknown
@@ -136,15 +144,15 @@ describe('known metadata failures', () => {
     await store.compactTo(snapshot(5, 1), 6)
     await store.close()
     await place.removeFile('snapshots/5-1.snapshot')
-    expect((await refusal(place.open())).message).to.match(/snapshot .* is missing/)
+    expect((await rejectionOf(place.open())).message).to.match(/snapshot .* is missing/)
   })
 
   it('C04 committed entries are never truncated, neither in memory nor on disk', async () => {
     const log = new RaftLog(undefined, run(1, 5, 1), 4, 4)
-    const conflicting: Entry[] = [{ index: 4, term: 2, data: bytes('x') }]
+    const conflicting: LogEntry[] = [{ index: 4, term: 2, data: bytes('x') }]
     expect(() => log.merge(3, conflicting)).to.throw(AssertionError, 'is committed')
     expect(log.last).to.equal(5)
-    const store = await memoryBench().open()
+    const store = await memoryStoreFixture().open()
     await store.save(change({ hardState: hard(2, 1, 4), entries: run(1, 5, 1) }))
     let error: unknown
     await store.save(change({ entries: [entry(4, 2)] })).catch((reason: unknown) => {
@@ -219,7 +227,7 @@ describe('known metadata failures', () => {
       expect(image === undefined || Buffer.from(image.data).toString() === `image at ${image.index}`).to.equal(true)
     }
     // The node's own older snapshot does not replace a newer one that the leader has sent meanwhile.
-    const place = memoryBench()
+    const place = memoryStoreFixture()
     const store = await place.open()
     await store.save(change({ hardState: hard(1, 1, 4), entries: run(1, 4, 1) }))
     const own = store.compactTo(snapshot(3, 1), 4)
@@ -256,7 +264,7 @@ describe('known metadata failures', () => {
   })
 
   it('C10 a corrupt snapshot prevents the start, and is never taken for an empty one', async () => {
-    const place = memoryBench()
+    const place = memoryStoreFixture()
     const store = await place.open()
     await store.save(change({ hardState: hard(1, 1, 6), entries: run(1, 6, 1) }))
     await store.compactTo(snapshot(5, 1), 6)
@@ -267,7 +275,7 @@ describe('known metadata failures', () => {
       const bad = whole.slice()
       bad[at]! ^= 1 << (at % 8)
       place.writeFile(name, bad)
-      expect((await refusal(place.open())).name, `byte ${at}`).to.equal('KAFKA_STORAGE_ERROR')
+      expect((await rejectionOf(place.open())).name, `byte ${at}`).to.equal('KAFKA_STORAGE_ERROR')
     }
     const image = encodeSnapshot(replayed(EACH_KIND))
     for (let at = 0; at < image.length; at++) {
@@ -342,7 +350,7 @@ describe('known metadata failures', () => {
   })
 
   it('C14 a node whose log does not begin at index 1 restores the snapshot before it', async () => {
-    bench = await new RaftBench(3, { snapshotEntries: 4, tuning: { tailEntries: 0 } }).start()
+    bench = await new RaftFixture(3, { snapshotEntries: 4, tuning: { tailEntries: 0 } }).start()
     const leader = await bench.elected()
     const words = Array.from({ length: 10 }, (_unset, at) => `w${at}`)
     for (const word of words) await bench.commit(word)

@@ -5,24 +5,24 @@ import { expect } from 'chai'
 import { readFileSync } from 'node:fs'
 
 import { RaftLog } from '../../controller/raft/log.ts'
-import { plainMessage, snapshotMessage, type Entry, type Message } from '../../controller/raft/types.ts'
-import { RaftBench } from '../controller/raft-bench.ts'
-import { change, hard, memoryBench, refusal, snapshot, entries as run } from '../store/bench.ts'
+import { plainMessage, snapshotMessage, type LogEntry, type Message } from '../../controller/raft/types.ts'
+import { RaftFixture } from '../controller/raft-fixture.ts'
+import { change, hard, memoryStoreFixture, rejectionOf, snapshot, entries as run } from '../store/store-fixture.ts'
 import { repoPath } from '../support/paths.ts'
 import { powerLossAtEachIo } from './power-loss.ts'
 import { bytes } from './raft-cluster.ts'
 import { cluster, done, log, single } from './small-cluster.ts'
 
 describe('known Raft failures: durability, logs, snapshots', () => {
-  let bench: RaftBench | undefined
+  let bench: RaftFixture | undefined
   afterEach(async () => {
     await bench?.stop()
     bench = undefined
   })
 
   /** Delays the next write of a follower, which `provoke` causes. `before`: the messages it sent until then. */
-  async function heldWrite(provoke: (bench: RaftBench, id: number) => void) {
-    bench = await new RaftBench(3).start()
+  async function heldWrite(provoke: (bench: RaftFixture, id: number) => void) {
+    bench = await new RaftFixture(3).start()
     const leader = await bench.elected()
     await bench.commit('a')
     const [follower] = bench.others(leader)
@@ -48,7 +48,7 @@ describe('known Raft failures: durability, logs, snapshots', () => {
   }
 
   it('A01 a vote is not sent before it is durable, nor when its write has failed', async () => {
-    const ask = ({ nodes }: RaftBench, id: number) => {
+    const ask = ({ nodes }: RaftFixture, id: number) => {
       const other = nodes.find((node) => node.id !== id && !node.leads)!
       nodes[id - 1]!.driver.step([plainMessage('vote', other.id, id, 7, { index: 99, logTerm: 6, context: 1 })])
     }
@@ -61,7 +61,7 @@ describe('known Raft failures: durability, logs, snapshots', () => {
     expect(follower.store.saved).to.include({ term: 7 })
     await bench!.stop()
 
-    bench = await new RaftBench(3).start()
+    bench = await new RaftFixture(3).start()
     const leader = await bench.elected()
     await bench.commit('a')
     const [voter] = bench.others(leader)
@@ -105,7 +105,7 @@ describe('known Raft failures: durability, logs, snapshots', () => {
     // Figure 8 of the Raft paper: only S1 has x of term 2, only S5 has an entry of term 3. S1 leads term 4 and copies x
     // to S2 and S3.
     const { members, node, away, wire, settle, lead, tick } = cluster(5, { maxAppendBytes: 1 })
-    const start = (id: number, term: number, entries: Entry[]) => {
+    const start = (id: number, term: number, entries: LogEntry[]) => {
       members[id - 1]!.crash()
       members[id - 1]!.disk.hardState = hard(term, 0, 0)
       members[id - 1]!.disk.entries = entries
@@ -299,7 +299,7 @@ describe('known Raft failures: durability, logs, snapshots', () => {
   })
 
   it('A13 an incomplete snapshot file is never loaded, whatever its name', async () => {
-    const place = memoryBench()
+    const place = memoryStoreFixture()
     let store = await place.open()
     await store.save(change({ hardState: hard(2, 1, 6), entries: run(1, 6, 2) }))
     await store.compactTo(snapshot(4, 2), 5)
@@ -313,7 +313,7 @@ describe('known Raft failures: durability, logs, snapshots', () => {
     await store.close()
     // The current snapshot is refused when it is truncated.
     place.writeFile('snapshots/4-2.snapshot', whole.subarray(0, whole.length - 1))
-    expect((await refusal(place.open())).name).to.equal('KAFKA_STORAGE_ERROR')
+    expect((await rejectionOf(place.open())).name).to.equal('KAFKA_STORAGE_ERROR')
   })
 
   it('A14 after a snapshot at i the next entry applied is i + 1, once', async () => {
@@ -330,7 +330,7 @@ describe('known Raft failures: durability, logs, snapshots', () => {
     expect(done(node)).to.deep.include({ committed: [] })
     expect(done(node).committed.map(({ index }) => index)).to.deep.equal([6, 7])
     // The same after a restart, with a snapshot at each index.
-    bench = await new RaftBench(1, { snapshotEntries: 1 }).start()
+    bench = await new RaftFixture(1, { snapshotEntries: 1 }).start()
     const words: string[] = []
     for (const word of ['a', 'b', 'c', 'd']) {
       words.push(word)

@@ -3,11 +3,11 @@
 import { expect } from 'chai'
 
 import { entryBytes, RaftLog } from '../../controller/raft/log.ts'
-import type { Entry, Snapshot } from '../../controller/raft/types.ts'
+import type { LogEntry, Snapshot } from '../../controller/raft/types.ts'
 import { bytes } from './raft-cluster.ts'
 
 /** `entries(3, 1, 1, 2)`: entries 3/1, 4/1 and 5/2. */
-function entries(first: number, ...terms: readonly number[]): Entry[] {
+function entries(first: number, ...terms: readonly number[]): LogEntry[] {
   return terms.map((term, at) => ({ index: first + at, term, data: bytes(`${first + at}/${term}`) }))
 }
 

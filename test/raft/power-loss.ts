@@ -3,7 +3,7 @@
 import { RaftStore } from '../../controller/store/raft-store.ts'
 import { MemoryDisk } from '../../src/testing/memory-disk.ts'
 import { memoryStores } from '../../src/testing/memory-kv.ts'
-import { optionsIn } from '../store/bench.ts'
+import { optionsIn } from '../store/store-fixture.ts'
 
 const DIR = '/data'
 

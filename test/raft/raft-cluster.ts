@@ -3,7 +3,7 @@
 
 import { assert } from '../../src/base/assert.ts'
 import { RaftNode } from '../../controller/raft/node.ts'
-import type { Entry, HardState, Message, Ready, Snapshot, VoterState } from '../../controller/raft/types.ts'
+import type { LogEntry, HardState, Message, Ready, Snapshot, VoterState } from '../../controller/raft/types.ts'
 
 export interface ClusterOptions {
   readonly nodes: number
@@ -21,13 +21,13 @@ export interface ClusterOptions {
   /** Called with each message that a node sends. */
   sent(message: Message): void
   /** Called with each entry that a node applies. */
-  applied(id: number, entry: Entry): void
+  applied(id: number, entry: LogEntry): void
 }
 
 export class Disk {
   hardState: HardState = { term: 0, vote: 0, commit: 0 }
   snapshot: Snapshot | undefined
-  entries: Entry[] = []
+  entries: LogEntry[] = []
   voterState: VoterState
 
   constructor(storeId: number, canVote: boolean) {

@@ -3,7 +3,7 @@
 
 import { assert } from '../../src/base/assert.ts'
 import type { SeededRandom } from '../../src/base/seeded-random.ts'
-import { describe as rendered, type Entry, type Message, type Ready } from '../../controller/raft/types.ts'
+import { describe as rendered, type LogEntry, type Message, type Ready } from '../../controller/raft/types.ts'
 import { bytes, Member, text } from './raft-cluster.ts'
 
 const WIRE_MAX = 30
@@ -51,7 +51,7 @@ export class RandomSchedule {
       sent: (message: Message) => {
         this.#send(message)
       },
-      applied: (id: number, entry: Entry) => {
+      applied: (id: number, entry: LogEntry) => {
         this.#checkApplied(id, entry)
       }
     }
@@ -236,7 +236,7 @@ export class RandomSchedule {
   }
 
   /** State machine safety. */
-  #checkApplied(id: number, entry: Entry): void {
+  #checkApplied(id: number, entry: LogEntry): void {
     this.#coverage.applied++
     this.#check()
     const committed = this.#committed[entry.index - 1]

@@ -3,8 +3,8 @@
 import { expect } from 'chai'
 
 import { RaftNode, type RaftOptions } from '../../controller/raft/node.ts'
-import type { Entry, Message } from '../../controller/raft/types.ts'
-import { hard } from '../store/bench.ts'
+import type { LogEntry, Message } from '../../controller/raft/types.ts'
+import { hard } from '../store/store-fixture.ts'
 import { bytes, Member, type ClusterOptions } from './raft-cluster.ts'
 
 export function cluster(nodes = 3, more: Partial<ClusterOptions> = {}) {
@@ -77,7 +77,7 @@ export function done(node: RaftNode) {
   return ready
 }
 
-export const log = (...terms: readonly number[]): Entry[] =>
+export const log = (...terms: readonly number[]): LogEntry[] =>
   terms.map((term, at) => ({
     index: at + 1,
     term,

@@ -6,7 +6,7 @@
 //   deliver [to] · settle [rounds] · drop [from] [to] · duplicate · partition 1 | 2 3 · heal
 //   hold 1 · release 1 · crash 1 · restart 1 · wipe 1 · unreachable 1 2 · snapshot-sent 1 2 ok|failed · status · logs
 
-import { describe as rendered, type Entry, type Message, type Ready } from '../../controller/raft/types.ts'
+import { describe as rendered, type LogEntry, type Message, type Ready } from '../../controller/raft/types.ts'
 import { bytes, Member, text } from './raft-cluster.ts'
 
 const SETTLE_ROUNDS = 50
@@ -239,7 +239,7 @@ function turn(id: number, ready: Ready): string {
   return `${id} ${role} t${term} leader ${leaderId}: ${done.join('; ')}`.trimEnd().replace(/:$/, '')
 }
 
-function entryText({ index, term, data }: Entry): string {
+function entryText({ index, term, data }: LogEntry): string {
   return `${index}/${term}=${data.length === 0 ? '∅' : text(data)}`
 }
 

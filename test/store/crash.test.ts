@@ -14,14 +14,14 @@ import {
   entries,
   entry,
   hard,
-  memoryBench,
+  memoryStoreFixture,
   optionsIn,
-  refusal,
+  rejectionOf,
   reopened,
   snapshot,
-  type Content,
-  type MemoryBench
-} from './bench.ts'
+  type StoreContents,
+  type MemoryStoreFixture
+} from './store-fixture.ts'
 
 /** Each step is acknowledged before the next one begins. */
 const STEPS: readonly ((store: RaftStore) => Promise<unknown>)[] = [
@@ -45,7 +45,7 @@ interface Crash {
 }
 
 /** Counts disk operations. Starting with the chosen operation, all of them fail. */
-class Effects {
+class DiskOperations {
   readonly #crash: Crash
   count = 0
   dead = false
@@ -81,16 +81,16 @@ class Effects {
   }
 }
 
-function mortalDisk(disk: Disk, effects: Effects): Disk {
+function crashingDisk(disk: Disk, effects: DiskOperations): Disk {
   return {
-    open: async (path, options) => mortalFile(await effects.later(() => disk.open(path, options)), effects),
+    open: async (path, options) => crashingFile(await effects.later(() => disk.open(path, options)), effects),
     openNow: (path) =>
-      mortalFile(
+      crashingFile(
         effects.now(() => disk.openNow(path)),
         effects
       ),
     createNow: (path) =>
-      mortalFile(
+      crashingFile(
         effects.now(() => disk.createNow(path)),
         effects
       ),
@@ -112,7 +112,7 @@ function mortalDisk(disk: Disk, effects: Effects): Disk {
   }
 }
 
-function mortalFile(file: DiskFile, effects: Effects): DiskFile {
+function crashingFile(file: DiskFile, effects: DiskOperations): DiskFile {
   return {
     size: () => file.size(),
     read: (into, position) => effects.later(() => file.read(into, position)),
@@ -128,7 +128,7 @@ function mortalFile(file: DiskFile, effects: Effects): DiskFile {
   }
 }
 
-function mortalStore(kv: KeyValueStore, effects: Effects): KeyValueStore {
+function crashingStore(kv: KeyValueStore, effects: DiskOperations): KeyValueStore {
   return {
     get: (key) => effects.later(() => kv.get(key)),
     range: (from, to, limit) => effects.later(() => kv.range(from, to, limit)),
@@ -144,22 +144,22 @@ function mortalStore(kv: KeyValueStore, effects: Effects): KeyValueStore {
   }
 }
 
-interface Life {
-  readonly bench: MemoryBench
-  readonly effects: Effects
+interface StoreRun {
+  readonly fixture: MemoryStoreFixture
+  readonly effects: DiskOperations
   /** The number of acknowledged steps, or −1 if opening the store did not complete. */
   readonly acknowledged: number
 }
 
-async function live(crash: Crash, steps = STEPS.length): Promise<Life> {
-  const bench = memoryBench()
-  const effects = new Effects(crash)
+async function live(crash: Crash, steps = STEPS.length): Promise<StoreRun> {
+  const fixture = memoryStoreFixture()
+  const effects = new DiskOperations(crash)
   let acknowledged = -1
   let store: RaftStore | undefined
   try {
-    store = await bench.open({
-      disk: mortalDisk(bench.disk, effects),
-      openKeyValueStore: async (path) => mortalStore(await bench.stores.open(path), effects)
+    store = await fixture.open({
+      disk: crashingDisk(fixture.disk, effects),
+      openKeyValueStore: async (path) => crashingStore(await fixture.stores.open(path), effects)
     })
     acknowledged = 0
     for (const step of STEPS.slice(0, steps)) {
@@ -172,17 +172,17 @@ async function live(crash: Crash, steps = STEPS.length): Promise<Life> {
     await store?.close()
     for (const lock of effects.locks) await lock.release()
   }
-  return { bench, effects, acknowledged }
+  return { fixture, effects, acknowledged }
 }
 
 const NEVER: Crash = { at: -1, when: 'before' }
 
 describe('RaftStore and crashes', () => {
   /** The contents that a start must find after each number of steps. */
-  const after: Content[] = []
+  const after: StoreContents[] = []
   let effects = 0
   before(async () => {
-    for (let steps = 0; steps <= STEPS.length; steps++) after.push(await reopened((await live(NEVER, steps)).bench))
+    for (let steps = 0; steps <= STEPS.length; steps++) after.push(await reopened((await live(NEVER, steps)).fixture))
     effects = (await live(NEVER)).effects.count
   })
 
@@ -196,21 +196,21 @@ describe('RaftStore and crashes', () => {
       it(`survives a ${death} ${when} each disk operation`, async () => {
         for (let at = 1; at <= effects; at++) {
           const why = `effect ${at} of ${effects}`
-          const { bench, acknowledged } = await live({ at, when })
-          if (death === 'power loss') bench.losePower()
+          const { fixture, acknowledged } = await live({ at, when })
+          if (death === 'power loss') fixture.losePower()
           const expected = after.slice(Math.max(acknowledged, 0), acknowledged + 2)
-          const found = await reopened(bench)
+          const found = await reopened(fixture)
           expect(expected, why).to.deep.include(found)
           // Whatever a start has loaded must remain durable, even if the previous process died without a sync.
-          if (death !== 'kill') bench.losePower()
-          const store = await bench.open()
+          if (death !== 'kill') fixture.losePower()
+          const store = await fixture.open()
           expect(contentOf(store), why).to.deep.equal(found)
           // The store must accept writes again, and the rollback guard must record them.
           const next = (store.loaded.entries.at(-1)?.index ?? store.loaded.snapshot?.index ?? 0) + 1
           await store.save(change({ hardState: hard(9, 1, found.hardState.commit), entries: [entry(next, 9)] }))
           await store.close()
-          bench.losePower()
-          const { entries: log, hardState } = await reopened(bench)
+          fixture.losePower()
+          const { entries: log, hardState } = await reopened(fixture)
           expect(log.at(-1), why).to.equal(`${next}-9 entry ${next} of 9`)
           expect(hardState, why).to.deep.equal(hard(9, 1, found.hardState.commit))
         }
@@ -219,50 +219,50 @@ describe('RaftStore and crashes', () => {
   }
 
   it('rejects all writes after a failed write', async () => {
-    const failures: readonly (readonly [string, (bench: MemoryBench) => void])[] = [
+    const failures: readonly (readonly [string, (fixture: MemoryStoreFixture) => void])[] = [
       [
         'LevelDB',
-        (bench) => {
-          bench.stores.failNextWrite(`${bench.dir}/meta`, 'EIO')
+        (fixture) => {
+          fixture.stores.failNextWrite(`${fixture.dir}/meta`, 'EIO')
         }
       ],
       [
         'witness write',
-        (bench) => {
-          bench.disk.failNext('write', /witness$/, 'ENOSPC')
+        (fixture) => {
+          fixture.disk.failNext('write', /witness$/, 'ENOSPC')
         }
       ],
       [
         'witness sync',
-        (bench) => {
-          bench.disk.failNext('sync', /witness$/, 'EIO')
+        (fixture) => {
+          fixture.disk.failNext('sync', /witness$/, 'EIO')
         }
       ]
     ]
     for (const [what, plant] of failures) {
-      const bench = memoryBench()
-      const store = await bench.open()
+      const fixture = memoryStoreFixture()
+      const store = await fixture.open()
       await store.save(change({ hardState: hard(1, 1, 0) }))
-      plant(bench)
+      plant(fixture)
       let error: unknown
       await store.save(change({ hardState: hard(2, 1, 0) })).catch((rejected: unknown) => {
         error = rejected
       })
       expect(error, what).to.be.instanceOf(DiskError)
-      const later = await refusal(store.save(change({ hardState: hard(3, 1, 0) })))
+      const later = await rejectionOf(store.save(change({ hardState: hard(3, 1, 0) })))
       expect([later.name, later.cause], what).to.deep.equal(['KAFKA_STORAGE_ERROR', error])
       expect(later.message).to.match(/an earlier write .* failed/)
       await store.close()
-      bench.losePower()
-      expect([1, 2], what).to.include((await reopened(bench)).hardState.term)
+      fixture.losePower()
+      expect([1, 2], what).to.include((await reopened(fixture)).hardState.term)
     }
   })
 
   it('detects a write that LevelDB acknowledged but lost in a power loss', async () => {
-    const bench = memoryBench()
-    const store = await bench.open({
+    const fixture = memoryStoreFixture()
+    const store = await fixture.open({
       openKeyValueStore: async (path) => {
-        const kv = await bench.stores.open(path)
+        const kv = await fixture.stores.open(path)
         return {
           get: (key) => kv.get(key),
           range: (from, to, limit) => kv.range(from, to, limit),
@@ -274,8 +274,8 @@ describe('RaftStore and crashes', () => {
     })
     await store.save(change({ hardState: hard(1, 1, 0) }))
     await store.close()
-    bench.losePower()
-    expect((await refusal(bench.open())).message).to.match(/writes were lost/)
+    fixture.losePower()
+    expect((await rejectionOf(fixture.open())).message).to.match(/writes were lost/)
   })
 })
 
@@ -284,9 +284,9 @@ describe('quorum recovery and crashes', () => {
 
   /** Returns a description of the state that the next start finds after the crash. */
   async function crashed(crash: Crash, losesPower: boolean): Promise<string> {
-    const bench = memoryBench()
-    const { dir, disk, stores } = bench
-    const old = await bench.open()
+    const fixture = memoryStoreFixture()
+    const { dir, disk, stores } = fixture
+    const old = await fixture.open()
     await old.save(
       change({
         hardState: hard(1, 1, 0),
@@ -295,11 +295,11 @@ describe('quorum recovery and crashes', () => {
       })
     )
     await old.close()
-    const effects = new Effects(crash)
+    const effects = new DiskOperations(crash)
     await recoverQuorum(
       optionsIn(dir, {
-        disk: mortalDisk(disk, effects),
-        openKeyValueStore: async (path) => mortalStore(await stores.open(path), effects)
+        disk: crashingDisk(disk, effects),
+        openKeyValueStore: async (path) => crashingStore(await stores.open(path), effects)
       }),
       0,
       yes
@@ -307,13 +307,13 @@ describe('quorum recovery and crashes', () => {
       if (!effects.dead) throw error
     })
     for (const lock of effects.locks) await lock.release()
-    if (losesPower) bench.losePower()
+    if (losesPower) fixture.losePower()
     let found = effects.dead ? 'recovered' : 'no crash'
-    const store = await bench.open().catch(async (error: unknown) => {
+    const store = await fixture.open().catch(async (error: unknown) => {
       expect(error).to.have.property('message').contain('was interrupted')
       found = 'interrupted'
       await recoverQuorum(optionsIn(dir, { disk, openKeyValueStore: stores.open }), 0, yes)
-      return bench.open()
+      return fixture.open()
     })
     await store.close()
     const { loaded, recoveryEpoch } = store
@@ -327,8 +327,8 @@ describe('quorum recovery and crashes', () => {
   }
 
   it('chooses an epoch 10 million above an earlier recovery, or the clock in seconds if that is higher', async () => {
-    const bench = memoryBench()
-    const old = await bench.open()
+    const fixture = memoryStoreFixture()
+    const old = await fixture.open()
     await old.save(
       change({
         hardState: hard(1, 1, 0),
@@ -340,7 +340,7 @@ describe('quorum recovery and crashes', () => {
     const epochAt = async (wallMs: number) =>
       (
         await recoverQuorum(
-          optionsIn(bench.dir, { disk: bench.disk, openKeyValueStore: bench.stores.open }),
+          optionsIn(fixture.dir, { disk: fixture.disk, openKeyValueStore: fixture.stores.open }),
           wallMs,
           yes
         )

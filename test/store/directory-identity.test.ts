@@ -3,19 +3,19 @@
 
 import { expect } from 'chai'
 
-import { BENCHES, change, hard, refusal, type Bench } from './bench.ts'
+import { STORE_FIXTURES, change, hard, rejectionOf, type StoreFixture } from './store-fixture.ts'
 
-for (const [place, make] of BENCHES) {
-  describe(`identity of a controller's directory, ${place}`, () => {
-    let bench: Bench
+for (const [backend, make] of STORE_FIXTURES) {
+  describe(`identity of a controller's directory, ${backend}`, () => {
+    let fixture: StoreFixture
     beforeEach(async () => {
-      bench = make()
-      const store = await bench.open()
+      fixture = make()
+      const store = await fixture.open()
       await store.save(change({ hardState: hard(1, 1, 0) }))
       await store.close()
     })
     afterEach(() => {
-      bench.dispose()
+      fixture.dispose()
     })
 
     const cases = [
@@ -46,45 +46,45 @@ for (const [place, make] of BENCHES) {
     ] as const
     for (const [what, options, name, found, wanted, hint] of cases) {
       it(`rejects a different ${what}`, async () => {
-        const error = await refusal(bench.open(options))
+        const error = await rejectionOf(fixture.open(options))
         expect(error.name).to.equal(name)
-        expect(error.message).to.contain(`${bench.dir}/meta.properties`).and.to.contain(found).and.to.contain(wanted)
+        expect(error.message).to.contain(`${fixture.dir}/meta.properties`).and.to.contain(found).and.to.contain(wanted)
         expect(error.hint).to.match(hint)
-        const store = await bench.open()
+        const store = await fixture.open()
         expect(store.saved).to.deep.equal(hard(1, 1, 0))
         await store.close()
       })
     }
 
     it('rejects the directory of a different role', async () => {
-      const text = new TextDecoder().decode(bench.readFile('meta.properties'))
-      bench.writeFile('meta.properties', new TextEncoder().encode(text.replace('role=controller', 'role=broker')))
-      expect((await refusal(bench.open())).message)
+      const text = new TextDecoder().decode(fixture.readFile('meta.properties'))
+      fixture.writeFile('meta.properties', new TextEncoder().encode(text.replace('role=controller', 'role=broker')))
+      expect((await rejectionOf(fixture.open())).message)
         .to.contain('contains role=broker, ')
         .and.to.contain('role=controller')
-      bench.writeFile('meta.properties', new TextEncoder().encode(text.replace('role=controller\n', '')))
-      expect((await refusal(bench.open())).message).to.contain('contains role=(nothing), ')
+      fixture.writeFile('meta.properties', new TextEncoder().encode(text.replace('role=controller\n', '')))
+      expect((await rejectionOf(fixture.open())).message).to.contain('contains role=(nothing), ')
     })
 
     it('rejects a corrupt identity file', async () => {
-      const good = bench.readFile('meta.properties')
+      const good = fixture.readFile('meta.properties')
       for (const garbled of [good.subarray(0, 0), good.subarray(0, good.length - 1), new Uint8Array(90).fill(1)]) {
-        bench.writeFile('meta.properties', garbled)
-        const error = await refusal(bench.open())
+        fixture.writeFile('meta.properties', garbled)
+        const error = await rejectionOf(fixture.open())
         expect(error.message).to.match(/is not a valid version 1 identity file/)
         expect(error.hint).to.match(/restore the file from a backup/)
       }
     })
 
     it('rejects the directory while another process holds the lock, and opens it once the lock is released', async () => {
-      const store = await bench.open()
-      const error = await refusal(bench.open())
+      const store = await fixture.open()
+      const error = await rejectionOf(fixture.open())
       expect(error.name).to.equal('KAFKA_STORAGE_ERROR')
-      expect(error.message).to.contain(`data.dir ${bench.dir} is in use`).and.to.contain(`${bench.dir}/lock`)
+      expect(error.message).to.contain(`data.dir ${fixture.dir} is in use`).and.to.contain(`${fixture.dir}/lock`)
       expect(error.hint).to.match(/stop that process/)
       await store.save(change({ hardState: hard(2, 0, 0) }))
       await store.close()
-      const again = await bench.open()
+      const again = await fixture.open()
       expect(again.saved).to.deep.equal(hard(2, 0, 0))
       await again.close()
     })

@@ -12,7 +12,7 @@ import type { DiskSpace } from '../../src/ports.ts'
 import { levelStore } from '../../src/os/level-kv.ts'
 import { nodeDisk } from '../../src/os/node-disk.ts'
 import { scratch } from '../support/scratch.ts'
-import { change, contentOf, entries, hard, optionsIn } from './bench.ts'
+import { change, contentOf, entries, hard, optionsIn } from './store-fixture.ts'
 
 const VOLUME = '96m'
 

@@ -5,7 +5,7 @@ import { expect } from 'chai'
 import { LogSummary } from '../../controller/store/log-summary.ts'
 import { AssertionError } from '../../src/base/assert.ts'
 import { seeded } from '../support/numbers.ts'
-import { entry } from './bench.ts'
+import { entry } from './store-fixture.ts'
 
 describe('LogSummary', () => {
   it('matches a plain array across random changes', () => {

@@ -5,35 +5,35 @@ import { expect } from 'chai'
 import { AssertionError } from '../../src/base/assert.ts'
 import { ENTRY_BYTES_MAX, type RaftStore } from '../../controller/store/raft-store.ts'
 import {
-  BENCHES,
+  STORE_FIXTURES,
   change,
   contentOf,
   entries,
   entry,
   everything,
   hard,
-  memoryBench,
-  refusal,
+  memoryStoreFixture,
+  rejectionOf,
   reopened,
   snapshot,
-  type Bench
-} from './bench.ts'
+  type StoreFixture
+} from './store-fixture.ts'
 
-for (const [place, make] of BENCHES) {
-  describe(`RaftStore, ${place}`, () => {
-    let bench: Bench
+for (const [backend, make] of STORE_FIXTURES) {
+  describe(`RaftStore, ${backend}`, () => {
+    let fixture: StoreFixture
     let store: RaftStore
     beforeEach(async () => {
-      bench = make()
-      store = await bench.open()
+      fixture = make()
+      store = await fixture.open()
     })
     afterEach(async () => {
       await store.close()
-      bench.dispose()
+      fixture.dispose()
     })
     const reopen = async (): Promise<void> => {
       await store.close()
-      store = await bench.open()
+      store = await fixture.open()
     }
 
     it('is empty when it is created and when it is reopened', async () => {
@@ -79,10 +79,10 @@ for (const [place, make] of BENCHES) {
       expect(store.loaded.entries).to.deep.equal(entries(5, 10, 1))
       expect(logBytes).to.equal(entries(5, 10, 1).reduce((sum, { data }) => sum + data.length, 0))
       await store.close()
-      await bench.tamper(async (kv) => {
+      await fixture.tamper(async (kv) => {
         expect(await everything(kv)).to.have.length(1 + 6)
       })
-      store = await bench.open()
+      store = await fixture.open()
     })
 
     it('raises the commit index to the snapshot index even if the driver did not save it', async () => {
@@ -118,9 +118,9 @@ for (const [place, make] of BENCHES) {
       for (const index of [2, 4, 6, 8]) await store.compactTo(snapshot(index, 1), index)
       await store.save(change({ hardState: hard(2, 0, 12), snapshot: snapshot(12, 2) }))
       const name = (index: number, term: number): string => `snapshots/${index}-${term}.snapshot`
-      expect(bench.readFile(name(12, 2))).to.have.length.above(12)
-      expect(bench.readFile(name(8, 1))).to.have.length.above(12)
-      for (const index of [2, 4, 6]) expect(() => bench.readFile(name(index, 1)), `${index}`).to.throw('ENOENT')
+      expect(fixture.readFile(name(12, 2))).to.have.length.above(12)
+      expect(fixture.readFile(name(8, 1))).to.have.length.above(12)
+      for (const index of [2, 4, 6]) expect(() => fixture.readFile(name(index, 1)), `${index}`).to.throw('ENOENT')
     })
 
     it('runs calls in order even if the caller does not await them', async () => {
@@ -151,30 +151,30 @@ for (const [place, make] of BENCHES) {
       await store.compactTo(snapshot(8, 1), 9)
       expect(await store.lostFile()).to.equal(undefined)
       for (const name of ['snapshots/8-1.snapshot', 'meta.properties', 'witness', 'lock']) {
-        const bytes = bench.readFile(name)
-        await bench.removeFile(name)
-        expect(await store.lostFile()).to.equal(`${bench.dir}/${name}`)
-        bench.writeFile(name, bytes)
+        const bytes = fixture.readFile(name)
+        await fixture.removeFile(name)
+        expect(await store.lostFile()).to.equal(`${fixture.dir}/${name}`)
+        fixture.writeFile(name, bytes)
         // Replacing an open file with a copy is detected. The other files are accessed by name, so a copy is harmless.
         if (/snapshot|meta/.test(name)) expect(await store.lostFile()).to.equal(undefined)
-        else expect(await store.lostFile()).to.equal(`${bench.dir}/${name}`)
+        else expect(await store.lostFile()).to.equal(`${fixture.dir}/${name}`)
       }
     })
 
     it('rejects calls after close', async () => {
       await store.close()
-      expect((await refusal(store.save(change({ hardState: hard(1, 1, 0) })))).message).to.match(/is closed/)
+      expect((await rejectionOf(store.save(change({ hardState: hard(1, 1, 0) })))).message).to.match(/is closed/)
     })
   })
 }
 
 describe('RaftStore and its batches', () => {
   it('splits a large save so that no batch exceeds the size limit', async () => {
-    const bench = memoryBench()
+    const fixture = memoryStoreFixture()
     const sizes: number[] = []
-    const store = await bench.open({
+    const store = await fixture.open({
       openKeyValueStore: async (path) => {
-        const kv = await bench.stores.open(path)
+        const kv = await fixture.stores.open(path)
         return {
           get: (key) => kv.get(key),
           range: (from, to, limit) => kv.range(from, to, limit),
@@ -196,7 +196,7 @@ describe('RaftStore and its batches', () => {
     for (const size of sizes) expect(size).to.be.below(ENTRY_BYTES_MAX + 1024)
     expect(store.logBytes).to.equal(entry(1, 1).data.length + 5 * data.length)
     await store.close()
-    const again = await bench.open()
+    const again = await fixture.open()
     expect(again.loaded.hardState).to.deep.equal(hard(2, 0, 4))
     expect(again.loaded.entries.map(({ index, term }) => `${index}-${term}`)).to.deep.equal([
       '1-1',
@@ -210,15 +210,15 @@ describe('RaftStore and its batches', () => {
   })
 
   it('deletes many compacted entries in small batches', async () => {
-    const bench = memoryBench()
-    const store = await bench.open()
+    const fixture = memoryStoreFixture()
+    const store = await fixture.open()
     await store.save(change({ hardState: hard(1, 1, 0), entries: entries(1, 2_500, 1) }))
     await store.compactTo(snapshot(2_450, 1), 2_401)
     await store.close()
-    await bench.tamper(async (kv) => {
+    await fixture.tamper(async (kv) => {
       expect(await everything(kv)).to.have.length(1 + 100)
     })
-    expect((await reopened(bench)).entries).to.have.length(100)
+    expect((await reopened(fixture)).entries).to.have.length(100)
   })
 })
 
@@ -236,8 +236,8 @@ describe('RaftStore with a faulty driver', () => {
   ]
   for (const [what, broken] of cases) {
     it(`rejects ${what}`, async () => {
-      const bench = memoryBench()
-      const store = await bench.open()
+      const fixture = memoryStoreFixture()
+      const store = await fixture.open()
       await store.save(change({ hardState: hard(5, 2, 2), entries: entries(1, 3, 2) }))
       let error: unknown
       await store.save(broken).catch((rejected: unknown) => {
@@ -245,7 +245,7 @@ describe('RaftStore with a faulty driver', () => {
       })
       expect(error).to.be.instanceOf(AssertionError)
       await store.close()
-      expect((await reopened(bench)).entries, 'the rejected change is not on disk').to.have.length(3)
+      expect((await reopened(fixture)).entries, 'the rejected change is not on disk').to.have.length(3)
     })
   }
 })

@@ -6,7 +6,7 @@ import { RollbackGuard, type GuardRecord } from '../../controller/store/rollback
 import { AssertionError } from '../../src/base/assert.ts'
 import { DiskError } from '../../src/ports.ts'
 import { MemoryDisk } from '../../src/testing/memory-disk.ts'
-import { refusal } from './bench.ts'
+import { rejectionOf } from './store-fixture.ts'
 
 const DIR = '/data'
 const PATH = '/data/witness'
@@ -89,7 +89,7 @@ describe('RollbackGuard', () => {
   it('rejects a file with no valid slot, and says what to do', async () => {
     for (const bytes of [0, 511, 4608]) {
       disk.put(PATH, new Uint8Array(bytes).fill(7))
-      const error = await refusal(RollbackGuard.open(disk, DIR))
+      const error = await rejectionOf(RollbackGuard.open(disk, DIR))
       expect(error.name).to.equal('KAFKA_STORAGE_ERROR')
       expect(error.message).to.contain(PATH)
       expect(error.hint).to.match(/move \/data aside/)

@@ -5,7 +5,7 @@ import { ADMIN_KEYS } from '../../../src/config/admin-keys.ts'
 import { defaultSynonymOf } from '../../../src/config/kafka-broker-keys.ts'
 import { formatValue, lookup } from '../../../src/config/keys.ts'
 import { alterConfigs, describeConfigs, incrementalAlterConfigs } from '../../../src/kafka/messages/config-messages.ts'
-import { bounded } from '../../../src/metadata/bounded.ts'
+import { checkItemCount } from '../../../src/metadata/item-limit.ts'
 import { NO_CONFIGS, type ConfigEntries, type MetadataImage } from '../../../src/metadata/image.ts'
 import { topicNameFault } from '../../../src/metadata/topic-name.ts'
 import type { AdminCalls } from '../../cluster/admin-calls.ts'
@@ -141,7 +141,7 @@ async function describe(
   client: ConnectionContext,
   resources: readonly KafkaConfigResource[]
 ): Promise<readonly DescribedResource[]> {
-  bounded(resources)
+  checkItemCount(resources)
   const described: DescribedResource[] = []
   for (let at = 0; at < resources.length; at += DESCRIPTIONS_PER_CALL) {
     const request = { resources: resources.slice(at, at + DESCRIPTIONS_PER_CALL).map(toConfigResource) }

@@ -81,7 +81,7 @@ describe('register broker', () => {
     expect(cluster.image.brokers.get(1)!.draining).to.equal(false)
   })
 
-  const refusals: readonly [string, string, Partial<ReturnType<typeof registration>>][] = [
+  const rejections: readonly [string, string, Partial<ReturnType<typeof registration>>][] = [
     ['another cluster', 'INCONSISTENT_CLUSTER_ID', { clusterId: 'x' }],
     ['a negative id', 'INVALID_REQUEST', { brokerId: -1 }],
     ['no incarnation id', 'INVALID_REQUEST', { incarnationId: '' }],
@@ -95,7 +95,7 @@ describe('register broker', () => {
     ],
     ['the address of another broker', '', { brokerId: 9, address: 'h1:1' }]
   ]
-  for (const [what, expected, more] of refusals) {
+  for (const [what, expected, more] of rejections) {
     it(`${expected === '' ? 'accepts' : 'rejects'} ${what}`, () => {
       const cluster = new StateCluster().brokers(1)
       expect(nameOf(cluster.register(1, more))).to.equal(expected)

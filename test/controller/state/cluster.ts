@@ -13,7 +13,7 @@ import {
   type ReplyOf
 } from '../../../controller/state/commands.ts'
 
-export type Tried<C extends Command> = Result<ReplyOf<C['kind']>>
+export type CommandOutcome<C extends Command> = Result<ReplyOf<C['kind']>>
 
 export class StateCluster {
   image: MetadataImage = { ...EMPTY_IMAGE, offset: 0 }
@@ -27,7 +27,7 @@ export class StateCluster {
   }
 
   /** Executes a command and commits its records. */
-  try<C extends Command>(command: C): Tried<C> {
+  try<C extends Command>(command: C): CommandOutcome<C> {
     const result = handle(this.image, command)
     this.records = result.ok ? result.value.records : []
     if (this.records.length > 0) {
@@ -47,7 +47,7 @@ export class StateCluster {
 
   // ---- brokers ------------------------------------------------------------------------------------------
 
-  register(id: number, more: Partial<CommandOf<'registerBroker'>> = {}): Tried<CommandOf<'registerBroker'>> {
+  register(id: number, more: Partial<CommandOf<'registerBroker'>> = {}): CommandOutcome<CommandOf<'registerBroker'>> {
     return this.try({ ...registration(id), ...more })
   }
 

@@ -4,7 +4,7 @@ import { expect } from 'chai'
 
 import { StateCluster } from './cluster.ts'
 
-interface Case {
+interface DisconnectionCase {
   readonly title: string
   readonly replicas: readonly number[]
   readonly isr?: readonly number[]
@@ -14,7 +14,7 @@ interface Case {
   readonly expected: { readonly leader: number; readonly isr: readonly number[] }
 }
 
-const CASES: readonly Case[] = [
+const CASES: readonly DisconnectionCase[] = [
   {
     title: 'an isolated leader is replaced',
     replicas: [1, 2, 3],

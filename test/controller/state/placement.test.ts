@@ -32,7 +32,7 @@ describe('placement', () => {
       const { image } = racked(Array.from({ length: brokers }, () => ''))
       for (let seed = 0; seed < 20; seed++) {
         const placement = new Placement(image, seed)
-        placement.beginTopic([])
+        placement.startTopic([])
         const assignment = Array.from({ length: partitions }, () => placement.next(factor))
         for (const replicas of assignment) expect(new Set(replicas).size).to.equal(factor)
         expect(
@@ -52,7 +52,7 @@ describe('placement', () => {
   it('uses as many racks as there are replicas', () => {
     const racks = ['a', 'a', 'a', 'b', 'c']
     const placement = new Placement(racked(racks).image, 3)
-    placement.beginTopic([])
+    placement.startTopic([])
     for (let partition = 0; partition < 30; partition++) {
       expect(new Set(placement.next(3).map((id) => racks[id])).size).to.equal(3)
     }
@@ -77,7 +77,7 @@ describe('placement', () => {
 
   it('varies the followers of one leader', () => {
     const placement = new Placement(racked(Array.from({ length: 9 }, () => '')).image, 5)
-    placement.beginTopic([])
+    placement.startTopic([])
     const assignment = Array.from({ length: 90 }, () => placement.next(2))
     const followersOf0 = assignment.filter(([leader]) => leader === 0).map(([, follower]) => follower)
     expect(new Set(followersOf0).size).to.be.greaterThan(3)
@@ -92,10 +92,10 @@ describe('placement', () => {
     const { image } = racked(['', '', ''])
     for (let seed = 0; seed < 20; seed++) {
       const placement = new Placement(image, seed)
-      placement.beginTopic([])
+      placement.startTopic([])
       expect(successorsOf0(Array.from({ length: 48 }, () => placement.next(3)))).to.deep.equal([0, 8, 8])
       const alone = Array.from({ length: 48 }, () => [0])
-      placement.beginTopic(alone)
+      placement.startTopic(alone)
       const extended = successorsOf0(alone.map((replicas) => placement.extend(replicas, 3)))
       expect(spread(extended.slice(1))).to.be.at.most(1)
     }
@@ -105,7 +105,7 @@ describe('placement', () => {
     const cluster = racked(['', '', ''])
     cluster.fence(0)
     const placement = new Placement(cluster.image, 1)
-    placement.beginTopic([])
+    placement.startTopic([])
     for (let partition = 0; partition < 12; partition++) {
       expect(placement.next(2)).to.not.include(0)
       expect(placement.next(3)[2]).to.equal(0)
@@ -116,7 +116,7 @@ describe('placement', () => {
     const { image } = racked(['', '', '', '', ''])
     const place = (seed: number) => {
       const placement = new Placement(image, seed)
-      placement.beginTopic([])
+      placement.startTopic([])
       return JSON.stringify(Array.from({ length: 20 }, () => placement.next(3)))
     }
     expect(place(4)).to.equal(place(4))
@@ -127,7 +127,7 @@ describe('placement', () => {
     const { image } = racked(['', '', ''])
     const chosen = (full: readonly number[], factor: number) => {
       const placement = new Placement(image, 5, full)
-      placement.beginTopic([])
+      placement.startTopic([])
       return Array.from({ length: 6 }, () => placement.next(factor))
     }
     expect(tally(chosen([1], 1).flat(), 3)).to.deep.equal([3, 0, 3])

@@ -56,7 +56,7 @@ describe('create topics', () => {
     return cluster
   }
   type Command = Partial<CommandOf<'createTopics'>>
-  const refusals: readonly [string, string, () => StateCluster, Partial<NewTopic>, Command?][] = [
+  const rejections: readonly [string, string, () => StateCluster, Partial<NewTopic>, Command?][] = [
     ['an empty name', 'INVALID_TOPIC_EXCEPTION', three, { name: '' }],
     ['.', 'INVALID_TOPIC_EXCEPTION', three, { name: '.' }],
     ['..', 'INVALID_TOPIC_EXCEPTION', three, { name: '..' }],
@@ -91,7 +91,7 @@ describe('create topics', () => {
     ],
     ['an assignment with matching counts', '', three, { assignment: [[1, 2]], partitions: 1, replicationFactor: 2 }]
   ]
-  for (const [what, expected, start, topic, command] of refusals) {
+  for (const [what, expected, start, topic, command] of rejections) {
     it(`${expected === '' ? 'accepts' : 'rejects'} ${what}${expected === '' ? '' : `: ${expected}`}`, () => {
       const cluster = start()
       expect(nameOf(cluster.create('t', topic, command))).to.equal(expected)

@@ -3,7 +3,7 @@
 
 import {
   plainMessage,
-  type Entry,
+  type LogEntry,
   type HardState,
   type Message,
   type Snapshot
@@ -19,7 +19,7 @@ import type { ControllerNode, ObservedCluster } from './observed-cluster.ts'
 
 interface Save {
   readonly hardState?: HardState
-  readonly entries?: readonly Entry[]
+  readonly entries?: readonly LogEntry[]
   readonly snapshot?: Snapshot
 }
 
@@ -36,7 +36,7 @@ export class ModelVoter implements ControllerNode, Watched {
   seen = { commit: 0, applied: 0 }
   failed = false
   hardState: HardState = { term: 0, vote: 0, commit: 0 }
-  log: Entry[] = []
+  log: LogEntry[] = []
   machine: Applied = { index: 0, hash: 0 }
   image: MetadataImage = EMPTY_IMAGE
   readonly #live = new Map<string, Uint8Array>()
@@ -69,7 +69,7 @@ export class ModelVoter implements ControllerNode, Watched {
   }
 
   /** Writes to the store, not yet durably. */
-  store(entries: readonly Entry[]): void {
+  store(entries: readonly LogEntry[]): void {
     if (entries.length > 0) this.log = [...this.log.slice(0, entries[0]!.index - 1), ...entries]
     for (const entry of entries) {
       const previousTerm = this.log[entry.index - 2]?.term ?? 0

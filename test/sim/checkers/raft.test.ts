@@ -3,7 +3,7 @@
 
 import { expect } from 'chai'
 
-import { plainMessage, type Entry } from '../../../controller/raft/types.ts'
+import { plainMessage, type LogEntry } from '../../../controller/raft/types.ts'
 import { seededRandom } from '../../../src/base/seeded-random.ts'
 import type { Random } from '../../../src/ports.ts'
 import { dataOf } from '../../raft-sim/raft-oracle.ts'
@@ -36,7 +36,7 @@ function settled(): Scene {
   return { raft, voters: [one, two, three] }
 }
 
-const entry = (index: number, term: number): Entry => ({ index, term, data: dataOf(1_000 + index, 3) })
+const entry = (index: number, term: number): LogEntry => ({ index, term, data: dataOf(1_000 + index, 3) })
 
 /**
  * How a rule is broken, and what the cluster's checker and the oracle report. Undefined: it does not check this rule.

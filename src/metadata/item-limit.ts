@@ -5,7 +5,7 @@ import { weirError } from '../base/error-code.ts'
 const ITEMS_MAX = 1_000
 
 /** Throws INVALID_REQUEST if there are more than ITEMS_MAX items. */
-export function bounded(items: readonly unknown[]): void {
+export function checkItemCount(items: readonly unknown[]): void {
   if (items.length <= ITEMS_MAX) return
   throw weirError(
     'INVALID_REQUEST',

@@ -1,12 +1,12 @@
 // A test fixture of Raft voters without metadata. Each voter runs the real driver, transport and store on fake ports,
 // and uses a list of strings as its state machine.
 
-import type { CommittedEntry, Leadership } from '../../controller/active-controller.ts'
+import type { CommittedEntry, LeaderAndTerm } from '../../controller/active-controller.ts'
 import { RaftDriver, type RaftDriverDependencies } from '../../controller/raft-driver.ts'
 import { RaftTransport } from '../../controller/raft-transport.ts'
 import type { Message } from '../../controller/raft/types.ts'
 import { raftService } from '../../controller/service/raft-service.ts'
-import { RaftStore, type Change } from '../../controller/store/raft-store.ts'
+import { RaftStore, type StoreUpdate } from '../../controller/store/raft-store.ts'
 import { seededRandom } from '../../src/base/seeded-random.ts'
 import type { Listener } from '../../src/ports.ts'
 import { bytes, text } from '../support/bytes.ts'
@@ -16,7 +16,7 @@ import { FakeTime } from '../support/fake-time.ts'
 
 export type DriverOptions = Partial<Pick<RaftDriverDependencies, 'snapshotBytes' | 'snapshotEntries' | 'tuning'>>
 
-export class RaftBench {
+export class RaftFixture {
   readonly time = new FakeTime()
   readonly network = new FakeNetwork(this.time)
   readonly nodes: Voter[]
@@ -77,7 +77,7 @@ export class Voter {
   readonly name: string
   readonly address: string
   data: FakeData
-  readonly #bench: RaftBench
+  readonly #fixture: RaftFixture
   readonly #voters: readonly number[]
   readonly #options: DriverOptions
   /** The fields below are reset on every start. */
@@ -85,22 +85,22 @@ export class Voter {
   driver!: RaftDriver
   transport!: RaftTransport
   store!: RaftStore
-  leadership: Leadership = { leaderId: -1, term: 0 }
+  leadership: LeaderAndTerm = { leaderId: -1, term: 0 }
   applied: string[] = []
   running = false
   /** The changes saved and the messages sent since the last start. */
-  saves: Change[] = []
+  saves: StoreUpdate[] = []
   sent: Message[] = []
   restores = 0
   #listener: Listener | undefined
   #runs = 0
 
-  constructor(bench: RaftBench, id: number, voters: readonly number[], options: DriverOptions) {
+  constructor(fixture: RaftFixture, id: number, voters: readonly number[], options: DriverOptions) {
     this.id = id
     this.name = `c${id}`
     this.address = `c${id}:1`
-    this.data = fakeData(bench.time)
-    this.#bench = bench
+    this.data = fakeData(fixture.time)
+    this.#fixture = fixture
     this.#voters = voters
     this.#options = options
   }
@@ -110,7 +110,7 @@ export class Voter {
   }
 
   async start(): Promise<void> {
-    const { time, network } = this.#bench
+    const { time, network } = this.#fixture
     const seed = this.id * 1000 + this.#runs++
     this.ports = fakePorts({ time, network, name: this.name, data: this.data, seed })
     const { clock, timers, logger, metrics } = this.ports
@@ -201,24 +201,24 @@ export class Voter {
   async stop(): Promise<void> {
     this.running = false
     this.transport.close()
-    await this.#bench.time.result(this.driver.close())
-    await this.#bench.time.result(this.#listener!.close(0))
-    await this.#bench.time.result(this.store.close())
+    await this.#fixture.time.result(this.driver.close())
+    await this.#fixture.time.result(this.#listener!.close(0))
+    await this.#fixture.time.result(this.store.close())
   }
 
   /** Simulates a power loss, which discards all unsynced writes. */
   async powerLoss(): Promise<void> {
     this.running = false
-    this.#bench.network.kill(this.name)
+    this.#fixture.network.kill(this.name)
     this.data.disk.losePower()
     this.data.stores.losePower('/data/meta')
     this.transport.close()
-    await this.#bench.time.result(this.driver.close())
+    await this.#fixture.time.result(this.driver.close())
   }
 
   /** Empties the data directory while the node is down. */
   wipe(): void {
-    this.data = fakeData(this.#bench.time)
+    this.data = fakeData(this.#fixture.time)
   }
 
   #apply(entries: readonly CommittedEntry[]): void {

@@ -6,10 +6,10 @@ import { weirError, type WeirError } from '../../src/base/error-code.ts'
  * Returns a KAFKA_STORAGE_ERROR for Raft state in `dir` that must not take part in elections. The remedy is always to
  * empty the directory, because the other voters have the entire Raft log.
  */
-export function damagedState(dir: string, what: string): WeirError {
+export function corruptStateError(dir: string, reason: string): WeirError {
   return weirError(
     'KAFKA_STORAGE_ERROR',
-    `Raft state in ${dir} cannot be trusted: ${what}`,
+    `Raft state in ${dir} cannot be trusted: ${reason}`,
     `the controller cannot start with this state. Check the disk, move ${dir} aside, and restart with an empty ` +
       'data.dir. The controller votes again once it has caught up with the leader. Until then the other controllers ' +
       'must form a majority without it, so do not empty the data.dir of a second controller'

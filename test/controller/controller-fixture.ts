@@ -16,7 +16,7 @@ import { FakeTime } from '../support/fake-time.ts'
 
 export type Settings = Readonly<Record<string, string>>
 
-export class ControllerBench {
+export class ControllerFixture {
   readonly time = new FakeTime()
   readonly network = new FakeNetwork(this.time)
   readonly nodes: ControllerNode[]
@@ -93,16 +93,16 @@ export class ControllerNode {
   readonly data: FakeData
   ports!: FakePorts
   server: RunningController | undefined
-  readonly #bench: ControllerBench
+  readonly #fixture: ControllerFixture
   readonly #settings: Settings
   #runs = 0
 
-  constructor(bench: ControllerBench, id: number, controllers: string, settings: Settings) {
+  constructor(fixture: ControllerFixture, id: number, controllers: string, settings: Settings) {
     this.id = id
     this.name = `c${id}`
     this.address = `c${id}:1`
-    this.data = fakeData(bench.time)
-    this.#bench = bench
+    this.data = fakeData(fixture.time)
+    this.#fixture = fixture
     this.#settings = {
       'node.id': String(id),
       'cluster.id': 'c',
@@ -123,7 +123,7 @@ export class ControllerNode {
   }
 
   async start(): Promise<void> {
-    const { time, network } = this.#bench
+    const { time, network } = this.#fixture
     this.ports = fakePorts({ time, network, name: this.name, data: this.data, seed: this.id * 1000 + this.#runs++ })
     const config = loadConfig(CONTROLLER_KEYS, 'controller', { flags: this.#settings })
     this.server = await time.result(startController(config, this.ports))
@@ -133,12 +133,12 @@ export class ControllerNode {
   async stop(): Promise<void> {
     const { server } = this
     this.server = undefined
-    if (server !== undefined) await this.#bench.time.result(server.close())
+    if (server !== undefined) await this.#fixture.time.result(server.close())
   }
 
   /** Simulates kill -9. The controller sends nothing more; its timers still fire but have no effect. */
   async kill(): Promise<void> {
-    this.#bench.network.kill(this.name)
+    this.#fixture.network.kill(this.name)
     await this.stop()
   }
 }
@@ -152,16 +152,16 @@ export class FakeBroker {
   closed: boolean | undefined
   /** Overrides fields of subsequent heartbeats. */
   heartbeatFields: Partial<WatchRequest> = {}
-  readonly #bench: ControllerBench
+  readonly #fixture: ControllerFixture
   readonly #network: Network
   #stream: MessageStream<WatchRequest, WatchResponse> | undefined
   #timer: Timer | undefined
   #incarnation = 0
 
-  constructor(bench: ControllerBench, id: number) {
+  constructor(fixture: ControllerFixture, id: number) {
     this.id = id
-    this.#bench = bench
-    this.#network = bench.network.node(`b${id}`)
+    this.#fixture = fixture
+    this.#network = fixture.network.node(`b${id}`)
   }
 
   get last(): WatchResponse | undefined {
@@ -171,8 +171,8 @@ export class FakeBroker {
   /** Registers a new incarnation of this broker. */
   async register(on?: ControllerNode): Promise<void> {
     this.#incarnation++
-    const peer = this.#network.dial((on ?? this.#bench.activeNode!).address)
-    const { brokerEpoch } = await this.#bench.time.result(
+    const peer = this.#network.dial((on ?? this.#fixture.activeNode!).address)
+    const { brokerEpoch } = await this.#fixture.time.result(
       peer.call(
         methods.brokerLink.register,
         {
@@ -196,7 +196,7 @@ export class FakeBroker {
   }
 
   open(on?: ControllerNode): void {
-    const stream = this.#network.dial((on ?? this.#bench.activeNode!).address).open(methods.brokerLink.watch)
+    const stream = this.#network.dial((on ?? this.#fixture.activeNode!).address).open(methods.brokerLink.watch)
     this.#stream = stream
     this.closed = false
     stream.handle({
@@ -215,7 +215,7 @@ export class FakeBroker {
 
   /** Sends a heartbeat now and schedules the next one. */
   beat(): void {
-    if (this.#timer !== undefined) this.#bench.time.cancel(this.#timer)
+    if (this.#timer !== undefined) this.#fixture.time.cancel(this.#timer)
     this.#stream!.send({
       brokerId: this.id,
       brokerEpoch: this.epoch,
@@ -232,7 +232,7 @@ export class FakeBroker {
       missesResponses: false,
       ...this.heartbeatFields
     })
-    this.#timer = this.#bench.time.after(100, () => {
+    this.#timer = this.#fixture.time.after(100, () => {
       this.beat()
     })
   }
@@ -245,7 +245,7 @@ export class FakeBroker {
 
   /** Simulates SIGSTOP: heartbeats stop, but the connection stays open. */
   freeze(): void {
-    if (this.#timer !== undefined) this.#bench.time.cancel(this.#timer)
+    if (this.#timer !== undefined) this.#fixture.time.cancel(this.#timer)
   }
 
   pause(): void {

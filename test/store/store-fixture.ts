@@ -3,8 +3,8 @@
 import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 
-import type { Entry, HardState, Snapshot } from '../../controller/raft/types.ts'
-import { RaftStore, type Change } from '../../controller/store/raft-store.ts'
+import type { LogEntry, HardState, Snapshot } from '../../controller/raft/types.ts'
+import { RaftStore, type StoreUpdate } from '../../controller/store/raft-store.ts'
 import type { RaftStoreOptions } from '../../controller/store/open-store.ts'
 import { WeirError } from '../../src/base/error-code.ts'
 import { levelStore } from '../../src/os/level-kv.ts'
@@ -19,7 +19,7 @@ import { makeTempDir } from '../support/paths.ts'
  * The directory of one store, with direct access to its files for simulating operator mistakes and disk corruption. The
  * files may be accessed only while the store is closed.
  */
-export interface Bench {
+export interface StoreFixture {
   readonly dir: string
   open(other?: Partial<RaftStoreOptions>): Promise<RaftStore>
   /** Opens the underlying LevelDB directly, runs `task` on it, and closes it. */
@@ -61,13 +61,13 @@ export function everything(kv: KeyValueStore): Promise<readonly KvEntry[]> {
   return kv.range(FROM, TO, 10_000)
 }
 
-export interface MemoryBench extends Bench {
+export interface MemoryStoreFixture extends StoreFixture {
   readonly disk: MemoryDisk
   readonly stores: ReturnType<typeof memoryStores>
   losePower(): void
 }
 
-export function memoryBench(): MemoryBench {
+export function memoryStoreFixture(): MemoryStoreFixture {
   const disk = new MemoryDisk()
   const stores = memoryStores()
   const dir = '/data/controller-1'
@@ -111,7 +111,7 @@ export function memoryBench(): MemoryBench {
   }
 }
 
-export function levelBench(): Bench {
+export function levelStoreFixture(): StoreFixture {
   const temporary = makeTempDir('raft-store')
   const dir = join(temporary.path, 'new', 'controller-1')
   const disk = nodeDisk()
@@ -145,19 +145,19 @@ export function levelBench(): Bench {
   }
 }
 
-export const BENCHES: readonly (readonly [string, () => Bench])[] = [
-  ['in memory', memoryBench],
-  ['on LevelDB and files', levelBench]
+export const STORE_FIXTURES: readonly (readonly [string, () => StoreFixture])[] = [
+  ['in memory', memoryStoreFixture],
+  ['on LevelDB and files', levelStoreFixture]
 ]
 
 // ---- changes ------------------------------------------------------------------------------------------------
 
-export function entry(index: number, term: number, text = `entry ${index} of ${term}`): Entry {
+export function entry(index: number, term: number, text = `entry ${index} of ${term}`): LogEntry {
   return { index, term, data: new TextEncoder().encode(text) }
 }
 
 /** Returns the entries in the inclusive range [from, to], all with the same term. */
-export function entries(from: number, to: number, term: number): Entry[] {
+export function entries(from: number, to: number, term: number): LogEntry[] {
   return Array.from({ length: to - from + 1 }, (_, at) => entry(from + at, term))
 }
 
@@ -165,7 +165,7 @@ export function snapshot(index: number, term: number): Snapshot {
   return { index, term, data: new TextEncoder().encode(`image at ${index}`) }
 }
 
-export function change(part: Partial<Change>): Change {
+export function change(part: Partial<StoreUpdate>): StoreUpdate {
   return { hardState: undefined, entries: [], snapshot: undefined, ...part }
 }
 
@@ -175,14 +175,14 @@ export function hard(term: number, vote: number, commit: number): HardState {
 
 // ---- results ------------------------------------------------------------------------------------------------
 
-export interface Content {
+export interface StoreContents {
   readonly hardState: HardState
   readonly snapshot: string
   readonly entries: readonly string[]
 }
 
 /** Returns the contents of a store at the time it was opened, in a form that is easy to compare. */
-export function contentOf({ loaded }: RaftStore): Content {
+export function contentOf({ loaded }: RaftStore): StoreContents {
   const text = (data: Uint8Array): string => new TextDecoder().decode(data)
   return {
     hardState: loaded.hardState,
@@ -194,15 +194,15 @@ export function contentOf({ loaded }: RaftStore): Content {
   }
 }
 
-export async function reopened(bench: Bench): Promise<Content> {
-  const store = await bench.open()
+export async function reopened(fixture: StoreFixture): Promise<StoreContents> {
+  const store = await fixture.open()
   const content = contentOf(store)
   await store.close()
   return content
 }
 
 /** Returns the WeirError that `run` rejects with. */
-export async function refusal(run: Promise<unknown>): Promise<WeirError> {
+export async function rejectionOf(run: Promise<unknown>): Promise<WeirError> {
   try {
     await run
   } catch (error) {

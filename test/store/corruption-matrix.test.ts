@@ -9,14 +9,23 @@ import { isDeepStrictEqual } from 'node:util'
 
 import { WeirError } from '../../src/base/error-code.ts'
 import { table } from '../../src/cli/output/table.ts'
-import { change, contentOf, entries, entry, hard, levelBench, snapshot, type Bench } from './bench.ts'
+import {
+  change,
+  contentOf,
+  entries,
+  entry,
+  hard,
+  levelStoreFixture,
+  snapshot,
+  type StoreFixture
+} from './store-fixture.ts'
 
 const PLACES = Number(process.env['PLACES'] ?? 5)
 
 /** File contents, keyed by path relative to the data directory. */
 type Files = ReadonlyMap<string, Uint8Array>
 type Outcome = 'whole' | 'refused' | 'non-voting'
-interface Damage {
+interface Corruption {
   readonly name: string
   readonly files: Files
 }
@@ -28,7 +37,7 @@ function filesIn(dir: string): Files {
   return new Map(names.sort().map((name) => [name, new Uint8Array(readFileSync(join(dir, name)))]))
 }
 
-function putBack(dir: string, files: Files): void {
+function restoreFiles(dir: string, files: Files): void {
   rmSync(dir, { recursive: true, force: true })
   mkdirSync(dir, { recursive: true })
   for (const [name, bytes] of files) {
@@ -40,24 +49,24 @@ function putBack(dir: string, files: Files): void {
 /**
  * Fills a store with every kind of state (votes, an overwritten tail, snapshots, compacted entries) across restarts.
  */
-async function live(bench: Bench, checkpoint: () => void): Promise<void> {
+async function live(fixture: StoreFixture, checkpoint: () => void): Promise<void> {
   const lives: readonly (() => Promise<void>)[] = [
     async () => {
-      const store = await bench.open()
+      const store = await fixture.open()
       await store.save(change({ voterState: { storeId: 1, canVote: true, initialVoters: [{ id: 1, storeId: 1 }] } }))
       await store.save(change({ hardState: hard(2, 1, 5), entries: [...entries(1, 5, 1), ...entries(6, 12, 2)] }))
       await store.compactTo(snapshot(4, 1), 3)
       await store.close()
     },
     async () => {
-      const store = await bench.open()
+      const store = await fixture.open()
       await store.save(change({ hardState: hard(3, 2, 8) }))
       await store.save(change({ hardState: hard(4, 0, 8), entries: [entry(10, 3), entry(11, 4)] }))
       await store.compactTo(snapshot(8, 2), 6)
       await store.close()
     },
     async () => {
-      const store = await bench.open()
+      const store = await fixture.open()
       await store.save(change({ entries: entries(12, 15, 4) }))
       await store.save(change({ hardState: hard(5, 3, 11) }))
       await store.close()
@@ -70,16 +79,16 @@ async function live(bench: Bench, checkpoint: () => void): Promise<void> {
 }
 
 /** Returns positions spread evenly over a file, including both ends. */
-function places(bytes: Uint8Array): readonly number[] {
+function positions(bytes: Uint8Array): readonly number[] {
   const last = bytes.length - 1
   const all = Array.from({ length: PLACES }, (_, at) => Math.round((at * last) / (PLACES - 1)))
   return [...new Set(all)].filter((at) => at >= 0)
 }
 
-function* damagesOf(files: Files, name: string): Iterable<readonly [kind: string, damage: Damage]> {
+function* damagesOf(files: Files, name: string): Iterable<readonly [kind: string, damage: Corruption]> {
   const bytes = files.get(name)!
   const having = (other: Uint8Array) => new Map(files).set(name, other)
-  for (const at of places(bytes)) {
+  for (const at of positions(bytes)) {
     yield ['cut', { name: `${name} cut at ${at}`, files: having(bytes.subarray(0, at)) }]
     const flipped = bytes.slice()
     flipped[at]! ^= 1 << (at % 8)
@@ -92,36 +101,36 @@ function* damagesOf(files: Files, name: string): Iterable<readonly [kind: string
 
 describe("corruption of any file in a controller's data directory", function () {
   this.timeout(1_000 * 60 * PLACES)
-  const bench = levelBench()
+  const fixture = levelStoreFixture()
   const states: Files[] = []
   let expected: unknown
   const found = async () => {
-    const store = await bench.open()
+    const store = await fixture.open()
     const content = { ...contentOf(store), voterState: store.loaded.voterState }
     await store.close()
     return content
   }
   before(async () => {
-    await live(bench, () => {
-      states.push(filesIn(bench.dir))
+    await live(fixture, () => {
+      states.push(filesIn(fixture.dir))
     })
     expected = await found()
-    putBack(bench.dir, states.at(-1)!)
+    restoreFiles(fixture.dir, states.at(-1)!)
   })
   after(() => {
-    bench.dispose()
+    fixture.dispose()
   })
 
   /** Starts a store on `files`. Fails if the store opens with contents that differ from the original. */
-  async function startOn({ name, files }: Damage): Promise<Outcome> {
-    putBack(bench.dir, files)
+  async function startOn({ name, files }: Corruption): Promise<Outcome> {
+    restoreFiles(fixture.dir, files)
     let content: Awaited<ReturnType<typeof found>>
     try {
       content = await found()
     } catch (error) {
       expect(error, name).to.be.instanceOf(WeirError)
       const { message, hint } = error as WeirError
-      expect(message, name).to.contain(bench.dir)
+      expect(message, name).to.contain(fixture.dir)
       expect(hint, name).to.match(/move .* aside|restore|correct/)
       return 'refused'
     }
