@@ -18,14 +18,14 @@ import type { RecompressBatch } from './replica/batch-recompression.ts'
 import type { ReplicaManager } from './replica/replica-manager.ts'
 import type { FindLocalHost } from './wiring/advertised-addresses.ts'
 import { closeInOrder, type Closeable, type Startable } from './wiring/components.ts'
-import { recompressHere } from './wiring/compression-thread.ts'
+import { recompressInline } from './wiring/compression-thread.ts'
 import { createCoordinators, type Coordinators } from './wiring/coordinators.ts'
 import { GroupLagMetrics } from './wiring/group-lag.ts'
 import { openListeners, type BrokerListeners } from './wiring/listeners.ts'
 import { openLogs } from './wiring/logs.ts'
 import { createMembership, type ClusterMembership } from './wiring/membership.ts'
 import { createReplication, type Replication } from './wiring/replication.ts'
-import { securityOf, type Security } from './wiring/security.ts'
+import { createSecurity, type Security } from './wiring/security.ts'
 
 const CLOSE_GRACE_MS = 500
 /** How long a broker that has lost its data directory waits for the controller to fence it. */
@@ -121,8 +121,8 @@ async function createComponents(config: BrokerConfig, ports: Ports, options: Bro
   const lostFile = await createOwnershipCheck(disk, config['data.dir'])
   const membership = createMembership(config, ports, options.controllers ?? (() => config.controllers))
   const { brokerCalls, brokerEpoch, brokerId, link, metadata } = membership
-  const security = securityOf(config, ports, metadata)
-  const replication = createReplication(config, ports, membership, logs, options.recompress ?? recompressHere)
+  const security = createSecurity(config, ports, metadata)
+  const replication = createReplication(config, ports, membership, logs, options.recompress ?? recompressInline)
   const { replicas } = replication
   const coordinators = createCoordinators(config, ports, membership, replicas, security.access)
   const logEndReports = new LogEndReports({ brokerId, timers, logger, link, metadata, replicas, brokerEpoch })
@@ -238,7 +238,7 @@ function createLifecycleHooks(config: BrokerConfig, ports: Ports, components: Br
       membership.readiness.check()
       if (state === 'active') listeners.kafka.serve()
     },
-    onRefused: (reason) => {
+    onRejected: (reason) => {
       ports.die(`the controller rejected this broker: ${reason}`)
     }
   }

@@ -41,7 +41,7 @@ export function adminCalls(link: ControllerLink, broker: BrokerIdentity): AdminC
  * Returns true if the request is safe to retry. Controllers deduplicate requests that have an ID, and read-only
  * requests have no such field.
  */
-function mayRepeat(request: unknown): boolean {
+function isIdempotent(request: unknown): boolean {
   return (request as { readonly requestId?: string }).requestId !== ''
 }
 
@@ -54,7 +54,7 @@ async function forward(
 ): Promise<unknown> {
   try {
     return await link.call(method, request, Math.max(timeoutMs - MARGIN_MS, MARGIN_MS), {
-      mayRepeat: mayRepeat(request),
+      isIdempotent: isIdempotent(request),
       forwarded: { principal, brokerId, brokerEpoch: brokerEpoch() }
     })
   } catch (error) {

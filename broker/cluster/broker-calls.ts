@@ -15,7 +15,7 @@ export interface BrokerCallsDependencies extends BrokerIdentity {
 }
 
 /** The principal on whose behalf a call is made, and its timeout. */
-export type CallFor = Pick<Caller, 'principal' | 'timeoutMs'>
+export type BrokerCaller = Pick<Caller, 'principal' | 'timeoutMs'>
 
 export class BrokerCalls {
   readonly #deps: BrokerCallsDependencies
@@ -30,7 +30,7 @@ export class BrokerCalls {
     brokerId: number,
     method: Method<Req, Res>,
     request: Req,
-    { principal, timeoutMs }: CallFor
+    { principal, timeoutMs }: BrokerCaller
   ): Promise<Res> {
     const address = this.#deps.image().brokers.get(brokerId)?.address ?? ''
     if (address === '') throw weirError('NETWORK_EXCEPTION', `the address of broker ${brokerId} is unknown`, 'retry')
@@ -52,33 +52,33 @@ export class BrokerCalls {
   }
 
   /** Calls `method` on the leader of each partition. Resolves with one result or error per partition, in order. */
-  async askLeaders<P extends TopicPartition, R>(
+  async callLeaders<P extends TopicPartition, R>(
     method: Method<{ readonly partitions: readonly P[] }, { readonly partitions: readonly R[] }>,
-    places: readonly P[],
-    caller: CallFor
+    topicPartitions: readonly P[],
+    caller: BrokerCaller
   ): Promise<readonly (R | Fault)[]> {
-    const answers: (R | Fault)[] = places.map(({ partition, topic }) =>
+    const results: (R | Fault)[] = topicPartitions.map(({ partition, topic }) =>
       topicByName(this.#deps.image(), topic)?.partitions[partition] === undefined
         ? fault('UNKNOWN_TOPIC_OR_PARTITION', `partition ${topic.slice(0, 249)}-${partition} does not exist`)
         : fault('LEADER_NOT_AVAILABLE', `${topic}-${partition} currently has no leader`, 'retry')
     )
     await Promise.all(
-      [...this.#byLeader(places)].map(async ([leader, indices]) => {
+      [...this.#byLeader(topicPartitions)].map(async ([leader, indices]) => {
         try {
           const { partitions } = await this.call(
             leader,
             method,
-            { partitions: indices.map((at) => places[at]!) },
+            { partitions: indices.map((at) => topicPartitions[at]!) },
             caller
           )
-          for (const [at, index] of indices.entries()) answers[index] = partitions[at]!
+          for (const [at, index] of indices.entries()) results[index] = partitions[at]!
         } catch (error) {
           if (!(error instanceof WeirError)) throw error
-          for (const index of indices) answers[index] = error.fault()
+          for (const index of indices) results[index] = error.fault()
         }
       })
     )
-    return answers
+    return results
   }
 
   close(): void {
@@ -87,9 +87,9 @@ export class BrokerCalls {
   }
 
   /** Groups the indices of `topicPartitions` by the ID of the leader. */
-  #byLeader(places: readonly TopicPartition[]): ReadonlyMap<number, readonly number[]> {
+  #byLeader(topicPartitions: readonly TopicPartition[]): ReadonlyMap<number, readonly number[]> {
     const leaders = new Map<number, number[]>()
-    for (const [index, { partition, topic }] of places.entries()) {
+    for (const [index, { partition, topic }] of topicPartitions.entries()) {
       const leader = topicByName(this.#deps.image(), topic)?.partitions[partition]?.leader ?? -1
       if (leader < 0) continue
       const indices = leaders.get(leader)

@@ -48,7 +48,7 @@ export interface BrokerLifecycleHooks {
    * Called when the controller rejects this broker permanently: the cluster ID differs, the node.id is in use, or the
    * broker has metadata from a lost quorum.
    */
-  onRefused(reason: string): void
+  onRejected(reason: string): void
 }
 
 export class BrokerLifecycle {
@@ -134,14 +134,14 @@ export class BrokerLifecycle {
     this.#wantShutdown = true
     this.#setState('draining')
     this.#heartbeat()
-    let late = false
+    let timedOut = false
     const timer = this.#deps.timers.after(timeoutMs, () => {
-      late = true
+      timedOut = true
       this.#mayStop.resolve()
     })
     await this.#mayStop.promise
     this.#deps.timers.cancel(timer)
-    return !late
+    return !timedOut
   }
 
   close(): void {
@@ -170,7 +170,7 @@ export class BrokerLifecycle {
       )
       const code = response.status?.code ?? 0
       if (code !== 0) {
-        this.#registrationRefused(code, response.status?.message ?? '')
+        this.#onRegistrationRejected(code, response.status?.message ?? '')
         return false
       }
       this.#brokerEpoch = response.brokerEpoch
@@ -178,7 +178,7 @@ export class BrokerLifecycle {
       if (this.#state === 'starting') this.#setState('fenced')
       return true
     } catch (error) {
-      if (error instanceof WeirError) this.#registrationRefused(error.code, error.message)
+      if (error instanceof WeirError) this.#onRegistrationRejected(error.code, error.message)
       else if (!(error instanceof NetworkError)) throw error
       return false
     }
@@ -195,10 +195,10 @@ export class BrokerLifecycle {
     return { hasState: true, topicIds: [...metadata.image.topics.keys()].slice(0, REGISTRATION_TOPIC_IDS_MAX) }
   }
 
-  #registrationRefused(code: number, message: string): void {
+  #onRegistrationRejected(code: number, message: string): void {
     this.#deps.logger.warn('controller rejected broker registration', { code: errorName(code), message })
     if (code === ErrorCode.INCONSISTENT_CLUSTER_ID || code === ErrorCode.DUPLICATE_BROKER_REGISTRATION) {
-      this.#hooks.onRefused(message)
+      this.#hooks.onRejected(message)
     }
   }
 
@@ -223,7 +223,7 @@ export class BrokerLifecycle {
           this.#unansweredHeartbeats = 0
           const code = message.status?.code ?? 0
           if (code === ErrorCode.STALE_BROKER_EPOCH) this.#brokerEpoch = -1
-          if (code === ErrorCode.INCONSISTENT_CLUSTER_ID) this.#hooks.onRefused(message.status?.message ?? '')
+          if (code === ErrorCode.INCONSISTENT_CLUSTER_ID) this.#hooks.onRejected(message.status?.message ?? '')
           if (code === ErrorCode.NOT_CONTROLLER) hint = message.status?.leader?.address || undefined
           worked = code === 0 && metadata.accept(message)
           if (worked) {
@@ -239,10 +239,10 @@ export class BrokerLifecycle {
           this.#stream = undefined
           for (const id of this.#reported) this.#unreachable.add(id)
           this.#reported.clear()
-          const cut = worked && this.#unansweredHeartbeats <= UNANSWERED_HEARTBEATS_MAX
+          const interrupted = worked && this.#unansweredHeartbeats <= UNANSWERED_HEARTBEATS_MAX
           if (error !== undefined && !responded && this.#state !== 'stopped') link.logUnreachable(peer, error)
-          if (this.#brokerEpoch >= 0 && !cut) link.moveOn(peer, hint)
-          resolve(cut || hint !== undefined ? 'now' : 'later')
+          if (this.#brokerEpoch >= 0 && !interrupted) link.switchController(peer, hint)
+          resolve(interrupted || hint !== undefined ? 'now' : 'later')
         }
       })
       this.#heartbeat('received')

@@ -57,7 +57,7 @@ export class ControllerLink {
   /**
    * Switches from a failed or inactive controller to the address in `hint`, or else to the next controller in the list.
    */
-  moveOn(failed: Peer, hint?: string): void {
+  switchController(failed: Peer, hint?: string): void {
     if (this.#closed || this.current() !== failed) return
     if (hint !== undefined && hint !== '' && hint !== failed.address) {
       this.#hinted = hint
@@ -92,7 +92,7 @@ export class ControllerLink {
     request: Req,
     timeoutMs: number,
     options: {
-      readonly mayRepeat?: boolean
+      readonly isIdempotent?: boolean
       readonly forwarded?: ForwardedCaller
     } = {}
   ): Promise<Res> {
@@ -111,13 +111,13 @@ export class ControllerLink {
         return await peer.call(method, request, leftMs, options.forwarded)
       } catch (error) {
         if (error instanceof WeirError && error.code === ErrorCode.NOT_CONTROLLER) {
-          this.moveOn(peer, error.leader?.address)
+          this.switchController(peer, error.leader?.address)
         } else {
           if (error instanceof NetworkError) {
             this.logUnreachable(peer, error)
-            this.moveOn(peer)
+            this.switchController(peer)
           }
-          if (options.mayRepeat !== true || !(error instanceof NetworkError)) throw error
+          if (options.isIdempotent !== true || !(error instanceof NetworkError)) throw error
         }
       }
       await sleep(this.#deps.timers, RETRY_MS)

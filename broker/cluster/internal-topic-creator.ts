@@ -20,7 +20,7 @@ export class InternalTopics {
   readonly #deps: InternalTopicsDependencies
   readonly #boundary: ErrorBoundary
   readonly #topics: ReadonlyMap<string, MissingTopic>
-  readonly #underWay = new Map<string, Promise<void>>()
+  readonly #creations = new Map<string, Promise<void>>()
   #timer: Timer | undefined
 
   constructor(deps: InternalTopicsDependencies, topics: readonly MissingTopic[]) {
@@ -33,7 +33,7 @@ export class InternalTopics {
     this.#timer = this.#boundary.after(CHECK_MS, () => {
       this.start()
       for (const topic of this.#topics.values()) {
-        if (this.#mayHaveMoreReplicas(topic)) this.#boundary.spawn(this.#create(topic))
+        if (this.#canAddReplicas(topic)) this.#boundary.spawn(this.#create(topic))
       }
     })
   }
@@ -47,21 +47,21 @@ export class InternalTopics {
    */
   async ensure(name: string): Promise<void> {
     const topic = this.#topics.get(name)
-    if (topic !== undefined && !this.#isThere(name)) await this.#create(topic)
+    if (topic !== undefined && !this.#exists(name)) await this.#create(topic)
   }
 
-  #isThere(name: string): boolean {
+  #exists(name: string): boolean {
     return coordinatorTopic(this.#deps.image(), name) !== undefined
   }
 
   #create(topic: MissingTopic): Promise<void> {
     const { name } = topic
-    let creation = this.#underWay.get(name)
+    let creation = this.#creations.get(name)
     if (creation === undefined) {
-      creation = createMissingTopics(this.#deps, [topic], NODE, () => this.#isThere(name)).finally(() => {
-        this.#underWay.delete(name)
+      creation = createMissingTopics(this.#deps, [topic], NODE, () => this.#exists(name)).finally(() => {
+        this.#creations.delete(name)
       })
-      this.#underWay.set(name, creation)
+      this.#creations.set(name, creation)
     }
     return creation
   }
@@ -70,7 +70,7 @@ export class InternalTopics {
    * Returns true if the topic is short of replicas and another broker is available. Only the leader of partition 0
    * requests more replicas.
    */
-  #mayHaveMoreReplicas({ name, replicationFactor }: MissingTopic): boolean {
+  #canAddReplicas({ name, replicationFactor }: MissingTopic): boolean {
     const image = this.#deps.image()
     const partitions = coordinatorTopic(image, name)?.partitions ?? []
     if (partitions[0]?.leader !== this.#deps.brokerId) return false

@@ -21,11 +21,11 @@ export interface LogEndReportsDependencies {
   readonly logger: Logger
   readonly link: ControllerLink
   readonly metadata: MetadataLoader
-  readonly replicas: { partition(topicId: string, index: number): Replica | undefined }
+  readonly replicas: { partition(topicId: string, index: number): ReportedReplica | undefined }
   brokerEpoch(): number
 }
 
-interface Replica {
+interface ReportedReplica {
   readonly leaderEpoch: number
   readonly log: { readonly offline: boolean; readonly lastLeaderEpoch: number; readonly logEndOffset: number }
 }
@@ -50,13 +50,14 @@ export class LogEndReports {
   #metadataChanged(delta: MetadataDelta, next: MetadataImage): void {
     for (const topicId of delta.changedTopicIds) {
       for (const partition of delta.changedPartitions(topicId)) {
-        if (this.#waits(next, topicId, partition)) this.#waiting.set(`${topicId}/${partition}`, { topicId, partition })
+        if (this.#needsReport(next, topicId, partition))
+          this.#waiting.set(`${topicId}/${partition}`, { topicId, partition })
       }
     }
     this.#schedule()
   }
 
-  #waits(image: MetadataImage, topicId: string, partition: number): boolean {
+  #needsReport(image: MetadataImage, topicId: string, partition: number): boolean {
     const state = partitionOf(image, topicId, partition)
     return state !== undefined && awaitsLogEnds(state) && state.replicas.includes(this.#deps.brokerId)
   }
@@ -93,7 +94,7 @@ export class LogEndReports {
     const ends: LogEnd[] = []
     for (const [key, { topicId, partition }] of this.#waiting) {
       const replica = this.#deps.replicas.partition(topicId, partition)
-      if (!this.#waits(this.#deps.metadata.image, topicId, partition)) this.#waiting.delete(key)
+      if (!this.#needsReport(this.#deps.metadata.image, topicId, partition)) this.#waiting.delete(key)
       else if (replica?.log.offline === false) {
         const { leaderEpoch, log } = replica
         ends.push({ topicId, partition, leaderEpoch, lastEpoch: log.lastLeaderEpoch, endOffset: log.logEndOffset })

@@ -9,13 +9,13 @@ import type { Clock, Logger } from '../../src/ports.ts'
 import type { WatchResponse } from '../../src/rpc/messages.ts'
 
 /** Applies a metadata change. The next subscriber and the next change wait until the promise resolves. */
-export type Publish = (delta: MetadataDelta, previous: MetadataImage, next: MetadataImage) => Promise<void>
+export type MetadataSubscriber = (delta: MetadataDelta, previous: MetadataImage, next: MetadataImage) => Promise<void>
 
 export class MetadataLoader {
   readonly #logger: Logger
   readonly #clock: Clock
   readonly #queue = new SerialQueue()
-  readonly #subscribers: Publish[] = []
+  readonly #subscribers: MetadataSubscriber[] = []
   #image: MetadataImage = EMPTY_IMAGE
   #receivedOffset = -1
   #publishedOffset = -1
@@ -51,7 +51,7 @@ export class MetadataLoader {
   }
 
   /** Adds a subscriber. Subscribers are called in the order in which they were added. */
-  subscribe(publish: Publish): void {
+  subscribe(publish: MetadataSubscriber): void {
     this.#subscribers.push(publish)
   }
 
@@ -99,8 +99,8 @@ export class MetadataLoader {
     const delta = new MetadataDelta(message.image ? EMPTY_IMAGE : previous)
     for (const record of message.records) delta.replay(decodeRecord(record))
     this.#image = delta.apply(message.toOffset)
-    const shown = message.image ? MetadataDelta.between(previous, this.#image) : delta
-    for (const publish of this.#subscribers) await publish(shown, previous, this.#image)
+    const change = message.image ? MetadataDelta.between(previous, this.#image) : delta
+    for (const publish of this.#subscribers) await publish(change, previous, this.#image)
     this.#publishedOffset = message.toOffset
   }
 

@@ -120,7 +120,7 @@ export class PeerMonitor {
   }
 
   /** Drops the state of brokers that have re-registered or been removed. Call this for each new metadata image. */
-  forgetFormerRegistrations(): void {
+  forgetStaleRegistrations(): void {
     const { brokers } = this.#deps.image()
     for (const [id, { brokerEpoch, connection }] of this.#peers) {
       if (brokers.get(id)?.epoch === brokerEpoch) continue

@@ -33,9 +33,9 @@ export class ProducerIdManager {
   }
 
   /** Resolves with a new producer ID. Rejects with REQUEST_TIMED_OUT if no block is allocated within `timeoutMs`. */
-  async next(who: Principal, timeoutMs: number): Promise<number> {
-    const refused = this.#deps.access.authorize(who, 'initProducerId')
-    if (refused !== undefined) throw new WeirError(refused)
+  async next(principal: Principal, timeoutMs: number): Promise<number> {
+    const failure = this.#deps.access.authorize(principal, 'initProducerId')
+    if (failure !== undefined) throw new WeirError(failure)
     const deadlineMs = this.#deps.clock.monotonicMs() + timeoutMs
     while (this.#next >= this.#end) {
       const leftMs = deadlineMs - this.#deps.clock.monotonicMs()
@@ -69,12 +69,12 @@ export class ProducerIdManager {
         },
         Math.min(timeoutMs, ATTEMPT_TIMEOUT_MS)
       )
-      const refused = errorOf(block.status)
-      if (refused !== undefined) throw refused
+      const failure = errorOf(block.status)
+      if (failure !== undefined) throw failure
       this.#next = block.first
       this.#end = block.first + block.count
     } catch (error) {
-      if (!isPassing(error)) throw error
+      if (!isTransient(error)) throw error
       await sleep(this.#deps.timers, RETRY_MS)
     }
   }
@@ -83,7 +83,7 @@ export class ProducerIdManager {
 /**
  * Returns true if a retry may succeed, for example when no controller is reachable or this broker is re-registering.
  */
-function isPassing(error: unknown): boolean {
+function isTransient(error: unknown): boolean {
   return (
     error instanceof NetworkError ||
     (error instanceof WeirError && (error.retriable || error.code === ErrorCode.STALE_BROKER_EPOCH))

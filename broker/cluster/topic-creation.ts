@@ -36,8 +36,8 @@ export async function createMissingTopics(
 ): Promise<void> {
   const { clock, timers } = deps
   const deadlineMs = clock.monotonicMs() + TIMEOUT_MS
-  const made = await create(deps, topics, principal)
-  while (!made.every(isKnown) && clock.monotonicMs() < deadlineMs) await sleep(timers, POLL_MS)
+  const created = await create(deps, topics, principal)
+  while (!created.every(isKnown) && clock.monotonicMs() < deadlineMs) await sleep(timers, POLL_MS)
 }
 
 async function create(

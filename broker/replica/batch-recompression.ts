@@ -40,13 +40,17 @@ export class BatchRecompression {
   ): Promise<void> {
     this.#waiting++
     await this.#order.run(async () => {
-      const stored = await this.#stored(batch, type, level)
+      const stored = await this.#recompressIfNeeded(batch, type, level)
       this.#waiting--
       done(stored)
     })
   }
 
-  async #stored(batch: Uint8Array, type: TopicConfig['compression.type'], level?: number): Promise<Uint8Array | Fault> {
+  async #recompressIfNeeded(
+    batch: Uint8Array,
+    type: TopicConfig['compression.type'],
+    level?: number
+  ): Promise<Uint8Array | Fault> {
     const codec = codecFor(batch, type)
     if (codec === undefined) return batch
     try {

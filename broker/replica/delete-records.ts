@@ -6,14 +6,14 @@ import { ok, refuse, refuseWith, type Refused, type Result } from '../../src/bas
 import { awaitParked } from '../../src/base/timed-wait.ts'
 import type { Caller, Timers } from '../../src/ports.ts'
 import { internalTopicFault, isInternalTopic } from '../../src/metadata/topic-name.ts'
-import { authorizeAndFindLeader, leadershipFault, type LookupDependencies, type Wanted } from './lookup.ts'
+import { authorizeAndFindLeader, leadershipFault, type LookupDependencies, type RequestedPartition } from './lookup.ts'
 import type { Partition } from './partition.ts'
 
 export interface DeleteRecordsDependencies extends LookupDependencies {
   readonly timers: Timers
 }
 
-export interface DeleteRecordsRequest extends Wanted {
+export interface DeleteRecordsRequest extends RequestedPartition {
   /** The first offset to keep, or -1 for the high watermark. An offset before the log start offset has no effect. */
   readonly beforeOffset: number
 }
@@ -26,15 +26,15 @@ const HIGH_WATERMARK = -1
  */
 export async function deleteRecordsBefore(
   deps: DeleteRecordsDependencies,
-  wanted: DeleteRecordsRequest,
+  request: DeleteRecordsRequest,
   { principal, timeoutMs }: Pick<Caller, 'principal' | 'timeoutMs'>
 ): Promise<Result<{ readonly logStartOffset: number }>> {
-  const found = authorizeAndFindLeader(deps, principal, 'deleteRecords', wanted)
+  const found = authorizeAndFindLeader(deps, principal, 'deleteRecords', request)
   if (!found.ok) return found
   const { index, log, topic } = found.value
-  const beforeOffset = wanted.beforeOffset === HIGH_WATERMARK ? log.highWatermark : wanted.beforeOffset
+  const beforeOffset = request.beforeOffset === HIGH_WATERMARK ? log.highWatermark : request.beforeOffset
   const hasEffect = beforeOffset > log.logStartOffset
-  const deleted = await deleteOnLeader(deps, found.value, { ...wanted, beforeOffset }, timeoutMs)
+  const deleted = await deleteOnLeader(deps, found.value, { ...request, beforeOffset }, timeoutMs)
   if (hasEffect || !deleted.ok) {
     deps.access.audit(principal, {
       method: 'TrimPartition',
@@ -49,19 +49,19 @@ export async function deleteRecordsBefore(
 function deleteOnLeader(
   deps: DeleteRecordsDependencies,
   partition: Partition,
-  wanted: DeleteRecordsRequest,
+  request: DeleteRecordsRequest,
   timeoutMs: number
 ): Promise<Result<{ readonly logStartOffset: number }>> {
   if (isInternalTopic(partition.topic)) return Promise.resolve(refuseWith(internalTopicFault(partition.topic)))
   const { leader, log } = partition
   assert(leader !== undefined, 'findLeader has checked that this replica leads')
-  const offset = wanted.beforeOffset
+  const offset = request.beforeOffset
   if (offset < 0 || offset > log.highWatermark) return Promise.resolve(outOfRange(partition, offset))
   return awaitParked(deps.timers, timeoutMs, (wake) => leader.deleteRecordsBefore(offset, wake), {
     woken: (code) =>
       code === 0
         ? ok({ logStartOffset: log.logStartOffset })
-        : refuseWith(leadershipFault(deps.image(), partition.topicId, wanted, code)),
+        : refuseWith(leadershipFault(deps.image(), partition.topicId, request, code)),
     timedOut: () =>
       refuse(
         'REQUEST_TIMED_OUT',

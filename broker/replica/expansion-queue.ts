@@ -13,7 +13,7 @@ const WAITING_BATCHES_MAX = 10_000
 /** The limit on the total compressed size of the waiting batches. */
 const WAITING_BYTES_MAX = 2 * PRODUCED_BATCH_BYTES_MAX
 
-interface Waiting {
+interface DeferredBatch {
   readonly partition: Partition
   readonly bytes: number
   readonly resume: () => void
@@ -21,7 +21,7 @@ interface Waiting {
 
 export class ExpansionQueue implements ExpansionBudget {
   readonly #timers: Timers
-  readonly #waiting = new Fifo<Waiting>(WAITING_BATCHES_MAX)
+  readonly #waiting = new Fifo<DeferredBatch>(WAITING_BATCHES_MAX)
   readonly #countByPartition = new Map<Partition, number>()
   #waitingBytes = 0
   #spentBytes = 0
@@ -37,7 +37,7 @@ export class ExpansionQueue implements ExpansionBudget {
   spend(bytes: number): void {
     if (this.#spentBytes === 0)
       this.#timers.soon(() => {
-        this.#startTurn()
+        this.#resetBudget()
       })
     this.#spentBytes += bytes
   }
@@ -69,7 +69,7 @@ export class ExpansionQueue implements ExpansionBudget {
    * Resets the budget and resumes waiting batches. If batches remain afterwards, the budget has been spent again, so
    * `spend` has already scheduled the next call.
    */
-  #startTurn(): void {
+  #resetBudget(): void {
     this.#spentBytes = 0
     while (!this.isSpent && this.#waiting.length > 0) {
       const { bytes, partition, resume } = this.#waiting.shift()!

@@ -8,13 +8,13 @@ import { methods } from '../../src/rpc/protos.ts'
 import type { ControllerLink } from '../cluster/controller-link.ts'
 
 const REQUEST_TIMEOUT_MS = 1_000
-const REPORT_AGAIN_MS = 50
+const REPORT_RETRY_MS = 50
 /** The maximum number of replicas per report. */
 const REPORT_MAX = 1_000
-const FIRST_PAUSE_MS = 500
-const PAUSE_MS_MAX = 8_000
+const FIRST_BACKOFF_MS = 500
+const BACKOFF_MS_MAX = 8_000
 /** The backoff is reset once a restored replica has been online for this long. */
-const HEALED_MS = 60_000
+const STABLE_MS = 60_000
 
 export interface ReplicaName {
   readonly topicId: string
@@ -42,19 +42,19 @@ export interface FailedReplicasDependencies {
   restore(replica: ReplicaName, leaderEpoch: number): Promise<DiskError | undefined>
 }
 
-interface Failed {
+interface ReplicaFailure {
   readonly replica: FailedReplica
   /** Failures reported during the restoration, when the log was reopened but then failed again. */
-  readonly again: FailedReplica[]
-  pauseMs: number
+  readonly laterFailures: FailedReplica[]
+  backoffMs: number
   /** The monotonic time at which the replica came back online, or undefined if it is still offline. */
   restoredMs: number | undefined
 }
 
 export class FailedReplicas {
   readonly #deps: FailedReplicasDependencies
-  readonly #failed = new Map<string, Failed>()
-  readonly #toReport = new Set<Failed>()
+  readonly #failed = new Map<string, ReplicaFailure>()
+  readonly #toReport = new Set<ReplicaFailure>()
   #reporting = false
   #closed = false
 
@@ -75,15 +75,15 @@ export class FailedReplicas {
     const key = keyOf(replica)
     const known = this.#failed.get(key)
     if (known !== undefined && known.restoredMs === undefined) {
-      known.again.push(replica)
+      known.laterFailures.push(replica)
       return
     }
-    const isOld = known?.restoredMs === undefined || this.#deps.clock.monotonicMs() - known.restoredMs > HEALED_MS
-    const failed: Failed = {
+    const isOld = known?.restoredMs === undefined || this.#deps.clock.monotonicMs() - known.restoredMs > STABLE_MS
+    const failed: ReplicaFailure = {
       replica,
-      again: [],
+      laterFailures: [],
       restoredMs: undefined,
-      pauseMs: isOld ? FIRST_PAUSE_MS : Math.min(known.pauseMs * 2, PAUSE_MS_MAX)
+      backoffMs: isOld ? FIRST_BACKOFF_MS : Math.min(known.backoffMs * 2, BACKOFF_MS_MAX)
     }
     this.#failed.set(key, failed)
     this.#toReport.add(failed)
@@ -104,7 +104,7 @@ export class FailedReplicas {
       const batch = [...this.#toReport].slice(0, REPORT_MAX)
       const leaderEpochs = await this.#request(batch)
       if (leaderEpochs === undefined) {
-        await sleep(this.#deps.timers, REPORT_AGAIN_MS)
+        await sleep(this.#deps.timers, REPORT_RETRY_MS)
         continue
       }
       for (const [index, failed] of batch.entries()) {
@@ -119,7 +119,7 @@ export class FailedReplicas {
   }
 
   /** Resolves with the new leader epoch of each replica, or with undefined if the report must be retried. */
-  async #request(batch: readonly Failed[]): Promise<readonly number[] | undefined> {
+  async #request(batch: readonly ReplicaFailure[]): Promise<readonly number[] | undefined> {
     try {
       const response = await this.#deps.link.call(
         methods.brokerLink.failReplicas,
@@ -143,17 +143,17 @@ export class FailedReplicas {
    * Reopens the log, retrying with backoff. This runs only after the controller has processed the report, because the
    * replica may have lost records that it acknowledged.
    */
-  async #restore(failed: Failed, leaderEpoch: number): Promise<void> {
+  async #restore(failed: ReplicaFailure, leaderEpoch: number): Promise<void> {
     const { topic, partition } = failed.replica
-    let told = ''
+    let loggedCode = ''
     for (;;) {
-      await sleep(this.#deps.timers, failed.pauseMs)
+      await sleep(this.#deps.timers, failed.backoffMs)
       if (this.#closed) return
       // Discard duplicate reports of the original failure.
-      failed.again.length = 0
+      failed.laterFailures.length = 0
       const error = await this.#deps.restore(failed.replica, leaderEpoch)
       if (error === undefined) break
-      if (error.code !== told) {
+      if (error.code !== loggedCode) {
         this.#deps.logger.error('failed to reopen partition log, retrying', {
           topic,
           partition,
@@ -162,18 +162,18 @@ export class FailedReplicas {
           reason: error.message
         })
       }
-      told = error.code
-      failed.pauseMs = Math.min(failed.pauseMs * 2, PAUSE_MS_MAX)
+      loggedCode = error.code
+      failed.backoffMs = Math.min(failed.backoffMs * 2, BACKOFF_MS_MAX)
     }
     failed.restoredMs = this.#deps.clock.monotonicMs()
-    const [again] = failed.again
-    if (again !== undefined) return this.add(again)
+    const [laterFailure] = failed.laterFailures
+    if (laterFailure !== undefined) return this.add(laterFailure)
     this.#deps.logger.info('failed replica is back online', { topic, partition })
-    this.#forgetHealed()
+    this.#forgetStable()
   }
 
-  #forgetHealed(): void {
-    const sinceMs = this.#deps.clock.monotonicMs() - HEALED_MS
+  #forgetStable(): void {
+    const sinceMs = this.#deps.clock.monotonicMs() - STABLE_MS
     for (const [key, { restoredMs }] of this.#failed) {
       if (restoredMs !== undefined && restoredMs < sinceMs) this.#failed.delete(key)
     }

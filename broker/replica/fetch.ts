@@ -11,7 +11,7 @@ import {
   readPartition,
   type FetchOutcome,
   type Isolation,
-  type ReadFrom,
+  type ReadPosition,
   type ReadDependencies
 } from './partition-read.ts'
 import type { Partition } from './partition.ts'
@@ -25,13 +25,13 @@ export interface FetchDependencies extends ReadDependencies {
   readonly quotas: Quotas
 }
 
-export interface FetchPartition extends ReadFrom {
+export interface FetchPartition extends ReadPosition {
   readonly maxBytes: number
   /** The error code that the client received for this partition in its previous fetch. */
   readonly previousFault?: number
 }
 
-export interface FetchRequest {
+export interface FetchParams {
   readonly scope: ReadScope
   /** The isolation level. Default: 'uncommitted'. */
   readonly isolation?: Isolation
@@ -53,16 +53,16 @@ export interface FetchCaller extends Pick<Caller, 'principal' | 'signal'> {
 /** The minimum interval between two responses with the same error, because not every client backs off. */
 const FAULT_REPEAT_MS = 100
 /** How often an unknown topic is looked up again during a long poll, in case it has just been created. */
-const LOOK_AGAIN_MS = 100
+const UNKNOWN_TOPIC_RETRY_MS = 100
 /** The maximum wait for a fetch that arrives while `max.parked.requests` requests are already parked. */
-const CROWDED_WAIT_MS = 100
+const OVERLOAD_WAIT_MS = 100
 /** The number of partitions read per event loop iteration, so that a large request does not delay heartbeats. */
-const PARTITIONS_PER_TURN = 1_000
+const PARTITIONS_PER_TICK = 1_000
 
 const UNKNOWN_TOPIC: ReadonlySet<number> = new Set([ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, ErrorCode.UNKNOWN_TOPIC_ID])
 
 /** How far a partition has been read, and the number of bytes found since the requested offset. */
-interface Progress {
+interface FetchProgress {
   readonly offset: number
   readonly bytes: number
 }
@@ -77,54 +77,57 @@ interface Progress {
  */
 export async function fetch(
   deps: FetchDependencies,
-  asked: FetchRequest,
+  original: FetchParams,
   caller: FetchCaller
 ): Promise<readonly FetchOutcome[]> {
   const quotaBytes = quotaBytesMax(deps, caller)
-  const request = quotaBytes < asked.maxBytes ? { ...asked, maxBytes: quotaBytes } : asked
+  const request = quotaBytes < original.maxBytes ? { ...original, maxBytes: quotaBytes } : original
   const { principal, signal } = caller
   const { waiterLimit } = deps.replicas
-  const start = request.partitions.map(({ offset }): Progress => ({ offset, bytes: 0 }))
+  const start = request.partitions.map(({ offset }): FetchProgress => ({ offset, bytes: 0 }))
   const startMs = deps.clock.monotonicMs()
   let progress = start
   let deadlineMs = Infinity
   let firstFaults: readonly number[] | undefined
   for (;;) {
-    const move = watchForMove(deps, principal)
+    const move = watchPartitions(deps, principal)
     try {
       for (let index = 0; index < start.length; index++) {
-        if (start.length > PARTITIONS_PER_TURN && index % PARTITIONS_PER_TURN === 0) await nextTurn(deps.timers)
+        if (start.length > PARTITIONS_PER_TICK && index % PARTITIONS_PER_TICK === 0) await nextTurn(deps.timers)
         move.watch(request.partitions[index]!)
       }
       const outcomes = await readAll(deps, principal, request, progress)
       const faults = outcomes.map(({ fault: found }) => found?.code ?? 0)
       if (firstFaults === undefined) {
         firstFaults = faults
-        deadlineMs = startMs + Math.min(request.maxWaitMs, waitDespite(faults, request))
+        deadlineMs = startMs + Math.min(request.maxWaitMs, maxWaitWithErrors(faults, request))
       }
       const leftMs = deadlineMs - deps.clock.monotonicMs()
       if (leftMs <= 0 || signal.aborted || hasNewFault(firstFaults, faults) || isEnough(request, progress, outcomes)) {
         if (progress !== start) release(outcomes)
-        const answer = progress === start ? outcomes : await readAll(deps, principal, request, start)
-        const fetched = answer.reduce((sum, { bytes }) => sum + bytes, 0)
+        const response = progress === start ? outcomes : await readAll(deps, principal, request, start)
+        const fetched = response.reduce((sum, { bytes }) => sum + bytes, 0)
         // Check the quota in the same tick as it is charged, because other requests may have used it during the read.
         if (fetched > 0 && deps.quotas.delayMs(caller, 'consumer_byte_rate', caller.throttledSinceMs) > 0) {
-          return withhold(request, answer)
+          return withhold(request, response)
         }
         deps.metrics.count('weir_fetched_bytes_total', fetched)
         deps.quotas.record(caller, 'consumer_byte_rate', fetched)
-        return answer
+        return response
       }
       release(outcomes)
-      if (outcomes.some(({ bytes }) => bytes > 0)) progress = advanced(progress, outcomes)
+      if (outcomes.some(({ bytes }) => bytes > 0)) progress = advanceProgress(progress, outcomes)
       if (waiterLimit.full) {
         // Fetch has no error code for this, so respond early. The short wait keeps clients from retrying in a tight
         // loop.
-        deadlineMs = Math.min(deadlineMs, deps.clock.monotonicMs() + CROWDED_WAIT_MS)
-        await move.happened(Math.min(leftMs, CROWDED_WAIT_MS), signal)
+        deadlineMs = Math.min(deadlineMs, deps.clock.monotonicMs() + OVERLOAD_WAIT_MS)
+        await move.awaitChange(Math.min(leftMs, OVERLOAD_WAIT_MS), signal)
       } else {
         waiterLimit.enter()
-        await move.happened(faults.every((code) => code === 0) ? leftMs : Math.min(leftMs, LOOK_AGAIN_MS), signal)
+        await move.awaitChange(
+          faults.every((code) => code === 0) ? leftMs : Math.min(leftMs, UNKNOWN_TOPIC_RETRY_MS),
+          signal
+        )
         waiterLimit.leave()
       }
     } finally {
@@ -139,7 +142,7 @@ export function quotaBytesMax({ quotas }: FetchDependencies, caller: QuotaClient
 }
 
 /** Releases the records, and returns the outcomes without them. */
-function withhold({ partitions }: FetchRequest, outcomes: readonly FetchOutcome[]): FetchOutcome[] {
+function withhold({ partitions }: FetchParams, outcomes: readonly FetchOutcome[]): FetchOutcome[] {
   release(outcomes)
   return outcomes.map((outcome, index) => ({
     ...outcome,
@@ -160,7 +163,7 @@ export function release(outcomes: readonly FetchOutcome[]): void {
  * an unknown topic does not cut short the wait for other partitions, and any other error is returned immediately. An
  * error that the client has already received is delayed by `FAULT_REPEAT_MS`.
  */
-function waitDespite(faults: readonly number[], { partitions }: FetchRequest): number {
+function maxWaitWithErrors(faults: readonly number[], { partitions }: FetchParams): number {
   const someCanBeRead = faults.includes(0)
   let waitMs = Infinity
   for (const [index, code] of faults.entries()) {
@@ -179,8 +182,8 @@ function hasNewFault(before: readonly number[], now: readonly number[]): boolean
  * limit, because batches rarely end exactly at the limit.
  */
 function isEnough(
-  { maxBytes, minBytes, partitions }: FetchRequest,
-  progress: readonly Progress[],
+  { maxBytes, minBytes, partitions }: FetchParams,
+  progress: readonly FetchProgress[],
   outcomes: readonly FetchOutcome[]
 ): boolean {
   let found = 0
@@ -197,30 +200,30 @@ function isEnough(
   return found >= Math.max(Math.min(minBytes, maxBytes, allowed), 1)
 }
 
-function advanced(progress: readonly Progress[], outcomes: readonly FetchOutcome[]): Progress[] {
+function advanceProgress(progress: readonly FetchProgress[], outcomes: readonly FetchOutcome[]): FetchProgress[] {
   return outcomes.map(({ bytes, nextOffset }, index) => ({ offset: nextOffset, bytes: progress[index]!.bytes + bytes }))
 }
 
 async function readAll(
   deps: FetchDependencies,
   reader: Principal,
-  request: FetchRequest,
-  progress: readonly Progress[]
+  request: FetchParams,
+  progress: readonly FetchProgress[]
 ): Promise<readonly FetchOutcome[]> {
   const outcomes: FetchOutcome[] = []
   let left = request.maxBytes - progress.reduce((sum, { bytes }) => sum + bytes, 0)
   let isFirst = progress.every(({ bytes }) => bytes === 0)
-  for (const [index, wanted] of request.partitions.entries()) {
-    if (index > 0 && index % PARTITIONS_PER_TURN === 0) await nextTurn(deps.timers)
+  for (const [index, requested] of request.partitions.entries()) {
+    if (index > 0 && index % PARTITIONS_PER_TICK === 0) await nextTurn(deps.timers)
     const { bytes, offset } = progress[index]!
     const outcome = await readPartition(
       deps,
-      { ...wanted, offset },
+      { ...requested, offset },
       {
         reader,
         scope: request.scope,
         isolation: request.isolation ?? 'uncommitted',
-        maxBytes: Math.min(left, wanted.maxBytes - bytes),
+        maxBytes: Math.min(left, requested.maxBytes - bytes),
         atLeastOneBatch: isFirst,
         borrows: request.releases === true
       }
@@ -236,12 +239,12 @@ async function readAll(
  * Watches partitions for a new high watermark or a change of role. Start watching before the read, so that a change
  * between the read and the wait is not missed.
  */
-function watchForMove(
+function watchPartitions(
   deps: FetchDependencies,
   reader: Principal
 ): {
-  watch(wanted: FetchPartition): void
-  happened(timeoutMs: number, signal: AbortSignal): Promise<void>
+  watch(requested: FetchPartition): void
+  awaitChange(timeoutMs: number, signal: AbortSignal): Promise<void>
   stop(): void
 } {
   let moved = false
@@ -253,13 +256,13 @@ function watchForMove(
   const watcher: Watcher = { highWatermarkMoved: move, lost: move }
   const partitions: Partition[] = []
   return {
-    watch: (wanted) => {
-      const found = authorizeAndFindReplica(deps, reader, 'fetch', wanted)
+    watch: (requested) => {
+      const found = authorizeAndFindReplica(deps, reader, 'fetch', requested)
       if (!found.ok) return
       found.value.watchers.add(watcher)
       partitions.push(found.value)
     },
-    happened: (timeoutMs, signal) =>
+    awaitChange: (timeoutMs, signal) =>
       new Promise((resolve) => {
         if (moved || signal.aborted) return resolve()
         const timer = deps.timers.after(timeoutMs, move)

@@ -5,7 +5,7 @@ import { ErrorCode, errorName, ok, refuseWith, type Fault, type Result } from '.
 import { Fifo } from '../../src/base/fifo.ts'
 import type { ErrorBoundary } from '../../src/error-boundary.ts'
 import type { Partition } from './partition.ts'
-import { PushStream, type PushPolicy, type Subscription } from './push-stream.ts'
+import { PushStream, type PushPolicy, type PushSubscription } from './push-stream.ts'
 
 /** The maximum number of unacknowledged pushes per subscription. The byte limit is normally reached much earlier. */
 const UNACKED_MAX = 65_536
@@ -208,7 +208,7 @@ export class FollowerStream {
     this.#pushes.close()
   }
 
-  #report({ leaderEpoch, partition }: Subscription, offset: number, logStartOffset: number): void {
+  #report({ leaderEpoch, partition }: PushSubscription, offset: number, logStartOffset: number): void {
     partition.leader?.acknowledge({
       replicaId: this.replicaId,
       brokerEpoch: this.#brokerEpoch,

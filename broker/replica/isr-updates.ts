@@ -36,7 +36,7 @@ export interface IsrUpdatesDependencies {
   brokerEpochOf(brokerId: number): number
 }
 
-interface Proposal {
+interface IsrProposal {
   readonly partition: Partition
   readonly isr: readonly number[]
   readonly leaderEpoch: number
@@ -45,7 +45,7 @@ interface Proposal {
 
 export class IsrUpdates {
   readonly #deps: IsrUpdatesDependencies
-  readonly #waiting = new Map<Partition, Proposal>()
+  readonly #waiting = new Map<Partition, IsrProposal>()
   #sending = false
   #closed = false
 
@@ -74,15 +74,15 @@ export class IsrUpdates {
 
   async #send(): Promise<void> {
     while (this.#waiting.size > 0 && !this.#closed) {
-      const batch: Proposal[] = []
+      const batch: IsrProposal[] = []
       for (const [partition, proposal] of this.#waiting) {
         this.#waiting.delete(partition)
         if (isCurrent(proposal) && batch.push(proposal) === BATCH_MAX) break
       }
-      const again = batch.length > 0 ? await this.#request(batch) : []
-      if (again.length === 0) continue
+      const retries = batch.length > 0 ? await this.#request(batch) : []
+      if (retries.length === 0) continue
       await sleep(this.#deps.timers, RETRY_MS)
-      for (const proposal of again) {
+      for (const proposal of retries) {
         if (!isCurrent(proposal) || this.#waiting.has(proposal.partition)) continue
         this.#waiting.set(proposal.partition, proposal)
       }
@@ -94,20 +94,20 @@ export class IsrUpdates {
    * Sends a batch and returns the proposals to retry. The controller may have accepted them, so they still count toward
    * the maximal ISR.
    */
-  async #request(batch: readonly Proposal[]): Promise<readonly Proposal[]> {
+  async #request(batch: readonly IsrProposal[]): Promise<readonly IsrProposal[]> {
     try {
       const response = await this.#deps.link.call(
         methods.brokerLink.alterPartitions,
         {
           brokerId: this.#deps.brokerId,
           brokerEpoch: this.#deps.brokerEpoch(),
-          partitions: batch.map((proposal) => this.#wire(proposal))
+          partitions: batch.map((proposal) => this.#toWire(proposal))
         },
         REQUEST_TIMEOUT_MS
       )
       const whole = response.status?.code ?? 0
       if (whole !== 0) return batch
-      return batch.filter((proposal, index) => this.#decided(proposal, response.partitions[index]))
+      return batch.filter((proposal, index) => this.#handleResult(proposal, response.partitions[index]))
     } catch (error) {
       if (!(error instanceof NetworkError) && !(error instanceof WeirError)) throw error
       return batch
@@ -115,7 +115,7 @@ export class IsrUpdates {
   }
 
   /** Handles the result of one proposal. Returns true if the proposal must be retried. */
-  #decided(proposal: Proposal, result: AlterPartitionResult | undefined): boolean {
+  #handleResult(proposal: IsrProposal, result: AlterPartitionResult | undefined): boolean {
     if (!isCurrent(proposal)) return false
     const code = result?.status?.code ?? 0
     if (result !== undefined && code === 0) {
@@ -136,13 +136,13 @@ export class IsrUpdates {
       code: errorName(code)
     })
     if (code === ErrorCode.INELIGIBLE_REPLICA) {
-      proposal.partition.leader?.isrRefused()
+      proposal.partition.leader?.onIsrRejected()
       return false
     }
     return !WAIT_FOR_METADATA.has(code)
   }
 
-  #wire(proposal: Proposal): AlterPartition {
+  #toWire(proposal: IsrProposal): AlterPartition {
     return {
       topicId: proposal.partition.topicId,
       partition: proposal.partition.index,
@@ -167,7 +167,7 @@ export class IsrUpdates {
 }
 
 /** Returns false if the partition has changed since the proposal was made, in which case its result is ignored. */
-function isCurrent(proposal: Proposal): boolean {
+function isCurrent(proposal: IsrProposal): boolean {
   const { partition } = proposal
   return (
     partition.leader?.proposedIsr === proposal.isr &&

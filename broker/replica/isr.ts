@@ -117,7 +117,7 @@ export function lowWatermark(from: {
 const BELOW_MIN_ISR_LAG_MS = 3_000
 
 /** Returns the ISR members that have been lagging for longer than `lagMaxMs`. */
-export function outOfSync(from: {
+export function findOutOfSync(from: {
   readonly leaderId: number
   readonly leaderEnd: number
   readonly isr: readonly number[]
@@ -133,8 +133,10 @@ export function outOfSync(from: {
       if (follower === undefined) return true
       return follower.ackOffset < from.leaderEnd && from.nowMs - follower.lastCaughtUpMs > lagMs
     })
-  const late = behindFor(from.lagMaxMs)
-  return from.isr.length - late.length >= from.minIsr ? late : behindFor(Math.max(from.lagMaxMs, BELOW_MIN_ISR_LAG_MS))
+  const lagging = behindFor(from.lagMaxMs)
+  return from.isr.length - lagging.length >= from.minIsr
+    ? lagging
+    : behindFor(Math.max(from.lagMaxMs, BELOW_MIN_ISR_LAG_MS))
 }
 
 /**
@@ -144,7 +146,7 @@ export function outOfSync(from: {
  * for lagging must have sent an acknowledgement since: below min.insync.replicas the high watermark does not advance,
  * so having reached it does not prove that the follower is alive.
  */
-export function mayJoinIsr(
+export function canJoinIsr(
   follower: FollowerState,
   from: {
     readonly highWatermark: number
@@ -167,12 +169,12 @@ export function mayJoinIsr(
 }
 
 /** A follower is close to catching up if its lag is at most this fraction of replica.lag.time.max.ms. */
-const CLOSE_PART = 1 / 2
+const CLOSE_FRACTION = 1 / 2
 /**
  * The fraction of replica.lag.time.max.ms before the high watermark starts to wait. Most followers join the ISR by
  * then.
  */
-const UNAIDED_PART = 1 / 20
+const WAIT_DELAY_FRACTION = 1 / 20
 
 /**
  * Returns true while the high watermark should wait for a follower that is outside the ISR but close to catching up.
@@ -184,11 +186,11 @@ export function isAwaited(
   follower: FollowerState,
   { lagMaxMs, nowMs }: { readonly nowMs: number; readonly lagMaxMs: number }
 ): boolean {
-  if (nowMs - follower.lastCaughtUpMs > lagMaxMs * CLOSE_PART) {
+  if (nowMs - follower.lastCaughtUpMs > lagMaxMs * CLOSE_FRACTION) {
     follower.closeSinceMs = undefined
     return false
   }
   follower.closeSinceMs ??= nowMs
   const part = ((nowMs - follower.closeSinceMs) % lagMaxMs) / lagMaxMs
-  return part >= UNAIDED_PART && part < UNAIDED_PART + CLOSE_PART
+  return part >= WAIT_DELAY_FRACTION && part < WAIT_DELAY_FRACTION + CLOSE_FRACTION
 }

@@ -4,7 +4,7 @@ import { ok, refuse, WeirError, type Result } from '../../src/base/error-code.ts
 import { walkRecordsIn } from '../../src/records/record.ts'
 import type { Partition } from './partition.ts'
 
-export interface Lag {
+export interface PartitionLag {
   readonly logStartOffset: number
   readonly highWatermark: number
   /** The distance from the first unread record to the high watermark. */
@@ -14,7 +14,7 @@ export interface Lag {
 }
 
 /** Computes the lag on the leader. `offset` is the next offset that the consumer will read, or -1 for the log start. */
-export async function lagAt(partition: Partition, offset: number): Promise<Result<Lag>> {
+export async function computeLag(partition: Partition, offset: number): Promise<Result<PartitionLag>> {
   const name = `${partition.topic}-${partition.index}`
   if (partition.leader?.knowsCommittedEnd !== true) {
     return refuse(

@@ -8,30 +8,30 @@ import type { PartitionLeader } from './partition-leader.ts'
 import type { Partition } from './partition.ts'
 
 /** The backoff before retrying a broker that did not respond. */
-const ASK_AGAIN_MS = 20
+const RETRY_BACKOFF_MS = 20
 
-export interface LeadershipDependencies {
+export interface LeadershipCheckDependencies {
   readonly timers: Timers
   /**
    * Resolves with the latest leader epoch of `partition` that the given broker knows, or undefined if the broker cannot
    * be queried right now.
    */
-  epochKnownBy(brokerId: number, partition: Partition): Promise<number | undefined>
+  fetchLeaderEpoch(brokerId: number, partition: Partition): Promise<number | undefined>
 }
 
-export class Leadership {
-  readonly #deps: LeadershipDependencies
+export class LeadershipCheck {
+  readonly #deps: LeadershipCheckDependencies
   readonly #partition: Partition
   readonly #leader: PartitionLeader | undefined
   readonly #leaderEpoch: number
-  #asking: Promise<boolean> | undefined
+  #currentRound: Promise<boolean> | undefined
   /**
    * The next round of queries. It starts after the current round, for callers that arrived too late to share that one.
    */
-  #next: Promise<boolean> | undefined
+  #nextRound: Promise<boolean> | undefined
 
   /** The check is bound to the current leader epoch of `partition`. */
-  constructor(deps: LeadershipDependencies, partition: Partition) {
+  constructor(deps: LeadershipCheckDependencies, partition: Partition) {
     this.#deps = deps
     this.#partition = partition
     this.#leader = partition.leader
@@ -43,37 +43,37 @@ export class Leadership {
    * longer the leader. The promise stays pending while an in-sync replica does not respond.
    */
   confirm(): Promise<boolean> {
-    if (this.#others.length === 0) return Promise.resolve(this.#leads)
-    this.#next ??= this.#askNext(this.#asking)
-    return this.#next
+    if (this.#others.length === 0) return Promise.resolve(this.#isLeader)
+    this.#nextRound ??= this.#runNextRound(this.#currentRound)
+    return this.#nextRound
   }
 
-  get #leads(): boolean {
+  get #isLeader(): boolean {
     return this.#leader !== undefined && this.#partition.leader === this.#leader
   }
 
   /** The other members of the maximal ISR, which are the only brokers that can have been elected. */
   get #others(): readonly number[] {
-    return this.#leads ? this.#leader!.otherMembers : []
+    return this.#isLeader ? this.#leader!.otherMembers : []
   }
 
-  async #askNext(before: Promise<boolean> | undefined): Promise<boolean> {
+  async #runNextRound(before: Promise<boolean> | undefined): Promise<boolean> {
     await before
     // All callers in the same tick share one round of queries.
     await new Promise<void>((resolve) => {
       this.#deps.timers.soon(resolve)
     })
-    this.#asking = this.#next
-    this.#next = undefined
-    const answers = await Promise.all(this.#others.map((id) => this.#isUnopposedBy(id)))
-    return this.#leads && answers.every((isUnopposed) => isUnopposed)
+    this.#currentRound = this.#nextRound
+    this.#nextRound = undefined
+    const confirmations = await Promise.all(this.#others.map((id) => this.#confirmWith(id)))
+    return this.#isLeader && confirmations.every((isConfirmed) => isConfirmed)
   }
 
-  async #isUnopposedBy(brokerId: number): Promise<boolean> {
+  async #confirmWith(brokerId: number): Promise<boolean> {
     while (this.#others.includes(brokerId)) {
-      const known = await this.#deps.epochKnownBy(brokerId, this.#partition)
+      const known = await this.#deps.fetchLeaderEpoch(brokerId, this.#partition)
       if (known !== undefined) return known <= this.#leaderEpoch
-      await sleep(this.#deps.timers, ASK_AGAIN_MS)
+      await sleep(this.#deps.timers, RETRY_BACKOFF_MS)
     }
     return true
   }

@@ -9,7 +9,7 @@ export const LATEST = -1
 export const EARLIEST = -2
 export const MAX_TIMESTAMP = -3
 
-export interface OffsetAnswer {
+export interface ListedOffset {
   readonly offset: number
   readonly timestamp: number
   readonly leaderEpoch: number
@@ -19,15 +19,15 @@ export interface OffsetAnswer {
  * Looks up an offset on the leader. A new leader does not know the latest committed offset until its high watermark
  * reaches the start of its epoch, and returns the retriable OFFSET_NOT_AVAILABLE until then (KIP-207).
  */
-export async function offsetFor(
+export async function lookUpOffset(
   partition: Partition,
   timestamp: number,
   isolation: Isolation = 'uncommitted'
-): Promise<Result<OffsetAnswer>> {
+): Promise<Result<ListedOffset>> {
   const { log } = partition
-  const answer = (offset: number, at = -1, leaderEpoch = partition.leaderEpoch) =>
+  const result = (offset: number, at = -1, leaderEpoch = partition.leaderEpoch) =>
     ok({ offset, timestamp: at, leaderEpoch })
-  if (timestamp === EARLIEST) return answer(log.logStartOffset)
+  if (timestamp === EARLIEST) return result(log.logStartOffset)
   const knowsEnd = partition.leader?.knowsCommittedEnd === true
   const notAvailable = refuse(
     'OFFSET_NOT_AVAILABLE',
@@ -35,7 +35,7 @@ export async function offsetFor(
     'retry'
   )
   const end = () => (isolation === 'committed' ? log.lastStableOffset : log.highWatermark)
-  if (timestamp === LATEST) return knowsEnd ? answer(end()) : notAvailable
+  if (timestamp === LATEST) return knowsEnd ? result(end()) : notAvailable
   if (timestamp !== MAX_TIMESTAMP && timestamp < 0) {
     return refuse(
       'INVALID_REQUEST',
@@ -55,6 +55,6 @@ export async function offsetFor(
   }
   // During the search another replica may have become leader, and this log may have been truncated.
   if (partition.checkLeader(leaderEpoch) !== 0) return notAvailable
-  if (found === undefined || found.offset >= end()) return knowsEnd ? answer(-1) : notAvailable
-  return answer(found.offset, found.timestamp, found.leaderEpoch)
+  if (found === undefined || found.offset >= end()) return knowsEnd ? result(-1) : notAvailable
+  return result(found.offset, found.timestamp, found.leaderEpoch)
 }

@@ -35,10 +35,10 @@ export interface LogDir extends DiskSpace {
 /** Rejects with a WeirError if the principal is not authorized to describe the cluster. */
 export async function describeLogDir(
   { access, replicas, disk, dir }: LogDirDependencies,
-  who: Principal
+  principal: Principal
 ): Promise<LogDir> {
-  const refused = access.authorize(who, 'describeCluster')
-  if (refused !== undefined) throw new WeirError(refused)
+  const denied = access.authorize(principal, 'describeCluster')
+  if (denied !== undefined) throw new WeirError(denied)
   const space = await disk.space(dir).catch((error: unknown) => {
     if (error instanceof DiskError) return { totalBytes: -1, usableBytes: -1 }
     throw error

@@ -29,7 +29,7 @@ export interface LookupDependencies {
 /**
  * A partition as specified in a request. `leaderEpoch` is the epoch that the client expects, or -1 to skip the check.
  */
-export interface Wanted {
+export interface RequestedPartition {
   readonly topic: string
   /** If set and not empty, the topic is looked up by this ID, and `topic` is used only in messages. */
   readonly topicId?: string | undefined
@@ -37,7 +37,7 @@ export interface Wanted {
   readonly leaderEpoch: number
 }
 
-type RequestedTopic = Pick<Wanted, 'topic' | 'topicId'>
+type RequestedTopic = Pick<RequestedPartition, 'topic' | 'topicId'>
 
 /**
  * Selects which replicas may serve a read, and up to which offset:
@@ -52,19 +52,19 @@ export function authorizeAndFindLeader(
   deps: LookupDependencies,
   principal: Principal,
   action: ActionName,
-  wanted: Wanted
+  requested: RequestedPartition
 ): Result<Partition> {
-  return authorizeAndFind(deps, principal, action, wanted, findLeader)
+  return authorizeAndFind(deps, principal, action, requested, findLeader)
 }
 
 /** Checks that `reader` may fetch from the topic, and returns the local replica if it can serve reads in `scope`. */
 export function authorizeAndFindReadable(
   deps: LookupDependencies,
   reader: Principal,
-  wanted: Wanted,
+  requested: RequestedPartition,
   scope: ReadScope
 ): Result<Partition> {
-  return authorizeAndFind(deps, reader, 'fetch', wanted, scope === 'leader' ? findLeader : findOnlineReplica)
+  return authorizeAndFind(deps, reader, 'fetch', requested, scope === 'leader' ? findLeader : findOnlineReplica)
 }
 
 /** Checks that `principal` may perform `action` on the topic, and returns the local replica, whatever its role. */
@@ -72,35 +72,35 @@ export function authorizeAndFindReplica(
   deps: LookupDependencies,
   principal: Principal,
   action: ActionName,
-  wanted: Omit<Wanted, 'leaderEpoch'>
+  requested: Omit<RequestedPartition, 'leaderEpoch'>
 ): Result<Partition> {
-  return authorizeAndFind(deps, principal, action, wanted, findReplica)
+  return authorizeAndFind(deps, principal, action, requested, findReplica)
 }
 
 /** The `find` functions are not exported, so a listener cannot obtain a partition here without authorization. */
-function authorizeAndFind<Request extends Omit<Wanted, 'leaderEpoch'>>(
+function authorizeAndFind<Request extends Omit<RequestedPartition, 'leaderEpoch'>>(
   deps: LookupDependencies,
   principal: Principal,
   action: ActionName,
-  wanted: Request,
-  find: (deps: LookupDependencies, topicId: string, wanted: Request) => Result<Partition>
+  requested: Request,
+  find: (deps: LookupDependencies, topicId: string, requested: Request) => Result<Partition>
 ): Result<Partition> {
   const image = deps.image()
   if (image.offset < 0)
     return refuse('LEADER_NOT_AVAILABLE', 'this broker has not loaded the cluster metadata yet', 'retry')
-  const topic = resolveTopic(image, wanted)
-  const denied = authorizeTopic(deps.access, principal, action, wanted, topic)
+  const topic = resolveTopic(image, requested)
+  const denied = authorizeTopic(deps.access, principal, action, requested, topic)
   if (denied !== undefined) return refuseWith(denied)
-  if (topic === undefined) return refuseWith(unknownTopicFault(wanted))
-  if (wanted.partition < 0 || wanted.partition >= topic.partitions.length) {
+  if (topic === undefined) return refuseWith(unknownTopicFault(requested))
+  if (requested.partition < 0 || requested.partition >= topic.partitions.length) {
     return refuse(
       'UNKNOWN_TOPIC_OR_PARTITION',
-      `topic ${topic.name} has partitions 0 to ${topic.partitions.length - 1}, not ${wanted.partition}`
+      `topic ${topic.name} has partitions 0 to ${topic.partitions.length - 1}, not ${requested.partition}`
     )
   }
   // A request with thousands of partitions is processed in one tick, during which the heartbeat timer cannot fire.
   deps.replicas.sendHeartbeatIfOverdue()
-  return find(deps, topic.id, wanted)
+  return find(deps, topic.id, requested)
 }
 
 function resolveTopic(image: MetadataImage, { topic, topicId = '' }: RequestedTopic): TopicImage | undefined {
@@ -141,43 +141,55 @@ function unknownTopicFault({ topic, topicId = '' }: RequestedTopic): Fault {
   )
 }
 
-function findLeader(deps: LookupDependencies, topicId: string, wanted: Wanted): Result<Partition> {
-  const found = findReplica(deps, topicId, wanted)
-  const code = found.ok ? found.value.checkLeader(wanted.leaderEpoch) : 0
-  return code === 0 ? found : refuseWith(leadershipFault(deps.image(), topicId, wanted, code))
+function findLeader(deps: LookupDependencies, topicId: string, requested: RequestedPartition): Result<Partition> {
+  const found = findReplica(deps, topicId, requested)
+  const code = found.ok ? found.value.checkLeader(requested.leaderEpoch) : 0
+  return code === 0 ? found : refuseWith(leadershipFault(deps.image(), topicId, requested, code))
 }
 
-function findOnlineReplica(deps: LookupDependencies, topicId: string, wanted: Wanted): Result<Partition> {
-  const found = findReplica(deps, topicId, wanted)
-  const code = found.ok ? found.value.checkReplica(wanted.leaderEpoch) : 0
-  return code === 0 ? found : refuseWith(leadershipFault(deps.image(), topicId, wanted, code))
+function findOnlineReplica(
+  deps: LookupDependencies,
+  topicId: string,
+  requested: RequestedPartition
+): Result<Partition> {
+  const found = findReplica(deps, topicId, requested)
+  const code = found.ok ? found.value.checkReplica(requested.leaderEpoch) : 0
+  return code === 0 ? found : refuseWith(leadershipFault(deps.image(), topicId, requested, code))
 }
 
 function findReplica(
   deps: LookupDependencies,
   topicId: string,
-  wanted: Omit<Wanted, 'leaderEpoch'>
+  requested: Omit<RequestedPartition, 'leaderEpoch'>
 ): Result<Partition> {
-  const partition = deps.replicas.partition(topicId, wanted.partition)
+  const partition = deps.replicas.partition(topicId, requested.partition)
   if (partition !== undefined) return ok(partition)
   const code = ErrorCode.NOT_LEADER_OR_FOLLOWER
-  return refuseWith(leadershipFault(deps.image(), topicId, { ...wanted, leaderEpoch: -1 }, code))
+  return refuseWith(leadershipFault(deps.image(), topicId, { ...requested, leaderEpoch: -1 }, code))
 }
 
 /** Builds the error for `code`, with the partition's current leader as a hint. */
-export function leadershipFault(image: MetadataImage, topicId: string, wanted: Wanted, code: number): Fault {
-  const leader = leaderHint(image, topicId, wanted.partition)
+export function leadershipFault(
+  image: MetadataImage,
+  topicId: string,
+  requested: RequestedPartition,
+  code: number
+): Fault {
+  const leader = leaderHint(image, topicId, requested.partition)
   const name = errorName(code)
-  const known = leader !== undefined && leader.id >= 0
-  if (name === 'NOT_LEADER_OR_FOLLOWER' && !known) {
+  const hasLeader = leader !== undefined && leader.id >= 0
+  if (name === 'NOT_LEADER_OR_FOLLOWER' && !hasLeader) {
     return fault(
       'LEADER_NOT_AVAILABLE',
-      `${wanted.topic}-${wanted.partition} currently has no leader`,
+      `${requested.topic}-${requested.partition} currently has no leader`,
       'retry; `weir partition list --unhealthy` shows which replicas are missing'
     )
   }
-  const hint = known ? `send the request to broker ${leader.id} at ${leader.address}` : undefined
-  return { ...fault(name, explain(name, wanted, leader), hint), ...(leader === undefined ? {} : { leader }) }
+  const hint = hasLeader ? `send the request to broker ${leader.id} at ${leader.address}` : undefined
+  return {
+    ...fault(name, describeLeadershipError(name, requested, leader), hint),
+    ...(leader === undefined ? {} : { leader })
+  }
 }
 
 export function leaderHint(image: MetadataImage, topicId: string, index: number): LeaderHint | undefined {
@@ -190,17 +202,21 @@ export function leaderHint(image: MetadataImage, topicId: string, index: number)
   }
 }
 
-function explain(name: ErrorName, wanted: Wanted, leader: LeaderHint | undefined): string {
-  const where = `${wanted.topic}-${wanted.partition}`
-  if (name === 'NOT_LEADER_OR_FOLLOWER') return `this broker is not the leader of ${where}`
+function describeLeadershipError(
+  name: ErrorName,
+  requested: RequestedPartition,
+  leader: LeaderHint | undefined
+): string {
+  const partitionName = `${requested.topic}-${requested.partition}`
+  if (name === 'NOT_LEADER_OR_FOLLOWER') return `this broker is not the leader of ${partitionName}`
   if (name === 'FENCED_LEADER_EPOCH') {
     const current = leader?.leaderEpoch ?? 'unknown'
-    return `leader epoch ${wanted.leaderEpoch} of ${where} is stale; the current epoch is ${current}`
+    return `leader epoch ${requested.leaderEpoch} of ${partitionName} is stale; the current epoch is ${current}`
   }
   if (name === 'UNKNOWN_LEADER_EPOCH') {
-    return `leader epoch ${wanted.leaderEpoch} of ${where} is newer than this broker's metadata`
+    return `leader epoch ${requested.leaderEpoch} of ${partitionName} is newer than this broker's metadata`
   }
-  return `this broker cannot serve ${where}: ${name}`
+  return `this broker cannot serve ${partitionName}: ${name}`
 }
 
 function quote(text: string): string {

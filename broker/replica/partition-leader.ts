@@ -9,9 +9,9 @@ import {
   highWatermark,
   isAwaited,
   lowWatermark,
-  mayJoinIsr,
+  canJoinIsr,
   newFollower,
-  outOfSync,
+  findOutOfSync,
   recordAck,
   type FollowerState
 } from './isr.ts'
@@ -19,7 +19,7 @@ import { Purgatory, type WaiterLimit, type Wake } from './purgatory.ts'
 import type { Watchers } from './watchers.ts'
 
 /** The parts of a `Partition` that its leader uses. */
-export interface LedPartition {
+export interface LeaderView {
   readonly topic: string
   readonly index: number
   readonly log: PartitionLog
@@ -56,12 +56,12 @@ export interface FollowerAck {
   readonly logStartOffset: number
 }
 
-const NOBODY: readonly number[] = []
+const NO_REPLICAS: readonly number[] = []
 
 export class PartitionLeader {
   /** The log end offset when this epoch began. */
   readonly epochStartOffset: number
-  readonly #partition: LedPartition
+  readonly #partition: LeaderView
   readonly #deps: PartitionLeaderDependencies
   /** Sends an ISR proposal. The result arrives through `imageChanged` or `onIsrRejected`. */
   readonly #proposeIsr: (isr: readonly number[]) => void
@@ -75,11 +75,7 @@ export class PartitionLeader {
   #progressMs: number
 
   /** The partition calls `start` after it has stored the new instance. */
-  constructor(
-    partition: LedPartition,
-    deps: PartitionLeaderDependencies,
-    proposeIsr: (isr: readonly number[]) => void
-  ) {
+  constructor(partition: LeaderView, deps: PartitionLeaderDependencies, proposeIsr: (isr: readonly number[]) => void) {
     this.#partition = partition
     this.#deps = deps
     this.#proposeIsr = proposeIsr
@@ -129,7 +125,7 @@ export class PartitionLeader {
   }
 
   /** False if the limit on parked requests has been reached, so that `awaitHighWatermark` cannot park another. */
-  get mayWait(): boolean {
+  get canPark(): boolean {
     return !this.#produces.isFull
   }
 
@@ -237,7 +233,7 @@ export class PartitionLeader {
       leaderId: this.#deps.brokerId,
       ownEnd: ackableEnd,
       isr: image.isr,
-      additions: this.#proposedIsr ?? this.#awaited(),
+      additions: this.#proposedIsr ?? this.#awaitedFollowers(),
       minIsr,
       followers: this.#followers
     })
@@ -249,9 +245,9 @@ export class PartitionLeader {
   }
 
   /** Returns the followers outside the ISR that the high watermark waits for, so that they can catch up and join. */
-  #awaited(): readonly number[] {
+  #awaitedFollowers(): readonly number[] {
     const { isr, replicas } = this.#partition.image
-    if (isr.length === replicas.length) return NOBODY
+    if (isr.length === replicas.length) return NO_REPLICAS
     const { clock, lagMaxMs } = this.#deps
     const nowMs = clock.monotonicMs()
     return replicas.filter((id) => {
@@ -338,7 +334,7 @@ export class PartitionLeader {
     } = this.#partition
     // Measure lag only up to the controller's last response. If this leader is isolated, every follower appears to lag,
     // and it would remove the very replicas that have to take over.
-    const late = outOfSync({
+    const lagging = findOutOfSync({
       leaderId: this.#deps.brokerId,
       leaderEnd: log.logEndOffset,
       isr,
@@ -347,7 +343,7 @@ export class PartitionLeader {
       lagMaxMs: this.#deps.lagMaxMs,
       minIsr
     })
-    if (late.length === 0) {
+    if (lagging.length === 0) {
       this.#expandIsr()
       if (this.#isSettled) this.#deps.unsettled.delete(this)
       return
@@ -355,11 +351,11 @@ export class PartitionLeader {
     this.#deps.logger.warn('followers are lagging, proposing to shrink the ISR', {
       topic,
       partition: index,
-      late: late.join(','),
+      late: lagging.join(','),
       isr: isr.join(',')
     })
-    for (const follower of this.#followers.values()) follower.isSilent ||= late.includes(follower.id)
-    this.#propose(isr.filter((id) => !late.includes(id)))
+    for (const follower of this.#followers.values()) follower.isSilent ||= lagging.includes(follower.id)
+    this.#propose(isr.filter((id) => !lagging.includes(id)))
   }
 
   /**
@@ -380,7 +376,7 @@ export class PartitionLeader {
   }
 
   /** Called when the controller rejects the ISR proposal. The next acknowledgement or periodic check proposes again. */
-  isrRefused(): void {
+  onIsrRejected(): void {
     this.#proposedIsr = undefined
     this.advanceHighWatermark()
   }
@@ -400,7 +396,7 @@ export class PartitionLeader {
     for (const follower of this.#followers.values()) {
       if (
         !image.isr.includes(follower.id) &&
-        mayJoinIsr(follower, {
+        canJoinIsr(follower, {
           highWatermark: log.highWatermark,
           epochStartOffset: this.epochStartOffset,
           logStartOffset: log.logStartOffset,

@@ -5,13 +5,13 @@ import type { Principal } from '../../src/base/principal.ts'
 import type { Ports } from '../../src/ports.ts'
 import type { AbortedTransaction } from '../../src/storage/aborted-index.ts'
 import { CorruptRangeError } from '../log/segment/corruption.ts'
-import { damageFault } from './damage-fault.ts'
-import { authorizeAndFindReadable, type LookupDependencies, type ReadScope, type Wanted } from './lookup.ts'
+import { corruptionFault } from './corruption-fault.ts'
+import { authorizeAndFindReadable, type LookupDependencies, type ReadScope, type RequestedPartition } from './lookup.ts'
 import type { Partition } from './partition.ts'
 
 export interface ReadDependencies extends LookupDependencies, Pick<Ports, 'onInternalError'> {}
 
-export interface ReadFrom extends Wanted {
+export interface ReadPosition extends RequestedPartition {
   readonly offset: number
 }
 
@@ -74,18 +74,23 @@ export function checkRange(partition: Partition, offset: number): Fault | undefi
 }
 
 /** Never rejects. An unexpected error is returned as the outcome's `fault`. */
-export async function readPartition(deps: ReadDependencies, from: ReadFrom, limits: ReadLimits): Promise<FetchOutcome> {
+export async function readPartition(
+  deps: ReadDependencies,
+  from: ReadPosition,
+  limits: ReadLimits
+): Promise<FetchOutcome> {
   try {
     return await read(deps, from, limits)
   } catch (error) {
-    if (error instanceof CorruptRangeError) return refused(from, damageFault(from.topic, from.partition, error))
+    if (error instanceof CorruptRangeError)
+      return errorOutcome(from, corruptionFault(from.topic, from.partition, error))
     deps.onInternalError(error, {
       request: 'fetch',
       topic: from.topic,
       partition: from.partition,
       offset: from.offset
     })
-    return refused(
+    return errorOutcome(
       from,
       fault(
         'KAFKA_STORAGE_ERROR',
@@ -96,16 +101,16 @@ export async function readPartition(deps: ReadDependencies, from: ReadFrom, limi
   }
 }
 
-async function read(deps: ReadDependencies, from: ReadFrom, limits: ReadLimits): Promise<FetchOutcome> {
+async function read(deps: ReadDependencies, from: ReadPosition, limits: ReadLimits): Promise<FetchOutcome> {
   const { atLeastOneBatch, borrows, isolation, reader, scope } = limits
   const maxBytes = limits.maxBytes === 0 && atLeastOneBatch ? 1 : limits.maxBytes
   const found = authorizeAndFindReadable(deps, reader, from, scope)
-  if (!found.ok) return refused(from, found.fault)
+  if (!found.ok) return errorOutcome(from, found.fault)
   const partition = found.value
   const { leaderEpoch, log } = partition
   const { generation } = log.aborted
   const range = checkRange(partition, from.offset)
-  if (range !== undefined) return refused(from, range, partition)
+  if (range !== undefined) return errorOutcome(from, range, partition)
   const endOffset =
     scope === 'log end' ? log.logEndOffset : isolation === 'committed' ? log.lastStableOffset : log.highWatermark
   const parts: Uint8Array[] = []
@@ -113,34 +118,34 @@ async function read(deps: ReadDependencies, from: ReadFrom, limits: ReadLimits):
   let nextOffset = from.offset
   let hasWaited = false
   while (nextOffset < endOffset && bytes < maxBytes) {
-    let got = log.read({
+    let result = log.read({
       offset: nextOffset,
       endOffset,
       maxBytes: maxBytes - bytes,
       atLeastOneBatch: atLeastOneBatch && bytes === 0,
       borrows
     })
-    if (got instanceof Promise) {
+    if (result instanceof Promise) {
       hasWaited = true
       try {
-        got = await got
+        result = await result
       } catch (error) {
         // Return the records before the corrupt range now. The reader gets the error on its next fetch.
         if (error instanceof CorruptRangeError && bytes > 0) break
         throw error
       }
     }
-    if (got.bytes.length === 0) break
-    parts.push(got.bytes)
-    bytes += got.bytes.length
-    nextOffset = got.nextOffset
+    if (result.bytes.length === 0) break
+    parts.push(result.bytes)
+    bytes += result.bytes.length
+    nextOffset = result.nextOffset
   }
   // This replica may have lost leadership during the read and truncated the records that were read.
   if (hasWaited && !isUnchanged(deps, from, limits, { partition, leaderEpoch })) return read(deps, from, limits)
   if (isolation === 'committed' && log.aborted.generation !== generation) return read(deps, from, limits)
   // Retention may have deleted the records during the read.
   const rangeNow = bytes === 0 ? checkRange(partition, from.offset) : undefined
-  if (rangeNow !== undefined) return refused(from, rangeNow, partition)
+  if (rangeNow !== undefined) return errorOutcome(from, rangeNow, partition)
   return {
     fault: undefined,
     highWatermark: log.highWatermark,
@@ -157,7 +162,7 @@ async function read(deps: ReadDependencies, from: ReadFrom, limits: ReadLimits):
 
 function isUnchanged(
   deps: ReadDependencies,
-  from: ReadFrom,
+  from: ReadPosition,
   { reader, scope }: ReadLimits,
   before: {
     readonly partition: Partition
@@ -168,9 +173,9 @@ function isUnchanged(
   return found.ok && found.value === before.partition && found.value.leaderEpoch === before.leaderEpoch
 }
 
-function refused({ offset }: ReadFrom, why: Fault, partition?: Partition): FetchOutcome {
+function errorOutcome({ offset }: ReadPosition, error: Fault, partition?: Partition): FetchOutcome {
   return {
-    fault: why,
+    fault: error,
     highWatermark: partition?.log.highWatermark ?? -1,
     lastStableOffset: -1,
     logStartOffset: partition?.log.logStartOffset ?? -1,

@@ -26,7 +26,7 @@ export interface PartitionDependencies extends PartitionLeaderDependencies {
   readonly recompress: RecompressBatch
 }
 
-export type Role = 'offline' | 'follower' | 'leader'
+export type ReplicaRole = 'offline' | 'follower' | 'leader'
 
 export class Partition {
   readonly topicId: string
@@ -92,7 +92,7 @@ export class Partition {
   get leader(): PartitionLeader | undefined {
     return this.#leader
   }
-  get role(): Role {
+  get role(): ReplicaRole {
     return this.#leader !== undefined ? 'leader' : this.#isFollower ? 'follower' : 'offline'
   }
   get config(): TopicConfig {

@@ -72,51 +72,52 @@ export function produce(
   done: (outcomes: ProduceOutcome[]) => void
 ): void {
   if (request.acks !== 0 && request.acks !== 1 && request.acks !== -1) {
-    const refused = fault('INVALID_REQUIRED_ACKS', `invalid acks=${request.acks}: expected 0, 1 or -1 (all)`)
+    const error = fault('INVALID_REQUIRED_ACKS', `invalid acks=${request.acks}: expected 0, 1 or -1 (all)`)
     done(
-      request.partitions.map((wanted) => {
-        const found = authorizeAndFindLeader(deps, request.principal, 'produce', wanted)
-        return refusedOutcome(!found.ok ? found.fault : wanted.batch instanceof Uint8Array ? refused : wanted.batch)
+      request.partitions.map((requested) => {
+        const found = authorizeAndFindLeader(deps, request.principal, 'produce', requested)
+        return errorOutcome(!found.ok ? found.fault : requested.batch instanceof Uint8Array ? error : requested.batch)
       })
     )
     return
   }
-  deps.quotas.record(request, 'producer_byte_rate', bytesOf(request))
+  deps.quotas.record(request, 'producer_byte_rate', totalBatchBytes(request))
   const pending = new PendingProduce(deps, request, done)
   pending.boundary.run(() => {
-    for (const [index, wanted] of request.partitions.entries()) append(deps, request, wanted, pending, index)
-    pending.allAppended()
+    for (const [index, requested] of request.partitions.entries())
+      processPartition(deps, request, requested, pending, index)
+    pending.awaitOutcomes()
   })
 }
 
-function bytesOf({ partitions }: ProduceRequest): number {
+function totalBatchBytes({ partitions }: ProduceRequest): number {
   return partitions.reduce((sum, { batch }) => sum + (batch instanceof Uint8Array ? batch.length : 0), 0)
 }
 
-function append(
+function processPartition(
   deps: ProduceDependencies,
   request: ProduceRequest,
-  wanted: ProducePartition,
+  requested: ProducePartition,
   pending: PendingProduce,
   index: number
 ): void {
-  const { batch } = wanted
-  const found = authorizeAndFindLeader(deps, request.principal, 'produce', wanted)
-  if (!found.ok) return pending.settle(index, found.fault)
+  const { batch } = requested
+  const found = authorizeAndFindLeader(deps, request.principal, 'produce', requested)
+  if (!found.ok) return pending.reject(index, found.fault)
   const partition = found.value
   if (!(batch instanceof Uint8Array)) {
-    if (batch.uncompressed === undefined) return pending.settle(index, batch)
+    if (batch.uncompressed === undefined) return pending.reject(index, batch)
     return pending.rejectBatch(index, { partition, batch: batch.uncompressed }, batch)
   }
-  if (isInternalTopic(partition.topic)) return pending.settle(index, internalTopicFault(partition.topic))
+  if (isInternalTopic(partition.topic)) return pending.reject(index, internalTopicFault(partition.topic))
   const { leader } = partition
   assert(leader !== undefined, 'findLeader has checked that this replica leads')
-  const invalid = validate(deps, partition, batch)
+  const invalid = validateBatch(deps, partition, batch)
   const isOverBudget = invalid?.code === ErrorCode.THROTTLING_QUOTA_EXCEEDED
-  if (invalid !== undefined && !isOverBudget) return pending.settle(index, invalid)
-  const valid = { wanted, partition, leader, batch }
+  if (invalid !== undefined && !isOverBudget) return pending.reject(index, invalid)
+  const valid = { requested, partition, leader, batch }
   const queue = deps.replicas.expansionQueue
-  if (!isOverBudget && !queue.has(partition)) return admit(deps, request, valid, pending, index)
+  if (!isOverBudget && !queue.has(partition)) return verifyTransaction(deps, request, valid, pending, index)
   const guard = guardTransaction(valid)
   const full = queue.defer(
     partition,
@@ -126,8 +127,8 @@ function append(
         guard?.release() ??
         pending.failure ??
         checkSameLeader(deps, request, valid) ??
-        (isOverBudget ? validate(deps, partition, batch) : undefined)
-      if (rejected === undefined) admit(deps, request, valid, pending, index)
+        (isOverBudget ? validateBatch(deps, partition, batch) : undefined)
+      if (rejected === undefined) verifyTransaction(deps, request, valid, pending, index)
       else pending.rejectBatch(index, valid, rejected)
     })
   )
@@ -136,7 +137,7 @@ function append(
   pending.rejectBatch(index, valid, full)
 }
 
-function validate(deps: ProduceDependencies, { config }: Partition, batch: Uint8Array): Fault | undefined {
+function validateBatch(deps: ProduceDependencies, { config }: Partition, batch: Uint8Array): Fault | undefined {
   return validateProduceBatch(batch, {
     maxMessageBytes: config['max.message.bytes'],
     maxDecompressedRecordBytes: config['max.decompressed.message.bytes'],
@@ -153,7 +154,7 @@ function validate(deps: ProduceDependencies, { config }: Partition, batch: Uint8
  * Passes a valid batch on to `recompress`. A transactional batch first waits until its transaction includes the
  * partition.
  */
-function admit(
+function verifyTransaction(
   deps: ProduceDependencies,
   request: ProduceRequest,
   valid: ValidBatch,
@@ -161,13 +162,13 @@ function admit(
   index: number
 ): void {
   const { batch, partition } = valid
-  if (!isTransactional(batch)) return store(deps, request, valid, pending, index)
+  if (!isTransactional(batch)) return recompress(deps, request, valid, pending, index)
   const { transaction } = request
   if (transaction === undefined) return pending.rejectBatch(index, valid, MISSING_TRANSACTIONAL_ID)
-  const refused = deps.access.authorize(request.principal, 'addPartitionsToTransaction', transaction.transactionalId)
-  if (refused !== undefined) return pending.rejectBatch(index, valid, refused)
+  const error = deps.access.authorize(request.principal, 'addPartitionsToTransaction', transaction.transactionalId)
+  if (error !== undefined) return pending.rejectBatch(index, valid, error)
   const producer = producerOf(batch)
-  if (!partition.admission.mustWait(producer)) return store(deps, request, valid, pending, index)
+  if (!partition.admission.mustWait(producer)) return recompress(deps, request, valid, pending, index)
   const knownEpoch = partition.log.producer(producer.producerId)?.epoch ?? -1
   if (producer.producerEpoch < knownEpoch) {
     return pending.rejectBatch(
@@ -176,15 +177,15 @@ function admit(
       fault('INVALID_PRODUCER_EPOCH', `producer fenced: epoch ${producer.producerEpoch} is older than ${knownEpoch}`)
     )
   }
-  const place = { topic: partition.topic, partition: partition.index }
-  const join = () => deps.addOrVerifyPartition(transaction, producer, place)
+  const topicPartition = { topic: partition.topic, partition: partition.index }
+  const verify = () => deps.addOrVerifyPartition(transaction, producer, topicPartition)
   pending.boundary.spawn(
     partition.admission.run(
       producer,
-      join,
-      pending.boundary.guard((why) => {
-        const rejected = why ?? checkSameLeader(deps, request, valid)
-        if (rejected === undefined) store(deps, request, valid, pending, index)
+      verify,
+      pending.boundary.guard((error) => {
+        const rejected = error ?? checkSameLeader(deps, request, valid)
+        if (rejected === undefined) recompress(deps, request, valid, pending, index)
         else pending.rejectBatch(index, valid, rejected)
       })
     )
@@ -206,15 +207,15 @@ function guardTransaction({ batch, partition }: ValidBatch): TransactionGuard | 
 function checkSameLeader(
   deps: ProduceDependencies,
   { principal }: ProduceRequest,
-  { leader, wanted }: ValidBatch
+  { leader, requested }: ValidBatch
 ): Fault | undefined {
-  const found = authorizeAndFindLeader(deps, principal, 'produce', wanted)
+  const found = authorizeAndFindLeader(deps, principal, 'produce', requested)
   if (!found.ok) return found.fault
   return found.value.leader === leader
     ? undefined
     : fault(
         'NOT_LEADER_OR_FOLLOWER',
-        `the leader epoch of ${wanted.topic}-${wanted.partition} changed before the append; nothing was written`,
+        `the leader epoch of ${requested.topic}-${requested.partition} changed before the append; nothing was written`,
         'retry'
       )
 }
@@ -225,7 +226,7 @@ export const MISSING_TRANSACTIONAL_ID = fault(
 )
 
 interface ValidBatch {
-  readonly wanted: ProducePartition
+  readonly requested: ProducePartition
   readonly partition: Partition
   /** The partition's leader state when the batch arrived. */
   readonly leader: PartitionLeader
@@ -233,7 +234,7 @@ interface ValidBatch {
 }
 
 /** Recompresses a valid batch if the topic's compression.type requires it, and then appends it. */
-function store(
+function recompress(
   deps: ProduceDependencies,
   request: ProduceRequest,
   valid: ValidBatch,
@@ -243,7 +244,7 @@ function store(
   const { batch, partition } = valid
   const { config, recompression } = partition
   const type = config['compression.type']
-  if (!recompression.mustWait(batch, type)) return write(deps, request, valid, pending, index)
+  if (!recompression.mustWait(batch, type)) return appendToLeader(deps, request, valid, pending, index)
   if (recompression.isFull) return pending.rejectBatch(index, valid, recompressionQueueFullFault(partition))
   const guard = guardTransaction(valid)
   pending.boundary.spawn(
@@ -251,11 +252,14 @@ function store(
       batch,
       type,
       (stored) => {
-        const late = guard?.release()
+        const transactionError = guard?.release()
         if (!(stored instanceof Uint8Array)) return pending.rejectBatch(index, valid, stored)
         // The batch may be larger after recompression.
-        const rejected = late ?? tooLarge(stored, config['max.message.bytes']) ?? checkSameLeader(deps, request, valid)
-        if (rejected === undefined) write(deps, request, { ...valid, batch: stored }, pending, index)
+        const rejected =
+          transactionError ??
+          checkBatchSize(stored, config['max.message.bytes']) ??
+          checkSameLeader(deps, request, valid)
+        if (rejected === undefined) appendToLeader(deps, request, { ...valid, batch: stored }, pending, index)
         else pending.rejectBatch(index, valid, rejected)
       },
       compressionLevel(config)
@@ -264,14 +268,14 @@ function store(
 }
 
 /** Appends a valid batch that already has its final compression. */
-function write(
+function appendToLeader(
   deps: ProduceDependencies,
   request: ProduceRequest,
   valid: ValidBatch,
   pending: PendingProduce,
   index: number
 ): void {
-  const { batch, leader, partition, wanted } = valid
+  const { batch, leader, partition, requested } = valid
   // Reject before the append: afterwards, a retry by the producer could duplicate the batch.
   const notReplicable = request.acks === -1 ? checkCanReplicate(valid) : undefined
   if (notReplicable !== undefined) return pending.rejectBatch(index, valid, notReplicable)
@@ -279,10 +283,10 @@ function write(
   if (outOfOrder !== undefined) return pending.rejectBatch(index, valid, outOfOrder)
   const result = leader.append(batch)
   // `rejectBatch` is not needed here, because the log tracks the batches that it rejects itself.
-  if (!result.ok) return pending.settle(index, result.fault)
+  if (!result.ok) return pending.reject(index, result.fault)
   deps.metrics.count('weir_produced_batches_total')
   deps.metrics.count('weir_produced_bytes_total', batch.length)
-  pending.appended(index, partition, leader, wanted, result.value)
+  pending.onAppended(index, partition, leader, requested, result.value)
 }
 
 /**
@@ -300,7 +304,7 @@ function checkFirstSequence({ transaction }: ProduceRequest, { log }: Partition,
       )
 }
 
-function tooLarge(batch: Uint8Array, maxMessageBytes: number): Fault | undefined {
+function checkBatchSize(batch: Uint8Array, maxMessageBytes: number): Fault | undefined {
   return batch.length <= maxMessageBytes
     ? undefined
     : fault(
@@ -327,12 +331,12 @@ const NOT_FLUSHED = fault(
 
 /** Returns an error if the leader cannot accept a batch with acks=-1 right now. */
 function checkCanReplicate({ leader, partition }: ValidBatch): Fault | undefined {
-  if (!leader.hasMinIsr) return notEnoughReplicas(partition)
-  if (leader.mayWait) return undefined
+  if (!leader.hasMinIsr) return notEnoughReplicasFault(partition)
+  if (leader.canPark) return undefined
   return fault('THROTTLING_QUOTA_EXCEEDED', `${leader.describeParkedLimit()}; nothing was written`, 'retry later')
 }
 
-function notEnoughReplicas(partition: Partition): Fault {
+function notEnoughReplicasFault(partition: Partition): Fault {
   return fault(
     'NOT_ENOUGH_REPLICAS',
     `${partition.topic}-${partition.index} has ${partition.image.isr.length} in-sync replicas, ` +
@@ -341,11 +345,11 @@ function notEnoughReplicas(partition: Partition): Fault {
   )
 }
 
-function refusedOutcome(refused: Fault): ProduceOutcome {
-  return { fault: refused, baseOffset: -1, logAppendTimeMs: -1, logStartOffset: -1 }
+function errorOutcome(error: Fault): ProduceOutcome {
+  return { fault: error, baseOffset: -1, logAppendTimeMs: -1, logStartOffset: -1 }
 }
 
-const PLACE = { request: 'produce' }
+const ERROR_CONTEXT = { request: 'produce' }
 
 /** Tracks a produce request from its first append until its response. */
 class PendingProduce {
@@ -356,13 +360,13 @@ class PendingProduce {
   readonly #done: (outcomes: ProduceOutcome[]) => void
   readonly #outcomes: (ProduceOutcome | undefined)[]
   readonly #wait: TimedWait<Timer>
-  #open: number
+  #pendingCount: number
   readonly #startedMs: number
   #finished = false
   #failure: Fault | undefined
 
   constructor(deps: ProduceDependencies, request: ProduceRequest, done: (outcomes: ProduceOutcome[]) => void) {
-    this.boundary = new ErrorBoundary(deps, PLACE, () => {
+    this.boundary = new ErrorBoundary(deps, ERROR_CONTEXT, () => {
       this.#failRemaining(INTERNAL_ERROR)
     })
     this.#wait = new TimedWait(this.boundary)
@@ -370,7 +374,7 @@ class PendingProduce {
     this.#request = request
     this.#done = done
     this.#outcomes = new Array<ProduceOutcome | undefined>(request.partitions.length)
-    this.#open = request.partitions.length
+    this.#pendingCount = request.partitions.length
     this.#startedMs = deps.clock.monotonicMs()
   }
 
@@ -379,8 +383,8 @@ class PendingProduce {
     return this.#failure
   }
 
-  settle(index: number, refused: Fault): void {
-    this.#settle(index, refusedOutcome(refused))
+  reject(index: number, error: Fault): void {
+    this.#settle(index, errorOutcome(error))
   }
 
   /**
@@ -389,14 +393,14 @@ class PendingProduce {
    */
   rejectBatch(index: number, { batch, partition }: Pick<ValidBatch, 'batch' | 'partition'>, error: Fault): void {
     if (isRetriable(error.code)) partition.log.expectRetry(batch)
-    this.settle(index, error)
+    this.reject(index, error)
   }
 
-  appended(
+  onAppended(
     index: number,
     partition: Partition,
     leader: PartitionLeader,
-    wanted: ProducePartition,
+    requested: ProducePartition,
     result: {
       readonly baseOffset: number
       readonly lastOffset: number
@@ -414,7 +418,7 @@ class PendingProduce {
     if (this.#request.acks === 1 && partition.log.flushSchedule.isOverMessageLimit) {
       this.boundary.spawn(
         partition.log.flushTo(result.lastOffset + 1).then((isFlushed) => {
-          this.#settle(index, isFlushed ? outcome : refusedOutcome(NOT_FLUSHED))
+          this.#settle(index, isFlushed ? outcome : errorOutcome(NOT_FLUSHED))
         })
       )
       return
@@ -424,7 +428,7 @@ class PendingProduce {
       result.lastOffset + 1,
       this.boundary.guard((code) => {
         if (code !== 0) {
-          outcome.fault = leadershipFault(this.#deps.image(), partition.topicId, wanted, code)
+          outcome.fault = leadershipFault(this.#deps.image(), partition.topicId, requested, code)
           outcome.baseOffset = -1
         }
         this.#settle(index, outcome)
@@ -442,22 +446,22 @@ class PendingProduce {
   }
 
   /** Called once every batch is appended, rejected or deferred. Starts the timeout if any outcome is still pending. */
-  allAppended(): void {
-    if (this.#open === 0) this.#finish()
+  awaitOutcomes(): void {
+    if (this.#pendingCount === 0) this.#finish()
     else
       this.#wait.startTimer(this.#request.timeoutMs, () => {
-        this.#timedOut()
+        this.#onTimeout()
       })
   }
 
   #settle(index: number, outcome: ProduceOutcome): void {
     if (this.#finished || this.#outcomes[index] !== undefined) return
     this.#outcomes[index] = outcome
-    this.#open--
-    if (this.#open === 0 && this.#wait.isTimerStarted) this.#finish()
+    this.#pendingCount--
+    if (this.#pendingCount === 0 && this.#wait.isTimerStarted) this.#finish()
   }
 
-  #timedOut(): void {
+  #onTimeout(): void {
     this.#failRemaining(
       fault(
         'REQUEST_TIMED_OUT',
@@ -470,7 +474,7 @@ class PendingProduce {
   #failRemaining(failure: Fault): void {
     if (this.#finished) return
     this.#failure = failure
-    for (let index = 0; index < this.#outcomes.length; index++) this.#outcomes[index] ??= refusedOutcome(failure)
+    for (let index = 0; index < this.#outcomes.length; index++) this.#outcomes[index] ??= errorOutcome(failure)
     this.#finish()
   }
 

@@ -8,7 +8,7 @@ import { codecOf } from '../../src/records/batch.ts'
 import { batchesIn } from '../../src/records/record.ts'
 import { releaseBuffer } from '../log/buffer-pool.ts'
 import { CorruptRangeError } from '../log/segment/corruption.ts'
-import { damageFault } from './damage-fault.ts'
+import { corruptionFault } from './corruption-fault.ts'
 import type { Partition } from './partition.ts'
 import type { DecodedRecords } from './record-decoder.ts'
 import type { Watcher } from './watchers.ts'
@@ -18,7 +18,7 @@ const READ_BYTES_MAX = 512 * 1024
 /** Once a message reaches this size, no more partitions are added to it. */
 const MESSAGE_BYTES_MAX = 1024 * 1024
 
-export interface Subscription {
+export interface PushSubscription {
   readonly id: number
   readonly partition: Partition
   /** The leader epoch in which the position was validated. */
@@ -35,10 +35,10 @@ export interface Subscription {
  * watermark or the log start offset changed. Any other code means that the subscription is closed.
  */
 export interface Push {
-  readonly subscription: Subscription
+  readonly subscription: PushSubscription
   readonly code: number
   /** The detailed error, if the subscription is closed because the next records are corrupt. */
-  readonly damage?: Fault
+  readonly corruption?: Fault
   /** The first offset that the reader needs. The first batch may start before it. */
   readonly from: number
   readonly bytes: Uint8Array
@@ -47,7 +47,7 @@ export interface Push {
 }
 
 /** Whole batches that were read from the position of a subscription. */
-export interface Read extends Pick<Push, 'bytes' | 'decoded'> {
+export interface BatchRead extends Pick<Push, 'bytes' | 'decoded'> {
   readonly nextOffset: number
 }
 
@@ -61,10 +61,12 @@ export interface PushPolicy {
    * batch ends a message, and only one read runs at a time. Decoding is part of the read, and its result may be
    * discarded.
    */
-  readonly decode?: ((subscription: Subscription, read: Read) => DecodedRecords | Promise<DecodedRecords>) | undefined
+  readonly decode?:
+    | ((subscription: PushSubscription, read: BatchRead) => DecodedRecords | Promise<DecodedRecords>)
+    | undefined
   /** Returns the number of bytes that may be sent to this subscription now. Nothing is sent if it is 0 or less. */
-  budget(subscription: Subscription): number
-  spent(subscription: Subscription, bytes: number): void
+  budget(subscription: PushSubscription): number
+  spent(subscription: PushSubscription, bytes: number): void
   /** The reader's quota. Followers have none, because replication is never throttled. */
   readonly quota?: {
     /** Returns the maximum size of one read, or Infinity if no quota is set. */
@@ -84,14 +86,14 @@ export interface PushPolicy {
   emit(pushes: readonly Push[], whenSent: () => void): boolean
 }
 
-interface Entry {
-  readonly subscription: Subscription
+interface SubscriptionState {
+  readonly subscription: PushSubscription
   readonly watcher: Watcher
   reading: boolean
   ended: boolean
 }
 
-const NOTHING = new Uint8Array(0)
+const NO_BYTES = new Uint8Array(0)
 
 function hasCompressed(batches: Uint8Array): boolean {
   for (const at of batchesIn(batches)) if (codecOf(batches, at) !== 0) return true
@@ -101,9 +103,9 @@ function hasCompressed(batches: Uint8Array): boolean {
 export class PushStream {
   readonly #policy: PushPolicy
   readonly #boundary: ErrorBoundary
-  readonly #entries = new Map<number, Entry>()
-  readonly #ready = new Set<Entry>()
-  readonly #movedOffsets = new Set<Entry>()
+  readonly #entries = new Map<number, SubscriptionState>()
+  readonly #ready = new Set<SubscriptionState>()
+  readonly #movedOffsets = new Set<SubscriptionState>()
   #scheduled = false
   #offsetsScheduled = false
   #readsInProgress = 0
@@ -122,23 +124,23 @@ export class PushStream {
     return this.#entries.size
   }
 
-  get subscriptions(): Iterable<Subscription> {
+  get subscriptions(): Iterable<PushSubscription> {
     return [...this.#entries.values()].map(({ subscription }) => subscription)
   }
 
-  find(id: number): Subscription | undefined {
+  find(id: number): PushSubscription | undefined {
     return this.#entries.get(id)?.subscription
   }
 
   /**
    * Adds a subscription, replacing any that has the same ID. The caller must have validated leadership and position.
    */
-  add(subscription: Subscription): void {
+  add(subscription: PushSubscription): void {
     this.remove(subscription.id)
     const offsetsMoved = this.#boundary.guard(() => {
       this.#offsetsMoved(entry)
     })
-    const entry: Entry = {
+    const entry: SubscriptionState = {
       subscription,
       reading: false,
       ended: false,
@@ -189,7 +191,7 @@ export class PushStream {
     for (const entry of [...this.#entries.values()]) this.#forget(entry)
   }
 
-  #forget(entry: Entry): void {
+  #forget(entry: SubscriptionState): void {
     entry.ended = true
     entry.subscription.partition.watchers.remove(entry.watcher)
     this.#ready.delete(entry)
@@ -197,11 +199,11 @@ export class PushStream {
     if (this.#entries.get(entry.subscription.id) === entry) this.#entries.delete(entry.subscription.id)
   }
 
-  #end(entry: Entry, code: number): void {
+  #end(entry: SubscriptionState, code: number): void {
     if (!entry.ended) this.#emit([this.#lastPush(entry, code)])
   }
 
-  #readSoon(entry: Entry): void {
+  #readSoon(entry: SubscriptionState): void {
     if (entry.reading || entry.ended) return
     this.#ready.add(entry)
     this.#schedule()
@@ -238,7 +240,7 @@ export class PushStream {
     })
   }
 
-  #offsetsMoved(entry: Entry): void {
+  #offsetsMoved(entry: SubscriptionState): void {
     if (!this.#policy.followsAppends) this.#readSoon(entry)
     if (this.#policy.highWatermarkDelayMs === undefined) return
     this.#movedOffsets.add(entry)
@@ -265,12 +267,12 @@ export class PushStream {
    */
   #offsetPushes(beside: readonly Push[] = []): Push[] {
     const pushes: Push[] = []
-    const told = new Set(beside.map(({ subscription }) => subscription))
+    const covered = new Set(beside.map(({ subscription }) => subscription))
     for (const { subscription } of this.#movedOffsets) {
-      if (told.has(subscription)) continue
+      if (covered.has(subscription)) continue
       const { highWatermark, logStartOffset } = subscription.partition.log
       if (highWatermark === subscription.sentHighWatermark && logStartOffset === subscription.sentLogStart) continue
-      pushes.push({ subscription, code: 0, from: subscription.offset, bytes: NOTHING })
+      pushes.push({ subscription, code: 0, from: subscription.offset, bytes: NO_BYTES })
     }
     this.#movedOffsets.clear()
     return pushes
@@ -299,7 +301,7 @@ export class PushStream {
     if (this.#ready.size > 0) this.#schedule()
   }
 
-  #read(entry: Entry): Push | undefined {
+  #read(entry: SubscriptionState): Push | undefined {
     const { subscription } = entry
     const { partition } = subscription
     const lost = partition.checkLeader(subscription.leaderEpoch)
@@ -339,15 +341,15 @@ export class PushStream {
         (error: unknown) => {
           this.#readEnded(entry)
           if (!(error instanceof CorruptRangeError)) throw error
-          const damage = damageFault(partition.topic, partition.index, error)
-          if (!entry.ended) this.#emit([{ ...this.#lastPush(entry, damage.code), damage }])
+          const damage = corruptionFault(partition.topic, partition.index, error)
+          if (!entry.ended) this.#emit([{ ...this.#lastPush(entry, damage.code), corruption: damage }])
         }
       )
     )
     return undefined
   }
 
-  #withDecoded(entry: Entry, read: Read | Promise<Read>): Read | Promise<Read> {
+  #withDecoded(entry: SubscriptionState, read: BatchRead | Promise<BatchRead>): BatchRead | Promise<BatchRead> {
     const { decode } = this.#policy
     if (decode === undefined) return read
     if (read instanceof Promise) return read.then((result) => this.#withDecoded(entry, result))
@@ -356,13 +358,13 @@ export class PushStream {
     return decoded instanceof Promise ? decoded.then((later) => ({ ...read, decoded: later })) : { ...read, decoded }
   }
 
-  #readEnded(entry: Entry): void {
+  #readEnded(entry: SubscriptionState): void {
     entry.reading = false
     this.#readsInProgress--
     if (this.#ready.size > 0) this.#schedule()
   }
 
-  #pushOf(entry: Entry, read: Read): Push | undefined {
+  #pushOf(entry: SubscriptionState, read: BatchRead): Push | undefined {
     const { subscription } = entry
     if (read.bytes.length === 0) return undefined
     const from = subscription.offset
@@ -373,9 +375,9 @@ export class PushStream {
   }
 
   /** Closes the subscription, and returns the final push that carries the error code to the reader. */
-  #lastPush(entry: Entry, code: number): Push {
+  #lastPush(entry: SubscriptionState, code: number): Push {
     this.#forget(entry)
-    return { subscription: entry.subscription, code, from: entry.subscription.offset, bytes: NOTHING }
+    return { subscription: entry.subscription, code, from: entry.subscription.offset, bytes: NO_BYTES }
   }
 
   #emit(pushes: readonly Push[]): void {

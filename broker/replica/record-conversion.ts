@@ -9,13 +9,13 @@ import { compressionFault, type RecompressBatch } from './batch-recompression.ts
 /**
  * Larger batches are compressed in a worker thread, because they could block the event loop for tens of milliseconds.
  */
-export const COMPRESSED_HERE_BYTES_MAX = 1024 * 1024
+export const INLINE_COMPRESSION_BYTES_MAX = 1024 * 1024
 const NO_TIMESTAMP = -1
 /** The exclusive upper bound for timestamps. `WireReader` clamps all larger numbers to this value. */
 const TIMESTAMP_END = Number.MAX_SAFE_INTEGER
 
 /** The producer of a transactional batch, and the sequence number of its first record. */
-export interface ProducerPlace {
+export interface ProducerSequence {
   readonly producerId: number
   readonly producerEpoch: number
   readonly baseSequence: number
@@ -32,7 +32,7 @@ export interface RecordsToConvert {
   readonly compression: string
   /** The timestamp to assign to records whose timestamp is 0. */
   readonly nowMs: number
-  readonly producer?: ProducerPlace
+  readonly producer?: ProducerSequence
 }
 
 /** Builds a single batch that contains the records in order. */
@@ -64,7 +64,7 @@ export async function batchFromManyRecords(
     if (pause !== undefined) await pause
     builder.append(converted)
   }
-  if (codec.id === 0 || builder.sizeBytes <= COMPRESSED_HERE_BYTES_MAX) {
+  if (codec.id === 0 || builder.sizeBytes <= INLINE_COMPRESSION_BYTES_MAX) {
     return builder.build({ codec, ...producerOptions(input) })
   }
   const uncompressed = builder.build(producerOptions(input))
@@ -81,11 +81,11 @@ function checkedCodec({ compression, records }: RecordsToConvert): Codec | Fault
       'use none, gzip, snappy, lz4 or zstd'
     )
   }
-  const wrong = records.find(({ timestamp }) => timestamp < NO_TIMESTAMP || timestamp >= TIMESTAMP_END)
-  if (wrong !== undefined) {
+  const invalid = records.find(({ timestamp }) => timestamp < NO_TIMESTAMP || timestamp >= TIMESTAMP_END)
+  if (invalid !== undefined) {
     return fault(
       'INVALID_TIMESTAMP',
-      `invalid timestamp ${wrong.timestamp}: expected a value from -1 to 2^53−2`,
+      `invalid timestamp ${invalid.timestamp}: expected a value from -1 to 2^53−2`,
       "send milliseconds since the Unix epoch, or 0 to use the broker's time"
     )
   }

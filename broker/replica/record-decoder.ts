@@ -21,7 +21,7 @@ const OBJECTS_MAX = 10_000
 /** The maximum number of headers per record. An uncompressed batch of 1 MiB cannot exceed it. */
 const HEADERS_MAX = 2 ** 19
 /** A batch that expands beyond this size is decompressed in a worker thread, since 64 MiB take 60 to 250 ms. */
-const DECOMPRESSED_HERE_BYTES_MAX = 8 * 1024 * 1024
+const INLINE_DECOMPRESSION_BYTES_MAX = 8 * 1024 * 1024
 /** The number of records and headers that one step may skip or copy. */
 const STEP_ITEMS = 50_000
 /** The extra cost of a non-ASCII header key, counted toward `STEP_ITEMS`. */
@@ -95,7 +95,7 @@ export class RecordDecoder {
   *#addBatch(part: Uint8Array, at: number, range: DecodeRange, decoded: DecodedRecords): Decoding<boolean> {
     const isCompressed = codecOf(part, at) !== 0
     if (isCompressed && this.#decompressedBytes >= Math.max(this.#maxBytes, FIRST_BATCH_BYTES)) return false
-    const walker = ordinaryWalker(part, at) ?? (yield* this.#walkerFromThread(part, at))
+    const walker = inlineWalker(part, at) ?? (yield* this.#walkerFromThread(part, at))
     if (isCompressed) this.#decompressedBytes += walker.bytes.length
     if (isCompressed && walker.bytes.length > FIRST_BATCH_BYTES) yield
     const partitionBytesMax = Math.max(range.maxBytes, decoded.records.length === 0 ? FIRST_BATCH_BYTES : 0)
@@ -163,9 +163,9 @@ export class RecordDecoder {
 }
 
 /** Returns undefined if the batch expands too much to be decompressed on the event loop. */
-function ordinaryWalker(part: Uint8Array, at: number): RecordWalker | undefined {
+function inlineWalker(part: Uint8Array, at: number): RecordWalker | undefined {
   try {
-    return new RecordWalker(part, at, DECOMPRESSED_HERE_BYTES_MAX)
+    return new RecordWalker(part, at, INLINE_DECOMPRESSION_BYTES_MAX)
   } catch (error) {
     if (error instanceof WeirError && error.cause instanceof RangeError) return undefined
     throw error

@@ -8,13 +8,13 @@ import { CorruptRangeError, type CorruptRange } from '../log/segment/corruption.
 import type { HostedLog } from '../log/hosted-log.ts'
 import type { CopyRequest } from '../log/repair/segment-repair.ts'
 
-const AGAIN_MS = 1_000
+const RETRY_MS = 1_000
 /** How long to keep retrying an unresponsive replica before readers are told that there is no intact copy. */
-const UNANSWERED_MS = 30_000
+const UNRESPONSIVE_TIMEOUT_MS = 30_000
 /** The maximum number of ranges reported per heartbeat, in total and per log. */
 const REPORTED_MAX = 100
-const REPORTED_OF_LOG_MAX = 10
-const DAMAGED = 'weir_log_damaged_records'
+const REPORTED_PER_LOG_MAX = 10
+const CORRUPT_RECORDS_GAUGE = 'weir_log_damaged_records'
 
 export interface RepairsDependencies {
   readonly clock: Clock
@@ -30,7 +30,7 @@ export interface RepairsDependencies {
 export class Repairs {
   readonly #deps: RepairsDependencies
   /** The corrupt ranges of each log, and the monotonic time at which each was found. */
-  readonly #damaged = new Map<HostedLog, Map<CorruptRange, number>>()
+  readonly #corruptRanges = new Map<HostedLog, Map<CorruptRange, number>>()
   /** Set while a repair round is scheduled or running. */
   #timer: Timer | undefined
   #closed = false
@@ -41,10 +41,10 @@ export class Repairs {
 
   /** The corrupt ranges to report in the next heartbeat. */
   get ranges(): readonly DamagedRange[] {
-    return [...this.#damaged]
+    return [...this.#corruptRanges]
       .flatMap(([hosted, known]) =>
         [...known.keys()]
-          .slice(0, REPORTED_OF_LOG_MAX)
+          .slice(0, REPORTED_PER_LOG_MAX)
           .map((damage) => ({ ...rangeOf(hosted, damage), noGoodCopy: damage.hasNoCopy === true }))
       )
       .slice(0, REPORTED_MAX)
@@ -53,7 +53,7 @@ export class Repairs {
   /** Called when corruption is found in a log. Schedules a repair round. */
   add(hosted: HostedLog): void {
     this.#update(hosted)
-    this.#plan(0)
+    this.#scheduleRound(0)
   }
 
   close(): void {
@@ -63,33 +63,33 @@ export class Repairs {
 
   #update(hosted: HostedLog): void {
     const { clock, logger, metrics } = this.#deps
-    const known = this.#damaged.get(hosted) ?? new Map<CorruptRange, number>()
+    const known = this.#corruptRanges.get(hosted) ?? new Map<CorruptRange, number>()
     const present = new Set(hosted.log.isOpen ? hosted.log.corruptRanges : [])
     for (const damage of known.keys()) {
       if (present.has(damage)) continue
       known.delete(damage)
-      metrics.gauge(DAMAGED, undefined, labelsOf(hosted, damage))
+      metrics.gauge(CORRUPT_RECORDS_GAUGE, undefined, labelsOf(hosted, damage))
     }
     for (const damage of present) {
-      metrics.gauge(DAMAGED, damage.to.offset - damage.from.offset, labelsOf(hosted, damage))
+      metrics.gauge(CORRUPT_RECORDS_GAUGE, damage.to.offset - damage.from.offset, labelsOf(hosted, damage))
       if (known.has(damage)) continue
       known.set(damage, clock.monotonicMs())
       metrics.count('weir_log_damage_found_total')
       logger.error('found corrupt records on disk', { ...rangeOf(hosted, damage), reason: damage.reason })
     }
-    if (known.size > 0) this.#damaged.set(hosted, known)
-    else if (this.#damaged.delete(hosted)) hosted.log.repairer.finish()
+    if (known.size > 0) this.#corruptRanges.set(hosted, known)
+    else if (this.#corruptRanges.delete(hosted)) hosted.log.repairer.finish()
   }
 
-  #plan(delayMs: number): void {
-    if (this.#closed || this.#damaged.size === 0) return
+  #scheduleRound(delayMs: number): void {
+    if (this.#closed || this.#corruptRanges.size === 0) return
     this.#timer ??= this.#deps.timers.after(delayMs, () => {
       void this.#round()
     })
   }
 
   async #round(): Promise<void> {
-    for (const [hosted, known] of this.#damaged) {
+    for (const [hosted, known] of this.#corruptRanges) {
       this.#update(hosted)
       for (const [damage, foundMs] of known) {
         if (this.#closed) return
@@ -98,15 +98,15 @@ export class Repairs {
       }
     }
     this.#timer = undefined
-    this.#plan(AGAIN_MS)
+    this.#scheduleRound(RETRY_MS)
   }
 
   async #repair(hosted: HostedLog, damage: CorruptRange, foundMs: number): Promise<void> {
     const { clock, logger, metrics } = this.#deps
     const range = rangeOf(hosted, damage)
-    const silent = new Set<number>()
+    const unresponsive = new Set<number>()
     try {
-      await hosted.log.repairer.repair(damage, (request) => this.#fetch(hosted, request, silent))
+      await hosted.log.repairer.repair(damage, (request) => this.#fetch(hosted, request, unresponsive))
       if (hosted.log.corruptRanges.includes(damage)) return
       metrics.count('weir_log_damage_repaired_total')
       logger.warn('repaired corrupt records', { ...range, afterMs: Math.round(clock.monotonicMs() - foundMs) })
@@ -119,23 +119,26 @@ export class Repairs {
         })
       }
       if (!(error instanceof CorruptRangeError)) throw error
-      const mayCome = silent.size > 0 && clock.monotonicMs() - foundMs < UNANSWERED_MS
-      if (error.range !== damage || damage.hasNoCopy === true || mayCome) return
+      const isRetryPending = unresponsive.size > 0 && clock.monotonicMs() - foundMs < UNRESPONSIVE_TIMEOUT_MS
+      if (error.range !== damage || damage.hasNoCopy === true || isRetryPending) return
       damage.hasNoCopy = true
-      logger.error('no replica has an intact copy of the corrupt records', { ...range, unanswered: [...silent].join() })
+      logger.error('no replica has an intact copy of the corrupt records', {
+        ...range,
+        unanswered: [...unresponsive].join()
+      })
     }
   }
 
   /** See `FetchCopy`. Brokers that fail to respond are added to `unresponsive` and skipped on later calls. */
-  async #fetch({ partition, topicId }: HostedLog, request: CopyRequest, silent: Set<number>) {
+  async #fetch({ partition, topicId }: HostedLog, request: CopyRequest, unresponsive: Set<number>) {
     for (const brokerId of this.#deps.peersOf(topicId, partition)) {
-      if (silent.has(brokerId) || this.#closed) continue
+      if (unresponsive.has(brokerId) || this.#closed) continue
       try {
         const { batches, found } = await this.#deps.readCopy(brokerId, { topicId, partition, ...request })
         if (found) return batches
       } catch (error) {
         if (!(error instanceof WeirError)) throw error
-        silent.add(brokerId)
+        unresponsive.add(brokerId)
       }
     }
     return undefined

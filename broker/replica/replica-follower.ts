@@ -158,11 +158,11 @@ export class ReplicaFollower {
     this.#schedule()
   }
 
-  #unsubscribe(followed: FollowedPartition, tellLeader: boolean): void {
+  #unsubscribe(followed: FollowedPartition, notifyLeader: boolean): void {
     if (followed.subscription === 0) return
     this.#bySubscription.delete(followed.subscription)
     this.#toAcknowledge.delete(followed)
-    if (tellLeader && this.#stream !== undefined) {
+    if (notifyLeader && this.#stream !== undefined) {
       this.#toUnsubscribe.push(followed.subscription)
       this.#schedule()
     }
@@ -258,7 +258,7 @@ export class ReplicaFollower {
       message: (message) => {
         if (this.#probing) this.#schedule()
         this.#probing = false
-        for (const push of message.partitions) this.#pushed(push)
+        for (const push of message.partitions) this.#handlePush(push)
       },
       end: () => {
         stream.end()
@@ -300,15 +300,15 @@ export class ReplicaFollower {
 
   // ---- pushes ---------------------------------------------------------------------------------------------
 
-  #pushed(push: ReplicaPush): void {
+  #handlePush(push: ReplicaPush): void {
     this.#deps.sendHeartbeatIfOverdue()
     const followed = this.#bySubscription.get(push.subscription)
     if (followed === undefined || !this.#isCurrent(followed)) return
     const code = push.status?.code ?? 0
-    if (push.diverging !== null && push.diverging !== undefined) this.#diverged(followed, push.diverging)
+    if (push.diverging !== null && push.diverging !== undefined) this.#handleDivergence(followed, push.diverging)
     else if (push.rebuildPurgedOffset !== undefined) {
       this.#rebuild(followed, push.rebuildPurgedOffset, push.logStartOffset)
-    } else if (code !== 0) this.#refused(followed, code, push.logStartOffset)
+    } else if (code !== 0) this.#handleError(followed, code, push.logStartOffset)
     else this.#append(followed, push)
   }
 
@@ -373,7 +373,7 @@ export class ReplicaFollower {
     this.#deps.timers.after(SPACE_CHECK_MS, check)
   }
 
-  #refused(followed: FollowedPartition, code: number, leaderLogStart: number): void {
+  #handleError(followed: FollowedPartition, code: number, leaderLogStart: number): void {
     const { partition } = followed
     if (code === ErrorCode.OFFSET_OUT_OF_RANGE && leaderLogStart > partition.log.logEndOffset) {
       this.#deps.logger.warn("replica is behind the leader's log start offset, restarting its log there", {
@@ -403,7 +403,7 @@ export class ReplicaFollower {
   /**
    * Performs one round of truncation. The next subscription shows whether the logs now match or diverge further back.
    */
-  #diverged(followed: FollowedPartition, diverging: Divergence): void {
+  #handleDivergence(followed: FollowedPartition, diverging: Divergence): void {
     const { log } = followed.partition
     const own = log.endOffsetFor(diverging.epoch)
     const target =

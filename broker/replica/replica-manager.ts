@@ -19,14 +19,14 @@ import type { FailedReplica, ReplicaName } from './failed-replicas.ts'
 import { ReplicaFollower } from './replica-follower.ts'
 import { Partition, type PartitionDependencies } from './partition.ts'
 import { WaiterLimit } from './purgatory.ts'
-import { logConfigOf } from './topic-log-config.ts'
+import { buildLogConfig } from './topic-log-config.ts'
 
 /** The interval between progress messages while partition logs are being opened. */
 const PROGRESS_MS = 1_000
 /** If more roles than this change at once, one summary is logged, and the individual changes only at debug level. */
 const LOGGED_ROLES_MAX = 100
 
-interface Configs {
+interface ResolvedConfigs {
   readonly topic: TopicConfig
   readonly log: LogConfig
 }
@@ -65,7 +65,7 @@ export class ReplicaManager {
   /**
    * Caches the resolved configuration, keyed by a topic's settings in the metadata, so that its partitions share it.
    */
-  readonly #configs = new WeakMap<object, Configs>()
+  readonly #configs = new WeakMap<object, ResolvedConfigs>()
   readonly #hosted = new Map<string, Map<number, Partition>>()
   /** A cached list of the partitions in `#hosted`. It is cleared on every change and rebuilt on demand. */
   #hostedList: readonly Partition[] | undefined
@@ -78,7 +78,7 @@ export class ReplicaManager {
   #image: MetadataImage = EMPTY_IMAGE
   #isrTimer: Timer | undefined
   #closed = false
-  #hasSwept = false
+  #hasCheckedStrays = false
 
   constructor(deps: ReplicaManagerDependencies) {
     this.#deps = deps
@@ -148,7 +148,7 @@ export class ReplicaManager {
     for (const follower of this.#followers.values()) follower.checkBrokerEpoch()
     const changes = localChanges(this.#deps.brokerId, delta, previous, next)
     const { timers } = this.#deps.ports
-    const of = (wanted: LocalChangeKind) => changes.filter(({ kind }) => kind === wanted)
+    const of = (selected: LocalChangeKind) => changes.filter(({ kind }) => kind === selected)
     await forEachYielding(timers, of('delete'), LOG_CONCURRENCY, (change) => this.#remove(change, next))
     // Start with internal topics, which all groups and transactions depend on, and handle leaders before followers.
     const roles = [...of('lead'), ...of('follow'), ...of('stop')].sort(
@@ -160,23 +160,23 @@ export class ReplicaManager {
       if (partition?.leaderEpoch === change.image.leaderEpoch) partition.update(change.image)
     })
     this.#reconfigure(delta, next)
-    if (changes.length > 0 || !this.#hasSwept) this.#showCounts(changes)
+    if (changes.length > 0 || !this.#hasCheckedStrays) this.#updateGauges(changes)
     // An unfenced broker can rejoin ISRs right away, even for idle partitions where no write would trigger a check.
     if ([...delta.changedBrokers].length > 0) await this.checkIsrs()
-    if (!this.#hasSwept) await this.#sweep(next)
+    if (!this.#hasCheckedStrays) await this.#moveStraysAside(next)
   }
 
   async #takeRoles(changes: readonly LocalChange[], image: MetadataImage): Promise<void> {
     const { clock, logger, timers } = this.#deps.ports
     const areMany = changes.length > LOGGED_ROLES_MAX
     let opened = 0
-    let toldMs = clock.monotonicMs()
+    let loggedMs = clock.monotonicMs()
     await forEachYielding(timers, changes, LOG_CONCURRENCY, async (change) => {
       if (this.#closed) return
-      await this.#act(change, image, areMany ? 'debug' : 'info')
+      await this.#applyRole(change, image, areMany ? 'debug' : 'info')
       opened++
-      if (clock.monotonicMs() - toldMs < PROGRESS_MS) return
-      toldMs = clock.monotonicMs()
+      if (clock.monotonicMs() - loggedMs < PROGRESS_MS) return
+      loggedMs = clock.monotonicMs()
       logger.info('opening partition logs', { opened, total: changes.length })
     })
     if (!areMany) return
@@ -188,8 +188,8 @@ export class ReplicaManager {
   }
 
   /** Runs once, after the first image. Moves aside the directories of deleted topics and of reassigned replicas. */
-  async #sweep(image: MetadataImage): Promise<void> {
-    this.#hasSwept = true
+  async #moveStraysAside(image: MetadataImage): Promise<void> {
+    this.#hasCheckedStrays = true
     try {
       await this.#deps.logs.setAsideStrays((topic, partition) => {
         const topicId = image.topicIdByName.get(topic)
@@ -242,8 +242,8 @@ export class ReplicaManager {
         this.#hostedList = undefined
       }
       // The replica must not act in an older epoch. It gets its role when the metadata with the newer epoch arrives.
-      if (change.image.leaderEpoch >= leaderEpoch) await this.#act(change, this.#image, 'info')
-      this.#showCounts([change])
+      if (change.image.leaderEpoch >= leaderEpoch) await this.#applyRole(change, this.#image, 'info')
+      this.#updateGauges([change])
     })
     return undefined
   }
@@ -263,7 +263,7 @@ export class ReplicaManager {
   }
 
   /** Updates the partition gauges. Leaders are recounted only for the topics that changed. */
-  #showCounts(changed: readonly ReplicaName[]): void {
+  #updateGauges(changed: readonly ReplicaName[]): void {
     for (const topicId of new Set(changed.map((replica) => replica.topicId))) {
       const led = [...(this.#hosted.get(topicId)?.values() ?? [])].filter(({ role }) => role === 'leader').length
       if (led === 0) this.#ledCounts.delete(topicId)
@@ -282,7 +282,7 @@ export class ReplicaManager {
 
   // ---- changes --------------------------------------------------------------------------------------------
 
-  #act(change: LocalChange, image: MetadataImage, logLevel: 'info' | 'debug'): Promise<void> {
+  #applyRole(change: LocalChange, image: MetadataImage, logLevel: 'info' | 'debug'): Promise<void> {
     if (change.kind === 'lead') return this.#lead(change, image, logLevel)
     return change.kind === 'follow' ? this.#follow(change, image) : this.#stop(change, image)
   }
@@ -349,12 +349,12 @@ export class ReplicaManager {
     return this.#deps.logs.open({ topic, partition, topicId, config: this.#configsOf(topicId, image).log })
   }
 
-  #configsOf(topicId: string, image: MetadataImage): Configs {
+  #configsOf(topicId: string, image: MetadataImage): ResolvedConfigs {
     const settings = image.configs.topics.get(topicId) ?? NO_CONFIGS
     const known = this.#configs.get(settings)
     if (known !== undefined) return known
     const topic = topicConfig(settings)
-    const configs = { topic, log: logConfigOf(topic, this.#deps.config) }
+    const configs = { topic, log: buildLogConfig(topic, this.#deps.config) }
     this.#configs.set(settings, configs)
     return configs
   }

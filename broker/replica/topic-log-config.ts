@@ -3,7 +3,7 @@
 import type { BrokerConfig, TopicConfig } from '../../src/config/keys.ts'
 import type { LogConfig } from '../log/log-config.ts'
 
-export function logConfigOf(topic: TopicConfig, broker: BrokerConfig): LogConfig {
+export function buildLogConfig(topic: TopicConfig, broker: BrokerConfig): LogConfig {
   const policies = topic['cleanup.policy'].split(',')
   const isDeleted = policies.includes('delete')
   const isCompacted = policies.includes('compact')

@@ -23,10 +23,10 @@ export interface TransactionName {
 export type AddOrVerifyPartition = (
   name: TransactionName,
   producer: ProducerIdAndEpoch,
-  place: { readonly topic: string; readonly partition: number }
+  topicPartition: { readonly topic: string; readonly partition: number }
 ) => Promise<Fault | undefined>
 
-type Admit = (refused: Fault | undefined) => void
+type Admit = (error: Fault | undefined) => void
 
 /** Detects whether a transaction completes while one of its batches is waiting. */
 export interface TransactionGuard {
@@ -36,16 +36,16 @@ export interface TransactionGuard {
   release(): Fault | undefined
 }
 
-interface Asking {
+interface PendingVerification {
   readonly producerEpoch: number
   readonly waiting: Admit[]
 }
 
-interface Guarded extends ProducerIdAndEpoch {
+interface GuardedBatch extends ProducerIdAndEpoch {
   hasEnded: boolean
 }
 
-const LATE = fault(
+const TRANSACTION_ENDED = fault(
   'INVALID_TXN_STATE',
   'the transaction ended before this batch was written',
   'begin a new transaction'
@@ -54,8 +54,8 @@ const LATE = fault(
 export class TransactionAdmission {
   readonly #log: Pick<PartitionLog, 'transactions' | 'producer'>
   /** The verifications in progress, keyed by producer ID. */
-  readonly #asking = new Map<number, Asking>()
-  readonly #guarded = new Set<Guarded>()
+  readonly #verifications = new Map<number, PendingVerification>()
+  readonly #guarded = new Set<GuardedBatch>()
 
   constructor(log: Pick<PartitionLog, 'transactions' | 'producer'>) {
     this.#log = log
@@ -63,7 +63,7 @@ export class TransactionAdmission {
 
   mustWait({ producerEpoch, producerId }: ProducerIdAndEpoch): boolean {
     return (
-      this.#asking.has(producerId) ||
+      this.#verifications.has(producerId) ||
       !this.#log.transactions.has(producerId) ||
       this.#log.producer(producerId)?.epoch !== producerEpoch
     )
@@ -73,34 +73,34 @@ export class TransactionAdmission {
    * Calls `verify`, or joins a verification in progress, and then calls `admit` in FIFO order. `admit` must not throw.
    * Rejects if `verify` rejects.
    */
-  async run(producer: ProducerIdAndEpoch, ask: () => Promise<Fault | undefined>, admit: Admit): Promise<void> {
+  async run(producer: ProducerIdAndEpoch, verify: () => Promise<Fault | undefined>, admit: Admit): Promise<void> {
     const { producerEpoch, producerId } = producer
-    const known = this.#asking.get(producerId)
+    const known = this.#verifications.get(producerId)
     if (known?.producerEpoch === producerEpoch) {
       known.waiting.push(admit)
       return
     }
-    const asking: Asking = { producerEpoch, waiting: [admit] }
-    this.#asking.set(producerId, asking)
+    const verification: PendingVerification = { producerEpoch, waiting: [admit] }
+    this.#verifications.set(producerId, verification)
     const guard = this.guard(producer)
-    let refused: Fault | undefined = INTERNAL_ERROR
+    let error: Fault | undefined = INTERNAL_ERROR
     try {
-      refused = await ask()
+      error = await verify()
     } finally {
-      const late = guard.release()
-      if (this.#asking.get(producerId) === asking) this.#asking.delete(producerId)
-      for (const waiting of asking.waiting) waiting(refused ?? late)
+      const endedError = guard.release()
+      if (this.#verifications.get(producerId) === verification) this.#verifications.delete(producerId)
+      for (const waiting of verification.waiting) waiting(error ?? endedError)
     }
   }
 
   /** Returns a guard, which is required for every wait between the arrival of a transactional batch and its append. */
   guard({ producerEpoch, producerId }: ProducerIdAndEpoch): TransactionGuard {
-    const guarded: Guarded = { producerId, producerEpoch, hasEnded: false }
+    const guarded: GuardedBatch = { producerId, producerEpoch, hasEnded: false }
     this.#guarded.add(guarded)
     return {
       release: () => {
         this.#guarded.delete(guarded)
-        return guarded.hasEnded ? LATE : undefined
+        return guarded.hasEnded ? TRANSACTION_ENDED : undefined
       }
     }
   }
@@ -109,13 +109,13 @@ export class TransactionAdmission {
    * Called after a marker is appended. A marker that does not bump the producer epoch may have overtaken a waiting
    * batch, which must then be rejected.
    */
-  ended({ producerEpoch, producerId }: ProducerIdAndEpoch, raisesEpoch: boolean): void {
+  onMarkerAppended({ producerEpoch, producerId }: ProducerIdAndEpoch, raisesEpoch: boolean): void {
     // The log rejects batches of earlier epochs, and batches of the bumped epoch belong to the next transaction.
     if (raisesEpoch) return
     for (const guarded of this.#guarded) {
       if (guarded.producerId === producerId && guarded.producerEpoch === producerEpoch) guarded.hasEnded = true
     }
     // A batch that arrives from now on needs its own verification.
-    if (this.#asking.get(producerId)?.producerEpoch === producerEpoch) this.#asking.delete(producerId)
+    if (this.#verifications.get(producerId)?.producerEpoch === producerEpoch) this.#verifications.delete(producerId)
   }
 }

@@ -14,7 +14,7 @@ export interface MarkerDependencies extends LookupDependencies {
   readonly timers: Timers
 }
 
-export interface WantedMarker {
+export interface TransactionMarkerRequest {
   readonly topic: string
   readonly partition: number
   readonly producerId: number
@@ -28,43 +28,43 @@ export interface WantedMarker {
 /** Resolves with undefined once the marker is replicated, or with an error. */
 export async function writeMarker(
   deps: MarkerDependencies,
-  wanted: WantedMarker,
+  marker: TransactionMarkerRequest,
   timeoutMs: number,
-  who: Principal = NODE
+  principal: Principal = NODE
 ): Promise<Fault | undefined> {
-  const found = authorizeAndFindLeader(deps, who, 'writeMarkers', { ...wanted, leaderEpoch: -1 })
+  const found = authorizeAndFindLeader(deps, principal, 'writeMarkers', { ...marker, leaderEpoch: -1 })
   if (!found.ok) return found.fault
-  const failure = await appendMarker(deps, found.value, wanted, timeoutMs)
-  deps.access.audit(who, {
+  const failure = await appendMarker(deps, found.value, marker, timeoutMs)
+  deps.access.audit(principal, {
     method: 'WriteTxnMarkers',
-    resource: `TOPIC:${wanted.topic}`,
+    resource: `TOPIC:${marker.topic}`,
     fault: failure,
-    request: { partition: wanted.partition, producerId: wanted.producerId, marker: markerType(wanted) }
+    request: { partition: marker.partition, producerId: marker.producerId, marker: markerType(marker) }
   })
   return failure
 }
 
-function markerType({ isCommitted }: WantedMarker) {
+function markerType({ isCommitted }: TransactionMarkerRequest) {
   return isCommitted ? 'COMMIT' : 'ABORT'
 }
 
 function appendMarker(
   deps: MarkerDependencies,
   partition: Partition,
-  wanted: WantedMarker,
+  marker: TransactionMarkerRequest,
   timeoutMs: number
 ): Promise<Fault | undefined> {
   const { leader, log } = partition
   assert(leader !== undefined, 'findLeader has checked that this replica leads')
-  const refused = refusal(partition, wanted)
-  if (refused !== undefined) return Promise.resolve(refused)
-  if (!isWritten(partition, wanted)) {
-    const { coordinatorEpoch, isCommitted, producerEpoch, producerId } = wanted
+  const error = checkMarker(partition, marker)
+  if (error !== undefined) return Promise.resolve(error)
+  if (!isWritten(partition, marker)) {
+    const { coordinatorEpoch, isCommitted, producerEpoch, producerId } = marker
     const endBefore = log.logEndOffset
     try {
       const appended = leader.append(
         buildControlBatch({
-          type: markerType(wanted),
+          type: markerType(marker),
           producerId,
           producerEpoch,
           coordinatorEpoch,
@@ -76,40 +76,40 @@ function appendMarker(
       // Notify even if `append` threw after writing, because a retry will find the marker in the log and skip this
       // block.
       if (log.logEndOffset > endBefore) {
-        partition.admission.ended(wanted, wanted.raisesEpoch)
+        partition.admission.onMarkerAppended(marker, marker.raisesEpoch)
         partition.watchers.markerAppended(producerId, isCommitted)
       }
     }
   }
   return awaitParked(deps.timers, timeoutMs, (wake) => leader.awaitHighWatermark(log.logEndOffset, wake), {
     woken: (code) =>
-      code === 0 ? undefined : leadershipFault(deps.image(), partition.topicId, { ...wanted, leaderEpoch: -1 }, code),
+      code === 0 ? undefined : leadershipFault(deps.image(), partition.topicId, { ...marker, leaderEpoch: -1 }, code),
     timedOut: () =>
       fault('REQUEST_TIMED_OUT', `timed out after ${timeoutMs} ms waiting for the marker to be replicated`, 'retry'),
     queueFull: () => fault('THROTTLING_QUOTA_EXCEEDED', leader.describeParkedLimit(), 'retry later')
   })
 }
 
-function isWritten({ log }: Partition, { producerEpoch, producerId, raisesEpoch }: WantedMarker): boolean {
+function isWritten({ log }: Partition, { producerEpoch, producerId, raisesEpoch }: TransactionMarkerRequest): boolean {
   return raisesEpoch && log.producer(producerId)?.epoch === producerEpoch
 }
 
-function refusal({ index, leader, log, topic }: Partition, wanted: WantedMarker): Fault | undefined {
-  const known = log.producer(wanted.producerId)
-  if (known !== undefined && wanted.producerEpoch < known.epoch) {
+function checkMarker({ index, leader, log, topic }: Partition, marker: TransactionMarkerRequest): Fault | undefined {
+  const producer = log.producer(marker.producerId)
+  if (producer !== undefined && marker.producerEpoch < producer.epoch) {
     return fault(
       'INVALID_PRODUCER_EPOCH',
-      `producer fenced: marker epoch ${wanted.producerEpoch} is older than ${known.epoch} in ${topic}-${index}`
+      `producer fenced: marker epoch ${marker.producerEpoch} is older than ${producer.epoch} in ${topic}-${index}`
     )
   }
-  if (known !== undefined && wanted.coordinatorEpoch < known.coordinatorEpoch) {
+  if (producer !== undefined && marker.coordinatorEpoch < producer.coordinatorEpoch) {
     return fault(
       'TRANSACTION_COORDINATOR_FENCED',
-      `transaction coordinator fenced: epoch ${wanted.coordinatorEpoch} is older than ` +
-        `${known.coordinatorEpoch} in ${topic}-${index}`
+      `transaction coordinator fenced: epoch ${marker.coordinatorEpoch} is older than ` +
+        `${producer.coordinatorEpoch} in ${topic}-${index}`
     )
   }
-  return leader!.hasMinIsr && leader!.mayWait
+  return leader!.hasMinIsr && leader!.canPark
     ? undefined
     : fault(
         'NOT_ENOUGH_REPLICAS',

@@ -55,7 +55,7 @@ export function createMarkerWriter(
    * have changed while the markers were queued.
    */
   const send = async (markers: readonly (TransactionMarker & TopicPartition)[]) => {
-    const codes = (await brokerCalls.askLeaders(methods.replica.writeMarkers, markers, CALLER)).map((response) =>
+    const codes = (await brokerCalls.callLeaders(methods.replica.writeMarkers, markers, CALLER)).map((response) =>
       'code' in response ? response.code : (response.status?.code ?? 0)
     )
     const unknown = markers.filter((_marker, index) => codes[index] === ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)

@@ -5,7 +5,7 @@ import { codecByName, type Codec } from '../../src/records/compression.ts'
 import { recompressBatch } from '../../src/records/recompress.ts'
 import type { RecompressBatch } from '../replica/batch-recompression.ts'
 
-interface Request {
+interface RecompressRequest {
   readonly batch: Uint8Array
   readonly codec: Codec['name']
   readonly level: number | undefined
@@ -17,14 +17,14 @@ export function compressionThread(): RecompressBatch {
     if (thread === undefined || thread.hasEnded) thread = new CalledThread(import.meta.url)
     // Copy the batch, because sending a view to the thread would clone the whole request buffer.
     const copy = new Uint8Array(batch)
-    return (await thread.call('recompress', { batch: copy, codec, level } satisfies Request)) as Uint8Array
+    return (await thread.call('recompress', { batch: copy, codec, level } satisfies RecompressRequest)) as Uint8Array
   }
 }
 
 /** Recompresses a batch on the caller's event loop instead of in a worker thread. */
-export const recompressHere: RecompressBatch = (batch, codec, level) =>
+export const recompressInline: RecompressBatch = (batch, codec, level) =>
   Promise.resolve(recompressBatch(batch, codecByName(codec)!, level))
 
 serveThread(import.meta.url, () => ({
-  recompress: ({ batch, codec, level }: Request) => recompressHere(batch, codec, level)
+  recompress: ({ batch, codec, level }: RecompressRequest) => recompressInline(batch, codec, level)
 }))

@@ -7,7 +7,7 @@ import { methods } from '../../src/rpc/protos.ts'
 import type { BrokerCalls } from '../cluster/broker-calls.ts'
 import type { CoordinatorLog } from '../coordinator/shard.ts'
 import { CorruptRangeError } from '../log/segment/corruption.ts'
-import { Leadership, type LeadershipDependencies } from '../replica/leadership-check.ts'
+import { LeadershipCheck, type LeadershipCheckDependencies } from '../replica/leadership-check.ts'
 import type { Partition } from '../replica/partition.ts'
 
 const READ_BYTES = 1024 * 1024
@@ -16,12 +16,12 @@ const EPOCH_TIMEOUT_MS = 500
 const NOT_LEADER = fault('NOT_LEADER_OR_FOLLOWER', 'this broker is no longer the leader of the partition')
 
 /** This broker must be the leader of `partition`. The result is valid only for the current leader epoch. */
-export function ledPartition(partition: Partition, deps: LeadershipDependencies): CoordinatorLog {
+export function createCoordinatorLog(partition: Partition, deps: LeadershipCheckDependencies): CoordinatorLog {
   const { index, leader, leaderEpoch, log } = partition
-  const leadership = new Leadership(deps, partition)
-  const refusal = (): Fault | undefined => {
+  const leadership = new LeadershipCheck(deps, partition)
+  const checkCanAppend = (): Fault | undefined => {
     if (leader === undefined || partition.leader !== leader) return NOT_LEADER
-    if (leader.hasMinIsr && leader.mayWait) return undefined
+    if (leader.hasMinIsr && leader.canPark) return undefined
     return fault(
       'NOT_ENOUGH_REPLICAS',
       `${partition.topic}-${index} has too few in-sync replicas (min.insync.replicas), or too many ` +
@@ -50,8 +50,8 @@ export function ledPartition(partition: Partition, deps: LeadershipDependencies)
       }
     },
     append: (batch) => {
-      const refused = refusal()
-      if (refused !== undefined) return refuseWith(refused)
+      const error = checkCanAppend()
+      if (error !== undefined) return refuseWith(error)
       const bytesMax = partition.config['max.message.bytes']
       if (batch.length > bytesMax) {
         return refuse(
@@ -77,7 +77,7 @@ export function ledPartition(partition: Partition, deps: LeadershipDependencies)
 }
 
 /** Returns a function that asks another broker for the latest leader epoch that it knows for a partition. */
-export function epochKnownBy(calls: BrokerCalls): LeadershipDependencies['epochKnownBy'] {
+export function createEpochFetcher(calls: BrokerCalls): LeadershipCheckDependencies['fetchLeaderEpoch'] {
   return async (brokerId, { index: partition, topicId }) => {
     try {
       const { leaderEpoch } = await calls.call(

@@ -16,9 +16,9 @@ import type { ReplicaManager } from '../replica/replica-manager.ts'
 import type { AddOrVerifyPartition } from '../replica/transaction-admission.ts'
 import { toOffsetCommitFault, createPartitionVerifier } from '../transaction/partition-verification.ts'
 import { TransactionCoordinator } from '../transaction/transaction-coordinator.ts'
-import { epochKnownBy, ledPartition } from './coordinator-partition.ts'
-import { groupRuntime, offsetsTopic } from './create-group-coordinator.ts'
-import { transactionRuntime, transactionsTopic } from './create-transaction-coordinator.ts'
+import { createEpochFetcher, createCoordinatorLog } from './coordinator-partition.ts'
+import { createGroupRuntime, offsetsTopic } from './create-group-coordinator.ts'
+import { createTransactionRuntime, transactionsTopic } from './create-transaction-coordinator.ts'
 import type { ClusterMembership } from './membership.ts'
 
 /** The methods of a coordinator runtime that do not depend on its record type. */
@@ -53,8 +53,13 @@ export function createCoordinators(
   const { clock, logger, onInternalError, timers } = ports
   const { adminCalls, brokerCalls, brokerEpoch, brokerId, image, link } = membership
   const producerIds = new ProducerIdManager({ access, brokerId, clock, timers, link, brokerEpoch })
-  const groupShards = groupRuntime(config, ports, image, access)
-  const transactionShards = transactionRuntime(config, ports, { brokerCalls, calls: adminCalls, image, producerIds })
+  const groupShards = createGroupRuntime(config, ports, image, access)
+  const transactionShards = createTransactionRuntime(config, ports, {
+    brokerCalls,
+    calls: adminCalls,
+    image,
+    producerIds
+  })
   const hosted: readonly HostedCoordinator[] = [
     { topic: offsetsTopic(config), runtime: groupShards },
     { topic: transactionsTopic(config), runtime: transactionShards }
@@ -86,11 +91,11 @@ function attachCoordinators(
   { brokerCalls, image, metadata }: ClusterMembership,
   replicas: ReplicaManager
 ): void {
-  const leadership = { timers, epochKnownBy: epochKnownBy(brokerCalls) }
+  const leadership = { timers, fetchLeaderEpoch: createEpochFetcher(brokerCalls) }
   replicas.onBecomeLeader = (partition) => {
     for (const { runtime, topic } of hosted) {
       if (coordinatorTopic(image(), topic.name)?.id !== partition.topicId) continue
-      runtime.lead(ledPartition(partition, leadership))
+      runtime.lead(createCoordinatorLog(partition, leadership))
       partition.watchers.add({
         markerAppended: (producerId, isCommitted) => {
           runtime.endTransaction(partition.index, producerId, isCommitted)

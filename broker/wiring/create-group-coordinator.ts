@@ -17,7 +17,7 @@ import { compileTopicPattern } from './topic-pattern.ts'
 
 const MINUTE_MS = 60_000
 
-export function groupRuntime(
+export function createGroupRuntime(
   config: BrokerConfig,
   ports: Ports,
   image: () => MetadataImage,

@@ -17,14 +17,18 @@ import { TransactionShard } from '../transaction/transaction-shard.ts'
 
 const PRODUCER_ID_TIMEOUT_MS = 2_000
 
-export interface TransactionParts extends MarkerWriterDependencies {
+export interface TransactionRuntimeDependencies extends MarkerWriterDependencies {
   readonly producerIds: ProducerIdManager
 }
 
-export function transactionRuntime(config: BrokerConfig, ports: Ports, parts: TransactionParts): TransactionRuntime {
+export function createTransactionRuntime(
+  config: BrokerConfig,
+  ports: Ports,
+  parts: TransactionRuntimeDependencies
+): TransactionRuntime {
   const { image, producerIds } = parts
   const { clock, timers, random, logger, metrics, onInternalError } = ports
-  const deps = {
+  const shardDeps = {
     markers: createMarkerWriter(parts, random),
     newProducerId: () => newProducerId(producerIds),
     checkLimit: createIdLimit(
@@ -54,7 +58,7 @@ export function transactionRuntime(config: BrokerConfig, ports: Ports, parts: Tr
     image,
     onInternalError,
     writeTimeoutMs: config['offsets.commit.timeout.ms'],
-    newShard: (context) => new TransactionShard(context, deps)
+    newShard: (context) => new TransactionShard(context, shardDeps)
   })
   return runtime
 }

@@ -23,12 +23,12 @@ export interface GroupLagDependencies extends BoundaryDependencies {
   readonly brokerCalls: BrokerCalls
 }
 
-interface Labels extends Readonly<Record<string, string>> {
+interface LagLabels extends Readonly<Record<string, string>> {
   readonly group: string
   readonly topic: string
 }
-interface Lag {
-  readonly labels: Labels
+interface GroupTopicLag {
+  readonly labels: LagLabels
   readonly records: number
   readonly ageMs: number
 }
@@ -36,7 +36,7 @@ interface Lag {
 export class GroupLagMetrics {
   readonly #deps: GroupLagDependencies
   readonly #boundary: ErrorBoundary
-  #shown: readonly Labels[] = []
+  #exportedLabels: readonly LagLabels[] = []
   #timer: Timer | undefined
   #closed = false
 
@@ -64,23 +64,23 @@ export class GroupLagMetrics {
   async measure(): Promise<void> {
     const { metrics } = this.#deps
     const lags = [...(await this.#lags()).values()]
-    for (const labels of this.#shown) for (const name of [RECORDS, AGE]) metrics.gauge(name, undefined, labels)
+    for (const labels of this.#exportedLabels) for (const name of [RECORDS, AGE]) metrics.gauge(name, undefined, labels)
     for (const { ageMs, labels, records } of lags) {
       metrics.gauge(RECORDS, records, labels)
       metrics.gauge(AGE, ageMs, labels)
     }
-    this.#shown = lags.map(({ labels }) => labels)
+    this.#exportedLabels = lags.map(({ labels }) => labels)
   }
 
   /** Returns the total lag in records and the maximum lag in time, for each group and topic. */
-  async #lags(): Promise<ReadonlyMap<string, Lag>> {
+  async #lags(): Promise<ReadonlyMap<string, GroupTopicLag>> {
     const { brokerCalls, clock } = this.#deps
     const committed = await this.#committed()
-    const found = await brokerCalls.askLeaders(methods.data.describeLag, committed, {
+    const found = await brokerCalls.callLeaders(methods.data.describeLag, committed, {
       principal: NODE,
       timeoutMs: CALL_TIMEOUT_MS
     })
-    const lags = new Map<string, Lag>()
+    const lags = new Map<string, GroupTopicLag>()
     const nowMs = clock.wallMs()
     for (const [index, { group, topic }] of committed.entries()) {
       const lag = found[index]!

@@ -62,7 +62,7 @@ export function createMembership(
     image,
     isWithoutController: () => readiness.isWithoutController
   })
-  metadata.subscribe(() => Promise.resolve(peers.forgetFormerRegistrations()))
+  metadata.subscribe(() => Promise.resolve(peers.forgetStaleRegistrations()))
   return {
     brokerId,
     incarnationId: random.id(),

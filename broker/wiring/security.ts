@@ -21,7 +21,7 @@ export interface Security {
 }
 
 /** Credentials, ACLs and quotas come from the cluster metadata, and changes to them take effect immediately. */
-export function securityOf(config: BrokerConfig, ports: Ports, metadata: MetadataLoader): Security {
+export function createSecurity(config: BrokerConfig, ports: Ports, metadata: MetadataLoader): Security {
   const image = () => metadata.image
   const audit = new AuditLog(ports)
   const authorizer = createAuthorizer(config, image, audit)

@@ -20,7 +20,7 @@ import type { Connection, ConnectionHandlers, Method, StreamHandlers } from '../
 import { buildBatch } from '../../src/records/builder.ts'
 import type { FetchResult } from '../../src/rpc/messages.ts'
 import { methods } from '../../src/rpc/protos.ts'
-import { brokers, start, topic } from '../replica/replica-bench.ts'
+import { brokers, start, topic } from '../replica/replica-fixture.ts'
 import { fakeData } from '../support/fake-ports.ts'
 import { FakeTime } from '../support/fake-time.ts'
 

@@ -17,13 +17,13 @@ import { FakeTime } from '../support/fake-time.ts'
 const HEARTBEAT_MS = 100
 
 /** A fake controller whose responses to registrations and heartbeats are set by the test. */
-class Controller {
+class FakeController {
   readonly id: number
   readonly heartbeats: WatchRequest[] = []
   registrations = 0
-  refusal: Fault | undefined
+  rejection: Fault | undefined
   /** The response to each heartbeat, or undefined to send none. */
-  answer: Partial<WatchResponse> | undefined = { fenced: false }
+  response: Partial<WatchResponse> | undefined = { fenced: false }
   #stream: MessageStream<WatchResponse, WatchRequest> | undefined
 
   constructor(id: number) {
@@ -35,7 +35,7 @@ class Controller {
       unary(methods.brokerLink.register, () => {
         this.registrations++
         return Promise.resolve({
-          status: statusOf(this.refusal),
+          status: statusOf(this.rejection),
           brokerEpoch: this.id * 10 + this.registrations,
           clusterId: 'c'
         })
@@ -45,7 +45,7 @@ class Controller {
         incoming.handle({
           message: (heartbeat) => {
             this.heartbeats.push(heartbeat)
-            if (this.answer !== undefined) this.send(this.answer)
+            if (this.response !== undefined) this.send(this.response)
           },
           close: () => {}
         })
@@ -53,7 +53,7 @@ class Controller {
     ])
   }
 
-  send(answer: Partial<WatchResponse>): void {
+  send(response: Partial<WatchResponse>): void {
     this.#stream!.send({
       controllerEpoch: this.id,
       controllerId: this.id,
@@ -66,19 +66,19 @@ class Controller {
       shouldShutdown: false,
       hasMore: false,
       recordsBefore: 0,
-      ...answer
+      ...response
     })
   }
 }
 
-async function bench(addressOf = (id: number) => `c${id}`) {
+async function createFixture(addressOf = (id: number) => `c${id}`) {
   const time = new FakeTime()
   const network = new FakeNetwork(time)
   const logger = new FakeLogger()
-  const controllers = [new Controller(1), new Controller(2)] as const
+  const controllers = [new FakeController(1), new FakeController(2)] as const
   for (const controller of controllers) await controller.listen(network)
   const states: string[] = []
-  const refusals: string[] = []
+  const rejections: string[] = []
   /** Time that has elapsed while the broker's event loop was blocked, so that no timer fired. */
   const busy = { ms: 0 }
   const lifecycle = new BrokerLifecycle({
@@ -113,20 +113,30 @@ async function bench(addressOf = (id: number) => `c${id}`) {
     onState: (state) => {
       states.push(state)
     },
-    onRefused: (reason) => {
-      refusals.push(reason)
+    onRejected: (reason) => {
+      rejections.push(reason)
     }
   })
-  return { busy, logger, time, network, lifecycle, states, refusals, first: controllers[0], second: controllers[1] }
+  return {
+    busy,
+    logger,
+    time,
+    network,
+    lifecycle,
+    states,
+    rejections,
+    first: controllers[0],
+    second: controllers[1]
+  }
 }
 
 describe('broker lifecycle', () => {
   it('registers once, becomes active when unfenced, and sends heartbeats', async () => {
-    const { first, lifecycle, states, time } = await bench()
-    first.answer = { fenced: true }
+    const { first, lifecycle, states, time } = await createFixture()
+    first.response = { fenced: true }
     await time.advance(50)
     expect([lifecycle.state, lifecycle.brokerEpoch]).to.deep.equal(['fenced', 11])
-    first.answer = { fenced: false }
+    first.response = { fenced: false }
     await time.advance(10 * HEARTBEAT_MS)
     expect([first.registrations, states]).to.deep.equal([1, ['fenced', 'active']])
     expect(first.heartbeats).to.have.length(11)
@@ -138,7 +148,7 @@ describe('broker lifecycle', () => {
   })
 
   it('sends a heartbeat during long synchronous work only when one is overdue', async () => {
-    const { busy, first, lifecycle, time } = await bench()
+    const { busy, first, lifecycle, time } = await createFixture()
     await time.advance(50)
     const before = first.heartbeats.length
     lifecycle.sendHeartbeatIfOverdue()
@@ -150,9 +160,9 @@ describe('broker lifecycle', () => {
   })
 
   it('switches controllers after four unanswered heartbeats and keeps its registration', async () => {
-    const { first, lifecycle, second, time } = await bench()
+    const { first, lifecycle, second, time } = await createFixture()
     await time.advance(50)
-    first.answer = undefined
+    first.response = undefined
     await time.advance(4 * HEARTBEAT_MS)
     expect(second.heartbeats).to.deep.equal([])
     await time.advance(2 * HEARTBEAT_MS)
@@ -161,14 +171,14 @@ describe('broker lifecycle', () => {
   })
 
   it('reports in its heartbeats that responses have been missing for more than two intervals', async () => {
-    const { first, lifecycle, time } = await bench()
+    const { first, lifecycle, time } = await createFixture()
     await time.advance(HEARTBEAT_MS * 1.5)
     const missesResponses = () => first.heartbeats.at(-1)!.missesResponses
-    first.answer = undefined
+    first.response = undefined
     await time.advance(HEARTBEAT_MS)
     expect(missesResponses()).to.equal(false)
     await time.advance(HEARTBEAT_MS)
-    first.answer = { fenced: false }
+    first.response = { fenced: false }
     await time.advance(HEARTBEAT_MS)
     expect(missesResponses()).to.equal(true)
     await time.advance(HEARTBEAT_MS)
@@ -177,7 +187,7 @@ describe('broker lifecycle', () => {
   })
 
   it('logs each unreachable controller address immediately and then every 30 s', async () => {
-    const { lifecycle, logger, time } = await bench((id) => `mistyped${id}`)
+    const { lifecycle, logger, time } = await createFixture((id) => `mistyped${id}`)
     const logged = () =>
       logger.lines
         .filter(({ text }) => text.startsWith('cannot reach controller'))
@@ -190,8 +200,8 @@ describe('broker lifecycle', () => {
   })
 
   it("follows a standby controller's hint to the active controller", async () => {
-    const { first, lifecycle, second, time } = await bench()
-    first.answer = {
+    const { first, lifecycle, second, time } = await createFixture()
+    first.response = {
       status: statusOf({
         ...fault('NOT_CONTROLLER', 'standby'),
         leader: { id: 2, address: 'c2', leaderEpoch: 2 }
@@ -203,7 +213,7 @@ describe('broker lifecycle', () => {
   })
 
   it('re-registers when its broker epoch is stale', async () => {
-    const { first, lifecycle, time } = await bench()
+    const { first, lifecycle, time } = await createFixture()
     await time.advance(50)
     first.send({ status: statusOf(fault('STALE_BROKER_EPOCH', 'registered again')) })
     await time.advance(50)
@@ -212,9 +222,9 @@ describe('broker lifecycle', () => {
   })
 
   it('reports an unreachable broker immediately, and again to the next controller if there was no response', async () => {
-    const { first, lifecycle, second, time } = await bench()
+    const { first, lifecycle, second, time } = await createFixture()
     await time.advance(50)
-    first.answer = undefined
+    first.response = undefined
     lifecycle.reportUnreachable(3)
     await time.settle()
     expect(first.heartbeats.map(({ unreachable }) => unreachable)).to.deep.equal([[], [3]])
@@ -225,25 +235,25 @@ describe('broker lifecycle', () => {
 
   it('drains until the controller allows shutdown or the timeout expires', async () => {
     for (const letsGo of [true, false]) {
-      const { first, lifecycle, time } = await bench()
+      const { first, lifecycle, time } = await createFixture()
       await time.advance(50)
       const drained = lifecycle.drain(1_000)
       await time.advance(500)
       expect([lifecycle.state, first.heartbeats.at(-1)!.wantShutdown]).to.deep.equal(['draining', true])
-      if (letsGo) first.answer = { shouldShutdown: true }
+      if (letsGo) first.response = { shouldShutdown: true }
       expect(await time.result(drained)).to.equal(letsGo)
       lifecycle.close()
     }
   })
 
   it('gives up only when the rejection is permanent', async () => {
-    const { first, lifecycle, refusals, states, time } = await bench()
-    first.refusal = fault('REQUEST_TIMED_OUT', 'busy')
+    const { first, lifecycle, rejections, states, time } = await createFixture()
+    first.rejection = fault('REQUEST_TIMED_OUT', 'busy')
     await time.advance(100)
-    expect([refusals, states]).to.deep.equal([[], []])
-    first.refusal = fault('INCONSISTENT_CLUSTER_ID', 'another cluster')
+    expect([rejections, states]).to.deep.equal([[], []])
+    first.rejection = fault('INCONSISTENT_CLUSTER_ID', 'another cluster')
     await time.advance(40)
-    expect(refusals[0]).to.equal('another cluster')
+    expect(rejections[0]).to.equal('another cluster')
     lifecycle.close()
   })
 })

@@ -14,7 +14,7 @@ import { FakeTime } from '../support/fake-time.ts'
 const MESSAGE_BYTES_MAX = 300_000
 
 describe('metadata split into parts', () => {
-  let bench: ControllerFixture
+  let fixture: ControllerFixture
   /** The topic metadata as received by a broker that does not accept parts. */
   let expectedHash = ''
   let wholeBytes = 0
@@ -29,7 +29,7 @@ describe('metadata split into parts', () => {
   /** Opens a feed as a broker without metadata, and returns the array in which its responses are collected. */
   function watch(brokerEpoch: number): WatchResponse[] {
     const responses: WatchResponse[] = []
-    const stream = bench.network.node('new').dial(bench.activeNode!.address).open(methods.brokerLink.watch)
+    const stream = fixture.network.node('new').dial(fixture.activeNode!.address).open(methods.brokerLink.watch)
     stream.handle({
       message: (response) => {
         responses.push(response)
@@ -67,26 +67,26 @@ describe('metadata split into parts', () => {
   }
 
   before(async () => {
-    bench = await new ControllerFixture(1).start()
-    const old = await bench.registered(1)
+    fixture = await new ControllerFixture(1).start()
+    const old = await fixture.registered(1)
     old.open()
-    await bench.time.advance(500)
+    await fixture.time.advance(500)
     deltas = watch(old.epoch)
-    await bench.time.advance(100)
+    await fixture.time.advance(100)
     for (const name of ['a', 'b']) {
-      await bench.call(methods.admin.createTopics, {
+      await fixture.call(methods.admin.createTopics, {
         validateOnly: false,
         requestId: '',
         topics: [{ name, partitions: 10_000, replicationFactor: 1, configs: [], assignment: [] }]
       })
     }
     image = watch(old.epoch)
-    await bench.time.advance(100)
+    await fixture.time.advance(100)
     expectedHash = imageHash(old.image)
     wholeBytes = Math.max(...old.responses.map(bytesOf))
   })
 
-  after(() => bench.stop())
+  after(() => fixture.stop())
 
   it('reports how long the current change has been applying', async () => {
     const time = new FakeTime()

@@ -140,7 +140,7 @@ describe('peer monitor', () => {
     first.start()
     await time.advance(2_000)
     cluster.brokers(2)
-    first.monitor.forgetFormerRegistrations()
+    first.monitor.forgetStaleRegistrations()
     expect(first.changes).to.deep.equal([[2], []])
   })
 })

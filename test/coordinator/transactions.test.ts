@@ -17,7 +17,7 @@ import { COORDINATOR_POLICY } from '../../src/metadata/coordinator-topic.ts'
 import { MetadataDelta } from '../../src/metadata/delta.ts'
 import { EMPTY_IMAGE } from '../../src/metadata/image.ts'
 import { TRANSACTIONS_TOPIC } from '../../src/metadata/topic-name.ts'
-import { topic } from '../replica/replica-bench.ts'
+import { topic } from '../replica/replica-fixture.ts'
 import { failOnInternalError, FakeLogger, noMetrics } from '../support/fake-ports.ts'
 import { FakeTime } from '../support/fake-time.ts'
 

@@ -28,7 +28,7 @@ export const SWARM_MUTANTS: readonly Mutant[] = [
     breaks: 'W2, T6',
     tool: 'swarm',
     budget: 200,
-    edits: [{ file: 'broker/replica/produce.ts', find: 'late ?? tooLarge(', replace: 'tooLarge(' }]
+    edits: [{ file: 'broker/replica/produce.ts', find: 'transactionError ??', replace: '' }]
   },
   {
     id: 102,

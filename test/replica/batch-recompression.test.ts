@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import { compressionThread, recompressHere } from '../../broker/wiring/compression-thread.ts'
+import { compressionThread, recompressInline } from '../../broker/wiring/compression-thread.ts'
 import { BatchRecompression } from '../../broker/replica/batch-recompression.ts'
 import * as batch from '../../src/records/batch.ts'
 import { buildBatch } from '../../src/records/builder.ts'
@@ -49,7 +49,7 @@ describe('batch recompression', () => {
         waiting.push(resolve)
       })
       if (recordsIn(bytes).next().value!.key![0] === 'b'.charCodeAt(0)) throw new Error('out of memory')
-      return recompressHere(bytes, codec)
+      return recompressInline(bytes, codec)
     })
     const gzip = CODECS.find(({ name }) => name === 'gzip')!
     const stored: string[] = []

@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import { recompressHere } from '../../broker/wiring/compression-thread.ts'
+import { recompressInline } from '../../broker/wiring/compression-thread.ts'
 import { dataService } from '../../broker/listener/grpc/data-service.ts'
 import { serveFetchStream } from '../../broker/listener/grpc/fetch-stream-handler.ts'
 import { DecodeScheduler } from '../../broker/replica/decode-scheduler.ts'
@@ -15,7 +15,7 @@ import type { FetchRequest, FetchResponse, FetchResult, FetchStreamRequest } fro
 import { methods } from '../../src/rpc/protos.ts'
 import { fakeData } from '../support/fake-ports.ts'
 import { FakeTime } from '../support/fake-time.ts'
-import { brokers, start, topic } from './replica-bench.ts'
+import { brokers, start, topic } from './replica-fixture.ts'
 
 const TOPIC_ID = '1'.repeat(32)
 const KIB = 1024
@@ -121,10 +121,10 @@ describe('Fetch of highly compressed records', () => {
     ['one batch', () => [zeros(200, 100 * KIB)]]
   ] as const) {
     it(`returns ${shape} in responses of bounded size, each record once`, async () => {
-      await using bench = await brokerWith(batches())
+      await using createFixture = await brokerWith(batches())
       const results: FetchResult[] = []
       for (let offset = 0; offset < 200; offset = results.at(-1)!.nextOffset) {
-        const response = await bench.fetch(offset)
+        const response = await createFixture.fetch(offset)
         expect(valueBytesOf(response)).to.be.within(1, 2 * MIB)
         results.push(...response)
       }
@@ -133,21 +133,21 @@ describe('Fetch of highly compressed records', () => {
   }
 
   it('counts empty records toward the limit', async () => {
-    await using bench = await brokerWith([zeros(15_000, 0)])
-    const [result] = await bench.fetch(0)
+    await using createFixture = await brokerWith([zeros(15_000, 0)])
+    const [result] = await createFixture.fetch(0)
     expect([result!.records.length, result!.nextOffset]).to.deep.equal([10_000, 10_000])
   })
 
   it('shares max_bytes among the partitions and leaves the remaining ones at their offsets', async () => {
-    await using bench = await brokerWith(...Array.from({ length: 20 }, () => [zeros(1, 3 * MIB)]))
-    const response = await bench.fetch(...Array.from({ length: 20 }, () => 0))
+    await using createFixture = await brokerWith(...Array.from({ length: 20 }, () => [zeros(1, 3 * MIB)]))
+    const response = await createFixture.fetch(...Array.from({ length: 20 }, () => 0))
     expect(response.map(({ nextOffset }) => nextOffset).join('')).to.equal('11'.padEnd(20, '0'))
-    expect([valueBytesOf(response), bench.quotaBytes()]).to.deep.equal([6 * MIB, 6 * MIB])
+    expect([valueBytesOf(response), createFixture.quotaBytes()]).to.deep.equal([6 * MIB, 6 * MIB])
   })
 
   it('returns the first record even when it exceeds every limit', async () => {
-    await using bench = await brokerWith([zeros(2, 9 * MIB)])
-    expect(offsetsOf(await bench.fetch(0))).to.deep.equal([0])
+    await using createFixture = await brokerWith([zeros(2, 9 * MIB)])
+    expect(offsetsOf(await createFixture.fetch(0))).to.deep.equal([0])
   })
 
   it('returns a record with very many headers without allocating an object per header', async () => {
@@ -157,8 +157,8 @@ describe('Fetch of highly compressed records', () => {
       { key: 'k', value: new Uint8Array(200).fill(1) }
     ]
     const headers = Array.from({ length: 10_002 }, (_, index) => ({ value: null, ...kinds[index % kinds.length]! }))
-    await using bench = await brokerWith([buildBatch([{ key: null, value: null, headers, timestamp: 1 }])])
-    const partitions = await bench.fetch(0)
+    await using createFixture = await brokerWith([buildBatch([{ key: null, value: null, headers, timestamp: 1 }])])
+    const partitions = await createFixture.fetch(0)
     expect(partitions[0]!.records[0]!.headers).to.deep.equal([])
     const { fetch } = methods.data
     const sent = fetch.decodeResponse(fetch.encodeResponse({ partitions })).partitions[0]!.records[0]!.headers
@@ -171,8 +171,8 @@ describe('Fetch of highly compressed records', () => {
     const batch = Buffer.from(buildBatch([{ key: null, value: null, headers, timestamp: 1 }]))
     for (let at = batch.indexOf(key); at >= 0; at = batch.indexOf(key, at)) batch.fill(0xff, at, at + key.length)
     seal(batch, 0)
-    await using bench = await brokerWith([batch])
-    const partitions = await bench.fetch(0)
+    await using createFixture = await brokerWith([batch])
+    const partitions = await createFixture.fetch(0)
     expect(partitions[0]!.records[0]!.headers.length).to.equal(0)
     const { fetch } = methods.data
     const sent = fetch.decodeResponse(fetch.encodeResponse({ partitions })).partitions[0]!.records[0]!.headers
@@ -185,30 +185,33 @@ describe('Fetch of highly compressed records', () => {
 
   it('spreads very many headers over several ticks and keeps the stream in order', async () => {
     const headers = Array.from({ length: 200_000 }, () => ({ key: '', value: null }))
-    await using bench = await brokerWith([buildBatch([{ key: null, value: null, headers, timestamp: 1 }]), zeros(1, 1)])
-    const { messages } = bench.openStream(MIB)
+    await using createFixture = await brokerWith([
+      buildBatch([{ key: null, value: null, headers, timestamp: 1 }]),
+      zeros(1, 1)
+    ])
+    const { messages } = createFixture.openStream(MIB)
     const turns: number[] = []
     const observe = () => {
       turns.push(offsetsOf(messages.flat()).length)
-      if (turns.length < 50) bench.time.soon(observe)
+      if (turns.length < 50) createFixture.time.soon(observe)
     }
     observe()
-    await bench.time.settle()
+    await createFixture.time.settle()
     expect(turns.indexOf(1)).to.be.at.least(5)
     expect(offsetsOf(messages.flat())).to.deep.equal([0, 1])
   })
 
   for (const hasEnded of [false, true]) {
     it(`sends a batch with extreme expansion to the compression thread${hasEnded ? ', which fails' : ''}`, async () => {
-      await using bench = await brokerWith([zeros(1, 1), zeros(9, MIB)])
+      await using createFixture = await brokerWith([zeros(1, 1), zeros(9, MIB)])
       let calls = 0
-      Object.defineProperty(bench.deps.replicas, 'recompress', {
+      Object.defineProperty(createFixture.deps.replicas, 'recompress', {
         value: (batch: Uint8Array) => {
           calls++
-          return hasEnded ? Promise.reject(new Error('out of memory')) : recompressHere(batch, 'none')
+          return hasEnded ? Promise.reject(new Error('out of memory')) : recompressInline(batch, 'none')
         }
       })
-      const results = await bench.fetch(9)
+      const results = await createFixture.fetch(9)
       expect([offsetsOf(results), valueBytesOf(results), calls]).to.deep.equal([[9], MIB, 1])
     })
   }
@@ -229,33 +232,33 @@ describe('Fetch of highly compressed records', () => {
 
   it('reports a record with too many headers to decode', async () => {
     const headers = Array.from({ length: 2 ** 19 + 1 }, () => ({ key: '', value: null }))
-    await using bench = await brokerWith([
+    await using createFixture = await brokerWith([
       buildBatch([{ key: null, value: null, headers, timestamp: 1 }], { codec: codecByName('zstd') })
     ])
-    const [result] = await bench.fetch(0)
+    const [result] = await createFixture.fetch(0)
     expect([result!.status!.name, result!.nextOffset]).to.deep.equal(['MESSAGE_TOO_LARGE', 0])
   })
 })
 
 describe('FetchStream of highly compressed records', () => {
   it('charges credit for decoded bytes and resumes within a batch when credit is added', async () => {
-    await using bench = await brokerWith([zeros(100, 100 * KIB)])
-    const { grant, messages } = bench.openStream(4 * MIB)
-    await bench.time.advance(100)
+    await using createFixture = await brokerWith([zeros(100, 100 * KIB)])
+    const { grant, messages } = createFixture.openStream(4 * MIB)
+    await createFixture.time.advance(100)
     expect(valueBytesOf(messages.flat())).to.be.within(4 * MIB, 6 * MIB)
     grant(64 * MIB)
-    await bench.time.advance(100)
+    await createFixture.time.advance(100)
     expect(offsetsOf(messages.flat())).to.deep.equal([...Array.from({ length: 100 }).keys()])
   })
 
   it('keeps each message small and serves the partitions round-robin', async () => {
-    await using bench = await brokerWith(...Array.from({ length: 3 }, () => copies(60, zeros(1, 100 * KIB))))
-    const { messages } = bench.openStream(64 * MIB)
-    await bench.time.advance(100)
+    await using createFixture = await brokerWith(...Array.from({ length: 3 }, () => copies(60, zeros(1, 100 * KIB))))
+    const { messages } = createFixture.openStream(64 * MIB)
+    await createFixture.time.advance(100)
     for (const message of messages) expect(valueBytesOf(message)).to.be.at.most(2 * MIB)
     const served = messages.flat().filter(({ records }) => records.length > 0)
     expect(served.map(({ partition }) => partition).join('')).to.match(/^(012){3,}$/)
-    expect([valueBytesOf(served), bench.quotaBytes()]).to.deep.equal([180 * 100 * KIB, 180 * 100 * KIB])
+    expect([valueBytesOf(served), createFixture.quotaBytes()]).to.deep.equal([180 * 100 * KIB, 180 * 100 * KIB])
   })
 })
 
@@ -263,13 +266,13 @@ describe('FetchStream of highly compressed records on disk', () => {
   it('does not overshoot its credit by one message per partition', async () => {
     const value = Buffer.concat([crypto.getRandomValues(new Uint8Array(60 * KIB)), new Uint8Array(MIB)])
     const batch = buildBatch([{ key: null, value, headers: [], timestamp: 1 }], { codec: codecByName('zstd') })
-    await using bench = await brokerWith(...Array.from({ length: 12 }, () => copies(8, batch)))
-    const { grant, messages } = bench.openStream(4 * MIB)
-    await bench.time.advance(100)
+    await using createFixture = await brokerWith(...Array.from({ length: 12 }, () => copies(8, batch)))
+    const { grant, messages } = createFixture.openStream(4 * MIB)
+    await createFixture.time.advance(100)
     expect(valueBytesOf(messages.flat())).to.be.within(4 * MIB, 6 * MIB)
     for (let round = 0; round < 2; round++) {
       grant(64 * MIB)
-      await bench.time.advance(100)
+      await createFixture.time.advance(100)
     }
     expect(offsetsOf(messages.flat())).to.have.length(12 * 8)
   })

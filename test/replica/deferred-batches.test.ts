@@ -10,7 +10,7 @@ import { buildBatch } from '../../src/records/builder.ts'
 import { codecByName } from '../../src/records/compression.ts'
 import { fakeData } from '../support/fake-ports.ts'
 import { FakeTime } from '../support/fake-time.ts'
-import { brokers, start, topic, type ReplicaBench } from './replica-bench.ts'
+import { brokers, start, topic, type ReplicaFixture } from './replica-fixture.ts'
 
 const [TOPIC_ID, NEW_TOPIC_ID] = ['1'.repeat(32), '2'.repeat(32)]
 const MIB = 2 ** 20
@@ -22,7 +22,7 @@ function zeros(bytes: number, options: Parameters<typeof buildBatch>[1] = {}): U
 
 describe('a batch that exceeds the expansion budget', () => {
   let time: FakeTime
-  let broker: ReplicaBench
+  let broker: ReplicaFixture
   /** Two of these batches use up the budget of one tick. */
   let large: Uint8Array
 

@@ -12,14 +12,14 @@ import { ANONYMOUS } from '../../src/base/principal.ts'
 import { buildBatch } from '../../src/records/builder.ts'
 import { fakeData } from '../support/fake-ports.ts'
 import { FakeTime } from '../support/fake-time.ts'
-import { brokers, start, topic, type ReplicaBench } from './replica-bench.ts'
+import { brokers, start, topic, type ReplicaFixture } from './replica-fixture.ts'
 
 const [TOPIC_ID, NEW_TOPIC_ID] = ['1'.repeat(32), '2'.repeat(32)]
 const PARTITION = { topic: 't', partition: 0 }
 
 describe('a delayed append', () => {
   let time: FakeTime
-  let broker: ReplicaBench
+  let broker: ReplicaFixture
   /** Calling one of these makes the coordinator accept one verification request from the leader. */
   let verifications: ((error: undefined) => void)[]
 

@@ -9,7 +9,7 @@ import { ANONYMOUS } from '../../src/base/principal.ts'
 import { batch } from '../log/samples.ts'
 import { fakeData } from '../support/fake-ports.ts'
 import { FakeTime } from '../support/fake-time.ts'
-import { start, topic, type ReplicaBench } from './replica-bench.ts'
+import { start, topic, type ReplicaFixture } from './replica-fixture.ts'
 
 const TOPIC_ID = '1'.repeat(32)
 const TIMEOUT_MS = 1_000
@@ -18,7 +18,7 @@ const TIMEOUT_MS = 1_000
  * Starts broker 1 as the leader of `orders-0` with five records. Broker 2 has the first four, so the last is
  * uncommitted.
  */
-async function filled(time: FakeTime, settings: Readonly<Record<string, string>> = {}) {
+async function startWithRecords(time: FakeTime, settings: Readonly<Record<string, string>> = {}) {
   const broker = await start(time, fakeData(time), settings)
   await broker.apply(...topic(TOPIC_ID, 'orders', [1, 2]))
   const partition = broker.replicas.partition(TOPIC_ID, 0)!
@@ -34,8 +34,8 @@ function confirm(leader: PartitionLeader, logStartOffset: number): void {
   leader.acknowledge({ replicaId: 2, brokerEpoch: 2, leaderEpoch: 0, offset: 4, logStartOffset })
 }
 
-function ask(time: FakeTime, { ports, replicas, image }: ReplicaBench, beforeOffset: number) {
-  const answer: { text?: string } = {}
+function requestDeletion(time: FakeTime, { ports, replicas, image }: ReplicaFixture, beforeOffset: number) {
+  const response: { text?: string } = {}
   void deleteRecordsBefore(
     { ...ports, timers: time, replicas, image },
     {
@@ -46,45 +46,45 @@ function ask(time: FakeTime, { ports, replicas, image }: ReplicaBench, beforeOff
     },
     { principal: ANONYMOUS, timeoutMs: TIMEOUT_MS }
   ).then((result) => {
-    answer.text = result.ok ? String(result.value.logStartOffset) : errorName(result.fault.code)
+    response.text = result.ok ? String(result.value.logStartOffset) : errorName(result.fault.code)
   })
-  return answer
+  return response
 }
 
 describe('record deletion', () => {
   it('completes once the follower has also deleted the records', async () => {
     const time = new FakeTime()
-    const { broker, leader, partition } = await filled(time)
-    const answer = ask(time, broker, 3)
+    const { broker, leader, partition } = await startWithRecords(time)
+    const response = requestDeletion(time, broker, 3)
     await time.advance(100)
-    expect([partition.log.logStartOffset, answer.text]).to.deep.equal([3, undefined])
+    expect([partition.log.logStartOffset, response.text]).to.deep.equal([3, undefined])
     confirm(leader, 3)
     await time.settle()
-    expect(answer.text).to.equal('3')
+    expect(response.text).to.equal('3')
     await broker.stop()
   })
 
   it('is limited to the high watermark, which -1 selects', async () => {
     const time = new FakeTime()
-    const { broker, leader, partition } = await filled(time)
+    const { broker, leader, partition } = await startWithRecords(time)
     for (const offset of [5, -2]) {
-      const refused = ask(time, broker, offset)
+      const refused = requestDeletion(time, broker, offset)
       await time.settle()
       expect([refused.text, partition.log.logStartOffset]).to.deep.equal(['OFFSET_OUT_OF_RANGE', 0])
     }
-    const answer = ask(time, broker, -1)
+    const response = requestDeletion(time, broker, -1)
     await time.advance(10)
     confirm(leader, 4)
     await time.settle()
-    expect(answer.text).to.equal('4')
+    expect(response.text).to.equal('4')
     await broker.stop()
   })
 
   it('times out without the follower, and is rejected at the limit on parked requests', async () => {
     const time = new FakeTime()
-    const { broker } = await filled(time, { 'max.parked.requests': '1' })
-    const first = ask(time, broker, 1)
-    const second = ask(time, broker, 2)
+    const { broker } = await startWithRecords(time, { 'max.parked.requests': '1' })
+    const first = requestDeletion(time, broker, 1)
+    const second = requestDeletion(time, broker, 2)
     await time.advance(TIMEOUT_MS - 1)
     expect([first.text, second.text]).to.deep.equal([undefined, 'THROTTLING_QUOTA_EXCEEDED'])
     await time.advance(1)
@@ -94,11 +94,11 @@ describe('record deletion', () => {
 
   it('fails when leadership is lost', async () => {
     const time = new FakeTime()
-    const { broker } = await filled(time)
-    const answer = ask(time, broker, 1)
+    const { broker } = await startWithRecords(time)
+    const response = requestDeletion(time, broker, 1)
     await time.advance(10)
     await broker.apply({ kind: 'partitionChange', topicId: TOPIC_ID, partition: 0, partitionEpoch: 1, leader: 2 })
-    expect(answer.text).to.equal('NOT_LEADER_OR_FOLLOWER')
+    expect(response.text).to.equal('NOT_LEADER_OR_FOLLOWER')
     await broker.stop()
   })
 })

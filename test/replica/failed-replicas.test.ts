@@ -10,7 +10,7 @@ import { FakeTime } from '../support/fake-time.ts'
 
 const REPLICA = { topicId: 'id', topic: 't', partition: 0 }
 
-function bench() {
+function createFixture() {
   const time = new FakeTime()
   const logger = new FakeLogger()
   const seen = { reports: 0, tries: [] as number[], reachable: true, opens: false, failsInUse: false }
@@ -41,7 +41,7 @@ function bench() {
 
 describe('failed replicas of a broker', () => {
   it('stay closed until the controller has processed the report', async () => {
-    const { time, seen, failed } = bench()
+    const { time, seen, failed } = createFixture()
     seen.reachable = false
     failed.add(REPLICA)
     await time.advance(5_000)
@@ -53,7 +53,7 @@ describe('failed replicas of a broker', () => {
   })
 
   it('are retried with a backoff of at most 8 s, and the cause is logged once', async () => {
-    const { time, logger, seen, failed } = bench()
+    const { time, logger, seen, failed } = createFixture()
     failed.add(REPLICA)
     await time.advance(40_000)
     failed.add(REPLICA)
@@ -73,7 +73,7 @@ describe('failed replicas of a broker', () => {
   })
 
   it('are reported and retried when the reopened log fails on first use', async () => {
-    const { time, logger, seen, failed } = bench()
+    const { time, logger, seen, failed } = createFixture()
     seen.opens = true
     seen.failsInUse = true
     failed.add(REPLICA)

@@ -3,7 +3,7 @@
 
 import { expect } from 'chai'
 
-import { recompressHere } from '../../broker/wiring/compression-thread.ts'
+import { recompressInline } from '../../broker/wiring/compression-thread.ts'
 import { serveFetchStream } from '../../broker/listener/grpc/fetch-stream-handler.ts'
 import { DecodeScheduler } from '../../broker/replica/decode-scheduler.ts'
 import { RecordDecoder, type DecodedRecords } from '../../broker/replica/record-decoder.ts'
@@ -14,12 +14,12 @@ import type { FetchStreamRequest, FetchStreamResponse } from '../../src/rpc/mess
 import { batch, concat } from '../log/samples.ts'
 import { fakeData } from '../support/fake-ports.ts'
 import { FakeTime } from '../support/fake-time.ts'
-import { start, topic } from './replica-bench.ts'
+import { start, topic } from './replica-fixture.ts'
 
 const TOPIC_ID = '1'.repeat(32)
 
 /** Builds a batch whose records cannot be decoded, as after disk corruption. */
-function damaged(baseOffset: number): Uint8Array {
+function corruptBatch(baseOffset: number): Uint8Array {
   const bytes = batch(baseOffset, { records: 2 })
   bytes.fill(0xff, 61)
   return bytes
@@ -28,9 +28,9 @@ function damaged(baseOffset: number): Uint8Array {
 describe('structured records', () => {
   it('stop before a corrupt batch, and return an error when that batch comes first', () => {
     const decode = (batches: readonly Uint8Array[], from: number) =>
-      new RecordDecoder(10_000, recompressHere).decode(batches, { from, nextOffset: 6, maxBytes: 10_000 }).next()
+      new RecordDecoder(10_000, recompressInline).decode(batches, { from, nextOffset: 6, maxBytes: 10_000 }).next()
         .value as DecodedRecords
-    const parts = [concat(batch(0, { records: 2 }), batch(2)), concat(damaged(3), batch(5))]
+    const parts = [concat(batch(0, { records: 2 }), batch(2)), concat(corruptBatch(3), batch(5))]
     const { fault, nextOffset, records } = decode(parts, 1)
     expect([fault, nextOffset, records.map(({ offset }) => offset)]).to.deep.equal([undefined, 3, [1, 2]])
     const rest = decode(parts.slice(1), 3)
@@ -42,7 +42,7 @@ describe('structured records', () => {
     const broker = await start(time, fakeData(time))
     await broker.apply(...topic(TOPIC_ID, 'orders', [1], [1]))
     const [hurt, well] = [0, 1].map((index) => broker.replicas.partition(TOPIC_ID, index)!)
-    for (const bytes of [batch(0), damaged(0), batch(0)]) hurt!.leader!.append(bytes)
+    for (const bytes of [batch(0), corruptBatch(0), batch(0)]) hurt!.leader!.append(bytes)
     const sent: string[] = []
     let handlers: StreamHandlers<FetchStreamRequest> | undefined
     const stream: MessageStream<FetchStreamResponse, FetchStreamRequest> = {

@@ -2,8 +2,8 @@
 
 import { expect } from 'chai'
 
-import { fetch, type FetchPartition, type FetchRequest } from '../../broker/replica/fetch.ts'
-import { MAX_TIMESTAMP, offsetFor } from '../../broker/replica/list-offsets.ts'
+import { fetch, type FetchPartition, type FetchParams } from '../../broker/replica/fetch.ts'
+import { MAX_TIMESTAMP, lookUpOffset } from '../../broker/replica/list-offsets.ts'
 import type { FetchOutcome } from '../../broker/replica/partition-read.ts'
 import { errorName } from '../../src/base/error-code.ts'
 import { ANONYMOUS } from '../../src/base/principal.ts'
@@ -12,14 +12,14 @@ import type { MetadataRecord } from '../../src/metadata/records.ts'
 import { batch } from '../log/samples.ts'
 import { fakeData, type FakeData } from '../support/fake-ports.ts'
 import { FakeTime } from '../support/fake-time.ts'
-import { start, topic } from './replica-bench.ts'
+import { start, topic } from './replica-fixture.ts'
 
 const MIB = 1024 * 1024
 const WAIT_MS = 500
 const ID = { orders: '1'.repeat(32), flights: '2'.repeat(32) }
 
 /** A broker that leads `orders-0`, `orders-1` and `flights-0`. */
-class Reading {
+class FetchFixture {
   readonly time = new FakeTime()
   readonly data: FakeData = fakeData(this.time)
   broker!: Awaited<ReturnType<typeof start>>
@@ -53,14 +53,14 @@ class Reading {
 
   async fetch(
     partitions: readonly Partial<FetchPartition>[],
-    more: Partial<FetchRequest> = {}
+    more: Partial<FetchParams> = {}
   ): Promise<{
     readonly afterMs: number
     readonly outcomes: readonly FetchOutcome[]
   }> {
     const { broker, time } = this
     const fromMs = time.monotonicMs()
-    const answer = fetch(
+    const response = fetch(
       { ...broker.ports, replicas: broker.replicas, image: broker.image },
       {
         scope: 'leader',
@@ -80,10 +80,10 @@ class Reading {
       { principal: ANONYMOUS, signal: new AbortController().signal }
     )
     let afterMs = -1
-    void answer.then(() => {
+    void response.then(() => {
       afterMs = time.monotonicMs() - fromMs
     })
-    return { outcomes: await time.result(answer), afterMs }
+    return { outcomes: await time.result(response), afterMs }
   }
 }
 
@@ -118,7 +118,7 @@ const config = (key: string, value: string): MetadataRecord => ({
 describe('fetch size limits', () => {
   it('immediately returns as many batches as fit, from cache and disk and across segments', async () => {
     for (const segmentBytes of [MIB * 16, 120_000]) {
-      const reading = await new Reading().start({}, config('segment.bytes', String(segmentBytes)))
+      const reading = await new FetchFixture().start({}, config('segment.bytes', String(segmentBytes)))
       reading.append(40, 50_000)
       await reading.committed()
       expect(reading.logFiles()).to.equal(segmentBytes > MIB ? 1 : 20)
@@ -141,7 +141,7 @@ describe('fetch size limits', () => {
   })
 
   it('returns thousands of small batches', async () => {
-    const reading = await new Reading().start()
+    const reading = await new FetchFixture().start()
     reading.append(8_000, 100)
     await reading.committed()
     const { afterMs, outcomes } = await reading.fetch([{}], { minBytes: MIB })
@@ -152,7 +152,7 @@ describe('fetch size limits', () => {
   })
 
   it('shares the response limit among partitions, and always returns the first batch', async () => {
-    const reading = await new Reading().start()
+    const reading = await new FetchFixture().start()
     for (const index of [0, 1]) reading.append(20, 50_000, index)
     await reading.committed()
     const both = [{}, { partition: 1 }]
@@ -172,23 +172,23 @@ describe('fetch size limits', () => {
 
 describe('fetch waiting', () => {
   it('waits for minBytes, capped by the size limits', async () => {
-    const reading = await new Reading().start()
+    const reading = await new FetchFixture().start()
     reading.append(10, 50_000)
     await reading.committed()
-    const ask = async (minBytes: number, ...partitions: readonly Partial<FetchPartition>[]) => {
+    const requestDeletion = async (minBytes: number, ...partitions: readonly Partial<FetchPartition>[]) => {
       const { afterMs, outcomes } = await reading.fetch(partitions, { minBytes })
       return [afterMs, ...outcomes.map(outline)]
     }
-    expect(await ask(MIB, {})).to.deep.equal([WAIT_MS, '0-9'])
-    expect(await ask(MIB, { maxBytes: 200_000 })).to.deep.equal([0, '0-2'])
-    expect(await ask(200_000, { maxBytes: 200_000 }, { partition: 1 })).to.deep.equal([0, '0-2', 'nothing'])
-    expect(await ask(1, { offset: 10 }, { partition: 1 })).to.deep.equal([WAIT_MS, 'nothing', 'nothing'])
-    expect(await ask(0, { offset: 10 })).to.deep.equal([WAIT_MS, 'nothing'])
+    expect(await requestDeletion(MIB, {})).to.deep.equal([WAIT_MS, '0-9'])
+    expect(await requestDeletion(MIB, { maxBytes: 200_000 })).to.deep.equal([0, '0-2'])
+    expect(await requestDeletion(200_000, { maxBytes: 200_000 }, { partition: 1 })).to.deep.equal([0, '0-2', 'nothing'])
+    expect(await requestDeletion(1, { offset: 10 }, { partition: 1 })).to.deep.equal([WAIT_MS, 'nothing', 'nothing'])
+    expect(await requestDeletion(0, { offset: 10 })).to.deep.equal([WAIT_MS, 'nothing'])
     await reading.broker.stop()
   })
 
   it('returns all available records as soon as minBytes is reached', async () => {
-    const reading = await new Reading().start()
+    const reading = await new FetchFixture().start()
     reading.append(1, 50_000)
     for (const afterMs of [100, 200, 300])
       reading.time.after(afterMs, () => {
@@ -204,15 +204,15 @@ describe('fetch waiting', () => {
   })
 
   it('rereads earlier records only once, however often it is woken', async () => {
-    const reading = await new Reading().start()
+    const reading = await new FetchFixture().start()
     reading.append(10, 50_000)
     await reading.committed()
     const { log } = reading.partition()
     const reads: number[] = []
     const read = log.read.bind(log)
-    log.read = (wanted) => {
-      reads.push(wanted.offset)
-      return read(wanted)
+    log.read = (requested) => {
+      reads.push(requested.offset)
+      return read(requested)
     }
     for (let ms = 10; ms <= 100; ms += 10)
       reading.time.after(ms, () => {
@@ -225,7 +225,7 @@ describe('fetch waiting', () => {
   })
 
   it('returns no records and no error at the limit on parked requests', async () => {
-    const reading = await new Reading().start({ 'max.parked.requests': '1' })
+    const reading = await new FetchFixture().start({ 'max.parked.requests': '1' })
     const parked = reading.fetch([{}])
     await reading.time.settle()
     const { afterMs, outcomes } = await reading.fetch([{ partition: 1 }])
@@ -241,7 +241,7 @@ describe('fetch errors', () => {
   const gone = { topic: 'gone' }
 
   it('neither cuts short nor delays the wait for other topics when one topic is unknown', async () => {
-    const reading = await new Reading().start()
+    const reading = await new FetchFixture().start()
     for (const absent of [gone, { topic: 'gone', topicId: '9'.repeat(32) }, { partition: 7 }]) {
       const code = 'topicId' in absent ? 'UNKNOWN_TOPIC_ID' : 'UNKNOWN_TOPIC_OR_PARTITION'
       const idle = await reading.fetch([absent, { partition: 1 }])
@@ -258,7 +258,7 @@ describe('fetch errors', () => {
   })
 
   it('reads a topic that is created during the wait', async () => {
-    const reading = await new Reading().start()
+    const reading = await new FetchFixture().start()
     const id = '3'.repeat(32)
     reading.time.after(130, () => {
       void reading.broker.apply(...topic(id, 'late', [1]))
@@ -272,7 +272,7 @@ describe('fetch errors', () => {
   })
 
   it('responds immediately when a topic is deleted during the wait', async () => {
-    const reading = await new Reading().start()
+    const reading = await new FetchFixture().start()
     reading.time.after(40, () => {
       void reading.broker.apply({ kind: 'removeTopic', topicId: ID.orders })
     })
@@ -282,7 +282,7 @@ describe('fetch errors', () => {
   })
 
   it('returns any other error immediately, and delays it when it repeats', async () => {
-    const reading = await new Reading().start()
+    const reading = await new FetchFixture().start()
     const beyond = { offset: 9 }
     const first = await reading.fetch([beyond, { partition: 1 }])
     expect([first.afterMs, ...first.outcomes.map(outline)]).to.deep.equal([0, 'OFFSET_OUT_OF_RANGE', 'nothing'])
@@ -292,7 +292,7 @@ describe('fetch errors', () => {
   })
 
   it('returns records as soon as this broker becomes leader after a not-leader error', async () => {
-    const reading = await new Reading().start()
+    const reading = await new FetchFixture().start()
     reading.append(1, 10)
     await reading.committed()
     const lead = (leader: number, partitionEpoch: number) =>
@@ -317,7 +317,7 @@ describe('fetch errors', () => {
   })
 
   it('returns OFFSET_OUT_OF_RANGE when records are deleted during the read', async () => {
-    const reading = await new Reading().start()
+    const reading = await new FetchFixture().start()
     reading.append(5, 10)
     await reading.committed()
     const { log } = reading.partition()
@@ -331,7 +331,7 @@ describe('fetch errors', () => {
   })
 
   it('reports an internal error and fails only the affected partition', async () => {
-    const reading = await new Reading().start()
+    const reading = await new FetchFixture().start()
     reading.append(1, 10)
     reading.append(1, 10, 1)
     await reading.committed()
@@ -348,26 +348,30 @@ describe('fetch errors', () => {
 
 describe('offset lookup by timestamp', () => {
   it('returns an error when the log search throws any exception', async () => {
-    const reading = await new Reading().start()
-    const damaged = batch(0, { records: 2, timestamp: 2_000 })
-    damaged.fill(0xff, 61)
-    expect([batch(0), damaged].map((bytes) => reading.partition().leader!.append(bytes).ok)).to.deep.equal([true, true])
+    const reading = await new FetchFixture().start()
+    const corruptBatch = batch(0, { records: 2, timestamp: 2_000 })
+    corruptBatch.fill(0xff, 61)
+    expect([batch(0), corruptBatch].map((bytes) => reading.partition().leader!.append(bytes).ok)).to.deep.equal([
+      true,
+      true
+    ])
     await reading.committed()
-    const ask = async (timestamp: number) => {
-      const answer = await offsetFor(reading.partition(), timestamp)
-      return answer.ok ? answer.value.offset : errorName(answer.fault.code)
+    const requestDeletion = async (timestamp: number) => {
+      const response = await lookUpOffset(reading.partition(), timestamp)
+      return response.ok ? response.value.offset : errorName(response.fault.code)
     }
-    expect(await ask(1_000)).to.equal(0)
-    for (const timestamp of [1_500, MAX_TIMESTAMP]) expect(await ask(timestamp)).to.equal('KAFKA_STORAGE_ERROR')
+    expect(await requestDeletion(1_000)).to.equal(0)
+    for (const timestamp of [1_500, MAX_TIMESTAMP])
+      expect(await requestDeletion(timestamp)).to.equal('KAFKA_STORAGE_ERROR')
     reading.data.disk.failNext('read', /orders-0/, 'EIO')
-    expect(await ask(1_000)).to.equal('KAFKA_STORAGE_ERROR')
+    expect(await requestDeletion(1_000)).to.equal('KAFKA_STORAGE_ERROR')
     await reading.broker.stop()
   })
 })
 
 describe('a fetch of very many partitions', () => {
   it('yields to the event loop while it reads them', async () => {
-    const { broker, time } = await new Reading().start()
+    const { broker, time } = await new FetchFixture().start()
     const partitions = Array.from({ length: 2_500 }, (_, partition) => ({
       topic: 'unknown',
       partition,
@@ -379,14 +383,14 @@ describe('a fetch of very many partitions', () => {
     time.soon(() => {
       events.push('other work')
     })
-    const answer = fetch(
+    const response = fetch(
       { ...broker.ports, replicas: broker.replicas, image: broker.image },
       { scope: 'leader', maxWaitMs: 0, minBytes: 0, maxBytes: MIB, partitions },
       { principal: ANONYMOUS, signal: new AbortController().signal }
     )
     expect(
       await time.result(
-        answer.finally(() => {
+        response.finally(() => {
           events.push('answered')
         })
       )

@@ -10,7 +10,7 @@ import { batch } from '../log/samples.ts'
 import { ErrorBoundary } from '../../src/error-boundary.ts'
 import { failOnInternalError, fakeData } from '../support/fake-ports.ts'
 import { FakeTime } from '../support/fake-time.ts'
-import { start, topic, type ReplicaBench } from './replica-bench.ts'
+import { start, topic, type ReplicaFixture } from './replica-fixture.ts'
 
 const TOPIC_ID = '1'.repeat(32)
 const BATCH_BYTES = batch(0).length
@@ -25,12 +25,12 @@ const FROM_START: FollowRequest = {
 const ACCEPTED = ok(undefined)
 
 /** A fixture in which broker 1 leads `orders-0` and the test acts as follower 2. */
-class Followed {
+class FollowerStreamFixture {
   readonly time = new FakeTime()
   readonly sent: string[] = []
   /** The value that the stream's `emit` returns. False simulates a full buffer. */
   hasRoom = true
-  broker!: ReplicaBench
+  broker!: ReplicaFixture
   stream!: FollowerStream
 
   async start(windowBytes = 1024 * 1024): Promise<this> {
@@ -96,7 +96,7 @@ class Followed {
 
 describe('follower position', () => {
   it('is accepted when the logs match', async () => {
-    const followed = await new Followed().start()
+    const followed = await new FollowerStreamFixture().start()
     followed.append(3)
     for (const fetchOffset of [1, 3]) {
       expect(followed.check({ fetchOffset, lastFetchedEpoch: 0 })).to.deep.equal(ACCEPTED)
@@ -106,7 +106,7 @@ describe('follower position', () => {
   })
 
   it('diverges when the leader has different or fewer records', async () => {
-    const followed = await new Followed().start()
+    const followed = await new FollowerStreamFixture().start()
     followed.append(3)
     expect(followed.check({ fetchOffset: 5, lastFetchedEpoch: 0 })).to.deep.equal(ok({ epoch: 0, endOffset: 3 }))
     expect(followed.check({ fetchOffset: 5 })).to.deep.equal(ok({ epoch: -1, endOffset: 3 }))
@@ -114,7 +114,7 @@ describe('follower position', () => {
   })
 
   it('is rejected in another epoch, before the log start offset, or from a broker that is not a replica', async () => {
-    const followed = await new Followed().start()
+    const followed = await new FollowerStreamFixture().start()
     followed.append(3)
     await followed.time.advance(10)
     const codeOf = (check: ReturnType<typeof checkPosition>) => (check.ok ? '' : errorName(check.fault.code))
@@ -129,7 +129,7 @@ describe('follower position', () => {
 
 describe('stream to a follower', () => {
   it('sends records as they are appended, and the high watermark when it advances', async () => {
-    const followed = await new Followed().start()
+    const followed = await new FollowerStreamFixture().start()
     followed.append(2)
     followed.follow(1)
     expect(await followed.pushed()).to.deep.equal(['1-1', 'high watermark 1'])
@@ -141,7 +141,7 @@ describe('stream to a follower', () => {
   })
 
   it('piggybacks high watermark updates on the next records of any partition', async () => {
-    const followed = await new Followed().start()
+    const followed = await new FollowerStreamFixture().start()
     await followed.broker.apply(...topic('2'.repeat(32), 'payments', [1, 2]))
     const other = followed.broker.replicas.partition('2'.repeat(32), 0)!
     followed.follow(0)
@@ -157,7 +157,7 @@ describe('stream to a follower', () => {
   })
 
   it('limits unacknowledged data to the window size', async () => {
-    const followed = await new Followed().start(2 * BATCH_BYTES)
+    const followed = await new FollowerStreamFixture().start(2 * BATCH_BYTES)
     followed.follow(0)
     followed.append(5)
     expect(await followed.pushed()).to.deep.equal(['0-1'])
@@ -170,7 +170,7 @@ describe('stream to a follower', () => {
   })
 
   it('pauses while its buffer is full', async () => {
-    const followed = await new Followed().start()
+    const followed = await new FollowerStreamFixture().start()
     followed.hasRoom = false
     followed.follow(0)
     followed.append(1)
@@ -184,7 +184,7 @@ describe('stream to a follower', () => {
   })
 
   it('closes a subscription with an error code and sends nothing afterwards', async () => {
-    const followed = await new Followed().start()
+    const followed = await new FollowerStreamFixture().start()
     followed.follow(0)
     await followed.pushed()
     const { partition } = followed

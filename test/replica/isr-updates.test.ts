@@ -13,7 +13,7 @@ import { okStatus, statusOf } from '../../src/rpc/status-codec.ts'
 import { fakeData } from '../support/fake-ports.ts'
 import { FakeNetwork } from '../support/fake-network.ts'
 import { FakeTime } from '../support/fake-time.ts'
-import { brokers, start, topic, type ReplicaBench } from './replica-bench.ts'
+import { brokers, start, topic, type ReplicaFixture } from './replica-fixture.ts'
 
 const TOPIC_ID = '1'.repeat(32)
 
@@ -21,13 +21,13 @@ const TOPIC_ID = '1'.repeat(32)
  * A fixture in which broker 1 leads two partitions whose ISR broker 2 may join. The test sets the controller's
  * responses.
  */
-class Proposing {
+class IsrFixture {
   readonly time = new FakeTime()
   readonly network = new FakeNetwork(this.time)
   readonly requests: AlterPartitionsRequest[] = []
   /** The error for the following responses, or 'silence' to send no response. */
-  answer: ErrorName | 'silence' | undefined
-  broker!: ReplicaBench
+  response: ErrorName | 'silence' | undefined
+  broker!: ReplicaFixture
   updates!: IsrUpdates
 
   async start(): Promise<this> {
@@ -40,11 +40,11 @@ class Proposing {
     await network.node('c1').listen('c1', [
       unary(methods.brokerLink.alterPartitions, async (request) => {
         this.requests.push(request)
-        if (this.answer === 'silence')
+        if (this.response === 'silence')
           return new Promise<never>(() => {
             /* Never responds. */
           })
-        const status = this.answer === undefined ? okStatus : statusOf(fault(this.answer, 'rejected by the test'))
+        const status = this.response === undefined ? okStatus : statusOf(fault(this.response, 'rejected by the test'))
         return {
           status: okStatus,
           partitions: request.partitions.map(({ leaderEpoch, newIsr, partition, partitionEpoch, topicId }) => ({
@@ -96,7 +96,7 @@ class Proposing {
 
 describe('ISR proposals', () => {
   it('from one tick share a request, and take effect as soon as they are accepted', async () => {
-    const proposing = await new Proposing().start()
+    const proposing = await new IsrFixture().start()
     for (const index of [0, 1]) proposing.join(index)
     await proposing.time.advance(10)
     expect(
@@ -121,24 +121,24 @@ describe('ISR proposals', () => {
   })
 
   it('are retried until there is a response, and count toward the maximal ISR meanwhile', async () => {
-    const proposing = await new Proposing().start()
-    proposing.answer = 'silence'
+    const proposing = await new IsrFixture().start()
+    proposing.response = 'silence'
     proposing.join(0)
     await proposing.time.advance(2_500)
     expect([proposing.requests.length, proposing.partition(0).leader!.proposedIsr]).to.deep.equal([3, [1, 2]])
-    proposing.answer = undefined
+    proposing.response = undefined
     await proposing.time.advance(1_000)
     expect(proposing.partition(0).image.isr).to.deep.equal([1, 2])
     await proposing.stop()
   })
 
   it('are dropped when the new member is ineligible, and can be proposed again', async () => {
-    const proposing = await new Proposing().start()
-    proposing.answer = 'INELIGIBLE_REPLICA'
+    const proposing = await new IsrFixture().start()
+    proposing.response = 'INELIGIBLE_REPLICA'
     proposing.join(0)
     await proposing.time.advance(1_000)
     expect([proposing.requests.length, proposing.partition(0).leader!.proposedIsr]).to.deep.equal([1, undefined])
-    proposing.answer = undefined
+    proposing.response = undefined
     proposing.join(0)
     await proposing.time.advance(10)
     expect(proposing.partition(0).image.isr).to.deep.equal([1, 2])
@@ -146,8 +146,8 @@ describe('ISR proposals', () => {
   })
 
   it('stay pending without a retry when the controller has newer metadata', async () => {
-    const proposing = await new Proposing().start()
-    proposing.answer = 'INVALID_UPDATE_VERSION'
+    const proposing = await new IsrFixture().start()
+    proposing.response = 'INVALID_UPDATE_VERSION'
     proposing.join(0)
     await proposing.time.advance(5_000)
     expect([proposing.requests.length, proposing.partition(0).leader!.proposedIsr]).to.deep.equal([1, [1, 2]])
@@ -163,7 +163,7 @@ describe('ISR proposals', () => {
   })
 
   it('have no effect when leadership moved before the response', async () => {
-    const proposing = await new Proposing().start()
+    const proposing = await new IsrFixture().start()
     proposing.join(0)
     const { image } = proposing.partition(0)
     const leads = proposing.partition(0).follow({ ...image, leader: 2, leaderEpoch: 1, partitionEpoch: 2 })

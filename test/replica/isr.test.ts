@@ -6,9 +6,9 @@ import {
   highWatermark,
   isAwaited,
   lowWatermark,
-  mayJoinIsr,
+  canJoinIsr,
   newFollower,
-  outOfSync,
+  findOutOfSync,
   recordAck,
   type FollowerState
 } from '../../broker/replica/isr.ts'
@@ -93,12 +93,12 @@ describe('isr: follower lag', () => {
       follower(2, { ackOffset: 100, lastCaughtUpMs: 0 }),
       follower(3, { ackOffset: 99, lastCaughtUpMs: 10_000 })
     )
-    expect(outOfSync({ ...base, followers: known })).to.deep.equal([])
-    expect(outOfSync({ ...base, nowMs: 20_001, followers: known })).to.deep.equal([3])
+    expect(findOutOfSync({ ...base, followers: known })).to.deep.equal([])
+    expect(findOutOfSync({ ...base, nowMs: 20_001, followers: known })).to.deep.equal([3])
   })
 
   it('marks an unknown member as lagging', () => {
-    expect(outOfSync({ ...base, followers: followers(follower(2, { ackOffset: 100 })) })).to.deep.equal([3])
+    expect(findOutOfSync({ ...base, followers: followers(follower(2, { ackOffset: 100 })) })).to.deep.equal([3])
   })
 })
 
@@ -107,21 +107,21 @@ describe('isr: joining', () => {
   const ready = { ackOffset: 50, logStartOffset: 20, brokerEpoch: 7 }
 
   it('requires the high watermark, the epoch start offset and the current broker epoch', () => {
-    expect(mayJoinIsr(follower(2, ready), at)).to.equal(true)
-    expect(mayJoinIsr(follower(2, { ...ready, ackOffset: 49 }), at)).to.equal(false)
+    expect(canJoinIsr(follower(2, ready), at)).to.equal(true)
+    expect(canJoinIsr(follower(2, { ...ready, ackOffset: 49 }), at)).to.equal(false)
   })
 
   it('rejects a follower below the start of the leader epoch, regardless of the high watermark (KAFKA-7128)', () => {
-    expect(mayJoinIsr(follower(2, ready), { ...at, epochStartOffset: 51 })).to.equal(false)
+    expect(canJoinIsr(follower(2, ready), { ...at, epochStartOffset: 51 })).to.equal(false)
   })
 
   it('rejects acknowledgements from a stale broker epoch, and fenced or draining brokers', () => {
-    expect(mayJoinIsr(follower(2, { ...ready, brokerEpoch: 6 }), at)).to.equal(false)
-    expect(mayJoinIsr(follower(2, ready), { ...at, eligibleBrokerEpoch: undefined })).to.equal(false)
+    expect(canJoinIsr(follower(2, { ...ready, brokerEpoch: 6 }), at)).to.equal(false)
+    expect(canJoinIsr(follower(2, ready), { ...at, eligibleBrokerEpoch: undefined })).to.equal(false)
   })
 
   it('rejects a follower that still has records that the leader deleted', () => {
-    expect(mayJoinIsr(follower(2, { ...ready, logStartOffset: 19 }), at)).to.equal(false)
+    expect(canJoinIsr(follower(2, { ...ready, logStartOffset: 19 }), at)).to.equal(false)
   })
 })
 

@@ -16,15 +16,15 @@ import type { ProduceResponse } from '../../src/rpc/messages.ts'
 import { methods } from '../../src/rpc/protos.ts'
 import { fakeData } from '../support/fake-ports.ts'
 import { FakeTime } from '../support/fake-time.ts'
-import { brokers, start, topic } from './replica-bench.ts'
+import { brokers, start, topic } from './replica-fixture.ts'
 
-interface Shape {
+interface RequestShape {
   readonly partitions: number
   readonly records: number
   readonly bytes: number
 }
 
-const SMALL: Shape = { partitions: 1, records: 1, bytes: 1 }
+const SMALL: RequestShape = { partitions: 1, records: 1, bytes: 1 }
 
 const copies = <T>(length: number, item: T) => Array.from({ length }, () => item)
 
@@ -102,7 +102,7 @@ describe('a large gRPC Produce', () => {
         image: broker.image,
         addOrVerifyPartition: () => Promise.resolve(undefined)
       })
-      const send = (peer: string, { bytes, partitions, records }: Shape) =>
+      const send = (peer: string, { bytes, partitions, records }: RequestShape) =>
         new Promise<ProduceOutcome[]>((resolve) => {
           const record = { value: new Uint8Array(bytes), headers: [], timestamp: 0, offset: 0 }
           const partition = {

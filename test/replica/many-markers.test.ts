@@ -9,7 +9,7 @@ import type { MarkerResult } from '../../src/rpc/messages.ts'
 import { methods } from '../../src/rpc/protos.ts'
 import { fakeData } from '../support/fake-ports.ts'
 import { FakeTime } from '../support/fake-time.ts'
-import { brokers, start, topic } from './replica-bench.ts'
+import { brokers, start, topic } from './replica-fixture.ts'
 
 const TOPIC_ID = '1'.repeat(32)
 const MARKERS = 2_100

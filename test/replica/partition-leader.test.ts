@@ -9,16 +9,16 @@ import type { PartitionImage } from '../../src/metadata/image.ts'
 import { batch } from '../log/samples.ts'
 import { fakeData } from '../support/fake-ports.ts'
 import { FakeTime } from '../support/fake-time.ts'
-import { brokers, start, topic, type ReplicaBench } from './replica-bench.ts'
+import { brokers, start, topic, type ReplicaFixture } from './replica-fixture.ts'
 
 const TOPIC_ID = '1'.repeat(32)
 const LAG_MAX_MS = 10_000
 
 /** A fixture in which broker 1 leads `orders-0`. The test acts as followers 2 and 3 and as the controller. */
-class Led {
+class LeaderFixture {
   readonly time = new FakeTime()
   readonly woken: string[] = []
-  broker!: ReplicaBench
+  broker!: ReplicaFixture
 
   async start(change: Partial<PartitionImage> = {}): Promise<this> {
     this.broker = await start(this.time, fakeData(this.time), { 'replica.lag.time.max.ms': String(LAG_MAX_MS) })
@@ -67,7 +67,7 @@ class Led {
 
 describe('partition leader, high watermark', () => {
   it('follows the slowest in-sync replica, and completes the produce requests below it', async () => {
-    const led = await new Led().start()
+    const led = await new LeaderFixture().start()
     await led.append(2)
     led.produce(1)
     led.produce(2)
@@ -83,7 +83,7 @@ describe('partition leader, high watermark', () => {
   })
 
   it('ignores acknowledgements from another leader epoch, from a stale broker epoch, or beyond the log end', async () => {
-    const led = await new Led().start({ isr: [1, 2] })
+    const led = await new LeaderFixture().start({ isr: [1, 2] })
     await led.append(2)
     led.ack(2, 0)
     led.ack(2, 2, { leaderEpoch: 7 })
@@ -98,7 +98,7 @@ describe('partition leader, high watermark', () => {
   })
 
   it('discards the earlier progress of a follower that has restarted', async () => {
-    const led = await new Led().start({ isr: [1, 2] })
+    const led = await new LeaderFixture().start({ isr: [1, 2] })
     await led.append(3)
     led.ack(2, 2)
     led.ack(2, 1, { brokerEpoch: 12 })
@@ -111,7 +111,7 @@ describe('partition leader, high watermark', () => {
 
 describe('partition leader, ISR', () => {
   it('proposes once to remove a lagging member, and counts it until the controller decides', async () => {
-    const led = await new Led().start()
+    const led = await new LeaderFixture().start()
     await led.append(1)
     led.produce(1)
     await led.time.advance(LAG_MAX_MS)
@@ -127,7 +127,7 @@ describe('partition leader, ISR', () => {
   })
 
   it('proposes to add a follower that has caught up, and waits for it from then on', async () => {
-    const led = await new Led().start({ isr: [1, 2] })
+    const led = await new LeaderFixture().start({ isr: [1, 2] })
     await led.append(1)
     led.ack(2, 1)
     led.ack(3, 0)
@@ -137,13 +137,13 @@ describe('partition leader, ISR', () => {
     await led.append(1)
     led.ack(2, 2)
     expect(led.highWatermark).to.equal(1)
-    led.leader.isrRefused()
+    led.leader.onIsrRejected()
     expect([led.highWatermark, led.leader.proposedIsr]).to.deep.equal([2, undefined])
     await led.broker.stop()
   })
 
   it('does not propose a follower that is fenced or whose acknowledgements have a stale broker epoch', async () => {
-    const led = await new Led().start({ isr: [1, 2] })
+    const led = await new LeaderFixture().start({ isr: [1, 2] })
     led.ack(3, 0, { brokerEpoch: 30 })
     expect(led.broker.proposals).to.deep.equal([])
     await led.broker.apply({ kind: 'brokerChange', brokerId: 3, brokerEpoch: 3, fenced: true })
@@ -153,7 +153,7 @@ describe('partition leader, ISR', () => {
   })
 
   it('proposes only itself after an unclean election, and then its followers', async () => {
-    const led = await new Led().start({ isr: [1], leaderRecovering: true })
+    const led = await new LeaderFixture().start({ isr: [1], leaderRecovering: true })
     led.ack(2, 0)
     expect(led.broker.proposals).to.deep.equal([[1]])
     led.decide({ leaderRecovering: false })
@@ -162,7 +162,7 @@ describe('partition leader, ISR', () => {
   })
 
   it('tracks replicas that are added to or removed from the partition', async () => {
-    const led = await new Led().start()
+    const led = await new LeaderFixture().start()
     led.decide({ replicas: [1, 3, 4], isr: [1, 3] })
     expect([...led.leader.followers.keys()]).to.deep.equal([3, 4])
     await led.broker.stop()
@@ -171,7 +171,7 @@ describe('partition leader, ISR', () => {
 
 describe('partition leader, record deletion', () => {
   it('completes once the deletion is durable on all in-sync replicas', async () => {
-    const led = await new Led().start({ isr: [1, 2] })
+    const led = await new LeaderFixture().start({ isr: [1, 2] })
     await led.append(3)
     led.ack(2, 3)
     led.leader.deleteRecordsBefore(2, (code) => {
@@ -189,7 +189,7 @@ describe('partition leader, record deletion', () => {
 
 describe('partition leader, resignation', () => {
   it('fails parked requests and is discarded when another replica becomes leader', async () => {
-    const led = await new Led().start()
+    const led = await new LeaderFixture().start()
     await led.append(2)
     led.produce(2)
     const { leader, partition } = led

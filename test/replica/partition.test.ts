@@ -8,11 +8,13 @@ import type { PartitionImage } from '../../src/metadata/image.ts'
 import { batch } from '../log/samples.ts'
 import { fakeData } from '../support/fake-ports.ts'
 import { FakeTime } from '../support/fake-time.ts'
-import { start, topic, type ReplicaBench } from './replica-bench.ts'
+import { start, topic, type ReplicaFixture } from './replica-fixture.ts'
 
 const TOPIC_ID = '1'.repeat(32)
 
-async function hosted(time: FakeTime): Promise<{ readonly broker: ReplicaBench; readonly partition: Partition }> {
+async function hostPartition(
+  time: FakeTime
+): Promise<{ readonly broker: ReplicaFixture; readonly partition: Partition }> {
   const broker = await start(time, fakeData(time))
   await broker.apply(...topic(TOPIC_ID, 'orders', [1, 2]))
   return { broker, partition: broker.replicas.partition(TOPIC_ID, 0)! }
@@ -25,7 +27,7 @@ function nextEpoch(image: PartitionImage, leader: number): PartitionImage {
 describe('partition', () => {
   it('returns distinct errors for a stale epoch, an unknown epoch and the wrong role', async () => {
     const time = new FakeTime()
-    const { broker, partition } = await hosted(time)
+    const { broker, partition } = await hostPartition(time)
     await time.result(partition.lead(nextEpoch(partition.image, 1)))
     const codes = () =>
       [-1, 0, 1, 2].map((epoch) =>
@@ -44,7 +46,7 @@ describe('partition', () => {
 
   it('takes only the latest role when role changes overlap', async () => {
     const time = new FakeTime()
-    const { broker, partition } = await hosted(time)
+    const { broker, partition } = await hostPartition(time)
     const roles: string[] = []
     const second = nextEpoch(partition.image, 1)
     const third = nextEpoch(second, 2)
@@ -61,7 +63,7 @@ describe('partition', () => {
 
   it('notifies its watchers once when it loses leadership', async () => {
     const time = new FakeTime()
-    const { broker, partition } = await hosted(time)
+    const { broker, partition } = await hostPartition(time)
     const seen: string[] = []
     partition.watchers.add({
       appended: () => {
@@ -83,7 +85,7 @@ describe('partition', () => {
 
   it('ignores an image that is not newer than its own (KAFKA-13790)', async () => {
     const time = new FakeTime()
-    const { broker, partition } = await hosted(time)
+    const { broker, partition } = await hostPartition(time)
     partition.update({ ...partition.image, partitionEpoch: 5, isr: [1] })
     for (const partitionEpoch of [4, 5]) partition.update({ ...partition.image, partitionEpoch, isr: [1, 2] })
     expect(partition.image.isr).to.deep.equal([1])
@@ -92,7 +94,7 @@ describe('partition', () => {
 
   it("follows the leader's high watermark and log start offset within its own log, and reports its lag", async () => {
     const time = new FakeTime()
-    const { broker, partition } = await hosted(time)
+    const { broker, partition } = await hostPartition(time)
     const { log } = partition
     for (let count = 0; count < 3; count++) partition.leader!.append(batch(0))
     await time.result(partition.follow(nextEpoch(partition.image, 2)))

@@ -12,15 +12,15 @@ import { batchesIn, recordsIn } from '../../src/records/record.ts'
 import { batch } from '../log/samples.ts'
 import { fakeData } from '../support/fake-ports.ts'
 import { FakeTime } from '../support/fake-time.ts'
-import { brokers, start, topic, type ReplicaBench } from './replica-bench.ts'
+import { brokers, start, topic, type ReplicaFixture } from './replica-fixture.ts'
 
 const TOPIC_ID = '1'.repeat(32)
 const TIMEOUT_MS = 1_000
 
 /** A fixture in which broker 1 leads `orders-0`, with broker 2 as follower, and `orders-1`, which has no followers. */
-class Producing {
+class ProduceFixture {
   readonly time = new FakeTime()
-  broker!: ReplicaBench
+  broker!: ReplicaFixture
 
   async start(settings: Readonly<Record<string, string>> = {}, ...more: readonly MetadataRecord[]): Promise<this> {
     this.broker = await start(this.time, fakeData(this.time), settings)
@@ -45,7 +45,7 @@ class Producing {
 
   /** Sends a request. Once it completes, the result shows the base offset or the error of each partition as text. */
   produce(acks: number, ...partitions: readonly Partial<ProducePartition>[]): { text?: string; afterMs?: number } {
-    const answer: { text?: string; afterMs?: number } = {}
+    const response: { text?: string; afterMs?: number } = {}
     const fromMs = this.time.monotonicMs()
     const addOrVerifyPartition = () => Promise.resolve(undefined)
     produce(
@@ -68,12 +68,12 @@ class Producing {
         }))
       },
       (outcomes) => {
-        expect(answer.text, 'answered once').to.equal(undefined)
-        answer.text = outcomes.map(outline).join()
-        answer.afterMs = this.time.monotonicMs() - fromMs
+        expect(response.text, 'answered once').to.equal(undefined)
+        response.text = outcomes.map(outline).join()
+        response.afterMs = this.time.monotonicMs() - fromMs
       }
     )
-    return answer
+    return response
   }
 }
 
@@ -85,7 +85,7 @@ function outline({ baseOffset, fault }: ProduceOutcome): string {
 
 describe('produce', () => {
   it('completes after the append with acks 0 and 1, and after replication with acks -1', async () => {
-    const producing = await new Producing().start()
+    const producing = await new ProduceFixture().start()
     expect([0, 1].map((acks) => producing.produce(acks, {}, { partition: 1 }).text)).to.deep.equal(['0,0', '1,1'])
     const all = producing.produce(-1, {}, { partition: 1 })
     await producing.time.advance(100)
@@ -99,18 +99,18 @@ describe('produce', () => {
   })
 
   it('times out at its deadline and reports a separate outcome for each partition', async () => {
-    const producing = await new Producing().start()
-    const answer = producing.produce(-1, {}, { partition: 1 })
+    const producing = await new ProduceFixture().start()
+    const response = producing.produce(-1, {}, { partition: 1 })
     await producing.time.advance(2 * TIMEOUT_MS)
-    expect(answer).to.deep.equal({ text: 'REQUEST_TIMED_OUT,0', afterMs: TIMEOUT_MS })
+    expect(response).to.deep.equal({ text: 'REQUEST_TIMED_OUT,0', afterMs: TIMEOUT_MS })
     expect([producing.broker.replicas.waiterLimit.used, producing.log().logEndOffset]).to.deep.equal([0, 1])
     producing.ack(1)
     await producing.broker.stop()
   })
 
   it('fails immediately when another broker becomes leader, because the records may be lost', async () => {
-    const producing = await new Producing().start()
-    const answer = producing.produce(-1, {})
+    const producing = await new ProduceFixture().start()
+    const response = producing.produce(-1, {})
     await producing.time.advance(10)
     await producing.broker.apply({
       kind: 'partitionChange',
@@ -119,13 +119,13 @@ describe('produce', () => {
       partitionEpoch: 1,
       leader: 2
     })
-    expect(answer).to.deep.equal({ text: 'NOT_LEADER_OR_FOLLOWER', afterMs: 10 })
+    expect(response).to.deep.equal({ text: 'NOT_LEADER_OR_FOLLOWER', afterMs: 10 })
     expect(producing.produce(1, {}).text).to.equal('NOT_LEADER_OR_FOLLOWER')
     await producing.broker.stop()
   })
 
   it('writes nothing when the ISR is too small for acks -1', async () => {
-    const producing = await new Producing().start(
+    const producing = await new ProduceFixture().start(
       {},
       {
         kind: 'config',
@@ -149,7 +149,7 @@ describe('produce', () => {
   })
 
   it('writes nothing at the limit on parked requests', async () => {
-    const producing = await new Producing().start({ 'max.parked.requests': '2' })
+    const producing = await new ProduceFixture().start({ 'max.parked.requests': '2' })
     const waiting = [producing.produce(-1, {}), producing.produce(-1, {})]
     expect(producing.produce(-1, {}).text).to.equal('THROTTLING_QUOTA_EXCEEDED')
     expect(producing.log().logEndOffset).to.equal(2)
@@ -164,11 +164,11 @@ describe('produce', () => {
   })
 
   it('rejects one partition and accepts the other', async () => {
-    const producing = await new Producing().start()
-    const damaged = batch(0)
-    damaged[damaged.length - 1]! ^= 1
+    const producing = await new ProduceFixture().start()
+    const corruptBatch = batch(0)
+    corruptBatch[corruptBatch.length - 1]! ^= 1
     expect(
-      producing.produce(1, { batch: damaged }, { partition: 1 }, { partition: 7 }, { topic: 'gone' }).text
+      producing.produce(1, { batch: corruptBatch }, { partition: 1 }, { partition: 7 }, { topic: 'gone' }).text
     ).to.equal('CORRUPT_MESSAGE,0,UNKNOWN_TOPIC_OR_PARTITION,UNKNOWN_TOPIC_OR_PARTITION')
     expect(producing.produce(1, { leaderEpoch: 3 }).text).to.equal('UNKNOWN_LEADER_EPOCH')
     expect(producing.produce(2, {}, {}).text).to.equal('INVALID_REQUIRED_ACKS,INVALID_REQUIRED_ACKS')
@@ -184,7 +184,7 @@ describe('produce', () => {
       key,
       value
     })
-    const producing = await new Producing().start(
+    const producing = await new ProduceFixture().start(
       {},
       setting('compression.type', 'uncompressed'),
       setting('max.message.bytes', '500')

@@ -12,17 +12,17 @@ import { batch } from '../log/samples.ts'
 import { FakeNetwork } from '../support/fake-network.ts'
 import { failOnInternalError, fakeData, FakeMetrics, type FakeData } from '../support/fake-ports.ts'
 import { FakeTime } from '../support/fake-time.ts'
-import { brokers, registered, start, topic, type ReplicaBench } from './replica-bench.ts'
+import { brokers, registered, start, topic, type ReplicaFixture } from './replica-fixture.ts'
 
 const TOPIC_ID = '1'.repeat(32)
 
 /** A fixture in which brokers 1 and 2 each have a replica of `orders-0`, and broker 1 is the leader. */
-class Pair {
+class ReplicaPair {
   readonly time = new FakeTime()
   readonly network = new FakeNetwork(this.time)
   readonly data: readonly [FakeData, FakeData] = [fakeData(this.time), fakeData(this.time)]
   readonly metrics = new FakeMetrics()
-  readonly brokers: ReplicaBench[] = []
+  readonly brokers: ReplicaFixture[] = []
   #partitionEpoch = 0
 
   async start(): Promise<this> {
@@ -96,7 +96,7 @@ class Pair {
 
 describe('replica follower', () => {
   it("appends the leader's records and acknowledges them once they are on disk", async () => {
-    const pair = await new Pair().start()
+    const pair = await new ReplicaPair().start()
     pair.append(1, 3)
     expect(pair.replica(1).log.highWatermark).to.equal(0)
     await pair.agree(3)
@@ -105,7 +105,7 @@ describe('replica follower', () => {
   })
 
   it('subscribes to many partitions in requests of bounded size', async () => {
-    const pair = await new Pair().start()
+    const pair = await new ReplicaPair().start()
     const sizes: number[] = []
     await pair.apply(topic('2'.repeat(32), 'many', ...Array.from({ length: 1_100 }, () => [1, 2])))
     pair.network.reset('b1', 'b2')
@@ -118,7 +118,7 @@ describe('replica follower', () => {
   })
 
   it('resubscribes after its stream breaks, without missing records', async () => {
-    const pair = await new Pair().start()
+    const pair = await new ReplicaPair().start()
     pair.append(1, 1)
     await pair.agree(1)
     pair.network.cut('b1', 'b2')
@@ -133,7 +133,7 @@ describe('replica follower', () => {
   // Regression test for simulator seed 1156, where a delayed registration from an earlier process forced the broker to
   // re-register.
   it('joins the ISR after its broker re-registers without a restart', async () => {
-    const pair = await new Pair().start()
+    const pair = await new ReplicaPair().start()
     await pair.time.advance(200)
     await pair.apply([
       ...registered(2, 9),
@@ -145,23 +145,23 @@ describe('replica follower', () => {
   })
 
   it('probes a lost leader with a few partitions, and subscribes to all once it responds', async () => {
-    const pair = await new Pair().start()
+    const pair = await new ReplicaPair().start()
     await pair.apply(topic('2'.repeat(32), 'many', ...Array.from({ length: 39 }, () => [1, 2])))
     await pair.time.advance(200)
-    const asked: number[] = []
+    const queried: number[] = []
     pair.network.onSent = ({ message }) => {
-      asked.push((message as Partial<ReplicaRequest>).subscribe?.length ?? 0)
+      queried.push((message as Partial<ReplicaRequest>).subscribe?.length ?? 0)
     }
     pair.network.reset('b1', 'b2')
     const led = [...pair.brokers[0]!.replicas.partitions()]
     for (const { leader } of led) leader!.append(batch(0))
     await pair.time.until('all are replicated', () => led.every(({ log }) => log.highWatermark === 1))
-    expect(asked.filter((count) => count > 0)).to.deep.equal([16, 24])
+    expect(queried.filter((count) => count > 0)).to.deep.equal([16, 24])
     await pair.stop()
   })
 
   it('truncates the records that its new leader does not have', async () => {
-    const pair = await new Pair().start()
+    const pair = await new ReplicaPair().start()
     pair.append(1, 2)
     await pair.agree(2)
     pair.network.cut('b1', 'b2')
@@ -178,7 +178,7 @@ describe('replica follower', () => {
   })
 
   it('counts a truncation below its high watermark', async () => {
-    const pair = await new Pair().start()
+    const pair = await new ReplicaPair().start()
     pair.append(1, 2)
     await pair.agree(2)
     pair.network.cut('b1', 'b2')
@@ -195,7 +195,7 @@ describe('replica follower', () => {
   })
 
   it("restarts at the leader's log start offset when the leader has deleted the missing records", async () => {
-    const pair = await new Pair().start()
+    const pair = await new ReplicaPair().start()
     pair.append(1, 1)
     await pair.agree(1)
     pair.network.cut('b1', 'b2')
@@ -212,7 +212,7 @@ describe('replica follower', () => {
 
   for (const unreplicated of [1, 3]) {
     it(`discards ${unreplicated} batches that diverge before the leader's log start offset`, async () => {
-      const pair = await new Pair().start()
+      const pair = await new ReplicaPair().start()
       pair.append(1, 2)
       await pair.agree(2)
       pair.network.cut('b1', 'b2')
@@ -235,7 +235,7 @@ describe('replica follower', () => {
   }
 
   it('discards a record that diverges before the first batch of a leader that copied a compacted log', async () => {
-    const pair = await new Pair().start()
+    const pair = await new ReplicaPair().start()
     pair.network.cut('b1', 'b2')
     pair.append(1, 3)
     const { log } = pair.replica(2)
@@ -252,7 +252,7 @@ describe('replica follower', () => {
 
   for (const isr of [[1, 2], [2]]) {
     it(`keeps the producer state of deleted records that the leader also had, with ISR ${isr.join()}`, async () => {
-      const pair = await new Pair().start()
+      const pair = await new ReplicaPair().start()
       pair.replica(1).leader!.append(batch(0, { producerId: 7, producerEpoch: 0, baseSequence: 0 }))
       await pair.agree(1)
       // For a follower outside the ISR, the only evidence that the logs match is that it has deleted these records too.
@@ -270,7 +270,7 @@ describe('replica follower', () => {
   }
 
   it('deletes the records that its leader deletes, and acknowledges the deletion', async () => {
-    const pair = await new Pair().start()
+    const pair = await new ReplicaPair().start()
     pair.append(1, 3)
     await pair.agree(3)
     let code = -1

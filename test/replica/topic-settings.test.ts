@@ -11,7 +11,7 @@ import { codecByName } from '../../src/records/compression.ts'
 import { batch } from '../log/samples.ts'
 import { fakeData } from '../support/fake-ports.ts'
 import { FakeTime } from '../support/fake-time.ts'
-import { brokers, start, topic } from './replica-bench.ts'
+import { brokers, start, topic } from './replica-fixture.ts'
 
 const TOPIC_ID = '1'.repeat(32)
 const REPLICATED = { 'flush.mode': 'replicated' }
@@ -61,58 +61,59 @@ async function brokerWith(settings: Readonly<Record<string, string>>, partitions
 describe('flush.messages', () => {
   for (const acks of [-1, 1]) {
     it(`delays the acknowledgement that reaches the limit until the flush, with acks=${acks}`, async () => {
-      await using bench = await brokerWith({ ...REPLICATED, 'flush.messages': '3' })
+      await using createFixture = await brokerWith({ ...REPLICATED, 'flush.messages': '3' })
       const unflushed = []
-      for (const records of [1, 1, 1, 2, 2, 1]) unflushed.push(await bench.send(batch(0, { records }), acks))
+      for (const records of [1, 1, 1, 2, 2, 1]) unflushed.push(await createFixture.send(batch(0, { records }), acks))
       expect(unflushed).to.deep.equal([1, 2, 0, 2, 0, 1])
     })
   }
 
   it('applies to acks=1 with flush.mode=sync, which otherwise does not wait for the flush', async () => {
-    await using bench = await brokerWith({})
-    expect(await bench.send(batch(0), 1)).to.equal(1)
-    await bench.broker.apply(...settingRecords({ 'flush.messages': '1' }))
-    expect(await bench.send(batch(0), 1)).to.equal(0)
+    await using createFixture = await brokerWith({})
+    expect(await createFixture.send(batch(0), 1)).to.equal(1)
+    await createFixture.broker.apply(...settingRecords({ 'flush.messages': '1' }))
+    expect(await createFixture.send(batch(0), 1)).to.equal(0)
   })
 
   it('applies to records that were appended before it was set', async () => {
-    await using bench = await brokerWith(REPLICATED)
-    await bench.send(batch(0, { records: 5 }))
-    await bench.broker.apply(...settingRecords({ 'flush.messages': '5' }))
-    await bench.time.advance(10)
-    expect(bench.log.flushedOffset).to.equal(5)
+    await using createFixture = await brokerWith(REPLICATED)
+    await createFixture.send(batch(0, { records: 5 }))
+    await createFixture.broker.apply(...settingRecords({ 'flush.messages': '5' }))
+    await createFixture.time.advance(10)
+    expect(createFixture.log.flushedOffset).to.equal(5)
   })
 })
 
 describe('flush.ms', () => {
   it('flushes a record after this delay, even if no other record follows', async () => {
-    await using bench = await brokerWith({ ...REPLICATED, 'flush.ms': '1000' })
+    await using createFixture = await brokerWith({ ...REPLICATED, 'flush.ms': '1000' })
     for (const end of [1, 2]) {
-      expect(await bench.send(batch(0))).to.equal(1)
-      await bench.time.advance(900)
-      expect(bench.log.flushedOffset).to.equal(end - 1)
-      await bench.time.advance(200)
-      expect(bench.log.flushedOffset).to.equal(end)
+      expect(await createFixture.send(batch(0))).to.equal(1)
+      await createFixture.time.advance(900)
+      expect(createFixture.log.flushedOffset).to.equal(end - 1)
+      await createFixture.time.advance(200)
+      expect(createFixture.log.flushedOffset).to.equal(end)
     }
   })
 
   it('applies to unflushed records when it is lowered', async () => {
-    await using bench = await brokerWith({ ...REPLICATED, 'flush.ms': '1000000' })
-    await bench.send(batch(0))
-    await bench.broker.apply(...settingRecords({ 'flush.ms': '10' }))
-    await bench.time.advance(20)
-    expect(bench.log.flushedOffset).to.equal(1)
+    await using createFixture = await brokerWith({ ...REPLICATED, 'flush.ms': '1000000' })
+    await createFixture.send(batch(0))
+    await createFixture.broker.apply(...settingRecords({ 'flush.ms': '10' }))
+    await createFixture.time.advance(20)
+    expect(createFixture.log.flushedOffset).to.equal(1)
   })
 })
 
 describe('segment.jitter.ms', () => {
   it('rolls the segments of different partitions at different ages, up to the jitter before segment.ms', async () => {
     const partitions = 8
-    await using bench = await brokerWith({ 'segment.ms': '100', 'segment.jitter.ms': '50' }, partitions)
+    await using createFixture = await brokerWith({ 'segment.ms': '100', 'segment.jitter.ms': '50' }, partitions)
     const ages: number[] = []
     for (let partition = 0; partition < partitions; partition++) {
       let ageMs = -1
-      while (bench.logOf(partition).segments === 1) await bench.send(batch(0, { timestamp: ++ageMs }), 1, partition)
+      while (createFixture.logOf(partition).segments === 1)
+        await createFixture.send(batch(0, { timestamp: ++ageMs }), 1, partition)
       ages.push(ageMs)
     }
     for (const ageMs of ages) expect(ageMs).to.be.within(51, 101)
@@ -130,9 +131,12 @@ describe('compression levels', () => {
     it(`apply when the leader recompresses with ${codec}`, async () => {
       const sizes: number[] = []
       for (const level of [fast, strong]) {
-        await using bench = await brokerWith({ 'compression.type': codec, [`compression.${codec}.level`]: level })
-        await bench.send(buildBatch([{ key: null, value: text, headers: [], timestamp: 1 }]))
-        sizes.push(bench.log.sizeBytes)
+        await using createFixture = await brokerWith({
+          'compression.type': codec,
+          [`compression.${codec}.level`]: level
+        })
+        await createFixture.send(buildBatch([{ key: null, value: text, headers: [], timestamp: 1 }]))
+        sizes.push(createFixture.log.sizeBytes)
       }
       expect(sizes[1]).to.be.within(1, 0.9 * sizes[0]!)
     })
@@ -141,9 +145,9 @@ describe('compression levels', () => {
 
 describe('max.decompressed.message.bytes', () => {
   it('limits each record of a compressed batch, counted as Kafka counts it', async () => {
-    await using bench = await brokerWith({ 'max.decompressed.message.bytes': '1000' })
+    await using createFixture = await brokerWith({ 'max.decompressed.message.bytes': '1000' })
     const send = (codec: string, count: number, valueBytes: number) =>
-      bench.send(
+      createFixture.send(
         buildBatch(
           Array.from({ length: count }, () => ({
             key: null,

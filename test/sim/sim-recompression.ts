@@ -1,6 +1,6 @@
 // The compression thread of a simulated broker. It takes virtual time, in which other requests overtake the batch.
 
-import { recompressHere } from '../../broker/wiring/compression-thread.ts'
+import { recompressInline } from '../../broker/wiring/compression-thread.ts'
 import type { RecompressBatch } from '../../broker/replica/batch-recompression.ts'
 import type { Random } from '../../src/ports.ts'
 import { power, unit } from './links.ts'
@@ -14,7 +14,7 @@ export function simRecompression(world: World, lifetime: ProcessLifetime): Recom
     new Promise((resolve) => {
       random ??= world.random.fork(`compression ${lifetime.node}`)
       world.after(0.2 * power(1_000, unit(random)), lifetime, 'compress', () => {
-        resolve(recompressHere(batch, codec, level))
+        resolve(recompressInline(batch, codec, level))
       })
     })
 }

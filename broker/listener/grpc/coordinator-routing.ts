@@ -5,7 +5,7 @@ import { ErrorCode, fault, ok, refuseWith, WeirError, weirError, type Result } f
 import { coordinatorTopic } from '../../../src/metadata/coordinator-topic.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
 import type { Caller, Clock, Method, Random, Timers } from '../../../src/ports.ts'
-import type { BrokerCalls, CallFor } from '../../cluster/broker-calls.ts'
+import type { BrokerCalls, BrokerCaller } from '../../cluster/broker-calls.ts'
 import type { InternalTopics } from '../../cluster/internal-topic-creator.ts'
 import { coordinatorPartition } from '../../coordinator/coordinator-location.ts'
 
@@ -83,7 +83,7 @@ export class CoordinatorRouting {
   at<Req, Res>(
     brokerId: number,
     { local, method, request }: CoordinatorCall<Req, Res>,
-    callFor: CallFor
+    callFor: BrokerCaller
   ): Promise<Res> {
     return brokerId === this.#deps.brokerId ? local() : this.#deps.brokerCalls.call(brokerId, method, request, callFor)
   }
@@ -91,7 +91,7 @@ export class CoordinatorRouting {
   /**
    * Retries `attempt` after coordinator errors until the caller's deadline. A request may therefore be executed twice.
    */
-  async retry<T>(caller: Caller, attempt: (callFor: CallFor) => Promise<T>): Promise<T> {
+  async retry<T>(caller: Caller, attempt: (callFor: BrokerCaller) => Promise<T>): Promise<T> {
     const { clock, random, timers } = this.#deps
     const { principal, signal, timeoutMs } = caller
     const deadlineMs = clock.monotonicMs() + timeoutMs

@@ -28,7 +28,7 @@ import type {
 import { methods } from '../../../src/rpc/protos.ts'
 import { DecodeScheduler } from '../../replica/decode-scheduler.ts'
 import { fetch, quotaBytesMax, type FetchDependencies } from '../../replica/fetch.ts'
-import { offsetFor } from '../../replica/list-offsets.ts'
+import { lookUpOffset } from '../../replica/list-offsets.ts'
 import { authorizeAndFindLeader } from '../../replica/lookup.ts'
 import type { FetchOutcome } from '../../replica/partition-read.ts'
 import { withoutAborted } from '../../replica/committed-batches.ts'
@@ -362,7 +362,9 @@ async function serveListOffsets(
       ...requested,
       leaderEpoch: requested.leaderEpoch ?? -1
     })
-    const result = found.ok ? await offsetFor(found.value, requested.timestamp, isolationOf(request.isolation)) : found
+    const result = found.ok
+      ? await lookUpOffset(found.value, requested.timestamp, isolationOf(request.isolation))
+      : found
     partitions.push({
       topic: requested.topic,
       partition: requested.partition,

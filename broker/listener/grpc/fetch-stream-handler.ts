@@ -13,7 +13,7 @@ import { consumerPolicy, quotaBytesMax, type FetchDependencies } from '../../rep
 import { authorizeAndFindLeader, leadershipFault } from '../../replica/lookup.ts'
 import { checkRange } from '../../replica/partition-read.ts'
 import { isolationOf } from '../../replica/partition-read.ts'
-import { PushStream, type Push, type PushPolicy, type Subscription } from '../../replica/push-stream.ts'
+import { PushStream, type Push, type PushPolicy, type PushSubscription } from '../../replica/push-stream.ts'
 import { FIRST_BATCH_BYTES, RecordDecoder } from '../../replica/record-decoder.ts'
 import { statusOf } from '../../../src/rpc/status-codec.ts'
 
@@ -243,7 +243,7 @@ function toFetchResult(deps: FetchDependencies, push: Push): FetchResult {
     topic: partition.topic,
     partition: partition.index,
     subscription: subscription.id,
-    status: statusOf(code === 0 ? read.fault : (push.damage ?? subscriptionError(deps, subscription, code))),
+    status: statusOf(code === 0 ? read.fault : (push.corruption ?? subscriptionError(deps, subscription, code))),
     highWatermark: partition.log.highWatermark,
     logStartOffset: partition.log.logStartOffset,
     records: read.records,
@@ -254,7 +254,7 @@ function toFetchResult(deps: FetchDependencies, push: Push): FetchResult {
 
 function subscriptionError(
   deps: FetchDependencies,
-  { partition, offset, leaderEpoch }: Subscription,
+  { partition, offset, leaderEpoch }: PushSubscription,
   code: number
 ): Fault {
   return (

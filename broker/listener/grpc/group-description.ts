@@ -11,7 +11,7 @@ import type {
 } from '../../../src/rpc/messages.ts'
 import { methods } from '../../../src/rpc/protos.ts'
 import { okStatus, statusOf } from '../../../src/rpc/status-codec.ts'
-import type { BrokerCalls, CallFor } from '../../cluster/broker-calls.ts'
+import type { BrokerCalls, BrokerCaller } from '../../cluster/broker-calls.ts'
 import type { GroupCoordinator } from '../../group/group-coordinator.ts'
 import { NOT_A_MEMBER, type FetchedOffset, type GroupListing, type MemberDescription } from '../../group/requests.ts'
 
@@ -33,7 +33,7 @@ export const NO_DESCRIPTION: Omit<WireDescription, 'status' | 'listing'> = {
 export async function describeGroup(
   deps: GroupDescriptionDependencies,
   groupId: string,
-  callFor: CallFor
+  callFor: BrokerCaller
 ): Promise<WireDescription> {
   const group = valueOf(deps.groups.describe(groupId, callFor.principal))
   const committed = valueOf(
@@ -89,7 +89,7 @@ export async function lagsOf(
   deps: GroupDescriptionDependencies,
   committed: readonly FetchedOffset[],
   members: readonly MemberDescription[],
-  callFor: CallFor
+  callFor: BrokerCaller
 ): Promise<readonly GroupLag[]> {
   const progress = new Map<string, PartitionProgress>(
     committed.map(({ offset, partition, topic }) => [
@@ -108,7 +108,7 @@ export async function lagsOf(
   const partitions = [...progress.values()].sort((a, b) =>
     a.topic === b.topic ? a.partition - b.partition : a.topic < b.topic ? -1 : 1
   )
-  const lags = await deps.brokerCalls.askLeaders(methods.data.describeLag, partitions, callFor)
+  const lags = await deps.brokerCalls.callLeaders(methods.data.describeLag, partitions, callFor)
   return partitions.map((one, index) => wireLag(one, lags[index]!, deps.clock.wallMs()))
 }
 

@@ -3,7 +3,7 @@
 import type { ResetOffsetsRequest, ResetOffsetsResponse } from '../../../src/rpc/messages.ts'
 import { methods } from '../../../src/rpc/protos.ts'
 import { faultOf, statusOf } from '../../../src/rpc/status-codec.ts'
-import type { BrokerCalls, CallFor } from '../../cluster/broker-calls.ts'
+import type { BrokerCalls, BrokerCaller } from '../../cluster/broker-calls.ts'
 import { resetOffsets, type ListOffsets, type OffsetResetDependencies } from '../../group/offsets/offset-reset.ts'
 import { wireMember } from './group-description.ts'
 
@@ -15,10 +15,10 @@ export interface GroupResetDependencies extends OffsetResetDependencies {
 export async function serveResetOffsets(
   deps: GroupResetDependencies,
   request: ResetOffsetsRequest,
-  callFor: CallFor
+  callFor: BrokerCaller
 ): Promise<ResetOffsetsResponse> {
   const listOffsets: ListOffsets = async (partitions, timestamp) => {
-    const responses = await deps.brokerCalls.askLeaders(
+    const responses = await deps.brokerCalls.callLeaders(
       methods.data.listOffsets,
       partitions.map(({ partition, topic }) => ({ topic, partition, timestamp })),
       callFor

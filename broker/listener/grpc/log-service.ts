@@ -9,7 +9,7 @@ import { okStatus, statusOf } from '../../../src/rpc/status-codec.ts'
 import { methods } from '../../../src/rpc/protos.ts'
 import { describeLogDir, type LogDirDependencies } from '../../replica/log-dir.ts'
 import { authorizeAndFindLeader, authorizeAndFindReplica, type LookupDependencies } from '../../replica/lookup.ts'
-import { lagAt } from '../../replica/lag.ts'
+import { computeLag } from '../../replica/lag.ts'
 import { deleteRecordsBefore } from '../../replica/delete-records.ts'
 
 /** The margin subtracted from the caller's timeout, so that the response arrives before the caller's deadline. */
@@ -73,7 +73,7 @@ async function describeLag(
   { offset, partition, topic }: LagPartition
 ): Promise<PartitionLag> {
   const found = authorizeAndFindLeader(deps, principal, 'findOffsets', { topic, partition, leaderEpoch: -1 })
-  const lag = found.ok ? await lagAt(found.value, offset) : found
+  const lag = found.ok ? await computeLag(found.value, offset) : found
   return lag.ok
     ? { topic, partition, status: okStatus, ...lag.value }
     : {

@@ -11,7 +11,7 @@ import { produce, type ProduceDependencies, type ProduceOutcome, type ProducePar
 import {
   batchFromManyRecords,
   batchFromRecords,
-  COMPRESSED_HERE_BYTES_MAX,
+  INLINE_COMPRESSION_BYTES_MAX,
   type RecordsToConvert
 } from '../../replica/record-conversion.ts'
 
@@ -19,7 +19,7 @@ const DEFAULT_TIMEOUT_MS = 30_000
 /** The work budget per event loop iteration, about 10 to 20 ms. One unit of work is one small record or header. */
 const WORK_PER_TURN = 20_000
 const PARTITION_WORK = 20
-const COMPRESSED_BYTES_PER_WORK = COMPRESSED_HERE_BYTES_MAX / WORK_PER_TURN
+const COMPRESSED_BYTES_PER_WORK = INLINE_COMPRESSION_BYTES_MAX / WORK_PER_TURN
 /** The fixed cost of initializing a compressor, in units of work. */
 const COMPRESSION_WORK = 50
 

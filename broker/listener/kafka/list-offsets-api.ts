@@ -4,8 +4,8 @@ import { ok, refuse, refuseWith, type Result } from '../../../src/base/error-cod
 import { getOrCreate } from '../../../src/base/maps.ts'
 import type { Principal } from '../../../src/base/principal.ts'
 import { listOffsets } from '../../../src/kafka/messages/record-messages.ts'
-import { EARLIEST, LATEST, MAX_TIMESTAMP, offsetFor, type OffsetAnswer } from '../../replica/list-offsets.ts'
-import { authorizeAndFindLeader, type LookupDependencies, type Wanted } from '../../replica/lookup.ts'
+import { EARLIEST, LATEST, MAX_TIMESTAMP, lookUpOffset, type ListedOffset } from '../../replica/list-offsets.ts'
+import { authorizeAndFindLeader, type LookupDependencies, type RequestedPartition } from '../../replica/lookup.ts'
 import { isolationOf } from '../../replica/partition-read.ts'
 import type { ApiHandler } from './dispatch.ts'
 import { pacedHandler, type MapPaced } from './paced-handler.ts'
@@ -70,8 +70,8 @@ async function find(
   principal: Principal,
   version: number,
   { isolationLevel, timestamp }: { readonly isolationLevel: number; readonly timestamp: number },
-  requested: Wanted
-): Promise<Result<OffsetAnswer | undefined>> {
+  requested: RequestedPartition
+): Promise<Result<ListedOffset | undefined>> {
   if (timestamp < 0 && (FIRST_VERSION_OF.get(timestamp) ?? Infinity) > version) {
     return refuse('UNSUPPORTED_VERSION', `timestamp ${timestamp} is not supported in ListOffsets v${version}`)
   }
@@ -79,7 +79,7 @@ async function find(
   if (!found.ok) return found
   // Weir has no tiered storage, so there is never a tiered offset.
   if (timestamp === LATEST_TIERED) return ok(undefined)
-  const result = await offsetFor(
+  const result = await lookUpOffset(
     found.value,
     timestamp === EARLIEST_LOCAL ? EARLIEST : timestamp,
     isolationOf(isolationLevel)

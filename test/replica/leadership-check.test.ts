@@ -2,22 +2,22 @@
 
 import { expect } from 'chai'
 
-import { Leadership } from '../../broker/replica/leadership-check.ts'
+import { LeadershipCheck } from '../../broker/replica/leadership-check.ts'
 import type { Partition } from '../../broker/replica/partition.ts'
 import { fakeData } from '../support/fake-ports.ts'
 import { FakeTime } from '../support/fake-time.ts'
-import { brokers, start, topic, type ReplicaBench } from './replica-bench.ts'
+import { brokers, start, topic, type ReplicaFixture } from './replica-fixture.ts'
 
 const TOPIC_ID = '1'.repeat(32)
 const EPOCH = 3
 
 describe('leadership of a partition', () => {
   let time: FakeTime
-  let broker: ReplicaBench
+  let broker: ReplicaFixture
   /** The leader epoch that each other broker reports. Undefined means that it does not respond. */
   let known: Map<number, number | undefined>
-  let asked: number[]
-  let leadership: Leadership
+  let queried: number[]
+  let leadership: LeadershipCheck
 
   const partition = (): Partition => broker.replicas.partition(TOPIC_ID, 0)!
 
@@ -34,12 +34,12 @@ describe('leadership of a partition', () => {
       [2, EPOCH],
       [3, EPOCH - 1]
     ])
-    asked = []
-    leadership = new Leadership(
+    queried = []
+    leadership = new LeadershipCheck(
       {
         timers: time,
-        epochKnownBy: (brokerId) => {
-          asked.push(brokerId)
+        fetchLeaderEpoch: (brokerId) => {
+          queried.push(brokerId)
           return Promise.resolve(known.get(brokerId))
         }
       },
@@ -50,17 +50,17 @@ describe('leadership of a partition', () => {
 
   it('is confirmed immediately when no other replica is in sync', async () => {
     await lead([1])
-    expect([await leadership.confirm(), asked]).to.deep.equal([true, []])
+    expect([await leadership.confirm(), queried]).to.deep.equal([true, []])
   })
 
   it('is confirmed by all in-sync replicas, in one round for concurrent callers', async () => {
     await lead([1, 2, 3])
     const answers = Promise.all([leadership.confirm(), leadership.confirm()])
-    expect([await time.result(answers), asked]).to.deep.equal([
+    expect([await time.result(answers), queried]).to.deep.equal([
       [true, true],
       [2, 3]
     ])
-    expect([await time.result(leadership.confirm()), asked.length]).to.deep.equal([true, 4])
+    expect([await time.result(leadership.confirm()), queried.length]).to.deep.equal([true, 4])
   })
 
   it('is not confirmed when a replica knows a newer epoch', async () => {
@@ -72,24 +72,24 @@ describe('leadership of a partition', () => {
   it('waits for an unresponsive replica until it leaves the ISR', async () => {
     await lead([1, 2, 3])
     known.set(3, undefined)
-    let answer: boolean | undefined
+    let response: boolean | undefined
     void leadership.confirm().then((leads) => {
-      answer = leads
+      response = leads
     })
     await time.advance(1_000)
-    expect(answer).to.equal(undefined)
+    expect(response).to.equal(undefined)
     partition().update({ ...partition().image, partitionEpoch: 1, isr: [1, 2] })
     await time.advance(100)
-    expect(answer).to.equal(true)
+    expect(response).to.equal(true)
   })
 
   it('is not confirmed when this broker learns of a new leader', async () => {
     await lead([1, 2, 3])
     known.set(2, undefined)
-    const answer = leadership.confirm()
+    const response = leadership.confirm()
     await time.advance(100)
     partition().retire(6)
-    expect(await time.result(answer)).to.equal(false)
+    expect(await time.result(response)).to.equal(false)
     expect(await leadership.confirm()).to.equal(false)
   })
 })

@@ -2,7 +2,7 @@
 
 import { Quotas } from '../../src/access/quotas.ts'
 import { OPEN_ACCESS } from '../../src/access/authorizer.ts'
-import { recompressHere } from '../../broker/wiring/compression-thread.ts'
+import { recompressInline } from '../../broker/wiring/compression-thread.ts'
 import { LogManager } from '../../broker/log/log-manager.ts'
 import { ReplicaManager } from '../../broker/replica/replica-manager.ts'
 import { loadConfig } from '../../src/config/config.ts'
@@ -59,7 +59,7 @@ export function registered(brokerId: number, brokerEpoch: number): MetadataRecor
   ]
 }
 
-export type ReplicaBench = Awaited<ReturnType<typeof start>>
+export type ReplicaFixture = Awaited<ReturnType<typeof start>>
 
 export async function start(
   time: FakeTime,
@@ -105,7 +105,7 @@ export async function start(
   let faults = 0
   const proposals: (readonly number[])[] = []
   const replicas = new ReplicaManager({
-    recompress: recompressHere,
+    recompress: recompressInline,
     brokerId,
     ports,
     config,

@@ -5,7 +5,7 @@ import { expect } from 'chai'
 import { buildBatch } from '../../src/records/builder.ts'
 import { fakeData } from '../support/fake-ports.ts'
 import { FakeTime } from '../support/fake-time.ts'
-import { start, topic } from './replica-bench.ts'
+import { start, topic } from './replica-fixture.ts'
 
 const ID = { kept: '1'.repeat(32), moved: '2'.repeat(32), late: '3'.repeat(32) }
 
@@ -43,29 +43,29 @@ describe('replica manager, stray directories', () => {
 
   it("keeps the records of a client topic that was replaced by a coordinator's internal topic", async () => {
     const time = new FakeTime()
-    const bench = await start(time, fakeData(time))
+    const createFixture = await start(time, fakeData(time))
     const offsets = (id: string) => topic(id, '__consumer_offsets', [1], [1])
-    await bench.apply(...offsets(ID.moved), ...topic(ID.kept, 'deleted', [1]))
+    await createFixture.apply(...offsets(ID.moved), ...topic(ID.kept, 'deleted', [1]))
     for (const id of [ID.moved, ID.kept]) {
-      const { log } = bench.replicas.partition(id, 0)!
+      const { log } = createFixture.replicas.partition(id, 0)!
       expect(
         log.append(buildBatch([{ key: null, value: new Uint8Array(1), headers: [], timestamp: 0 }]), 0).ok
       ).to.equal(true)
       await time.result(log.flushNow())
     }
-    await bench.apply(
+    await createFixture.apply(
       { kind: 'removeTopic', topicId: ID.moved },
       { kind: 'removeTopic', topicId: ID.kept },
       ...offsets(ID.late)
     )
-    expect(await bench.dirs()).to.deep.equal([
+    expect(await createFixture.dirs()).to.deep.equal([
       '__consumer_offsets-0',
       '__consumer_offsets-0-stray',
       '__consumer_offsets-1'
     ])
-    expect(bench.replicas.partition(ID.late, 0)!.log.logEndOffset).to.equal(0)
-    expect(bench.faults).to.equal(0)
-    await bench.stop()
+    expect(createFixture.replicas.partition(ID.late, 0)!.log.logEndOffset).to.equal(0)
+    expect(createFixture.faults).to.equal(0)
+    await createFixture.stop()
   })
 
   it('keeps the directory of a log that cannot be opened', async () => {

@@ -7,13 +7,13 @@ import type { CorruptRangeError } from '../log/segment/corruption.ts'
  * Returns a retriable storage error while a repair is still possible, and CORRUPT_MESSAGE, which clients pass to the
  * application, once no replica has an intact copy.
  */
-export function damageFault(topic: string, partition: number, { range, message }: CorruptRangeError): Fault {
-  const what = `${topic}-${partition}: ${message}`
+export function corruptionFault(topic: string, partition: number, { range, message }: CorruptRangeError): Fault {
+  const prefix = `${topic}-${partition}: ${message}`
   return range.hasNoCopy === true
     ? fault(
         'CORRUPT_MESSAGE',
-        `${what}, and no replica has an intact copy`,
+        `${prefix}, and no replica has an intact copy`,
         `to skip the corrupt records, read from offset ${range.to.offset}`
       )
-    : fault('KAFKA_STORAGE_ERROR', `${what}; they are being restored from another replica`, 'retry')
+    : fault('KAFKA_STORAGE_ERROR', `${prefix}; they are being restored from another replica`, 'retry')
 }
