@@ -29,7 +29,8 @@ const EVERYWHERE: readonly (readonly [string, RegExp])[] = [
 ]
 const IN_PRODUCTION: readonly (readonly [string, RegExp])[] = [
   ['a catch that does not name what it expects', /\bcatch\s*\{/],
-  ['a 32-bit shift of an offset', /[oO]ffset\)?\s*(>>|<<)/],
+  // The spaces distinguish a shift operator from the `>>` that closes nested type arguments.
+  ['a 32-bit shift of an offset', /[oO]ffset\)? (>>>?|<<)=?( |$)/],
   ['a bigint', /\b\d+n\b|\bBigInt\b|\bbigint\b/]
 ]
 
