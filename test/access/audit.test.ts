@@ -1,4 +1,4 @@
-// The lines of the audit log, their limits, and what a controller logs when requests are retried.
+// Tests the content and rate limits of the audit log, and what a controller logs for retried requests.
 
 import { expect } from 'chai'
 
@@ -31,7 +31,7 @@ describe('the audit log', () => {
     audit = new AuditLog({ clock: time, logger })
   })
 
-  it('names the user, the address and the change, but no secret and nothing that nodes do', () => {
+  it('records the user, address and change, and omits secrets and node-initiated changes', () => {
     const set = [{ mechanism: 'M', salt: Buffer.from('hush') }]
     audit.record(alice, { ...change, request: { remove: [], set, partition: 0 } })
     audit.record(NODE, change)
@@ -48,7 +48,7 @@ describe('the audit log', () => {
     expect(logger.texts('info')).to.deep.equal(['audit'])
   })
 
-  it('limits refusals and failures separately, and never drops a change or an unknown outcome', async () => {
+  it('rate-limits denials and failures separately, and never drops a change or an unknown outcome', async () => {
     const logEach = () => {
       audit.recordDenial(alice, 'READ', 'TOPIC:t')
       audit.record(alice, { ...change, fault: fault('INVALID_REQUEST', 'bad') })
@@ -74,7 +74,7 @@ describe('the audit log', () => {
     expect(linesOf('changed')[0]!['request']).to.have.length(501)
   })
 
-  it('goes through a huge rejected request over several turns, and counts all of it', async () => {
+  it('processes a huge rejected request over several event loop iterations and counts every item', async () => {
     const controller = { latestImage: EMPTY_IMAGE, leadership: { leaderId: 1 }, commandsWithoutEffect: 0 }
     let recorded = 0
     const access = {
@@ -94,7 +94,7 @@ describe('the audit log', () => {
     expect(recorded).to.equal(20_000)
   })
 
-  it('has one change for a request that is retried across a controller failover', async () => {
+  it('records one change for a request that is retried across a controller failover', async () => {
     const lost = fault('NOT_CONTROLLER', 'another controller is active')
     const drainOn = (hasRequest: boolean, error?: WeirError) => {
       const latestImage = { ...EMPTY_IMAGE, requests: new Map(hasRequest ? [['r', {}]] : []) }

@@ -1,4 +1,4 @@
-// Who may do what, decided as Kafka's authorizer does.
+// Tests that the authorizer evaluates ACLs the same way as Kafka's authorizer.
 
 import { expect } from 'chai'
 
@@ -39,7 +39,7 @@ describe('an authorizer', () => {
       superUsers: new Set(['User:root, "the" ✓ admin']),
       allowsIfNoAclFound: allowsUnnamed,
       onChange: () => {
-        /* see audit.test.ts */
+        /* Auditing is covered by audit.test.ts. */
       },
       onDenied: (who, operation, resource) => {
         refused.push(`${who.name} ${operation} ${resource}`)
@@ -55,7 +55,7 @@ describe('an authorizer', () => {
   const may = (operation: Acl['operation'], name = 'orders', who = alice) =>
     authorizer.decide(who, operation, 'TOPIC', name).isAllowed
 
-  it('refuses what no ACL allows, except to super users and nodes', () => {
+  it('denies by default, except for super users and nodes', () => {
     expect(may('READ')).to.equal(false)
     expect(may('READ', 'orders', userPrincipal('root, "the" ✓ admin', '::1'))).to.equal(true)
     expect(may('READ', 'orders', NODE)).to.equal(true)
@@ -66,7 +66,7 @@ describe('an authorizer', () => {
     expect(refused).to.deep.equal(['alice READ TOPIC:orders'])
   })
 
-  it('allows what an ACL names, all names, or a prefix of the name does', () => {
+  it('matches literal, wildcard and prefixed ACLs', () => {
     for (const [acl, other] of [
       [{}, 'orders2'],
       [{ resourceName: '*' }, undefined],
@@ -86,13 +86,13 @@ describe('an authorizer', () => {
     expect([may('READ', 'a*'), may('READ', 'ab')]).to.deep.equal([true, false])
   })
 
-  it('takes DENY before ALLOW, and only for what it names', () => {
+  it('gives DENY precedence over ALLOW, but only for the denied operation and resource', () => {
     set({ operation: 'ALL', resourceName: '*' }, { permission: 'DENY', operation: 'WRITE' })
     authorizer.refresh()
     expect([may('READ'), may('WRITE'), may('DESCRIBE'), may('WRITE', 'other')]).to.deep.equal([true, false, true, true])
   })
 
-  it('implies DESCRIBE with what makes no sense without it', () => {
+  it('grants DESCRIBE implicitly with the operations that require it', () => {
     for (const operation of ['READ', 'WRITE', 'DELETE', 'ALTER'] as const) {
       set({ operation })
       authorizer.refresh()
@@ -103,7 +103,7 @@ describe('an authorizer', () => {
     expect([may('DESCRIBE'), may('DESCRIBE_CONFIGS')]).to.deep.equal([false, true])
   })
 
-  it('matches a host however the ACL spells its address', () => {
+  it('matches a host in any notation of its IP address', () => {
     for (const [host, peer] of [
       ['fd00:0:0:0:0:0:0:100', '[fd00::100]:5'],
       ['FD00::0100', 'fd00::100'],
@@ -120,7 +120,7 @@ describe('an authorizer', () => {
     }
   })
 
-  it('knows from where somebody sends', () => {
+  it('applies host-specific ACLs by client address', () => {
     set({ host: '10.0.0.1' })
     authorizer.refresh()
     expect(
@@ -131,13 +131,13 @@ describe('an authorizer', () => {
     expect(['[fe80::1]:5', 'fe80::1', '1.2.3.4'].map(hostOf)).to.deep.equal(['fe80::1', 'fe80::1', '1.2.3.4'])
   })
 
-  it('can allow everything on what no ACL names', () => {
+  it('allows everything on a resource without ACLs if allow.everyone.if.no.acl.found is set', () => {
     set({ resourceName: 'named', principal: 'User:bob' })
     authorizer = start(true)
     expect([may('READ'), may('READ', 'named')]).to.deep.equal([true, false])
   })
 
-  it('lets those who may create topics in the cluster, and producers who may write anywhere, do so', () => {
+  it('allows topic creation with cluster CREATE, and InitProducerId with WRITE on any topic', () => {
     const allows = (action: 'createTopic' | 'initProducerId') => authorizer.authorize(alice, action, 't') === undefined
     expect([allows('createTopic'), allows('initProducerId')]).to.deep.equal([false, false])
     set({ resourceType: 'CLUSTER', resourceName: 'kafka-cluster', operation: 'CREATE' }, { operation: 'WRITE' })
@@ -146,7 +146,7 @@ describe('an authorizer', () => {
     expect(allows('initProducerId')).to.equal(false)
   })
 
-  it('tells others when ACLs change, and forgets what it remembered', () => {
+  it('notifies watchers and clears its cache when the ACLs change', () => {
     let changes = 0
     const unwatch = authorizer.watch(() => {
       changes++
@@ -159,7 +159,7 @@ describe('an authorizer', () => {
     expect([authorizer.isAuthorized(alice, 'fetch', 'orders'), changes]).to.deep.equal([false, 1])
   })
 
-  it('tells clients what they may do by the numbers of Kafka', () => {
+  it('reports authorized operations using Kafka\'s operation codes', () => {
     expect(
       ['TOPIC', 'GROUP', 'CLUSTER'].map((type) => OPEN_ACCESS.authorizedOperations(alice, type as 'TOPIC'))
     ).to.deep.equal([0b1101_1111_1000, 0b1101_0100_1000, 0b1_1111_1010_0000])
@@ -179,7 +179,7 @@ describe('an ACL', () => {
     permission: 'ALLOW'
   }
 
-  it('is refused with a name that does not exist', () => {
+  it('is rejected if a field has an invalid value', () => {
     expect(aclOf(given).ok).to.equal(true)
     for (const wrong of [
       { resourceType: 'TOPICS' },
@@ -197,7 +197,7 @@ describe('an ACL', () => {
     }
   })
 
-  it('matches a filter by its fields, or all that concern a name', () => {
+  it('matches a filter by its fields, or by resource name with pattern type MATCH', () => {
     const acl = (resourceName: string, patternType: Acl['patternType'] = 'LITERAL') =>
       ({ ...given, resourceName, patternType }) as Acl
     const all = [acl('orders'), acl('*'), acl('ord', 'PREFIXED'), acl('x'), acl('orders2', 'PREFIXED')]

@@ -1,4 +1,5 @@
-// Byte quotas hold on every listener, however a client spreads its requests over connections. Time is virtual.
+// Tests, in virtual time, that byte rate quotas are enforced on every listener, however a client spreads its requests
+// over connections.
 
 import { expect } from 'chai'
 
@@ -26,7 +27,7 @@ import { FakeTime } from '../support/fake-time.ts'
 
 const RATE = 100_000
 const RUN_MS = 35_000
-/** Between a response and the next request. */
+/** The delay between receiving a response and sending the next request. */
 const PAUSE_MS = 200
 const TOPIC_ID = '1'.repeat(32)
 const PARTITIONS = [0, 1, 2, 3]
@@ -47,7 +48,7 @@ const batchOf = (bytes: number) =>
 const sum = (numbers: readonly number[]) => numbers.reduce((total, one) => total + one, 0)
 const bytesIn = (results: readonly FetchResult[]) => sum(results.map(({ batches }) => batches.length))
 
-/** A broker with both listeners. Each partition of `in` has 2 MB in batches of `batchBytes`; `out` is empty. */
+/** Starts a broker with both listeners. Each partition of topic `in` has 2 MB of records, and topic `out` is empty. */
 async function startBroker(batchBytes: number) {
   const time = new FakeTime()
   const broker = await start(time, fakeData(time))
@@ -215,7 +216,7 @@ function subscribe(broker: Broker, receive: (results: readonly FetchResult[]) =>
   return stream
 }
 
-/** Each client returns a function that makes one request, and reports the bytes that it receives. */
+/** Test clients by name. Each entry creates a function that sends one request and reports the bytes received. */
 const CLIENTS: Readonly<Record<string, (broker: Broker, got: (bytes: number) => void) => () => Promise<unknown>>> = {
   'a Kafka consumer': (broker, got) => {
     const send = broker.connect()
@@ -267,7 +268,7 @@ const CLIENTS: Readonly<Record<string, (broker: Broker, got: (bytes: number) => 
     })
 }
 
-/** Bytes that `copies` of a client read or write within `RUN_MS`. */
+/** Returns the bytes that `copies` instances of the named client read or write within `RUN_MS`. */
 async function transferred(name: string, batchBytes: number, copies: number): Promise<number> {
   await using broker = await startBroker(batchBytes)
   let received = 0
@@ -291,7 +292,7 @@ async function transferred(name: string, batchBytes: number, copies: number): Pr
   return received + broker.written()
 }
 
-/** Producers that always have a request waiting, and report the bytes that were acknowledged. */
+/** Producers that always have a request pending, and report the acknowledged bytes. */
 const BUSY_PRODUCERS: typeof CLIENTS = {
   'a Kafka producer': (broker, got) => {
     const send = broker.connect()
@@ -315,11 +316,11 @@ const BUSY_PRODUCERS: typeof CLIENTS = {
 
 describe('a quota of 100 kB/s', () => {
   for (const name of Object.keys(CLIENTS)) {
-    it(`holds for ${name}, alone and four at once`, async () => {
+    it(`is enforced for ${name}, with one instance and with four`, async () => {
       for (const copies of [1, 4]) expect(await transferred(name, 50_000, copies)).to.be.within(3.3e6, 3.75e6)
     })
 
-    it(`lets records of ten seconds' worth through for ${name}`, async () => {
+    it(`accepts records as large as ten seconds of quota for ${name}`, async () => {
       expect(await transferred(name, 1e6, 1)).to.be.within(4e6, 4.01e6)
     })
   }
@@ -370,7 +371,7 @@ describe('a quota of 100 kB/s', () => {
     await using broker = await startBroker(1.5e6)
     const send = broker.connect()
     const served = new Set<number>()
-    // Every second response has no records, so the same partition comes first in all the others.
+    // Every other response is empty, so the same partition comes first in all non-empty responses.
     for (let count = 0; count < 40; count++) {
       const order = count % 2 === 0 ? [0, 1] : [1, 0]
       const results = await broker.time.result(fetchPartitions(send, order))
@@ -380,7 +381,7 @@ describe('a quota of 100 kB/s', () => {
     expect([...served]).to.have.members([0, 1])
   })
 
-  it('is reported to a Kafka producer with the whole time to wait', async () => {
+  it('is reported to a Kafka producer with the full throttle time', async () => {
     await using broker = await startBroker(1e6)
     const { batch } = broker.produceRequest().partitions[0]!
     const { throttleTimeMs } = await broker.time.result(
@@ -394,7 +395,7 @@ describe('a quota of 100 kB/s', () => {
     expect(throttleTimeMs).to.be.within(39_000, 39_100)
   })
 
-  it('gives a consumer above it no records: at once on the Kafka listener, after 10 s over gRPC', async () => {
+  it('returns no records to a throttled consumer, immediately over Kafka and after 10 s over gRPC', async () => {
     await using broker = await startBroker(2e6)
     const { time } = broker
     expect(await time.result(kafkaFetch(broker.connect()))).to.be.above(2e6)
@@ -407,7 +408,7 @@ describe('a quota of 100 kB/s', () => {
     expect(time.monotonicMs() - startMs).to.be.within(10_000, 10_010)
   })
 
-  it('rejects a gRPC Produce that waited for its timeout, and writes none that was cancelled', async () => {
+  it('rejects a gRPC Produce that times out while throttled, and does not write a cancelled one', async () => {
     await using broker = await startBroker(1e6)
     const cancel = new AbortController()
     await broker.time.result(broker.call(methods.data.produce, broker.produceRequest()))
@@ -419,7 +420,7 @@ describe('a quota of 100 kB/s', () => {
     expect(broker.written()).to.equal(1e6)
   })
 
-  it('writes held requests with acks=0 at its rate after their client has disconnected, but no others', async () => {
+  it('writes only the acks=0 requests of a disconnected client, at the quota rate', async () => {
     await using broker = await startBroker(1e6)
     broker.produceAndDisconnect([0, 0, 0])
     broker.produceAndDisconnect([1, 1, 1])
@@ -430,7 +431,7 @@ describe('a quota of 100 kB/s', () => {
     await broker.time.result(broker.stopListener(), 10)
   })
 
-  it('writes held requests with acks=0 that a disconnected client sent after other requests', async () => {
+  it('writes throttled acks=0 requests that a disconnected client sent after other requests', async () => {
     await using broker = await startBroker(1e6)
     broker.produceAndDisconnect([0, 1, 0, 1, 0])
     await broker.time.advance(2 * RUN_MS)

@@ -1,4 +1,4 @@
-// Sends any Kafka request or gRPC call to a secure cluster as a given user, and returns the response or the error.
+// Sends any Kafka request or gRPC call to a secure cluster as a given user, and returns the response or error.
 
 import { readFileSync } from 'node:fs'
 
@@ -22,7 +22,7 @@ const BY_NAME: Readonly<Record<string, number>> = { Fetch: 12, OffsetCommit: 8, 
 
 type AnyMethod = Method<unknown, unknown>
 
-/** By `Service/Method`. */
+/** The gRPC methods, keyed by `Service/Method`. */
 export const METHODS = new Map(
   Object.values(methods).flatMap((service) =>
     Object.values(service as Readonly<Record<string, AnyMethod>>).map(
@@ -40,7 +40,10 @@ export class Callers {
     this.#ca = readClientFile(cluster.clientFile!).tls!.ca!
   }
 
-  /** Uses a new connection. Without `user` it does not authenticate. Of a stream it returns the first response. */
+  /**
+   * Sends a request on a new connection, which is unauthenticated if `user` is omitted. For a streaming method, returns
+   * the first response.
+   */
   send(user: string | undefined, request: string, sample: Sample): Promise<unknown> {
     const sent = METHODS.has(request) ? this.#sendGrpc(user, request, sample) : this.#sendKafka(user, request, sample)
     return sent.catch((error: unknown) => error)
@@ -92,14 +95,14 @@ function firstResponse(peer: Peer, method: AnyMethod, { messages }: Sample): Pro
     stream.handle({
       message: resolve,
       close: (error) => {
-        reject(error ?? new Error('the stream ended'))
+        reject(error ?? new Error('the stream closed without a response'))
       }
     })
     for (const message of messages) stream.send(message)
   })
 }
 
-/** Every error code in a response, including zeros. */
+/** Returns every error code in a response, including zeros. */
 export function codesIn(value: unknown): unknown[] {
   if (typeof value !== 'object' || value === null || value instanceof Uint8Array) return []
   return Object.entries(value).flatMap(([name, inner]: [string, unknown]) =>

@@ -1,14 +1,14 @@
-// A request of each gRPC method, about the topic `secret` and the group `hidden`, for the table of permissions.
-// Requests that would change the cluster name what does not exist, or only validate.
+// A sample request for each gRPC method, used to test permissions. The samples refer to the topic `secret` and the
+// group `hidden`. Mutating requests target nonexistent resources or only validate, so they never change the cluster.
 
 import type { ActionName } from '../../src/access/actions.ts'
 
 export interface Sample {
-  /** The messages of a stream, or the request alone. */
+  /** The messages to send on a stream, or the single request of a unary call. */
   readonly messages: readonly unknown[]
-  /** Refused by leaving out what the caller may not see. */
+  /** True if unauthorized resources are omitted from the response instead of causing an error. */
   readonly isList?: true
-  /** Version of a Kafka request. Default: the latest one that identifies topics by name. */
+  /** The Kafka API version. Defaults to the latest version that identifies topics by name. */
   readonly version?: number
 }
 
@@ -41,7 +41,7 @@ const change = { requestId: '' }
 const of = (...messages: readonly unknown[]): Sample => ({ messages })
 const list = (message: unknown): Sample => ({ messages: [message], isList: true })
 
-/** By method, or by action and method where a method needs different things for different resources. */
+/** The samples, keyed by method, or by action and method if the required permission depends on the resource. */
 export const GRPC_REQUESTS: Readonly<Record<string, Sample>> = {
   'Data/Produce': of(produce),
   'Data/ProduceStream': of(produce),

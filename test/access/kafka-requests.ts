@@ -1,5 +1,5 @@
-// A request of each Kafka API, about the topic `secret` and the group `hidden`, for the table of permissions. Requests
-// that would change the cluster name what does not exist, or only validate.
+// A sample request for each Kafka API, used to test permissions. The samples refer to the topic `secret` and the group
+// `hidden`. Mutating requests target nonexistent resources or only validate, so they never change the cluster.
 
 import { buildBatch } from '../../src/records/builder.ts'
 import type { Sample } from './grpc-requests.ts'

@@ -1,4 +1,4 @@
-// Who has to wait, and how long, when more is used than a quota allows.
+// Tests which clients are throttled when a quota is exceeded, and for how long.
 
 import { expect } from 'chai'
 
@@ -24,12 +24,12 @@ describe('quotas', () => {
     quotas = new Quotas(time, () => limits)
   })
 
-  it('delay nobody without a limit', () => {
+  it('do not throttle a client that has no limit', () => {
     quotas.record(user('alice'), BYTES, 1e12)
     expect([quotas.isEmpty, quotas.delayMs(user('alice'), BYTES)]).to.deep.equal([true, 0])
   })
 
-  it('allow what a second has room for, and delay what is beyond it', async () => {
+  it('allow a burst of one second and throttle the excess', async () => {
     set([{ user: 'alice' }, 1_000])
     quotas.record(user('alice'), BYTES, 1_000)
     expect(quotas.delayMs(user('alice'), BYTES)).to.equal(0)
@@ -43,7 +43,7 @@ describe('quotas', () => {
     expect(quotas.pauseMs(user('alice'), BYTES), 'the quota is checked again').to.equal(1_000)
   })
 
-  it('of the most exact names count, and those who share one use it up together', () => {
+  it('apply the most specific match, and are shared by all clients of that entity', () => {
     set(
       [{ user: 'alice', clientId: 'big' }, 1e9],
       [{ user: 'alice' }, 1_000],
@@ -58,7 +58,7 @@ describe('quotas', () => {
     expect([quotas.delayMs(user('bob'), BYTES), quotas.delayMs(user('carol'), BYTES)]).to.deep.equal([1_000, 0])
   })
 
-  it('of an address match however it is spelled', () => {
+  it('match an IP address in any notation', () => {
     const name = 'connection_creation_rate'
     for (const [ip, peer] of [
       ['FD00:0:0:0:0:0:0:100', '[fd00::100]:5000'],
@@ -72,14 +72,14 @@ describe('quotas', () => {
     }
   })
 
-  it('remember who is above them, however many client ids come and go', () => {
+  it('keep throttling a client while many other client ids are created and evicted', () => {
     set([{ clientId: null }, 1_000])
     quotas.record(user('alice'), BYTES, 3_000)
     for (let id = 0; id < 25_000; id++) quotas.record(user('alice', String(id)), BYTES, 1)
     expect(quotas.delayMs(user('alice'), BYTES)).to.equal(2_000)
   })
 
-  it('are for users, client ids, both together, or addresses', () => {
+  it('can be set for a user, a client id, both, or an IP address', () => {
     const read = (...parts: Parameters<typeof quotaEntityOf>[0]) => quotaEntityOf(parts).ok
     expect(read({ type: 'user', name: 'a' }, { type: 'client-id' })).to.equal(true)
     expect(read({ type: 'ip', name: '10.0.0.1' })).to.equal(true)

@@ -1,7 +1,7 @@
-// What the response of each Kafka API and gRPC method may contain, beyond the resources that the caller may describe.
+// Specifies which unauthorized resources may appear in the response of each Kafka API and gRPC method.
 //
-// The tenant has all rights to the topics `secret*` (except to their settings), the groups `hidden*` and the
-// transactional ids `covert*`. The operator may also alter the cluster. Neither has a right to anything in `PLANTED`.
+// The tenant has all permissions on the topics `secret*` (except for their configuration), the groups `hidden*` and the
+// transactional ids `covert*`. The operator can also alter the cluster. Neither has any permission on `PLANTED`.
 
 import type { Sample } from './grpc-requests.ts'
 
@@ -10,20 +10,20 @@ export const PLANTED = {
   group: 'classified-group',
   transaction: 'classified-transaction',
   user: 'classified-user',
-  /** `retention.ms` of the topic `secret`, and a quota. */
+  /** A recognizable value, used as `retention.ms` of the topic `secret` and as a quota. */
   setting: '987654321'
 } as const
 
 export type Secret = keyof typeof PLANTED
 
 export interface Contents {
-  /** What the tenant and the operator find in the responses. */
+  /** The secrets that both the tenant and the operator see in the responses. */
   readonly everybody?: readonly Secret[]
-  /** What only the operator finds. */
+  /** The secrets that the operator sees but the tenant does not. */
   readonly operator?: readonly Secret[]
-  /** What a user with all rights finds as well. This proves that the requests reach what has to be left out. */
+  /** The secrets that only a user with all permissions sees. They prove that the requests reach the filtered data. */
   readonly filtered?: readonly Secret[]
-  /** Requests that lead to planted resources without naming them. The usual sample is always sent too. */
+  /** Extra requests that reach planted resources without naming them. The standard sample is always sent too. */
   readonly probes?: readonly Sample[]
 }
 
@@ -34,10 +34,10 @@ const of = (message: unknown, version?: number): Sample => ({
   ...(version === undefined ? {} : { version })
 })
 
-/** Groups and a transaction that the tenant may describe, and that use both `secret` and the planted topic. */
+/** The groups and transaction that the tenant can describe, and that use both `secret` and the planted topic. */
 export const MIXED = { consumer: 'hidden-consumer', classic: 'hidden-classic', transaction: 'covert-mixed' } as const
 
-/** `topicId` is that of the planted topic. */
+/** Returns the expected contents for each Kafka API. `topicId` is the id of the planted topic. */
 export function kafkaContents(topicId: string): Readonly<Record<string, Contents>> {
   const byId = { name: null, topicId }
   return {

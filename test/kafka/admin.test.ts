@@ -1,4 +1,4 @@
-// Admin requests of Kafka clients, in every version, against a real cluster.
+// Tests every version of the Kafka admin requests against a real cluster.
 
 import { expect } from 'chai'
 
@@ -97,7 +97,7 @@ describe('Kafka admin requests', () => {
     expect((await remove(topics[0]!.topicId)).responses[0]!.errorCode).to.equal(ErrorCode.UNKNOWN_TOPIC_ID)
   })
 
-  it('refuse an invalid new topic with the error codes of Kafka', async () => {
+  it('reject an invalid new topic with the same error codes as Kafka', async () => {
     const assigned = (...lists: readonly (readonly number[])[]) =>
       lists.map((brokerIds, partitionIndex) => ({ partitionIndex, brokerIds }))
     const wrong: readonly (readonly [string, Partial<NewTopic>])[] = [
@@ -124,7 +124,7 @@ describe('Kafka admin requests', () => {
     expect(twice.topics.map(({ errorCode }) => errorName(errorCode))).to.deep.equal(['INVALID_REQUEST'])
   })
 
-  it('describe a new topic without creating it when they only validate', async () => {
+  it('describe a new topic without creating it when validateOnly is set', async () => {
     const topic = { ...BY_DEFAULT, name: 'tried', numPartitions: 3, configs: [{ name: 'retention.ms', value: '77' }] }
     const {
       topics: [tried]
@@ -188,11 +188,11 @@ describe('Kafka admin requests', () => {
     // APPEND does not add an item twice.
     expect(await change(['cleanup.policy', 2, 'delete'])).to.equal('NONE')
     expect(await configOf('set', 'cleanup.policy')).to.equal('delete from 1')
-    expect(await change(['cleanup.policy', 0, null]), 'not the empty policy').to.equal('INVALID_REQUEST')
+    expect(await change(['cleanup.policy', 0, null]), 'null is not treated as an empty policy').to.equal('INVALID_REQUEST')
     expect(await change(['cleanup.policy', 0, 'compact, delete'])).to.equal('NONE')
     expect(await change(['cleanup.policy', 3, 'delete'])).to.equal('NONE')
     expect(await configOf('set', 'cleanup.policy')).to.equal('compact from 1')
-    // AlterConfigs resets every setting that it does not name.
+    // AlterConfigs resets every setting that is missing from the request.
     const { responses } = await client.send(alterConfigs, 1, {
       validateOnly: false,
       resources: [{ ...resource, configs: [{ name: 'segment.bytes', value: '1048576' }] }]

@@ -1,4 +1,4 @@
-// All APIs that are described, for tests that cover each of them.
+// The list of all Kafka APIs that have a schema, for tests that cover every API.
 
 import type { Api } from '../../src/kafka/api.ts'
 import * as access from '../../src/kafka/messages/access-messages.ts'

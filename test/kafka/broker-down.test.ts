@@ -1,4 +1,4 @@
-// Responses to Kafka clients while one of two brokers is down.
+// Tests the responses to Kafka clients while one of two brokers is down.
 
 import { expect } from 'chai'
 
@@ -41,7 +41,7 @@ describe('Kafka requests while a broker is down', () => {
     expect(await brokers(true)).to.have.members([one, two])
     await cluster.broker(2).kill()
     while ((await brokers(false)).length > 1) {
-      /* its session has yet to end */
+      /* Wait for the broker's session to expire. */
     }
   })
   after(async () => {
@@ -57,12 +57,12 @@ describe('Kafka requests while a broker is down', () => {
     return answer.brokers.map(({ brokerId, port, isFenced }) => `${brokerId}:${port}${isFenced ? ' fenced' : ''}`)
   }
 
-  it('DescribeCluster lists it when asked for fenced brokers', async () => {
+  it('DescribeCluster lists the broker if fenced brokers are requested', async () => {
     expect(await brokers(false)).to.deep.equal([one])
     expect(await brokers(true)).to.have.members([one, `${two} fenced`])
   })
 
-  it('a new producer must repeat its first batch after a retriable error, before others are accepted', async () => {
+  it('a new producer must retry its first batch after a retriable error before later batches are accepted', async () => {
     const { producerId, producerEpoch } = await client.send(initProducerId, 4, {
       transactionalId: null,
       transactionTimeoutMs: 0

@@ -1,5 +1,4 @@
-// Offsets that Kafka clients commit and ask for, in every version of the requests: from version 10 on these have the
-// ids of topics in place of their names.
+// Tests every version of OffsetCommit and OffsetFetch, including version 10, which identifies topics by id.
 
 import { expect } from 'chai'
 
@@ -80,7 +79,7 @@ describe('committed offsets of Kafka clients', () => {
     return found.partitions[0]!
   }
 
-  it('come back as they were committed', async () => {
+  it('are returned as they were committed', async () => {
     for (let version = offsetCommit.first; version <= offsetCommit.last; version++) {
       expect(await commit('group', version, version), `version ${version}`).to.equal(0)
       for (let asked = offsetFetch.first; asked <= offsetFetch.last; asked++) {
@@ -94,7 +93,7 @@ describe('committed offsets of Kafka clients', () => {
     }
   })
 
-  it('are refused for the id of an unknown topic', async () => {
+  it('are rejected for an unknown topic id', async () => {
     expect(await commit('group', IDS_FROM, 1, UNKNOWN_ID)).to.equal(ErrorCode.UNKNOWN_TOPIC_ID)
     expect(await fetch('group', IDS_FROM, UNKNOWN_ID)).to.deep.include({
       committedOffset: -1,
@@ -102,18 +101,18 @@ describe('committed offsets of Kafka clients', () => {
     })
   })
 
-  it('leave few records behind for the next coordinator to read', async () => {
+  it('are compacted, so that the next coordinator has few records to load', async () => {
     const commits = 200
     for (let offset = 1; offset <= commits; offset++) await commit('group', offsetCommit.last, offset)
     const weir = await cluster.connect()
     await until(async () => {
-      // Without what it has in memory, which is not compacted.
+      // Read the log from disk, because the records cached in memory are not compacted.
       await cluster.broker(1).restart()
       let records = 0
       for await (const { key } of weir.consumer({ topics: [OFFSETS_TOPIC], from: 'start', until: 'end' })) {
         if (key !== null) records++
       }
-      return records < commits / 2 ? undefined : `${records} records are left of ${commits} commits`
+      return records < commits / 2 ? undefined : `${records} records remain after ${commits} commits`
     })
   })
 })
@@ -183,7 +182,7 @@ describe('an OffsetFetch by topic id', () => {
 })
 
 describe('an OffsetFetch of more than 1,000 partitions', () => {
-  it('does not compare the whole names of topics that are too long to exist', async () => {
+  it('does not compare overlong topic names in full', async () => {
     const entries = Array.from({ length: 1_001 }, (_, partition) => ({
       topic: String(partition % 10).padStart(20_000, 'a'),
       partition
@@ -196,7 +195,7 @@ describe('an OffsetFetch of more than 1,000 partitions', () => {
     expect(partitions.length).to.equal(1)
   })
 
-  it('has a denial logged for each forbidden topic', async () => {
+  it('logs a denial for each unauthorized topic', async () => {
     const names = ['secret-a', 'secret-b', 'secret-c']
     const logged = new Set<string>()
     const access: Access = {

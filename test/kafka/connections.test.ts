@@ -1,4 +1,4 @@
-// The connections of the Kafka listener, without a broker: order of responses, overlap, back-pressure, time-outs
+// Tests the Kafka listener's connection handling without a broker: response order, pipelining, backpressure, timeouts
 // and limits.
 
 import { expect } from 'chai'
@@ -31,16 +31,16 @@ const LIMITS: KafkaLimits = {
   idleMs: 60_000
 }
 
-/** The connection of one client, without a socket. */
+/** A fake client connection that needs no socket. */
 class Peer implements Connection {
   readonly principal: Principal
   readonly peer: string
   readonly dialled = '127.0.0.1'
   readonly #handlers: ConnectionHandlers
   readonly written: Uint8Array[] = []
-  /** The listener reads from the connection. */
+  /** True while the listener is reading from the connection. */
   reads = true
-  /** The client reads its responses. */
+  /** True while the client is reading its responses. */
   takes = true
   state: 'open' | 'ended' | 'cut' = 'open'
 
@@ -80,7 +80,7 @@ class Peer implements Connection {
   send<Req extends Shape>(api: Api<Req>, correlationId: number, request: Sent<Req>): void {
     this.bytes(Buffer.concat(writeRequest(api, { version: api.last, correlationId, clientId: null }, request)))
   }
-  /** Correlation ids of the responses so far. */
+  /** The correlation ids of the responses received so far. */
   get answers(): number[] {
     return this.written.map((frame) => Buffer.from(frame).readInt32BE(4))
   }
@@ -90,7 +90,7 @@ interface Bench {
   readonly time: FakeTime
   readonly logger: FakeLogger
   readonly server: KafkaListener
-  /** One for each request in progress, in the order in which they started. */
+  /** One entry per request in progress, in the order in which the requests started. */
   readonly held: Deferred<void>[]
   readonly connect: (peer?: string) => Peer
 }
@@ -111,7 +111,7 @@ async function bench(
   }
   const handlers: readonly ApiHandler[] = [
     handler(produce, ({ acks }) =>
-      hold(acks === 0 ? NO_RESPONSE : acks === 7 ? new CloseConnection('it asked for 7') : { responses: [] })
+      hold(acks === 0 ? NO_RESPONSE : acks === 7 ? new CloseConnection('acks was 7') : { responses: [] })
     ),
     handler(metadata, () => hold({ brokers: [], topics: [] })),
     handler(initProducerId, () => ({ errorCode: 0, producerEpoch: 0 }))
@@ -146,7 +146,7 @@ const PRODUCE = { transactionalId: null, acks: -1, timeoutMs: 1000, topicData: [
 const ALL = { topics: null }
 
 describe('Kafka connections', () => {
-  it('answers in the order of the requests, and delays no other connection', async () => {
+  it('responds in request order without delaying other connections', async () => {
     const { time, held, connect } = await bench()
     const [slow, other] = [connect(), connect()]
     slow.send(metadata, 1, ALL)
@@ -159,7 +159,7 @@ describe('Kafka connections', () => {
     expect([slow.answers, slow.reads]).to.deep.equal([[1, 2], true])
   })
 
-  it('decodes a large request over several turns, and lets no Produce overtake it', async () => {
+  it('decodes a large request over several event loop iterations, and lets no Produce overtake it', async () => {
     const { time, held, connect } = await bench({ requestBytes: 1_000_000 })
     const client = connect()
     const partitionData = Array.from({ length: 20_000 }, (_, index) => ({ index }))
@@ -173,7 +173,7 @@ describe('Kafka connections', () => {
     expect([held.length, client.answers]).to.deep.equal([2, [1]])
   })
 
-  it('serves Produce requests with acks=0 that wait behind a large one when their client disconnects', async () => {
+  it('processes acks=0 requests that are queued after a large request when the client disconnects', async () => {
     const { time, held, connect } = await bench({ requestBytes: 1_000_000, connections: 1 })
     const client = connect()
     const partitionData = Array.from({ length: 20_000 }, (_, index) => ({ index }))
@@ -189,7 +189,7 @@ describe('Kafka connections', () => {
     expect([held.length, connect().state]).to.deep.equal([4, 'open'])
   })
 
-  it('serves Produce requests with acks=0 that wait behind another API when their client disconnects', async () => {
+  it('processes acks=0 requests that are queued after another API when the client disconnects', async () => {
     const { time, held, connect } = await bench({ connections: 1 })
     const client = connect()
     client.send(metadata, 1, ALL)
@@ -201,7 +201,7 @@ describe('Kafka connections', () => {
     expect([held.length, connect().state]).to.deep.equal([2, 'open'])
   })
 
-  it('serves Produce requests with acks=0 of a client that disconnects without reading its responses', async () => {
+  it('processes acks=0 requests from a client that disconnects without reading its responses', async () => {
     const { time, held, connect } = await bench({ connections: 1 })
     const client = connect()
     client.send(produce, 1, PRODUCE)
@@ -216,7 +216,7 @@ describe('Kafka connections', () => {
     expect([held.length, connect().state]).to.deep.equal([3, 'open'])
   })
 
-  it('lets Produce requests overlap, and nothing else', async () => {
+  it('pipelines only Produce requests', async () => {
     const { time, held, connect } = await bench()
     const client = connect()
     for (let id = 1; id <= 7; id++) client.send(produce, id, { ...PRODUCE, acks: id === 2 ? 0 : -1 })
@@ -229,7 +229,7 @@ describe('Kafka connections', () => {
     expect([held.length, client.answers]).to.deep.equal([7, []])
     held[0]!.resolve()
     await time.settle()
-    // The second wanted no answer.
+    // The second request expects no response.
     expect([held.length, client.answers]).to.deep.equal([7, [1, 3]])
     for (const one of held.splice(3)) one.resolve()
     await time.settle()
@@ -239,7 +239,7 @@ describe('Kafka connections', () => {
     expect([client.answers.at(-1), client.reads]).to.deep.equal([8, true])
   })
 
-  it('has 64 small Produce requests of a connection in progress, but only 5 large ones', async () => {
+  it('pipelines 64 small Produce requests per connection, but only 5 large ones', async () => {
     const { time, held, connect } = await bench({ requestBytes: 2_000_000 })
     const [small, large] = [connect(), connect()]
     for (let id = 1; id <= 70; id++) small.send(produce, id, PRODUCE)
@@ -264,7 +264,7 @@ describe('Kafka connections', () => {
     expect([held.length, large.answers]).to.deep.equal([6, [1]])
   })
 
-  it('closes a connection after the earlier requests are answered', async () => {
+  it('closes a connection only after responding to the earlier requests', async () => {
     const { time, logger, held, connect } = await bench()
     const client = connect()
     for (const [id, acks] of [
@@ -281,10 +281,10 @@ describe('Kafka connections', () => {
     held[2]!.resolve()
     await time.settle()
     expect([client.state, client.answers]).to.deep.equal(['ended', [1]])
-    expect(logger.lines[0]?.fields).to.deep.include({ reason: 'it asked for 7', peer: '10.0.0.1' })
+    expect(logger.lines[0]?.fields).to.deep.include({ reason: 'acks was 7', peer: '10.0.0.1' })
   })
 
-  it('reads on after it closed its side, until the client closes or the time is up', async () => {
+  it('keeps reading after a half-close, until the client closes or the linger time expires', async () => {
     const { time, held, connect } = await bench()
     const client = connect()
     client.send(produce, 1, { ...PRODUCE, acks: 7 })
@@ -299,7 +299,7 @@ describe('Kafka connections', () => {
     expect([client.state, held.length]).to.deep.equal(['cut', 1])
   })
 
-  it('reads no more from a client that does not read its responses', async () => {
+  it('stops reading from a client that does not read its responses', async () => {
     const { time, connect } = await bench()
     const client = connect()
     client.takes = false
@@ -311,10 +311,10 @@ describe('Kafka connections', () => {
     expect([client.answers, client.reads]).to.deep.equal([[1, 2, 3], true])
   })
 
-  it('answers an unknown version of ApiVersions in the oldest layout', async () => {
+  it('responds to an unknown ApiVersions version in the version 0 format', async () => {
     const { time, connect } = await bench()
     const client = connect()
-    // Key 18, version 9, correlation id 5, no client id, and a body that only the future can read.
+    // API key 18, version 9, correlation id 5, no client id, and a body in an unknown future format.
     client.bytes(Uint8Array.of(0, 0, 0, 13, 0, 18, 0, 9, 0, 0, 0, 5, 0xff, 0xff, 1, 2, 3))
     await time.settle()
     const { correlationId, response } = readResponse(apiVersions, 0, client.written[0]!.subarray(4))
@@ -325,7 +325,7 @@ describe('Kafka connections', () => {
     ])
   })
 
-  it('lists the versions served, Produce from 0 on', async () => {
+  it('advertises the supported versions, and Produce from version 0', async () => {
     const { time, connect } = await bench()
     const client = connect()
     client.send(apiVersions, 1, { clientSoftwareName: 'x', clientSoftwareVersion: '1' })
@@ -339,14 +339,14 @@ describe('Kafka connections', () => {
     ])
   })
 
-  describe('aborts, with one log line,', () => {
+  describe('closes the connection and logs one line', () => {
     const others: readonly (readonly [string, string, string])[] = [
       ['HTTP', 'GET / HTTP/1.1\r\n\r\n', 'HTTP'],
       ['gRPC', 'PRI * HTTP/2.0\r\n\r\n', 'HTTP/2 (gRPC uses a separate port)'],
       ['TLS', '\x16\x03\x01\x02\x00\x01\x00', 'TLS']
     ]
     for (const [name, bytes, speaks] of others) {
-      it(name, async () => {
+      it(`when the client speaks ${name}`, async () => {
         const { logger, connect } = await bench()
         const client = connect()
         client.bytes(Buffer.from(bytes, 'latin1'))
@@ -357,7 +357,7 @@ describe('Kafka connections', () => {
     }
 
     for (const length of [-1, 0, 1, 10_001, 2 ** 31 - 1]) {
-      it(`a request of ${length} bytes`, async () => {
+      it(`for a request of ${length} bytes`, async () => {
         const { logger, connect } = await bench()
         const client = connect()
         const bytes = Buffer.alloc(8)
@@ -367,7 +367,7 @@ describe('Kafka connections', () => {
       })
     }
 
-    it('after a request of an unknown API', async () => {
+    it('after a request for an unknown API', async () => {
       const { time, logger, connect } = await bench()
       const client = connect()
       client.bytes(Uint8Array.of(0, 0, 0, 10, 3, 0xe7, 0, 9, 0, 0, 0, 5, 0xff, 0xff))
@@ -392,7 +392,7 @@ describe('Kafka connections', () => {
       expect(slow.state).to.equal('cut')
     })
 
-    it('when somebody who has to log in does not', async () => {
+    it('when a client does not authenticate in time', async () => {
       const { time, logger, connect } = await bench({}, new Map(), { name: '', requiresSasl: true })
       const [peer, silent] = [connect(), connect()]
       peer.send(apiVersions, 1, {})
@@ -403,7 +403,7 @@ describe('Kafka connections', () => {
       expect([peer.state, logger.lines.at(-1)?.fields['reason']]).to.deep.equal(['cut', 'authentication timed out'])
     })
 
-    it('but not while a request waits for the one before', async () => {
+    it('but not while a request waits for the previous one', async () => {
       const { time, held, connect } = await bench()
       const client = connect()
       client.send(metadata, 1, ALL)
@@ -427,16 +427,16 @@ describe('Kafka connections', () => {
       expect([silent.state, idle.state, waiting.state, held.length]).to.deep.equal(['cut', 'cut', 'open', 1])
     })
 
-    it('when there are too many connections, in all or from one address', async () => {
+    it('when there are too many connections, in total or from one address', async () => {
       const { logger, connect } = await bench()
       const clients = [connect('a'), connect('a'), connect('a'), connect('b'), connect('c')]
       expect(clients.map(({ state }) => state)).to.deep.equal(['open', 'open', 'cut', 'open', 'cut'])
-      // There is one log line a second at most.
+      // At most one line is logged per second.
       expect(logger.lines).to.have.length(1)
     })
   })
 
-  it('closes new connections that would wait more than a second for the quota of their address', async () => {
+  it('closes new connections that the connection rate quota would delay by more than a second', async () => {
     const quota = new Map([[quotaKey({ ip: null }), new Map([['connection_creation_rate', '2']])]])
     const { time, connect } = await bench({ connections: 100, connectionsPerAddress: 100 }, quota)
     expect(Array.from({ length: 50 }, () => connect()).filter(({ state }) => state === 'open')).to.have.length(4)
@@ -444,7 +444,7 @@ describe('Kafka connections', () => {
     expect(connect().state).to.equal('open')
   })
 
-  it('reads nothing from a new connection while its address is above its quota', async () => {
+  it('does not read from a new connection while its address exceeds the connection rate quota', async () => {
     const quota = new Map([[quotaKey({ ip: null }), new Map([['connection_creation_rate', '2']])]])
     const { time, held, connect } = await bench({ connections: 10, connectionsPerAddress: 10 }, quota)
     for (const peer of ['a', 'b', 'b', 'b']) connect(peer).send(metadata, 1, ALL)
@@ -456,7 +456,7 @@ describe('Kafka connections', () => {
     expect(held).to.have.length(4)
   })
 
-  it('stops when the requests in progress are answered, or when the grace period is over', async () => {
+  it('shuts down when the requests in progress have completed or the grace period expires', async () => {
     const { time, held, server, connect } = await bench()
     const [idle, busy] = [connect(), connect()]
     busy.send(metadata, 1, ALL)

@@ -1,4 +1,4 @@
-// The error codes that Kafka clients get while their group's coordinator cannot serve them.
+// Tests the error codes that Kafka clients receive while their group coordinator is unavailable.
 
 import { expect } from 'chai'
 
@@ -9,14 +9,14 @@ import { startCluster } from '../../src/testing/cluster.ts'
 import { KafkaClient } from '../support/kafka-client.ts'
 
 describe('an unavailable group coordinator', () => {
-  it('accepts heartbeats while it loads, and has SyncGroup start the rebalance again', () => {
+  it('accepts heartbeats while loading, and restarts the rebalance on SyncGroup', () => {
     const codes = [heartbeat, syncGroup, joinGroup].map((api) =>
       errorName(clientErrorCode(api, api.last, ErrorCode.COORDINATOR_LOAD_IN_PROGRESS))
     )
     expect(codes).to.deep.equal(['NONE', 'REBALANCE_IN_PROGRESS', 'COORDINATOR_LOAD_IN_PROGRESS'])
   })
 
-  it('reports its error on each partition in OffsetFetch v1, which has no other place for it', async () => {
+  it('reports its error on each partition in OffsetFetch v1, which has no top-level error code', async () => {
     await using cluster = await startCluster({ controllers: 1, brokers: 1 })
     const client = await KafkaClient.connect(cluster.kafkaBootstrap[0]!)
     const { topics } = await client.send(offsetFetch, 1, {

@@ -1,4 +1,4 @@
-// The hosts that Kafka clients are given for brokers whose Kafka listener is on a wildcard address.
+// Tests which hosts are advertised to Kafka clients when brokers listen on a wildcard address.
 
 import { expect } from 'chai'
 
@@ -10,7 +10,7 @@ import { FakeLogger } from '../support/fake-ports.ts'
 
 const DIALLED = '10.2.0.5'
 
-/** The brokers have these gRPC addresses, on machines whose own address is 10.1.0.5. */
+/** Returns the advertised hosts of brokers with the given gRPC addresses. The local address is 10.1.0.5. */
 async function hosts(grpcAddresses: readonly string[], kafka = '0.0.0.0:9092', fencedId = -1): Promise<string[]> {
   const brokers = new Map<number, BrokerImage>()
   for (const [id, grpc] of grpcAddresses.entries()) {
@@ -39,19 +39,19 @@ async function hosts(grpcAddresses: readonly string[], kafka = '0.0.0.0:9092', f
 }
 
 describe('Kafka endpoints of wildcard listeners', () => {
-  it('have the host that the client connected to when all brokers are on one machine', async () => {
+  it('use the host that the client connected to when all brokers are on one machine', async () => {
     expect(await hosts(['10.1.0.5:1'])).to.deep.equal([DIALLED])
     expect(await hosts(['0.0.0.0:1', '0.0.0.0:2'])).to.deep.equal([DIALLED, DIALLED])
     expect(await hosts(['127.0.0.1:1', '127.0.0.2:1'])).to.deep.equal([DIALLED, DIALLED])
   })
 
-  it('have the gRPC host of each broker otherwise, also while the other brokers are down', async () => {
+  it('use the gRPC host of each broker otherwise, even while the other brokers are down', async () => {
     expect(await hosts(['0.0.0.0:1', 'b2.example:1'])).to.deep.equal(['10.1.0.5', 'b2.example'])
     expect(await hosts(['[fd00::1]:1', '[fd00::2]:1'], '[::]:9092')).to.deep.equal(['fd00::1', 'fd00::2'])
     expect(await hosts(['b1.example:1', 'b2.example:1'], '0.0.0.0:9092', 1)).to.deep.equal(['b1.example'])
   })
 
-  it('leave other addresses as they are', async () => {
+  it('do not affect addresses that are not wildcards', async () => {
     expect(await hosts(['10.1.0.5:1'], 'lb.example:443')).to.deep.equal(['lb.example'])
   })
 })

@@ -1,5 +1,5 @@
-// The error codes that clients get, by situation. They are those of Kafka, from its source (KafkaApis, ReplicaManager,
-// and ProduceResponse and FetchResponse of 2.0) and from the responses of a Kafka 4.4.0 to the same requests.
+// Tests the error code that clients receive in each situation. The expected codes come from Kafka's source (KafkaApis,
+// ReplicaManager, and ProduceResponse and FetchResponse in 2.0) and from Kafka 4.4.0's responses to the same requests.
 
 import { expect } from 'chai'
 
@@ -33,7 +33,7 @@ interface Where {
   readonly epoch?: number
 }
 
-/** Asks each API about one partition, and returns the name of the error. */
+/** Sends a request about one partition to each API, and returns the name of the resulting error. */
 class Asker {
   readonly client: KafkaClient
   constructor(client: KafkaClient) {
@@ -155,7 +155,7 @@ describe('Kafka error codes', () => {
 
   const rows: readonly (readonly [situation: string, Where, Partial<Record<Question, ErrorName>>])[] = [
     [
-      'all is well',
+      'no error',
       { topic: 'here' },
       {
         produce: 'NONE',
@@ -167,7 +167,7 @@ describe('Kafka error codes', () => {
       }
     ],
     [
-      'another broker leads',
+      'another broker is the leader',
       { topic: 'elsewhere' },
       {
         produce: 'NOT_LEADER_OR_FOLLOWER',
@@ -191,7 +191,7 @@ describe('Kafka error codes', () => {
       }
     ],
     [
-      'no such topic',
+      'unknown topic',
       { topic: 'nowhere' },
       {
         produce: 'UNKNOWN_TOPIC_OR_PARTITION',
@@ -203,7 +203,7 @@ describe('Kafka error codes', () => {
       }
     ],
     [
-      'no such partition',
+      'unknown partition',
       { topic: 'here', partition: 7 },
       {
         produce: 'UNKNOWN_TOPIC_OR_PARTITION',
@@ -214,7 +214,7 @@ describe('Kafka error codes', () => {
       }
     ],
     [
-      'a name that no topic can have',
+      'invalid topic name',
       { topic: 'a b' },
       {
         produce: 'UNKNOWN_TOPIC_OR_PARTITION',
@@ -226,7 +226,7 @@ describe('Kafka error codes', () => {
       }
     ],
     [
-      'too few replicas in sync',
+      'too few in-sync replicas',
       { topic: 'thin' },
       {
         produce: 'NOT_ENOUGH_REPLICAS',
@@ -246,7 +246,7 @@ describe('Kafka error codes', () => {
     })
   }
 
-  it('responses name the leader and its address, in versions that have these fields', async () => {
+  it('responses include the current leader and its address, in versions that have these fields', async () => {
     const { topics } = await asker.client.send(metadata, 12, { topics: [{ name: 'elsewhere' }] })
     const { leaderEpoch } = topics[0]!.partitions[0]!
     for (const version of [9, 10]) {
@@ -284,7 +284,7 @@ describe('Kafka error codes', () => {
     ])
   })
 
-  it('leader epochs, in versions that have them', async () => {
+  it('validates leader epochs, in versions that have them', async () => {
     const { topics } = await asker.client.send(metadata, 9, { topics: [{ name: 'thin' }] })
     const { leaderEpoch } = topics[0]!.partitions[0]!
     for (const [change, name] of [
@@ -302,7 +302,7 @@ describe('Kafka error codes', () => {
     }
   })
 
-  it('invalid batches', async () => {
+  it('rejects invalid batches', async () => {
     const flipped = buildBatch([record])
     flipped[50]! ^= 1
     const old = buildBatch([record])
@@ -322,7 +322,7 @@ describe('Kafka error codes', () => {
     expect(await asker.produce(9, { topic: 'here' }, { acks: 2 })).to.equal('INVALID_REQUIRED_ACKS')
   })
 
-  it('invalid values in requests', async () => {
+  it('rejects invalid values in requests', async () => {
     const { client } = asker
     const elected = await client.send(electLeaders, 2, {
       electionType: 5,
@@ -352,7 +352,7 @@ describe('Kafka error codes', () => {
     ])
   })
 
-  it('topics that a request names twice, or not at all, are not deleted', async () => {
+  it('does not delete topics that a request lists twice or fails to identify', async () => {
     const found = await asker.client.send(metadata, 12, { topics: [{ name: 'here' }] })
     const { topicId } = found.topics[0]!
     const name = 'here'
@@ -389,7 +389,7 @@ describe('Kafka error codes', () => {
     expect(await asker.metadata(12, { topic: name })).to.equal('NONE')
   })
 
-  it('settings of topics with an invalid name, and of unknown topics', async () => {
+  it('rejects configuration requests for invalid and unknown topic names', async () => {
     const { client } = asker
     for (const [resourceName, name, whenAltered = name] of [
       ['a b', 'INVALID_TOPIC_EXCEPTION'],
@@ -406,7 +406,7 @@ describe('Kafka error codes', () => {
     }
   })
 
-  it('an unknown setting cannot be set, but it can be deleted', async () => {
+  it('rejects setting an unknown configuration key, but allows deleting it', async () => {
     for (const [resourceType, resourceName, name] of [
       [2, 'here', 'no.such'],
       [4, '1', 'no.such'],
@@ -430,7 +430,7 @@ describe('Kafka error codes', () => {
     }
   })
 
-  it('endpoints of controllers, and of an unknown type', async () => {
+  it('rejects DescribeCluster for controller endpoints and unknown endpoint types', async () => {
     const told = []
     for (const endpointType of [1, 2, 3]) {
       const { errorCode } = await asker.client.send(describeCluster, 1, {
@@ -442,12 +442,12 @@ describe('Kafka error codes', () => {
     expect(told).to.deep.equal(['NONE', 'MISMATCHED_ENDPOINT_TYPE', 'UNSUPPORTED_ENDPOINT_TYPE'])
   })
 
-  it('without a controller: a time-out, and a retriable error for new producers', async () => {
+  it('returns a timeout without a controller, and a retriable error to new producers', async () => {
     await cluster.controllers[0]!.kill()
     const named = { name: 'late', numPartitions: 1, replicationFactor: 1, assignments: [], configs: [] }
     const { topics } = await asker.client.send(createTopics, 7, { timeoutMs: 1_000, topics: [named] })
     expect(errorName(topics[0]!.errorCode)).to.equal('REQUEST_TIMED_OUT')
-    // This broker has no producer ids in reserve.
+    // This broker has not yet been allocated a block of producer ids.
     const other = await KafkaClient.connect(cluster.kafkaBootstrap[1]!)
     const { errorCode, producerId } = await other.send(initProducerId, 4, {
       transactionalId: null,
@@ -459,7 +459,7 @@ describe('Kafka error codes', () => {
 })
 
 describe('Kafka error codes under load', () => {
-  it('a batch is not written when too many requests wait, and the error is retriable', async () => {
+  it('rejects a batch with a retriable error when too many requests are waiting', async () => {
     const cluster = await startCluster({ controllers: 1, brokers: 1, brokerConfig: { 'max.parked.requests': '1' } })
     const [client, consumer] = await Promise.all([0, 1].map(() => KafkaClient.connect(cluster.kafkaBootstrap[0]!)))
     const asker = new Asker(client!)
@@ -488,7 +488,7 @@ describe('Kafka error codes under load', () => {
 
 describe('Kafka error codes by version', () => {
   const rows: readonly (readonly [Api, ErrorName, readonly (readonly [number, ErrorName])[]])[] = [
-    // Each code with the first version that gets it.
+    // Each expected code is paired with the first version that receives it.
     [
       produce,
       'KAFKA_STORAGE_ERROR',
@@ -516,7 +516,7 @@ describe('Kafka error codes by version', () => {
       ]
     ],
     [initProducerId, 'REQUEST_TIMED_OUT', [[0, 'COORDINATOR_LOAD_IN_PROGRESS']]],
-    // Kafka never sends these codes: a lost connection between brokers does not concern the client.
+    // Kafka never sends these codes, because a lost connection between brokers does not concern the client.
     [createTopics, 'NETWORK_EXCEPTION', [[2, 'REQUEST_TIMED_OUT']]],
     [electLeaders, 'THROTTLING_QUOTA_EXCEEDED', [[0, 'REQUEST_TIMED_OUT']]]
   ]

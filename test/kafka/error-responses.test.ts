@@ -1,4 +1,4 @@
-// Every version of every API has a response for a request whose handler fails unexpectedly.
+// Tests that every version of every API has an error response for a handler that fails unexpectedly.
 
 import { expect } from 'chai'
 
@@ -30,17 +30,17 @@ const client = {
   onSaslToken: undefined,
   saslSession: undefined,
   finish: () => {
-    /* it stays open */
+    /* The fake connection stays open. */
   },
   throttle: () => {
-    /* it has no quota */
+    /* The fake client has no quota. */
   },
   hasReconnected: () => false,
   suspendPipelining: () => {
-    /* it sends one request at a time */
+    /* The fake client sends one request at a time. */
   },
   endAuthentication: () => {
-    /* it has no login */
+    /* The fake client is not authenticated. */
   }
 }
 
@@ -63,7 +63,7 @@ async function ask(dispatch: Dispatch, api: Api, version: number, request: Recor
   return version < first || version > last ? rest : response
 }
 
-/** All error codes in a response. */
+/** Returns all error codes in a response. */
 function codesIn(value: unknown): number[] {
   if (typeof value !== 'object' || value === null || value instanceof Uint8Array) return []
   return Object.entries(value).flatMap(([name, inner]) =>
@@ -79,7 +79,7 @@ describe('Kafka error responses', () => {
   for (const api of APIS.filter(({ key }) => key !== apiVersions.key)) {
     it(api.name, async () => {
       const places: object[] = []
-      const dispatch = new Dispatch(failing(new TypeError('nobody expected this')), {
+      const dispatch = new Dispatch(failing(new TypeError('unexpected failure')), {
         onInternalError: (_error, place) => {
           places.push(place)
         },
@@ -101,7 +101,7 @@ describe('Kafka error responses', () => {
     })
   }
 
-  it('has the error code of a refusal, which is not an internal error', async () => {
+  it('returns the code of a WeirError without reporting an internal error', async () => {
     const dispatch = new Dispatch(failing(weirError('UNSUPPORTED_VERSION', 'no transactions')), {
       onInternalError: failOnInternalError,
       clock: time,
@@ -116,7 +116,7 @@ describe('Kafka error responses', () => {
   })
 
   it('closes the connection of a producer that expects no response', async () => {
-    const dispatch = new Dispatch(failing(new TypeError('nobody expected this')), {
+    const dispatch = new Dispatch(failing(new TypeError('unexpected failure')), {
       onInternalError: () => undefined,
       clock: time,
       timers: time,

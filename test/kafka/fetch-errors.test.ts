@@ -1,5 +1,5 @@
-// The error codes of Fetch, by version and situation. After each of these codes, Java, librdkafka, franz-go, sarama and
-// kafkajs look up the leader or an offset again; after others some of them throw.
+// Tests the error codes of Fetch by version and situation. Each expected code makes Java, librdkafka, franz-go, sarama
+// and kafkajs look up the leader or an offset again. Other codes make some of these clients throw.
 
 import { expect } from 'chai'
 
@@ -14,7 +14,7 @@ const VERSIONS = Array.from({ length: fetch.last - fetch.first + 1 }, (_, index)
 const IDS_FROM = 13
 const EPOCHS_FROM = 9
 
-/** Our own error, the code for clients up to v5, and the code for later ones. */
+/** Each row has Weir's internal error, the code sent up to Fetch v5, and the code sent in later versions. */
 const BY_VERSION: readonly (readonly [ErrorName, ErrorName, ErrorName])[] = [
   ['OFFSET_OUT_OF_RANGE', 'OFFSET_OUT_OF_RANGE', 'OFFSET_OUT_OF_RANGE'],
   ['UNKNOWN_TOPIC_OR_PARTITION', 'UNKNOWN_TOPIC_OR_PARTITION', 'UNKNOWN_TOPIC_OR_PARTITION'],
@@ -40,8 +40,8 @@ interface Situation {
   readonly told: (version: number) => ErrorName
 }
 
-describe('Kafka fetch, error codes', () => {
-  it('by version', () => {
+describe('Kafka Fetch error codes', () => {
+  it('are translated by version', () => {
     for (const [name, old, recent] of BY_VERSION) {
       for (const version of VERSIONS) {
         expect(errorName(clientErrorCode(fetch, version, ErrorCode[name])), `${name} in v${version}`).to.equal(
@@ -60,7 +60,7 @@ describe('Kafka fetch, error codes', () => {
       cluster = await startCluster({ controllers: 1, brokers: 2 })
       clients = await Promise.all(cluster.kafkaBootstrap.map((address) => KafkaClient.connect(address)))
       const weir = await cluster.connect()
-      // Broker 1 leads the first; nobody leads the second once broker 2 is gone.
+      // Broker 1 leads the first partition. The second partition has no leader once broker 2 is stopped.
       await weir.admin.createTopic({ name: 'led', assignment: [[1]] })
       await weir.admin.createTopic({ name: 'orphan', assignment: [[2]] })
       const { topics } = await clients[0]!.send(metadata, 12, { topics: null })
@@ -103,15 +103,15 @@ describe('Kafka fetch, error codes', () => {
         version < EPOCHS_FROM ? 'OFFSET_OUT_OF_RANGE' : name
     const situations: readonly Situation[] = [
       {
-        title: 'no such topic',
+        title: 'unknown topic',
         ask: { topic: 'nowhere' },
         told: (version) => (version < IDS_FROM ? 'UNKNOWN_TOPIC_OR_PARTITION' : 'UNKNOWN_TOPIC_ID')
       },
-      { title: 'no such partition', ask: { partition: 5 }, told: () => 'UNKNOWN_TOPIC_OR_PARTITION' },
-      { title: 'an offset that is not there', ask: { offset: 3 }, told: () => 'OFFSET_OUT_OF_RANGE' },
-      { title: 'another broker leads', ask: {}, broker: 2, told: () => 'NOT_LEADER_OR_FOLLOWER' },
+      { title: 'unknown partition', ask: { partition: 5 }, told: () => 'UNKNOWN_TOPIC_OR_PARTITION' },
+      { title: 'offset out of range', ask: { offset: 3 }, told: () => 'OFFSET_OUT_OF_RANGE' },
+      { title: 'another broker is the leader', ask: {}, broker: 2, told: () => 'NOT_LEADER_OR_FOLLOWER' },
       {
-        title: 'a leader epoch of the future',
+        title: 'leader epoch newer than the broker\'s',
         ask: { leaderEpoch: 99, offset: 3 },
         told: epochs('UNKNOWN_LEADER_EPOCH')
       }
@@ -124,11 +124,11 @@ describe('Kafka fetch, error codes', () => {
       })
     }
 
-    it('without a leader', async () => {
+    it('partition without a leader', async () => {
       await cluster.broker(2).kill()
       const weir = await cluster.connect()
       while ((await weir.admin.describeTopic('orphan')).partitions[0]!.leader !== -1) {
-        /* asks again */
+        /* Retry. */
       }
       for (const version of VERSIONS) {
         const situation: Situation = { title: '', ask: { topic: 'orphan' }, told: () => 'NOT_LEADER_OR_FOLLOWER' }

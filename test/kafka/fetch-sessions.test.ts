@@ -1,4 +1,4 @@
-// Fetch sessions: their limits, and a topic that is deleted or re-created while a consumer reads it and another.
+// Tests the limits of fetch sessions, and sessions in which one of two topics is deleted or re-created.
 
 import { expect } from 'chai'
 
@@ -33,7 +33,10 @@ describe('Kafka fetch sessions', () => {
     await cluster.close()
   })
 
-  /** Opens a session. The result sends another request in it, with a new offset for the first topic unless 0. */
+  /**
+   * Opens a session and returns a function that sends the next request in it. A non-zero argument sets a new fetch
+   * offset for the first topic.
+   */
   async function session(version: number, names: readonly string[]) {
     const { topics } = await writer.send(metadata, 12, { topics: names.map((name) => ({ name })) })
     const nameOf = new Map(topics.map(({ name, topicId }) => [version < IDS_FROM ? name! : topicId, name!]))
@@ -94,7 +97,7 @@ describe('Kafka fetch sessions', () => {
     [12, 'UNKNOWN_TOPIC_OR_PARTITION'],
     [16, 'UNKNOWN_TOPIC_ID']
   ] as const) {
-    it(`v${version}: a deleted topic neither ends the wait for the other nor holds its records up`, async () => {
+    it(`v${version}: a deleted topic neither interrupts the wait for another topic nor delays its records`, async () => {
       const [stays, goes] = [`stays-${version}`, `goes-${version}`]
       const next = await session(version, [stays, goes])
       await weir.admin.deleteTopic(goes)
@@ -104,7 +107,7 @@ describe('Kafka fetch sessions', () => {
           answered = true
           return got
         })
-        // Long enough for thousands of responses if they did not wait.
+        // This is long enough for thousands of responses if fetches returned without waiting.
         for (let asked = 0; asked < 50; asked++) await writer.send(metadata, 12, { topics: [] })
         expect(answered).to.equal(false)
         await write(stays)
@@ -113,7 +116,7 @@ describe('Kafka fetch sessions', () => {
     })
   }
 
-  it('a topic that is created again under its name is unknown to a session that names it by id', async () => {
+  it('treats a re-created topic as unknown in a session that uses topic ids', async () => {
     const next = await session(16, ['again'])
     await weir.admin.deleteTopic('again')
     await weir.admin.createTopic({ name: 'again', partitions: 1, replicationFactor: 1 })
@@ -145,7 +148,7 @@ describe('the partitions in fetch sessions', () => {
     expect(open(sessions, 0, 0, 'a'.repeat(250), 1)).to.equal('no session')
   })
 
-  it('are limited in all sessions together, where unused sessions give way', async () => {
+  it('are limited across all sessions, and idle sessions are evicted first', async () => {
     const time = new FakeTime()
     const sessions = new FetchSessions(time, seededRandom(1))
     for (let count = 0; count < 10; count++) open(sessions, 0, 0, 'a', 100_000)

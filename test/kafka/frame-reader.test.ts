@@ -1,4 +1,4 @@
-// Tests that frames are complete, in whatever pieces their bytes arrive.
+// Tests that frames are reassembled correctly, however their bytes are split into chunks.
 
 import { expect } from 'chai'
 
@@ -24,7 +24,7 @@ function drained(frames: FrameReader): number[][] {
 }
 
 describe('Kafka frames', () => {
-  it('free the large pieces that they are copied from, but none that an earlier frame is a view of', () => {
+  it('free large chunks after copying them, unless an earlier frame is a view of the chunk', () => {
     const contents = [100, 70_000, 50_000].map((length, at) => new Uint8Array(length).fill(at + 1))
     const bytes = framed(...contents)
     const pieces = [0, 1, 2, 3].map((at) => bytes.slice(at * 32_768, (at + 1) * 32_768))
@@ -34,7 +34,7 @@ describe('Kafka frames', () => {
     expect(pieces.map(({ length }) => length)).to.deep.equal([32_768, 0, 0, 0])
   })
 
-  it('are complete, from pieces of any length', () => {
+  it('are reassembled from chunks of any length', () => {
     const random = seededRandom(3)
     for (let round = 0; round < 200; round++) {
       const contents = Array.from({ length: 1 + random.below(5) }, () =>
@@ -54,7 +54,7 @@ describe('Kafka frames', () => {
     }
   })
 
-  it('are views when they arrive in one piece', () => {
+  it('are views when they arrive in one chunk', () => {
     const bytes = framed(Uint8Array.of(1, 2, 3), Uint8Array.of(4))
     const frames = new FrameReader()
     frames.push(bytes)
@@ -62,7 +62,7 @@ describe('Kafka frames', () => {
     expect(frames.next()?.buffer).to.equal(bytes.buffer)
   })
 
-  it('report the claimed length, and allocate nothing for it', () => {
+  it('report the declared length without allocating memory for it', () => {
     const frames = new FrameReader()
     frames.push(Uint8Array.of(0x7f, 0xff, 0xff))
     expect(frames.length).to.equal(undefined)
@@ -73,7 +73,7 @@ describe('Kafka frames', () => {
     expect(negative.length).to.equal(-1)
   })
 
-  it('join single bytes into few pieces', () => {
+  it('merge single bytes into a small number of chunks', () => {
     const content = Uint8Array.from({ length: 20_000 }, (_, index) => index & 0xff)
     const frames = new FrameReader()
     for (const byte of framed(content)) frames.push(Uint8Array.of(byte))

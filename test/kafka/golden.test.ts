@@ -1,11 +1,11 @@
-// Compares our messages with the bytes that Kafka's own classes write.
+// Compares Weir's encoding of Kafka messages with the bytes that Kafka's own classes write.
 
 import { expect } from 'chai'
 
 import { goldenMessages, titleOf, readGolden } from './golden.ts'
 
 describe('Kafka messages', () => {
-  it('have the same bytes as those of Kafka (`make kafka-messages` asks Kafka again)', () => {
+  it('are encoded to the same bytes as in Kafka (`make kafka-messages` regenerates the reference)', () => {
     const golden = readGolden()
     const messages = goldenMessages()
     expect([...golden.keys()]).to.deep.equal(messages.map(titleOf))

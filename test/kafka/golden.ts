@@ -1,6 +1,6 @@
-// One fixed message for each API, direction and version, and one for each key and value of the records that Kafka keeps
-// in `__consumer_offsets`; and the file with the bytes that Kafka's own classes wrote for them (`make kafka-messages`
-// writes it again).
+// Generates one fixed message for each API, direction and version, and for each key and value type in
+// `__consumer_offsets`. Also reads and writes the golden file, which holds the bytes that Kafka's own classes produced
+// for these messages. `make kafka-messages` regenerates that file.
 
 import { readFileSync, writeFileSync } from 'node:fs'
 
@@ -15,7 +15,7 @@ import { sampleStruct, SHORT } from './samples.ts'
 
 export interface GoldenMessage {
   readonly name: string
-  /** Key of the API, or type of the record. */
+  /** The API key, or the record type. */
   readonly key: number
   readonly part: 'request' | 'response' | 'key' | 'value'
   readonly version: number
@@ -44,7 +44,7 @@ function apiMessages(): GoldenMessage[] {
   )
 }
 
-/** Without the version numbers that precede keys and values in the log. */
+/** Returns the record keys and values, without the version prefix that they have in the log. */
 function recordMessages(): GoldenMessage[] {
   return RECORD_FORMATS.flatMap(({ flexibleFrom, key: keyShape, keys, kind: name, latest, value }) => {
     const key = keys.at(-1)!
@@ -57,7 +57,7 @@ function recordMessages(): GoldenMessage[] {
   })
 }
 
-/** Values for all fields, none of them null or an empty list. */
+/** Returns a value for every field. No value is null or an empty list. */
 function fullSample(shape: Shape, version: number): Record<string, unknown> {
   const names = Object.keys(shape).filter(
     (name) => shape[name]!.traits.first <= version && version <= shape[name]!.traits.last
@@ -90,7 +90,7 @@ export function writeGolden(messages: readonly GoldenMessage[]): void {
   writeFileSync(FILE, messages.map((one) => `${titleOf(one)} ${one.hex}\n`).join(''))
 }
 
-/** Bytes by title. */
+/** Returns the golden bytes of each message, keyed by title. */
 export function readGolden(): ReadonlyMap<string, string> {
   return new Map(
     readFileSync(FILE, 'utf8')

@@ -1,4 +1,4 @@
-// The Kafka listener of a cluster, with requests made by hand. Records written through it are read over gRPC, too.
+// Tests a cluster's Kafka listener with raw protocol requests. Records written through it are also read over gRPC.
 
 import { expect } from 'chai'
 
@@ -78,14 +78,14 @@ describe('Kafka listener', () => {
     await cluster.close()
   })
 
-  /** Makes the topic by naming it. */
+  /** Auto-creates the topic with a Metadata request and returns its id. */
   async function topicIdOf(name: string): Promise<string> {
     const { topics } = await client.send(metadata, 12, { topics: [{ name }] })
     expect(topics.map(({ errorCode }) => errorCode)).to.deep.equal([0])
     return topics[0]!.topicId
   }
 
-  it('describes brokers, and creates topics that are missing', async () => {
+  it('describes brokers and auto-creates missing topics', async () => {
     for (let version = 0; version <= metadata.last; version++) {
       const name = `named-${version}`
       const found = await client.send(metadata, version, { topics: [{ name }] })
@@ -149,7 +149,7 @@ describe('Kafka listener', () => {
       )
       const { records, highWatermark, errorCode } = answer.responses[0]!.partitions[0]!
       expect([errorCode, highWatermark]).to.deep.equal([0, 2 * batches.length])
-      // What comes before and behind the leader's own fields: magic, checksum and everything it covers.
+      // Compare everything except the fields that the leader sets, including the magic byte, CRC and checksummed data.
       const lengths = batches.map(({ length }) => length)
       let at = 0
       for (const [index, length] of lengths.entries()) {
@@ -190,7 +190,7 @@ describe('Kafka listener', () => {
     ])
   })
 
-  it('finds offsets by position and time', async () => {
+  it('finds the earliest and latest offsets, and offsets by timestamp', async () => {
     await topicIdOf('times')
     await client.send(produce, 7, produced('times', batch('one')))
     const at = async (version: number, timestamp: number) => {
@@ -213,7 +213,7 @@ describe('Kafka listener', () => {
     expect(topics[0]!.partitions.map(({ errorCode }) => errorCode)).to.deep.equal([ErrorCode.INVALID_REQUEST])
   })
 
-  it('knows the last five batches of an idempotent producer', async () => {
+  it('deduplicates the last five batches of an idempotent producer', async () => {
     await topicIdOf('once')
     const { producerId, producerEpoch } = await client.send(initProducerId, 4, {
       transactionalId: null,
@@ -232,7 +232,7 @@ describe('Kafka listener', () => {
     }
   })
 
-  it('lets an idempotent producer continue in a topic that was deleted and created again', async () => {
+  it('lets an idempotent producer continue in a topic that was deleted and re-created', async () => {
     const first = await topicIdOf('again')
     const { producerId, producerEpoch } = await client.send(initProducerId, 4, {
       transactionalId: null,
@@ -248,14 +248,14 @@ describe('Kafka listener', () => {
     expect(await send(2)).to.deep.equal([0, 2])
     await client.send(deleteTopics, 3, { topicNames: ['again'], timeoutMs: 5_000 })
     while ((await topicIdOf('again')) === first) {
-      /* the old one is still known */
+      /* Wait until the broker no longer knows the old topic. */
     }
     expect(await send(4)).to.deep.equal([0, 0])
     expect(await send(4)).to.deep.equal([0, 0])
     expect(await send(8)).to.deep.equal([ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER, -1])
   })
 
-  it('waits for the disk although the producer sends a time-out of 0', async () => {
+  it('waits for the flush even if the producer sends a timeout of 0', async () => {
     await topicIdOf('impatient')
     for (const timeoutMs of [0, -1]) {
       const { responses } = await client.send(produce, 8, { ...produced('impatient', batch('now')), timeoutMs })
@@ -263,7 +263,7 @@ describe('Kafka listener', () => {
     }
   })
 
-  it('finds topics by id where the version serves ids, else by name', async () => {
+  it('finds topics by id in versions that support ids, and by name otherwise', async () => {
     const topicId = await topicIdOf('ids')
     const ask = async (version: number, topic: { name: string | null; topicId: string }) => {
       const { topics } = await client.send(metadata, version, { topics: [topic], allowAutoTopicCreation: false })
@@ -274,7 +274,7 @@ describe('Kafka listener', () => {
     expect(await ask(10, { name: null, topicId })).to.deep.equal([['', ErrorCode.INVALID_TOPIC_EXCEPTION]])
   })
 
-  it('tells clients that there is no authentication', async () => {
+  it('responds to SaslHandshake with an error when SASL is disabled', async () => {
     for (const version of [0, 1]) {
       expect(await client.send(saslHandshake, version, { mechanism: 'PLAIN' })).to.deep.equal({
         errorCode: ErrorCode.ILLEGAL_SASL_STATE,
@@ -283,7 +283,7 @@ describe('Kafka listener', () => {
     }
   })
 
-  it('lists features whose minimum version is 0 only from ApiVersions v4 on', async () => {
+  it('lists features with minimum version 0 only in ApiVersions v4 and later', async () => {
     const featuresIn = async (version: number) => {
       const { finalizedFeatures, supportedFeatures } = await client.send(apiVersions, version, {
         clientSoftwareName: 'test',
@@ -295,7 +295,7 @@ describe('Kafka listener', () => {
     expect(await featuresIn(4)).to.deep.equal([['transaction.version'], ['transaction.version']])
   })
 
-  it('leaves unchanged partitions out of the responses of a fetch session', async () => {
+  it('omits unchanged partitions from the responses of a fetch session', async () => {
     await topicIdOf('session')
     await client.send(produce, 7, produced('session', batch('one')))
     const first = await client.send(fetch, 11, fetched({ topic: 'session', offset: 0, session: { id: 0, epoch: 0 } }))
@@ -333,7 +333,7 @@ describe('Kafka listener', () => {
     }
   })
 
-  it('waits for records as long as the consumer asks', async () => {
+  it('waits for records for the requested time', async () => {
     await topicIdOf('poll')
     const other = await KafkaClient.connect(cluster.kafkaBootstrap[0]!)
     const poll = other.send(fetch, 12, { ...fetched({ topic: 'poll', offset: 0 }), maxWaitMs: 9_000 })
@@ -343,7 +343,7 @@ describe('Kafka listener', () => {
     other.close()
   })
 
-  it('answers each fault with its error code', async () => {
+  it('responds to each error with its error code', async () => {
     await topicIdOf('faults')
     const codeOf = async (name: string, records: Uint8Array, acks = -1, version = 9) => {
       const { responses } = await client.send(produce, version, produced(name, records, acks))

@@ -1,4 +1,5 @@
-// Requests with very many elements are decoded, processed and answered over several turns, with the same results.
+// Tests that very large requests, which are processed over several event loop iterations, give the same results as
+// small ones.
 
 import { expect } from 'chai'
 
@@ -37,7 +38,7 @@ function afterHeader(parts: readonly Uint8Array[]): ByteReader {
 }
 
 describe('large Kafka requests', () => {
-  it('are read and written in slices exactly as in one piece, in every version of every API', () => {
+  it('are decoded and encoded identically with and without slicing, in every version of every API', () => {
     const random = seededRandom(1)
     for (const api of APIS) {
       for (let version = api.first; version <= api.last; version++) {
@@ -70,7 +71,7 @@ describe('large Kafka requests', () => {
     })
   }
 
-  it('append and fetch in the order of the request and of the connection', async () => {
+  it('preserve the order of appends and fetches within a request and on a connection', async () => {
     await using cluster = await startCluster({ controllers: 1, brokers: 1, topics: [{ name: 'one', partitions: 1 }] })
     const client = await KafkaClient.connect(cluster.kafkaBootstrap[0]!)
     const records = buildBatch([{ key: null, value: null, headers: [], timestamp: 0 }])

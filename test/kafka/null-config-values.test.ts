@@ -1,4 +1,4 @@
-// Null as the value of a setting, which is how kafka-go sends an empty one.
+// Tests null configuration values, which kafka-go sends in place of empty values.
 
 import { expect } from 'chai'
 

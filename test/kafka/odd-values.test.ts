@@ -1,4 +1,4 @@
-// Values that a Kafka client can send and that are out of range here get a response, and the connection stays open.
+// Tests that out-of-range values from a Kafka client get a response and do not close the connection.
 
 import { expect } from 'chai'
 
@@ -12,7 +12,7 @@ import { createTopics } from '../../src/kafka/messages/topic-messages.ts'
 import { startCluster, type Cluster } from '../../src/testing/cluster.ts'
 import { KafkaClient } from '../support/kafka-client.ts'
 
-/** `far` replaces it with an int64 beyond ±(2^53−1). */
+/** A placeholder that `far` replaces with an int64 outside ±(2^53−1). */
 const PLACEHOLDER = 0x1122334455667
 const FAR = [2n ** 63n - 1n, 2n ** 53n]
 
@@ -31,7 +31,7 @@ const latin = (frame: Buffer): void => {
   for (let at = frame.indexOf('é'); at >= 0; at = frame.indexOf('é')) frame.set([0xe9, 0xff], at)
 }
 
-describe('Kafka listener, odd values', () => {
+describe('Kafka listener with out-of-range values', () => {
   let cluster: Cluster
   let client: KafkaClient
 
@@ -45,7 +45,7 @@ describe('Kafka listener, odd values', () => {
     await cluster.close()
   })
 
-  it('ListOffsets finds no record at 2^63−1 ms, and knows no special timestamp −2^63', async () => {
+  it('ListOffsets finds no record at timestamp 2^63−1, and rejects timestamp −2^63', async () => {
     const at = async (value: bigint) => {
       const { topics } = await client.send(
         listOffsets,
@@ -121,7 +121,7 @@ describe('Kafka listener, odd values', () => {
     }
   })
 
-  it('a batch with timestamps beyond 2^53 is refused with INVALID_TIMESTAMP', async () => {
+  it('a batch with timestamps beyond 2^53 is rejected with INVALID_TIMESTAMP', async () => {
     for (const at of [27, 35]) {
       const records = buildBatch([{ key: null, value: null, headers: [], timestamp: Date.now() }])
       Buffer.from(records.buffer).writeBigInt64BE(2n ** 63n - 1n, records.byteOffset + at)
@@ -141,7 +141,7 @@ describe('Kafka listener, odd values', () => {
     }
   })
 
-  it('invalid UTF-8 gets the error of the field, in flexible and other versions', async () => {
+  it('invalid UTF-8 causes the error for the affected field, in flexible and non-flexible versions', async () => {
     for (const version of [4, 9]) {
       const { topics } = await client.send(metadata, version, { topics: [{ name: 'café' }, { name: 'here' }] }, latin)
       expect(topics.map(({ name, errorCode }) => [name, errorCode])).to.deep.equal([
@@ -180,7 +180,7 @@ describe('Kafka listener, odd values', () => {
     expect(described.results[0]!.errorCode).to.not.equal(0)
   })
 
-  it('a client id of invalid UTF-8 is accepted', async () => {
+  it('a client id with invalid UTF-8 is accepted', async () => {
     const { topics } = await client.send(metadata, 4, { topics: [{ name: 'here' }] }, (frame) => {
       frame.set([0xff, 0xfe], frame.indexOf('test'))
     })

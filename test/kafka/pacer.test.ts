@@ -1,4 +1,4 @@
-// The items of a large Kafka request are spread over turns of the event loop.
+// Tests that the items of a large Kafka request are spread over several event loop iterations.
 
 import { expect } from 'chai'
 
@@ -8,7 +8,7 @@ import { sleep } from '../../src/base/async.ts'
 import { FakeTime } from '../support/fake-time.ts'
 
 describe('the pacer of a request', () => {
-  it('starts 1,000 items at once, and the others in later turns, in order', async () => {
+  it('starts 1,000 items immediately, and the rest in order in later event loop iterations', async () => {
     const time = new FakeTime()
     const started: number[] = []
     const numbers = Array.from({ length: 3_500 }, (_, index) => index)
@@ -25,7 +25,7 @@ describe('the pacer of a request', () => {
     expect([...seenByOthers]).to.include.members([2_000, 3_000])
   })
 
-  it('does not even visit the items of later turns, and counts a long name as many items', async () => {
+  it('iterates lazily, and counts a long name as many items', async () => {
     const time = new FakeTime()
     let visited = 0
     function* names() {
@@ -36,7 +36,7 @@ describe('the pacer of a request', () => {
     expect(await time.result(done)).to.have.length(100)
   })
 
-  it('lets at most 2,000 items wait at the same time', async () => {
+  it('limits the number of pending items to 2,000', async () => {
     const time = new FakeTime()
     let [waiting, most] = [0, 0]
     await time.result(
@@ -49,13 +49,13 @@ describe('the pacer of a request', () => {
     expect(most).to.equal(2_000)
   })
 
-  it('sorts names and removes repetitions', async () => {
+  it('sorts names and removes duplicates', async () => {
     const time = new FakeTime()
     const names = Array.from({ length: 9_000 }, (_, index) => String((index * 7_919) % 5_000))
     expect(await time.result(sortedNames(names, pacer(time)))).to.deep.equal([...new Set(names)].sort())
   })
 
-  it('rejects when an early item fails while later ones still wait', async () => {
+  it('rejects when an early item fails while later items are pending', async () => {
     const time = new FakeTime()
     const done = pacer(time)(new Array<number>(3_000).keys(), (index) =>
       index === 1 ? Promise.reject(new Error('item 1')) : Promise.resolve(index)

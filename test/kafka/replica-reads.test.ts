@@ -1,4 +1,4 @@
-// Consumers that read from followers (KIP-392): the leader sends them to a replica in their rack.
+// Tests fetching from followers (KIP-392), where the leader redirects a consumer to a replica in the consumer's rack.
 
 import { expect } from 'chai'
 
@@ -10,7 +10,7 @@ import { KafkaClient } from '../support/kafka-client.ts'
 
 const RACKS = ['north', 'south', 'south']
 
-describe('Kafka consumers of followers', () => {
+describe('Kafka consumers that fetch from followers', () => {
   let cluster: Cluster
   let clients: readonly KafkaClient[]
 
@@ -59,14 +59,14 @@ describe('Kafka consumers of followers', () => {
     return [errorName(errorCode), preferredReadReplica, records!.length > 0]
   }
 
-  it('are sent to a replica in their rack', async () => {
+  it('are redirected to a replica in their rack', async () => {
     expect(await read(1, 11, {})).to.deep.equal(['NONE', -1, true])
     expect(await read(1, 11, { rackId: 'north' })).to.deep.equal(['NONE', -1, true])
     expect(await read(1, 11, { rackId: 'south' })).to.deep.equal(['NONE', 2, false])
     expect(await read(1, 12, { rackId: 'east' })).to.deep.equal(['NONE', -1, true])
   })
 
-  it('read committed records there, and wait for more', async () => {
+  it('read committed records from a follower and wait for new records', async () => {
     expect(await read(2, 11, { rackId: 'south' })).to.deep.equal(['NONE', -1, true])
     expect(await read(2, 10, {})).to.deep.equal(['NOT_LEADER_OR_FOLLOWER', -1, false])
     const waiting = read(3, 12, { offset: 1 })

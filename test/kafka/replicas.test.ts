@@ -1,4 +1,4 @@
-// Requests of Kafka clients about replicas: reassignment, sizes on disk, and their contents.
+// Tests Kafka requests about replicas: reassignment, size on disk, and replica verification.
 
 import { expect } from 'chai'
 
@@ -53,7 +53,7 @@ describe('Kafka clients and replicas', () => {
     await cluster.close()
   })
 
-  /** Reads from each broker as tools do that compare replicas. Returns the name of the error where there is one. */
+  /** Reads from each broker, as replica verification tools do. A failed read yields the name of its error. */
   function replicas(version: number): Promise<(string | undefined)[]> {
     return Promise.all(
       clients.map(async (client) => {
@@ -117,7 +117,7 @@ describe('Kafka clients and replicas', () => {
     expect(await move(TOPIC, [3, 1])).to.equal('NONE')
     await until(async () => {
       const { topics } = await clients[0]!.send(listPartitionReassignments, 0, { topics: null })
-      return topics.length === 0 ? undefined : `still on its way: ${JSON.stringify(topics)}`
+      return topics.length === 0 ? undefined : `reassignment still in progress: ${JSON.stringify(topics)}`
     })
     const { topics } = await clients[0]!.send(metadata, 9, { topics: [{ name: TOPIC }] })
     expect(topics[0]!.partitions[0]!.replicaNodes).to.deep.equal([3, 1])

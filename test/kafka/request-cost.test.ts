@@ -1,4 +1,4 @@
-// Requests whose response or work would grow faster than their size.
+// Tests requests whose response size or processing cost could grow faster than the request size.
 
 import { expect } from 'chai'
 
@@ -65,14 +65,14 @@ describe('the cost of a request', () => {
       (error: Error) => error.message
     )
 
-  /** Repeats a request while its coordinator loads. */
+  /** Retries a request while its coordinator is loading, and returns the final error code. */
   async function codeOf(send: () => Promise<number>): Promise<number> {
     let code = 0
     await until(async () => ([14, 15, 16].includes((code = await send())) ? `error ${code}` : undefined))
     return code
   }
 
-  it('does not repeat its answer for what a Kafka request names many times', async () => {
+  it('does not repeat response entries for resources that a Kafka request lists many times', async () => {
     const ids = times(5, 'x')
     const counts = [
       (await client.send(metadata, 9, { topics: times(5, { name: 't' }) })).topics,
@@ -90,7 +90,7 @@ describe('the cost of a request', () => {
     expect(counts).to.deep.equal([1, 1, 1, 1, 1, 2, 1])
   })
 
-  it('answers for the partitions of every entry when OffsetFetch repeats a group', async () => {
+  it('responds for the partitions of every entry when OffsetFetch repeats a group', async () => {
     const request = {
       groups: [0, 1].map((partition) => ({ groupId: 'x', topics: [{ name: 't', partitionIndexes: [partition] }] }))
     }
@@ -104,7 +104,7 @@ describe('the cost of a request', () => {
     ).to.deep.equal([0, 1])
   })
 
-  it('searches no partition that ListOffsets names in two entries of its topic', async () => {
+  it('does not search a partition that ListOffsets lists in two entries for the same topic', async () => {
     const { topics } = await client.send(listOffsets, 5, {
       replicaId: -1,
       topics: times(2, { name: 't', partitions: [{ partitionIndex: 0, timestamp: 1 }] })
@@ -114,7 +114,7 @@ describe('the cost of a request', () => {
     ])
   })
 
-  it('rejects a quota filter that repeats an entity type, and too many credentials before it hashes them', async () => {
+  it('rejects a quota filter with a repeated entity type, and too many credentials before hashing them', async () => {
     const filtered = await client.send(describeClientQuotas, 1, {
       components: times(2, { entityType: 'user', matchType: 2, match: null }),
       strict: false
@@ -150,7 +150,7 @@ describe('the cost of a request', () => {
     expect(results[0]).to.include({ errorCode: ErrorCode.INVALID_REQUEST })
   })
 
-  it('rejects lists that are too long to succeed, and names the limit', async () => {
+  it('rejects lists that are too long to succeed, and reports the limit', async () => {
     const { filterResults } = await client.send(deleteAcls, 3, {
       filters: times(5_001, {
         resourceTypeFilter: 1,
@@ -189,7 +189,7 @@ describe('the cost of a request', () => {
     expect(faultOf(32_767, 100)).to.include('more than 200000 elements')
   })
 
-  it('answers for every partition of an election that takes several calls to the controller', async () => {
+  it('responds for every partition of an election that takes several calls to the controller', async () => {
     const partitions = Array.from({ length: 2_100 }, (_, index) => 2_099 - index)
     const { replicaElectionResults } = await client.send(electLeaders, 2, {
       electionType: 0,
@@ -206,7 +206,7 @@ describe('the cost of a request', () => {
     )
   })
 
-  it('answers every item of a request that is spread over several turns, in order', async () => {
+  it('responds in order for every item of a request that takes several event loop iterations', async () => {
     const partitions = Array.from({ length: 2_500 }, (_, partitionIndex) => ({ partitionIndex, timestamp: -1 }))
     const { topics } = await client.send(listOffsets, 5, { replicaId: -1, topics: [{ name: 't', partitions }] })
     expect(topics[0]!.partitions.map(({ errorCode, partitionIndex }) => [partitionIndex, errorCode])).to.deep.equal(
@@ -214,7 +214,7 @@ describe('the cost of a request', () => {
     )
   })
 
-  it('reads a partition once that a large Fetch repeats', async () => {
+  it('reads a partition only once when a large Fetch repeats it', async () => {
     const { responses } = await client.send(fetch, 11, {
       maxWaitMs: 0,
       minBytes: 0,
@@ -223,7 +223,7 @@ describe('the cost of a request', () => {
     expect(responses.flatMap(({ partitions }) => partitions)).to.have.length(1)
   })
 
-  it('limits what a gRPC request may name repeatedly', async () => {
+  it('limits repeated entries in a gRPC request', async () => {
     expect((await peer.call(methods.data.getMetadata, { topics: times(20, 't') }, CALL_MS)).topics).to.have.length(20)
     for (const call of [
       () => peer.call(methods.data.getMetadata, { topics: times(502, 't') }, CALL_MS),

@@ -1,4 +1,4 @@
-// All turns that a request takes count for its client's request_percentage quota.
+// Tests that every event loop iteration spent on a request is charged to the client's request_percentage quota.
 
 import { expect } from 'chai'
 
@@ -14,7 +14,10 @@ import { failOnInternalError } from '../support/fake-ports.ts'
 import { FakeTime } from '../support/fake-time.ts'
 
 describe('the request time of a Kafka client', () => {
-  /** The quota is 500 ms a second. The handler waits once, and then takes `totalMs` for all items together. */
+  /**
+   * Returns the throttle time under a quota of 500 ms per second. The handler yields once, and then spends `totalMs` on
+   * all items together.
+   */
   async function throttleTimeAfter(items: number, totalMs: number): Promise<number> {
     const time = new FakeTime()
     const limits = new Map([[quotaKey({ user: null }), new Map([['request_percentage', '50']])]])

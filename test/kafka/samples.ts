@@ -1,4 +1,4 @@
-// Random values for any message of the table, in any of its versions.
+// Generates random values for any version of any Kafka message schema.
 
 import type { SeededRandom } from '../../src/base/seeded-random.ts'
 import type { Shape, FieldType } from '../../src/kafka/schema.ts'
@@ -10,11 +10,11 @@ interface Sizes {
   readonly bytes: readonly number[]
   readonly elements: number
 }
-/** Lengths of byte strings: the writer copies short ones only. */
+/** The byte array lengths to choose from. The writer copies short arrays and references long ones. */
 const ALL: Sizes = { texts: ['', 'a', 'flights', 'Ünïcode ✈', 'x'.repeat(200)], bytes: [0, 3, 5000], elements: 3 }
 export const SHORT: Sizes = { texts: ['', 'a', '✈'], bytes: [0, 3], elements: 2 }
 
-/** A struct with a random value in every field that `version` has. */
+/** Returns a struct with a random value for every field that exists in `version`. */
 export function sampleStruct(
   shape: Shape,
   version: number,
@@ -27,7 +27,7 @@ export function sampleStruct(
     if (traits.tag >= 0 && random.below(2) === 0) continue
     const sample =
       version >= traits.nullableFrom && random.below(4) === 0 ? null : sampleOf(traits.type, version, random, sizes)
-    // Kafka leaves out a tagged field that is null or an empty list.
+    // Kafka omits a tagged field that is null or an empty list.
     if (traits.tag < 0 || (sample !== null && !(Array.isArray(sample) && sample.length === 0))) value[name] = sample
   }
   return value
@@ -69,7 +69,7 @@ function sampleInteger(kind: string, random: SeededRandom): number {
   return kind === 'uint16' || raw < 2 ** (bits - 1) ? raw : raw - 2 ** bits
 }
 
-/** `sent` as it reads after being written: absent fields have their defaults. */
+/** Returns the value that `sent` should decode to, with absent fields set to their defaults. */
 export function completed(shape: Shape, version: number, sent: Readonly<Record<string, unknown>>): unknown {
   return Object.fromEntries(
     Object.entries(shape).map(([name, { traits }]) => {

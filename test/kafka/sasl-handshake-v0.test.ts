@@ -1,4 +1,4 @@
-// After SaslHandshake v0, both sides send SASL tokens with a length prefix and no Kafka header.
+// Tests SaslHandshake v0, after which both sides send length-prefixed SASL tokens without a Kafka header.
 
 import { expect } from 'chai'
 import { once } from 'node:events'
@@ -35,7 +35,7 @@ describe('SaslHandshake v0', () => {
   })
   after(() => cluster.close())
 
-  /** Sends all frames at once. Returns the responses, when there is one for each or the connection is closed. */
+  /** Sends all frames at once, and returns the responses when all have arrived or the connection is closed. */
   async function exchange(...requests: readonly Buffer[]): Promise<Buffer[]> {
     const socket = connectTls({ ...parseAddress(cluster.kafkaBootstrap[0]!)!, ca })
     const responses: Buffer[] = []
@@ -53,7 +53,7 @@ describe('SaslHandshake v0', () => {
     return responses
   }
 
-  it('authenticates with a token that is shorter than any request, and serves requests after it', async () => {
+  it('authenticates with a token that is shorter than any request, and then serves requests', async () => {
     let responses: Buffer[] = []
     await until(async () => {
       responses = await exchange(HANDSHAKE, token('\0a\0p'), METADATA)
@@ -64,7 +64,7 @@ describe('SaslHandshake v0', () => {
     expect(readResponse(metadata, 0, responses[2]!).response.brokers).to.have.length(1)
   })
 
-  it('closes the connection after a wrong password, an empty token or a request in place of a token', async () => {
+  it('closes the connection after a wrong password, an empty token, or a request instead of a token', async () => {
     for (const wrong of [token('\0a\0wrong'), token(''), METADATA]) {
       expect(await exchange(HANDSHAKE, wrong, METADATA)).to.have.length(1)
     }

@@ -1,5 +1,4 @@
-// Every message of every API, in every version: read after being written, truncated at every byte, and with counts that
-// are too large.
+// Tests the codec with every version of every message: round trips, truncation at every byte, and oversized counts.
 
 import { expect } from 'chai'
 
@@ -28,7 +27,7 @@ function write(shape: Shape, value: unknown, flexible = true): Uint8Array {
   return joined(to.finish())
 }
 
-/** The value, or the fault. */
+/** Returns the decoded value, or the reader's error message if decoding fails. */
 function read(shape: Shape, from: Uint8Array, flexible = true): unknown {
   const reader = new ByteReader(from)
   const value = compile(shape, { version: 0, flexible }).read(startDecoding(reader))
@@ -43,7 +42,7 @@ function uvarints(...values: readonly number[]): Uint8Array {
 
 describe('Kafka schema', () => {
   for (const api of APIS) {
-    it(`reads back what it wrote: ${api.name} v${api.first} to v${api.last}`, () => {
+    it(`round-trips ${api.name} v${api.first} to v${api.last}`, () => {
       const random = seededRandom(api.key)
       for (const version of versionsOf(api)) {
         for (const direction of ['request', 'response'] as const) {
@@ -68,7 +67,7 @@ describe('Kafka schema', () => {
       }
     })
 
-    it(`says what is wrong with a request cut short: ${api.name}`, () => {
+    it(`reports an error for a truncated ${api.name} request`, () => {
       const random = seededRandom(api.key + 1000)
       for (const version of versionsOf(api)) {
         const sent = sampleStruct(api.request, version, random)
@@ -83,7 +82,7 @@ describe('Kafka schema', () => {
     })
   }
 
-  it('reads and writes record batches without a copy', () => {
+  it('reads and writes record batches without copying', () => {
     const shape = { before: int8, records: bytes, after: int8 }
     const records = new Uint8Array(5000).fill(7)
     const to = new PartsWriter()
@@ -95,7 +94,7 @@ describe('Kafka schema', () => {
     expect((read(shape, frame, false) as { records: Uint8Array }).records.buffer).to.equal(frame.buffer)
   })
 
-  it('refuses counts beyond the bytes left, before it allocates memory', () => {
+  it('rejects counts that exceed the remaining bytes before allocating memory', () => {
     expect(read({ all: list(int32) }, uvarints(1000, 1, 1))).to.match(/count 999 does not fit/)
     expect(read({ all: list(int32) }, Uint8Array.of(0x7f, 0xff, 0xff, 0xff, 0, 0, 0, 0), false)).to.match(
       /count 2147483647 does not fit/
@@ -104,28 +103,28 @@ describe('Kafka schema', () => {
     expect(read({ text: string }, uvarints(0))).to.match(/null in a non-nullable field/)
   })
 
-  it('refuses strings that Kafka refuses, such as a group name of 40 KB', () => {
+  it('rejects strings that Kafka rejects, such as a 40 KB group name', () => {
     const ofLength = (length: number) => joined([uvarints(length + 1), new Uint8Array(length).fill(103), uvarints(0)])
     expect(read({ name: string }, ofLength(32_767))).to.deep.equal({ name: 'g'.repeat(32_767) })
     expect(read({ name: string }, ofLength(40_000))).to.match(/^string of 40000 bytes/)
   })
 
-  it('reads each text as it is, whatever the field had before', () => {
+  it('decodes each string correctly regardless of the previously cached string', () => {
     const texts = ['orders', 'orders', 'Orders', '', 'order', 'é', 'orders', 'e\u0301', '\uFEFForders']
     const topicIds = ['00'.repeat(16), 'ab'.repeat(16), 'ab'.repeat(16), `${'ab'.repeat(15)}ac`, '00'.repeat(16)]
     const shape = { texts: list(string), topicIds: list(uuid) }
     expect(read(shape, write(shape, { texts, topicIds }))).to.deep.equal({ texts, topicIds })
-    // The character é, then its code as a single byte, which is no UTF-8.
+    // First the character é in UTF-8, then its code point as a single byte, which is invalid UTF-8.
     const malformed = Uint8Array.from([3, 3, 0xc3, 0xa9, 2, 0xe9, 0])
     expect(read({ texts: list(string) }, malformed)).to.deep.equal({ texts: ['é', '?'] })
   })
 
-  it('writes the empty value for null where the version has no null', () => {
+  it('writes the empty value for null in versions where the field is not nullable', () => {
     const shape = { name: string.nullable(1), list: list(int32).nullable(1) }
     expect(write(shape, { name: null, list: null })).to.deep.equal(write(shape, { name: '', list: [] }))
   })
 
-  it('limits the elements in all lists of a message', () => {
+  it('limits the total number of list elements in a message', () => {
     const shape = { outer: list({ inner: list(int8) }) }
     const inner = Array.from({ length: 1000 }, () => 1)
     const of = (count: number) => ({ outer: Array.from({ length: count }, () => ({ inner })) })
@@ -134,7 +133,7 @@ describe('Kafka schema', () => {
     expect(read(shape, write(shape, of(most + 1)))).to.match(/more than 200000 elements/)
   })
 
-  it('skips unknown tagged fields, and refuses too many', () => {
+  it('skips unknown tagged fields, and rejects too many', () => {
     const shape = { known: int32.tagged(3) }
     expect(read(shape, Uint8Array.of(3, 1, 2, 9, 9, 3, 4, 0, 0, 1, 0, 7, 0))).to.deep.equal({ known: 256 })
     expect(read(shape, Uint8Array.of(1, 3, 5, 0, 0, 1, 0, 0))).to.match(/does not match its declared size of 5 bytes/)

@@ -1,5 +1,5 @@
-// Transactions of Kafka clients, with requests made by hand: sequences that are used again, late and foreign requests,
-// and what readers of committed records get.
+// Tests transactions with raw Kafka requests: reused sequence numbers, late requests, requests from other producers,
+// and what read_committed consumers see.
 
 import { expect } from 'chai'
 
@@ -22,7 +22,7 @@ import { KafkaClient } from '../support/kafka-client.ts'
 import { until } from '../support/ledger.ts'
 
 const TIMEOUT_MS = 10_000
-/** The last versions of the old protocol, in which a producer keeps its epoch for many transactions. */
+/** The last API versions before transaction version 2 (KIP-890). A producer keeps its epoch across transactions. */
 const OLD = { produce: 11, endTxn: 4, txnOffsetCommit: 4 }
 const JOINING = { produce: 12, endTxn: 5 }
 const COMMITTED = 1
@@ -112,7 +112,7 @@ describe('transactions of Kafka clients', () => {
     return found.topics[0]!.partitions[0]!.offset
   }
 
-  /** As a client reads: it leaves out what the answer lists as aborted. */
+  /** Reads like a read_committed consumer, skipping the transactions that the response lists as aborted. */
   async function readCommitted(): Promise<readonly string[]> {
     await until(async () => ((await endOf(COMMITTED)) === (await endOf(0)) ? undefined : 'a transaction is open'))
     const { responses } = await client.send(fetch, 12, {
@@ -129,14 +129,14 @@ describe('transactions of Kafka clients', () => {
     const texts: string[] = []
     const open = [...(abortedTransactions ?? [])]
     for (const { offset, value } of recordsIn(records as Uint8Array)) {
-      // One producer, one record in each of its aborted transactions.
+      // These tests use a single producer, and each of its aborted transactions has one record.
       if (open[0]?.firstOffset === offset) open.shift()
       else texts.push(Buffer.from(value!).toString())
     }
     return texts
   }
 
-  it('ends a transaction with partitions that were deleted, and adds none that do not exist', async () => {
+  it('can complete after their partitions are deleted, and cannot add nonexistent partitions', async () => {
     const producer = await begin()
     const { admin } = await cluster.connect()
     await admin.createTopic({ name: 'deleted', partitions: 2, replicationFactor: 1 })
@@ -150,21 +150,21 @@ describe('transactions of Kafka clients', () => {
     expect([await add(producer), await send(producer, 0, 'kept')]).to.deep.equal(['NONE', 'NONE'])
     expect(await end(producer, true)).to.include({ error: 'NONE' })
     expect(await readCommitted()).to.deep.equal(['kept'])
-    await until(async () => ((await add(producer)) === 'NONE' ? undefined : 'the transaction is not over'))
+    await until(async () => ((await add(producer)) === 'NONE' ? undefined : 'the transaction has not completed'))
   })
 
-  it('stores a sequence once that is used again after an abort', async () => {
+  it('store a batch once when its sequence number is reused after an abort', async () => {
     const producer = await begin()
     expect([await add(producer), await send(producer, 0, 'wrong')]).to.deep.equal(['NONE', 'NONE'])
     expect(await end(producer, false)).to.include({ error: 'NONE' })
-    // librdkafka, and Java with the old protocol, count on after an abort or begin again, as they see fit.
+    // After an abort, librdkafka and Java clients without KIP-890 may either continue or restart the sequence.
     expect([await add(producer), await send(producer, 0, 'right')]).to.deep.equal(['NONE', 'NONE'])
     expect(await send(producer, 0, 'right'), 'a retry').to.equal('NONE')
     expect(await end(producer, true)).to.include({ error: 'NONE' })
     expect(await readCommitted()).to.deep.equal(['right'])
   })
 
-  it('need no request for a partition with the new protocol, and a new epoch each', async () => {
+  it('add partitions implicitly and bump the epoch after each transaction with KIP-890', async () => {
     const first = await begin()
     expect(await send(first, 0, 'one', JOINING.produce)).to.equal('NONE')
     const { error, next } = await end(first, true, JOINING.endTxn)
@@ -177,7 +177,7 @@ describe('transactions of Kafka clients', () => {
     expect(await readCommitted()).to.deep.equal(['one', 'two'])
   })
 
-  it('take no record for a partition that was never added, nor without a name', async () => {
+  it('reject records for a partition that was never added, or without a transactional id', async () => {
     const producer = await begin()
     expect(await send(producer, 0, 'stray', 10)).to.equal('INVALID_TXN_STATE')
     expect(await send(producer, 0, 'stray', 11)).to.equal('TRANSACTION_ABORTABLE')
@@ -185,7 +185,7 @@ describe('transactions of Kafka clients', () => {
     expect(await endOf(0)).to.equal(0)
   })
 
-  it('cannot be ended by others', async () => {
+  it('cannot be completed by another producer', async () => {
     const producer = await begin()
     await add(producer)
     await send(producer, 0, 'mine')
@@ -196,7 +196,7 @@ describe('transactions of Kafka clients', () => {
     expect(await readCommitted()).to.deep.equal(['mine'])
   })
 
-  it('end what an earlier instance has left open, which is fenced', async () => {
+  it('are aborted when a new producer instance starts, which fences the old instance', async () => {
     const before = await begin()
     await add(before)
     await send(before, 0, 'left open')
@@ -213,7 +213,7 @@ describe('transactions of Kafka clients', () => {
     expect(await readCommitted()).to.deep.equal([])
   })
 
-  it('are aborted when their time is up; the producer that wakes up then is told', async () => {
+  it('are aborted on timeout, and the producer gets an error when it resumes', async () => {
     const producer = await begin(300)
     await add(producer)
     await send(producer, 0, 'too slow')
@@ -224,10 +224,10 @@ describe('transactions of Kafka clients', () => {
       transactionTimeoutMs: TIMEOUT_MS,
       ...producer
     })
-    expect(errorName(again.errorCode), 'nobody else has begun').to.equal('NONE')
+    expect(errorName(again.errorCode), 'no other producer instance has started').to.equal('NONE')
   })
 
-  it('fence a producer of the new protocol that commits after its timeout, and let it abort', async () => {
+  it('fence a KIP-890 producer that commits after its timeout, and let it abort', async () => {
     const producer = await begin(1_000)
     expect(await send(producer, 0, 'too slow', JOINING.produce)).to.equal('NONE')
     expect(await readCommitted()).to.deep.equal([])
@@ -235,14 +235,14 @@ describe('transactions of Kafka clients', () => {
     expect(await end(producer, false, JOINING.endTxn)).to.include({ error: 'NONE' })
   })
 
-  it("do not take the commit of a replaced producer for a retry of its successor's", async () => {
+  it('do not mistake a fenced producer\'s commit for a retry by its successor', async () => {
     const [replaced, successor] = [await begin(), await begin()]
     await add(successor)
     expect(await end(successor, true)).to.include({ error: 'NONE' })
     expect(await end(replaced, true, JOINING.endTxn)).to.include({ error: 'PRODUCER_FENCED' })
   })
 
-  it('commit offsets of a group, which count at the end', async () => {
+  it('commit group offsets, which become visible when the transaction commits', async () => {
     const producer = await begin()
     const group = `of-${id}`
     await client.send(findCoordinator, 4, { keyType: 0, coordinatorKeys: [group] })
@@ -289,7 +289,7 @@ describe('transactions of Kafka clients', () => {
     await end(producer, false)
   })
 
-  it('have names and time limits of a sensible size', async () => {
+  it('reject invalid transactional ids and timeouts', async () => {
     const refused = async (transactionalId: string, transactionTimeoutMs: number) =>
       errorName((await client.send(initProducerId, 4, { transactionalId, transactionTimeoutMs })).errorCode)
     expect(await refused('', 1_000)).to.equal('INVALID_REQUEST')
@@ -299,7 +299,7 @@ describe('transactions of Kafka clients', () => {
 })
 
 describe('a transaction without a coordinator', () => {
-  it('has its offsets refused with a code after which clients try again', async () => {
+  it('rejects offset commits with a retriable error code', async () => {
     await using cluster = await startCluster({ controllers: 1, brokers: 1, topics: [{ name: 't' }] })
     const client = await KafkaClient.connect(cluster.kafkaBootstrap[0]!)
     await client.send(findCoordinator, 4, { keyType: 0, coordinatorKeys: ['g'] })
