@@ -28,7 +28,7 @@ export interface Contents {
 }
 
 const NOTHING: Contents = {}
-const nothingIn = (...requests: readonly string[]) => Object.fromEntries(requests.map((name) => [name, NOTHING]))
+const nothingIn = (requests: readonly string[]) => Object.fromEntries(requests.map((name) => [name, NOTHING]))
 const of = (message: unknown, version?: number): Sample => ({
   messages: [message],
   ...(version === undefined ? {} : { version })
@@ -37,45 +37,47 @@ const of = (message: unknown, version?: number): Sample => ({
 /** The groups and transaction that the tenant can describe, and that use both `secret` and the planted topic. */
 export const MIXED = { consumer: 'hidden-consumer', classic: 'hidden-classic', transaction: 'covert-mixed' } as const
 
+const KAFKA_APIS_WITHOUT_SECRETS = [
+  'ApiVersions',
+  'SaslHandshake',
+  'SaslAuthenticate',
+  'DescribeCluster',
+  'Produce',
+  'ListOffsets',
+  'OffsetForLeaderEpoch',
+  'CreatePartitions',
+  'DeleteRecords',
+  'DescribeProducers',
+  'AlterConfigs',
+  'IncrementalAlterConfigs',
+  'JoinGroup',
+  'SyncGroup',
+  'Heartbeat',
+  'LeaveGroup',
+  'FindCoordinator',
+  'DeleteGroups',
+  'OffsetDelete',
+  'InitProducerId',
+  'EndTxn',
+  'AddPartitionsToTxn',
+  'AddOffsetsToTxn',
+  'TxnOffsetCommit',
+  'WriteTxnMarkers',
+  'DescribeQuorum',
+  'ListPartitionReassignments',
+  'ElectLeaders',
+  'AlterPartitionReassignments',
+  'CreateAcls',
+  'DeleteAcls',
+  'AlterUserScramCredentials',
+  'AlterClientQuotas'
+]
+
 /** Returns the expected contents for each Kafka API. `topicId` is the id of the planted topic. */
 export function kafkaContents(topicId: string): Readonly<Record<string, Contents>> {
   const byId = { name: null, topicId }
   return {
-    ...nothingIn(
-      'ApiVersions',
-      'SaslHandshake',
-      'SaslAuthenticate',
-      'DescribeCluster',
-      'Produce',
-      'ListOffsets',
-      'OffsetForLeaderEpoch',
-      'CreatePartitions',
-      'DeleteRecords',
-      'DescribeProducers',
-      'AlterConfigs',
-      'IncrementalAlterConfigs',
-      'JoinGroup',
-      'SyncGroup',
-      'Heartbeat',
-      'LeaveGroup',
-      'FindCoordinator',
-      'DeleteGroups',
-      'OffsetDelete',
-      'InitProducerId',
-      'EndTxn',
-      'AddPartitionsToTxn',
-      'AddOffsetsToTxn',
-      'TxnOffsetCommit',
-      'WriteTxnMarkers',
-      'DescribeQuorum',
-      'ListPartitionReassignments',
-      'ElectLeaders',
-      'AlterPartitionReassignments',
-      'CreateAcls',
-      'DeleteAcls',
-      'AlterUserScramCredentials',
-      'AlterClientQuotas'
-    ),
+    ...nothingIn(KAFKA_APIS_WITHOUT_SECRETS),
     Fetch: {
       probes: [
         of(
@@ -160,55 +162,58 @@ export function kafkaContents(topicId: string): Readonly<Record<string, Contents
   }
 }
 
+const GRPC_METHODS_WITHOUT_SECRETS = [
+  'Data/Produce',
+  'Data/ProduceStream',
+  'Data/ListOffsets',
+  'Data/DescribeLag',
+  'Data/DescribeProducers',
+  'Data/DescribeStaticConfig',
+  'Groups/CommitOffsets',
+  'Groups/DeleteGroups',
+  'Transactions/InitProducerId',
+  'Transactions/EndTransaction',
+  'Transactions/AbortTransaction',
+  'Transactions/AbortHangingTransaction',
+  'Admin/DeleteTopics',
+  'Admin/AddPartitions',
+  'Admin/AlterConfigs',
+  'Admin/DescribeCluster',
+  'Admin/DescribeQuorum',
+  'Admin/ListMoves',
+  'Admin/MovePartitions',
+  'Admin/ElectLeaders',
+  'Admin/DrainBroker',
+  'Admin/ResumeBroker',
+  'Admin/DecommissionBroker',
+  'Admin/TransferLeadership',
+  'Admin/AlterUsers',
+  'Admin/CreateAcls',
+  'Admin/DeleteAcls',
+  'Admin/ExplainAccess',
+  'Admin/AlterQuotas',
+  'BrokerLink/Register',
+  'BrokerLink/Watch',
+  'BrokerLink/AlterPartitions',
+  'BrokerLink/AllocateProducerIds',
+  'BrokerLink/ReportLogEnds',
+  'BrokerLink/FailReplicas',
+  'Replica/FetchStream',
+  'Replica/ReadCopy',
+  'Replica/KnownEpoch',
+  'Replica/Ping',
+  'Replica/WriteMarkers',
+  'Replica/JoinTransaction',
+  'Raft/Exchange',
+  'Node/DescribeNode'
+]
+
+/** Returns the expected contents for each gRPC method. `topicId` is the id of the planted topic. */
 export function grpcContents(topicId: string): Readonly<Record<string, Contents>> {
   const byId = { topic: '', topicId, partition: 0, offset: 0, maxBytes: 0 }
   const reset = { offset: 0, execute: false }
   return {
-    ...nothingIn(
-      'Data/Produce',
-      'Data/ProduceStream',
-      'Data/ListOffsets',
-      'Data/DescribeLag',
-      'Data/DescribeProducers',
-      'Data/DescribeStaticConfig',
-      'Groups/CommitOffsets',
-      'Groups/DeleteGroups',
-      'Transactions/InitProducerId',
-      'Transactions/EndTransaction',
-      'Transactions/AbortTransaction',
-      'Transactions/AbortHangingTransaction',
-      'Admin/DeleteTopics',
-      'Admin/AddPartitions',
-      'Admin/AlterConfigs',
-      'Admin/DescribeCluster',
-      'Admin/DescribeQuorum',
-      'Admin/ListMoves',
-      'Admin/MovePartitions',
-      'Admin/ElectLeaders',
-      'Admin/DrainBroker',
-      'Admin/ResumeBroker',
-      'Admin/DecommissionBroker',
-      'Admin/TransferLeadership',
-      'Admin/AlterUsers',
-      'Admin/CreateAcls',
-      'Admin/DeleteAcls',
-      'Admin/ExplainAccess',
-      'Admin/AlterQuotas',
-      'BrokerLink/Register',
-      'BrokerLink/Watch',
-      'BrokerLink/AlterPartitions',
-      'BrokerLink/AllocateProducerIds',
-      'BrokerLink/ReportLogEnds',
-      'BrokerLink/FailReplicas',
-      'Replica/FetchStream',
-      'Replica/ReadCopy',
-      'Replica/KnownEpoch',
-      'Replica/Ping',
-      'Replica/WriteMarkers',
-      'Replica/JoinTransaction',
-      'Raft/Exchange',
-      'Node/DescribeNode'
-    ),
+    ...nothingIn(GRPC_METHODS_WITHOUT_SECRETS),
     'Data/Fetch': { probes: [of({ maxWaitMs: 0, minBytes: 0, maxBytes: 0, form: 0, partitions: [byId] })] },
     'Data/FetchStream': {
       probes: [

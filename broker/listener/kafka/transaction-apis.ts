@@ -35,117 +35,129 @@ export interface TransactionApiDependencies {
 const TRANSACTION_V2_FROM = 5
 
 export function transactionHandlers(deps: TransactionApiDependencies): readonly ApiHandler[] {
-  const { transactions } = deps
   return [
-    pacedHandler(addPartitionsToTxn, async (request, { client: { principal: principal } }, mapPaced) => {
-      const named = await mapPartitions(
-        request.v3AndBelowTopics,
-        ({ partitions }) => partitions,
-        (partition, { name }) => ({ topic: name, partition }),
-        mapPaced
-      )
-      const reduced = await reducePartitions(named, (one) => partitionError(deps, principal, one, 'produce'), mapPaced)
-      const faults = await transactions.addPartitions(
-        request.v3AndBelowTransactionalId,
-        {
-          producerId: request.v3AndBelowProducerId,
-          producerEpoch: request.v3AndBelowProducerEpoch
-        },
-        reduced.partitions,
-        principal
-      )
-      const results = await groupByTopic(
-        named,
-        ({ partition }, index) => ({
-          partitionIndex: partition,
-          partitionErrorCode: faults[reduced.indexOf(index)]?.code ?? 0
-        }),
-        mapPaced
-      )
-      return {
-        resultsByTopicV3AndBelow: await mapPaced(results, ([name, resultsByPartition]) => ({
-          name,
-          resultsByPartition
-        }))
-      }
-    }),
-    handler(
-      addOffsetsToTxn,
-      async ({ groupId, transactionalId, ...producer }, { client: { principal: principal } }) => {
-        await deps.internalTopics.ensure(OFFSETS_TOPIC)
-        const partition = coordinatorPartition(deps.image(), OFFSETS_TOPIC, groupId)
-        const error =
-          deps.access.authorize(principal, 'addOffsetsToTransaction', transactionalId) ??
-          deps.access.authorize(principal, 'joinGroup', groupId) ??
-          (partition === undefined
-            ? OFFSETS_TOPIC_UNAVAILABLE
-            : await transactions.addOffsets(transactionalId, producer, partition, principal))
-        return { errorCode: error?.code ?? 0 }
-      }
-    ),
-    handler(endTxn, async ({ committed, transactionalId, ...producer }, { client, version }) => {
-      const ended = await transactions.end(
-        transactionalId,
-        {
-          ...producer,
-          isCommitted: committed,
-          bumpsEpoch: version >= TRANSACTION_V2_FROM,
-          fencesIfAborted: true
-        },
-        client.principal
-      )
-      return ended.ok ? { errorCode: 0, ...ended.value } : { errorCode: ended.fault.code }
-    }),
-    pacedHandler(txnOffsetCommit, async (request, { client, version }, mapPaced) => {
-      const { producerEpoch, producerId, topics, transactionalId } = request
-      const { principal: principal } = client
-      const offsets = await mapPartitions(
-        topics,
-        ({ partitions }) => partitions,
-        (one, { name }) => ({
-          topic: name,
-          partition: one.partitionIndex,
-          offset: one.committedOffset,
-          leaderEpoch: one.committedLeaderEpoch,
-          metadata: one.committedMetadata ?? ''
-        }),
-        mapPaced
-      )
-      const reduced = await reducePartitions(offsets, (one) => partitionError(deps, principal, one), mapPaced)
-      const commit = { ...request, retentionTimeMs: -1, isTxnOffsetCommit: true, offsets: reduced.partitions }
-      const denied =
-        deps.access.authorize(principal, 'commitInTransaction', transactionalId) ??
-        deps.access.authorize(principal, 'commitOffsets', request.groupId)
-      // A request without any valid partition must not start a transaction.
-      const ownErrors = commit.offsets.map((offset) => partitionError(deps, principal, offset))
-      const transaction = { transactionalId, verifyOnly: version < TRANSACTION_V2_FROM, producerId, producerEpoch }
-      const codes =
-        denied !== undefined
-          ? []
-          : !ownErrors.includes(undefined)
-            ? commit.offsets.map(
-                ({ topic }, index) =>
-                  // Unlike `partitionError`, `authorize` writes a denial to the audit log.
-                  deps.access.authorize(principal, 'fetch', topic)?.code ?? ownErrors[index]
-              )
-            : commitErrors(
-                deps,
-                principal,
-                commit.offsets,
-                request.groupId === ''
-                  ? refuse('INVALID_GROUP_ID', 'the group id is empty')
-                  : await deps.groups.commit(commit, principal, transaction)
-              )
-      let next = 0
-      const codeOfNext = () => denied?.code ?? codes[reduced.indexOf(next++)]!
-      return {
-        topics: await mapPaced(topics, ({ name, partitions }) => ({
-          name,
-          partitions: partitions.map(({ partitionIndex }) => ({ partitionIndex, errorCode: codeOfNext() }))
-        }))
-      }
-    })
+    addPartitionsToTxnHandler(deps),
+    addOffsetsToTxnHandler(deps),
+    endTxnHandler(deps),
+    txnOffsetCommitHandler(deps)
   ]
+}
+
+function addPartitionsToTxnHandler(deps: TransactionApiDependencies): ApiHandler {
+  return pacedHandler(addPartitionsToTxn, async (request, { client: { principal } }, mapPaced) => {
+    const named = await mapPartitions(
+      request.v3AndBelowTopics,
+      ({ partitions }) => partitions,
+      (partition, { name }) => ({ topic: name, partition }),
+      mapPaced
+    )
+    const reduced = await reducePartitions(named, (one) => partitionError(deps, principal, one, 'produce'), mapPaced)
+    const faults = await deps.transactions.addPartitions(
+      request.v3AndBelowTransactionalId,
+      {
+        producerId: request.v3AndBelowProducerId,
+        producerEpoch: request.v3AndBelowProducerEpoch
+      },
+      reduced.partitions,
+      principal
+    )
+    const results = await groupByTopic(
+      named,
+      ({ partition }, index) => ({
+        partitionIndex: partition,
+        partitionErrorCode: faults[reduced.indexOf(index)]?.code ?? 0
+      }),
+      mapPaced
+    )
+    return {
+      resultsByTopicV3AndBelow: await mapPaced(results, ([name, resultsByPartition]) => ({
+        name,
+        resultsByPartition
+      }))
+    }
+  })
+}
+
+function addOffsetsToTxnHandler(deps: TransactionApiDependencies): ApiHandler {
+  return handler(addOffsetsToTxn, async ({ groupId, transactionalId, ...producer }, { client: { principal } }) => {
+    await deps.internalTopics.ensure(OFFSETS_TOPIC)
+    const partition = coordinatorPartition(deps.image(), OFFSETS_TOPIC, groupId)
+    const error =
+      deps.access.authorize(principal, 'addOffsetsToTransaction', transactionalId) ??
+      deps.access.authorize(principal, 'joinGroup', groupId) ??
+      (partition === undefined
+        ? OFFSETS_TOPIC_UNAVAILABLE
+        : await deps.transactions.addOffsets(transactionalId, producer, partition, principal))
+    return { errorCode: error?.code ?? 0 }
+  })
+}
+
+function endTxnHandler(deps: TransactionApiDependencies): ApiHandler {
+  return handler(endTxn, async ({ committed, transactionalId, ...producer }, { client, version }) => {
+    const ended = await deps.transactions.end(
+      transactionalId,
+      {
+        ...producer,
+        isCommitted: committed,
+        bumpsEpoch: version >= TRANSACTION_V2_FROM,
+        fencesIfAborted: true
+      },
+      client.principal
+    )
+    return ended.ok ? { errorCode: 0, ...ended.value } : { errorCode: ended.fault.code }
+  })
+}
+
+function txnOffsetCommitHandler(deps: TransactionApiDependencies): ApiHandler {
+  return pacedHandler(txnOffsetCommit, async (request, { client, version }, mapPaced) => {
+    const { producerEpoch, producerId, topics, transactionalId } = request
+    const { principal } = client
+    const offsets = await mapPartitions(
+      topics,
+      ({ partitions }) => partitions,
+      (one, { name }) => ({
+        topic: name,
+        partition: one.partitionIndex,
+        offset: one.committedOffset,
+        leaderEpoch: one.committedLeaderEpoch,
+        metadata: one.committedMetadata ?? ''
+      }),
+      mapPaced
+    )
+    const reduced = await reducePartitions(offsets, (one) => partitionError(deps, principal, one), mapPaced)
+    const commit = { ...request, retentionTimeMs: -1, isTxnOffsetCommit: true, offsets: reduced.partitions }
+    const denied =
+      deps.access.authorize(principal, 'commitInTransaction', transactionalId) ??
+      deps.access.authorize(principal, 'commitOffsets', request.groupId)
+    // A request without any valid partition must not start a transaction.
+    const ownErrors = commit.offsets.map((offset) => partitionError(deps, principal, offset))
+    const transaction = { transactionalId, verifyOnly: version < TRANSACTION_V2_FROM, producerId, producerEpoch }
+    const codes =
+      denied !== undefined
+        ? []
+        : !ownErrors.includes(undefined)
+          ? commit.offsets.map(
+              ({ topic }, index) =>
+                // Unlike `partitionError`, `authorize` writes a denial to the audit log.
+                deps.access.authorize(principal, 'fetch', topic)?.code ?? ownErrors[index]
+            )
+          : commitErrors(
+              deps,
+              principal,
+              commit.offsets,
+              request.groupId === ''
+                ? refuse('INVALID_GROUP_ID', 'the group id is empty')
+                : await deps.groups.commit(commit, principal, transaction)
+            )
+    let next = 0
+    const codeOfNext = () => denied?.code ?? codes[reduced.indexOf(next++)]!
+    return {
+      topics: await mapPaced(topics, ({ name, partitions }) => ({
+        name,
+        partitions: partitions.map(({ partitionIndex }) => ({ partitionIndex, errorCode: codeOfNext() }))
+      }))
+    }
+  })
 }
 
 const OFFSETS_TOPIC_UNAVAILABLE: Fault = fault(
