@@ -11,7 +11,7 @@ const alice = userPrincipal('alice', '10.0.0.1:5000')
 
 describe('an authorizer', () => {
   let acls: ReadonlyMap<string, Acl>
-  let refused: string[]
+  let denials: string[]
   let authorizer: Authorizer
 
   function set(...given: readonly Partial<Acl>[]): void {
@@ -41,29 +41,29 @@ describe('an authorizer', () => {
       onChange: () => {
         /* Auditing is covered by audit.test.ts. */
       },
-      onDenied: (who, operation, resource) => {
-        refused.push(`${who.name} ${operation} ${resource}`)
+      onDenied: (principal, operation, resource) => {
+        denials.push(`${principal.name} ${operation} ${resource}`)
       }
     })
 
   beforeEach(() => {
     set()
-    refused = []
+    denials = []
     authorizer = start()
   })
 
-  const may = (operation: Acl['operation'], name = 'orders', who = alice) =>
-    authorizer.decide(who, operation, 'TOPIC', name).isAllowed
+  const isAllowed = (operation: Acl['operation'], name = 'orders', principal = alice) =>
+    authorizer.decide(principal, operation, 'TOPIC', name).isAllowed
 
   it('denies by default, except for super users and nodes', () => {
-    expect(may('READ')).to.equal(false)
-    expect(may('READ', 'orders', userPrincipal('root, "the" ✓ admin', '::1'))).to.equal(true)
-    expect(may('READ', 'orders', NODE)).to.equal(true)
+    expect(isAllowed('READ')).to.equal(false)
+    expect(isAllowed('READ', 'orders', userPrincipal('root, "the" ✓ admin', '::1'))).to.equal(true)
+    expect(isAllowed('READ', 'orders', NODE)).to.equal(true)
     expect(authorizer.authorize(alice, 'fetch', 'orders')).to.deep.include({
       code: ErrorCode.TOPIC_AUTHORIZATION_FAILED,
       message: 'user "alice" is not authorized to READ topic "orders"'
     })
-    expect(refused).to.deep.equal(['alice READ TOPIC:orders'])
+    expect(denials).to.deep.equal(['alice READ TOPIC:orders'])
   })
 
   it('matches literal, wildcard and prefixed ACLs', () => {
@@ -76,31 +76,36 @@ describe('an authorizer', () => {
     ] as const) {
       set(acl)
       authorizer.refresh()
-      expect([may('READ'), other === undefined ? false : may('READ', other)], JSON.stringify(acl)).to.deep.equal([
-        true,
-        false
-      ])
+      expect(
+        [isAllowed('READ'), other === undefined ? false : isAllowed('READ', other)],
+        JSON.stringify(acl)
+      ).to.deep.equal([true, false])
     }
     set({ resourceName: 'a*', patternType: 'LITERAL' })
     authorizer.refresh()
-    expect([may('READ', 'a*'), may('READ', 'ab')]).to.deep.equal([true, false])
+    expect([isAllowed('READ', 'a*'), isAllowed('READ', 'ab')]).to.deep.equal([true, false])
   })
 
   it('gives DENY precedence over ALLOW, but only for the denied operation and resource', () => {
     set({ operation: 'ALL', resourceName: '*' }, { permission: 'DENY', operation: 'WRITE' })
     authorizer.refresh()
-    expect([may('READ'), may('WRITE'), may('DESCRIBE'), may('WRITE', 'other')]).to.deep.equal([true, false, true, true])
+    expect([isAllowed('READ'), isAllowed('WRITE'), isAllowed('DESCRIBE'), isAllowed('WRITE', 'other')]).to.deep.equal([
+      true,
+      false,
+      true,
+      true
+    ])
   })
 
   it('grants DESCRIBE implicitly with the operations that require it', () => {
     for (const operation of ['READ', 'WRITE', 'DELETE', 'ALTER'] as const) {
       set({ operation })
       authorizer.refresh()
-      expect([may('DESCRIBE'), may('DESCRIBE_CONFIGS')], operation).to.deep.equal([true, false])
+      expect([isAllowed('DESCRIBE'), isAllowed('DESCRIBE_CONFIGS')], operation).to.deep.equal([true, false])
     }
     set({ operation: 'ALTER_CONFIGS' })
     authorizer.refresh()
-    expect([may('DESCRIBE'), may('DESCRIBE_CONFIGS')]).to.deep.equal([false, true])
+    expect([isAllowed('DESCRIBE'), isAllowed('DESCRIBE_CONFIGS')]).to.deep.equal([false, true])
   })
 
   it('matches a host in any notation of its IP address', () => {
@@ -114,7 +119,7 @@ describe('an authorizer', () => {
       set({ host })
       authorizer.refresh()
       expect(
-        [peer, '[fd00::101]:5'].map((from) => may('READ', 'orders', userPrincipal('alice', from))),
+        [peer, '[fd00::101]:5'].map((from) => isAllowed('READ', 'orders', userPrincipal('alice', from))),
         host
       ).to.deep.equal([true, false])
     }
@@ -125,7 +130,7 @@ describe('an authorizer', () => {
     authorizer.refresh()
     expect(
       ['10.0.0.1:5000', '::ffff:10.0.0.1', '10.0.0.2', '[10::1]:5'].map((peer) =>
-        may('READ', 'orders', userPrincipal('alice', peer))
+        isAllowed('READ', 'orders', userPrincipal('alice', peer))
       )
     ).to.deep.equal([true, true, false, false])
     expect(['[fe80::1]:5', 'fe80::1', '1.2.3.4'].map(hostOf)).to.deep.equal(['fe80::1', 'fe80::1', '1.2.3.4'])
@@ -134,7 +139,7 @@ describe('an authorizer', () => {
   it('allows everything on a resource without ACLs if allow.everyone.if.no.acl.found is set', () => {
     set({ resourceName: 'named', principal: 'User:bob' })
     authorizer = start(true)
-    expect([may('READ'), may('READ', 'named')]).to.deep.equal([true, false])
+    expect([isAllowed('READ'), isAllowed('READ', 'named')]).to.deep.equal([true, false])
   })
 
   it('allows topic creation with cluster CREATE, and InitProducerId with WRITE on any topic', () => {
@@ -159,7 +164,7 @@ describe('an authorizer', () => {
     expect([authorizer.isAuthorized(alice, 'fetch', 'orders'), changes]).to.deep.equal([false, 1])
   })
 
-  it('reports authorized operations using Kafka\'s operation codes', () => {
+  it("reports authorized operations using Kafka's operation codes", () => {
     expect(
       ['TOPIC', 'GROUP', 'CLUSTER'].map((type) => OPEN_ACCESS.authorizedOperations(alice, type as 'TOPIC'))
     ).to.deep.equal([0b1101_1111_1000, 0b1101_0100_1000, 0b1_1111_1010_0000])

@@ -156,7 +156,7 @@ async function startBroker(batchBytes: number) {
   }
 }
 
-type Broker = Awaited<ReturnType<typeof startBroker>>
+type BrokerFixture = Awaited<ReturnType<typeof startBroker>>
 
 function connectKafka(accept: (connection: Connection) => ConnectionHandlers) {
   const waiting: ((frame: Uint8Array) => void)[] = []
@@ -176,7 +176,7 @@ function connectKafka(accept: (connection: Connection) => ConnectionHandlers) {
     })
 }
 
-const kafkaProduce = (broker: Broker, send = broker.connect()) =>
+const kafkaProduce = (broker: BrokerFixture, send = broker.connect()) =>
   send(produce, 9, {
     transactionalId: null,
     acks: 1,
@@ -184,7 +184,7 @@ const kafkaProduce = (broker: Broker, send = broker.connect()) =>
     topicData: [{ name: 'out', partitionData: [{ index: 0, records: broker.produceRequest().partitions[0]!.batch }] }]
   })
 
-async function fetchPartitions(send: ReturnType<Broker['connect']>, order: readonly number[]) {
+async function fetchPartitions(send: ReturnType<BrokerFixture['connect']>, order: readonly number[]) {
   const { responses } = await send(fetch, 12, {
     maxWaitMs: 500,
     minBytes: 1,
@@ -199,13 +199,13 @@ async function fetchPartitions(send: ReturnType<Broker['connect']>, order: reado
   return responses[0]!.partitions
 }
 
-async function kafkaFetch(send: ReturnType<Broker['connect']>): Promise<number> {
+async function kafkaFetch(send: ReturnType<BrokerFixture['connect']>): Promise<number> {
   return sum((await fetchPartitions(send, PARTITIONS)).map(({ records }) => records?.length ?? 0))
 }
 
 const FROM_START = PARTITIONS.map((partition) => ({ topic: 'in', partition, offset: 0, maxBytes: 0 }))
 
-function subscribe(broker: Broker, receive: (results: readonly FetchResult[]) => void) {
+function subscribe(broker: BrokerFixture, receive: (results: readonly FetchResult[]) => void) {
   const stream = broker.open(methods.data.fetchStream, ({ partitions }) => {
     receive(partitions)
   })
@@ -217,7 +217,9 @@ function subscribe(broker: Broker, receive: (results: readonly FetchResult[]) =>
 }
 
 /** Test clients by name. Each entry creates a function that sends one request and reports the bytes received. */
-const CLIENTS: Readonly<Record<string, (broker: Broker, got: (bytes: number) => void) => () => Promise<unknown>>> = {
+const CLIENTS: Readonly<
+  Record<string, (broker: BrokerFixture, got: (bytes: number) => void) => () => Promise<unknown>>
+> = {
   'a Kafka consumer': (broker, got) => {
     const send = broker.connect()
     return () => kafkaFetch(send).then(got)

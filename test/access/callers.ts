@@ -11,7 +11,7 @@ import { grpcNetwork } from '../../src/rpc/grpc-network.ts'
 import { methods } from '../../src/rpc/protos.ts'
 import { APIS } from '../kafka/apis.ts'
 import { KafkaClient } from '../support/kafka-client.ts'
-import type { Sample } from './grpc-requests.ts'
+import type { RequestSample } from './grpc-requests.ts'
 
 /** Node settings that let users authenticate with `PASSWORD`. */
 export const SETTINGS = { 'tls.client.auth': 'none', 'sasl.enabled.mechanisms': 'PLAIN' }
@@ -31,7 +31,7 @@ export const METHODS = new Map(
   )
 )
 
-export class Callers {
+export class RequestSender {
   readonly #cluster: LocalCluster
   readonly #ca: string
 
@@ -44,7 +44,7 @@ export class Callers {
    * Sends a request on a new connection, which is unauthenticated if `user` is omitted. For a streaming method, returns
    * the first response.
    */
-  send(user: string | undefined, request: string, sample: Sample): Promise<unknown> {
+  send(user: string | undefined, request: string, sample: RequestSample): Promise<unknown> {
     const sent = METHODS.has(request) ? this.#sendGrpc(user, request, sample) : this.#sendKafka(user, request, sample)
     return sent.catch((error: unknown) => error)
   }
@@ -65,7 +65,7 @@ export class Callers {
     return grpcNetwork({ tls: { dial, authorization: user === undefined ? undefined : () => basic } }).dial(address)
   }
 
-  async #sendKafka(user: string | undefined, name: string, { messages, version }: Sample): Promise<unknown> {
+  async #sendKafka(user: string | undefined, name: string, { messages, version }: RequestSample): Promise<unknown> {
     const client = await this.connectKafka(user)
     const api = APIS.find((one) => one.name === name)!
     try {
@@ -75,7 +75,7 @@ export class Callers {
     }
   }
 
-  async #sendGrpc(user: string | undefined, request: string, sample: Sample): Promise<unknown> {
+  async #sendGrpc(user: string | undefined, request: string, sample: RequestSample): Promise<unknown> {
     const { brokers, controllers } = this.#cluster
     const peer = this.dialGrpc(user, (/^(BrokerLink|Raft)/.test(request) ? controllers : brokers)[0]!.grpc)
     const method = METHODS.get(request)!
@@ -89,7 +89,7 @@ export class Callers {
   }
 }
 
-function firstResponse(peer: Peer, method: AnyMethod, { messages }: Sample): Promise<unknown> {
+function firstResponse(peer: Peer, method: AnyMethod, { messages }: RequestSample): Promise<unknown> {
   return new Promise((resolve, reject) => {
     const stream = peer.open(method)
     stream.handle({

@@ -3,7 +3,7 @@
 
 import type { ActionName } from '../../src/access/actions.ts'
 
-export interface Sample {
+export interface RequestSample {
   /** The messages to send on a stream, or the single request of a unary call. */
   readonly messages: readonly unknown[]
   /** True if unauthorized resources are omitted from the response instead of causing an error. */
@@ -38,11 +38,11 @@ const acl = {
   permission: ''
 }
 const change = { requestId: '' }
-const of = (...messages: readonly unknown[]): Sample => ({ messages })
-const list = (message: unknown): Sample => ({ messages: [message], isList: true })
+const of = (...messages: readonly unknown[]): RequestSample => ({ messages })
+const list = (message: unknown): RequestSample => ({ messages: [message], isList: true })
 
 /** The samples, keyed by method, or by action and method if the required permission depends on the resource. */
-export const GRPC_REQUESTS: Readonly<Record<string, Sample>> = {
+export const GRPC_REQUESTS: Readonly<Record<string, RequestSample>> = {
   'Data/Produce': of(produce),
   'Data/ProduceStream': of(produce),
   'addPartitionsToTransaction Data/Produce': of(produceInTransaction),
@@ -170,9 +170,9 @@ export const GRPC_REQUESTS: Readonly<Record<string, Sample>> = {
 }
 
 export function sampleFor(
-  samples: Readonly<Record<string, Sample>>,
+  samples: Readonly<Record<string, RequestSample>>,
   action: ActionName,
   request: string
-): Sample | undefined {
+): RequestSample | undefined {
   return samples[`${action} ${request}`] ?? samples[request]
 }

@@ -2,7 +2,7 @@
 // `hidden`. Mutating requests target nonexistent resources or only validate, so they never change the cluster.
 
 import { buildBatch } from '../../src/records/builder.ts'
-import type { Sample } from './grpc-requests.ts'
+import type { RequestSample } from './grpc-requests.ts'
 
 const topics = [{ name: 'secret', partitions: [{ partitionIndex: 0 }] }]
 const member = { groupId: 'hidden', generationId: -1, memberId: '' }
@@ -10,13 +10,13 @@ const topicConfig = { resourceType: 2, resourceName: 'secret' }
 const clusterConfig = { resourceType: 4, resourceName: '' }
 const filter = { resourceTypeFilter: 1, patternTypeFilter: 1, operation: 1, permissionType: 1 }
 const producer = { transactionalId: 'covert', producerId: 0, producerEpoch: 0 }
-const of = (message: unknown): Sample => ({ messages: [message] })
-const list = (message: unknown): Sample => ({ messages: [message], isList: true })
+const of = (message: unknown): RequestSample => ({ messages: [message] })
+const list = (message: unknown): RequestSample => ({ messages: [message], isList: true })
 const records = [{ key: null, value: Buffer.from('v'), headers: [], timestamp: Date.now() }]
 const batch = buildBatch(records, {})
 const transactional = buildBatch(records, { producerId: 0, producerEpoch: 0, baseSequence: 0, transactional: true })
 
-export const KAFKA_REQUESTS: Readonly<Record<string, Sample>> = {
+export const KAFKA_REQUESTS: Readonly<Record<string, RequestSample>> = {
   Produce: of({
     transactionalId: null,
     acks: -1,

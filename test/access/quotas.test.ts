@@ -66,9 +66,9 @@ describe('quotas', () => {
       ['10.0.0.2', '[::ffff:10.0.0.2]:5000']
     ] as const) {
       limits = new Map([[quotaKey({ ip }), new Map([[name, '1']])]])
-      const who = { principal: userPrincipal('alice', peer) }
-      quotas.record(who, name, 2)
-      expect(quotas.delayMs(who, name), ip).to.equal(1_000)
+      const principal = { principal: userPrincipal('alice', peer) }
+      quotas.record(principal, name, 2)
+      expect(quotas.delayMs(principal, name), ip).to.equal(1_000)
     }
   })
 

@@ -3,7 +3,7 @@
 // The tenant has all permissions on the topics `secret*` (except for their configuration), the groups `hidden*` and the
 // transactional ids `covert*`. The operator can also alter the cluster. Neither has any permission on `PLANTED`.
 
-import type { Sample } from './grpc-requests.ts'
+import type { RequestSample } from './grpc-requests.ts'
 
 export const PLANTED = {
   topic: 'classified_topic',
@@ -14,22 +14,22 @@ export const PLANTED = {
   setting: '987654321'
 } as const
 
-export type Secret = keyof typeof PLANTED
+export type PlantedSecret = keyof typeof PLANTED
 
-export interface Contents {
+export interface ExpectedContents {
   /** The secrets that both the tenant and the operator see in the responses. */
-  readonly everybody?: readonly Secret[]
+  readonly everybody?: readonly PlantedSecret[]
   /** The secrets that the operator sees but the tenant does not. */
-  readonly operator?: readonly Secret[]
+  readonly operator?: readonly PlantedSecret[]
   /** The secrets that only a user with all permissions sees. They prove that the requests reach the filtered data. */
-  readonly filtered?: readonly Secret[]
+  readonly filtered?: readonly PlantedSecret[]
   /** Extra requests that reach planted resources without naming them. The standard sample is always sent too. */
-  readonly probes?: readonly Sample[]
+  readonly probes?: readonly RequestSample[]
 }
 
-const NOTHING: Contents = {}
+const NOTHING: ExpectedContents = {}
 const nothingIn = (requests: readonly string[]) => Object.fromEntries(requests.map((name) => [name, NOTHING]))
-const of = (message: unknown, version?: number): Sample => ({
+const of = (message: unknown, version?: number): RequestSample => ({
   messages: [message],
   ...(version === undefined ? {} : { version })
 })
@@ -74,7 +74,7 @@ const KAFKA_APIS_WITHOUT_SECRETS = [
 ]
 
 /** Returns the expected contents for each Kafka API. `topicId` is the id of the planted topic. */
-export function kafkaContents(topicId: string): Readonly<Record<string, Contents>> {
+export function kafkaContents(topicId: string): Readonly<Record<string, ExpectedContents>> {
   const byId = { name: null, topicId }
   return {
     ...nothingIn(KAFKA_APIS_WITHOUT_SECRETS),
@@ -209,7 +209,7 @@ const GRPC_METHODS_WITHOUT_SECRETS = [
 ]
 
 /** Returns the expected contents for each gRPC method. `topicId` is the id of the planted topic. */
-export function grpcContents(topicId: string): Readonly<Record<string, Contents>> {
+export function grpcContents(topicId: string): Readonly<Record<string, ExpectedContents>> {
   const byId = { topic: '', topicId, partition: 0, offset: 0, maxBytes: 0 }
   const reset = { offset: 0, execute: false }
   return {

@@ -8,7 +8,7 @@ import { ACTIONS, type Action } from '../../src/access/actions.ts'
 import { LocalCluster } from '../../src/cli/local/local-cluster.ts'
 import { connect, readClientFile, type NewAcl, type Weir } from '../../src/client/index.ts'
 import { consumerGroupHeartbeat, offsetCommit } from '../../src/kafka/messages/group-messages.ts'
-import { Callers, codesIn, METHODS, PASSWORD, SETTINGS } from '../access/callers.ts'
+import { RequestSender, codesIn, METHODS, PASSWORD, SETTINGS } from '../access/callers.ts'
 import { scratch } from '../support/scratch.ts'
 
 /** A request of alice, and the lines expected: outcome, method or operation, resource, error. */
@@ -244,9 +244,9 @@ const STEPS = [...TOPIC_STEPS, ...GROUP_STEPS, ...TRANSACTION_STEPS, ...CLUSTER_
 describe('the audit log of a cluster', () => {
   const newDir = scratch('audit')
   let cluster: LocalCluster
-  let callers: Callers
+  let callers: RequestSender
   let weir: Weir
-  let member: Awaited<ReturnType<Callers['connectKafka']>>
+  let member: Awaited<ReturnType<RequestSender['connectKafka']>>
   const send = (request: string, message: unknown) => callers.send('alice', request, { messages: [message] })
 
   before(async () => {
@@ -260,7 +260,7 @@ describe('the audit log of a cluster', () => {
       controllerConfig: SETTINGS,
       brokerConfig: { ...SETTINGS, 'group.consumer.session.timeout.ms': '600000' }
     })
-    callers = new Callers(cluster)
+    callers = new RequestSender(cluster)
     weir = await connect(readClientFile(cluster.clientFile!))
     await weir.admin.setUser('alice', PASSWORD)
     const all = { principal: 'User:alice', operation: 'ALL', resourceName: '*' }

@@ -11,8 +11,8 @@ import { LocalCluster } from '../../src/cli/local/local-cluster.ts'
 import { connect, readClientFile, type NewAcl, type Weir } from '../../src/client/index.ts'
 import { findCoordinator } from '../../src/kafka/messages/group-messages.ts'
 import { initProducerId } from '../../src/kafka/messages/record-messages.ts'
-import { Callers, codesIn, METHODS, PASSWORD, SETTINGS } from '../access/callers.ts'
-import { GRPC_REQUESTS, sampleFor, type Sample } from '../access/grpc-requests.ts'
+import { RequestSender, codesIn, METHODS, PASSWORD, SETTINGS } from '../access/callers.ts'
+import { GRPC_REQUESTS, sampleFor, type RequestSample } from '../access/grpc-requests.ts'
 import { KAFKA_REQUESTS } from '../access/kafka-requests.ts'
 import { APIS } from '../kafka/apis.ts'
 import { KafkaClient } from '../support/kafka-client.ts'
@@ -38,7 +38,7 @@ describe('permissions', () => {
   let cluster: LocalCluster
   let admin: Weir
   let ca: string
-  let callers: Callers
+  let callers: RequestSender
 
   before(async () => {
     cluster = await LocalCluster.start({
@@ -53,7 +53,7 @@ describe('permissions', () => {
     })
     const file = readClientFile(cluster.clientFile!)
     ca = file.tls!.ca!
-    callers = new Callers(cluster)
+    callers = new RequestSender(cluster)
     admin = await connect(file)
     await admin.admin.createTopic({ name: 'secret', partitions: 1, replicationFactor: 1 })
     await admin.admin.resetGroup('hidden', 'start', { partitions: [{ topic: 'secret', partition: 0 }], execute: true })
@@ -129,7 +129,7 @@ describe('permissions', () => {
   }
 })
 
-function outcomeOf(answer: unknown, { isList }: Sample): string {
+function outcomeOf(answer: unknown, { isList }: RequestSample): string {
   if (answer instanceof WeirError) return REFUSALS.has(answer.code) ? 'refused' : 'served'
   if (answer instanceof Error) {
     return /connection is closed|may not|not authorized|authentication required|certificate of the caller/.test(

@@ -10,10 +10,10 @@ import { consumerGroupHeartbeat, joinGroup, syncGroup } from '../../src/kafka/me
 import { addPartitionsToTxn } from '../../src/kafka/messages/transaction-messages.ts'
 import type { JoinResponse } from '../../src/rpc/messages.ts'
 import { methods } from '../../src/rpc/protos.ts'
-import { Callers, codesIn, METHODS, PASSWORD, SETTINGS } from '../access/callers.ts'
-import { GRPC_REQUESTS, type Sample } from '../access/grpc-requests.ts'
+import { RequestSender, codesIn, METHODS, PASSWORD, SETTINGS } from '../access/callers.ts'
+import { GRPC_REQUESTS, type RequestSample } from '../access/grpc-requests.ts'
 import { KAFKA_REQUESTS } from '../access/kafka-requests.ts'
-import { grpcContents, kafkaContents, MIXED, PLANTED, type Secret } from '../access/response-contents.ts'
+import { grpcContents, kafkaContents, MIXED, PLANTED, type PlantedSecret } from '../access/response-contents.ts'
 import { APIS } from '../kafka/apis.ts'
 import type { KafkaClient } from '../support/kafka-client.ts'
 import { until } from '../support/ledger.ts'
@@ -41,7 +41,7 @@ const ACLS = [
 describe('response contents', () => {
   const newDir = scratch('response-contents')
   let cluster: LocalCluster
-  let callers: Callers
+  let callers: RequestSender
   let weir: Weir
   let root: KafkaClient
   let topicId: string
@@ -58,7 +58,7 @@ describe('response contents', () => {
       controllerConfig: SETTINGS,
       brokerConfig: { ...SETTINGS, 'group.consumer.session.timeout.ms': String(SESSION_MS) }
     })
-    callers = new Callers(cluster)
+    callers = new RequestSender(cluster)
     weir = await connect(readClientFile(cluster.clientFile!))
     await Promise.all(['tenant', 'operator', 'root', PLANTED.user].map((name) => weir.admin.setUser(name, PASSWORD)))
     await weir.admin.addAcls(ACLS)
@@ -143,7 +143,7 @@ describe('response contents', () => {
     }
   }
 
-  function samplesOf(request: string): readonly Sample[] {
+  function samplesOf(request: string): readonly RequestSample[] {
     const usual = Object.entries({ ...KAFKA_REQUESTS, ...GRPC_REQUESTS }).flatMap(([key, sample]) =>
       key.split(' ').at(-1) === request ? [sample] : []
     )
@@ -151,11 +151,11 @@ describe('response contents', () => {
   }
 
   /** The planted values that are in a response and were not in its request. */
-  async function secretsFound(user: string, request: string): Promise<readonly Secret[]> {
-    const found = new Set<Secret>()
+  async function secretsFound(user: string, request: string): Promise<readonly PlantedSecret[]> {
+    const found = new Set<PlantedSecret>()
     for (const sample of samplesOf(request)) {
       const text = textOf(await callers.send(user, request, replaced(sample, /\$USER/, user)))
-      for (const [secret, value] of [...Object.entries(PLANTED), ['topic', topicId]] as [Secret, string][]) {
+      for (const [secret, value] of [...Object.entries(PLANTED), ['topic', topicId]] as [PlantedSecret, string][]) {
         if (text.includes(value) && !textOf(sample).includes(value)) found.add(secret)
       }
     }

@@ -6,7 +6,7 @@ import { expect } from 'chai'
 import { recordCodec } from '../../broker/group/group-record-codec.ts'
 import type { GroupRecord } from '../../broker/group/group-records.ts'
 import { goldenMessages, type GoldenMessage } from '../kafka/golden.ts'
-import { completed } from '../kafka/samples.ts'
+import { withDefaults } from '../kafka/samples.ts'
 
 const bytesOf = (version: number, hex: string): Uint8Array =>
   Uint8Array.from([version >> 8, version & 255, ...Buffer.from(hex, 'hex')])
@@ -18,7 +18,7 @@ const samples = goldenMessages()
 const meant = (key: GoldenMessage, value: GoldenMessage): unknown => ({
   ...key.sample,
   kind: key.name,
-  value: completed(value.shape, value.version, value.sample)
+  value: withDefaults(value.shape, value.version, value.sample)
 })
 
 function decoded(key: Uint8Array, value: Uint8Array | null): GroupRecord {

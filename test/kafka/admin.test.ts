@@ -19,7 +19,7 @@ import { startCluster, type Cluster } from '../../src/testing/cluster.ts'
 import { KafkaClient } from '../support/kafka-client.ts'
 
 type NewTopic = Sent<typeof createTopics.request>['topics'][number]
-type Change = readonly [name: string, operation: number, value: string | null]
+type ConfigChange = readonly [name: string, operation: number, value: string | null]
 
 const BY_DEFAULT = { numPartitions: -1, replicationFactor: -1, assignments: [], configs: [] }
 const TOPIC = 2
@@ -168,7 +168,7 @@ describe('Kafka admin requests', () => {
   it('describe and alter configurations', async () => {
     await create([{ ...BY_DEFAULT, name: 'set' }])
     const resource = { resourceType: TOPIC, resourceName: 'set' }
-    const change = async (...changes: readonly Change[]) => {
+    const change = async (...changes: readonly ConfigChange[]) => {
       const { responses } = await client.send(incrementalAlterConfigs, 1, {
         validateOnly: false,
         resources: [
@@ -188,7 +188,9 @@ describe('Kafka admin requests', () => {
     // APPEND does not add an item twice.
     expect(await change(['cleanup.policy', 2, 'delete'])).to.equal('NONE')
     expect(await configOf('set', 'cleanup.policy')).to.equal('delete from 1')
-    expect(await change(['cleanup.policy', 0, null]), 'null is not treated as an empty policy').to.equal('INVALID_REQUEST')
+    expect(await change(['cleanup.policy', 0, null]), 'null is not treated as an empty policy').to.equal(
+      'INVALID_REQUEST'
+    )
     expect(await change(['cleanup.policy', 0, 'compact, delete'])).to.equal('NONE')
     expect(await change(['cleanup.policy', 3, 'delete'])).to.equal('NONE')
     expect(await configOf('set', 'cleanup.policy')).to.equal('compact from 1')

@@ -50,11 +50,11 @@ describe('Kafka requests while a broker is down', () => {
   })
 
   async function brokers(includeFencedBrokers: boolean): Promise<string[]> {
-    const answer = await client.send(describeCluster, 2, {
+    const response = await client.send(describeCluster, 2, {
       includeClusterAuthorizedOperations: false,
       includeFencedBrokers
     })
-    return answer.brokers.map(({ brokerId, port, isFenced }) => `${brokerId}:${port}${isFenced ? ' fenced' : ''}`)
+    return response.brokers.map(({ brokerId, port, isFenced }) => `${brokerId}:${port}${isFenced ? ' fenced' : ''}`)
   }
 
   it('DescribeCluster lists the broker if fenced brokers are requested', async () => {

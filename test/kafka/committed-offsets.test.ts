@@ -67,14 +67,14 @@ describe('committed offsets of Kafka clients', () => {
 
   const fetch = async (groupId: string, version: number, id = topicId) => {
     const topics = [{ name: TOPIC, topicId: id, partitionIndexes: [1] }]
-    const answer = await client.send(
+    const response = await client.send(
       offsetFetch,
       version,
       version < GROUPS_FROM
         ? { groupId, topics, groups: [] }
         : { topics: [], groups: [{ groupId, memberId: null, topics }] }
     )
-    const found = version < GROUPS_FROM ? { ...answer.topics[0]!, topicId: NO_UUID } : answer.groups[0]!.topics[0]!
+    const found = version < GROUPS_FROM ? { ...response.topics[0]!, topicId: NO_UUID } : response.groups[0]!.topics[0]!
     expect(version < IDS_FROM ? found.name : found.topicId).to.equal(version < IDS_FROM ? TOPIC : id)
     return found.partitions[0]!
   }
@@ -82,8 +82,8 @@ describe('committed offsets of Kafka clients', () => {
   it('are returned as they were committed', async () => {
     for (let version = offsetCommit.first; version <= offsetCommit.last; version++) {
       expect(await commit('group', version, version), `version ${version}`).to.equal(0)
-      for (let asked = offsetFetch.first; asked <= offsetFetch.last; asked++) {
-        expect(await fetch('group', asked), `version ${asked}`).to.deep.include({
+      for (let fetchVersion = offsetFetch.first; fetchVersion <= offsetFetch.last; fetchVersion++) {
+        expect(await fetch('group', fetchVersion), `version ${fetchVersion}`).to.deep.include({
           partitionIndex: 1,
           committedOffset: version,
           metadata: 'note',

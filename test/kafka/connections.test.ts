@@ -32,7 +32,7 @@ const LIMITS: KafkaLimits = {
 }
 
 /** A fake client connection that needs no socket. */
-class Peer implements Connection {
+class FakeConnection implements Connection {
   readonly principal: Principal
   readonly peer: string
   readonly dialled = '127.0.0.1'
@@ -81,33 +81,33 @@ class Peer implements Connection {
     this.bytes(Buffer.concat(writeRequest(api, { version: api.last, correlationId, clientId: null }, request)))
   }
   /** The correlation ids of the responses received so far. */
-  get answers(): number[] {
+  get responses(): number[] {
     return this.written.map((frame) => Buffer.from(frame).readInt32BE(4))
   }
 }
 
-interface Bench {
+interface ListenerFixture {
   readonly time: FakeTime
   readonly logger: FakeLogger
   readonly server: KafkaListener
   /** One entry per request in progress, in the order in which the requests started. */
   readonly held: Deferred<void>[]
-  readonly connect: (peer?: string) => Peer
+  readonly connect: (peer?: string) => FakeConnection
 }
 
-async function bench(
+async function createFixture(
   limits: Partial<KafkaLimits> = {},
   quotaValues: ReadonlyMap<string, ReadonlyMap<string, string>> = new Map(),
-  place?: ListenerConfig
-): Promise<Bench> {
+  config?: ListenerConfig
+): Promise<ListenerFixture> {
   const time = new FakeTime()
   const logger = new FakeLogger()
   const held: Deferred<void>[] = []
-  const hold = async <T>(answer: T): Promise<T> => {
+  const hold = async <T>(response: T): Promise<T> => {
     const until = deferred<void>()
     held.push(until)
     await until.promise
-    return answer
+    return response
   }
   const handlers: readonly ApiHandler[] = [
     handler(produce, ({ acks }) =>
@@ -137,9 +137,9 @@ async function bench(
     quotas,
     isRevoked: () => false
   })
-  await server.listen('127.0.0.1:9092', place)
+  await server.listen('127.0.0.1:9092', config)
   server.serve()
-  return { time, logger, server, held, connect: (peer = '10.0.0.1') => new Peer(accept!, peer) }
+  return { time, logger, server, held, connect: (peer = '10.0.0.1') => new FakeConnection(accept!, peer) }
 }
 
 const PRODUCE = { transactionalId: null, acks: -1, timeoutMs: 1000, topicData: [] }
@@ -147,20 +147,20 @@ const ALL = { topics: null }
 
 describe('Kafka connections', () => {
   it('responds in request order without delaying other connections', async () => {
-    const { time, held, connect } = await bench()
+    const { time, held, connect } = await createFixture()
     const [slow, other] = [connect(), connect()]
     slow.send(metadata, 1, ALL)
     slow.send(initProducerId, 2, { transactionalId: null, transactionTimeoutMs: 0 })
     other.send(initProducerId, 3, { transactionalId: null, transactionTimeoutMs: 0 })
     await time.settle()
-    expect([slow.answers, other.answers, slow.reads]).to.deep.equal([[], [3], false])
+    expect([slow.responses, other.responses, slow.reads]).to.deep.equal([[], [3], false])
     held[0]!.resolve()
     await time.settle()
-    expect([slow.answers, slow.reads]).to.deep.equal([[1, 2], true])
+    expect([slow.responses, slow.reads]).to.deep.equal([[1, 2], true])
   })
 
   it('decodes a large request over several event loop iterations, and lets no Produce overtake it', async () => {
-    const { time, held, connect } = await bench({ requestBytes: 1_000_000 })
+    const { time, held, connect } = await createFixture({ requestBytes: 1_000_000 })
     const client = connect()
     const partitionData = Array.from({ length: 20_000 }, (_, index) => ({ index }))
     client.send(produce, 1, { ...PRODUCE, topicData: [{ name: 'topic', partitionData }] })
@@ -170,11 +170,11 @@ describe('Kafka connections', () => {
     expect(held).to.have.length(1)
     held[0]!.resolve()
     await time.advance(1)
-    expect([held.length, client.answers]).to.deep.equal([2, [1]])
+    expect([held.length, client.responses]).to.deep.equal([2, [1]])
   })
 
   it('processes acks=0 requests that are queued after a large request when the client disconnects', async () => {
-    const { time, held, connect } = await bench({ requestBytes: 1_000_000, connections: 1 })
+    const { time, held, connect } = await createFixture({ requestBytes: 1_000_000, connections: 1 })
     const client = connect()
     const partitionData = Array.from({ length: 20_000 }, (_, index) => ({ index }))
     const large = { ...PRODUCE, topicData: [{ name: 'topic', partitionData }] }
@@ -190,7 +190,7 @@ describe('Kafka connections', () => {
   })
 
   it('processes acks=0 requests that are queued after another API when the client disconnects', async () => {
-    const { time, held, connect } = await bench({ connections: 1 })
+    const { time, held, connect } = await createFixture({ connections: 1 })
     const client = connect()
     client.send(metadata, 1, ALL)
     client.send(produce, 2, { ...PRODUCE, acks: 0 })
@@ -202,7 +202,7 @@ describe('Kafka connections', () => {
   })
 
   it('processes acks=0 requests from a client that disconnects without reading its responses', async () => {
-    const { time, held, connect } = await bench({ connections: 1 })
+    const { time, held, connect } = await createFixture({ connections: 1 })
     const client = connect()
     client.send(produce, 1, PRODUCE)
     client.send(produce, 2, PRODUCE)
@@ -217,7 +217,7 @@ describe('Kafka connections', () => {
   })
 
   it('pipelines only Produce requests', async () => {
-    const { time, held, connect } = await bench()
+    const { time, held, connect } = await createFixture()
     const client = connect()
     for (let id = 1; id <= 7; id++) client.send(produce, id, { ...PRODUCE, acks: id === 2 ? 0 : -1 })
     client.send(metadata, 8, ALL)
@@ -226,21 +226,21 @@ describe('Kafka connections', () => {
     held[1]!.resolve()
     held[2]!.resolve()
     await time.settle()
-    expect([held.length, client.answers]).to.deep.equal([7, []])
+    expect([held.length, client.responses]).to.deep.equal([7, []])
     held[0]!.resolve()
     await time.settle()
     // The second request expects no response.
-    expect([held.length, client.answers]).to.deep.equal([7, [1, 3]])
+    expect([held.length, client.responses]).to.deep.equal([7, [1, 3]])
     for (const one of held.splice(3)) one.resolve()
     await time.settle()
-    expect(client.answers).to.deep.equal([1, 3, 4, 5, 6, 7])
+    expect(client.responses).to.deep.equal([1, 3, 4, 5, 6, 7])
     held.at(-1)!.resolve()
     await time.settle()
-    expect([client.answers.at(-1), client.reads]).to.deep.equal([8, true])
+    expect([client.responses.at(-1), client.reads]).to.deep.equal([8, true])
   })
 
   it('pipelines 64 small Produce requests per connection, but only 5 large ones', async () => {
-    const { time, held, connect } = await bench({ requestBytes: 2_000_000 })
+    const { time, held, connect } = await createFixture({ requestBytes: 2_000_000 })
     const [small, large] = [connect(), connect()]
     for (let id = 1; id <= 70; id++) small.send(produce, id, PRODUCE)
     await time.settle()
@@ -252,7 +252,7 @@ describe('Kafka connections', () => {
     await time.settle()
     for (const one of held.splice(0)) one.resolve()
     await time.settle()
-    expect([small.answers.length, small.reads]).to.deep.equal([70, true])
+    expect([small.responses.length, small.reads]).to.deep.equal([70, true])
 
     const records = new Uint8Array(300_000)
     const topicData = [{ name: 't', partitionData: [{ index: 0, records }] }]
@@ -261,11 +261,11 @@ describe('Kafka connections', () => {
     expect([held.length, large.reads]).to.deep.equal([5, false])
     held[0]!.resolve()
     await time.settle()
-    expect([held.length, large.answers]).to.deep.equal([6, [1]])
+    expect([held.length, large.responses]).to.deep.equal([6, [1]])
   })
 
   it('closes a connection only after responding to the earlier requests', async () => {
-    const { time, logger, held, connect } = await bench()
+    const { time, logger, held, connect } = await createFixture()
     const client = connect()
     for (const [id, acks] of [
       [1, -1],
@@ -280,12 +280,12 @@ describe('Kafka connections', () => {
     held[0]!.resolve()
     held[2]!.resolve()
     await time.settle()
-    expect([client.state, client.answers]).to.deep.equal(['ended', [1]])
+    expect([client.state, client.responses]).to.deep.equal(['ended', [1]])
     expect(logger.lines[0]?.fields).to.deep.include({ reason: 'acks was 7', peer: '10.0.0.1' })
   })
 
   it('keeps reading after a half-close, until the client closes or the linger time expires', async () => {
-    const { time, held, connect } = await bench()
+    const { time, held, connect } = await createFixture()
     const client = connect()
     client.send(produce, 1, { ...PRODUCE, acks: 7 })
     client.send(metadata, 2, ALL)
@@ -300,19 +300,19 @@ describe('Kafka connections', () => {
   })
 
   it('stops reading from a client that does not read its responses', async () => {
-    const { time, connect } = await bench()
+    const { time, connect } = await createFixture()
     const client = connect()
     client.takes = false
     for (const id of [1, 2, 3]) client.send(initProducerId, id, { transactionalId: null, transactionTimeoutMs: 0 })
     await time.settle()
-    expect([client.answers, client.reads]).to.deep.equal([[1], false])
+    expect([client.responses, client.reads]).to.deep.equal([[1], false])
     client.drain()
     await time.settle()
-    expect([client.answers, client.reads]).to.deep.equal([[1, 2, 3], true])
+    expect([client.responses, client.reads]).to.deep.equal([[1, 2, 3], true])
   })
 
   it('responds to an unknown ApiVersions version in the version 0 format', async () => {
-    const { time, connect } = await bench()
+    const { time, connect } = await createFixture()
     const client = connect()
     // API key 18, version 9, correlation id 5, no client id, and a body in an unknown future format.
     client.bytes(Uint8Array.of(0, 0, 0, 13, 0, 18, 0, 9, 0, 0, 0, 5, 0xff, 0xff, 1, 2, 3))
@@ -326,7 +326,7 @@ describe('Kafka connections', () => {
   })
 
   it('advertises the supported versions, and Produce from version 0', async () => {
-    const { time, connect } = await bench()
+    const { time, connect } = await createFixture()
     const client = connect()
     client.send(apiVersions, 1, { clientSoftwareName: 'x', clientSoftwareVersion: '1' })
     await time.settle()
@@ -347,7 +347,7 @@ describe('Kafka connections', () => {
     ]
     for (const [name, bytes, speaks] of others) {
       it(`when the client speaks ${name}`, async () => {
-        const { logger, connect } = await bench()
+        const { logger, connect } = await createFixture()
         const client = connect()
         client.bytes(Buffer.from(bytes, 'latin1'))
         expect(client.state).to.equal('cut')
@@ -358,7 +358,7 @@ describe('Kafka connections', () => {
 
     for (const length of [-1, 0, 1, 10_001, 2 ** 31 - 1]) {
       it(`for a request of ${length} bytes`, async () => {
-        const { logger, connect } = await bench()
+        const { logger, connect } = await createFixture()
         const client = connect()
         const bytes = Buffer.alloc(8)
         bytes.writeInt32BE(length)
@@ -368,7 +368,7 @@ describe('Kafka connections', () => {
     }
 
     it('after a request for an unknown API', async () => {
-      const { time, logger, connect } = await bench()
+      const { time, logger, connect } = await createFixture()
       const client = connect()
       client.bytes(Uint8Array.of(0, 0, 0, 10, 3, 0xe7, 0, 9, 0, 0, 0, 5, 0xff, 0xff))
       await time.settle()
@@ -379,7 +379,7 @@ describe('Kafka connections', () => {
     })
 
     it('when a request arrives too slowly', async () => {
-      const { time, connect } = await bench()
+      const { time, connect } = await createFixture()
       const slow = connect()
       slow.send(initProducerId, 1, { transactionalId: null, transactionTimeoutMs: 0 })
       slow.bytes(Uint8Array.of(0, 0, 0x20, 0))
@@ -393,7 +393,7 @@ describe('Kafka connections', () => {
     })
 
     it('when a client does not authenticate in time', async () => {
-      const { time, logger, connect } = await bench({}, new Map(), { name: '', requiresSasl: true })
+      const { time, logger, connect } = await createFixture({}, new Map(), { name: '', requiresSasl: true })
       const [peer, silent] = [connect(), connect()]
       peer.send(apiVersions, 1, {})
       await time.advance(9_000)
@@ -404,7 +404,7 @@ describe('Kafka connections', () => {
     })
 
     it('but not while a request waits for the previous one', async () => {
-      const { time, held, connect } = await bench()
+      const { time, held, connect } = await createFixture()
       const client = connect()
       client.send(metadata, 1, ALL)
       client.bytes(Uint8Array.of(0, 0, 0x20, 0, 0))
@@ -415,7 +415,7 @@ describe('Kafka connections', () => {
     })
 
     it('when a client is idle', async () => {
-      const { time, held, connect } = await bench()
+      const { time, held, connect } = await createFixture()
       const [silent, idle] = [connect(), connect()]
       const waiting = connect('10.0.0.2')
       idle.send(initProducerId, 1, { transactionalId: null, transactionTimeoutMs: 0 })
@@ -428,7 +428,7 @@ describe('Kafka connections', () => {
     })
 
     it('when there are too many connections, in total or from one address', async () => {
-      const { logger, connect } = await bench()
+      const { logger, connect } = await createFixture()
       const clients = [connect('a'), connect('a'), connect('a'), connect('b'), connect('c')]
       expect(clients.map(({ state }) => state)).to.deep.equal(['open', 'open', 'cut', 'open', 'cut'])
       // At most one line is logged per second.
@@ -438,7 +438,7 @@ describe('Kafka connections', () => {
 
   it('closes new connections that the connection rate quota would delay by more than a second', async () => {
     const quota = new Map([[quotaKey({ ip: null }), new Map([['connection_creation_rate', '2']])]])
-    const { time, connect } = await bench({ connections: 100, connectionsPerAddress: 100 }, quota)
+    const { time, connect } = await createFixture({ connections: 100, connectionsPerAddress: 100 }, quota)
     expect(Array.from({ length: 50 }, () => connect()).filter(({ state }) => state === 'open')).to.have.length(4)
     await time.advance(2_000)
     expect(connect().state).to.equal('open')
@@ -446,7 +446,7 @@ describe('Kafka connections', () => {
 
   it('does not read from a new connection while its address exceeds the connection rate quota', async () => {
     const quota = new Map([[quotaKey({ ip: null }), new Map([['connection_creation_rate', '2']])]])
-    const { time, held, connect } = await bench({ connections: 10, connectionsPerAddress: 10 }, quota)
+    const { time, held, connect } = await createFixture({ connections: 10, connectionsPerAddress: 10 }, quota)
     for (const peer of ['a', 'b', 'b', 'b']) connect(peer).send(metadata, 1, ALL)
     await time.settle()
     expect(held).to.have.length(3)
@@ -457,7 +457,7 @@ describe('Kafka connections', () => {
   })
 
   it('shuts down when the requests in progress have completed or the grace period expires', async () => {
-    const { time, held, server, connect } = await bench()
+    const { time, held, server, connect } = await createFixture()
     const [idle, busy] = [connect(), connect()]
     busy.send(metadata, 1, ALL)
     await time.settle()
@@ -467,7 +467,7 @@ describe('Kafka connections', () => {
     held[0]!.resolve()
     await time.advance(500)
     await closed
-    expect([busy.state, busy.answers, connect().state]).to.deep.equal(['ended', [1], 'cut'])
+    expect([busy.state, busy.responses, connect().state]).to.deep.equal(['ended', [1], 'cut'])
     expect(time.pending).to.equal(0)
   })
 })

@@ -27,14 +27,14 @@ import { until } from '../support/ledger.ts'
 
 const record = { key: null, value: Buffer.from('x'), headers: [], timestamp: 1_700_000_000_000 }
 
-interface Where {
+interface RequestTarget {
   readonly topic: string
   readonly partition?: number
   readonly epoch?: number
 }
 
 /** Sends a request about one partition to each API, and returns the name of the resulting error. */
-class Asker {
+class ErrorProbe {
   readonly client: KafkaClient
   constructor(client: KafkaClient) {
     this.client = client
@@ -42,7 +42,7 @@ class Asker {
 
   async produce(
     version: number,
-    { topic, partition = 0 }: Where,
+    { topic, partition = 0 }: RequestTarget,
     how: {
       readonly acks?: number
       readonly records?: Uint8Array
@@ -59,7 +59,7 @@ class Asker {
     return errorName(responses[0]!.partitionResponses[0]!.errorCode)
   }
 
-  async listOffsets(version: number, { topic, partition = 0, epoch = -1 }: Where): Promise<ErrorName> {
+  async listOffsets(version: number, { topic, partition = 0, epoch = -1 }: RequestTarget): Promise<ErrorName> {
     const { topics } = await this.client.send(listOffsets, version, {
       replicaId: -1,
       topics: [{ name: topic, partitions: [{ partitionIndex: partition, currentLeaderEpoch: epoch, timestamp: -1 }] }]
@@ -67,14 +67,14 @@ class Asker {
     return errorName(topics[0]!.partitions[0]!.errorCode)
   }
 
-  async endOfEpoch(version: number, { topic, partition = 0, epoch = -1 }: Where): Promise<ErrorName> {
+  async endOfEpoch(version: number, { topic, partition = 0, epoch = -1 }: RequestTarget): Promise<ErrorName> {
     const { topics } = await this.client.send(offsetForLeaderEpoch, version, {
       topics: [{ topic, partitions: [{ partition, currentLeaderEpoch: epoch, leaderEpoch: 0 }] }]
     })
     return errorName(topics[0]!.partitions[0]!.errorCode)
   }
 
-  async deleteRecords(version: number, { topic, partition = 0 }: Where): Promise<ErrorName> {
+  async deleteRecords(version: number, { topic, partition = 0 }: RequestTarget): Promise<ErrorName> {
     const { topics } = await this.client.send(deleteRecords, version, {
       timeoutMs: 1_000,
       topics: [{ name: topic, partitions: [{ partitionIndex: partition, offset: -1 }] }]
@@ -82,14 +82,14 @@ class Asker {
     return errorName(topics[0]!.partitions[0]!.errorCode)
   }
 
-  async describeProducers(version: number, { topic, partition = 0 }: Where): Promise<ErrorName> {
+  async describeProducers(version: number, { topic, partition = 0 }: RequestTarget): Promise<ErrorName> {
     const { topics } = await this.client.send(describeProducers, version, {
       topics: [{ name: topic, partitionIndexes: [partition] }]
     })
     return errorName(topics[0]!.partitions[0]!.errorCode)
   }
 
-  async metadata(version: number, { topic }: Where): Promise<ErrorName> {
+  async metadata(version: number, { topic }: RequestTarget): Promise<ErrorName> {
     const {
       topics: [found]
     } = await this.client.send(metadata, version, {
@@ -100,11 +100,13 @@ class Asker {
   }
 }
 
-type Question = {
-  [Name in keyof Asker]: Asker[Name] extends (version: number, where: Where) => Promise<ErrorName> ? Name : never
-}[keyof Asker]
+type ProbeRequest = {
+  [Name in keyof ErrorProbe]: ErrorProbe[Name] extends (version: number, target: RequestTarget) => Promise<ErrorName>
+    ? Name
+    : never
+}[keyof ErrorProbe]
 
-const APIS: { readonly [Name in Question]: Api } = {
+const APIS: { readonly [Name in ProbeRequest]: Api } = {
   produce,
   listOffsets,
   endOfEpoch: offsetForLeaderEpoch,
@@ -115,11 +117,11 @@ const APIS: { readonly [Name in Question]: Api } = {
 
 describe('Kafka error codes', () => {
   let cluster: Cluster
-  let asker: Asker
+  let probe: ErrorProbe
 
   before(async () => {
     cluster = await startCluster({ controllers: 1, brokerConfig: { 'auto.create.topics.enable': 'false' } })
-    asker = new Asker(await KafkaClient.connect(cluster.kafkaBootstrap[0]!))
+    probe = new ErrorProbe(await KafkaClient.connect(cluster.kafkaBootstrap[0]!))
     const topic = (name: string, brokerIds: readonly number[], configs = {}) => ({
       name,
       numPartitions: -1,
@@ -127,7 +129,7 @@ describe('Kafka error codes', () => {
       assignments: [{ partitionIndex: 0, brokerIds }],
       configs: Object.entries<string>(configs).map(([key, value]) => ({ name: key, value }))
     })
-    const { topics } = await asker.client.send(createTopics, 7, {
+    const { topics } = await probe.client.send(createTopics, 7, {
       timeoutMs: 5_000,
       topics: [
         topic('here', [1]),
@@ -140,8 +142,8 @@ describe('Kafka error codes', () => {
     await cluster.broker(3).kill()
     await until(async () => {
       const [leaderless, thin] = [
-        await asker.metadata(9, { topic: 'leaderless' }),
-        await asker.produce(9, { topic: 'thin' })
+        await probe.metadata(9, { topic: 'leaderless' }),
+        await probe.produce(9, { topic: 'thin' })
       ]
       return leaderless === 'LEADER_NOT_AVAILABLE' && thin === 'NOT_ENOUGH_REPLICAS'
         ? undefined
@@ -149,11 +151,11 @@ describe('Kafka error codes', () => {
     })
   })
   after(async () => {
-    asker.client.close()
+    probe.client.close()
     await cluster.close()
   })
 
-  const rows: readonly (readonly [situation: string, Where, Partial<Record<Question, ErrorName>>])[] = [
+  const rows: readonly (readonly [situation: string, RequestTarget, Partial<Record<ProbeRequest, ErrorName>>])[] = [
     [
       'no error',
       { topic: 'here' },
@@ -235,36 +237,36 @@ describe('Kafka error codes', () => {
       }
     ]
   ]
-  for (const [situation, where, told] of rows) {
+  for (const [situation, target, expected] of rows) {
     it(`${situation}, in every version`, async () => {
-      for (const [question, name] of Object.entries(told) as readonly (readonly [Question, ErrorName])[]) {
-        const { first, last } = APIS[question]
+      for (const [request, name] of Object.entries(expected) as readonly (readonly [ProbeRequest, ErrorName])[]) {
+        const { first, last } = APIS[request]
         for (let version = first; version <= last; version++) {
-          expect(await asker[question](version, where), `${question} v${version}`).to.equal(name)
+          expect(await probe[request](version, target), `${request} v${version}`).to.equal(name)
         }
       }
     })
   }
 
   it('responses include the current leader and its address, in versions that have these fields', async () => {
-    const { topics } = await asker.client.send(metadata, 12, { topics: [{ name: 'elsewhere' }] })
+    const { topics } = await probe.client.send(metadata, 12, { topics: [{ name: 'elsewhere' }] })
     const { leaderEpoch } = topics[0]!.partitions[0]!
     for (const version of [9, 10]) {
-      const { responses, nodeEndpoints } = await asker.client.send(produce, version, {
+      const { responses, nodeEndpoints } = await probe.client.send(produce, version, {
         transactionalId: null,
         acks: -1,
         timeoutMs: 1_000,
         topicData: [{ name: 'elsewhere', partitionData: [{ index: 0, records: buildBatch([record]) }] }]
       })
-      const told = [
+      const actual = [
         responses[0]!.partitionResponses[0]!.currentLeader,
         nodeEndpoints?.map(({ nodeId, host, port }) => [nodeId, `${host}:${port}`])
       ]
-      expect(told).to.deep.equal(
+      expect(actual).to.deep.equal(
         version < 10 ? [undefined, undefined] : [{ leaderId: 2, leaderEpoch }, [[2, cluster.kafkaBootstrap[1]]]]
       )
     }
-    const { responses, nodeEndpoints } = await asker.client.send(fetch, 16, {
+    const { responses, nodeEndpoints } = await probe.client.send(fetch, 16, {
       maxWaitMs: 0,
       minBytes: 1,
       sessionId: 0,
@@ -285,7 +287,7 @@ describe('Kafka error codes', () => {
   })
 
   it('validates leader epochs, in versions that have them', async () => {
-    const { topics } = await asker.client.send(metadata, 9, { topics: [{ name: 'thin' }] })
+    const { topics } = await probe.client.send(metadata, 9, { topics: [{ name: 'thin' }] })
     const { leaderEpoch } = topics[0]!.partitions[0]!
     for (const [change, name] of [
       [-1, 'FENCED_LEADER_EPOCH'],
@@ -294,10 +296,10 @@ describe('Kafka error codes', () => {
     ] as const) {
       const where = { topic: 'thin', epoch: leaderEpoch + change }
       for (let version = 4; version <= listOffsets.last; version++) {
-        expect(await asker.listOffsets(version, where)).to.equal(name)
+        expect(await probe.listOffsets(version, target)).to.equal(name)
       }
       for (let version = 2; version <= offsetForLeaderEpoch.last; version++) {
-        expect(await asker.endOfEpoch(version, where)).to.equal(name)
+        expect(await probe.endOfEpoch(version, target)).to.equal(name)
       }
     }
   })
@@ -307,7 +309,7 @@ describe('Kafka error codes', () => {
     flipped[50]! ^= 1
     const old = buildBatch([record])
     old[16] = 1
-    const refused: readonly (readonly [ErrorName, number, Uint8Array])[] = [
+    const rejected: readonly (readonly [ErrorName, number, Uint8Array])[] = [
       ['CORRUPT_MESSAGE', 9, flipped],
       ['INVALID_RECORD', 9, old],
       ['INVALID_RECORD', 9, new Uint8Array(0)],
@@ -316,14 +318,14 @@ describe('Kafka error codes', () => {
       ['UNSUPPORTED_COMPRESSION_TYPE', 6, buildBatch([record], { codec: codecByName('zstd') })],
       ['NONE', 7, buildBatch([record], { codec: codecByName('zstd') })]
     ]
-    for (const [name, version, records] of refused) {
-      expect(await asker.produce(version, { topic: 'here' }, { records })).to.equal(name)
+    for (const [name, version, records] of rejected) {
+      expect(await probe.produce(version, { topic: 'here' }, { records })).to.equal(name)
     }
-    expect(await asker.produce(9, { topic: 'here' }, { acks: 2 })).to.equal('INVALID_REQUIRED_ACKS')
+    expect(await probe.produce(9, { topic: 'here' }, { acks: 2 })).to.equal('INVALID_REQUIRED_ACKS')
   })
 
   it('rejects invalid values in requests', async () => {
-    const { client } = asker
+    const { client } = probe
     const elected = await client.send(electLeaders, 2, {
       electionType: 5,
       topicPartitions: [{ topic: 'here', partitions: [0] }]
@@ -353,7 +355,7 @@ describe('Kafka error codes', () => {
   })
 
   it('does not delete topics that a request lists twice or fails to identify', async () => {
-    const found = await asker.client.send(metadata, 12, { topics: [{ name: 'here' }] })
+    const found = await probe.client.send(metadata, 12, { topics: [{ name: 'here' }] })
     const { topicId } = found.topics[0]!
     const name = 'here'
     const requests: readonly (readonly { name: string | null; topicId: string }[])[] = [
@@ -372,25 +374,25 @@ describe('Kafka error codes', () => {
       [{ name, topicId }],
       [{ name: null, topicId: NO_UUID }]
     ]
-    const told = []
+    const actual = []
     for (const topics of requests) {
-      const { responses } = await asker.client.send(deleteTopics, 6, { timeoutMs: 5_000, topics })
-      told.push(responses.map((one) => [one.name, one.topicId, errorName(one.errorCode)]))
+      const { responses } = await probe.client.send(deleteTopics, 6, { timeoutMs: 5_000, topics })
+      actual.push(responses.map((one) => [one.name, one.topicId, errorName(one.errorCode)]))
     }
-    expect(told).to.deep.equal([
+    expect(actual).to.deep.equal([
       [[name, NO_UUID, 'INVALID_REQUEST']],
       [[null, topicId, 'INVALID_REQUEST']],
       [[name, topicId, 'INVALID_REQUEST']],
       [[name, topicId, 'INVALID_REQUEST']],
       [[null, NO_UUID, 'INVALID_REQUEST']]
     ])
-    const { responses } = await asker.client.send(deleteTopics, 5, { timeoutMs: 5_000, topicNames: [name, name] })
+    const { responses } = await probe.client.send(deleteTopics, 5, { timeoutMs: 5_000, topicNames: [name, name] })
     expect(responses.map(({ errorCode }) => errorName(errorCode))).to.deep.equal(['INVALID_REQUEST'])
-    expect(await asker.metadata(12, { topic: name })).to.equal('NONE')
+    expect(await probe.metadata(12, { topic: name })).to.equal('NONE')
   })
 
   it('rejects configuration requests for invalid and unknown topic names', async () => {
-    const { client } = asker
+    const { client } = probe
     for (const [resourceName, name, whenAltered = name] of [
       ['a b', 'INVALID_TOPIC_EXCEPTION'],
       ['nowhere', 'UNKNOWN_TOPIC_OR_PARTITION'],
@@ -412,9 +414,9 @@ describe('Kafka error codes', () => {
       [4, '1', 'no.such'],
       [4, '', 'node.id']
     ] as const) {
-      const told = []
+      const actual = []
       for (const configOperation of [0, 1]) {
-        const { responses } = await asker.client.send(incrementalAlterConfigs, 1, {
+        const { responses } = await probe.client.send(incrementalAlterConfigs, 1, {
           validateOnly: false,
           resources: [
             {
@@ -424,28 +426,28 @@ describe('Kafka error codes', () => {
             }
           ]
         })
-        told.push(errorName(responses[0]!.errorCode))
+        actual.push(errorName(responses[0]!.errorCode))
       }
-      expect(told).to.deep.equal([resourceType === 2 ? 'INVALID_CONFIG' : 'INVALID_REQUEST', 'NONE'])
+      expect(actual).to.deep.equal([resourceType === 2 ? 'INVALID_CONFIG' : 'INVALID_REQUEST', 'NONE'])
     }
   })
 
   it('rejects DescribeCluster for controller endpoints and unknown endpoint types', async () => {
-    const told = []
+    const actual = []
     for (const endpointType of [1, 2, 3]) {
-      const { errorCode } = await asker.client.send(describeCluster, 1, {
+      const { errorCode } = await probe.client.send(describeCluster, 1, {
         endpointType,
         includeClusterAuthorizedOperations: false
       })
-      told.push(errorName(errorCode))
+      actual.push(errorName(errorCode))
     }
-    expect(told).to.deep.equal(['NONE', 'MISMATCHED_ENDPOINT_TYPE', 'UNSUPPORTED_ENDPOINT_TYPE'])
+    expect(actual).to.deep.equal(['NONE', 'MISMATCHED_ENDPOINT_TYPE', 'UNSUPPORTED_ENDPOINT_TYPE'])
   })
 
   it('returns a timeout without a controller, and a retriable error to new producers', async () => {
     await cluster.controllers[0]!.kill()
     const named = { name: 'late', numPartitions: 1, replicationFactor: 1, assignments: [], configs: [] }
-    const { topics } = await asker.client.send(createTopics, 7, { timeoutMs: 1_000, topics: [named] })
+    const { topics } = await probe.client.send(createTopics, 7, { timeoutMs: 1_000, topics: [named] })
     expect(errorName(topics[0]!.errorCode)).to.equal('REQUEST_TIMED_OUT')
     // This broker has not yet been allocated a block of producer ids.
     const other = await KafkaClient.connect(cluster.kafkaBootstrap[1]!)
@@ -462,8 +464,8 @@ describe('Kafka error codes under load', () => {
   it('rejects a batch with a retriable error when too many requests are waiting', async () => {
     const cluster = await startCluster({ controllers: 1, brokers: 1, brokerConfig: { 'max.parked.requests': '1' } })
     const [client, consumer] = await Promise.all([0, 1].map(() => KafkaClient.connect(cluster.kafkaBootstrap[0]!)))
-    const asker = new Asker(client!)
-    expect(await asker.produce(9, { topic: 'busy' })).to.equal('UNKNOWN_TOPIC_OR_PARTITION')
+    const probe = new ErrorProbe(client!)
+    expect(await probe.produce(9, { topic: 'busy' })).to.equal('UNKNOWN_TOPIC_OR_PARTITION')
     await client!.send(metadata, 9, { topics: [{ name: 'busy' }] })
     const poll = consumer!.send(fetch, 11, {
       maxWaitMs: 30_000,
@@ -475,10 +477,10 @@ describe('Kafka error codes under load', () => {
       topics: [{ topic: 'busy', partitions: [{ partition: 0, fetchOffset: 0, partitionMaxBytes: 1_000 }] }]
     })
     await until(async () => {
-      const said = await asker.produce(9, { topic: 'busy' })
+      const said = await probe.produce(9, { topic: 'busy' })
       return said === 'NOT_ENOUGH_REPLICAS' ? undefined : said
     })
-    expect(await asker.produce(9, { topic: 'busy' }, { acks: 1 })).to.equal('NONE')
+    expect(await probe.produce(9, { topic: 'busy' }, { acks: 1 })).to.equal('NONE')
     const { responses } = await poll
     expect(responses[0]!.partitions[0]!.highWatermark).to.equal(1)
     for (const one of [client!, consumer!]) one.close()
@@ -520,10 +522,10 @@ describe('Kafka error codes by version', () => {
     [createTopics, 'NETWORK_EXCEPTION', [[2, 'REQUEST_TIMED_OUT']]],
     [electLeaders, 'THROTTLING_QUOTA_EXCEEDED', [[0, 'REQUEST_TIMED_OUT']]]
   ]
-  for (const [api, error, told] of rows) {
+  for (const [api, error, expected] of rows) {
     it(`${api.name}: ${error}`, () => {
       for (let version = api.first; version <= api.last; version++) {
-        const [, name] = told.findLast(([from]) => from <= version)!
+        const [, name] = expected.findLast(([from]) => from <= version)!
         expect(errorName(clientErrorCode(api, version, ErrorCode[error])), `v${version}`).to.equal(name)
       }
     })

@@ -53,11 +53,11 @@ function failing(error: unknown): ApiHandler[] {
   }))
 }
 
-async function ask(dispatch: Dispatch, api: Api, version: number, request: Record<string, unknown>) {
+async function send(dispatch: Dispatch, api: Api, version: number, request: Record<string, unknown>) {
   const frame = Buffer.concat(writeRequest(api, { version, correlationId: 7, clientId: null }, request))
-  const answer = await dispatch.serve(frame.subarray(4), client)
-  if (answer === NO_RESPONSE || answer instanceof CloseConnection) return answer
-  const { response } = readResponse(api, version, Buffer.concat(answer.parts).subarray(4))
+  const result = await dispatch.serve(frame.subarray(4), client)
+  if (result === NO_RESPONSE || result instanceof CloseConnection) return result
+  const { response } = readResponse(api, version, Buffer.concat(result.parts).subarray(4))
   const { errorCode: _absent, ...rest } = response as Record<string, unknown>
   const { first = 0, last = Infinity } = api.response['errorCode']?.traits ?? {}
   return version < first || version > last ? rest : response
@@ -88,14 +88,16 @@ describe('Kafka error responses', () => {
         quotas
       })
       for (let version = api.first; version <= api.last; version++) {
-        const told = new Set<number>()
+        const reported = new Set<number>()
         for (let sample = 0; sample < SAMPLES; sample++) {
           const request = sampleStruct(api.request, version, random)
-          const response = await ask(dispatch, api, version, request)
+          const response = await send(dispatch, api, version, request)
           if (api.key === produce.key && request['acks'] === 0) expect(response).to.be.instanceOf(CloseConnection)
-          else for (const code of codesIn(response)) told.add(code)
+          else for (const code of codesIn(response)) reported.add(code)
         }
-        expect([...told], `v${version}`).to.deep.equal([clientErrorCode(api, version, ErrorCode.UNKNOWN_SERVER_ERROR)])
+        expect([...reported], `v${version}`).to.deep.equal([
+          clientErrorCode(api, version, ErrorCode.UNKNOWN_SERVER_ERROR)
+        ])
       }
       expect(places[0]).to.deep.include({ request: api.name, peer: '10.0.0.1' })
     })
@@ -108,7 +110,7 @@ describe('Kafka error responses', () => {
       timers: time,
       quotas
     })
-    const response = await ask(dispatch, initProducerId, 4, {
+    const response = await send(dispatch, initProducerId, 4, {
       transactionalId: 'x',
       transactionTimeoutMs: 0
     })
@@ -122,12 +124,12 @@ describe('Kafka error responses', () => {
       timers: time,
       quotas
     })
-    const answer = await ask(dispatch, produce, 9, {
+    const response = await send(dispatch, produce, 9, {
       transactionalId: null,
       acks: 0,
       timeoutMs: 0,
       topicData: []
     })
-    expect(answer).to.be.instanceOf(CloseConnection)
+    expect(response).to.be.instanceOf(CloseConnection)
   })
 })

@@ -27,9 +27,9 @@ const BY_VERSION: readonly (readonly [ErrorName, ErrorName, ErrorName])[] = [
   ['UNKNOWN_SERVER_ERROR', 'NOT_LEADER_OR_FOLLOWER', 'NOT_LEADER_OR_FOLLOWER']
 ]
 
-interface Situation {
+interface FetchScenario {
   readonly title: string
-  readonly ask: {
+  readonly request: {
     readonly topic?: string
     readonly topicId?: string
     readonly partition?: number
@@ -37,7 +37,7 @@ interface Situation {
     readonly leaderEpoch?: number
   }
   readonly broker?: number
-  readonly told: (version: number) => ErrorName
+  readonly expected: (version: number) => ErrorName
 }
 
 describe('Kafka Fetch error codes', () => {
@@ -71,8 +71,8 @@ describe('Kafka Fetch error codes', () => {
       await cluster.close()
     })
 
-    async function told({ ask, broker = 1 }: Situation, version: number) {
-      const { topic = 'led', topicId = idOf.get(topic) ?? 'ab'.repeat(16) } = ask
+    async function errorCodeOf({ request, broker = 1 }: FetchScenario, version: number) {
+      const { topic = 'led', topicId = idOf.get(topic) ?? 'ab'.repeat(16) } = request
       const { responses } = await clients[broker - 1]!.send(fetch, version, {
         maxWaitMs: 5_000,
         minBytes: 1,
@@ -83,10 +83,10 @@ describe('Kafka Fetch error codes', () => {
             ...(version < IDS_FROM ? { topic } : { topicId }),
             partitions: [
               {
-                partition: ask.partition ?? 0,
-                fetchOffset: ask.offset ?? 0,
+                partition: request.partition ?? 0,
+                fetchOffset: request.offset ?? 0,
                 partitionMaxBytes: 1_000,
-                ...(version < EPOCHS_FROM ? {} : { currentLeaderEpoch: ask.leaderEpoch ?? -1 })
+                ...(version < EPOCHS_FROM ? {} : { currentLeaderEpoch: request.leaderEpoch ?? -1 })
               }
             ]
           }
@@ -101,25 +101,25 @@ describe('Kafka Fetch error codes', () => {
       (name: ErrorName) =>
       (version: number): ErrorName =>
         version < EPOCHS_FROM ? 'OFFSET_OUT_OF_RANGE' : name
-    const situations: readonly Situation[] = [
+    const situations: readonly FetchScenario[] = [
       {
         title: 'unknown topic',
-        ask: { topic: 'nowhere' },
-        told: (version) => (version < IDS_FROM ? 'UNKNOWN_TOPIC_OR_PARTITION' : 'UNKNOWN_TOPIC_ID')
+        request: { topic: 'nowhere' },
+        expected: (version) => (version < IDS_FROM ? 'UNKNOWN_TOPIC_OR_PARTITION' : 'UNKNOWN_TOPIC_ID')
       },
-      { title: 'unknown partition', ask: { partition: 5 }, told: () => 'UNKNOWN_TOPIC_OR_PARTITION' },
-      { title: 'offset out of range', ask: { offset: 3 }, told: () => 'OFFSET_OUT_OF_RANGE' },
-      { title: 'another broker is the leader', ask: {}, broker: 2, told: () => 'NOT_LEADER_OR_FOLLOWER' },
+      { title: 'unknown partition', request: { partition: 5 }, expected: () => 'UNKNOWN_TOPIC_OR_PARTITION' },
+      { title: 'offset out of range', request: { offset: 3 }, expected: () => 'OFFSET_OUT_OF_RANGE' },
+      { title: 'another broker is the leader', request: {}, broker: 2, expected: () => 'NOT_LEADER_OR_FOLLOWER' },
       {
-        title: 'leader epoch newer than the broker\'s',
-        ask: { leaderEpoch: 99, offset: 3 },
-        told: epochs('UNKNOWN_LEADER_EPOCH')
+        title: "leader epoch newer than the broker's",
+        request: { leaderEpoch: 99, offset: 3 },
+        expected: epochs('UNKNOWN_LEADER_EPOCH')
       }
     ]
     for (const situation of situations) {
       it(situation.title, async () => {
         for (const version of VERSIONS) {
-          expect(await told(situation, version), `v${version}`).to.equal(situation.told(version))
+          expect(await errorCodeOf(situation, version), `v${version}`).to.equal(situation.expected(version))
         }
       })
     }
@@ -131,8 +131,12 @@ describe('Kafka Fetch error codes', () => {
         /* Retry. */
       }
       for (const version of VERSIONS) {
-        const situation: Situation = { title: '', ask: { topic: 'orphan' }, told: () => 'NOT_LEADER_OR_FOLLOWER' }
-        expect(await told(situation, version), `v${version}`).to.equal('NOT_LEADER_OR_FOLLOWER')
+        const situation: FetchScenario = {
+          title: '',
+          request: { topic: 'orphan' },
+          expected: () => 'NOT_LEADER_OR_FOLLOWER'
+        }
+        expect(await errorCodeOf(situation, version), `v${version}`).to.equal('NOT_LEADER_OR_FOLLOWER')
       }
     })
   })

@@ -42,21 +42,21 @@ describe('Kafka fetch sessions', () => {
     const nameOf = new Map(topics.map(({ name, topicId }) => [version < IDS_FROM ? name! : topicId, name!]))
     let epoch = 0
     let sessionId = 0
-    const ask = async (wanted: readonly string[], maxWaitMs: number, fetchOffset: number) => {
-      const answer = await reader.send(fetch, version, {
+    const fetchNext = async (requested: readonly string[], maxWaitMs: number, fetchOffset: number) => {
+      const response = await reader.send(fetch, version, {
         maxWaitMs,
         minBytes: 1,
         sessionId,
         sessionEpoch: epoch++,
         forgottenTopicsData: [],
         rackId: '',
-        topics: wanted.map((topic) => ({
+        topics: requested.map((topic) => ({
           ...(version < IDS_FROM ? { topic } : { topicId: topic }),
           partitions: [{ partition: 0, fetchOffset, partitionMaxBytes: 1_000_000 }]
         }))
       })
-      sessionId = answer.sessionId
-      return answer.responses.flatMap(({ topic, topicId, partitions }) =>
+      sessionId = response.sessionId
+      return response.responses.flatMap(({ topic, topicId, partitions }) =>
         partitions.map(({ errorCode, records }) => {
           const name = nameOf.get(version < IDS_FROM ? topic : topicId)
           return `${name}: ${records!.length > 0 ? 'records' : errorName(errorCode)}`
@@ -64,8 +64,8 @@ describe('Kafka fetch sessions', () => {
       )
     }
     const keys = [...nameOf.keys()]
-    await ask(keys, 0, 0)
-    return (fetchOffset = 0) => ask(fetchOffset === 0 ? [] : keys.slice(0, 1), LONG_MS, fetchOffset)
+    await fetchNext(keys, 0, 0)
+    return (fetchOffset = 0) => fetchNext(fetchOffset === 0 ? [] : keys.slice(0, 1), LONG_MS, fetchOffset)
   }
 
   function write(name: string): Promise<unknown> {
@@ -93,7 +93,7 @@ describe('Kafka fetch sessions', () => {
     expect(responses.map((one) => one.topic)).to.deep.equal([topic])
   })
 
-  for (const [version, told] of [
+  for (const [version, expectedError] of [
     [12, 'UNKNOWN_TOPIC_OR_PARTITION'],
     [16, 'UNKNOWN_TOPIC_ID']
   ] as const) {
@@ -103,15 +103,15 @@ describe('Kafka fetch sessions', () => {
       await weir.admin.deleteTopic(goes)
       for (let round = 0; round < 3; round++) {
         let answered = false
-        const answer = next(round).then((got) => {
+        const response = next(round).then((got) => {
           answered = true
           return got
         })
         // This is long enough for thousands of responses if fetches returned without waiting.
-        for (let asked = 0; asked < 50; asked++) await writer.send(metadata, 12, { topics: [] })
+        for (let count = 0; count < 50; count++) await writer.send(metadata, 12, { topics: [] })
         expect(answered).to.equal(false)
         await write(stays)
-        expect((await answer).toSorted()).to.deep.equal([`${goes}: ${told}`, `${stays}: records`])
+        expect((await response).toSorted()).to.deep.equal([`${goes}: ${expectedError}`, `${stays}: records`])
       }
     })
   }
@@ -127,14 +127,14 @@ describe('Kafka fetch sessions', () => {
 
 describe('the partitions in fetch sessions', () => {
   function open(sessions: FetchSessions, sessionId: number, sessionEpoch: number, topic: string, count: number) {
-    const wanted = Array.from({ length: count }, (_, partition) => ({
+    const requested = Array.from({ length: count }, (_, partition) => ({
       topic,
       partition,
       offset: 0,
       leaderEpoch: -1,
       maxBytes: 1
     }))
-    const opened = sessions.open({ sessionId, sessionEpoch, byId: false, requested: wanted, forgotten: [] })
+    const opened = sessions.open({ sessionId, sessionEpoch, byId: false, requested, forgotten: [] })
     return opened.ok ? (opened.value?.id ?? 'no session') : opened.fault.message
   }
 

@@ -46,14 +46,14 @@ const offsetAt = (name: string, timestamp: number) => ({
   topics: [{ name, partitions: [{ partitionIndex: 0, timestamp }] }]
 })
 
-interface Fetched {
+interface FetchTarget {
   readonly topic?: string
   readonly topicId?: string
   readonly offset: number
   readonly session?: { readonly id: number; readonly epoch: number }
 }
 
-function fetched({ topic = '', topicId = '0'.repeat(32), offset, session }: Fetched) {
+function fetchRequest({ topic = '', topicId = '0'.repeat(32), offset, session }: FetchTarget) {
   return {
     maxWaitMs: 0,
     minBytes: 1,
@@ -139,15 +139,15 @@ describe('Kafka listener', () => {
       })
     }
     for (let version = fetch.first; version <= fetch.last; version++) {
-      const answer = await client.send(
+      const response = await client.send(
         fetch,
         version,
-        fetched({
+        fetchRequest({
           ...(version < 13 ? { topic: 'versions' } : { topicId }),
           offset: 0
         })
       )
-      const { records, highWatermark, errorCode } = answer.responses[0]!.partitions[0]!
+      const { records, highWatermark, errorCode } = response.responses[0]!.partitions[0]!
       expect([errorCode, highWatermark]).to.deep.equal([0, 2 * batches.length])
       // Compare everything except the fields that the leader sets, including the magic byte, CRC and checksummed data.
       const lengths = batches.map(({ length }) => length)
@@ -176,7 +176,7 @@ describe('Kafka listener', () => {
       seen.push([key, value, headers, timestamp])
       if (seen.length === 3) break
     }
-    const { responses } = await client.send(fetch, 11, fetched({ topic: 'doors', offset: 0 }))
+    const { responses } = await client.send(fetch, 11, fetchRequest({ topic: 'doors', offset: 0 }))
     const read = [...recordsIn(responses[0]!.partitions[0]!.records!)]
     expect(read.map(({ value }) => (value === null ? null : Buffer.from(value).toString()))).to.deep.equal([
       'by Kafka',
@@ -205,10 +205,10 @@ describe('Kafka listener', () => {
       expect(await at(version, TIMESTAMP + 6)).to.deep.equal([0, -1, -1])
       expect(await at(version, -3)).to.deep.equal(version < 7 ? [35, -1, -1] : [0, 1, TIMESTAMP + 5])
     }
-    const wanted = { partitionIndex: 0, timestamp: -1 }
+    const requested = { partitionIndex: 0, timestamp: -1 }
     const { topics } = await client.send(listOffsets, 5, {
       replicaId: -1,
-      topics: [{ name: 'times', partitions: [wanted, wanted] }]
+      topics: [{ name: 'times', partitions: [requested, requested] }]
     })
     expect(topics[0]!.partitions.map(({ errorCode }) => errorCode)).to.deep.equal([ErrorCode.INVALID_REQUEST])
   })
@@ -265,13 +265,15 @@ describe('Kafka listener', () => {
 
   it('finds topics by id in versions that support ids, and by name otherwise', async () => {
     const topicId = await topicIdOf('ids')
-    const ask = async (version: number, topic: { name: string | null; topicId: string }) => {
+    const lookUp = async (version: number, topic: { name: string | null; topicId: string }) => {
       const { topics } = await client.send(metadata, version, { topics: [topic], allowAutoTopicCreation: false })
       return topics.map(({ name, errorCode }) => [name, errorCode])
     }
-    expect(await ask(12, { name: null, topicId })).to.deep.equal([['ids', 0]])
-    expect(await ask(12, { name: 'ids', topicId: 'ab'.repeat(16) })).to.deep.equal([[null, ErrorCode.UNKNOWN_TOPIC_ID]])
-    expect(await ask(10, { name: null, topicId })).to.deep.equal([['', ErrorCode.INVALID_TOPIC_EXCEPTION]])
+    expect(await lookUp(12, { name: null, topicId })).to.deep.equal([['ids', 0]])
+    expect(await lookUp(12, { name: 'ids', topicId: 'ab'.repeat(16) })).to.deep.equal([
+      [null, ErrorCode.UNKNOWN_TOPIC_ID]
+    ])
+    expect(await lookUp(10, { name: null, topicId })).to.deep.equal([['', ErrorCode.INVALID_TOPIC_EXCEPTION]])
   })
 
   it('responds to SaslHandshake with an error when SASL is disabled', async () => {
@@ -298,16 +300,20 @@ describe('Kafka listener', () => {
   it('omits unchanged partitions from the responses of a fetch session', async () => {
     await topicIdOf('session')
     await client.send(produce, 7, produced('session', batch('one')))
-    const first = await client.send(fetch, 11, fetched({ topic: 'session', offset: 0, session: { id: 0, epoch: 0 } }))
+    const first = await client.send(
+      fetch,
+      11,
+      fetchRequest({ topic: 'session', offset: 0, session: { id: 0, epoch: 0 } })
+    )
     const id = first.sessionId
     expect(id).to.be.above(0)
     expect(first.responses).to.have.length(1)
-    const next = (epoch: number, topics: ReturnType<typeof fetched>['topics'] = []) =>
+    const next = (epoch: number, topics: ReturnType<typeof fetchRequest>['topics'] = []) =>
       client.send(fetch, 11, {
-        ...fetched({ offset: 0, session: { id, epoch } }),
+        ...fetchRequest({ offset: 0, session: { id, epoch } }),
         topics
       })
-    const { topics } = fetched({ topic: 'session', offset: 2 })
+    const { topics } = fetchRequest({ topic: 'session', offset: 2 })
     expect((await next(1, topics)).responses).to.deep.equal([])
     await client.send(produce, 7, produced('session', batch('two')))
     const { responses } = await next(2)
@@ -322,10 +328,10 @@ describe('Kafka listener', () => {
     await topicIdOf('limits')
     await client.send(produce, 7, produced('limits', batch('one')))
     for (const maxBytes of [0, 1]) {
-      const { topics } = fetched({ topic: 'limits', offset: 0 })
+      const { topics } = fetchRequest({ topic: 'limits', offset: 0 })
       const partitions = topics[0]!.partitions.map((one) => ({ ...one, partitionMaxBytes: maxBytes }))
       const { responses } = await client.send(fetch, 11, {
-        ...fetched({ offset: 0 }),
+        ...fetchRequest({ offset: 0 }),
         maxBytes,
         topics: [{ topic: 'limits', partitions }]
       })
@@ -336,7 +342,7 @@ describe('Kafka listener', () => {
   it('waits for records for the requested time', async () => {
     await topicIdOf('poll')
     const other = await KafkaClient.connect(cluster.kafkaBootstrap[0]!)
-    const poll = other.send(fetch, 12, { ...fetched({ topic: 'poll', offset: 0 }), maxWaitMs: 9_000 })
+    const poll = other.send(fetch, 12, { ...fetchRequest({ topic: 'poll', offset: 0 }), maxWaitMs: 9_000 })
     await client.send(produce, 9, produced('poll', batch('at last')))
     const { responses } = await poll
     expect(responses[0]!.partitions[0]!.records!.length).to.be.above(0)
@@ -361,9 +367,9 @@ describe('Kafka listener', () => {
     )
     const ofTransaction = batch('x', { producerId: 5, producerEpoch: 0, baseSequence: 0, transactional: true })
     expect(await codeOf('faults', ofTransaction)).to.equal(ErrorCode.TRANSACTIONAL_ID_AUTHORIZATION_FAILED)
-    const { responses } = await client.send(fetch, 12, fetched({ topic: 'faults', offset: 99 }))
+    const { responses } = await client.send(fetch, 12, fetchRequest({ topic: 'faults', offset: 99 }))
     expect(responses[0]!.partitions[0]!.errorCode).to.equal(ErrorCode.OFFSET_OUT_OF_RANGE)
-    const byId = await client.send(fetch, 13, fetched({ topicId: 'ab'.repeat(16), offset: 0 }))
+    const byId = await client.send(fetch, 13, fetchRequest({ topicId: 'ab'.repeat(16), offset: 0 }))
     expect(byId.responses[0]!.partitions[0]!.errorCode).to.equal(ErrorCode.UNKNOWN_TOPIC_ID)
   })
 

@@ -86,10 +86,10 @@ describe('large Kafka requests', () => {
       })
     const indexes = Array.from({ length: 12_000 }, (_, index) => index % 4_000)
     const [large, small] = await Promise.all([send(indexes), send([0])])
-    const answers = large.responses[1]!.partitionResponses
-    expect(answers.map(({ index }) => index)).to.deep.equal(indexes)
+    const responses = large.responses[1]!.partitionResponses
+    expect(responses.map(({ index }) => index)).to.deep.equal(indexes)
     expect(
-      [...answers, ...small.responses[1]!.partitionResponses]
+      [...responses, ...small.responses[1]!.partitionResponses]
         .filter(({ errorCode }) => errorCode === 0)
         .map(({ baseOffset }) => baseOffset)
     ).to.deep.equal([0, 1, 2, 3])

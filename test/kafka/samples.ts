@@ -5,14 +5,14 @@ import type { Shape, FieldType } from '../../src/kafka/schema.ts'
 
 const INTEGERS: Readonly<Record<string, number>> = { int8: 8, int16: 16, uint16: 16, int32: 32 }
 
-interface Sizes {
+interface SampleSizes {
   readonly texts: readonly string[]
   readonly bytes: readonly number[]
   readonly elements: number
 }
 /** The byte array lengths to choose from. The writer copies short arrays and references long ones. */
-const ALL: Sizes = { texts: ['', 'a', 'flights', 'Ünïcode ✈', 'x'.repeat(200)], bytes: [0, 3, 5000], elements: 3 }
-export const SHORT: Sizes = { texts: ['', 'a', '✈'], bytes: [0, 3], elements: 2 }
+const ALL: SampleSizes = { texts: ['', 'a', 'flights', 'Ünïcode ✈', 'x'.repeat(200)], bytes: [0, 3, 5000], elements: 3 }
+export const SHORT: SampleSizes = { texts: ['', 'a', '✈'], bytes: [0, 3], elements: 2 }
 
 /** Returns a struct with a random value for every field that exists in `version`. */
 export function sampleStruct(
@@ -33,7 +33,7 @@ export function sampleStruct(
   return value
 }
 
-function sampleOf(type: FieldType, version: number, random: SeededRandom, sizes: Sizes): unknown {
+function sampleOf(type: FieldType, version: number, random: SeededRandom, sizes: SampleSizes): unknown {
   switch (type.kind) {
     case 'int8':
     case 'int16':
@@ -70,19 +70,19 @@ function sampleInteger(kind: string, random: SeededRandom): number {
 }
 
 /** Returns the value that `sent` should decode to, with absent fields set to their defaults. */
-export function completed(shape: Shape, version: number, sent: Readonly<Record<string, unknown>>): unknown {
+export function withDefaults(shape: Shape, version: number, sent: Readonly<Record<string, unknown>>): unknown {
   return Object.fromEntries(
     Object.entries(shape).map(([name, { traits }]) => {
       const value = sent[name]
-      return [name, value === undefined ? traits.defaultValue : completedValue(traits.type, version, value)]
+      return [name, value === undefined ? traits.defaultValue : valueWithDefaults(traits.type, version, value)]
     })
   )
 }
 
-function completedValue(type: FieldType, version: number, value: unknown): unknown {
-  if (type.kind === 'list' && Array.isArray(value)) return value.map((one) => completedValue(type.of, version, one))
+function valueWithDefaults(type: FieldType, version: number, value: unknown): unknown {
+  if (type.kind === 'list' && Array.isArray(value)) return value.map((one) => valueWithDefaults(type.of, version, one))
   if (type.kind === 'struct' && value !== null) {
-    return completed(type.shape, version, value as Record<string, unknown>)
+    return withDefaults(type.shape, version, value as Record<string, unknown>)
   }
   return value
 }

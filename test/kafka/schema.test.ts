@@ -9,7 +9,7 @@ import { APIS } from './apis.ts'
 import { compile, ELEMENTS_MAX, startDecoding, TAGGED_FIELDS_MAX } from '../../src/kafka/message-codec.ts'
 import { PartsWriter } from '../../src/kafka/parts-writer.ts'
 import { bytes, int32, int64, int8, list, string, uuid, type Shape } from '../../src/kafka/schema.ts'
-import { completed, sampleStruct } from './samples.ts'
+import { withDefaults, sampleStruct } from './samples.ts'
 
 const ROUNDS = 20
 
@@ -61,7 +61,7 @@ describe('Kafka schema', () => {
               undefined,
               0
             ])
-            expect(received).to.deep.equal(completed(api[direction], version, sent))
+            expect(received).to.deep.equal(withDefaults(api[direction], version, sent))
           }
         }
       }

@@ -27,7 +27,7 @@ const OLD = { produce: 11, endTxn: 4, txnOffsetCommit: 4 }
 const JOINING = { produce: 12, endTxn: 5 }
 const COMMITTED = 1
 
-interface Producer {
+interface TestProducer {
   readonly producerId: number
   readonly producerEpoch: number
 }
@@ -54,8 +54,8 @@ describe('transactions of Kafka clients', () => {
     await client.send(findCoordinator, 4, { keyType: 1, coordinatorKeys: [id] })
   })
 
-  async function begin(transactionTimeoutMs = TIMEOUT_MS): Promise<Producer> {
-    let producer: Producer | undefined
+  async function begin(transactionTimeoutMs = TIMEOUT_MS): Promise<TestProducer> {
+    let producer: TestProducer | undefined
     await until(async () => {
       const { errorCode, producerEpoch, producerId } = await client.send(initProducerId, 4, {
         transactionalId: id,
@@ -67,7 +67,7 @@ describe('transactions of Kafka clients', () => {
     return producer!
   }
 
-  async function add(producer: Producer, name = topic, partitions = [0]): Promise<string> {
+  async function add(producer: TestProducer, name = topic, partitions = [0]): Promise<string> {
     const {
       resultsByTopicV3AndBelow: [found]
     } = await client.send(addPartitionsToTxn, 3, {
@@ -79,7 +79,12 @@ describe('transactions of Kafka clients', () => {
     return errorName(found!.resultsByPartition[0]!.partitionErrorCode)
   }
 
-  async function send(producer: Producer, baseSequence: number, text: string, version = OLD.produce): Promise<string> {
+  async function send(
+    producer: TestProducer,
+    baseSequence: number,
+    text: string,
+    version = OLD.produce
+  ): Promise<string> {
     const records = buildBatch([{ key: null, value: Buffer.from(text), headers: [], timestamp: 1 }], {
       ...producer,
       baseSequence,
@@ -94,7 +99,7 @@ describe('transactions of Kafka clients', () => {
     return errorName(responses[0]!.partitionResponses[0]!.errorCode)
   }
 
-  async function end(producer: Producer, committed: boolean, version = OLD.endTxn) {
+  async function end(producer: TestProducer, committed: boolean, version = OLD.endTxn) {
     const { errorCode, producerEpoch, producerId } = await client.send(endTxn, version, {
       transactionalId: id,
       ...producer,
@@ -235,7 +240,7 @@ describe('transactions of Kafka clients', () => {
     expect(await end(producer, false, JOINING.endTxn)).to.include({ error: 'NONE' })
   })
 
-  it('do not mistake a fenced producer\'s commit for a retry by its successor', async () => {
+  it("do not mistake a fenced producer's commit for a retry by its successor", async () => {
     const [replaced, successor] = [await begin(), await begin()]
     await add(successor)
     expect(await end(successor, true)).to.include({ error: 'NONE' })
@@ -258,7 +263,7 @@ describe('transactions of Kafka clients', () => {
       const { errorCode } = await client.send(addOffsetsToTxn, 3, { transactionalId: id, ...producer, groupId: group })
       return errorCode === 0 ? undefined : errorName(errorCode)
     })
-    const { topics: answers } = await client.send(txnOffsetCommit, OLD.txnOffsetCommit, {
+    const { topics: responses } = await client.send(txnOffsetCommit, OLD.txnOffsetCommit, {
       transactionalId: id,
       ...producer,
       groupId: group,
@@ -267,7 +272,7 @@ describe('transactions of Kafka clients', () => {
       groupInstanceId: null,
       topics: [{ name: topic, partitions: [{ partitionIndex: 0, committedOffset: 5 }] }]
     })
-    expect(answers[0]!.partitions[0]!.errorCode).to.equal(0)
+    expect(responses[0]!.partitions[0]!.errorCode).to.equal(0)
     expect([await fetched(false), await fetched(true)]).to.deep.equal([-1, 'UNSTABLE_OFFSET_COMMIT'])
     expect(await end(producer, true)).to.include({ error: 'NONE' })
     await until(async () => ((await fetched(true)) === 5 ? undefined : 'not committed'))
@@ -290,11 +295,11 @@ describe('transactions of Kafka clients', () => {
   })
 
   it('reject invalid transactional ids and timeouts', async () => {
-    const refused = async (transactionalId: string, transactionTimeoutMs: number) =>
+    const rejected = async (transactionalId: string, transactionTimeoutMs: number) =>
       errorName((await client.send(initProducerId, 4, { transactionalId, transactionTimeoutMs })).errorCode)
-    expect(await refused('', 1_000)).to.equal('INVALID_REQUEST')
-    expect(await refused(id, 0)).to.equal('INVALID_TRANSACTION_TIMEOUT')
-    expect(await refused(id, 900_001)).to.equal('INVALID_TRANSACTION_TIMEOUT')
+    expect(await rejected('', 1_000)).to.equal('INVALID_REQUEST')
+    expect(await rejected(id, 0)).to.equal('INVALID_TRANSACTION_TIMEOUT')
+    expect(await rejected(id, 900_001)).to.equal('INVALID_TRANSACTION_TIMEOUT')
   })
 })
 
