@@ -82,7 +82,7 @@ describe('token signing keys', () => {
     expect([await outcome(old), await outcome(rotated), requests]).to.deep.equal(['user', 'refused', 2])
   })
 
-  it('are reloaded for an unknown key id at most every 30 seconds, with one request shared by all clients', async () => {
+  it('are reloaded for an unknown key id at most every 30 seconds, with one shared request', async () => {
     await outcome(old)
     publish(rotated)
     expect([await outcome(rotated), requests]).to.deep.equal(['refused', 1])

@@ -62,7 +62,7 @@ describe('Kafka requests while a broker is down', () => {
     expect(await brokers(true)).to.have.members([one, `${two} fenced`])
   })
 
-  it('a new producer must retry its first batch after a retriable error before later batches are accepted', async () => {
+  it('a new producer must retry its first batch after a retriable error before sending more', async () => {
     const { producerId, producerEpoch } = await client.send(initProducerId, 4, {
       transactionalId: null,
       transactionTimeoutMs: 0

@@ -294,7 +294,7 @@ describe('Kafka error codes', () => {
       [0, 'NONE'],
       [1, 'UNKNOWN_LEADER_EPOCH']
     ] as const) {
-      const where = { topic: 'thin', epoch: leaderEpoch + change }
+      const target = { topic: 'thin', epoch: leaderEpoch + change }
       for (let version = 4; version <= listOffsets.last; version++) {
         expect(await probe.listOffsets(version, target)).to.equal(name)
       }

@@ -97,7 +97,7 @@ describe('Kafka fetch sessions', () => {
     [12, 'UNKNOWN_TOPIC_OR_PARTITION'],
     [16, 'UNKNOWN_TOPIC_ID']
   ] as const) {
-    it(`v${version}: a deleted topic neither interrupts the wait for another topic nor delays its records`, async () => {
+    it(`v${version}: a deleted topic does not interrupt or delay the fetch of another topic`, async () => {
       const [stays, goes] = [`stays-${version}`, `goes-${version}`]
       const next = await session(version, [stays, goes])
       await weir.admin.deleteTopic(goes)
@@ -142,7 +142,7 @@ describe('the partitions in fetch sessions', () => {
     const sessions = new FetchSessions(new FakeTime(), seededRandom(1))
     const id = Number(open(sessions, 0, 0, 'a', 100_000))
     expect(open(sessions, id, 1, 'a', 10)).to.equal(id)
-    expect(open(sessions, id, 2, 'b', 1)).to.include('at most 100000')
+    expect(open(sessions, id, 2, 'b', 1)).to.include('limits: 100000 partitions per session')
     expect(sessions.size).to.equal(0)
     expect(open(sessions, 0, 0, 'a', 100_001)).to.equal('no session')
     expect(open(sessions, 0, 0, 'a'.repeat(250), 1)).to.equal('no session')

@@ -154,7 +154,7 @@ function toNewTopic({
   ) {
     return refuse(
       'INVALID_REQUEST',
-      `partition count ${numPartitions} and replication factor ${replicationFactor} do not match the replica assignment`,
+      `partition count ${numPartitions} and replication factor ${replicationFactor} do not match the assignment`,
       'set both to -1 when specifying an assignment'
     )
   }
