@@ -150,10 +150,11 @@ export class Authorizer implements Access {
     if (this.decide(principal, operation, resource, name).isAllowed) return undefined
     if (action === 'createTopic' && this.decide(principal, operation, 'CLUSTER').isAllowed) return undefined
     if (action === 'initProducerId' && this.#canWriteAnyTopic(principal)) return undefined
+    const subject = `${principal.type.toLowerCase()} ${JSON.stringify(principal.name)}`
     const shown = resource === 'CLUSTER' ? '' : ` ${JSON.stringify(name.slice(0, 249))}`
     return fault(
       ERRORS[resource],
-      `${principal.type.toLowerCase()} ${JSON.stringify(principal.name)} is not authorized to ${operation} ${NOUNS[resource]}${shown}`,
+      `${subject} is not authorized to ${operation} ${NOUNS[resource]}${shown}`,
       'an administrator can inspect the decision with `weir acl explain` and grant access with `weir acl add`'
     )
   }

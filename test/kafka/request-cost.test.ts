@@ -231,7 +231,7 @@ describe('the cost of a request', () => {
       () => peer.call(methods.groups.describeGroups, { groups: times(12, 'x') }, CALL_MS),
       () => peer.call(methods.transactions.describeTransactions, { transactionalIds: times(12, 'x') }, CALL_MS)
     ])
-      expect(await failureOf(call())).to.match(/repeat.* at most/)
+      expect(await failureOf(call())).to.match(/duplicate.* the limit is/)
   })
 
   it('rejects a JoinGroup with more than 32 protocols, and creates no group for it', async () => {

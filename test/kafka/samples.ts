@@ -10,7 +10,7 @@ interface SampleSizes {
   readonly bytes: readonly number[]
   readonly elements: number
 }
-/** The byte array lengths to choose from. The writer copies short arrays and references long ones. */
+/** The default sizes. They include short byte arrays, which the writer copies, and long ones, which it does not. */
 const ALL: SampleSizes = { texts: ['', 'a', 'flights', 'Ünïcode ✈', 'x'.repeat(200)], bytes: [0, 3, 5000], elements: 3 }
 export const SHORT: SampleSizes = { texts: ['', 'a', '✈'], bytes: [0, 3], elements: 2 }
 

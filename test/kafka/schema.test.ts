@@ -137,7 +137,9 @@ describe('Kafka schema', () => {
     const shape = { known: int32.tagged(3) }
     expect(read(shape, Uint8Array.of(3, 1, 2, 9, 9, 3, 4, 0, 0, 1, 0, 7, 0))).to.deep.equal({ known: 256 })
     expect(read(shape, Uint8Array.of(1, 3, 5, 0, 0, 1, 0, 0))).to.match(/does not match its declared size of 5 bytes/)
-    expect(read(shape, uvarints(TAGGED_FIELDS_MAX + 1, ...new Array<number>(200).fill(0)))).to.match(/too many tagged fields: 65/)
+    expect(read(shape, uvarints(TAGGED_FIELDS_MAX + 1, ...new Array<number>(200).fill(0)))).to.match(
+      /too many tagged fields: 65/
+    )
   })
 
   it('clamps integers beyond ±(2^53−1)', () => {
