@@ -54,7 +54,7 @@ function deleteOnLeader(
 ): Promise<Result<{ readonly logStartOffset: number }>> {
   if (isInternalTopic(partition.topic)) return Promise.resolve(refuseWith(internalTopicFault(partition.topic)))
   const { leader, log } = partition
-  assert(leader !== undefined, 'findLeader has checked that this replica leads')
+  assert(leader !== undefined, 'the lookup must return a leader replica')
   const offset = request.beforeOffset
   if (offset < 0 || offset > log.highWatermark) return Promise.resolve(outOfRange(partition, offset))
   return awaitParked(deps.timers, timeoutMs, (wake) => leader.deleteRecordsBefore(offset, wake), {

@@ -9,7 +9,7 @@ export const LATEST = -1
 export const EARLIEST = -2
 export const MAX_TIMESTAMP = -3
 
-export interface ListedOffset {
+export interface OffsetLookup {
   readonly offset: number
   readonly timestamp: number
   readonly leaderEpoch: number
@@ -23,7 +23,7 @@ export async function lookUpOffset(
   partition: Partition,
   timestamp: number,
   isolation: Isolation = 'uncommitted'
-): Promise<Result<ListedOffset>> {
+): Promise<Result<OffsetLookup>> {
   const { log } = partition
   const result = (offset: number, at = -1, leaderEpoch = partition.leaderEpoch) =>
     ok({ offset, timestamp: at, leaderEpoch })

@@ -111,7 +111,7 @@ function processPartition(
   }
   if (isInternalTopic(partition.topic)) return pending.reject(index, internalTopicFault(partition.topic))
   const { leader } = partition
-  assert(leader !== undefined, 'findLeader has checked that this replica leads')
+  assert(leader !== undefined, 'the lookup must return a leader replica')
   const invalid = validateBatch(deps, partition, batch)
   const isOverBudget = invalid?.code === ErrorCode.THROTTLING_QUOTA_EXCEEDED
   if (invalid !== undefined && !isOverBudget) return pending.reject(index, invalid)
@@ -183,8 +183,8 @@ function verifyTransaction(
     partition.admission.run(
       producer,
       verify,
-      pending.boundary.guard((error) => {
-        const rejected = error ?? checkSameLeader(deps, request, valid)
+      pending.boundary.guard((verifyError) => {
+        const rejected = verifyError ?? checkSameLeader(deps, request, valid)
         if (rejected === undefined) recompress(deps, request, valid, pending, index)
         else pending.rejectBatch(index, valid, rejected)
       })

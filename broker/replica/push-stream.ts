@@ -341,8 +341,8 @@ export class PushStream {
         (error: unknown) => {
           this.#readEnded(entry)
           if (!(error instanceof CorruptRangeError)) throw error
-          const damage = corruptionFault(partition.topic, partition.index, error)
-          if (!entry.ended) this.#emit([{ ...this.#lastPush(entry, damage.code), corruption: damage }])
+          const corruption = corruptionFault(partition.topic, partition.index, error)
+          if (!entry.ended) this.#emit([{ ...this.#lastPush(entry, corruption.code), corruption }])
         }
       )
     )

@@ -45,7 +45,7 @@ export class Repairs {
       .flatMap(([hosted, known]) =>
         [...known.keys()]
           .slice(0, REPORTED_PER_LOG_MAX)
-          .map((damage) => ({ ...rangeOf(hosted, damage), noGoodCopy: damage.hasNoCopy === true }))
+          .map((corrupt) => ({ ...rangeOf(hosted, corrupt), noGoodCopy: corrupt.hasNoCopy === true }))
       )
       .slice(0, REPORTED_MAX)
   }
@@ -65,17 +65,17 @@ export class Repairs {
     const { clock, logger, metrics } = this.#deps
     const known = this.#corruptRanges.get(hosted) ?? new Map<CorruptRange, number>()
     const present = new Set(hosted.log.isOpen ? hosted.log.corruptRanges : [])
-    for (const damage of known.keys()) {
-      if (present.has(damage)) continue
-      known.delete(damage)
-      metrics.gauge(CORRUPT_RECORDS_GAUGE, undefined, labelsOf(hosted, damage))
+    for (const corrupt of known.keys()) {
+      if (present.has(corrupt)) continue
+      known.delete(corrupt)
+      metrics.gauge(CORRUPT_RECORDS_GAUGE, undefined, labelsOf(hosted, corrupt))
     }
-    for (const damage of present) {
-      metrics.gauge(CORRUPT_RECORDS_GAUGE, damage.to.offset - damage.from.offset, labelsOf(hosted, damage))
-      if (known.has(damage)) continue
-      known.set(damage, clock.monotonicMs())
+    for (const corrupt of present) {
+      metrics.gauge(CORRUPT_RECORDS_GAUGE, corrupt.to.offset - corrupt.from.offset, labelsOf(hosted, corrupt))
+      if (known.has(corrupt)) continue
+      known.set(corrupt, clock.monotonicMs())
       metrics.count('weir_log_damage_found_total')
-      logger.error('found corrupt records on disk', { ...rangeOf(hosted, damage), reason: damage.reason })
+      logger.error('found corrupt records on disk', { ...rangeOf(hosted, corrupt), reason: corrupt.reason })
     }
     if (known.size > 0) this.#corruptRanges.set(hosted, known)
     else if (this.#corruptRanges.delete(hosted)) hosted.log.repairer.finish()
@@ -91,9 +91,9 @@ export class Repairs {
   async #round(): Promise<void> {
     for (const [hosted, known] of this.#corruptRanges) {
       this.#update(hosted)
-      for (const [damage, foundMs] of known) {
+      for (const [corrupt, foundMs] of known) {
         if (this.#closed) return
-        await this.#repair(hosted, damage, foundMs)
+        await this.#repair(hosted, corrupt, foundMs)
         this.#update(hosted)
       }
     }
@@ -101,13 +101,13 @@ export class Repairs {
     this.#scheduleRound(RETRY_MS)
   }
 
-  async #repair(hosted: HostedLog, damage: CorruptRange, foundMs: number): Promise<void> {
+  async #repair(hosted: HostedLog, corrupt: CorruptRange, foundMs: number): Promise<void> {
     const { clock, logger, metrics } = this.#deps
-    const range = rangeOf(hosted, damage)
+    const range = rangeOf(hosted, corrupt)
     const unresponsive = new Set<number>()
     try {
-      await hosted.log.repairer.repair(damage, (request) => this.#fetch(hosted, request, unresponsive))
-      if (hosted.log.corruptRanges.includes(damage)) return
+      await hosted.log.repairer.repair(corrupt, (request) => this.#fetch(hosted, request, unresponsive))
+      if (hosted.log.corruptRanges.includes(corrupt)) return
       metrics.count('weir_log_damage_repaired_total')
       logger.warn('repaired corrupt records', { ...range, afterMs: Math.round(clock.monotonicMs() - foundMs) })
     } catch (error) {
@@ -120,8 +120,8 @@ export class Repairs {
       }
       if (!(error instanceof CorruptRangeError)) throw error
       const isRetryPending = unresponsive.size > 0 && clock.monotonicMs() - foundMs < UNRESPONSIVE_TIMEOUT_MS
-      if (error.range !== damage || damage.hasNoCopy === true || isRetryPending) return
-      damage.hasNoCopy = true
+      if (error.range !== corrupt || corrupt.hasNoCopy === true || isRetryPending) return
+      corrupt.hasNoCopy = true
       logger.error('no replica has an intact copy of the corrupt records', {
         ...range,
         unanswered: [...unresponsive].join()

@@ -55,7 +55,7 @@ function appendMarker(
   timeoutMs: number
 ): Promise<Fault | undefined> {
   const { leader, log } = partition
-  assert(leader !== undefined, 'findLeader has checked that this replica leads')
+  assert(leader !== undefined, 'the lookup must return a leader replica')
   const error = checkMarker(partition, marker)
   if (error !== undefined) return Promise.resolve(error)
   if (!isWritten(partition, marker)) {

@@ -221,7 +221,7 @@ describe('broker lifecycle', () => {
     lifecycle.close()
   })
 
-  it('reports an unreachable broker immediately, and again to the next controller if there was no response', async () => {
+  it('reports an unreachable broker immediately, and repeats an unanswered report to the next controller', async () => {
     const { first, lifecycle, second, time } = await createFixture()
     await time.advance(50)
     first.response = undefined

@@ -31,7 +31,7 @@ describe('the markers of a reloaded coordinator', () => {
           topics: new Map([['id', { partitions: [partition] }]])
         }),
         brokerCalls: {
-          askLeaders: async (_method: unknown, sent: readonly TransactionMarker[]) => {
+          callLeaders: async (_method: unknown, sent: readonly TransactionMarker[]) => {
             if (partition.leader === 1) await timedOut.promise
             if (sent.some(({ producerId }) => producerId === 99)) events.push('marker')
             return sent.map(() => ({ code: 0 }))

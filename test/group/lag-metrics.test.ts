@@ -29,7 +29,7 @@ describe('the lag of groups in /metrics', () => {
           )
       },
       brokerCalls: {
-        askLeaders: (_method: unknown, requested: readonly { readonly offset: number }[]) =>
+        callLeaders: (_method: unknown, requested: readonly { readonly offset: number }[]) =>
           Promise.resolve(
             requested.map(({ offset }) => ({
               status: NONE,

@@ -210,7 +210,7 @@ const SIMULATOR_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: `${REPLICA}/partition-leader.ts`,
-        find: 'additions: this.#proposedIsr ?? this.#awaited()',
+        find: 'additions: this.#proposedIsr ?? this.#awaitedFollowers()',
         replace: 'additions: []'
       }
     ]
@@ -433,8 +433,8 @@ const SIMULATOR_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: `${REPLICA}/transaction-admission.ts`,
-        find: 'this.#asking.has(producerId) || !this.#log.transactions.has(producerId)',
-        replace: 'this.#asking.has(producerId) || producerId < 0'
+        find: 'this.#verifications.has(producerId) || !this.#log.transactions.has(producerId)',
+        replace: 'this.#verifications.has(producerId) || producerId < 0'
       }
     ]
   },

@@ -97,7 +97,7 @@ describe('a delayed append', () => {
     expect([log().logEndOffset, log().transactions.has(7)]).to.deep.equal([2, false])
   })
 
-  it('is rejected when its transaction was aborted during verification, unlike a batch of the next transaction', async () => {
+  it('is rejected after an abort during verification, unlike a batch of the next transaction', async () => {
     const late = send(0)
     abort()
     expect(await verified(late, send(0))).to.deep.equal(['INVALID_TXN_STATE', 'NONE'])

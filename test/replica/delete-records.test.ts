@@ -68,9 +68,9 @@ describe('record deletion', () => {
     const time = new FakeTime()
     const { broker, leader, partition } = await startWithRecords(time)
     for (const offset of [5, -2]) {
-      const refused = requestDeletion(time, broker, offset)
+      const rejected = requestDeletion(time, broker, offset)
       await time.settle()
-      expect([refused.text, partition.log.logStartOffset]).to.deep.equal(['OFFSET_OUT_OF_RANGE', 0])
+      expect([rejected.text, partition.log.logStartOffset]).to.deep.equal(['OFFSET_OUT_OF_RANGE', 0])
     }
     const response = requestDeletion(time, broker, -1)
     await time.advance(10)

@@ -305,13 +305,13 @@ describe('fetch errors', () => {
       })
     await lead(2, 1)
     const {
-      outcomes: [refused]
+      outcomes: [rejected]
     } = await reading.fetch([{}])
-    expect(outline(refused!)).to.equal('NOT_LEADER_OR_FOLLOWER')
+    expect(outline(rejected!)).to.equal('NOT_LEADER_OR_FOLLOWER')
     reading.time.after(20, () => {
       void lead(1, 2)
     })
-    const { afterMs, outcomes } = await reading.fetch([{ previousFault: refused!.fault!.code }])
+    const { afterMs, outcomes } = await reading.fetch([{ previousFault: rejected!.fault!.code }])
     expect([afterMs, ...outcomes.map(outline)]).to.deep.equal([20, '0-0'])
     await reading.broker.stop()
   })

@@ -55,8 +55,8 @@ describe('leadership of a partition', () => {
 
   it('is confirmed by all in-sync replicas, in one round for concurrent callers', async () => {
     await lead([1, 2, 3])
-    const answers = Promise.all([leadership.confirm(), leadership.confirm()])
-    expect([await time.result(answers), queried]).to.deep.equal([
+    const responses = Promise.all([leadership.confirm(), leadership.confirm()])
+    expect([await time.result(responses), queried]).to.deep.equal([
       [true, true],
       [2, 3]
     ])

@@ -82,7 +82,7 @@ describe('partition leader, high watermark', () => {
     await led.broker.stop()
   })
 
-  it('ignores acknowledgements from another leader epoch, from a stale broker epoch, or beyond the log end', async () => {
+  it('ignores acknowledgements with a stale leader or broker epoch, or beyond the log end', async () => {
     const led = await new LeaderFixture().start({ isr: [1, 2] })
     await led.append(2)
     led.ack(2, 0)

@@ -194,11 +194,11 @@ describe('produce', () => {
       batch: batch(0, { valueBytes, ...(codec === undefined ? {} : { codec }) })
     })
     const gzip = codecByName('gzip')!
-    const answers = [sent(300, gzip), sent(1_000, gzip), sent(20), sent(200, gzip)].map((one) =>
+    const responses = [sent(300, gzip), sent(1_000, gzip), sent(20), sent(200, gzip)].map((one) =>
       producing.produce(-1, one)
     )
     await producing.time.settle()
-    expect(answers.map(({ text }) => text)).to.deep.equal(['0', 'MESSAGE_TOO_LARGE', '1', '2'])
+    expect(responses.map(({ text }) => text)).to.deep.equal(['0', 'MESSAGE_TOO_LARGE', '1', '2'])
     const log = producing.log(1)
     const { bytes } = await log.read({ offset: 0, endOffset: 3, maxBytes: 10_000, atLeastOneBatch: true })
     expect([...batchesIn(bytes)].map((at) => codecOf(bytes, at))).to.deep.equal([0, 0, 0])

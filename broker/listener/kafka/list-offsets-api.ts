@@ -4,7 +4,7 @@ import { ok, refuse, refuseWith, type Result } from '../../../src/base/error-cod
 import { getOrCreate } from '../../../src/base/maps.ts'
 import type { Principal } from '../../../src/base/principal.ts'
 import { listOffsets } from '../../../src/kafka/messages/record-messages.ts'
-import { EARLIEST, LATEST, MAX_TIMESTAMP, lookUpOffset, type ListedOffset } from '../../replica/list-offsets.ts'
+import { EARLIEST, LATEST, MAX_TIMESTAMP, lookUpOffset, type OffsetLookup } from '../../replica/list-offsets.ts'
 import { authorizeAndFindLeader, type LookupDependencies, type RequestedPartition } from '../../replica/lookup.ts'
 import { isolationOf } from '../../replica/partition-read.ts'
 import type { ApiHandler } from './dispatch.ts'
@@ -71,7 +71,7 @@ async function find(
   version: number,
   { isolationLevel, timestamp }: { readonly isolationLevel: number; readonly timestamp: number },
   requested: RequestedPartition
-): Promise<Result<ListedOffset | undefined>> {
+): Promise<Result<OffsetLookup | undefined>> {
   if (timestamp < 0 && (FIRST_VERSION_OF.get(timestamp) ?? Infinity) > version) {
     return refuse('UNSUPPORTED_VERSION', `timestamp ${timestamp} is not supported in ListOffsets v${version}`)
   }
