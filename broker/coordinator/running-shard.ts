@@ -178,7 +178,7 @@ export class RunningShard<R, S extends Shard<R>> implements ShardHandle<S> {
     if (this.#state !== 'loading') return
     this.#state = 'serving'
     this.#shard.start()
-    logger.debug('coordinator serves', {
+    logger.debug('loaded coordinator partition', {
       topic,
       partition: index,
       leaderEpoch,
@@ -355,14 +355,14 @@ export class RunningShard<R, S extends Shard<R>> implements ShardHandle<S> {
   }
 }
 
-function failedWrite(error: Fault): ShardWrite {
-  return { isAppended: false, replication: Promise.resolve(refuseWith(error)) }
+function failedWrite(reason: Fault): ShardWrite {
+  return { isAppended: false, replication: Promise.resolve(refuseWith(reason)) }
 }
 
 /** Maps an append error to a coordinator error, after which clients rediscover the coordinator and retry. */
-function asCoordinatorFault(refused: Fault): Fault {
-  const { code, message } = refused
-  if (code === ErrorCode.RECORD_LIST_TOO_LARGE || code === ErrorCode.MESSAGE_TOO_LARGE) return refused
+function asCoordinatorFault(appendError: Fault): Fault {
+  const { code, message } = appendError
+  if (code === ErrorCode.RECORD_LIST_TOO_LARGE || code === ErrorCode.MESSAGE_TOO_LARGE) return appendError
   const isLost = code === ErrorCode.NOT_LEADER_OR_FOLLOWER || code === ErrorCode.KAFKA_STORAGE_ERROR
   return fault(isLost ? 'NOT_COORDINATOR' : 'COORDINATOR_NOT_AVAILABLE', message, 'retry')
 }

@@ -73,7 +73,7 @@ export const MemberState = { stable: 0, unrevokedPartitions: 1, unreleasedPartit
 export interface CurrentAssignment {
   readonly memberEpoch: number
   readonly previousMemberEpoch: number
-  /** One of `MemberState`. */
+  /** The member's reconciliation state, one of the `MemberState` values. */
   readonly state: number
   readonly assignedPartitions: readonly TopicPartitions[]
   readonly partitionsPendingRevocation: readonly TopicPartitions[]

@@ -186,8 +186,8 @@ export class GroupShard implements Shard<GroupRecord> {
     request: CommitRequest,
     producer?: ProducerIdAndEpoch
   ): Promise<Result<readonly PartitionCommitResult[]>> {
-    const error = this.#checkCommit(request)
-    if (error !== undefined) return refuseWith(error)
+    const rejection = this.#checkCommit(request)
+    if (rejection !== undefined) return refuseWith(rejection)
     const image = this.#context.image()
     const commitTimestamp = this.#context.clock.wallMs()
     const { retentionTimeMs } = request

@@ -29,7 +29,7 @@ describe('LoadScheduler', () => {
       }
     }
     const loads = Promise.all([load('a'), load('b'), load('c')])
-    for (let turn = 1; turn <= 6; turn++) {
+    for (let tick = 1; tick <= 6; tick++) {
       await new Promise((resolve) => {
         setImmediate(resolve)
       })
@@ -40,7 +40,7 @@ describe('LoadScheduler', () => {
       await new Promise((resolve) => {
         setImmediate(resolve)
       })
-      expect(order.length).to.equal(turn)
+      expect(order.length).to.equal(tick)
     }
     await loads
     expect(order).to.deep.equal(['a1', 'a2', 'b1', 'b2', 'c1', 'c2'])

@@ -328,7 +328,7 @@ describe('coordinator runtime', () => {
       'a deferred callback': ({ context }) => {
         context.timers.soon(bug)
       },
-      'a promise that nobody awaits': ({ context }) => {
+      'a background task': ({ context }) => {
         context.spawn(Promise.resolve().then(bug))
       },
       'a metadata change': (shard) => {

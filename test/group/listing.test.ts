@@ -7,9 +7,9 @@ import { CoordinatorFixture } from './coordinator-fixture.ts'
 
 describe('the list of groups', () => {
   it('fails instead of being incomplete while a newly elected coordinator opens its log', async () => {
-    const former = await new CoordinatorFixture().start()
-    former.setTopic('t', 1)
-    await former.groups.commit({
+    const previous = await new CoordinatorFixture().start()
+    previous.setTopic('t', 1)
+    await previous.groups.commit({
       groupId: 'g',
       memberId: '',
       groupInstanceId: null,
@@ -17,11 +17,11 @@ describe('the list of groups', () => {
       retentionTimeMs: -1,
       offsets: [{ topic: 't', partition: 0, offset: 1, leaderEpoch: -1, metadata: '' }]
     })
-    former.close()
+    previous.close()
 
     const elected = new CoordinatorFixture()
     elected.setTopic('t', 1)
-    elected.batches.push(...former.batches)
+    elected.batches.push(...previous.batches)
     const early = elected.groups.list()
     expect(early.ok ? early.value : errorName(early.fault.code)).to.equal('COORDINATOR_LOAD_IN_PROGRESS')
     await elected.start()

@@ -75,7 +75,7 @@ export interface StreamMemberOptions {
 export interface MemberCommit {
   readonly offsets: readonly OffsetToCommit[]
   readonly transaction: CommitTransaction | undefined
-  /** Undefined for a client that does not number its commits. */
+  /** The commit's sequence number. Undefined for a client that does not number its commits. */
   readonly sequence: number | undefined
 }
 
@@ -84,9 +84,9 @@ export class StreamMember {
   readonly #options: StreamMemberOptions
   readonly #client: GroupClient
   readonly #handover = new PartitionHandover()
-  /** Undefined for a client that sends no heartbeats. */
+  /** The client session. Undefined for a client that sends no heartbeats. */
   #session: StreamSession | undefined
-  /** Set when the session has expired. */
+  /** The error to report to the client. Set when the session has expired. */
   #expired: Fault | undefined
   /** True if the stream is closed but the member stays in the group until its session expires. */
   #isDetached = false
