@@ -26,7 +26,7 @@ export interface SessionsDependencies {
   readonly graceMs: number
   /** Called when a broker is considered failed, and again on every later check, even if it is already fenced. */
   expire(brokerId: number, brokerEpoch: number, reason: string): void
-  /** Called for each heartbeat. See `responsive`. */
+  /** Called for each heartbeat. `isResponsive` is true if the broker also receives responses from this controller. */
   onHeartbeat(brokerId: number, isResponsive: boolean): void
 }
 
@@ -216,7 +216,7 @@ export class BrokerSessions {
   failedReplicas(brokerId: number): number {
     return this.#sessions.get(brokerId)?.storage.failedReplicas ?? 0
   }
-  damaged(brokerId: number): readonly DamagedRange[] {
+  corruptRanges(brokerId: number): readonly DamagedRange[] {
     return this.#sessions.get(brokerId)?.storage.damaged ?? []
   }
   /** Returns the brokers whose disk was full at any time in the last `ms` milliseconds. */

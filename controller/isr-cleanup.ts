@@ -39,7 +39,7 @@ export class IsrCleanup {
     this.#dueMs.delete(brokerId)
   }
 
-  /** Called for each heartbeat. */
+  /** Called for each heartbeat. Cleans up the broker's ISRs if the cleanup is due and the broker is responsive. */
   heartbeat(brokerId: number, isResponsive: boolean): void {
     const { boundary, clock, sessionTimeoutMs } = this.#deps
     const { brokers } = this.#deps.image()

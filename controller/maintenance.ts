@@ -84,10 +84,10 @@ export class Maintenance {
       },
       corruptReplicas: () =>
         [...deps.controller().image.brokers.keys()].flatMap((brokerId) =>
-          this.sessions.damaged(brokerId).map((range) => ({ brokerId, ...range }))
+          this.sessions.corruptRanges(brokerId).map((range) => ({ brokerId, ...range }))
         ),
-      moveLeadersOffCorruptReplicas: (damaged) => {
-        submit({ kind: 'moveLeadersOffCorruptReplicas', corrupt: damaged })
+      moveLeadersOffCorruptReplicas: (corrupt) => {
+        submit({ kind: 'moveLeadersOffCorruptReplicas', corrupt })
       },
       rebalance: (brokers, max) => {
         submit({ kind: 'rebalanceLeaders', brokers, max })

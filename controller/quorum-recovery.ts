@@ -30,7 +30,7 @@ export interface RecoveryPlan {
   readonly lastIndex: number
   readonly lastTerm: number
   readonly recoveryEpoch: number
-  /** The metadata after the last entry. */
+  /** The metadata that results from applying all entries in the log. */
   readonly image: MetadataImage
 }
 

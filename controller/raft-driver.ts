@@ -34,7 +34,7 @@ export interface RaftDriverDependencies {
   readonly electionTimeoutMs: number
   readonly snapshotBytes: number
   readonly snapshotEntries: number
-  /** Only for tests. */
+  /** Overrides the Raft tuning constants. Used only by tests. */
   readonly tuning?: Partial<typeof TUNING>
   send(messages: readonly Message[]): void
   die(reason: string, cause: unknown): void
@@ -260,8 +260,8 @@ export class RaftDriver {
         ? 'catching up with the leader'
         : replaced.length > 0
           ? 'a leader, because a data.dir was emptied. If this cluster has never worked, empty the data.dir of all ' +
-            'controllers. Otherwise start the controllers that still have their data. If they are a minority, run ' +
-            '`weir quorum recover` on one of them and empty the data.dir of the others'
+            'controllers. Otherwise start the controllers that still have their data. If they are not a majority, ' +
+            'run `weir quorum recover` on one of them and empty the data.dir of the others'
           : 'all controllers: the first start of a cluster needs every controller, later starts need only a majority'
     this.#deps.logger.warn('controller is not a voter yet', {
       waitsFor,

@@ -233,10 +233,13 @@ export class RaftTransport {
 
   #check(hello: RaftHello): string | undefined {
     const { nodeId, clusterId, voters } = this.#deps
-    if (hello.clusterId !== clusterId) return `the peer has cluster.id ${hello.clusterId}, expected ${clusterId}`
-    if (hello.to !== nodeId) return `the peer expected controller ${hello.to} but reached ${nodeId}: check controllers=`
+    if (hello.clusterId !== clusterId) {
+      return `the connecting controller has cluster.id ${hello.clusterId}, expected ${clusterId}`
+    }
+    if (hello.to !== nodeId)
+      return `the connecting controller expected node ${hello.to} but reached ${nodeId}: check controllers=`
     if (hello.votersHash !== quorumName(voters, hello.recoveryEpoch ?? 0)) {
-      return 'the peer has a different list of controllers: check controllers='
+      return 'the connecting controller has a different list of controllers: check controllers='
     }
     return voters.includes(hello.from) ? this.#deps.recovery?.admit(hello) : `controller ${hello.from} is not a voter`
   }

@@ -34,7 +34,7 @@ export class RecoveryGate {
   admit({ from, recoveryEpoch = 0, canVote }: RaftHello): string | undefined {
     if (recoveryEpoch === this.epoch) return undefined
     if (recoveryEpoch < this.epoch) {
-      return `the peer has not joined quorum recovery ${this.epoch}; restart it with an empty data.dir`
+      return `the connecting controller has not joined quorum recovery ${this.epoch}; restart it with an empty data.dir`
     }
     const own = this.#deps.status()
     if (!own.canVote && own.last === 0) {

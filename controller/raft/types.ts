@@ -243,7 +243,7 @@ function detail(message: Message): string {
       return ` last ${message.index}/${message.logTerm}${message.context === 1 ? ' transfer' : ''}`
     case 'pre-vote-reply':
     case 'vote-reply':
-      return message.reject ? ' refused' : ' granted'
+      return message.reject ? ' rejected' : ' granted'
     case 'append': {
       const entries = message.entries.map(({ index, term, data }) => `${index}/${term}${data.length === 0 ? '∅' : ''}`)
       const promotion = message.storeId === 0 ? '' : ` promotes ${message.storeId}`
@@ -251,7 +251,7 @@ function detail(message: Message): string {
     }
     case 'append-reply':
       return message.reject
-        ? ` refused ${message.index} hint ${message.rejectHint}/${message.hintTerm}${store(message)}`
+        ? ` rejected ${message.index} hint ${message.rejectHint}/${message.hintTerm}${store(message)}`
         : ` match ${message.index}${store(message)}`
     case 'heartbeat':
       return ` commit ${message.commit}${round(message)}`

@@ -158,7 +158,7 @@ function describeBroker(
     kafkaAddress,
     full: sessions.fullFor(0).includes(id),
     failedReplicas: sessions.failedReplicas(id),
-    damaged: sessions.damaged(id).filter(({ topic }) => access.isAuthorized(principal, 'describeTopic', topic))
+    damaged: sessions.corruptRanges(id).filter(({ topic }) => access.isAuthorized(principal, 'describeTopic', topic))
   }
 }
 

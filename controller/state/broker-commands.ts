@@ -121,7 +121,7 @@ function checkSameHistory(image: MetadataImage, command: RegisterBroker): Refuse
     'INCONSISTENT_CLUSTER_ID',
     `broker ${brokerId} has data, but the controllers know neither its data directory nor any of its topics. They ` +
       `may have lost their disks, or belong to another cluster with cluster.id ${image.clusterId}. Its replicas are ` +
-      'unchanged. Check the setting controllers, and start the controllers with their original disks, or run ' +
+      'unchanged. Check the `controllers` setting and start the controllers with their original disks, or run ' +
       '`weir quorum recover` on one that still has its disk. To discard the data instead, start this broker with an ' +
       'empty data.dir'
   )
@@ -240,7 +240,7 @@ export function unregisterBroker(
   const broker = image.brokers.get(brokerId)
   if (broker === undefined) return notRegistered(brokerId)
   if (!broker.fenced) {
-    return refuse('INVALID_REQUEST', `broker ${brokerId} is active`, 'drain and stop it first')
+    return refuse('INVALID_REQUEST', `broker ${brokerId} is still active`, 'drain and stop the broker first')
   }
   return accept(undefined, [
     ...removeFromPartitions(image, brokerId, { diskLost: false }, keepAlive),

@@ -6,7 +6,7 @@ import type { MetadataImage } from '../../src/metadata/image.ts'
 export function checkBrokerEpoch(image: MetadataImage, brokerId: number, brokerEpoch: number): Fault | undefined {
   const broker = image.brokers.get(brokerId)
   if (broker === undefined) {
-    return fault('BROKER_ID_NOT_REGISTERED', `broker ${brokerId} is not registered`, 'register first')
+    return fault('BROKER_ID_NOT_REGISTERED', `broker ${brokerId} is not registered`, 'register the broker first')
   }
   if (broker.epoch !== brokerEpoch) {
     return fault(

@@ -112,7 +112,7 @@ export function identityPathIn(dir: string): string {
 }
 
 function mismatch(path: string, name: string, found: string | undefined, configured: string): WeirError {
-  const reason = `${path} contains ${name}=${found ?? '(nothing)'}, but the configuration requires ${name}=${configured}`
+  const reason = `${path} contains ${name}=${found ?? '(nothing)'}, but this controller expects ${name}=${configured}`
   switch (name) {
     case 'cluster.id':
       return weirError('INCONSISTENT_CLUSTER_ID', reason, 'correct cluster.id or data.dir')

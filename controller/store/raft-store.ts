@@ -87,7 +87,7 @@ export class RaftStore {
     return this.#writes.run(() => this.#guarded(() => this.#save(change)))
   }
 
-  /** See controller/quorum-recovery.ts. */
+  /** The recovery epoch (see controller/quorum-recovery.ts), or 0 if the quorum has never been recovered. */
   get recoveryEpoch(): number {
     return this.#identity.recoveryEpoch
   }

@@ -52,6 +52,6 @@ export class TopicCollisions {
     this.#unread = []
     return (this.#byFolded.get(name.replaceAll('.', '_')) ?? name) === name
       ? undefined
-      : fault('INVALID_TOPIC_EXCEPTION', `topic ${name} collides with a topic whose name differs only in . and _`)
+      : fault('INVALID_TOPIC_EXCEPTION', `topic ${name} collides with a topic whose name differs only in "." and "_"`)
   }
 }

@@ -187,23 +187,23 @@ describe('active controller', () => {
       const fixture = await activeFixture()
       const epoch = fixture.controller.image.brokers.get(1)!.epoch
       void fixture.controller.submit({ ...registration(1), incarnationId: 'next' })
-      const refused = watched(
+      const rejected = watched(
         failureOf(fixture.controller.submit({ kind: 'fenceBroker', brokerId: 1, brokerEpoch: epoch }))
       )
       await turn()
-      expect(refused.state).to.equal('waits')
+      expect(rejected.state).to.equal('waits')
       fixture.commit()
-      expect(await refused.promise).to.include({ name: 'STALE_BROKER_EPOCH' })
+      expect(await rejected.promise).to.include({ name: 'STALE_BROKER_EPOCH' })
     })
 
     it('does not return an error that was caused by a lost entry', async () => {
       const fixture = await activeFixture()
       const epoch = fixture.controller.image.brokers.get(1)!.epoch
       const lost = failureOf(fixture.controller.submit({ ...registration(1), incarnationId: 'next' }))
-      const refused = failureOf(fixture.controller.submit({ kind: 'fenceBroker', brokerId: 1, brokerEpoch: epoch }))
+      const rejected = failureOf(fixture.controller.submit({ kind: 'fenceBroker', brokerId: 1, brokerEpoch: epoch }))
       fixture.depose(2)
       expect(await lost).to.include({ name: 'NOT_CONTROLLER' })
-      expect(await refused).to.include({ name: 'NOT_CONTROLLER' })
+      expect(await rejected).to.include({ name: 'NOT_CONTROLLER' })
     })
 
     it('replies immediately to a command without records when nothing is pending', async () => {
@@ -222,11 +222,11 @@ describe('active controller', () => {
       for (const name of ['a', 'b', 'a', 'c']) {
         void fixture.controller
           .submit(create(name))
-          .then(([result]) => order.push(`${name}${result!.fault === undefined ? '' : ' refused'}`))
+          .then(([result]) => order.push(`${name}${result!.fault === undefined ? '' : ' rejected'}`))
       }
       fixture.commit()
       await turn()
-      expect(order).to.deep.equal(['a', 'b', 'a refused', 'c'])
+      expect(order).to.deep.equal(['a', 'b', 'a rejected', 'c'])
     })
 
     it('rejects commands while the queue is full, and accepts them again later', async () => {

@@ -81,8 +81,8 @@ describe('admin service', () => {
       await alone({ 'max.partitions': '5' })
       await brokers(1)
       await fixture.create('a', { partitions: 3 })
-      const refused = await fixture.create('b', { partitions: 3 })
-      expect(refused.status).to.deep.include({
+      const rejected = await fixture.create('b', { partitions: 3 })
+      expect(rejected.status).to.deep.include({
         name: 'POLICY_VIOLATION',
         hint: 'delete topics, or raise max.partitions on the controllers'
       })

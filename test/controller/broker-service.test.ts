@@ -75,7 +75,7 @@ describe('broker service', () => {
   })
 
   describe('the stream', () => {
-    it('is rejected for a different process with the same broker epoch, which can happen after a quorum loss', async () => {
+    it('is rejected for a different process with the same broker epoch, as after a quorum loss', async () => {
       await alone()
       const broker = await fixture.registered(1)
       broker.heartbeatFields = { incarnationId: 'of a lost quorum' }
@@ -422,7 +422,7 @@ describe('broker service', () => {
     })
   })
 
-  it('any controller sends a full image to a broker that lags far, and only the missing records otherwise', async () => {
+  it('any controller sends a full image to a broker far behind, and otherwise only missing records', async () => {
     fixture = await new ControllerFixture(3).start()
     const ahead = await fixture.broker(1)
     const behind = await fixture.broker(2)

@@ -56,7 +56,7 @@ describe('broker sessions', () => {
     }))
     sessions.ensureSession(1, 10)
     sessions.storage(1, 10, { full: false, replicasMax: 0, failedReplicas: 0, damaged })
-    expect(sessions.damaged(1)).to.deep.equal(damaged.slice(0, 100))
+    expect(sessions.corruptRanges(1)).to.deep.equal(damaged.slice(0, 100))
   })
 
   it('considers a broker responsive while heartbeats and responses flow on the same stream', async () => {

@@ -84,12 +84,12 @@ class Quorum {
 
 describe('controllers during failovers', () => {
   it('execute each command exactly once and give every attempt the same reply', async () => {
-    let unanswered = 0
+    let failedAttempts = 0
     for (let seed = 1; seed <= SEEDS; seed++) {
       const random = seeded(seed)
       const below = (bound: number) => Math.floor(random() * bound)
       const quorum = new Quorum()
-      let [submitted, answered] = [0, 0]
+      let [submitted, completed] = [0, 0]
       /** Sends the command to each controller in turn, like a client that gets no response. */
       const insist = async <C extends Command>(command: C, requestId: string): Promise<ReplyOf<C['kind']>> => {
         for (;;) {
@@ -99,43 +99,45 @@ describe('controllers during failovers', () => {
           submitted++
           try {
             return await node.submit(command, requestId).finally(() => {
-              answered++
+              completed++
             })
           } catch (error) {
             if (!(error instanceof WeirError) || error.name !== 'NOT_CONTROLLER') throw error
-            unanswered++
+            failedAttempts++
           }
         }
       }
-      const life = async (name: string): Promise<void> => {
+      const runClient = async (name: string): Promise<void> => {
         const topic = { ...newTopic(name), topicId: name.padEnd(32, '-') }
         const [made] = await insist(creation([topic]), `make ${name}`)
         const [dropped] = await insist({ kind: 'deleteTopics', names: [name] }, `drop ${name}`)
         expect([made?.fault, dropped?.fault], `seed ${seed}: ${name}`).to.deep.equal([undefined, undefined])
       }
-      const lives: Promise<void>[] = []
+      const clients: Promise<void>[] = []
       for (let step = 0; step < STEPS; step++) {
         const chance = below(20)
         if (chance === 0) quorum.elect(1 + below(3), below(4))
-        else if (chance < 3 && lives.length < 12) lives.push(life(`t${lives.length}`))
+        else if (chance < 3 && clients.length < 12) clients.push(runClient(`t${clients.length}`))
         else if (chance < 9) quorum.commit(1 + below(3))
         else if (quorum.term > 0) quorum.apply(1 + below(3), 1 + below(4))
         await turn()
       }
       quorum.elect(1 + below(3), 9)
-      const all = Promise.all(lives).then(() => 'done')
+      const all = Promise.all(clients).then(() => 'done')
       do {
         quorum.commit(9)
         for (const id of [1, 2, 3]) quorum.apply(id)
       } while ((await Promise.race([all, turn()])) !== 'done')
-      expect(answered).to.equal(submitted)
+      expect(completed).to.equal(submitted)
       expect(new Set(quorum.nodes.map(({ image }) => imageHash(image))).size, `seed ${seed}`).to.equal(1)
       const records = quorum.log.flatMap(({ data }) => splitRecords(data).map(decodeRecord))
       for (const kind of ['topic', 'removeTopic'] as const) {
-        expect(records.filter((record) => record.kind === kind).length, `seed ${seed}: ${kind}`).to.equal(lives.length)
+        expect(records.filter((record) => record.kind === kind).length, `seed ${seed}: ${kind}`).to.equal(
+          clients.length
+        )
       }
       expect(quorum.nodes.every(({ pendingCommands }) => pendingCommands === 0)).to.equal(true)
     }
-    expect(unanswered).to.be.above(SEEDS)
+    expect(failedAttempts).to.be.above(SEEDS)
   })
 })

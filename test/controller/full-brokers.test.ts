@@ -66,7 +66,7 @@ describe('brokers with a full disk', () => {
     expect(moves[0]).to.equal('2 to 1,3')
   })
 
-  it('keep leadership when they share a disk, regardless of the order in which they report it full or free', async () => {
+  it('keep leadership when they share a disk, in whichever order they report it full or free', async () => {
     const { moves, beat } = fixture()
     await beat([1], 1_000)
     await beat([1, 3], 500)

@@ -84,7 +84,7 @@ describe('the principal of an admin request', () => {
       Object.values(methods.admin).map((method) =>
         forwarder.active(method as AnyMethod, (_request, { principal }) => {
           arrived.push({ path: method.path, principal })
-          return Promise.reject(weirError('INVALID_REQUEST', 'enough seen'))
+          return Promise.reject(weirError('INVALID_REQUEST', 'rejected by the test'))
         })
       )
     )
@@ -115,8 +115,8 @@ describe('the principal of an admin request', () => {
         readonly method: AnyMethod
         readonly run: (request: unknown, caller: Caller) => Promise<unknown>
       }
-      const answer = run(method.decodeRequest(new Uint8Array(0)), caller).catch((error: unknown) => error)
-      expect(await time.result(answer)).to.include({ name: 'INVALID_REQUEST' })
+      const response = run(method.decodeRequest(new Uint8Array(0)), caller).catch((error: unknown) => error)
+      expect(await time.result(response)).to.include({ name: 'INVALID_REQUEST' })
     }
     expect(arrived).to.deep.equal(Object.values(methods.admin).map(({ path }) => ({ path, principal: ALICE })))
   })
@@ -217,15 +217,15 @@ describe('the principal of an admin request', () => {
 
   it('is forwarded by a standby', async () => {
     await startController('standby', false)
-    const asked = callsOfBroker('standby').listTopics({}, { principal: ALICE, timeoutMs: TIMEOUT_MS })
-    expect(await principalAtController(asked)).to.equal(ALICE)
+    const response = callsOfBroker('standby').listTopics({}, { principal: ALICE, timeoutMs: TIMEOUT_MS })
+    expect(await principalAtController(response)).to.equal(ALICE)
   })
 
   it('is trusted only from registered brokers, and is anonymous otherwise', async () => {
     for (const epoch of [-1, EPOCH - 1, EPOCH + 1]) {
       brokerEpoch = epoch
-      const asked = callsOfBroker().listTopics({}, { principal: ALICE, timeoutMs: TIMEOUT_MS })
-      expect(await principalAtController(asked)).to.equal(ANONYMOUS)
+      const response = callsOfBroker().listTopics({}, { principal: ALICE, timeoutMs: TIMEOUT_MS })
+      expect(await principalAtController(response)).to.equal(ANONYMOUS)
     }
     const forwarded: ForwardedCaller = { principal: ALICE, brokerId: 2, brokerEpoch: EPOCH }
     const peer = network.node('app').dial('active:1')

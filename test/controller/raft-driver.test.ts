@@ -67,7 +67,7 @@ describe('raft driver', () => {
     await fixture.commit('first')
     leader.saves = []
     for (let at = 0; at < 100; at++) expect(leader.driver.propose(bytes(`w${at}`))).to.equal(true)
-    await fixture.time.until('all are applied', () => leader.applied.length === 101)
+    await fixture.time.until('all entries are applied', () => leader.applied.length === 101)
     expect(leader.saves.filter(({ entries }) => entries.length > 0).map(({ entries }) => entries.length)).to.deep.equal(
       [100]
     )
@@ -101,7 +101,7 @@ describe('raft driver', () => {
     expect(leader.sent.map(({ kind }) => kind)).to.deep.equal(Array.from({ length: 200 }, () => 'heartbeat'))
   })
 
-  it('shuts the node down when a call from a stream breaks an invariant, even though the stream catches errors', async () => {
+  it('shuts the node down when a stream breaks an invariant, although streams catch errors', async () => {
     const leader = await begin(1)
     injectBug(RaftNode.prototype, 'leaderLost')
     expect(() => {
@@ -129,7 +129,7 @@ describe('raft driver', () => {
     expect(leader.driver.transfer(next!.id)).to.equal(true)
     expect(leader.driver.propose(bytes('x'))).to.equal(false)
     const startMs = fixture.time.monotonicMs()
-    await fixture.time.until('it leads', () => next!.leads && !leader.leads)
+    await fixture.time.until('the target is the leader', () => next!.leads && !leader.leads)
     expect(fixture.time.monotonicMs() - startMs).to.be.below(20)
     await fixture.commit('b')
   })
@@ -150,7 +150,7 @@ describe('raft driver', () => {
     const leader = await begin(3)
     await fixture.commit('a')
     await leader.powerLoss()
-    await fixture.time.until('another leads', () => fixture.leader !== undefined)
+    await fixture.time.until('another node is the leader', () => fixture.leader !== undefined)
     await fixture.commit('b')
     await leader.start()
     await fixture.time.until('the node has caught up', () => leader.applied.join() === 'a,b')
@@ -179,7 +179,7 @@ describe('raft driver', () => {
         release = resolve
       })
     leader.driver.propose(bytes('b'))
-    await fixture.time.until('it writes', () => release !== undefined)
+    await fixture.time.until('the write has started', () => release !== undefined)
     // During the write, the node loses leadership and regains it.
     leader.driver.step([
       plainMessage('heartbeat', other!.id, leader.id, term + 1),
@@ -230,7 +230,7 @@ describe('raft driver', () => {
       const leader = await begin(1, { snapshotEntries: 50 })
       const all = words(1_300)
       for (const word of all) leader.driver.propose(bytes(word))
-      await fixture.time.until('all are applied', () => leader.applied.length === all.length)
+      await fixture.time.until('all entries are applied', () => leader.applied.length === all.length)
       await fixture.time.settle()
       const { snapshot } = (await reopened()).loaded
       expect(snapshot!.index).to.be.within(1_251, 1_301)
@@ -287,7 +287,7 @@ describe('raft driver', () => {
       await slow!.powerLoss()
       const all = words(1_500)
       for (const word of all) leader.driver.propose(bytes(word))
-      await fixture.time.until('all are applied', () => other!.applied.length === all.length + 1)
+      await fixture.time.until('all entries are applied', () => other!.applied.length === all.length + 1)
       await slow!.start()
       await fixture.time.until('the follower has caught up', () => slow!.applied.length === all.length + 1)
       expect(slow!.restores).to.equal(1)
@@ -306,7 +306,7 @@ describe('raft driver', () => {
       // The snapshot is 2.4 MB, which makes ten chunks.
       const all = Array.from({ length: 1_200 }, (_unset, at) => `${at} `.padEnd(2_000, 'x'))
       for (const word of all) leader.driver.propose(bytes(word))
-      await fixture.time.until('all are applied', () => other!.applied.length === all.length)
+      await fixture.time.until('all entries are applied', () => other!.applied.length === all.length)
       await fixture.time.settle()
       let chunks = 0
       fixture.network.onSent = ({ from, message }) => {
@@ -350,7 +350,7 @@ describe('raft driver', () => {
         fail(follower!.data)
         const before = follower!.sent.length
         leader.driver.propose(bytes('b'))
-        await fixture.time.until('it died', () => !follower!.running)
+        await fixture.time.until('the node has exited', () => !follower!.running)
         const acknowledged = () => follower!.sent.slice(before).filter(({ kind }) => kind === 'append-reply')
         expect(acknowledged()).to.deep.equal([])
         const { length } = follower!.sent
@@ -368,7 +368,7 @@ describe('raft driver', () => {
       const leader = await begin(1, { snapshotEntries: 5 })
       leader.data.disk.failNext('sync', /snapshot/, 'EIO')
       for (let at = 0; at < 6; at++) leader.driver.propose(bytes(`w${at}`))
-      await fixture.time.until('it died', () => !leader.running)
+      await fixture.time.until('the node has exited', () => !leader.running)
       expect(leader.ports.deaths.length).to.equal(1)
       await leader.powerLoss()
     })
@@ -384,7 +384,7 @@ describe('raft driver', () => {
       leader.driver.propose(bytes('b'))
       const startMs = fixture.time.monotonicMs()
       await fixture.time.until('the leader steps down', () => !leader.leads)
-      await fixture.time.until('another leads', () => fixture.leader !== undefined)
+      await fixture.time.until('another node is the leader', () => fixture.leader !== undefined)
       expect(fixture.time.monotonicMs() - startMs).to.be.below(3_000)
       leader.sent = []
       await fixture.commit('c', fixture.others(leader))
@@ -411,7 +411,7 @@ describe('raft driver', () => {
       await fixture.time.advance(10_000)
       for (const { applied } of fixture.nodes) expect(applied).to.deep.equal(['a'])
       for (const { data } of fixture.nodes) data.stores.setFull(level, false)
-      await fixture.time.until('somebody leads', () => fixture.leader !== undefined)
+      await fixture.time.until('a leader is elected', () => fixture.leader !== undefined)
       await fixture.commit('c')
       for (const { ports, applied } of fixture.nodes) {
         expect(ports.deaths).to.deep.equal([])
@@ -423,7 +423,7 @@ describe('raft driver', () => {
       const leader = await begin(1, { snapshotEntries: 5 })
       leader.data.disk.failNext('sync', /snapshot/, 'ENOSPC')
       for (let at = 0; at < 6; at++) leader.driver.propose(bytes(`w${at}`))
-      await fixture.time.until('it tried', () => leader.ports.logger.texts('warn').length > 0)
+      await fixture.time.until('the snapshot has failed', () => leader.ports.logger.texts('warn').length > 0)
       expect(leader.ports.logger.texts('info')).to.not.include('wrote metadata snapshot')
       for (let at = 0; at < 6; at++) await fixture.commit(`x${at}`)
       await fixture.time.until('a snapshot is written', () =>
@@ -461,7 +461,7 @@ describe('raft driver', () => {
       await save(change)
     }
     leader.driver.propose(bytes('b'))
-    await fixture.time.until('it writes', () => release !== undefined)
+    await fixture.time.until('the write has started', () => release !== undefined)
     follower!.sent = []
     let closed = false
     const closing = follower!.driver.close().then(() => {

@@ -89,9 +89,9 @@ describe('raft transport', () => {
     a.transport.send([heartbeat(1, 2)])
     await time.settle()
     expect(b.transport.lastContactMs(1)).to.equal(time.monotonicMs())
-    const heardMs = time.monotonicMs()
+    const contactMs = time.monotonicMs()
     await time.advance(500)
-    expect(b.transport.lastContactMs(1)).to.equal(heardMs)
+    expect(b.transport.lastContactMs(1)).to.equal(contactMs)
     expect(b.transport.lastContactMs(3)).to.equal(undefined)
   })
 
@@ -108,17 +108,21 @@ describe('raft transport', () => {
 
   describe('rejects', () => {
     const rejections: readonly [string, Partial<RaftTransportDependencies>, string][] = [
-      ['a controller from another cluster', { clusterId: 'x' }, 'the peer has cluster.id x, expected c'],
+      [
+        'a controller from another cluster',
+        { clusterId: 'x' },
+        'the connecting controller has cluster.id x, expected c'
+      ],
       [
         'a controller with different voters',
         { voters: [1, 2] },
-        'the peer has a different list of controllers: check controllers='
+        'the connecting controller has a different list of controllers: check controllers='
       ],
       ['a controller that is not a voter', { nodeId: 4, voters: [1, 2, 3] }, 'controller 4 is not a voter'],
       [
         'a controller that meant to reach a different node',
         { addressOf: () => 'c2:1', voters: [1, 3, 2] },
-        'the peer expected controller 3 but reached 2: check controllers='
+        'the connecting controller expected node 3 but reached 2: check controllers='
       ]
     ]
     for (const [what, more, reason] of rejections) {

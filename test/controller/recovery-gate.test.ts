@@ -29,19 +29,19 @@ describe('recovery gate', () => {
   }
   const EMPTY = { canVote: false, last: 0 }
   const VOTER = { canVote: true, last: 55 }
-  const REFUSED = { admitted: false, died: false, epoch: 50 }
+  const REJECTED = { admitted: false, died: false, epoch: 50 }
 
   it('joins a recovery only if the store is empty and the recovery is newer', () => {
     expect(meet(EMPTY, { recoveryEpoch: 60 })).to.include({ admitted: true, died: false, epoch: 60 })
-    expect(meet(EMPTY, {})).to.include(REFUSED)
-    expect(meet({ canVote: false, last: 50 }, { recoveryEpoch: 60 })).to.include(REFUSED)
-    expect(meet({ canVote: true, last: 0 }, { recoveryEpoch: 60 })).to.include(REFUSED)
+    expect(meet(EMPTY, {})).to.include(REJECTED)
+    expect(meet({ canVote: false, last: 50 }, { recoveryEpoch: 60 })).to.include(REJECTED)
+    expect(meet({ canVote: true, last: 0 }, { recoveryEpoch: 60 })).to.include(REJECTED)
   })
 
   it('shuts down for a voter of a newer quorum, but not for a non-voting seed or an older quorum', () => {
-    expect(meet(VOTER, { recoveryEpoch: 60, canVote: true })).to.include({ ...REFUSED, died: true })
-    expect(meet(VOTER, { recoveryEpoch: 60, canVote: false })).to.include(REFUSED)
-    expect(meet(VOTER, { recoveryEpoch: 40, canVote: true })).to.include(REFUSED)
+    expect(meet(VOTER, { recoveryEpoch: 60, canVote: true })).to.include({ ...REJECTED, died: true })
+    expect(meet(VOTER, { recoveryEpoch: 60, canVote: false })).to.include(REJECTED)
+    expect(meet(VOTER, { recoveryEpoch: 40, canVote: true })).to.include(REJECTED)
   })
 
   it("drops vote requests from a store that lacks the seed's snapshot", () => {

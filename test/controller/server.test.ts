@@ -105,12 +105,12 @@ describe('controller', () => {
         },
         5_000
       )
-      let answered = false
+      let hasResponded = false
       void creation.then(() => {
-        answered = true
+        hasResponded = true
       })
       await time.advance(50)
-      expect(answered).to.equal(false)
+      expect(hasResponded).to.equal(false)
       const startMs = time.monotonicMs()
       await node!.stop()
       expect(time.monotonicMs() - startMs).to.be.below(50)
@@ -156,7 +156,7 @@ describe('controller', () => {
       fixture = await new ControllerFixture(3).start()
       const active = await fixture.active()
       await active.data.disk.remove('/data/witness')
-      await fixture.time.until('it ended', () => active.ports.deaths.length > 0)
+      await fixture.time.until('the controller has exited', () => active.ports.deaths.length > 0)
       expect(active.ports.deaths[0]!.reason).to.contain('/data/witness was removed or replaced')
       await active.stop()
       await fixture.active()

@@ -192,9 +192,9 @@ describe('metadata snapshot', () => {
   it('rejects corruption at any byte', () => {
     const bytes = encodeSnapshot(replayed(EACH_KIND))
     for (let at = 0; at < bytes.length; at++) {
-      const damaged = bytes.slice()
-      damaged[at]! ^= 0x40
-      expect(() => decodeSnapshot(damaged, 1), `byte ${at}`).to.throw()
+      const corrupt = bytes.slice()
+      corrupt[at]! ^= 0x40
+      expect(() => decodeSnapshot(corrupt, 1), `byte ${at}`).to.throw()
       expect(() => decodeSnapshot(bytes.subarray(0, at), 1), `cut at ${at}`).to.throw(MetadataCodecError)
     }
   })

@@ -24,7 +24,7 @@ const PLACES = Number(process.env['PLACES'] ?? 5)
 
 /** File contents, keyed by path relative to the data directory. */
 type Files = ReadonlyMap<string, Uint8Array>
-type Outcome = 'whole' | 'refused' | 'non-voting'
+type Outcome = 'whole' | 'rejected' | 'non-voting'
 interface Corruption {
   readonly name: string
   readonly files: Files
@@ -85,7 +85,7 @@ function positions(bytes: Uint8Array): readonly number[] {
   return [...new Set(all)].filter((at) => at >= 0)
 }
 
-function* damagesOf(files: Files, name: string): Iterable<readonly [kind: string, damage: Corruption]> {
+function* corruptionsOf(files: Files, name: string): Iterable<readonly [kind: string, corruption: Corruption]> {
   const bytes = files.get(name)!
   const having = (other: Uint8Array) => new Map(files).set(name, other)
   for (const at of positions(bytes)) {
@@ -132,7 +132,7 @@ describe("corruption of any file in a controller's data directory", function () 
       const { message, hint } = error as WeirError
       expect(message, name).to.contain(fixture.dir)
       expect(hint, name).to.match(/move .* aside|restore|correct/)
-      return 'refused'
+      return 'rejected'
     }
     if (!content.voterState.canVote) return 'non-voting'
     expect(content, name).to.deep.equal(expected)
@@ -146,9 +146,9 @@ describe("corruption of any file in a controller's data directory", function () 
     const rows: string[][] = []
     for (const name of files.keys()) {
       const outcomes = new Map(kinds.map((kind) => [kind, new Map<Outcome, number>()]))
-      for (const [kind, damage] of damagesOf(files, name)) {
+      for (const [kind, corruption] of corruptionsOf(files, name)) {
         const counts = outcomes.get(kind)!
-        const outcome = await startOn(damage)
+        const outcome = await startOn(corruption)
         counts.set(outcome, (counts.get(outcome) ?? 0) + 1)
       }
       rows.push([
@@ -174,7 +174,7 @@ describe("corruption of any file in a controller's data directory", function () 
         })
       )
     }
-    expect(outcomes).to.deep.equal(['refused', 'whole', 'refused', 'whole'])
+    expect(outcomes).to.deep.equal(['rejected', 'whole', 'rejected', 'whole'])
   })
 
   it('a first start recovers from a power loss while LevelDB was creating its files', async () => {
@@ -186,7 +186,7 @@ describe("corruption of any file in a controller's data directory", function () 
     expect(await startOn({ name: 'half a LevelDB', files: begun })).to.equal('non-voting')
     // If the rollback guard has recorded a write, the same files count as corruption.
     begun.set('witness', states[0]!.get('witness')!)
-    expect(await startOn({ name: 'half a LevelDB, and a witness', files: begun })).to.equal('refused')
+    expect(await startOn({ name: 'half a LevelDB, and a witness', files: begun })).to.equal('rejected')
   })
 
   it('a table that was partially written before a crash is harmless', async () => {

@@ -182,9 +182,9 @@ for (const [backend, make] of STORE_FIXTURES) {
     })
 
     it('falls back from a corrupt snapshot to the previous one if the log reaches back to it', async () => {
-      const damage = fixture.readFile('snapshots/5-2.snapshot')
-      damage[damage.length - 1]! ^= 1
-      fixture.writeFile('snapshots/5-2.snapshot', damage)
+      const corrupt = fixture.readFile('snapshots/5-2.snapshot')
+      corrupt[corrupt.length - 1]! ^= 1
+      fixture.writeFile('snapshots/5-2.snapshot', corrupt)
       const { snapshot: used, entries: log } = await reopened(fixture)
       expect(used).to.equal('3-1 image at 3')
       expect(log[0]).to.equal('4-2 entry 4 of 2')

@@ -44,11 +44,14 @@ for (const [backend, make] of STORE_FIXTURES) {
         /set of controllers cannot change/
       ]
     ] as const
-    for (const [what, options, name, found, wanted, hint] of cases) {
+    for (const [what, options, name, found, expected, hint] of cases) {
       it(`rejects a different ${what}`, async () => {
         const error = await rejectionOf(fixture.open(options))
         expect(error.name).to.equal(name)
-        expect(error.message).to.contain(`${fixture.dir}/meta.properties`).and.to.contain(found).and.to.contain(wanted)
+        expect(error.message)
+          .to.contain(`${fixture.dir}/meta.properties`)
+          .and.to.contain(found)
+          .and.to.contain(expected)
         expect(error.hint).to.match(hint)
         const store = await fixture.open()
         expect(store.saved).to.deep.equal(hard(1, 1, 0))
@@ -76,7 +79,7 @@ for (const [backend, make] of STORE_FIXTURES) {
       }
     })
 
-    it('rejects the directory while another process holds the lock, and opens it once the lock is released', async () => {
+    it('rejects the directory while another process holds the lock, and opens it afterwards', async () => {
       const store = await fixture.open()
       const error = await rejectionOf(fixture.open())
       expect(error.name).to.equal('KAFKA_STORAGE_ERROR')

@@ -169,7 +169,7 @@ describe('delete topics and add partitions', () => {
     const cluster = new StateCluster().brokers(1, 2)
     const epochs = () => topicByName(cluster.image, 't')!.partitions.map(({ leaderEpoch }) => leaderEpoch)
     let highest = -1
-    for (let life = 0; life < 3; life++) {
+    for (let round = 0; round < 3; round++) {
       cluster.create('t', {
         assignment: [
           [1, 2],
