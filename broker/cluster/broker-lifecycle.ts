@@ -41,7 +41,7 @@ export interface BrokerLifecycleHooks {
   readonly stored: { readonly hasReplicas: boolean; readonly topicIds: readonly string[] }
   /** Returns the state of the data directory, which is sent with each heartbeat. */
   storage(): Pick<WatchRequest, 'full' | 'replicasMax' | 'failedReplicas' | 'damaged'>
-  /** See `PeerMonitor`. */
+  /** Returns the IDs of the brokers that `PeerMonitor` reports as disconnected. */
   disconnectedPeers(): Iterable<number>
   onState(state: BrokerState): void
   /**
@@ -91,7 +91,7 @@ export class BrokerLifecycle {
     return this.#lastResponseMs
   }
 
-  /** Runs until `close`. */
+  /** Starts registering and sending heartbeats, until `close` is called. */
   start(hooks: BrokerLifecycleHooks): void {
     this.#hooks = hooks
     void this.#run()

@@ -110,7 +110,7 @@ export class PushStream {
   #offsetsScheduled = false
   #readsInProgress = 0
   #blocked = false
-  /** Set while the reader is above its quota. */
+  /** The timer that resumes the stream. It is set while the reader is over its quota. */
   #throttle: Timer | undefined
   #closed = false
 

@@ -43,7 +43,7 @@ export interface ReplicaManagerDependencies {
   proposeIsr: PartitionDependencies['proposeIsr']
   readonly recompress: PartitionDependencies['recompress']
   onUnreachable(brokerId: number): void
-  /** See `PeerMonitor`. */
+  /** Returns true if `PeerMonitor` reports the broker as disconnected. */
   isDisconnected(brokerId: number): boolean
   /** See `BrokerLifecycle.sendHeartbeatIfOverdue`. */
   sendHeartbeatIfOverdue(): void
@@ -55,7 +55,7 @@ export interface ReplicaManagerDependencies {
 }
 
 export class ReplicaManager {
-  /** Shared by the producers of all partitions. */
+  /** The recompression function, which all partitions share. */
   readonly recompress: PartitionDependencies['recompress']
   readonly expansionQueue: ExpansionQueue
   /** Called when a replica becomes leader in a new epoch. Its `watchers` are notified when it loses leadership. */
