@@ -22,10 +22,7 @@ export type SaslStep =
   | { readonly failure: string; readonly user: string }
 
 /** Returns a generic failure, so that a client cannot find out which users exist. */
-const invalidCredentials = (user = 'invalid user name or password'): SaslStep => ({
-  failure: 'there is no such user with this password',
-  user
-})
+const invalidCredentials = (user = ''): SaslStep => ({ failure: 'invalid user name or password', user })
 
 /** One SASL exchange. `next` rejects with a retriable WeirError if the credentials cannot be checked right now. */
 export interface SaslExchange {

@@ -99,6 +99,17 @@ describe('SASL authentication', () => {
     }
   })
 
+  it('reports a generic failure with the claimed user name, or an empty name if there is none', async () => {
+    for (const [mechanism, message, user] of [
+      ['PLAIN', '\0user\0wrong', 'user'],
+      ['PLAIN', '', ''],
+      ['SCRAM-SHA-256', '', '']
+    ] as const) {
+      const step = await createSaslExchange(mechanism, authenticator, random).next(message)
+      expect(step, mechanism).to.deep.equal({ failure: 'invalid user name or password', user })
+    }
+  })
+
   it('fails with a retriable error when too many password checks are queued', async () => {
     const waiting = Array.from({ length: 1_000 }, () => authenticator.authenticatePassword('user', 'wrong'))
     const outcome = await exchange('PLAIN', '\0user\0pencil').catch((error: unknown) => error)
