@@ -100,8 +100,8 @@ export class TailCache {
   }
 
   #grow(last: CacheChunk | undefined, length: number, baseOffset: number): CacheChunk {
-    const request = Math.min(CHUNK_BYTES_MAX, (last?.bytes.length ?? CHUNK_BYTES_MIN / 2) * 2)
-    const bytes = borrowBuffer(borrowedBytes(Math.max(request, length)))
+    const chunkBytes = Math.min(CHUNK_BYTES_MAX, (last?.bytes.length ?? CHUNK_BYTES_MIN / 2) * 2)
+    const bytes = borrowBuffer(borrowedBytes(Math.max(chunkBytes, length)))
     const chunk: CacheChunk = { owner: this, bytes, used: 0, nextOffsets: [], positions: [], baseOffset }
     this.#chunks.push(chunk)
     this.#budget.add(chunk)

@@ -29,12 +29,11 @@
 // To see why this is safe, let w be the store that was lost. Messages from w may still arrive, but w cast all its votes
 // and sent all its acknowledgments before e existed.
 // - The vote of w cannot elect a leader in a term T > t. A candidate C that has this vote requested it before e
-// existed,
-//   so the log of C ends before e. C needs q - 1 more votes from the n - 1 other nodes, q of which hold e. Because
-//   2q - 1 > n - 1, some node m both holds e and votes for C. If m voted after storing e, it rejected C, because e is
-//   newer than the log of C. If m voted before, it was in term T > t and would not have accepted e from L. (If m is
-//   emptied in the meantime, it cannot vote until it holds e again.) So above term t only the votes of b can elect a
-//   leader, and up to term t, b does not vote.
+//   existed, so the log of C ends before e. C needs q - 1 more votes from the n - 1 other nodes, q of which hold e.
+//   Because 2q - 1 > n - 1, some node m both holds e and votes for C. If m voted after storing e, it rejected C,
+//   because e is newer than the log of C. If m voted before, it was in term T > t and would not have accepted e from L.
+//   (If m is emptied in the meantime, it cannot vote until it holds e again.) So above term t only the votes of b can
+//   elect a leader, and up to term t, b does not vote.
 // - Every entry that an acknowledgment from w helped, or may still help, to commit in a term up to t precedes e in the
 //   log of L. This is Raft's own argument, with w as a voter that has stopped. Store b holds the entire log of L up to
 //   e. Store w acknowledged nothing in a term above t, because the leader of such a term would have been elected

@@ -94,8 +94,8 @@ export class Placement {
   #withSuccessor([leader, ...followers]: readonly BrokerLoad[]): number[] {
     const ids = [leader!.id]
     if (followers.length > 0) {
-      const successor = leastBy(followers, ({ id, penalty: reluctance }) => [
-        reluctance,
+      const successor = leastBy(followers, ({ id, penalty }) => [
+        penalty,
         this.#successions.get(`${leader!.id} ${id}`) ?? 0
       ])
       ids.push(successor.id, ...followers.filter((broker) => broker !== successor).map(({ id }) => id))

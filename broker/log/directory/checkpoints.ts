@@ -110,9 +110,9 @@ export class Checkpoints {
   }
 
   /** Removes the offsets of every partition for which `shouldKeep` returns false. */
-  retainOnly(request: (topic: string, partition: number) => boolean): void {
+  retainOnly(shouldKeep: (topic: string, partition: number) => boolean): void {
     for (const [name, { topic, partition }] of this.#offsets) {
-      if (!request(topic, partition)) this.set(name, undefined)
+      if (!shouldKeep(topic, partition)) this.set(name, undefined)
     }
   }
 

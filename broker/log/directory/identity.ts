@@ -57,13 +57,13 @@ export async function createOwnershipCheck(disk: Disk, dir: string): Promise<() 
 export async function claimDirectory(
   disk: Disk,
   dir: string,
-  request: { readonly clusterId: string; readonly nodeId: number },
+  configured: { readonly clusterId: string; readonly nodeId: number },
   random: Random
 ): Promise<DataDirIdentity> {
   const path = `${dir}/${IDENTITY_FILE}`
   const text = await readSmallFile(disk, path)
   if (text === undefined) {
-    const identity = { ...request, directoryId: random.id() }
+    const identity = { ...configured, directoryId: random.id() }
     await syncParents(disk, dir)
     await writeSmallFile(
       disk,
@@ -91,21 +91,21 @@ export async function claimDirectory(
   if (found.get('role') === 'controller') {
     throw weirError('KAFKA_STORAGE_ERROR', `${path} belongs to a controller`, 'use a separate data.dir for this broker')
   }
-  if (clusterId !== request.clusterId) {
+  if (clusterId !== configured.clusterId) {
     throw weirError(
       'INCONSISTENT_CLUSTER_ID',
-      `${path} belongs to cluster.id ${clusterId}, but this node is configured for ${request.clusterId}`,
+      `${path} belongs to cluster.id ${clusterId}, but this node is configured for ${configured.clusterId}`,
       'correct cluster.id or data.dir'
     )
   }
-  if (nodeId !== String(request.nodeId)) {
+  if (nodeId !== String(configured.nodeId)) {
     throw weirError(
       'KAFKA_STORAGE_ERROR',
-      `${path} belongs to node.id ${nodeId}, but this node is configured for node.id ${request.nodeId}`,
+      `${path} belongs to node.id ${nodeId}, but this node is configured for node.id ${configured.nodeId}`,
       'correct node.id or data.dir'
     )
   }
-  return { clusterId, nodeId: request.nodeId, directoryId }
+  return { clusterId, nodeId: configured.nodeId, directoryId }
 }
 
 /** Makes the directory entries of `dir` and its ancestors durable, stopping at the first inaccessible ancestor. */
