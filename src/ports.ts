@@ -331,7 +331,7 @@ export interface HttpClient {
 /** Raw TCP, for the Kafka protocol. */
 export interface Tcp {
   /**
-   * Serves host:port; port 0 = any free one. Rejects with NetworkError (code EADDRINUSE …). `protection`: of the
+   * Serves host:port; port 0 = any free one. Rejects with NetworkError (code EADDRINUSE …). `tlsMode`: of the
    * connections, when it differs from that of the whole node.
    */
   listen(

@@ -285,7 +285,7 @@ async function runTrial(
   if (restartMs === undefined) {
     for (const fault of faults) await recover(nodeOf(options, fault.kind, fault.id), fault)
   }
-  return { unavailableMs, metadataCommitMs, restartMs: restartMs }
+  return { unavailableMs, metadataCommitMs, restartMs }
 }
 
 function groupOf(options: DrillOptions): GroupDrill | undefined {

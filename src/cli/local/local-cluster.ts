@@ -407,7 +407,7 @@ function writeConfig(
     listen: node.grpc,
     http: node.http,
     'data.dir': node.dir,
-    controllers: controllers,
+    controllers,
     'log.level': options.logLevel ?? 'info',
     ...(node.kind !== 'broker'
       ? {}

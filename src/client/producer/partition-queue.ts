@@ -7,9 +7,8 @@
 //   the current leader epoch. A leader without state for a producer accepts any sequence number, so it would not detect
 //   a gap. A later leader may lack that state too, after an unclean election or if the topic was re-created.
 // - A new producer id starts at sequence 0. The queue switches to a new id only if its first batch cannot be in the
-// log.
-//   No later batch can be in the log then either, because the leader rejects sequence gaps. A batch that may be in the
-//   log keeps its sequence number until the leader has responded.
+//   log. No later batch can be in the log then either, because the leader rejects sequence gaps. A batch that may be in
+//   the log keeps its sequence number until the leader has responded.
 
 import { assert } from '../../base/assert.ts'
 import { ErrorCode, isRetriable, type Fault } from '../../base/error-code.ts'
