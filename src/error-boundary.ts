@@ -1,23 +1,23 @@
-// Contains unexpected errors. Work that outlives the call that started it (timers, promises that nobody awaits,
-// callbacks that the log invokes) runs inside the boundary of its owner: a request, a stream, a connection, a
-// coordinator shard or a background task. An error outside every boundary ends the process, which is reserved for the
-// log, its replication and Raft.
+// Limits the impact of unexpected errors. Work that outlives the call that started it (timers, unawaited promises,
+// callbacks from the log) runs inside the error boundary of its owner: a request, a stream, a connection, a coordinator
+// shard or a background task. An error outside any boundary terminates the process. Only the log, replication and Raft
+// run outside a boundary.
 
 import { fault } from './base/error-code.ts'
 import type { LogFields, MessageStream, Ports, Timer, Timers } from './ports.ts'
 
-/** What a client is told. The stack is in the log of the node. */
-export const INTERNAL_ERROR = fault('UNKNOWN_SERVER_ERROR', 'an internal error occurred', 'see the log of the node')
+/** The error returned to the client. The stack trace appears only in the node's log. */
+export const INTERNAL_ERROR = fault('UNKNOWN_SERVER_ERROR', 'an internal error occurred', 'see the server log for details')
 
 export type BoundaryDependencies = Pick<Ports, 'timers' | 'onInternalError'>
 
-/** As `Timers`, it runs the callbacks inside the boundary. */
+/** Catches and reports errors. Also implements `Timers`, running each timer callback inside the boundary. */
 export class ErrorBoundary implements Timers {
   readonly #deps: BoundaryDependencies
   readonly #place: LogFields
   readonly #onFailure: (() => void) | undefined
 
-  /** Each error is reported with `place`. Then `onFailure` ends or restarts the owner. */
+  /** Reports each error with the log fields in `context`, then calls `onFailure` to close or restart the owner. */
   constructor(deps: BoundaryDependencies, place: LogFields, onFailure?: () => void) {
     this.#deps = deps
     this.#place = place
@@ -32,7 +32,7 @@ export class ErrorBoundary implements Timers {
     }
   }
 
-  /** The same callback, which never throws. */
+  /** Wraps `callback` so that its errors are reported instead of thrown. */
   guard<A extends unknown[]>(callback: (...args: A) => void): (...args: A) => void {
     return (...args) => {
       try {
@@ -43,7 +43,7 @@ export class ErrorBoundary implements Timers {
     }
   }
 
-  /** Takes a promise that nobody awaits. */
+  /** Reports the rejection of a promise that is not awaited. */
   spawn(task: Promise<unknown>): void {
     task.catch((error: unknown) => {
       this.fail(error)
@@ -70,7 +70,7 @@ export class ErrorBoundary implements Timers {
   }
 }
 
-/** An error ends `stream`, and nothing else. */
+/** Returns a boundary that destroys only `stream` when an error occurs. */
 export function streamBoundary(
   deps: BoundaryDependencies,
   method: string,

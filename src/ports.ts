@@ -1,19 +1,22 @@
-// Every effect that a server or the SDK has on the outside world goes through these interfaces.
+// The interfaces through which the servers and the SDK access time, randomness, disk, network, logging and metrics.
 //
-// There are real implementations (src/os, src/rpc), in-memory ones for tests (src/testing), and deterministic ones for
-// the simulator (test/sim). The same code runs on all of them.
+// There are production implementations (src/os, src/rpc), in-memory implementations for tests (src/testing), and
+// deterministic implementations for the simulator (test/sim). The same code runs on all of them.
 
 import type { Principal } from './base/principal.ts'
 
-// ---- time and chance ------------------------------------------------------------------------------------
+// ---- time and randomness --------------------------------------------------------------------------------
 
 export interface Clock {
   /**
-   * Milliseconds from an arbitrary origin, fractional, never decreasing. Use only this clock for timeouts and
-   * decisions.
+   * Returns fractional milliseconds since an arbitrary origin. The value never decreases. Always use this clock for
+   * timeouts and other time-based decisions.
    */
   monotonicMs(): number
-  /** Milliseconds since the Unix epoch, integer. May jump forwards or backwards, so use it only for timestamps. */
+  /**
+   * Returns whole milliseconds since the Unix epoch. The value may jump in either direction, so use it only for
+   * timestamps.
+   */
   wallMs(): number
 }
 
@@ -22,68 +25,75 @@ export interface Timer {
 }
 
 export interface Timers {
-  /** Calls `fire` once, not before `delayMs` (>= 0) has passed. `fire` must not throw. */
+  /** Calls `fire` once, after at least `delayMs` (>= 0). `fire` must not throw. */
   after(delayMs: number, fire: () => void): Timer
-  /** After this returns `fire` will not run. Cancelling a fired or cancelled timer does nothing. */
+  /** Guarantees that the callback will not run. Has no effect on a timer that has already fired or been canceled. */
   cancel(timer: Timer): void
-  /** Calls `run` in a later turn of the event loop, after I/O that is ready now. Keeps call order. */
+  /** Calls `run` in a later event loop iteration, after pending I/O, like `setImmediate`. Callbacks run in order. */
   soon(run: () => void): void
 }
 
 export interface Random {
-  /** Uniform in [0, 2^32). */
+  /** Returns a uniformly distributed integer in [0, 2^32). */
   uint32(): number
-  /** Uniform integer in [0, bound), 1 <= bound <= 2^32. */
+  /** Returns a uniformly distributed integer in [0, bound), where 1 <= bound <= 2^32. */
   below(bound: number): number
-  /** Sixteen random bytes as 32 lower-case hex digits: topic ids, incarnation ids, directory ids. */
+  /** Returns 16 random bytes as 32 lowercase hex digits. Used for topic, incarnation and directory ids. */
   id(): string
-  /** Another generator, whose sequence depends only on the seed and `name`. */
+  /** Returns an independent generator whose sequence depends only on the seed and `name`. */
   fork(name: string): Random
 }
 
 // ---- disk -----------------------------------------------------------------------------------------------
 
 /**
- * Files by path. Every method may fail with `DiskError` (`code` is the errno name: ENOENT, EIO, ENOSPC, EEXIST …).
- * A failed write, sync or truncate leaves the file in an unknown state: never retry it on the same handle.
+ * File system access. Every method may fail with a `DiskError` whose `code` is the errno name, such as ENOENT, EIO or
+ * ENOSPC. A failed write, sync or truncate leaves the file in an unknown state and must never be retried on the same
+ * handle.
  */
 export interface Disk {
-  /** Opens for reading and writing; `create` makes a missing file (its directory entry is durable after `syncDir`). */
+  /**
+   * Opens a file for reading and writing. With `create`, a missing file is created. Its directory entry is durable only
+   * after `syncDir`.
+   */
   open(path: string, options: { readonly create: boolean }): Promise<DiskFile>
   /**
-   * Creates and opens a new file synchronously (tens of microseconds), to roll a segment between two appends. Throws
-   * DiskError, EEXIST when the file exists.
+   * Creates and opens a new file synchronously (tens of microseconds), so that a segment can be rolled between two
+   * appends. Throws DiskError EEXIST if the file exists.
    */
   createNow(path: string): DiskFile
-  /** Opens a file that exists, synchronously: an append or a small read may need a file that was closed while cold. */
+  /** Opens an existing file synchronously, for an append or a small read on a file that was closed while idle. */
   openNow(path: string): DiskFile
-  /** Names in `dir`, sorted by code unit, without `.` and `..`. */
+  /** Returns the names in `dir`, sorted by code unit, excluding `.` and `..`. */
   list(dir: string): Promise<readonly string[]>
   exists(path: string): Promise<boolean>
   /**
-   * Identifies the file or directory that is at `path` now, regardless of its content; undefined when there is none. A
-   * replacement has another identity, at least while the original is open.
+   * Returns an identifier of the file or directory at `path` that is independent of its content, or undefined if the
+   * path does not exist. A file that replaces it has a different identifier, at least while the original is open.
    */
   identityOf(path: string): Promise<string | undefined>
-  /** When a file was last written, ms since the Unix epoch. Disks that keep no times lack this and the next method. */
+  /**
+   * Returns a file's modification time in ms since the Unix epoch. Implementations that do not track modification times
+   * omit this method and `setModifiedMs`.
+   */
   modifiedMs?(path: string): Promise<number>
   setModifiedMs?(path: string, ms: number): Promise<void>
   /** Creates `dir` and its missing parents. */
   makeDir(dir: string): Promise<void>
   rename(from: string, to: string): Promise<void>
-  /** Removes a file, or a directory with all in it. A missing path is no error. */
+  /** Removes a file, or a directory recursively. Succeeds if the path does not exist. */
   remove(path: string): Promise<void>
   /** Makes the entries of `dir` (creations, renames, removals) durable. */
   syncDir(dir: string): Promise<void>
-  /** Space on the volume of `dir`. */
+  /** Returns the size and free space of the volume that contains `dir`. */
   space(dir: string): Promise<DiskSpace>
-  /** Most files and connections that this process may have open; Infinity when unknown. */
+  /** Returns the maximum number of files and sockets that this process may have open, or Infinity if unknown. */
   openFilesMax(): number
-  /** Takes the exclusive lock `path`, or rejects with code EBUSY. Released by `release` or by process death. */
+  /** Acquires an exclusive lock on `path`, or rejects with EBUSY. The lock is held until `release` or process exit. */
   lock(path: string): Promise<DiskLock>
 }
 
-/** `usableBytes` is what this process may still write. */
+/** The size of a volume. `usableBytes` is the free space available to this process. */
 export interface DiskSpace {
   readonly totalBytes: number
   readonly usableBytes: number
@@ -94,27 +104,27 @@ export interface DiskLock {
 }
 
 export interface DiskFile {
-  /** Current length in bytes, as this handle's writes and truncates left it. */
+  /** Returns the file's length in bytes, as tracked through the writes and truncations on this handle. */
   size(): number
   /**
-   * Reads into `into` from `position`; resolves with the bytes read, fewer only at end of file. `into` belongs to
-   * the call until it settles.
+   * Reads into `into`, starting at `position`. Resolves with the number of bytes read, which is less than the length of
+   * `into` only at the end of the file. The caller must not use `into` until the promise settles.
    */
   read(into: Uint8Array, position: number): Promise<number>
-  /** As `read`, but synchronous: for small reads from the page cache (a few microseconds). */
+  /** The synchronous version of `read`, for small reads from the page cache (a few microseconds). */
   readNow(into: Uint8Array, position: number): number
   /**
-   * Writes `parts`, in order, at `position`, synchronously, to the page cache. Not durable before `sync`. The caller
-   * may reuse the parts on return. Throws DiskError when not everything could be written.
+   * Synchronously writes `parts` to the page cache, in order, starting at `position`. The data is not durable until
+   * `sync` completes. The caller may reuse the buffers on return. Throws DiskError if the write is incomplete.
    */
   writeNow(parts: readonly Uint8Array[], position: number): void
-  /** Resolves when all bytes written before the call, and the length, are durable (fdatasync). */
+  /** Resolves when the file's length and all bytes written before the call are durable (fdatasync). */
   sync(): Promise<void>
   truncate(size: number): Promise<void>
   close(): Promise<void>
 }
 
-/** Thrown by Disk, DiskFile and KeyValueStore only. */
+/** An I/O error. Thrown only by Disk, DiskFile and KeyValueStore. */
 export class DiskError extends Error {
   readonly code: string
   readonly path: string
@@ -137,37 +147,43 @@ export interface KvEntry {
   readonly value: Uint8Array
 }
 
-/** Ordered by unsigned byte comparison of keys. Failures reject with `DiskError`; a failed write may have happened. */
+/**
+ * A store whose keys are ordered by unsigned byte comparison. Methods reject with `DiskError`. A write that failed may
+ * still have been applied.
+ */
 export interface KeyValueStore {
   get(key: Uint8Array): Promise<Uint8Array | undefined>
-  /** Writes all of the batch or nothing. With 'sync' it is durable when the promise resolves. */
+  /** Writes the batch atomically. With 'sync', the batch is durable when the promise resolves. */
   write(batch: readonly KvOp[], durability: 'sync' | 'lazy'): Promise<void>
-  /** Entries with from <= key < to, ascending, at most `limit`. */
+  /** Returns up to `limit` entries with from <= key < to, in ascending order. */
   range(from: Uint8Array, to: Uint8Array, limit: number): Promise<readonly KvEntry[]>
   /**
-   * Path of a file of the store that was removed or replaced from outside; undefined when there is none. The store also
-   * replaces files itself, so only a path that is returned twice in a row is really lost.
+   * Returns the path of a store file that was removed or replaced by another process, if any. The store also replaces
+   * files itself, so a file is considered lost only if its path is returned by two consecutive calls.
    */
   lostFile(): Promise<string | undefined>
   close(): Promise<void>
 }
 
-/** Opens the store in directory `path`, creating it when missing. */
+/** Opens the store in the directory `path`, creating it if necessary. */
 export type OpenKeyValueStore = (path: string) => Promise<KeyValueStore>
 
 // ---- network --------------------------------------------------------------------------------------------
 
-/** One method of a service, with its encoding, so that the simulator can transport encoded bytes. */
+/** An RPC method with its codec. The codec is exposed so that the simulator can transport encoded bytes. */
 export interface Method<Req, Res> {
-  /** `/weir.v1.Service/Name` */
+  /** The gRPC path, such as `/weir.v1.Service/Name`. */
   readonly path: string
   readonly kind: 'unary' | 'stream'
   encodeRequest(request: Req): Uint8Array
-  /** Throws RangeError on malformed bytes and on an int64 beyond ±(2^53−1). */
+  /** Throws RangeError if the bytes are malformed or contain an int64 outside ±(2^53−1). */
   decodeRequest(bytes: Uint8Array): Req
   encodeResponse(response: Res): Uint8Array
   decodeResponse(bytes: Uint8Array): Res
-  /** The same in steps, for servers. Each returns undefined for a message so small that it needs none. */
+  /**
+   * Incremental versions of the codec, which servers use to avoid blocking the event loop. Each returns undefined if
+   * the message is small enough to process at once.
+   */
   readonly inSteps?: {
     decodeRequest(bytes: Uint8Array): Steps<Req> | undefined
     encodeResponse(response: Res, hasLargeItems: boolean): Steps<Uint8Array> | undefined
@@ -175,79 +191,83 @@ export interface Method<Req, Res> {
   }
 }
 
-/** A long computation. Each call of `next` takes a few milliseconds. */
+/** An incremental computation. Each call to `next` takes a few milliseconds. */
 export type Steps<T> = Iterator<void, T>
 
-/** For whom a broker forwards a call, and which broker that is. */
+/** Identifies the original principal of a forwarded call, and the broker that forwarded it. */
 export interface ForwardedCaller {
   readonly principal: Principal
   readonly brokerId: number
-  /** Of the broker's current registration. Controllers believe no other. */
+  /** The epoch of the broker's current registration. Controllers reject any other epoch. */
   readonly brokerEpoch: number
 }
 
-/** What a handler knows about its caller. */
+/** Information about the caller of an RPC handler. */
 export interface Caller {
-  /** Who sent the request over this connection. */
+  /** The principal that sent the request on this connection. */
   readonly principal: Principal
   /**
-   * What the sender says about a call that it forwards. Unchecked: only controllers believe it, after a check. Brokers
-   * do not forward such a call once more.
+   * Set if the sender claims to forward the call for another principal. The claim is unverified, and only controllers
+   * use it, after verifying it. Brokers never forward such a call a second time.
    */
   readonly forwarded?: ForwardedCaller | undefined
   /**
-   * Which node of the cluster the caller is, like `broker-3`; empty when it is none. Undefined where callers need no
-   * certificate, so that nobody can tell.
+   * The name of the calling cluster node, such as `broker-3`, or empty if the caller is not a node. Undefined if
+   * certificates are not required, in which case nodes cannot be distinguished from clients.
    */
   readonly node?: string | undefined
-  /** The user in the caller's certificate; undefined unless that is from a trusted authority and names one. */
+  /** The user name in the caller's certificate. Undefined unless the certificate has one and is from a trusted CA. */
   readonly certificate?: string | undefined
-  /** The header `authorization`, as it came. */
+  /** The raw value of the `authorization` header. */
   readonly authorization?: string | undefined
-  /** Remote address, for logs and limits. */
+  /** The remote address, used for logging and connection limits. */
   readonly peer: string
-  /** host:port that the client dialled, which `advertised: auto` returns to it. */
+  /** The host:port that the client connected to. With `advertised: auto`, this address is advertised to the client. */
   readonly dialled: string
-  /** Time left until the caller's deadline when the call arrived, ms. Infinity on streams without one. */
+  /**
+   * The time that remained until the caller's deadline when the call arrived. Infinity for a stream without a deadline.
+   */
   readonly timeoutMs: number
   /** Aborted when the caller disconnects or its deadline passes. */
   readonly signal: AbortSignal
 }
 
-/** One end of a bidirectional stream of messages, ordered, at most once. */
+/** One end of a bidirectional message stream. Messages are delivered in order and at most once. */
 export interface MessageStream<Out, In> {
   /**
-   * Queues one message. False when too much is buffered: wait for `drain` before sending more bulk data. `whenSent` is
-   * called at most once, when the stream no longer needs the bytes in the message.
+   * Queues a message. Returns false if the buffer is full, in which case the caller should wait for `drain` before
+   * sending more bulk data. `whenSent` is called at most once, when the stream no longer needs the message's buffers.
    */
   send(message: Out, whenSent?: () => void): boolean
-  /** Half-close: no more `send`; the peer sees `end`. */
+  /** Half-closes the stream. `send` must not be called afterwards, and the peer receives `end`. */
   end(): void
-  /** Drops the stream now; the peer sees `close` with an error. `close` is still delivered here. */
+  /** Aborts the stream immediately. The peer receives `close` with an error, and this end also receives `close`. */
   destroy(reason: string): void
-  /** Must be called exactly once, in the turn in which the stream was received or opened. */
+  /**
+   * Registers the handlers. Must be called exactly once, in the same tick in which the stream was accepted or opened.
+   */
   handle(handlers: StreamHandlers<In>): void
-  /** Stop and continue delivery of `message` (back-pressure reaches the sender). */
+  /** Suspends the delivery of messages until `resume` is called, which applies backpressure to the sender. */
   pause(): void
   resume(): void
 }
 
 export interface StreamHandlers<In> {
-  /** True when `message` keeps none of the bytes in a message: they may be freed when it returns. */
+  /** True if `message` does not retain the buffers of a message, so that they can be freed when it returns. */
   readonly borrows?: boolean
   message(message: In): void
   /** Called when the buffer has space again after a `send` that returned false. */
   drain?(): void
-  /** The peer half-closed. */
+  /** Called when the peer has half-closed the stream. */
   end?(): void
-  /** Last event, exactly once: undefined after an orderly end of both sides. */
+  /** Called exactly once, as the last event. `error` is undefined if both sides ended the stream normally. */
   close(error: NetworkError | undefined): void
 }
 
 interface Authenticating {
   /**
-   * Rejects with WeirError when the caller may make no such call. A listener uses it to read nothing from strangers and
-   * to time out their connections; `run` does not rely on that.
+   * Rejects with WeirError if the caller may not call this method. A listener uses this check to avoid reading requests
+   * from unauthenticated callers and to time out their connections. `run` does not rely on the listener doing so.
    */
   readonly authenticate?: (caller: Caller) => Promise<unknown>
 }
@@ -266,7 +286,7 @@ export type Handler = Authenticating &
       }
   )
 
-/** Typed constructors for Handler. `run` may reject with WeirError: the caller gets that code. */
+/** Creates a type-checked unary Handler. If `run` rejects with WeirError, the caller receives that error code. */
 export function unary<Req, Res>(
   method: Method<Req, Res>,
   run: (request: Req, caller: Caller) => Promise<Res>
@@ -281,31 +301,31 @@ export function stream<Req, Res>(
 }
 
 export interface Listener {
-  /** The bound host:port (the port chosen when 0 was asked for). */
+  /** The bound host:port. If port 0 was requested, this contains the port that was assigned. */
   readonly address: string
-  /** Sets the status in the standard health service, which is serving at first. */
+  /** Sets the status reported by the standard gRPC health service. The initial status is SERVING. */
   setServing(serving: boolean): void
-  /** Accepts no new call; resolves when running calls ended, or were cut after `graceMs`. */
+  /** Stops accepting calls. Resolves when the calls in progress have finished, or have been aborted after `graceMs`. */
   close(graceMs: number): Promise<void>
 }
 
 export interface Network {
-  /** Serves `handlers` on host:port. Rejects with NetworkError (code EADDRINUSE …). */
+  /** Serves `handlers` on host:port. Rejects with a NetworkError such as EADDRINUSE. */
   listen(address: string, handlers: readonly Handler[]): Promise<Listener>
-  /** Never fails: a peer connects on first use and reconnects when needed. */
+  /** Returns a client for `address`. Never fails, because the peer connects on first use and reconnects as needed. */
   dial(address: string): Peer
 }
 
 export interface Peer {
   readonly address: string
   /**
-   * Rejects with WeirError when the server refused (its code), else with NetworkError: UNAVAILABLE (not connected,
-   * connection lost: outcome unknown) or TIMEOUT after `timeoutMs` (required, > 0). `forwarded`: the call is made for
-   * somebody else.
+   * Makes a unary call. Rejects with WeirError if the server returned an error. Otherwise failures are a NetworkError:
+   * UNAVAILABLE if there is no connection or it was lost (the outcome is then unknown), or TIMEOUT after `timeoutMs`,
+   * which must be positive. `forwarded` is set when the call is made on behalf of another principal.
    */
   call<Req, Res>(method: Method<Req, Res>, request: Req, timeoutMs: number, forwarded?: ForwardedCaller): Promise<Res>
   open<Req, Res>(method: Method<Req, Res>): MessageStream<Req, Res>
-  /** Ends the connection; open calls fail with UNAVAILABLE. */
+  /** Closes the connection. Calls in progress fail with UNAVAILABLE. */
   close(): void
 }
 
@@ -318,9 +338,9 @@ export class NetworkError extends Error {
   }
 }
 
-/** Who asks the HTTP endpoint. */
+/** The credentials and address of a client of the HTTP endpoint. */
 export interface HttpClient {
-  /** See `Caller`. */
+  /** These fields have the same meaning as in `Caller`. */
   readonly certificate: string | undefined
   readonly authorization: string | undefined
   readonly peer: string
@@ -331,8 +351,8 @@ export interface HttpClient {
 /** Raw TCP, for the Kafka protocol. */
 export interface Tcp {
   /**
-   * Serves host:port; port 0 = any free one. Rejects with NetworkError (code EADDRINUSE …). `tlsMode`: of the
-   * connections, when it differs from that of the whole node.
+   * Listens on host:port. Port 0 selects a free port. Rejects with a NetworkError such as EADDRINUSE. `tlsMode`
+   * overrides the node's TLS settings for this listener.
    */
   listen(
     address: string,
@@ -341,70 +361,71 @@ export interface Tcp {
   ): Promise<TcpListener>
 }
 
-/** No TLS; TLS; or TLS with a certificate of the client. */
+/** Plaintext, TLS, or mutual TLS (the client must present a certificate). */
 export type TlsMode = 'plain' | 'tls' | 'mtls'
 
 export interface TcpListener {
   /** The bound host:port. */
   readonly address: string
-  /** Stops listening and closes all connections; resolves when the port is free. */
+  /** Stops listening and closes all connections. Resolves when the port has been released. */
   close(): Promise<void>
 }
 
 export interface Connection {
   readonly principal: Principal
-  /** Whether the client has shown a certificate of a trusted authority that names a user. */
+  /** True if the client presented a certificate that is from a trusted CA and contains a user name. */
   readonly hasClientCertificate?: boolean
-  /** Remote address without port. */
+  /** The remote address, without the port. */
   readonly peer: string
-  /** The address of this machine that the client reached, without port. */
+  /** The local address that the client connected to, without the port. */
   readonly dialled: string
   /**
-   * Sends `parts` in order, without copying: they must not change until `whenSent` is called. A broken connection never
-   * calls it. False when too much is buffered: wait for `drain` before sending more.
+   * Sends `parts` in order without copying them, so they must not be modified until `whenSent` is called. `whenSent` is
+   * never called if the connection breaks. Returns false if the buffer is full, in which case the caller should wait
+   * for `drain`.
    */
   write(parts: readonly Uint8Array[], whenSent?: () => void): boolean
-  /** Stop and continue `data` (back-pressure reaches the peer). */
+  /** Suspends `data` events until `resume` is called, which applies backpressure to the peer. */
   pause(): void
   resume(): void
-  /** Closes the connection once everything written is sent. */
+  /** Closes the connection after all buffered data has been sent. */
   end(): void
-  /** Closes the connection now; `close` is still called. */
+  /** Closes the connection immediately. The `close` handler is still called. */
   destroy(): void
 }
 
 export interface ConnectionHandlers {
-  /** The handler owns the bytes. */
+  /** Called with received data. The handler takes ownership of `bytes`. */
   data(bytes: Uint8Array): void
   drain(): void
-  /** Last event, exactly once. */
+  /** Called exactly once, as the last event. */
   close(): void
 }
 
-// ---- log lines and figures ------------------------------------------------------------------------------
+// ---- logging and metrics --------------------------------------------------------------------------------
 
 export type LogFields = Readonly<Record<string, string | number | boolean | null | undefined>>
 
-/** Use constant texts, and fields for values. Do not log per record. */
+/** A structured logger. Use a constant message and put values in fields. Do not log once per record. */
 export interface Logger {
   debug(text: string, fields?: LogFields): void
   info(text: string, fields?: LogFields): void
   warn(text: string, fields?: LogFields): void
   error(text: string, fields?: LogFields): void
-  /** A logger that adds `fields` to each line. */
+  /** Returns a child logger that adds `fields` to every line. */
   with(fields: LogFields): Logger
 }
 
-/** Metrics are listed in src/observe/metrics-table.ts; an unknown name fails an assertion. */
+/** Records the metrics defined in src/observe/metrics-table.ts. An unknown name fails an assertion. */
 export interface Metrics {
   count(name: string, by?: number): void
-  /** `labels`: one for each label of the metric. The value undefined removes such a gauge. */
+  /** Sets a gauge. `labels` must contain every label of the metric. An undefined value removes the labeled series. */
   gauge(name: string, value: number | undefined, labels?: Readonly<Record<string, string>>): void
-  /** One observation of a histogram, in the unit its name ends with. */
+  /** Adds an observation to a histogram. The unit is given by the suffix of the metric's name. */
   observe(name: string, value: number): void
 }
 
-/** Everything that `startController` and `startBroker` need from outside. */
+/** All external dependencies of `startController` and `startBroker`. */
 export interface Ports {
   readonly clock: Clock
   readonly timers: Timers
@@ -416,13 +437,13 @@ export interface Ports {
   readonly logger: Logger
   readonly metrics: Metrics
   /**
-   * Ends this node at once after an error that it must not survive, such as a failed write of Raft state or a violated
-   * invariant. In production the process exits with code 70; in tests and the simulator the node stops as by kill -9.
+   * Terminates this node immediately after a fatal error, such as a failed write of Raft state or a violated invariant.
+   * In production, the process exits with code 70. In tests and the simulator, the node stops as if by kill -9.
    */
   readonly die: (reason: string, cause?: unknown) => void
   /**
-   * Reports a bug whose effect was contained: see src/error-boundary.ts. In production it is logged and counted; in
-   * tests and the simulator it fails the run.
+   * Reports an unexpected error that was caught by an error boundary (see src/error-boundary.ts). In production, the
+   * error is logged and counted. In tests and the simulator, it fails the run.
    */
   readonly onInternalError: (error: unknown, place: LogFields) => void
 }

@@ -1,4 +1,4 @@
-// Assertions, for programmer errors only. A failed one is an internal error: see src/error-boundary.ts.
+// Assertions for programmer errors only. A failed assertion is an internal error (see src/error-boundary.ts).
 
 export class AssertionError extends Error {
   constructor(message: string) {
@@ -7,7 +7,7 @@ export class AssertionError extends Error {
   }
 }
 
-/** The message says what must hold. Pass a function when building it is expensive. */
+/** Throws unless `condition` holds. The message states the invariant. Pass a function if it is expensive to build. */
 export function assert(condition: unknown, message: string | (() => string)): asserts condition {
   if (!condition) throw new AssertionError(typeof message === 'string' ? message : message())
 }

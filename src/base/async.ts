@@ -3,7 +3,7 @@
 import { Fifo } from './fifo.ts'
 
 const DONE: Promise<unknown> = Promise.resolve()
-/** Items of a long loop between two turns of the event loop. */
+/** The number of items that `forEachYielding` processes before it yields to the event loop. */
 const TURN_ITEMS = 256
 
 export interface Deferred<T> {
@@ -26,7 +26,7 @@ export function deferred<T>(): Deferred<T> {
 export class SerialQueue {
   #last = DONE
 
-  /** Settles as `task` does; a failed task does not stop the ones behind it. */
+  /** Queues `task` and returns its result. A failed task does not prevent later tasks from running. */
   run<T>(task: () => Promise<T>): Promise<T> {
     const result = this.#last.then(task, task)
     this.#last = result.then(noop, noop)
@@ -39,7 +39,7 @@ export class SerialQueue {
   }
 }
 
-/** Runs a limited number of tasks at a time. The others wait in order; whoever gives them bounds their number. */
+/** Limits the number of concurrent tasks. Excess tasks wait in an unbounded FIFO queue, so callers must limit them. */
 export class Semaphore {
   readonly #waiting = new Fifo<() => void>(Infinity)
   #free: number
@@ -48,7 +48,7 @@ export class Semaphore {
     this.#free = tasksMax
   }
 
-  /** Begins `task` in this turn when it may. */
+  /** Runs `task`, starting it synchronously if a slot is free. */
   async run<T>(task: () => Promise<T>): Promise<T> {
     if (this.#free > 0) this.#free--
     else
@@ -66,8 +66,8 @@ export class Semaphore {
 }
 
 /**
- * Calls `act` for all items in order, `concurrency` at a time. Lets timers and I/O in between, even when `act` never
- * waits for anything.
+ * Calls `action` for every item in order, with up to `concurrency` calls in progress. Periodically yields to the event
+ * loop so that timers and I/O can run, even if `action` is synchronous.
  */
 export async function forEachYielding<T>(
   timers: { soon(run: () => void): void },
@@ -89,12 +89,12 @@ export async function forEachYielding<T>(
 }
 
 export function noop(): void {
-  /* on purpose: nothing to do */
+  // Intentionally empty.
 }
 
 /**
- * Exponential backoff with jitter over the upper half: uniform in [base/2, base), where base is
- * min(first·2^attempt, max). `unit` is uniform in [0, 1).
+ * Returns an exponential backoff delay with jitter. The result is uniform in [base/2, base), where base is
+ * min(firstMs·2^attempt, maxMs). `unit` must be a uniform random number in [0, 1).
  */
 export function backoffMs(options: {
   readonly attempt: number
@@ -118,14 +118,14 @@ export function sleep<T>(timers: After<T>, delayMs: number): Promise<void> {
   })
 }
 
-/** Resolves in a later turn of the event loop, after pending I/O. */
+/** Resolves in a later event loop iteration, after pending I/O. */
 export function nextTurn(timers: { soon(run: () => void): void }): Promise<void> {
   return new Promise((resolve) => {
     timers.soon(resolve)
   })
 }
 
-/** Settles as `promise` does, or rejects with `late()` after `timeoutMs`. `promise` is not cancelled. */
+/** Returns the result of `promise`, or rejects with `createError()` after `timeoutMs`. `promise` is not canceled. */
 export function withTimeout<V, T>(
   timers: After<T>,
   promise: Promise<V>,

@@ -1,14 +1,14 @@
-// Forward-only reader and writer of binary data: big-endian integers, varints, bytes and text. After its first fault
-// the reader returns zeros, and `fault` says what was wrong.
+// A sequential reader and writer for binary data: big-endian integers, varints, bytes and strings. The reader does not
+// throw. After the first error it returns zeros, and `fault` describes the error.
 
 import { assert } from './assert.ts'
 import { readClampedInt64, readInt64, writeInt64, readInt32, writeInt32, readInt16, writeInt16 } from './int64.ts'
 
 const EMPTY = new Uint8Array(0)
-// `ignoreBOM` keeps a leading U+FEFF, which is text like any other.
+// `ignoreBOM` preserves a leading U+FEFF instead of stripping it as a byte-order mark.
 const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true })
 const lenientDecoder = new TextDecoder('utf-8', { ignoreBOM: true })
-/** Names and ids: to copy them is much faster than to call the encoder. */
+/** Matches typical names and ids. Copying such strings by hand is much faster than calling TextEncoder. */
 const SHORT_ASCII = /^[ -~]{0,255}$/
 const encoder = new TextEncoder()
 
@@ -18,16 +18,18 @@ export class ByteReader {
   readonly #end: number
   #fault: string | undefined
 
-  /** Reads [from, end). A range outside of `bytes` is a fault, since lengths come from the network, too. */
+  /**
+   * Reads the range [from, end). An out-of-bounds range sets `fault` instead of throwing, as lengths may be untrusted.
+   */
   constructor(bytes: Uint8Array, from = 0, end = bytes.length) {
     const within = from >= 0 && from <= end && end <= bytes.length
     this.#bytes = bytes
     this.#at = within ? from : 0
     this.#end = within ? end : 0
-    if (!within) this.fail(`[${from}, ${end}) is not within ${bytes.length} bytes`)
+    if (!within) this.fail(`range [${from}, ${end}) is out of bounds for ${bytes.length} bytes`)
   }
 
-  /** Undefined while all reads succeeded; check once after the last read. */
+  /** The first read error, or undefined if all reads succeeded. It is enough to check it once, after the last read. */
   get fault(): string | undefined {
     return this.#fault
   }
@@ -45,7 +47,7 @@ export class ByteReader {
 
   #take(length: number): number {
     if (length < 0 || this.#at + length > this.#end) {
-      this.fail(`needs ${length} bytes, has ${this.#end - this.#at}`)
+      this.fail(`expected ${length} bytes but only ${this.#end - this.#at} remain`)
       return -1
     }
     const at = this.#at
@@ -85,13 +87,13 @@ export class ByteReader {
     }
   }
 
-  /** As `int64`, but a value beyond ±(2^53−1) becomes the nearer of these two. */
+  /** Like `int64`, but clamps the value to ±(2^53−1). */
   clampedInt64(): number {
     const at = this.#take(8)
     return at < 0 ? 0 : readClampedInt64(this.#bytes, at)
   }
 
-  /** Unsigned varint, at most 32 bits (5 bytes). */
+  /** Reads an unsigned varint of at most 32 bits (5 bytes). */
   uvarint(): number {
     let value = 0
     for (let shift = 0; shift < 35; shift += 7) {
@@ -106,13 +108,13 @@ export class ByteReader {
     return 0
   }
 
-  /** Zig-zag varint, at most 32 bits. */
+  /** Reads a zigzag varint of at most 32 bits. */
   varint(): number {
     const raw = this.uvarint()
     return (raw >>> 1) ^ -(raw & 1)
   }
 
-  /** Zig-zag varlong, at most ten bytes; refused beyond ±(2^53−1). */
+  /** Reads a zigzag varlong of at most 10 bytes. A value outside ±(2^53−1) is an error. */
   varlong(): number {
     let low = 0
     let high = 0
@@ -133,7 +135,10 @@ export class ByteReader {
     return 0
   }
 
-  /** A view of the next `length` bytes. It keeps the whole buffer in memory: copy what outlives the request. */
+  /**
+   * Returns a view of the next `length` bytes. The view retains the whole buffer, so copy data that outlives the
+   * request.
+   */
   bytes(length: number): Uint8Array {
     const at = this.#take(length)
     return at < 0 ? EMPTY : this.#bytes.subarray(at, at + length)
@@ -143,7 +148,7 @@ export class ByteReader {
     this.#take(length)
   }
 
-  /** True when `text`, which is ASCII, comes next. */
+  /** True if the next bytes equal the ASCII string `text`. Does not advance the position. */
   isNext(text: string): boolean {
     if (text.length > this.remaining) return false
     for (let index = 0; index < text.length; index++) {
@@ -152,7 +157,7 @@ export class ByteReader {
     return true
   }
 
-  /** `length` bytes of UTF-8; malformed text is a fault. */
+  /** Reads `length` bytes of UTF-8. Malformed UTF-8 is an error. */
   utf8(length: number): string {
     const view = this.bytes(length)
     try {
@@ -164,7 +169,10 @@ export class ByteReader {
     }
   }
 
-  /** As `utf8`, but with question marks for malformed bytes: the text is never longer than what was read. */
+  /**
+   * Like `utf8`, but replaces malformed bytes with question marks, so the result never encodes to more than `length`
+   * bytes.
+   */
   lenientUtf8(length: number): string {
     const view = this.bytes(length)
     try {
@@ -176,12 +184,12 @@ export class ByteReader {
     }
   }
 
-  /** int16 length, then UTF-8. */
+  /** Reads a UTF-8 string with an int16 length prefix. */
   string(): string {
     return this.utf8(this.int16())
   }
 
-  /** As `string`, and faster when the text is ASCII and equals `likely`. */
+  /** Like `string`, but avoids decoding if the value is ASCII and equals `likely`. */
   stringLike(likely: string): string {
     const length = this.int16()
     let isSame = length === likely.length && length <= this.remaining
@@ -194,10 +202,10 @@ export class ByteReader {
     return likely
   }
 
-  /** A count of elements of at least `bytesEach` (>= 1) bytes: refused when they cannot fit what is left. */
+  /** Validates an element count. It is an error if `declared` elements of `bytesEach` (>= 1) bytes exceed the input. */
   count(declared: number, bytesEach: number): number {
     if (declared < 0 || declared * bytesEach > this.remaining) {
-      this.fail(`count ${declared} does not fit the ${this.remaining} bytes left`)
+      this.fail(`count ${declared} is invalid for the remaining ${this.remaining} bytes`)
       return 0
     }
     return declared
@@ -245,7 +253,7 @@ export class ByteWriter {
     writeInt64(this.#bytes, value, at)
   }
 
-  /** An integer from 0 to 2^53−1; anything else throws RangeError. (The reader takes 32 bits.) */
+  /** Writes an unsigned varint. Throws RangeError unless `value` is in [0, 2^53). The reader accepts only 32 bits. */
   uvarint(value: number): void {
     if (!Number.isSafeInteger(value) || value < 0) {
       throw new RangeError(`${value} is not an integer in [0, 2^53)`)
@@ -258,15 +266,15 @@ export class ByteWriter {
     this.int8(rest)
   }
 
-  /** Zig-zag of a signed 32-bit integer; anything else throws RangeError. */
+  /** Writes a zigzag varint. Throws RangeError unless `value` is a signed 32-bit integer. */
   varint(value: number): void {
     if ((value | 0) !== value) throw new RangeError(`${value} is not a signed 32-bit integer`)
     this.uvarint(((value << 1) ^ (value >> 31)) >>> 0)
   }
 
   /**
-   * Zig-zag of a safe integer; anything else throws RangeError. 2·|value| can pass 2^53, so the lowest bit is
-   * written apart from the rest.
+   * Writes a zigzag varlong. Throws RangeError unless `value` is a safe integer. The first byte is computed separately,
+   * because 2·|value| can exceed 2^53.
    */
   varlong(value: number): void {
     if (!Number.isSafeInteger(value)) throw new RangeError(`${value} is not an integer within ±(2^53−1)`)
@@ -287,12 +295,12 @@ export class ByteWriter {
     this.#bytes.set(bytes, at)
   }
 
-  /** UTF-8 without a length. */
+  /** Writes a UTF-8 string without a length prefix. */
   utf8(text: string): void {
     this.bytes(encoder.encode(text))
   }
 
-  /** int16 length (at most 32767 bytes), then UTF-8. */
+  /** Writes a UTF-8 string of at most 32767 bytes with an int16 length prefix. */
   string(text: string): void {
     if (SHORT_ASCII.test(text)) {
       this.int16(text.length)
@@ -306,13 +314,13 @@ export class ByteWriter {
     this.bytes(bytes)
   }
 
-  /** Overwrites four bytes written before, for lengths and checksums that are known only at the end. */
+  /** Overwrites four previously written bytes. Used for lengths and checksums that are known only at the end. */
   patchInt32(at: number, value: number): void {
-    assert(at >= 0 && at + 4 <= this.#at, 'four bytes written before')
+    assert(at >= 0 && at + 4 <= this.#at, 'the patched range must already have been written')
     writeInt32(this.#bytes, value, at)
   }
 
-  /** Returns a view of what was written. Do not use the writer afterwards. */
+  /** Returns a view of the written bytes. The writer must not be used afterwards. */
   finish(): Uint8Array {
     return this.#bytes.subarray(0, this.#at)
   }

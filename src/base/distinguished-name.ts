@@ -1,14 +1,14 @@
-// Reads the subject of an X.509 certificate, and prints it as Java does (RFC 2253), so that rules and ACLs written for
-// Kafka match. Node's own text has another order, other escapes and other keywords.
+// Reads the subject of an X.509 certificate and formats it as Java does (RFC 2253), so that mapping rules and ACLs
+// written for Kafka match. Node.js formats subjects with a different order, escapes and keywords.
 
 export interface NameAttribute {
   /** A keyword such as `CN`, or a dotted object identifier. */
   readonly type: string
-  /** As RFC 2253 writes it: escaped text, or `#` and the encoding in hex. */
+  /** The value in RFC 2253 form: escaped text, or `#` followed by the DER encoding in hex. */
   readonly value: string
 }
 
-/** The parts of a name in the order of encoding, normally the most specific one last. Most have one attribute. */
+/** The components (RDNs) of a name in encoding order, normally with the most specific last. Most have one attribute. */
 export type DistinguishedName = readonly (readonly NameAttribute[])[]
 
 interface Element {
@@ -36,7 +36,7 @@ const BMP_STRING_TAG = 30
 /** PrintableString, T61String, IA5String and GeneralString. */
 const ONE_BYTE_STRING_TAGS: ReadonlySet<number> = new Set([19, 20, 22, 27])
 
-/** Undefined when `certificate` is not valid DER. */
+/** Returns the subject of a certificate, or undefined if `certificate` is not valid DER. */
 export function readSubject(certificate: Buffer): DistinguishedName | undefined {
   try {
     const fields = readElements(childAt(childAt(certificate, 0).content, 0).content)
@@ -77,7 +77,7 @@ function escapeValue(text: string): string {
     .replaceAll(/^[ \r]+|[ \r]+$/g, (blanks) => blanks.replaceAll(/[ \r]/g, '\\$&'))
 }
 
-/** Arcs above 2^53, which only UUIDs have, are rounded. */
+/** Decodes an object identifier. Arcs above 2^53, which occur only in UUID-based identifiers, are rounded. */
 function readObjectId(bytes: Buffer): string {
   const arcs: number[] = []
   let arc = 0
@@ -87,7 +87,7 @@ function readObjectId(bytes: Buffer): string {
     arcs.push(arc)
     arc = 0
   }
-  // The first number holds two arcs.
+  // The first number encodes the first two arcs.
   const [first = 0, ...rest] = arcs
   const root = Math.min(Math.floor(first / 40), 2)
   return [root, first - root * 40, ...rest].join('.')
@@ -99,7 +99,7 @@ function childAt(bytes: Buffer, index: number): Element {
   return element
 }
 
-/** Throws RangeError for a length that is indefinite or exceeds `bytes`. */
+/** Splits `bytes` into DER elements. Throws RangeError if a length is indefinite or out of bounds. */
 function readElements(bytes: Buffer): Element[] {
   const elements: Element[] = []
   for (let at = 0; at < bytes.length; ) {

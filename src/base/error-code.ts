@@ -1,8 +1,8 @@
-// Kafka's error codes and names, which of them are retriable, and the forms that an expected failure takes: a value
-// inside the code (see `Result`), a thrown `WeirError` at its edges.
+// Kafka's error codes, and the types that represent expected errors. Internal code returns errors as values (see
+// `Result`), and API boundaries throw `WeirError`.
 
 const TABLE = {
-  // name: [Kafka's number, retriable]
+  // name: [Kafka error code, retriable]
   UNKNOWN_SERVER_ERROR: [-1, false],
   NONE: [0, false],
   OFFSET_OUT_OF_RANGE: [1, false],
@@ -108,7 +108,7 @@ const TABLE = {
 
 export type ErrorName = keyof typeof TABLE
 
-/** Kafka's number by name: `ErrorCode.NOT_LEADER_OR_FOLLOWER === 6`. */
+/** Maps error names to Kafka error codes: `ErrorCode.NOT_LEADER_OR_FOLLOWER === 6`. */
 export const ErrorCode = Object.freeze(
   Object.fromEntries(Object.entries(TABLE).map(([name, [code]]) => [name, code]))
 ) as { readonly [Name in ErrorName]: number }
@@ -117,39 +117,39 @@ const NAME_BY_CODE = new Map<number, ErrorName>(
   Object.entries(TABLE).map(([name, [code]]) => [code, name as ErrorName])
 )
 
-/** The name of `code`; UNKNOWN_SERVER_ERROR for a number this release does not know. */
+/** Returns the name of an error code, or UNKNOWN_SERVER_ERROR if the code is unknown to this release. */
 export function errorName(code: number): ErrorName {
   return NAME_BY_CODE.get(code) ?? 'UNKNOWN_SERVER_ERROR'
 }
 
-/** True when the same request may succeed later without a change by the caller. */
+/** True if the same request may succeed when it is retried. */
 export function isRetriable(code: number): boolean {
   return TABLE[errorName(code)][1]
 }
 
-/** The current partition leader, as an error about a wrong leader names it. */
+/** The current leader of a partition. Included in the error when a request was sent to a different broker. */
 export interface LeaderHint {
-  /** Broker id, -1 when there is none. */
+  /** The leader's broker id, or -1 if the partition has no leader. */
   readonly id: number
-  /** host:port of its gRPC listener, empty when unknown. */
+  /** The host:port of the leader's gRPC listener, or empty if unknown. */
   readonly address: string
   readonly leaderEpoch: number
 }
 
-/** What is wrong with one record of a refused batch. */
+/** Describes an invalid record in a rejected batch. */
 export interface RecordFault {
-  /** Of the record in its batch, from 0. */
+  /** The zero-based index of the record in its batch. */
   readonly index: number
   readonly message: string
 }
 
-/** An expected failure as a value. `message` names value, limit and setting; `hint` says what to do next. */
+/** An expected error as a value. `message` names the value, the limit and the setting. `hint` says what to do next. */
 export interface Fault {
   readonly code: number
   readonly message: string
   readonly hint?: string
   readonly leader?: LeaderHint
-  /** The records for which a batch is refused, if they are known: the first of them when there are many. */
+  /** The invalid records that caused a batch to be rejected, if known. A long list is truncated. */
   readonly records?: readonly RecordFault[]
 }
 
@@ -159,11 +159,13 @@ export interface Refused {
 }
 
 /**
- * What a function returns that gives a value or fails in an expected way. A check, which has no value to give, returns
- * `Fault | undefined`, and so does the field `fault` in the answer about one item of many. `WeirError` is thrown only
- * at the edges: by public promises, by handlers that refuse a whole call, and by what keeps a node from starting.
+ * The return type of a function that produces a value or fails with an expected error. A validation function, which has
+ * no value, returns `Fault | undefined`. Per-item results in a response use the same type for their `fault` field.
+ * `WeirError` is thrown only at API boundaries: by public SDK methods, by handlers that reject a whole call, and during
+ * node startup.
  *
- * What runs for each batch may save the object around the value: `T | Fault`, or Kafka's number with 0 for success.
+ * Code that runs once per batch may avoid the wrapper object by returning `T | Fault`, or a Kafka error code with 0 for
+ * success.
  */
 export type Result<T> = { readonly ok: true; readonly value: T } | Refused
 
@@ -175,12 +177,12 @@ export function refuse(name: ErrorName, message: string, hint?: string): Refused
   return { ok: false, fault: fault(name, message, hint) }
 }
 
-/** Passes on the fault that a check or an answer had. */
+/** Wraps an existing error in a failed `Result`. */
 export function refuseWith(reason: Fault): Refused {
   return { ok: false, fault: reason }
 }
 
-/** Messages quote names from requests, and must fit in a string of Kafka's protocol: 32,767 bytes. */
+/** Messages may quote names from requests, and must fit in a Kafka protocol string of 32,767 bytes. */
 const MESSAGE_CHARACTERS_MAX = 8_000
 
 export function fault(name: ErrorName, text: string, hint?: string): Fault {
@@ -188,7 +190,7 @@ export function fault(name: ErrorName, text: string, hint?: string): Fault {
   return hint === undefined ? { code: ErrorCode[name], message } : { code: ErrorCode[name], message, hint }
 }
 
-/** What public promises reject with, and what a service handler throws to refuse a whole call. */
+/** The error with which SDK promises reject. Service handlers throw it to reject a whole call. */
 export class WeirError extends Error {
   override readonly name: ErrorName
   readonly code: number
@@ -215,7 +217,7 @@ export class WeirError extends Error {
   }
 }
 
-/** The value of a result. Throws a WeirError when there is none. */
+/** Returns the value of a successful result. Throws WeirError if the result is an error. */
 export function valueOf<T>(result: Result<T>): T {
   if (!result.ok) throw new WeirError(result.fault)
   return result.value

@@ -1,4 +1,4 @@
-// A ring-buffer queue with a hard bound.
+// A bounded FIFO queue backed by a ring buffer.
 
 import { assert } from './assert.ts'
 
@@ -8,9 +8,9 @@ export class Fifo<T> {
   #length = 0
   readonly #bound: number
 
-  /** Holds at most `bound` (>= 1) items. */
+  /** Creates a queue that holds at most `bound` (>= 1) items. */
   constructor(bound: number) {
-    assert(bound >= 1, `bound ${bound} >= 1`)
+    assert(bound >= 1, `bound must be at least 1, got ${bound}`)
     this.#bound = bound
   }
 
@@ -21,7 +21,7 @@ export class Fifo<T> {
     return this.#length >= this.#bound
   }
 
-  /** False, and nothing added, when full. */
+  /** Appends an item. Returns false, without appending, if the queue is full. */
   push(item: T): boolean {
     if (this.full) return false
     if (this.#length === this.#ring.length) this.#grow()

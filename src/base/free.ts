@@ -1,18 +1,18 @@
-// Frees large buffers without the garbage collector. V8 collects its whole heap for every 64 MiB of buffers that are
-// left to it, which takes a fifth of the CPU time of a busy broker.
+// Frees large buffers explicitly. V8 runs a full garbage collection for every 64 MiB of unreleased buffers, which would
+// take a fifth of the CPU time of a busy broker.
 
-/** Smaller buffers cost less to collect than to free. */
+/** Smaller buffers are cheaper to garbage-collect than to free explicitly. */
 const FREED_BYTES_MIN = 16 * 1024
 
-/** What is transferred through a closed port has no owner any more. Node.js 20 lacks `ArrayBuffer.transfer`. */
+/** Transferring a buffer through a closed port releases its memory. Node.js 20 lacks `ArrayBuffer.transfer`. */
 let closedPort: InstanceType<typeof MessageChannel>['port1'] | undefined
 
-/** True when `bytes` are all of a large buffer, and no part of a pool. */
+/** True if `bytes` is large and spans its entire ArrayBuffer, which means that it is not a slice of a pool. */
 export function isFreeable(bytes: Uint8Array): boolean {
   return bytes.length >= FREED_BYTES_MIN && bytes.length === bytes.buffer.byteLength
 }
 
-/** Frees the buffer of `bytes` if `isFreeable`. The caller must own it: all views of it are empty afterwards. */
+/** Frees the buffer of `bytes` if `isFreeable`. The caller must own the buffer, because all its views become empty. */
 export function free(bytes: Uint8Array): void {
   if (!isFreeable(bytes)) return
   if (closedPort === undefined) {
@@ -22,7 +22,7 @@ export function free(bytes: Uint8Array): void {
   try {
     closedPort.postMessage(undefined, [bytes.buffer as ArrayBuffer])
   } catch (error) {
-    // Node.js may forbid the transfer of a buffer that it has made. That one is left to the collector.
+    // Node.js marks some of its own buffers as untransferable. They are left to the garbage collector.
     if ((error as Error).name !== 'DataCloneError') throw error
   }
 }

@@ -4,7 +4,7 @@ export class Heap<T> {
   readonly #items: T[] = []
   readonly #compare: (a: T, b: T) => number
 
-  /** `compare` is as for `Array.sort`: the item that would be sorted first is on top. */
+  /** `compare` works as in `Array.sort`. The item that sorts first is at the top of the heap. */
   constructor(items: Iterable<T>, compare: (a: T, b: T) => number) {
     this.#compare = compare
     for (const item of items) this.push(item)

@@ -1,21 +1,21 @@
-// Reads and writes 64-bit integers as numbers. A value beyond ±(2^53−1) throws RangeError, or is clamped where the
-// meaning allows it.
+// Reads and writes big-endian integers. 64-bit integers are represented as numbers, so a value outside ±(2^53−1) either
+// throws RangeError or is clamped.
 
 const TWO_32 = 2 ** 32
 
-/** Big-endian int64 at `at`. Throws RangeError beyond ±(2^53−1) or past the end. */
+/** Reads a big-endian int64. Throws RangeError if the value is outside ±(2^53−1) or `at` is out of bounds. */
 export function readInt64(bytes: Uint8Array, at: number): number {
   const value = roundedInt64(bytes, at)
   if (!Number.isSafeInteger(value)) throw new RangeError(`int64 at ${at} is beyond ±(2^53−1)`)
   return value
 }
 
-/** As `readInt64`, but a value beyond ±(2^53−1) becomes the nearer of these two. */
+/** Like `readInt64`, but clamps the value to ±(2^53−1). */
 export function readClampedInt64(bytes: Uint8Array, at: number): number {
   return clampInt64(roundedInt64(bytes, at))
 }
 
-/** Limits `value` to ±(2^53−1). Rounding to a float never moves a value across that limit. */
+/** Clamps `value` to ±(2^53−1). Rounding an int64 to a double never moves it across that limit. */
 export function clampInt64(value: number): number {
   return Math.min(Math.max(value, Number.MIN_SAFE_INTEGER), Number.MAX_SAFE_INTEGER)
 }
@@ -27,7 +27,7 @@ function roundedInt64(bytes: Uint8Array, at: number): number {
   return high * TWO_32 + low
 }
 
-/** Big-endian int64 at `at`. Throws RangeError when `value` is not a safe integer or the end is passed. */
+/** Writes a big-endian int64. Throws RangeError if `value` is not a safe integer or `at` is out of bounds. */
 export function writeInt64(bytes: Uint8Array, value: number, at: number): void {
   if (!Number.isSafeInteger(value)) throw new RangeError(`${value} is not an integer within ±(2^53−1)`)
   if (at < 0 || at + 8 > bytes.length) throw outside(bytes, at)

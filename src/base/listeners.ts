@@ -1,9 +1,9 @@
-// Addresses of several listeners in one text, as Kafka writes them: `INSIDE://10.0.0.1:9092,OUTSIDE://k.example:443`. A
-// single one may go without a name: `10.0.0.1:9092`.
+// Parses and formats listener lists in Kafka's syntax: `INSIDE://10.0.0.1:9092,OUTSIDE://k.example:443`. A single
+// listener may omit its name: `10.0.0.1:9092`.
 
 const NAMED = /^([A-Za-z0-9_-]{1,64}):\/\/(\S+)$/
 
-/** Addresses by name, in order; the name is empty when there is none. Undefined when `text` is malformed. */
+/** Returns the addresses by listener name, in order, or undefined if `text` is malformed. An omitted name is ''. */
 export function readListeners(text: string): ReadonlyMap<string, string> | undefined {
   if (text === '') return new Map()
   const parts = text.split(',').map((part) => part.trim())
@@ -13,7 +13,7 @@ export function readListeners(text: string): ReadonlyMap<string, string> | undef
   return listeners.size === parts.length ? listeners : undefined
 }
 
-/** The reverse of `readListeners`. */
+/** The inverse of `readListeners`. */
 export function writeListeners(listeners: ReadonlyMap<string, string>): string {
   return [...listeners].map(([name, address]) => (name === '' ? address : `${name}://${address}`)).join(',')
 }

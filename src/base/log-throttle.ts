@@ -8,7 +8,7 @@ export class LogThrottle<Key> {
     this.#intervalMs = intervalMs
   }
 
-  /** True for the first event of a key, then once in each interval. Keys are kept, so their number must be bounded. */
+  /** True for the first event of a key, then once per interval. Keys are never evicted, so callers must bound them. */
   allows(key: Key, nowMs: number): boolean {
     if (nowMs - (this.#loggedMs.get(key) ?? -Infinity) < this.#intervalMs) return false
     this.#loggedMs.set(key, nowMs)

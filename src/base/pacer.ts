@@ -1,30 +1,30 @@
-// Spreads the items of a large request over several turns of the event loop. Started at once, 200,000 of them would
-// hold it for seconds, and the broker would miss its heartbeats.
+// Spreads the items of a large request over several event loop iterations. Starting 200,000 items at once would block
+// the event loop for seconds, and the broker would miss its heartbeats.
 
 import { nextTurn, noop } from './async.ts'
 
 const ITEMS_PER_TURN = 1_000
-/** Most items of one list that wait at the same time. They may all resume in one turn, and each holds memory. */
+/** The maximum number of pending items per list. Each uses memory, and all may resume in one event loop iteration. */
 const WAITING_MAX = 2_000
-/** A long name counts as one item for each so many characters. */
+/** A string counts as one item per this many characters. */
 const ITEM_CHARACTERS = 256
 const SORTED_AT_ONCE = 2_000
 
-/** How many ordinary items one item counts as. */
+/** The cost of an item, as a multiple of the cost of an ordinary item. */
 type Weight<T> = number | ((item: T) => number)
 
 export function weightOf(item: unknown): number {
   return typeof item === 'string' ? Math.ceil((item.length + 1) / ITEM_CHARACTERS) : 1
 }
 
-/** Like `Promise.all(items.map(work))`, but only the first items of a request start at once. They start in order. */
+/** Like `Promise.all(items.map(work))`, but starts a limited number of items per event loop iteration, in order. */
 export type MapPaced = <T, Out>(
   items: Iterable<T>,
   work: (item: T) => Out | Promise<Out>,
   weight?: Weight<T>
 ) => Promise<Out[]>
 
-/** One for each request. Calls that are nested or concurrent share its turns. */
+/** Creates the pacer for one request. Nested and concurrent calls share its budget per event loop iteration. */
 export function pacer(timers: { soon(run: () => void): void }): MapPaced {
   let startedInTurn = 0
   let turn: Promise<void> | undefined
@@ -42,7 +42,7 @@ export function pacer(timers: { soon(run: () => void): void }): MapPaced {
       while (isTurnFull()) await waitForTurn()
       startedInTurn += typeof weight === 'number' ? weight : weight(item)
       const result = work(item)
-      // A rejection is rethrown later, possibly after many turns.
+      // Avoid an unhandled rejection. The error is rethrown when the result is awaited, which may be much later.
       if (result instanceof Promise) result.catch(noop)
       results.push(result)
     }
@@ -53,7 +53,7 @@ export function pacer(timers: { soon(run: () => void): void }): MapPaced {
   }
 }
 
-/** In ascending order, without repetitions. */
+/** Returns the distinct names in ascending order, yielding to the event loop while sorting a long list. */
 export async function sortedNames(names: readonly string[], mapPaced: MapPaced): Promise<string[]> {
   if (names.length <= SORTED_AT_ONCE) {
     await mapPaced(names, noop)

@@ -1,6 +1,6 @@
-// Percentiles of measurements.
+// Computes percentiles of measurements.
 
-/** The value at `quantile` (0 to 1) of ascending values, by nearest rank; 0 without values. */
+/** Returns the nearest-rank `quantile` (0 to 1) of values sorted in ascending order, or 0 if there are no values. */
 export function percentile(sorted: ArrayLike<number>, quantile: number): number {
   return sorted[Math.max(0, Math.ceil(quantile * sorted.length) - 1)] ?? 0
 }

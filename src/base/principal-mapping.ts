@@ -1,15 +1,15 @@
-// Kafka's `ssl.principal.mapping.rules`: turns the distinguished name of a certificate into a user name.
+// Implements Kafka's `ssl.principal.mapping.rules`, which map the distinguished name of a certificate to a user name.
 
 import { weirError } from './error-code.ts'
 
-/** Returns undefined when no rule matches. */
+/** Returns the user name, or undefined if no rule matches. */
 export type PrincipalMapping = (distinguishedName: string) => string | undefined
 
-/** One rule, or none, and the comma after it. */
+/** Matches an optional rule and the comma that follows it. */
 const RULE = /^\s*(?:(DEFAULT)|RULE:((?:\\.|[^\\/])*)\/((?:\\.|[^\\/])*)\/([LU]?))?\s*(?:,|$)/
 const IGNORE_CASE = '(?i)'
 
-/** Throws WeirError INVALID_CONFIG. */
+/** Parses a list of rules. Throws WeirError INVALID_CONFIG if a rule is invalid. */
 export function parsePrincipalMapping(text: string): PrincipalMapping {
   const rules: PrincipalMapping[] = []
   for (let rest = text; rest !== ''; ) {
@@ -47,8 +47,9 @@ function createRule(pattern: string, replacement: string, letterCase: string): P
 }
 
 /**
- * The flag `u` rejects syntax that only Java has, such as `\Q`, which would otherwise match something else. It also
- * rejects escaped punctuation, so that is written as code points.
+ * Compiles a Java regular expression. The `u` flag rejects Java-only syntax such as `\Q`, which would otherwise
+ * silently match something else. The flag also rejects escaped punctuation, so such escapes are converted to code
+ * points.
  */
 function compile(pattern: string): RegExp {
   const ignoresCase = pattern.startsWith(IGNORE_CASE)
@@ -64,7 +65,7 @@ function compile(pattern: string): RegExp {
   }
 }
 
-/** Java's replacement syntax: `$1`, `${name}` and backslash escapes. A reference to a missing group stays as it is. */
+/** Expands Java's replacement syntax: `$1`, `${name}` and backslash escapes. References to missing groups are kept. */
 function expand(replacement: string, match: RegExpMatchArray): string {
   return replacement.replaceAll(/\\(.)|\$\{(\w+)\}|\$\d+/g, (text, char?: string, name?: string) => {
     if (char !== undefined) return char
@@ -83,6 +84,6 @@ function invalidRule(rule: string, why: string): Error {
   return weirError(
     'INVALID_CONFIG',
     `invalid rule ${JSON.stringify(rule)} in ssl.principal.mapping.rules: ${why}`,
-    'an example: RULE:^CN=(.*?),OU=Services.*$/$1/L,DEFAULT'
+    'example: RULE:^CN=(.*?),OU=Services.*$/$1/L,DEFAULT'
   )
 }

@@ -1,42 +1,42 @@
-// Who sends a request, as Kafka names it: a type and a name.
+// The identity of a request's sender. As in Kafka, a principal consists of a type and a name.
 
 import { bareHost } from './address.ts'
 
 export interface Principal {
   readonly type: string
   readonly name: string
-  /** Address from which it sends, without port. Undefined for who has none, such as a node that acts for itself. */
+  /** The sender's address, without the port. Undefined if there is none, as for a node acting on its own behalf. */
   readonly host?: string
 }
 
-/** Everybody who has neither a certificate nor a password. */
+/** The principal of unauthenticated clients. */
 export const ANONYMOUS: Principal = { type: 'User', name: 'ANONYMOUS' }
 
-/** A node that acts for no client. No certificate or password makes a client one. */
+/** The principal of a node acting on its own behalf. A client can never authenticate as this principal. */
 export const NODE: Principal = { type: 'Node', name: 'weir' }
 
-/** The reason in a connection's abort signal when the server closed it to make the client authenticate again. */
+/** The abort reason of a connection that the server closed to force the client to re-authenticate. */
 export const AUTHENTICATION_ENDED = new Error('authentication expired or revoked')
 
-/** `peer`: an address with or without port. */
+/** Returns the principal of a user who connects from `peer`, which is an address with an optional port. */
 export function userPrincipal(name: string, peer: string): Principal {
   return { type: 'User', name, host: hostOf(peer) }
 }
 
-/** As Kafka shows it, and as ACLs name it. */
+/** Formats a principal as `type:name`, the form used by Kafka and in ACLs. */
 export function principalText({ name, type }: Principal): string {
   return `${type}:${name}`
 }
 
-/** The address in `peer`, without port and brackets, in its canonical form. */
+/** Returns the canonical host of `peer`, without the port or brackets. */
 export function hostOf(peer: string): string {
   const host = /^\[(.*)\](?::\d+)?$/.exec(peer)?.[1] ?? peer.replace(/^([^:]*|.*\.\d+):\d+$/, '$1')
   return canonicalHost(host)
 }
 
 /**
- * One spelling for each IP address: the short form of IPv6 without zone or brackets, and dotted IPv4 for an IPv4-mapped
- * address. Any other text is returned as it is.
+ * Returns the canonical form of an IP address: compressed IPv6 without zone or brackets, or dotted IPv4 for an
+ * IPv4-mapped address. Any other string is returned unchanged.
  */
 export function canonicalHost(host: string): string {
   if (!host.includes(':')) return host

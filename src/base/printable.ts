@@ -1,15 +1,15 @@
-// Escapes the characters with which a text could control a terminal, or make its own content appear different.
+// Escapes control characters, which could otherwise manipulate a terminal or change how text is displayed.
 //
-// The escapes are those of JSON, so a JSON document without indentation keeps its value.
+// JSON escape sequences are used, so escaping an unindented JSON document does not change its value.
 
 const CONTROL = /[\p{Cc}\p{Bidi_Control}\u2028\u2029]/gu
 
-/** For a value within a line: line feeds and tabs are escaped too. */
+/** Escapes all control characters, including line feeds and tabs. Use it for a value within a line. */
 export function printable(text: string): string {
   return text.replaceAll(CONTROL, escapeOf)
 }
 
-/** For text that has a layout: keeps line feeds and tabs. */
+/** Escapes control characters except line feeds and tabs. Use it for multi-line text. */
 export function printableLines(text: string): string {
   return text.replaceAll(CONTROL, (control) => (control === '\n' || control === '\t' ? control : escapeOf(control)))
 }

@@ -1,29 +1,29 @@
-// A seeded random generator (xoshiro128**): same seed, same numbers, on every machine. Not for secrets.
+// A deterministic pseudorandom number generator (xoshiro128**). It is not cryptographically secure.
 
 import { assert } from './assert.ts'
 
-/** 128 bits of seed. */
+/** A 128-bit seed, as four 32-bit words. */
 export type Seed = readonly [number, number, number, number]
 
-/** The same as the Random port, which this module may not import. */
+/** Mirrors the Random port, which src/base is not allowed to import. */
 export interface SeededRandom {
-  /** Uniform in [0, 2^32). */
+  /** Returns a uniformly distributed integer in [0, 2^32). */
   uint32(): number
-  /** Uniform integer in [0, bound), 1 <= bound <= 2^32. */
+  /** Returns a uniformly distributed integer in [0, bound), where 1 <= bound <= 2^32. */
   below(bound: number): number
-  /** 32 lower-case hex digits. */
+  /** Returns 32 random lowercase hex digits. */
   id(): string
-  /** Another generator, which depends on the seed and `name`, not on the numbers drawn before. */
+  /** Returns an independent generator that depends only on the seed and `name`, not on the numbers already drawn. */
   fork(name: string): SeededRandom
 }
 
-/** `seed` is any finite number; its integer part is taken modulo 2^32. */
+/** Creates a generator from any finite number. The integer part of `seed` is used, modulo 2^32. */
 export function seededRandom(seed: number): SeededRandom {
-  assert(Number.isFinite(seed), `seed ${seed} is finite`)
+  assert(Number.isFinite(seed), `seed must be finite, got ${seed}`)
   return fromSeed(stretch([seed >>> 0, 0, 0, 0]))
 }
 
-/** A generator with a seed of 128 bits, for instance from the system's secure random source. */
+/** Creates a generator from a 128-bit seed, such as one from the system's secure random source. */
 export function fromSeed(seed: Seed): SeededRandom {
   return new Xoshiro128(seed)
 }
@@ -37,7 +37,7 @@ class Xoshiro128 implements SeededRandom {
 
   constructor(seed: Seed) {
     this.#seed = seed
-    // The generator would never leave the state of all zeros.
+    // An all-zero state would produce only zeros.
     const zero = seed.every((word) => word >>> 0 === 0)
     this.#a = zero ? 1 : seed[0]
     this.#b = seed[1]
@@ -58,8 +58,8 @@ class Xoshiro128 implements SeededRandom {
   }
 
   below(bound: number): number {
-    assert(Number.isInteger(bound) && bound >= 1 && bound <= 2 ** 32, `bound ${bound} is an integer in [1, 2^32]`)
-    // Draw again above the last multiple of `bound`, so that every value is equally likely.
+    assert(Number.isInteger(bound) && bound >= 1 && bound <= 2 ** 32, `bound must be an integer in [1, 2^32], got ${bound}`)
+    // Discard values above the largest multiple of `bound` to avoid modulo bias.
     const end = 2 ** 32 - (2 ** 32 % bound)
     let drawn = this.uint32()
     while (drawn >= end) drawn = this.uint32()
@@ -84,7 +84,7 @@ class Xoshiro128 implements SeededRandom {
   }
 }
 
-/** Spreads every bit of the seed over all four words (twice round, so that the last reaches the first). */
+/** Mixes every bit of the seed into all four words. Two rounds are needed for the last word to affect the first. */
 function stretch(seed: Seed): Seed {
   const words: [number, number, number, number] = [...seed]
   let carry = 0x6a09e667
@@ -95,7 +95,7 @@ function stretch(seed: Seed): Seed {
   return words
 }
 
-/** Bijective finalizer of murmur3. */
+/** The MurmurHash3 finalizer, which is a bijection on 32-bit words. */
 function mix(word: number): number {
   let mixed = word | 0
   mixed = Math.imul(mixed ^ (mixed >>> 16), 0x85ebca6b)

@@ -1,13 +1,13 @@
-// Upper bounds on the size of a record batch, whatever the settings of its topic allow.
+// Hard limits that apply regardless of topic and broker settings.
 
-/** Largest batch that a producer may send, before and after decompression. `max.request.bytes` has the same maximum. */
+/** The maximum size of a produced batch, compressed or not. It is also the maximum of `max.request.bytes`. */
 export const PRODUCED_BATCH_BYTES_MAX = 64 * 1024 * 1024
 
 /**
- * Largest batch in a log, before and after decompression; every reader and transport must accept it. Compaction can
- * nearly double a batch of tiny records, because a delete horizon adds up to 7 bytes to the timestamp of each.
+ * The maximum size of a batch in a log, compressed or not. Every reader and transport must accept this size. Compaction
+ * can nearly double a batch of tiny records, because a delete horizon adds up to 7 bytes to each record's timestamp.
  */
 export const STORED_BATCH_BYTES_MAX = 2 * PRODUCED_BATCH_BYTES_MAX
 
-/** Most topic ids that a broker names in its registration. */
+/** The maximum number of topic ids in a broker's registration request. */
 export const REGISTRATION_TOPIC_IDS_MAX = 100

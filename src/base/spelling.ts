@@ -1,6 +1,6 @@
-// Finds the name that a misspelled one was meant to be, for "did you mean" hints.
+// Finds the closest match for a misspelled name, for "did you mean" hints.
 
-/** The most similar name, if its edit distance is at most `maxDistance`. */
+/** Returns the most similar name, or undefined if its edit distance exceeds `maxDistance`. */
 export function nearest(names: readonly string[], name: string, maxDistance = 3): string | undefined {
   if (name.length > 100) return undefined
   const ranked = names

@@ -1,17 +1,17 @@
-// A Map for keys that a client chooses. V8 hashes a string of more than 16,383 characters by its length alone, so in a
-// plain Map a lookup compares such a key with every other one of its length.
+// A Map that is safe for client-supplied keys. V8 hashes strings longer than 16,383 characters by length only, so in a
+// plain Map a lookup of such a key compares it with every other key of the same length.
 
 const HASHED_LENGTH_MAX = 16_383
 
-/** Stands for a long key in the underlying Map. */
+/** Represents a long key in the underlying Map. */
 interface LongKey {
   readonly text: string
 }
 
 export class StringMap<V> extends Map<string, V> {
-  /** By the part of the key that V8 hashes, and then by the rest. */
+  /** The long keys, indexed by their first `HASHED_LENGTH_MAX` characters and then by the remainder. */
   #longKeys: Map<string, StringMap<LongKey>> | undefined
-  /** A request often looks up one key for each of its partitions. */
+  /** Caches the last lookup, because a request often looks up the same key once per partition. */
   #lastLookup: { readonly text: string; readonly found: LongKey | undefined } | undefined
 
   constructor(entries: Iterable<readonly [string, V]> = []) {
@@ -19,7 +19,7 @@ export class StringMap<V> extends Map<string, V> {
     for (const [key, value] of entries) this.set(key, value)
   }
 
-  /** What the underlying Map has in place of `text`; undefined for a long key that it lacks. */
+  /** Returns the key that represents `text` in the underlying Map, or undefined for a long key that is not present. */
   #find(text: string): string {
     if (text.length <= HASHED_LENGTH_MAX) return text
     if (this.#lastLookup?.text !== text) {

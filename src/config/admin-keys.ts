@@ -1,5 +1,6 @@
-// The configuration keys that admin requests can read and set: those of keys.ts, and those that only Kafka's tools
-// know. The latter may be set to any value that does not mislead, so that scripts and mirrors for Kafka keep working.
+// The settings that admin requests can describe and alter: those in keys.ts, plus Kafka settings that have no effect in
+// Weir. The latter accept any value that is not misleading, so that scripts and mirroring tools written for Kafka keep
+// working.
 
 import { fault, type Fault } from '../base/error-code.ts'
 import { fixed, KAFKA_BROKER_KEYS, shapeOf } from './kafka-broker-keys.ts'
@@ -20,18 +21,18 @@ import {
 
 export { kafkaBrokerValues } from './kafka-broker-keys.ts'
 
-/** Longest value that the older versions of Kafka's DescribeConfigs can carry. */
+/** The maximum length of a value in older versions of Kafka's DescribeConfigs response. */
 const VALUE_CHARS_MAX = 32_767
-const NO_TIERS = 'No effect, as in Kafka without tiered storage'
+const NO_TIERS = 'Has no effect, because tiered storage is not supported'
 
 const THROTTLED_REPLICAS: Key = {
   type: 'text',
   list: true,
   default: '',
   dynamic: true,
-  like: 'partition:broker pairs with commas, or `*`',
+  like: 'comma-separated partition:broker pairs, or `*`',
   form: /^\*$|^[\s,]*(\d+:\d+\s*(,[\s,]*|$))*$/,
-  doc: 'No effect, as in Kafka without a throttle rate. Setting a rate is rejected: replication is not throttled'
+  doc: 'Has no effect, because replication throttling is not supported. Setting a throttle rate is rejected'
 }
 
 function flag(doc: string): Key {
@@ -42,7 +43,7 @@ function tieringLimit(unit: string, min: number, byDefault: number): Key {
   return { type: 'int', unit, min, max: Number.MAX_SAFE_INTEGER, default: byDefault, dynamic: true, doc: NO_TIERS }
 }
 
-/** Topic settings of Kafka that are validated and stored, but do not change what a broker does. */
+/** Kafka topic settings that are validated and stored, but have no effect. */
 const KAFKA_TOPIC_KEYS: KeyTable = {
   'compression.lz4.level': {
     type: 'int',
@@ -51,22 +52,22 @@ const KAFKA_TOPIC_KEYS: KeyTable = {
     max: 17,
     default: 9,
     dynamic: true,
-    doc: 'No effect: the leader recompresses with the fast mode of LZ4, as Kafka does at level 9'
+    doc: 'Has no effect. The leader always recompresses with the fast mode of LZ4, as Kafka does at level 9'
   },
-  'errors.deadletterqueue.group.enable': flag('No effect: there are no share groups'),
+  'errors.deadletterqueue.group.enable': flag('Has no effect, because share groups are not supported'),
   'follower.replication.throttled.replicas': THROTTLED_REPLICAS,
   'leader.replication.throttled.replicas': THROTTLED_REPLICAS,
   'local.retention.bytes': tieringLimit('bytes', -2, -2),
   'local.retention.ms': tieringLimit('ms', -2, -2),
-  preallocate: flag('No effect: with flush.mode=sync files always grow up to 64 KiB ahead of their records'),
+  preallocate: flag('Has no effect. With flush.mode=sync, up to 64 KiB is always preallocated in the active segment'),
   'remote.copy.lag.bytes': tieringLimit('bytes', -1, -1),
   'remote.copy.lag.ms': tieringLimit('ms', -1, 0),
   'remote.log.copy.disable': flag(NO_TIERS),
   'remote.log.delete.on.disable': flag(NO_TIERS),
-  'remote.storage.enable': fixed('bool', 'false', 'There is no tiered storage: all records stay on the brokers')
+  'remote.storage.enable': fixed('bool', 'false', 'Tiered storage is not supported. All records stay on the brokers')
 }
 
-/** Keys of controllers that Kafka's tools expect from brokers. */
+/** Controller settings that Kafka's tools expect to find in a broker's configuration. */
 const KEYS_OF_CONTROLLERS = ['num.partitions', 'default.replication.factor', 'broker.session.timeout.ms'] as const
 
 export const ADMIN_KEYS: Readonly<Record<'topic' | 'broker', KeyTable>> = {
@@ -78,19 +79,19 @@ export const ADMIN_KEYS: Readonly<Record<'topic' | 'broker', KeyTable>> = {
   }
 }
 
-// ---- spellings --------------------------------------------------------------------------------------------
+// ---- normalization ----------------------------------------------------------------------------------------
 
 const JAVA_LONG = /^[+-]?0*(\d{1,19})$/
 /** The digits of 2^63. */
 const LONG_END = '9223372036854775808'
 const JAVA_DOUBLE = /^([+-]?(?:\d+(?:\.\d*)?|\.\d+)(?:e[+-]?\d+)?)[fd]?$/i
-/** Longer texts are not numbers. */
+/** Longer strings are not parsed as numbers. */
 const NUMBER_CHARS_MAX = 100
 
 /**
- * The value to store for a topic setting; `text` itself when it is already plain, or invalid. Kafka accepts more
- * spellings than `parseValue` does: surrounding spaces, `+5`, `True`, `1.0E-4`, integers of 64 bits. They are rewritten
- * so that clients and earlier releases only see plain values.
+ * Returns the normalized form in which a topic setting is stored, or `text` if it is already normalized or is invalid.
+ * Kafka accepts more notations than `parseValue` does: surrounding spaces, `+5`, `True`, `1.0E-4` and 64-bit integers.
+ * They are normalized so that clients and earlier releases see only values that they can parse.
  */
 export function plainTopicValue(name: string, text: string): string {
   const key = lookup(ADMIN_KEYS.topic, name)
@@ -106,7 +107,7 @@ function respell(key: Key, text: string): string {
   return key.type === 'int' ? plainInteger(text) : key.type === 'double' ? plainDecimal(text) : text
 }
 
-/** Integers beyond ±(2^53−1) become that limit: as a time or a size, neither is ever reached. */
+/** Clamps a 64-bit integer to ±(2^53−1). No duration or size reaches that limit in practice. */
 function plainInteger(text: string): string {
   const digits = JAVA_LONG.exec(text)?.[1]?.padStart(LONG_END.length, '0')
   if (digits === undefined || digits > LONG_END || (digits === LONG_END && !text.startsWith('-'))) return text
@@ -121,17 +122,15 @@ function plainDecimal(text: string): string {
     : (Number(digits) + 0).toLocaleString('en-US', { useGrouping: false, maximumFractionDigits: 20 })
 }
 
-// ---- checks -----------------------------------------------------------------------------------------------
+// ---- validation -------------------------------------------------------------------------------------------
 
-/**
- * Checks the configuration that an admin sets on a topic: keys, types, ranges, contradictions. Undefined when valid.
- */
+/** Validates the names, types, ranges and consistency of topic settings. Returns the first error, if any. */
 export function checkTopicConfigs(entries: ReadonlyMap<string, string>): Fault | undefined {
   for (const [name, text] of entries) {
     const key = lookup(ADMIN_KEYS.topic, name)
     if (key === undefined) return unknownKey(ADMIN_KEYS.topic, 'topic', name)
     if (text.length > VALUE_CHARS_MAX) {
-      return fault('INVALID_CONFIG', `${name} has ${text.length} characters: at most ${VALUE_CHARS_MAX} are allowed`)
+      return fault('INVALID_CONFIG', `${name} is too long: ${text.length} characters, limit ${VALUE_CHARS_MAX}`)
     }
     const parsed = parseValue(name, key, text)
     if (!parsed.ok) return parsed.fault
@@ -143,9 +142,9 @@ export function checkTopicConfigs(entries: ReadonlyMap<string, string>): Fault |
   if (config['min.compaction.lag.ms'] > config['max.compaction.lag.ms']) {
     return fault(
       'INVALID_CONFIG',
-      `min.compaction.lag.ms=${config['min.compaction.lag.ms']} is above ` +
+      `min.compaction.lag.ms=${config['min.compaction.lag.ms']} is greater than ` +
         `max.compaction.lag.ms=${config['max.compaction.lag.ms']}`,
-      'lower the first or raise the second'
+      'decrease min.compaction.lag.ms or increase max.compaction.lag.ms'
     )
   }
   return undefined
@@ -156,17 +155,17 @@ export function checkTopicConfigs(entries: ReadonlyMap<string, string>): Fault |
 export interface DescribedValue {
   readonly key: string
   readonly value: string
-  /** topic, broker, cluster, static or default. */
+  /** Where the value comes from: `topic`, `broker`, `cluster`, `static` or `default`. */
   readonly source: string
   readonly type: string
   readonly unit: string
   readonly doc: string
   readonly defaultValue: string
-  /** Cannot be changed while the broker runs. */
+  /** True if the setting cannot be changed while the broker is running. */
   readonly readOnly: boolean
 }
 
-/** Every key with its effective value and source: the first layer that sets it, otherwise the default. */
+/** Returns every setting with its effective value and source. The first layer that sets a value overrides the rest. */
 export function describeValues(
   table: KeyTable,
   layers: readonly (readonly [string, ReadonlyMap<string, string>])[]
@@ -190,7 +189,7 @@ export function describeValues(
     .sort((a, b) => (a.key < b.key ? -1 : 1))
 }
 
-/** The values in a broker's configuration that differ from the defaults. */
+/** Returns the values in a broker's static configuration that differ from the defaults. */
 export function changedByFiles(config: BrokerConfig): ReadonlyMap<string, string> {
   return new Map(
     Object.entries<Key>(BROKER_KEYS).flatMap(([name, key]) => {
@@ -200,7 +199,7 @@ export function changedByFiles(config: BrokerConfig): ReadonlyMap<string, string
   )
 }
 
-/** The values of a controller that Kafka's tools expect from brokers. */
+/** Returns the controller settings that Kafka's tools expect to find in a broker's configuration. */
 export function controllerValues(config: ControllerConfig): ReadonlyMap<string, string> {
   return new Map(KEYS_OF_CONTROLLERS.map((name) => [name, String(config[name])]))
 }

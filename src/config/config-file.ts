@@ -1,5 +1,5 @@
-// Reads a configuration file in YAML or JSON: one flat map of keys to values, or to lists of them. Values keep their
-// text as written, so that `0123` and `1.10` can be names.
+// Reads a YAML or JSON configuration file, which is a flat map from keys to values or lists of values. Values are kept
+// as written, so that `0123` and `1.10` can be used as names.
 
 import { readFileSync, statSync } from 'node:fs'
 import { createRequire } from 'node:module'
@@ -7,23 +7,23 @@ import { createRequire } from 'node:module'
 import type * as Yaml from 'yaml'
 
 const FILE_BYTES_MAX = 1024 * 1024
-/** Looks like a space, and often comes with text copied from a web page or a word processor. */
+/** This character looks like a space, and is common in text pasted from a web page or a word processor. */
 const NO_BREAK_SPACE = '\u00A0'
-/** What the same texts leave around a value: quotation marks that YAML does not know, and what nobody sees. */
+/** Matches an invisible character or a typographic quotation mark at either end of a value, as in pasted text. */
 const STRAY = /^[\s\p{Cf}\u2018-\u201F\u00AB]|[\s\p{Cf}\u2018-\u201F\u00BB]$/u
 
 export interface FileEntry {
   readonly name: string
-  /** From 1. */
+  /** The line number, starting at 1. */
   readonly line: number
-  /** The value as written in the file, without quotes; empty where there is none. Commas join the items of a list. */
+  /** The value as written, without quotes, or empty if there is no value. List items are joined with commas. */
   readonly text: string
-  /** The value as YAML understands it, in its simplest notation: `31` for 0x1F, `true` for True. */
+  /** The value as YAML interprets it, in canonical notation: `31` for 0x1F, `true` for True. */
   readonly meaning: string
   readonly isList: boolean
 }
 
-/** All that is wrong with a configuration, one message each. They begin with the source and, if known, the line. */
+/** Lists every error in a configuration. Each message starts with its source and, if known, the line number. */
 export class ConfigError extends Error {
   readonly faults: readonly string[]
   constructor(faults: readonly string[]) {
@@ -33,14 +33,14 @@ export class ConfigError extends Error {
   }
 }
 
-/** Returns the entries in the order of the file. Throws ConfigError. */
+/** Returns the entries in file order. Throws ConfigError if the file is unreadable or malformed. */
 export function readConfigFile(path: string): readonly FileEntry[] {
   const text = readText(path)
   const entries = entriesOfPlainJson(text) ?? entriesOfYaml(path, text)
   for (const { name, line, text: value } of entries) {
     const stray = STRAY.exec(value)?.[0].codePointAt(0)?.toString(16).toUpperCase().padStart(4, '0')
     if (stray === undefined) continue
-    throw new ConfigError([`${path}:${line}: ${name} has a stray character (U+${stray}): type the value anew`])
+    throw new ConfigError([`${path}:${line}: ${name} has a stray character (U+${stray}): retype the value`])
   }
   return entries
 }
@@ -54,13 +54,13 @@ function readText(path: string): string {
     throw new ConfigError([`${path}: ${error instanceof Error ? error.message : String(error)}`])
   }
   if (bytes.length > FILE_BYTES_MAX) {
-    throw new ConfigError([`${path}: has ${bytes.length} bytes, a configuration file at most ${FILE_BYTES_MAX}`])
+    throw new ConfigError([`${path}: configuration file is too large: ${bytes.length} bytes, limit ${FILE_BYTES_MAX}`])
   }
   // The decoder removes a byte-order mark.
   const text = new TextDecoder(encodingOf(bytes)).decode(bytes).replaceAll(/\r\n?/g, '\n')
   const garbled = /[\0\uFFFD]/.exec(text)
   if (garbled === null) return text
-  throw new ConfigError([`${path}:${lineAt(text, garbled.index)}: this is not UTF-8 text; save the file as UTF-8`])
+  throw new ConfigError([`${path}:${lineAt(text, garbled.index)}: invalid UTF-8; save the file as UTF-8`])
 }
 
 function encodingOf([first, second]: Uint8Array): string {
@@ -73,9 +73,9 @@ function lineAt(text: string, index: number): number {
 }
 
 /**
- * Parses JSON that is formatted exactly as JSON.stringify would write it, so that parsing loses nothing; undefined for
- * any other text. `weir up` writes such files, because loading the YAML library would delay the start of a node by 40
- * ms.
+ * Parses JSON that is formatted exactly as JSON.stringify formats it, which guarantees that parsing loses nothing.
+ * Returns undefined for any other text. `weir up` writes such files, because loading the YAML library would add 40 ms
+ * to the startup of a node.
  */
 function entriesOfPlainJson(text: string): readonly FileEntry[] | undefined {
   let content: unknown
@@ -100,7 +100,7 @@ function entriesOfPlainJson(text: string): readonly FileEntry[] | undefined {
 }
 
 function entriesOfYaml(path: string, text: string): readonly FileEntry[] {
-  // Loaded only when needed.
+  // The YAML library is slow to load, so it is loaded on demand.
   const yaml = createRequire(import.meta.url)('yaml') as typeof Yaml
   const lines = new yaml.LineCounter()
   // Duplicate keys are reported below, by name.
@@ -110,26 +110,26 @@ function entriesOfYaml(path: string, text: string): readonly FileEntry[] {
   const [broken] = document.errors
   if (broken !== undefined) {
     const line = text.split('\n')[lines.linePos(broken.pos[0]).line - 1]
-    const reason = line?.includes(NO_BREAK_SPACE) === true ? 'a no-break space stands for a space' : broken.message
-    throw errorAt(broken.pos[0], `no valid ${path.endsWith('.json') ? 'JSON' : 'YAML'}: ${reason}`)
+    const reason = line?.includes(NO_BREAK_SPACE) === true ? 'the line contains a no-break space' : broken.message
+    throw errorAt(broken.pos[0], `invalid ${path.endsWith('.json') ? 'JSON' : 'YAML'}: ${reason}`)
   }
   if (!yaml.isMap(document.contents)) throw new ConfigError([`${path}: expected a map of keys to values`])
   const lineOf = new Map<string, number>()
   return document.contents.items.map(({ key, value }) => {
     const offset = yaml.isNode(key) ? (key.range?.[0] ?? 0) : 0
-    if (!yaml.isScalar(key)) throw errorAt(offset, 'a key must be a name')
+    if (!yaml.isScalar(key)) throw errorAt(offset, 'a key must be a string')
     const name = textOf(key)
     const { line } = lines.linePos(offset)
     const before = lineOf.get(name)
-    if (before !== undefined) throw errorAt(offset, `${name} is given twice, first in line ${before}`)
+    if (before !== undefined) throw errorAt(offset, `duplicate key ${name}, first set on line ${before}`)
     lineOf.set(name, line)
     const resolve = (node: unknown) => (yaml.isAlias(node) ? node.resolve(document) : node)
     const given = resolve(value)
-    if (yaml.isMap(given)) throw errorAt(offset, `${name} must be a single value; keys have dots, as in node.id: 1`)
+    if (yaml.isMap(given)) throw errorAt(offset, `${name} must be a single value; use dotted keys, such as node.id: 1`)
     const isList = yaml.isSeq(given)
     const scalars = (isList ? given.items.map(resolve) : [given]).map((scalar) => {
       if (scalar === null) return { text: '', meaning: '' }
-      if (!yaml.isScalar(scalar)) throw errorAt(offset, `${name} must be a single value, or a list of such values`)
+      if (!yaml.isScalar(scalar)) throw errorAt(offset, `${name} must be a single value or a flat list`)
       return scalar.value === null ? { text: '', meaning: '' } : { text: textOf(scalar), meaning: String(scalar.value) }
     })
     const joined = (part: 'text' | 'meaning') => scalars.map((scalar) => scalar[part]).join(',')
@@ -137,7 +137,7 @@ function entriesOfYaml(path: string, text: string): readonly FileEntry[] {
   })
 }
 
-/** A value without quotes has its text in `source`; a quoted one is text already. */
+/** Returns the text of a scalar as written. YAML converts unquoted scalars, so their text is taken from `source`. */
 function textOf(scalar: Yaml.Scalar): string {
   return scalar.type === 'PLAIN' && scalar.source !== undefined ? scalar.source : String(scalar.value)
 }

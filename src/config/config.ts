@@ -1,5 +1,5 @@
-// Loads a node's configuration from a file, WEIR_… environment variables and flags; later sources override earlier
-// ones. Checks everything against the key table, and reports all errors at once, one per line.
+// Loads a node's configuration from a file, WEIR_… environment variables and flags, in increasing order of precedence.
+// Validates every value and reports all errors at once, one per line.
 
 import { ConfigError, readConfigFile } from './config-file.ts'
 import { lookup, parseValue, unknownKey, type ConfigOf, type Key, type KeyTable, type ValueOf } from './keys.ts'
@@ -9,7 +9,7 @@ export { ConfigError } from './config-file.ts'
 export interface ConfigSources {
   /** Path of a JSON or YAML file with a flat map of keys. */
   readonly file?: string | undefined
-  /** `WEIR_NODE_ID=3` sets `node.id`. Variables of other programs, and WEIR_BOOTSTRAP, are ignored. */
+  /** `WEIR_NODE_ID=3` sets `node.id`. Variables that match no setting, such as WEIR_BOOTSTRAP, are ignored. */
   readonly env?: Readonly<Record<string, string | undefined>>
   readonly flags?: Readonly<Record<string, string>>
 }
@@ -20,7 +20,7 @@ interface Given {
   readonly from: string
 }
 
-/** Returns the frozen configuration. Throws ConfigError with every unknown key, bad value and missing key. */
+/** Returns the frozen configuration. Throws a ConfigError that lists every unknown, invalid and missing setting. */
 export function loadConfig<T extends KeyTable>(table: T, what: string, sources: ConfigSources): ConfigOf<T> {
   const faults: string[] = []
   const texts = new Map<string, Given>()
@@ -73,7 +73,7 @@ function finish<T extends KeyTable>(
       continue
     }
     const written = parseValue(name, key, given.text)
-    // YAML has several notations for numbers and booleans; every other value is taken as written.
+    // YAML has several notations for numbers and booleans. All other values are used as written.
     const hasMeaning = key.type === 'int' || key.type === 'double' || key.type === 'bool'
     const parsed = written.ok || !hasMeaning ? written : parseValue(name, key, given.meaning)
     if (parsed.ok) config[name] = parsed.value

@@ -1,5 +1,5 @@
-// Settings of Kafka's brokers that its tools read, with the values that apply to our brokers. Some have another name in
-// our configuration; the others are fixed.
+// The Kafka broker settings that Kafka's tools read, with the values that apply to a Weir broker. Some are derived from
+// a Weir setting with a different name, and the others are fixed.
 
 import { protocolByDefault } from './kafka-listeners.ts'
 import { BROKER_KEYS, formatValue, TOPIC_KEYS, type FixedKey, type Key, type KeyTable } from './keys.ts'
@@ -8,27 +8,27 @@ import { BROKER_KEYS, formatValue, TOPIC_KEYS, type FixedKey, type Key, type Key
 const NO_LIMIT = formatValue(Number.MAX_SAFE_INTEGER)
 const HOUR_MS = 3_600_000
 const REQUEST_BYTES = formatValue(BROKER_KEYS['max.request.bytes'].default)
-const NO_THROTTLE = 'Replication is not throttled'
-const ONE_LOOP = 'A broker is one event loop'
+const NO_THROTTLE = 'Replication throttling is not supported'
+const ONE_LOOP = 'A broker runs on a single event loop'
 
-/** A key with a single value, which may be set, so that scripts for Kafka keep working. */
+/** Defines a setting that accepts only one value. Setting it to that value succeeds, so Kafka scripts keep working. */
 export function fixed(shape: FixedKey['shape'], value: string, doc: string): FixedKey {
   return { type: 'fixed', shape, default: value, dynamic: true, doc }
 }
 
-/** A key whose value comes from the configuration or registration of a broker: see `kafkaBrokerValues`. */
+/** Defines a read-only setting that is derived from a broker's configuration or registration by `kafkaBrokerValues`. */
 function derived(shape: FixedKey['shape'], value: string, doc: string): FixedKey {
   return { type: 'fixed', shape, default: value, doc }
 }
 
-/** Type of the value as Kafka names it; `long` when 32 bits are not enough. */
+/** Returns the type that Kafka reports for a setting. An integer whose range exceeds 32 bits is a `long`. */
 export function shapeOf(key: Key): FixedKey['shape'] {
   if (key.type === 'fixed') return key.shape
   if ('list' in key) return 'list'
   return key.type === 'int' && key.max > 2 ** 31 - 1 ? 'long' : key.type
 }
 
-/** Key of a broker in Kafka -> the topic key whose default it sets. */
+/** Maps each Kafka broker setting to the topic setting for which it provides the default. */
 const TOPIC_DEFAULTS = {
   'compression.type': 'compression.type',
   'log.cleaner.delete.retention.ms': 'delete.retention.ms',
@@ -53,7 +53,7 @@ const TOPIC_DEFAULTS = {
   'unclean.leader.election.enable': 'unclean.leader.election.enable'
 } as const satisfies Readonly<Record<string, keyof typeof TOPIC_KEYS>>
 
-/** Kafka lists no default for the broker's key of these, although there is one. */
+/** Topic settings for which Kafka's DescribeConfigs lists no default synonym, although a broker setting exists. */
 const WITHOUT_SYNONYM: ReadonlySet<string> = new Set(['flush.ms', 'retention.ms', 'segment.ms'])
 const SYNONYMS: ReadonlyMap<string, string> = new Map([
   ...Object.entries(TOPIC_DEFAULTS).map(([name, topicKey]) => [topicKey, name] as const),
@@ -68,7 +68,7 @@ const SYNONYMS: ReadonlyMap<string, string> = new Map([
   )
 ])
 
-/** The broker's key under which Kafka's DescribeConfigs lists the default of a topic's key, if it does. */
+/** Returns the broker setting that Kafka's DescribeConfigs lists as the default synonym of a topic setting, if any. */
 export function defaultSynonymOf(topicKey: string): string | undefined {
   return WITHOUT_SYNONYM.has(topicKey) ? undefined : SYNONYMS.get(topicKey)
 }
@@ -77,40 +77,40 @@ export const KAFKA_BROKER_KEYS: KeyTable = {
   ...Object.fromEntries(
     Object.entries(TOPIC_DEFAULTS).map(([name, topicKey]): [string, FixedKey] => {
       const key: Key = TOPIC_KEYS[topicKey]
-      return [name, fixed(shapeOf(key), formatValue(key.default), `Topics that set no ${topicKey} have this`)]
+      return [name, fixed(shapeOf(key), formatValue(key.default), `The default of the topic setting ${topicKey}`)]
     })
   ),
-  'advertised.listeners': derived('text', '', 'Where Kafka clients reach this broker'),
-  'authorizer.class.name': fixed('text', '', 'ACLs are in force when there are super.users'),
-  'auto.leader.rebalance.enable': fixed('bool', 'true', 'leader.rebalance.delay.ms of the controllers says when'),
-  'broker.id': derived('int', '-1', 'As node.id'),
-  'broker.rack': derived('text', '', 'As rack'),
-  'controlled.shutdown.enable': fixed('bool', 'true', 'SIGTERM hands leadership over first'),
-  'controller.quorum.voters': derived('list', '', 'As controllers'),
-  'delete.topic.enable': fixed('bool', 'true', 'Topics can be deleted'),
+  'advertised.listeners': derived('text', '', 'The addresses that this broker advertises to Kafka clients'),
+  'authorizer.class.name': fixed('text', '', 'Not used. ACLs are enforced when super.users is set'),
+  'auto.leader.rebalance.enable': fixed('bool', 'true', 'Governed by the controller setting leader.rebalance.delay.ms'),
+  'broker.id': derived('int', '-1', 'The value of node.id'),
+  'broker.rack': derived('text', '', 'The value of rack'),
+  'controlled.shutdown.enable': fixed('bool', 'true', 'On SIGTERM, a broker transfers leadership before it exits'),
+  'controller.quorum.voters': derived('list', '', 'The value of controllers'),
+  'delete.topic.enable': fixed('bool', 'true', 'Topic deletion is always enabled'),
   'follower.replication.throttled.rate': fixed('long', NO_LIMIT, NO_THROTTLE),
   'leader.replication.throttled.rate': fixed('long', NO_LIMIT, NO_THROTTLE),
-  'listener.security.protocol.map': derived('text', 'PLAINTEXT:PLAINTEXT', 'As tls.mode and sasl.enabled.mechanisms'),
-  listeners: derived('text', '', 'As kafka.listen'),
-  'log.cleaner.enable': fixed('bool', 'true', 'Topics with cleanup.policy=compact are compacted'),
+  'listener.security.protocol.map': derived('text', 'PLAINTEXT:PLAINTEXT', 'Derived from kafka.security, or from tls.mode and tls.client.auth'),
+  listeners: derived('text', '', 'The value of kafka.listen'),
+  'log.cleaner.enable': fixed('bool', 'true', 'Topics with cleanup.policy=compact are always compacted'),
   'log.cleaner.threads': fixed('int', '1', 'One log is compacted at a time'),
-  'log.dir': derived('text', '', 'As data.dir'),
-  'log.dirs': derived('text', '', 'As data.dir'),
+  'log.dir': derived('text', '', 'The value of data.dir'),
+  'log.dirs': derived('text', '', 'The value of data.dir'),
   'log.preallocate': fixed('bool', 'false', 'Segments grow as they are written'),
-  'log.retention.hours': fixed('int', String(TOPIC_KEYS['retention.ms'].default / HOUR_MS), 'As log.retention.ms'),
-  'log.roll.hours': fixed('int', String(TOPIC_KEYS['segment.ms'].default / HOUR_MS), 'As log.roll.ms'),
+  'log.retention.hours': fixed('int', String(TOPIC_KEYS['retention.ms'].default / HOUR_MS), 'The value of log.retention.ms in hours'),
+  'log.roll.hours': fixed('int', String(TOPIC_KEYS['segment.ms'].default / HOUR_MS), 'The value of log.roll.ms in hours'),
   'num.io.threads': fixed('int', '1', ONE_LOOP),
   'num.network.threads': fixed('int', '1', ONE_LOOP),
-  'process.roles': fixed('list', 'broker', 'Controllers are nodes of their own'),
-  'remote.log.storage.system.enable': fixed('bool', 'false', 'Everything stays on the disks of the brokers'),
+  'process.roles': fixed('list', 'broker', 'Controllers always run as separate nodes'),
+  'remote.log.storage.system.enable': fixed('bool', 'false', 'Tiered storage is not supported'),
   'replica.alter.log.dirs.io.max.bytes.per.second': fixed('long', NO_LIMIT, 'A broker has one data directory'),
-  'security.inter.broker.protocol': derived('text', 'PLAINTEXT', 'As tls.mode'),
-  'socket.request.max.bytes': derived('int', REQUEST_BYTES, 'As max.request.bytes')
+  'security.inter.broker.protocol': derived('text', 'PLAINTEXT', 'Derived from tls.mode'),
+  'socket.request.max.bytes': derived('int', REQUEST_BYTES, 'The value of max.request.bytes')
 }
 
 /**
- * The derived values of a broker that differ from their default. `files` has the values in its configuration that
- * differ from theirs.
+ * Returns the values of a broker's derived settings, omitting empty ones. `files` contains the values in the broker's
+ * static configuration that differ from the defaults.
  */
 export function kafkaBrokerValues(
   broker: { readonly id: number; readonly rack: string; readonly kafkaAddress: string },

@@ -1,7 +1,8 @@
-// The tables of all configuration keys (topic, broker, controller): type, unit, range, default, meaning. They validate
-// files, environment and admin requests, define the types of the configuration, and are printed by `weir config list`.
+// Defines all topic, broker and controller settings with their type, unit, range, default and description. The tables
+// validate configuration files, environment variables and admin requests, determine the TypeScript types of the
+// configuration, and are printed by `weir config list`.
 //
-// Topic keys keep Kafka's names and defaults, plus `flush.mode`.
+// Topic settings have Kafka's names and defaults. `flush.mode` is specific to Weir.
 
 import { fault, ok, refuse, type Fault, type Result } from '../base/error-code.ts'
 import { nearest } from '../base/spelling.ts'
@@ -14,7 +15,7 @@ export interface NodeAddress {
 interface Common {
   readonly doc: string
   readonly dynamic?: true
-  /** Described only where it is set. */
+  /** An internal setting is omitted from describe responses unless it has been set. */
   readonly internal?: true
 }
 interface IntKey extends Common {
@@ -45,21 +46,21 @@ interface EnumKey extends Common {
   readonly type: 'enum'
   readonly values: readonly string[]
   readonly default: string
-  /** True when Kafka's tools treat the value as a list. */
+  /** True if the value is a comma-separated list. */
   readonly list?: true
 }
-/** A key that only Kafka's tools know, with a single possible value. */
+/** A setting that exists only for compatibility with Kafka's tools and accepts a single value. */
 export interface FixedKey extends Common {
   readonly type: 'fixed'
   readonly default: string
   readonly shape: 'bool' | 'int' | 'long' | 'double' | 'text' | 'enum' | 'list' | 'nodes'
 }
-/** `1@host:port,2@host:port`: controllers, whose ids begin at 1. */
+/** A list of controllers in the form `1@host:port,2@host:port`. Controller ids start at 1. */
 interface NodesKey extends Common {
   readonly type: 'nodes'
   readonly default: string
 }
-/** The default of a `required` key is not used. */
+/** The definition of one setting. The default of a `required` setting is ignored. */
 export type Key = (IntKey | DoubleKey | BoolKey | TextKey | EnumKey | NodesKey | FixedKey) & {
   readonly required?: true
 }
@@ -79,7 +80,7 @@ export type ValueOf<K extends Key> = K extends { type: 'int' | 'double' }
 export type ConfigOf<T extends KeyTable> = { readonly [Name in keyof T]: ValueOf<T[Name]> }
 
 const FOREVER = Number.MAX_SAFE_INTEGER
-/** The value for "forever" in Kafka's tools. */
+/** Java's Long.MAX_VALUE, which Kafka's tools use for "no limit". */
 const KAFKA_FOREVER = '9223372036854775807'
 const DAY_MS = 24 * 3600 * 1000
 const MIB = 1024 * 1024
@@ -103,9 +104,7 @@ export const TOPIC_KEYS = {
     values: ['delete', 'compact'],
     default: 'delete',
     dynamic: true,
-    doc:
-      'What happens to old data: delete by age and size, compact to the newest record of each key, or both; empty ' +
-      '= it is kept'
+    doc: 'The cleanup policy for old log segments. `delete` removes segments that exceed the retention time or ' + 'size, and `compact` retains the latest record for each key. Both can be combined. An empty value retains ' + 'all records'
   },
   'compression.gzip.level': {
     type: 'int',
@@ -114,14 +113,14 @@ export const TOPIC_KEYS = {
     max: 9,
     default: -1,
     dynamic: true,
-    doc: 'Level at which the leader recompresses batches with compression.type=gzip: 1 to 9, or -1 for the default'
+    doc: 'The compression level used when the leader recompresses batches for compression.type=gzip: 1 to 9, or -1 ' + 'for the default level'
   },
   'compression.type': {
     type: 'enum',
     values: ['producer', 'uncompressed', 'gzip', 'snappy', 'lz4', 'zstd'],
     default: 'producer',
     dynamic: true,
-    doc: 'How batches are stored. producer: as they were sent; otherwise the leader compresses them anew'
+    doc: 'The compression codec of stored batches. `producer` retains the codec set by the producer. With any ' + 'other value, the leader recompresses batches that use a different codec'
   },
   'compression.zstd.level': {
     type: 'int',
@@ -130,7 +129,7 @@ export const TOPIC_KEYS = {
     max: 22,
     default: 3,
     dynamic: true,
-    doc: 'Level at which the leader recompresses batches with compression.type=zstd; at most 19 above 4 MiB'
+    doc: 'The compression level used when the leader recompresses batches for compression.type=zstd. The level is ' + 'capped at 19 for batches larger than 4 MiB'
   },
   'delete.retention.ms': {
     type: 'int',
@@ -139,7 +138,7 @@ export const TOPIC_KEYS = {
     max: FOREVER,
     default: DAY_MS,
     dynamic: true,
-    doc: 'How long compaction keeps records without a value, so that readers see the deletion of their key'
+    doc: 'How long a compacted topic retains tombstones (records with a null value), so that consumers can see ' + 'that a key was deleted'
   },
   'file.delete.delay.ms': {
     type: 'int',
@@ -148,7 +147,7 @@ export const TOPIC_KEYS = {
     max: FOREVER,
     default: 60_000,
     dynamic: true,
-    doc: 'How long a deleted segment stays readable for requests under way'
+    doc: 'How long the files of a deleted segment remain readable, so that reads in progress can complete'
   },
   'flush.messages': {
     type: 'int',
@@ -157,16 +156,14 @@ export const TOPIC_KEYS = {
     max: FOREVER,
     default: FOREVER,
     dynamic: true,
-    doc:
-      'Number of unflushed records at which an acknowledgement waits for a flush, even with acks=1 or ' +
-      'flush.mode=replicated'
+    doc: 'The number of unflushed records at which an acknowledgment waits for an fsync, even with acks=1 or ' + 'flush.mode=replicated'
   },
   'flush.mode': {
     type: 'enum',
     values: ['sync', 'replicated'],
     default: 'sync',
     dynamic: true,
-    doc: 'sync: an offset counts only once fdatasync covers it; replicated: page cache and replicas, as Kafka'
+    doc: 'When records are committed. With `sync`, a replica acknowledges records only after fdatasync. With ' + '`replicated`, it acknowledges them from the page cache and durability relies on replication, as in Kafka'
   },
   'flush.ms': {
     type: 'int',
@@ -175,7 +172,7 @@ export const TOPIC_KEYS = {
     max: FOREVER,
     default: FOREVER,
     dynamic: true,
-    doc: 'Longest time from an append to the start of a flush with flush.mode=replicated; sync flushes at once'
+    doc: 'The maximum time between an append and the start of an fsync with flush.mode=replicated. With ' + 'flush.mode=sync, the fsync starts immediately'
   },
   'index.interval.bytes': {
     type: 'int',
@@ -184,7 +181,7 @@ export const TOPIC_KEYS = {
     max: 2 ** 31 - 1,
     default: 4096,
     dynamic: true,
-    doc: 'Log bytes between two index entries'
+    doc: 'The number of log bytes between consecutive index entries'
   },
   'internal.segment.bytes': {
     type: 'int',
@@ -194,7 +191,7 @@ export const TOPIC_KEYS = {
     default: 0,
     dynamic: true,
     internal: true,
-    doc: 'Overrides segment.bytes unless it is 0. Tests written for Kafka use it for tiny segments'
+    doc: 'Overrides segment.bytes if not 0. Tests written for Kafka use this setting to create very small segments'
   },
   'max.compaction.lag.ms': {
     type: 'int',
@@ -203,7 +200,7 @@ export const TOPIC_KEYS = {
     max: FOREVER,
     default: FOREVER,
     dynamic: true,
-    doc: 'Age at which a record is compacted even where little can be gained'
+    doc: 'The maximum time a record remains uncompacted. After this time the log is compacted regardless of ' + 'min.cleanable.dirty.ratio'
   },
   'max.decompressed.message.bytes': {
     type: 'int',
@@ -212,7 +209,7 @@ export const TOPIC_KEYS = {
     max: 2 ** 31 - 9,
     default: 2 ** 31 - 9,
     dynamic: true,
-    doc: 'Largest single record in a compressed batch from a producer, after decompression'
+    doc: 'The maximum decompressed size of a single record in a compressed batch from a producer'
   },
   'max.message.bytes': {
     type: 'int',
@@ -221,7 +218,7 @@ export const TOPIC_KEYS = {
     max: 2 ** 31 - 1,
     default: MIB + 12,
     dynamic: true,
-    doc: 'Largest record batch, compressed, header included. It must also fit in max.request.bytes of the broker'
+    doc: 'The maximum size of a record batch after compression, including its header. The batch must also fit ' + "within the broker's max.request.bytes"
   },
   'message.timestamp.after.max.ms': {
     type: 'int',
@@ -230,7 +227,7 @@ export const TOPIC_KEYS = {
     max: FOREVER,
     default: 3_600_000,
     dynamic: true,
-    doc: 'How far a record timestamp may lie in the future'
+    doc: "The maximum time by which a record timestamp may be ahead of the broker's clock"
   },
   'message.timestamp.before.max.ms': {
     type: 'int',
@@ -239,14 +236,14 @@ export const TOPIC_KEYS = {
     max: FOREVER,
     default: FOREVER,
     dynamic: true,
-    doc: 'How far a record timestamp may lie in the past'
+    doc: "The maximum time by which a record timestamp may be behind the broker's clock"
   },
   'message.timestamp.type': {
     type: 'enum',
     values: ['CreateTime', 'LogAppendTime'],
     default: 'CreateTime',
     dynamic: true,
-    doc: 'Keep the timestamps of the producer, or stamp with the time of the append'
+    doc: "The source of record timestamps. `CreateTime` retains the producer's timestamp, and `LogAppendTime` uses " + 'the time at which the leader appends the record'
   },
   'min.cleanable.dirty.ratio': {
     type: 'double',
@@ -254,7 +251,7 @@ export const TOPIC_KEYS = {
     max: 1,
     default: 0.5,
     dynamic: true,
-    doc: 'Part of a log that is not compacted yet, above which it is compacted'
+    doc: 'The fraction of a log that must be uncompacted (dirty) before the log is eligible for compaction'
   },
   'min.compaction.lag.ms': {
     type: 'int',
@@ -263,7 +260,7 @@ export const TOPIC_KEYS = {
     max: FOREVER,
     default: 0,
     dynamic: true,
-    doc: 'Age below which records are not compacted'
+    doc: 'The minimum time a record remains uncompacted'
   },
   'min.insync.replicas': {
     type: 'int',
@@ -272,7 +269,7 @@ export const TOPIC_KEYS = {
     max: 2 ** 31 - 1,
     default: 1,
     dynamic: true,
-    doc: 'Smallest ISR with which acks=all is accepted and the high watermark moves'
+    doc: 'The minimum number of in-sync replicas (ISR) required to accept writes with acks=all and to advance the ' + 'high watermark'
   },
   'retention.bytes': {
     type: 'int',
@@ -281,7 +278,7 @@ export const TOPIC_KEYS = {
     max: FOREVER,
     default: -1,
     dynamic: true,
-    doc: 'Size of a partition above which old segments go; negative = no limit'
+    doc: 'The size of a partition above which its oldest segments are deleted. A negative value means no limit'
   },
   'retention.ms': {
     type: 'int',
@@ -290,7 +287,7 @@ export const TOPIC_KEYS = {
     max: FOREVER,
     default: 7 * DAY_MS,
     dynamic: true,
-    doc: 'Age after which a segment is deleted, by its newest timestamp or else its last write; -1 = never'
+    doc: 'How long a segment is retained before it is deleted, measured from its largest record timestamp, or from ' + 'its last modification if it has no timestamps. -1 means no limit'
   },
   'segment.bytes': {
     type: 'int',
@@ -299,7 +296,7 @@ export const TOPIC_KEYS = {
     max: 2 ** 31 - 1,
     default: 1024 * MIB,
     dynamic: true,
-    doc: 'Size at which a new segment is started'
+    doc: 'The segment size at which the log rolls to a new segment'
   },
   'segment.index.bytes': {
     type: 'int',
@@ -308,7 +305,7 @@ export const TOPIC_KEYS = {
     max: 2 ** 31 - 1,
     default: 10 * MIB,
     dynamic: true,
-    doc: 'Size at which an index is full and a new segment is started'
+    doc: "The maximum size of a segment's index. The log rolls to a new segment when the index is full"
   },
   'segment.jitter.ms': {
     type: 'int',
@@ -317,7 +314,7 @@ export const TOPIC_KEYS = {
     max: FOREVER,
     default: 0,
     dynamic: true,
-    doc: 'Each segment rolls up to this much before segment.ms, so that partitions do not all roll at once'
+    doc: 'The maximum random jitter subtracted from segment.ms, so that partitions do not all roll at the same time'
   },
   'segment.ms': {
     type: 'int',
@@ -326,13 +323,13 @@ export const TOPIC_KEYS = {
     max: FOREVER,
     default: 7 * DAY_MS,
     dynamic: true,
-    doc: 'Age at which a new segment is started'
+    doc: 'The segment age at which the log rolls to a new segment'
   },
   'unclean.leader.election.enable': {
     type: 'bool',
     default: false,
     dynamic: true,
-    doc: 'Let a replica outside the ISR lead when no other is left: may lose acknowledged records'
+    doc: 'Whether a replica outside the ISR may be elected leader as a last resort. Doing so can lose acknowledged ' + 'records'
   }
 } as const satisfies KeyTable
 
@@ -344,15 +341,15 @@ const NODE_KEYS = {
     max: NODE_ID_MAX,
     default: 0,
     required: true,
-    doc: 'Unique among the brokers, and among the controllers'
+    doc: 'The id of this node. It must be unique among the brokers; controllers are numbered separately'
   },
   'cluster.id': {
     type: 'text',
     default: '',
     form: /^[A-Za-z0-9_-]{1,64}$/,
-    like: '1 to 64 of [A-Za-z0-9_-]',
+    like: '1 to 64 characters from [A-Za-z0-9_-]',
     required: true,
-    doc: 'Nodes of another cluster are refused'
+    doc: 'The id of the cluster. Nodes with a different cluster id are rejected'
   },
   listen: {
     type: 'text',
@@ -360,109 +357,103 @@ const NODE_KEYS = {
     form: ADDRESS,
     like: 'host:port',
     required: true,
-    doc: 'host:port of the gRPC listener; port 0 = any free one'
+    doc: 'The address (host:port) of the gRPC listener. Port 0 selects a free port'
   },
   advertised: {
     type: 'text',
     default: 'auto',
     form: /^auto$|:\d{1,5}$/,
     like: 'auto or host:port',
-    doc:
-      'Address that a broker tells others; auto = the one listened on, or for 0.0.0.0 and [::] one of this ' +
-      'machine. Controllers are known by their entry in controllers'
+    doc: 'The gRPC address that a broker advertises to clients and other nodes. `auto` uses the listen address, or ' + "one of the machine's addresses when listening on 0.0.0.0 or [::]. Controllers are always reached at " + 'their address in `controllers`'
   },
   http: {
     type: 'text',
     default: '',
     form: ADDRESS_OR_OFF,
     like: 'host:port or empty',
-    doc: 'host:port of /metrics and /health; empty = none'
+    doc: 'The address (host:port) of the HTTP endpoint that serves /metrics and /health. An empty value disables it'
   },
   'tls.mode': {
     type: 'enum',
     values: ['off', 'accepted', 'used', 'required'],
     default: 'off',
-    doc:
-      'accepted: this node takes connections with TLS, too; used: it also opens its own with TLS; required: it ' +
-      'takes no others'
+    doc: 'How this node uses TLS. `accepted` accepts both TLS and plaintext connections. `used` also uses TLS for ' + 'outgoing connections. `required` rejects plaintext connections'
   },
   'tls.cert.file': {
     type: 'text',
     default: '',
     form: PATH_OR_NONE,
-    like: 'a path, with ~ and $HOME written out',
-    doc: 'PEM file with the certificate of this node, and those up to its authority'
+    like: 'a path that does not start with ~ or $',
+    doc: "The PEM file that contains this node's certificate, followed by any intermediate certificates"
   },
   'tls.key.file': {
     type: 'text',
     default: '',
     form: PATH_OR_NONE,
-    like: 'a path, with ~ and $HOME written out',
-    doc: 'PEM file with the private key of that certificate; empty = the same file'
+    like: 'a path that does not start with ~ or $',
+    doc: "The PEM file that contains this node's private key. If empty, the key is read from tls.cert.file"
   },
   'tls.ca.file': {
     type: 'text',
     default: '',
     form: PATH_OR_NONE,
-    like: 'a path, with ~ and $HOME written out',
-    doc: 'PEM file with the authorities that nodes and clients have their certificates from'
+    like: 'a path that does not start with ~ or $',
+    doc: 'The PEM file that contains the certificate authorities (CAs) trusted to issue node and client certificates'
   },
   'tls.crl.file': {
     type: 'text',
     default: '',
     form: PATH_OR_NONE,
-    like: 'a path, with ~ and $HOME written out',
-    doc: 'PEM file with the lists of revoked certificates; empty = none are revoked'
+    like: 'a path that does not start with ~ or $',
+    doc: 'The PEM file that contains certificate revocation lists (CRLs). If empty, revocation is not checked'
   },
   'tls.client.auth': {
     type: 'enum',
     values: ['required', 'none'],
     default: 'required',
-    doc: 'Whether clients must have a certificate, with tls.mode=required; nodes always must'
+    doc: 'Whether clients must present a certificate when tls.mode=required. Nodes must always present one'
   },
   'ssl.principal.mapping.rules': {
     type: 'text',
     default: '',
     form: /^[^\0]{0,10000}$/,
     like: 'up to 10000 characters, such as RULE:^CN=(.*?),OU=Services.*$/$1/L,DEFAULT',
-    doc:
-      "Kafka's rules that turn the subject of a client certificate into a user name; empty = its most specific " +
-      'common name'
+    doc: "Rules, in Kafka's syntax, that map the subject of a client certificate to a user name. If empty, the " + 'most specific common name (CN) is used'
   },
   'sasl.enabled.mechanisms': {
     type: 'text',
     default: '',
     form: SASL_MECHANISMS,
-    like: 'some of PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER, with commas',
-    doc: 'How users log in, with a password or a token; empty = nobody does. Who has a certificate need not'
+    like: 'a comma-separated list of PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER',
+    doc: 'The SASL mechanisms with which clients can authenticate by password or token. An empty value disables ' + 'SASL. Clients with a certificate can skip SASL'
   },
   'sasl.oauthbearer.jwks.endpoint.url': {
     type: 'text',
     default: '',
     form: /^$|^(https?|file):\/\/\S+$/,
     like: 'https://… or file:///…',
-    doc: 'The keys by which the identity provider signs tokens (JWKS)'
+    doc: 'The URL of the JSON Web Key Set (JWKS) with which OAuth tokens from the identity provider are verified'
   },
   'sasl.oauthbearer.expected.issuer': {
     type: 'text',
     default: '',
     form: /^[^\0]{0,1000}$/,
     like: 'a name or URL',
-    doc: 'The provider whose tokens are taken: their claim iss'
+    doc: 'The issuer that OAuth tokens must have in their `iss` claim'
   },
   'sasl.oauthbearer.expected.audience': {
     type: 'text',
     default: '',
     form: /^[^\0]{0,1000}$/,
     like: 'a name or URL',
-    doc: 'For whom tokens must be made: their claim aud'
+    doc: 'The audience that OAuth tokens must have in their `aud` claim'
   },
   'sasl.oauthbearer.sub.claim.name': {
     type: 'text',
     default: 'sub',
     form: /^[^\s]{1,100}$/,
     like: 'a name',
-    doc: 'The claim that names the user'
+    doc: 'The OAuth token claim that contains the user name'
   },
   'connections.max.reauth.ms': {
     type: 'int',
@@ -470,35 +461,33 @@ const NODE_KEYS = {
     min: 0,
     max: FOREVER,
     default: 0,
-    doc:
-      'How long a login lasts; then the client has to log in again, which Kafka clients do by themselves; 0 = as ' +
-      'long as the connection, or the token'
+    doc: 'How long a SASL session lasts before the client must re-authenticate, which Kafka clients do ' + 'automatically. With 0, the session lasts until the connection closes or the token expires'
   },
   'super.users': {
     type: 'text',
     default: '',
     form: PRINCIPALS,
     like: 'User:admin;User:ops',
-    doc: 'Users who may do everything. When there are any, others may do only what an ACL allows'
+    doc: 'The users who are allowed to perform any operation. Setting this enables authorization: all other users ' + 'need an ACL'
   },
   'allow.everyone.if.no.acl.found': {
     type: 'bool',
     default: false,
-    doc: 'Allow everything on topics, groups and the cluster as long as no ACL names them, with super.users'
+    doc: 'Whether all users may access a topic, group or cluster resource that has no ACLs. Applies only when ' + 'super.users is set'
   },
   'data.dir': {
     type: 'text',
     default: '',
     form: /^(?![~$])[^\0]+$/,
     required: true,
-    like: 'a path, with ~ and $HOME written out',
-    doc: 'Directory of this node alone; locked while it runs'
+    like: 'a path that does not start with ~ or $',
+    doc: 'The directory in which this node stores its data. It is locked while the node runs and cannot be shared'
   },
   'log.level': {
     type: 'enum',
     values: ['debug', 'info', 'warn', 'error', 'silent'],
     default: 'info',
-    doc: 'Least severe log line written'
+    doc: 'The minimum severity of the log lines that are written'
   },
   'max.request.bytes': {
     type: 'int',
@@ -506,7 +495,7 @@ const NODE_KEYS = {
     min: MIB,
     max: 64 * MIB,
     default: 16 * MIB,
-    doc: 'Largest request accepted, of gRPC and of Kafka clients'
+    doc: 'The maximum size of a request from a gRPC or Kafka client'
   },
   'grpc.max.connections': {
     type: 'int',
@@ -514,7 +503,7 @@ const NODE_KEYS = {
     min: 1,
     max: 1_000_000,
     default: 20_000,
-    doc: 'Most connections to the gRPC port; with tls.mode=required, those of other nodes are exempt'
+    doc: 'The maximum number of connections to the gRPC listener. With tls.mode=required, connections from other ' + 'nodes are exempt'
   },
   'grpc.max.connections.per.ip': {
     type: 'int',
@@ -522,7 +511,7 @@ const NODE_KEYS = {
     min: 1,
     max: 1_000_000,
     default: 10_000,
-    doc: 'Most such connections from one address'
+    doc: 'The maximum number of connections to the gRPC listener from one IP address'
   },
   'grpc.max.concurrent.streams': {
     type: 'int',
@@ -530,51 +519,49 @@ const NODE_KEYS = {
     min: 100,
     max: 1_000_000,
     default: 20_000,
-    doc: 'Most calls and streams in progress on one gRPC connection; further ones wait in the client'
+    doc: 'The maximum number of concurrent calls and streams on one gRPC connection. Additional calls are queued ' + 'by the client'
   }
 } as const satisfies KeyTable
 
 export const BROKER_KEYS = {
   ...NODE_KEYS,
-  controllers: { type: 'nodes', default: '', required: true, doc: 'All controllers, id@host:port,…' },
+  controllers: { type: 'nodes', default: '', required: true, doc: 'The list of all controllers, as id@host:port,…' },
   rack: {
     type: 'text',
     default: '',
     form: /^[A-Za-z0-9._-]{0,64}$/,
-    like: 'up to 64 of [A-Za-z0-9._-]',
-    doc: 'Replicas of a partition are spread over racks'
+    like: 'up to 64 characters from [A-Za-z0-9._-]',
+    doc: 'The rack of this broker. The replicas of a partition are spread across racks'
   },
   'kafka.listen': {
     type: 'text',
     default: '',
     form: KAFKA_LISTENERS,
     like: 'host:port or empty',
-    doc: 'host:port of the listener for Kafka clients; empty = none; several with names: INSIDE://host:port,…'
+    doc: 'The address (host:port) of the listener for Kafka clients, or a list of named listeners such as ' + 'INSIDE://host:port,OUTSIDE://host:port. An empty value disables the Kafka listener'
   },
   'kafka.advertised': {
     type: 'text',
     default: 'auto',
     form: /^auto$|:\d{1,5}$/,
     like: 'auto or host:port',
-    doc: 'Address told to Kafka clients; auto = the one listened on; several with names, as in kafka.listen'
+    doc: 'The address advertised to Kafka clients, or a list of named addresses as in kafka.listen. `auto` uses ' + 'the listen address'
   },
   'kafka.security': {
     type: 'text',
     default: '',
     form: KAFKA_SECURITY,
     like: 'INSIDE:SSL,OUTSIDE:SASL_SSL',
-    doc:
-      'Security of listeners that differ from what tls.mode and sasl.enabled.mechanisms say, by name: PLAINTEXT, ' +
-      'SSL, SASL_PLAINTEXT or SASL_SSL'
+    doc: 'The security protocol of each named Kafka listener: PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL. ' + 'Listeners that are not listed follow tls.mode and sasl.enabled.mechanisms'
   },
-  'auto.create.topics.enable': { type: 'bool', default: true, doc: 'Make topics that Kafka clients merely name' },
+  'auto.create.topics.enable': { type: 'bool', default: true, doc: 'Whether to create a topic automatically when a Kafka client first requests it' },
   'max.connections': {
     type: 'int',
     unit: 'connections',
     min: 1,
     max: 100_000,
     default: 1_000,
-    doc: 'Kafka clients connected at one time'
+    doc: 'The maximum number of connections from Kafka clients'
   },
   'max.connections.per.ip': {
     type: 'int',
@@ -582,7 +569,7 @@ export const BROKER_KEYS = {
     min: 1,
     max: 100_000,
     default: 500,
-    doc: 'The same from one address'
+    doc: 'The maximum number of Kafka client connections from one IP address'
   },
   'connections.max.idle.ms': {
     type: 'int',
@@ -590,7 +577,7 @@ export const BROKER_KEYS = {
     min: 1_000,
     max: 86_400_000,
     default: 600_000,
-    doc: 'Idle time after which a Kafka client is disconnected'
+    doc: 'How long a Kafka client connection may be idle before the broker closes it'
   },
   'sasl.server.max.receive.size': {
     type: 'int',
@@ -598,7 +585,7 @@ export const BROKER_KEYS = {
     min: 1024,
     max: 64 * MIB,
     default: 512 * 1024,
-    doc: 'Largest request or SASL token accepted from a Kafka client until it has authenticated'
+    doc: 'The maximum size of a request or SASL token from a Kafka client that has not authenticated yet'
   },
   'broker.heartbeat.interval.ms': {
     type: 'int',
@@ -606,7 +593,7 @@ export const BROKER_KEYS = {
     min: 10,
     max: 60_000,
     default: 100,
-    doc: 'Time between two heartbeats to the active controller'
+    doc: "The interval between a broker's heartbeats to the active controller"
   },
   'replica.lag.time.max.ms': {
     type: 'int',
@@ -614,7 +601,7 @@ export const BROKER_KEYS = {
     min: 100,
     max: 600_000,
     default: 10_000,
-    doc: 'A follower not caught up for this long leaves the ISR'
+    doc: 'A follower that has not caught up with the leader for this long is removed from the ISR'
   },
   'replica.fetch.window.bytes': {
     type: 'int',
@@ -622,7 +609,7 @@ export const BROKER_KEYS = {
     min: 64 * 1024,
     max: 256 * MIB,
     default: 4 * MIB,
-    doc: 'Bytes a leader may send one follower ahead of its acknowledgement, per partition'
+    doc: 'The maximum number of unacknowledged bytes that a leader sends to a follower, per partition'
   },
   'replica.fetch.backoff.ms': {
     type: 'int',
@@ -630,7 +617,7 @@ export const BROKER_KEYS = {
     min: 1,
     max: 60_000,
     default: 50,
-    doc: 'Wait before a failed replication stream is opened again'
+    doc: 'The time to wait before reopening a failed replication stream'
   },
   'fetch.max.bytes': {
     type: 'int',
@@ -638,16 +625,16 @@ export const BROKER_KEYS = {
     min: 1024,
     max: 32 * MIB,
     default: 8 * MIB,
-    doc: 'Most record bytes in one fetch answer'
+    doc: 'The maximum number of record bytes in a fetch response'
   },
-  'fetch.max.wait.ms': { type: 'int', unit: 'ms', min: 0, max: 600_000, default: 60_000, doc: 'Longest long poll' },
+  'fetch.max.wait.ms': { type: 'int', unit: 'ms', min: 0, max: 600_000, default: 60_000, doc: 'The maximum time a fetch request may wait for new records' },
   'max.parked.requests': {
     type: 'int',
     unit: 'requests',
     min: 1,
     max: 1_000_000,
     default: 10_000,
-    doc: 'Produces and fetches waiting at one time; above it produces are refused, and fetches answered early'
+    doc: 'The maximum number of produce and fetch requests that can wait in the broker at the same time. At the ' + 'limit, produce requests are rejected and fetch requests return early'
   },
   'max.inflight.produce.bytes': {
     type: 'int',
@@ -655,7 +642,7 @@ export const BROKER_KEYS = {
     min: MIB,
     max: 4096 * MIB,
     default: 64 * MIB,
-    doc: 'Produce bytes of one stream not yet answered; above it the stream is read no further'
+    doc: 'The maximum size of the unacknowledged produce requests on one gRPC stream. At the limit, the broker ' + 'stops reading from the stream'
   },
   'log.tail.cache.bytes': {
     type: 'int',
@@ -663,7 +650,7 @@ export const BROKER_KEYS = {
     min: 0,
     max: 1024 * MIB,
     default: 32 * MIB,
-    doc: 'Newest bytes of all partitions together kept in memory for tailing readers'
+    doc: 'The total memory used to cache the most recent records of all partitions, for readers at the end of the log'
   },
   'log.flush.concurrency': {
     type: 'int',
@@ -671,7 +658,7 @@ export const BROKER_KEYS = {
     min: 1,
     max: 64,
     default: 4,
-    doc: 'Files synced at one time; 8 times as many while more than 64 wait'
+    doc: 'The maximum number of concurrent fsync calls. The limit is multiplied by 8 while more than 64 files are ' + 'waiting'
   },
   'log.cleaner.backoff.ms': {
     type: 'int',
@@ -679,7 +666,7 @@ export const BROKER_KEYS = {
     min: 10,
     max: 86_400_000,
     default: 15_000,
-    doc: 'Time between two looks for logs to compact; a log whose compaction failed waits longer each time'
+    doc: 'The interval between checks for logs to compact. A log whose compaction failed is retried with ' + 'increasing backoff'
   },
   'log.cleaner.dedupe.buffer.size': {
     type: 'int',
@@ -687,7 +674,7 @@ export const BROKER_KEYS = {
     min: 16 * 1024,
     max: 4096 * MIB,
     default: 128 * MIB,
-    doc: 'Most memory for the keys of the log that is compacted; more keys take several passes'
+    doc: 'The maximum memory used to deduplicate keys during compaction. A log whose keys do not fit is compacted ' + 'in several passes'
   },
   'log.cleaner.io.max.bytes.per.second': {
     type: 'int',
@@ -695,7 +682,7 @@ export const BROKER_KEYS = {
     min: 1024,
     max: FOREVER,
     default: 48 * MIB,
-    doc: 'Most bytes that compaction reads and writes in a second'
+    doc: 'The maximum number of bytes per second that compaction reads and writes'
   },
   'log.checkpoint.interval.ms': {
     type: 'int',
@@ -703,7 +690,7 @@ export const BROKER_KEYS = {
     min: 100,
     max: 3_600_000,
     default: 5_000,
-    doc: 'Time between checkpoints of recovery points, log starts and high watermarks'
+    doc: 'The interval between checkpoints of recovery points, log start offsets and high watermarks'
   },
   'log.min.free.bytes': {
     type: 'int',
@@ -711,7 +698,7 @@ export const BROKER_KEYS = {
     min: -1,
     max: FOREVER,
     default: -1,
-    doc: 'Free space on the volume of data.dir below which no records are taken; -1 = 5 % of it, 256 MiB at most'
+    doc: 'The free space on the data.dir volume below which the broker rejects new records. -1 means 5% of the ' + 'volume, up to 256 MiB'
   },
   'log.retention.check.interval.ms': {
     type: 'int',
@@ -719,7 +706,7 @@ export const BROKER_KEYS = {
     min: 100,
     max: 86_400_000,
     default: 300_000,
-    doc: 'Time between two looks for segments to delete'
+    doc: 'The interval between retention checks, which delete expired segments'
   },
   'log.scrub.bytes.per.second': {
     type: 'int',
@@ -727,7 +714,7 @@ export const BROKER_KEYS = {
     min: 0,
     max: FOREVER,
     default: 8 * MIB,
-    doc: 'Most bytes that the search for damaged records reads in a second; 0 = only readers find damage'
+    doc: 'The maximum number of bytes per second that the scrubber reads to detect corrupt records. 0 disables ' + 'scrubbing, so that corruption is detected only when records are read'
   },
   'log.scrub.interval.ms': {
     type: 'int',
@@ -735,7 +722,7 @@ export const BROKER_KEYS = {
     min: 100,
     max: 21 * DAY_MS,
     default: DAY_MS,
-    doc: 'Time between the starts of two searches of a log for damaged records'
+    doc: 'The interval between the starts of consecutive scrubs of a log. A scrub checks the log for corrupt records'
   },
   'max.replicas': {
     type: 'int',
@@ -743,7 +730,7 @@ export const BROKER_KEYS = {
     min: 1,
     max: 1_000_000,
     default: 100_000,
-    doc: 'Replicas on this broker; above it creations are refused'
+    doc: 'The maximum number of partition replicas on this broker. Requests that would create more are rejected'
   },
   'producer.id.expiration.ms': {
     type: 'int',
@@ -751,7 +738,7 @@ export const BROKER_KEYS = {
     min: 1000,
     max: FOREVER,
     default: DAY_MS,
-    doc: "Idle time after which a producer's sequence state is dropped"
+    doc: 'How long a producer may be idle before its id and sequence numbers expire from a partition'
   },
   'group.initial.rebalance.delay.ms': {
     type: 'int',
@@ -759,7 +746,7 @@ export const BROKER_KEYS = {
     min: 0,
     max: 600_000,
     default: 3_000,
-    doc: 'How long the first member of a consumer group waits for others; 0 in `weir up` and in tests'
+    doc: 'How long the first rebalance of a new consumer group waits for more members to join. `weir up` and test ' + 'clusters use 0'
   },
   'group.min.session.timeout.ms': {
     type: 'int',
@@ -767,7 +754,7 @@ export const BROKER_KEYS = {
     min: 1,
     max: 86_400_000,
     default: 6_000,
-    doc: 'Shortest session time-out that a member of a classic group may choose'
+    doc: 'The minimum session timeout allowed for members that use the classic group protocol'
   },
   'group.max.session.timeout.ms': {
     type: 'int',
@@ -775,7 +762,7 @@ export const BROKER_KEYS = {
     min: 1,
     max: 86_400_000,
     default: 1_800_000,
-    doc: 'Longest session time-out that a member of a classic group may choose'
+    doc: 'The maximum session timeout allowed for members that use the classic group protocol'
   },
   'group.max.size': {
     type: 'int',
@@ -783,7 +770,7 @@ export const BROKER_KEYS = {
     min: 1,
     max: 1_000_000,
     default: 10_000,
-    doc: 'Most members of a consumer group'
+    doc: 'The maximum number of members in a consumer group'
   },
   'max.groups': {
     type: 'int',
@@ -791,7 +778,7 @@ export const BROKER_KEYS = {
     min: 1,
     max: 10_000_000,
     default: 100_000,
-    doc: 'Number of groups that this broker coordinates at which it rejects new ones'
+    doc: 'The maximum number of groups that this broker coordinates. At the limit, new groups are rejected'
   },
   'group.connection.loss.grace.ms': {
     type: 'int',
@@ -799,9 +786,7 @@ export const BROKER_KEYS = {
     min: -1,
     max: 60_000,
     default: -1,
-    doc:
-      'How long any group member may take to reconnect; 0 = its whole session timeout; -1 = the session timeout ' +
-      'for Kafka clients, and group.grpc.connection.loss.grace.ms for gRPC clients'
+    doc: "How long a group member may take to reconnect before it is removed from the group. 0 means the member's " + 'session timeout. -1 means the session timeout for Kafka clients, and group.grpc.connection.loss.grace.ms ' + 'for gRPC clients'
   },
   'group.grpc.connection.loss.grace.ms': {
     type: 'int',
@@ -809,9 +794,7 @@ export const BROKER_KEYS = {
     min: 0,
     max: 60_000,
     default: 200,
-    doc:
-      'How long a gRPC member may take to reconnect, unless group.connection.loss.grace.ms is set; 0 = its whole ' +
-      'session timeout; 100 in `weir up` and in tests'
+    doc: 'How long a gRPC group member may take to reconnect before it is removed from the group, unless ' + "group.connection.loss.grace.ms is set. 0 means the member's session timeout. `weir up` and test clusters " + 'use 100'
   },
   'group.consumer.session.timeout.ms': {
     type: 'int',
@@ -819,7 +802,7 @@ export const BROKER_KEYS = {
     min: 1_000,
     max: 86_400_000,
     default: 45_000,
-    doc: 'Silence after which a member of the new group protocol is removed'
+    doc: 'The session timeout of members that use the consumer protocol (KIP-848). A member that sends no ' + 'heartbeat for this long is removed from its group'
   },
   'group.consumer.heartbeat.interval.ms': {
     type: 'int',
@@ -827,15 +810,13 @@ export const BROKER_KEYS = {
     min: 100,
     max: 86_400_000,
     default: 5_000,
-    doc:
-      'Interval between the heartbeats of such a member, capped at a third of its session timeout; librdkafka ' +
-      'also uses it as their timeout'
+    doc: 'The heartbeat interval of members that use the consumer protocol (KIP-848), capped at a third of the ' + 'session timeout. librdkafka also uses this value as the timeout of its heartbeat requests'
   },
   'group.consumer.migration.policy': {
     type: 'enum',
     values: ['bidirectional', 'upgrade', 'downgrade', 'disabled'],
     default: 'bidirectional',
-    doc: 'Whether a group with members may change to the new protocol (upgrade), and back (downgrade)'
+    doc: 'Whether a non-empty group may be converted from the classic protocol to the consumer protocol ' + '(`upgrade`), in the opposite direction (`downgrade`), or both'
   },
   'offsets.topic.num.partitions': {
     type: 'int',
@@ -843,7 +824,7 @@ export const BROKER_KEYS = {
     min: 1,
     max: 1_000,
     default: 50,
-    doc: 'Partitions of __consumer_offsets when it is made: groups are spread over them; 6 in `weir up` and tests'
+    doc: 'The number of partitions with which __consumer_offsets is created. Groups are distributed across these ' + 'partitions. `weir up` and test clusters use 6'
   },
   'offsets.topic.replication.factor': {
     type: 'int',
@@ -851,7 +832,7 @@ export const BROKER_KEYS = {
     min: 1,
     max: 32_767,
     default: 3,
-    doc: 'Replicas of __consumer_offsets; fewer while there are fewer brokers'
+    doc: 'The replication factor of __consumer_offsets. A lower factor is used while the cluster has fewer brokers'
   },
   'offsets.topic.segment.bytes': {
     type: 'int',
@@ -859,7 +840,7 @@ export const BROKER_KEYS = {
     min: 1024,
     max: 2 ** 31 - 1,
     default: 2 * MIB,
-    doc: 'segment.bytes of __consumer_offsets when it is made: the newest segment is never compacted'
+    doc: 'The segment.bytes with which __consumer_offsets and __transaction_state are created. The active segment ' + 'is never compacted, so small segments speed up coordinator loading'
   },
   'offsets.retention.minutes': {
     type: 'int',
@@ -867,7 +848,7 @@ export const BROKER_KEYS = {
     min: 1,
     max: 2 ** 31 - 1,
     default: 7 * 24 * 60,
-    doc: 'How long committed offsets are kept after the last member has left'
+    doc: 'How long the committed offsets of a group are retained after its last member has left'
   },
   'offsets.retention.check.interval.ms': {
     type: 'int',
@@ -875,7 +856,7 @@ export const BROKER_KEYS = {
     min: 100,
     max: 86_400_000,
     default: 600_000,
-    doc: 'Time between two looks for offsets to remove'
+    doc: 'The interval between checks for expired committed offsets'
   },
   'offsets.commit.timeout.ms': {
     type: 'int',
@@ -883,7 +864,7 @@ export const BROKER_KEYS = {
     min: 1,
     max: 600_000,
     default: 5_000,
-    doc: 'Longest wait for the replicas of a committed offset'
+    doc: 'The maximum time a coordinator waits for a write to be replicated. Applies to offset commits and other ' + 'writes to __consumer_offsets, and to writes to __transaction_state'
   },
   'transaction.state.log.num.partitions': {
     type: 'int',
@@ -891,7 +872,7 @@ export const BROKER_KEYS = {
     min: 1,
     max: 1_000,
     default: 50,
-    doc: 'Partitions of __transaction_state when it is made: producers are spread over them; 6 in `weir up`, tests'
+    doc: 'The number of partitions with which __transaction_state is created. Transactional ids are distributed ' + 'across these partitions. `weir up` and test clusters use 6'
   },
   'transaction.state.log.replication.factor': {
     type: 'int',
@@ -899,7 +880,7 @@ export const BROKER_KEYS = {
     min: 1,
     max: 32_767,
     default: 3,
-    doc: 'Replicas of __transaction_state; fewer while there are fewer brokers'
+    doc: 'The replication factor of __transaction_state. A lower factor is used while the cluster has fewer brokers'
   },
   'transaction.max.timeout.ms': {
     type: 'int',
@@ -907,7 +888,7 @@ export const BROKER_KEYS = {
     min: 1,
     max: 2 ** 31 - 1,
     default: 900_000,
-    doc: 'Longest time that a producer may allow its transactions'
+    doc: 'The maximum transaction timeout that a producer may request'
   },
   'transactional.id.expiration.ms': {
     type: 'int',
@@ -915,7 +896,7 @@ export const BROKER_KEYS = {
     min: 1,
     max: 2 ** 31 - 1,
     default: 7 * DAY_MS,
-    doc: 'How long a transactional id is remembered that nobody uses'
+    doc: 'How long an unused transactional id is retained before it expires'
   },
   'max.transactional.ids': {
     type: 'int',
@@ -923,7 +904,7 @@ export const BROKER_KEYS = {
     min: 1,
     max: 10_000_000,
     default: 1_000_000,
-    doc: 'Number of transactional ids that this broker coordinates at which it rejects new ones'
+    doc: 'The maximum number of transactional ids that this broker coordinates. At the limit, new ids are rejected'
   },
   'offset.metadata.max.bytes': {
     type: 'int',
@@ -931,7 +912,7 @@ export const BROKER_KEYS = {
     min: 0,
     max: 32_767,
     default: 4_096,
-    doc: 'Text that a client may commit with an offset'
+    doc: 'The maximum size of the metadata that a client may commit with an offset'
   },
   'drain.timeout.ms': {
     type: 'int',
@@ -939,13 +920,13 @@ export const BROKER_KEYS = {
     min: 0,
     max: 600_000,
     default: 5_000,
-    doc: 'Longest wait at SIGTERM for leaderships to move'
+    doc: 'The maximum time a broker waits for partition leadership to move to other brokers during a graceful ' + 'shutdown (SIGTERM)'
   }
 } as const satisfies KeyTable
 
 export const CONTROLLER_KEYS = {
   ...NODE_KEYS,
-  // Raft uses 0 for "no vote".
+  // Controller ids start at 1 because Raft uses 0 for "no vote".
   'node.id': {
     type: 'int',
     unit: 'id',
@@ -953,13 +934,13 @@ export const CONTROLLER_KEYS = {
     max: NODE_ID_MAX,
     default: 1,
     required: true,
-    doc: 'Unique among the controllers, and one of those in `controllers`; from 1 on'
+    doc: 'The id of this controller. It must be unique among the controllers, at least 1, and listed in `controllers`'
   },
   controllers: {
     type: 'nodes',
     default: '',
     required: true,
-    doc: 'All voters, id@host:port,…; the same on each controller, fixed for the life of the cluster'
+    doc: 'The voters of the controller quorum, as id@host:port,…. The list must be the same on every controller ' + 'and cannot change during the life of the cluster'
   },
   'raft.heartbeat.interval.ms': {
     type: 'int',
@@ -967,7 +948,7 @@ export const CONTROLLER_KEYS = {
     min: 5,
     max: 10_000,
     default: 60,
-    doc: 'Time between two heartbeats of the Raft leader'
+    doc: 'The interval between heartbeats from the Raft leader'
   },
   'raft.election.timeout.ms': {
     type: 'int',
@@ -975,7 +956,7 @@ export const CONTROLLER_KEYS = {
     min: 20,
     max: 60_000,
     default: 150,
-    doc: 'Least silence before an election; each node draws from [this, twice this)'
+    doc: 'The minimum time without contact from the Raft leader before a controller starts an election. Each ' + 'controller picks a random timeout between this value and twice this value'
   },
   'raft.snapshot.bytes': {
     type: 'int',
@@ -983,7 +964,7 @@ export const CONTROLLER_KEYS = {
     min: 1024,
     max: 1024 * MIB,
     default: 8 * MIB,
-    doc: 'Raft log bytes after which a snapshot is taken and the log cut'
+    doc: 'The number of bytes appended to the Raft log after which a snapshot is taken and the log is compacted'
   },
   'raft.snapshot.entries': {
     type: 'int',
@@ -991,7 +972,7 @@ export const CONTROLLER_KEYS = {
     min: 1,
     max: 10_000_000,
     default: 20_000,
-    doc: 'Raft log entries after which a snapshot is taken and the log cut'
+    doc: 'The number of entries appended to the Raft log after which a snapshot is taken and the log is compacted'
   },
   'controller.queue.max': {
     type: 'int',
@@ -999,7 +980,7 @@ export const CONTROLLER_KEYS = {
     min: 1,
     max: 1_000_000,
     default: 10_000,
-    doc: 'Commands waiting for their commit; above it they are refused'
+    doc: 'The maximum number of controller commands waiting to be committed. At the limit, new commands are rejected'
   },
   'broker.session.timeout.ms': {
     type: 'int',
@@ -1007,12 +988,12 @@ export const CONTROLLER_KEYS = {
     min: 50,
     max: 600_000,
     default: 700,
-    doc: 'Silence after which a broker is fenced'
+    doc: 'How long the active controller waits for a heartbeat before it fences a broker'
   },
   'broker.fence.on.connection.loss': {
     type: 'bool',
     default: true,
-    doc: "Take the loss of a broker's connection as a hint that it is gone"
+    doc: 'Whether to fence a broker that has lost its connection to the active controller without waiting for ' + 'broker.session.timeout.ms'
   },
   'broker.connection.loss.grace.ms': {
     type: 'int',
@@ -1020,7 +1001,7 @@ export const CONTROLLER_KEYS = {
     min: 0,
     max: 60_000,
     default: 20,
-    doc: 'How long a broker whose connection was lost may take to connect again before it is fenced'
+    doc: 'How long a broker that has lost its connection to the active controller may take to reconnect before it ' + 'is fenced'
   },
   'leader.rebalance.delay.ms': {
     type: 'int',
@@ -1028,7 +1009,7 @@ export const CONTROLLER_KEYS = {
     min: 0,
     max: 86_400_000,
     default: 60_000,
-    doc: 'How long a preferred leader must have been in sync before leadership goes back to it; 0 = never'
+    doc: 'How long a preferred replica must be in sync before leadership moves back to it. 0 disables automatic ' + 'leader rebalancing'
   },
   'num.partitions': {
     type: 'int',
@@ -1036,7 +1017,7 @@ export const CONTROLLER_KEYS = {
     min: 1,
     max: 10_000,
     default: 1,
-    doc: 'Partitions of a topic created without a number'
+    doc: 'The default number of partitions of a new topic'
   },
   'default.replication.factor': {
     type: 'int',
@@ -1044,7 +1025,7 @@ export const CONTROLLER_KEYS = {
     min: 1,
     max: 32_767,
     default: 3,
-    doc: 'Replicas of a topic created without a number; fewer when there are fewer brokers'
+    doc: 'The default replication factor of a new topic. A lower factor is used if the cluster has fewer brokers'
   },
   'max.partitions': {
     type: 'int',
@@ -1052,7 +1033,7 @@ export const CONTROLLER_KEYS = {
     min: 1,
     max: 1_000_000,
     default: 100_000,
-    doc: 'Partitions in the cluster; above it creations are refused'
+    doc: 'The maximum number of partitions in the cluster. Requests that would create more are rejected'
   }
 } as const satisfies KeyTable
 
@@ -1060,13 +1041,13 @@ export type TopicConfig = ConfigOf<typeof TOPIC_KEYS>
 export type BrokerConfig = ConfigOf<typeof BROKER_KEYS>
 export type ControllerConfig = ConfigOf<typeof CONTROLLER_KEYS>
 
-/** Parses the text of one value. Long.MAX_VALUE, which Kafka tools write for "no limit", is read as 2^53−1. */
+/** Parses and validates one value. Long.MAX_VALUE, which Kafka's tools use for "no limit", is read as 2^53−1. */
 export function parseValue(name: string, key: Key, text: string): Result<ValueOf<Key>> {
   const bad = (expected: string) => refuse('INVALID_CONFIG', `${name}=${show(text)}: expected ${expected}`, key.doc)
   switch (key.type) {
     case 'fixed': {
       const isIt = text === key.default || (text === KAFKA_FOREVER && key.default === String(FOREVER))
-      return isIt ? ok(key.default) : bad(key.default === '' ? 'nothing' : `${key.default}, always`)
+      return isIt ? ok(key.default) : bad(key.default === '' ? 'an empty value' : `${key.default}, the only supported value`)
     }
     case 'int': {
       const value = text === KAFKA_FOREVER ? FOREVER : Number(text)
@@ -1110,7 +1091,7 @@ function show(text: string): string {
   return JSON.stringify(short)
 }
 
-/** Finds own properties only, since `__proto__` is no key. */
+/** Returns the definition of a setting. Ignores inherited properties, so that `__proto__` is not found. */
 export function lookup(table: KeyTable, name: string): Key | undefined {
   return Object.hasOwn(table, name) ? table[name] : undefined
 }
@@ -1120,18 +1101,20 @@ export function unknownKey(table: KeyTable, what: string, name: string): Fault {
   return fault(
     'INVALID_CONFIG',
     `unknown ${what} key ${show(name)}`,
-    near === undefined ? `\`weir config list --node ${what}\` shows every key` : `did you mean ${near}?`
+    near === undefined ? `\`weir config list --node ${what}\` lists all settings` : `did you mean ${near}?`
   )
 }
 
-/** The typed configuration of a topic from what was set for it; entries must have passed `checkTopicConfigs`. */
+/**
+ * Returns the typed configuration of a topic, with defaults applied. `entries` must have passed `checkTopicConfigs`.
+ */
 export function topicConfig(entries: ReadonlyMap<string, string>): TopicConfig {
   const config: Record<string, ValueOf<Key>> = {}
   for (const name of Object.keys(TOPIC_KEYS)) config[name] = topicSetting(entries, name as keyof TopicConfig)
   return config as unknown as TopicConfig
 }
 
-/** One value of `topicConfig`, cheap enough to ask for each partition. */
+/** Returns a single value of `topicConfig`. Cheap enough to call for every partition. */
 export function topicSetting<Name extends keyof TopicConfig>(
   entries: ReadonlyMap<string, string>,
   name: Name

@@ -1,10 +1,10 @@
-// Settings of brokers in clusters on one machine, `weir up` and those of tests, where the first group must not wait.
+// Broker settings for single-machine clusters (`weir up` and test clusters), chosen so that groups start quickly.
 
 export const LOCAL_GROUPS = {
   'group.initial.rebalance.delay.ms': '0',
-  // Enough for an SDK client on this machine to reconnect.
+  // This is long enough for an SDK client on the same machine to reconnect.
   'group.grpc.connection.loss.grace.ms': '100',
-  // Each is a log on every broker, made while the first group waits.
+  // The first group has to wait while the logs of all these partitions are created.
   'offsets.topic.num.partitions': '6',
   'transaction.state.log.num.partitions': '6'
 } as const

@@ -1,4 +1,4 @@
-// Tells how long the certificate of this node is still good for, as a metric and in the log.
+// Reports the remaining validity of the node's TLS certificate as a metric, and logs a warning before it expires.
 
 import { ErrorBoundary, type BoundaryDependencies } from '../error-boundary.ts'
 import type { Certificates } from '../os/certificates.ts'
@@ -8,7 +8,7 @@ const CHECK_MS = 60_000
 const CHECKS_A_DAY = 24 * 60
 const WARN_DAYS = 14
 
-/** Returns a function that ends it. */
+/** Starts the periodic check and returns a function that stops it. */
 export function watchExpiry(
   certificates: Certificates,
   deps: BoundaryDependencies & Pick<Ports, 'logger' | 'metrics'>
@@ -22,7 +22,7 @@ export function watchExpiry(
     const { daysLeft } = certificates
     metrics.gauge('weir_tls_certificate_days_left', daysLeft)
     if (daysLeft < WARN_DAYS && checks++ % CHECKS_A_DAY === 0) {
-      logger.warn('the certificate of this node ends soon: renew its file', { daysLeft })
+      logger.warn('TLS certificate expires soon', { daysLeft })
     }
   }
   boundary.run(check)

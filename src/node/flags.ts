@@ -1,9 +1,9 @@
-// V8 flags with which a node's process is started.
+// The V8 flags for broker and controller processes.
 
 /**
- * The JavaScript heap of a busy node is small, about 16 MB, but its message buffers outside the heap are large. With a
- * small initial heap size V8 would therefore collect the whole heap many times a second; with a larger one than this,
- * garbage gathers for a quarter of an hour. The young generation would grow to 128 MiB from Node.js 24 on, and keep
- * dead buffers as long. V8 accepts these flags only on the command line.
+ * A busy node has a small JavaScript heap (about 16 MB) but large off-heap message buffers. With a small initial heap
+ * size, V8 would run a full garbage collection many times per second. With a larger size than this one, garbage
+ * accumulates for 15 minutes. The semi-space limit is needed because from Node.js 24 on, the young generation grows to
+ * 128 MiB, which delays the release of dead buffers. V8 accepts these flags only on the command line.
  */
 export const NODE_FLAGS: readonly string[] = ['--initial-old-space-size=48', '--max-semi-space-size=8']

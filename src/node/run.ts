@@ -1,5 +1,5 @@
-// Runs one node as a process: configuration, real ports, signals, HTTP endpoint, exit codes. `NodeProgram` is the part
-// that differs between controllers and brokers.
+// Runs a node as a process: loads the configuration, creates the production `Ports`, starts the HTTP endpoint, and
+// handles signals and exit codes. `NodeProgram` supplies the part that differs between controllers and brokers.
 
 import { ConfigError, loadConfig } from '../config/config.ts'
 import type { ConfigOf, KeyTable } from '../config/keys.ts'
@@ -22,7 +22,7 @@ import { listenerLimits, type ListenerLimitConfig } from '../rpc/listener-limits
 import { nodeTls, type TlsConfig } from '../rpc/node-tls.ts'
 import { watchExpiry } from './certificate-expiry.ts'
 
-/** The keys that every node has. */
+/** The settings that brokers and controllers have in common. */
 interface CommonConfig extends ListenerLimitConfig {
   readonly 'node.id': number
   readonly http: string
@@ -33,24 +33,26 @@ type NodeConfig = CommonConfig & TlsConfig
 export interface RunningNode {
   readonly address: string
   health(): Health
-  /** See `EndpointOptions.faultOf`. */
+  /** See `EndpointOptions.authorize`. */
   readonly authorizeHttpRequest: (client: HttpClient) => Promise<string | undefined>
-  /** Hands leadership over, flushes, and closes. */
+  /** Transfers leadership, flushes to disk and shuts down. */
   close(): Promise<void>
 }
 
 export interface NodeProgram<T extends KeyTable> {
   readonly kind: 'controller' | 'broker'
   readonly table: T
-  /** `httpAddress` serves /metrics and /health; empty when there is none. */
+  /** Starts the node. `httpAddress` is the address of the HTTP endpoint, or empty if the endpoint is disabled. */
   start(config: ConfigOf<T>, ports: Ports, httpAddress: string): Promise<RunningNode>
 }
 
 /**
- * Runs until SIGTERM, SIGINT or SIGHUP; a second signal cuts the drain short. Exits 2 on faulty configuration, 1 when
- * the node cannot start, 70 on an error it must not survive. A log line says when it listens. With WEIR_PARENT_PIPE in
- * the environment it also ends, as if killed, when its stdin ends, so that it never outlives the test or `weir up` that
- * started it.
+ * Runs a node until it receives SIGTERM, SIGINT or SIGHUP. A second signal skips the graceful shutdown. The node logs
+ * "listening" when it is ready. The exit code is 2 for an invalid configuration, 1 if the node fails to start, and 70
+ * after a fatal error.
+ *
+ * If WEIR_PARENT_PIPE is set in the environment, the process also exits immediately when its stdin closes, so that it
+ * never outlives the test or `weir up` process that started it.
  */
 export async function runNode<T extends KeyTable>(program: NodeProgram<T>, configFile?: string): Promise<void> {
   const config = readConfig(program, configFile)
@@ -70,7 +72,7 @@ export async function runNode<T extends KeyTable>(program: NodeProgram<T>, confi
       metrics.count('weir_log_lines_lost_total')
     },
     recovered: (lines) => {
-      logger.error('log lines are missing here: they could not be written', { lines })
+      logger.error('dropped log lines that could not be written to stderr', { lines })
     }
   })
   const clock = systemClock()
@@ -85,7 +87,7 @@ export async function runNode<T extends KeyTable>(program: NodeProgram<T>, confi
     if (tls !== undefined) endWatch = watchExpiry(tls.certificates, { logger, metrics, timers, onInternalError })
     const health = () => node?.health() ?? { ok: false, detail: 'starting' }
     const faultOf = (client: HttpClient) =>
-      node?.authorizeHttpRequest(client) ?? Promise.resolve('the node still starts')
+      node?.authorizeHttpRequest(client) ?? Promise.resolve('the node is still starting')
     if (common.http !== '') {
       endpoint = await startEndpoint({
         address: common.http,
@@ -126,30 +128,30 @@ export async function runNode<T extends KeyTable>(program: NodeProgram<T>, confi
   const running = node
   onSignals({
     drain: async (signal) => {
-      logger.info('stops', { signal })
+      logger.info('shutting down', { signal })
       endWatch()
       await running.close()
       await endpoint?.close()
-      logger.info('stopped')
+      logger.info('shutdown complete')
     },
     now: () => {
-      logger.warn('second signal: stops at once')
+      logger.warn('received a second signal, exiting immediately')
     }
   })
-  // Log this last: a program that waits for the line may send signals at once.
+  // Log "listening" last, because a process that waits for that line may send a signal immediately.
   if (tls?.accept.allowsPlain !== false && !isLoopback(running.address)) {
-    logger.warn('everybody who reaches this node may do everything: set tls.mode=required', {
+    logger.warn('node is reachable from the network without mandatory TLS; set tls.mode=required to secure it', {
       address: running.address
     })
   }
-  logger.info('listens', { address: running.address, http: endpoint?.address ?? '' })
+  logger.info('listening', { address: running.address, http: endpoint?.address ?? '' })
 }
 
 function endWithParent(logger: Logger): void {
   const { [PARENT_PIPE_VARIABLE]: pipe, [EPHEMERAL_DIR_VARIABLE]: dir } = readEnv()
   if (pipe === undefined) return
   onParentGone(() => {
-    logger.error('the process that started this node is gone: stops at once')
+    logger.error('parent process exited, exiting immediately')
     if (dir !== undefined) removeEphemeral(dir)
     exit(EXIT.failed)
   })
@@ -165,7 +167,7 @@ function readConfig<T extends KeyTable>(program: NodeProgram<T>, file?: string):
   }
 }
 
-/** Reports an expected error in one or two lines. Any other one is a bug and is thrown, so that its stack is shown. */
+/** Prints an expected startup error in one or two lines. Any other error is a bug and is rethrown to show its stack. */
 function refuseToStart(kind: string, error: unknown): void {
   const expected = error instanceof WeirError || error instanceof DiskError || error instanceof NetworkError
   if (!expected) throw error
@@ -174,8 +176,8 @@ function refuseToStart(kind: string, error: unknown): void {
 }
 
 /**
- * The file in `--config FILE`, the only arguments of broker/main.ts and controller/main.ts. Undefined without
- * arguments. Exits 2 on any others.
+ * Returns the file in `--config FILE`, which is the only option of broker/main.ts and controller/main.ts, or undefined
+ * if there are no arguments. Exits with code 2 for any other arguments.
  */
 export function configFileOf(args: readonly string[], program: string): string | undefined {
   if (args.length === 0) return undefined

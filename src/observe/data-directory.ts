@@ -1,13 +1,13 @@
-// Checks the data directory of a running node every second: whether files are missing, and how full the volume is.
+// Monitors the data directory of a running node. Checks every second for missing files and low disk space.
 
 import type { Disk, DiskSpace, Logger, Metrics, Timer, Timers } from '../ports.ts'
 import { DiskError } from '../ports.ts'
 
 const CHECK_INTERVAL_MS = 1_000
-/** A volume is nearly full with less than this share of it left, but never with so many bytes left. */
+/** A volume is nearly full if its free space is below both this fraction of its size and `AMPLE_BYTES`. */
 const LOW_SHARE = 0.1
 const AMPLE_BYTES = 10 * 1024 ** 3
-/** Number of checks between two log lines about a volume that stays nearly full. */
+/** The number of checks between repeated warnings while a volume remains nearly full. */
 const REMINDER_CHECKS = 600
 
 export interface DataDirectoryDependencies {
@@ -17,13 +17,13 @@ export interface DataDirectoryDependencies {
   readonly logger: Logger
   readonly metrics: Metrics
   /**
-   * Path of a file of this node that was removed or replaced from outside; undefined when there is none. The node
-   * removes files itself, too, so only a path that is returned twice in a row is really lost.
+   * Returns the path of a file that was removed or replaced by another process, if any. The node also removes files
+   * itself, so a file is considered lost only if its path is returned by two consecutive checks.
    */
   lostFile(): Promise<string | undefined>
-  /** Called after each check; may reject with DiskError. */
+  /** Called with the result of each check. May reject with DiskError. */
   measured?(space: DiskSpace): Promise<void>
-  /** Called once. */
+  /** Called at most once, when a file is lost. Monitoring stops afterwards. */
   onLost(path: string): void
 }
 
@@ -43,12 +43,12 @@ export class DataDirectory {
     this.#deps = deps
   }
 
-  /** Result of the last check. */
+  /** True if the most recent check found the volume nearly full. */
   get isNearlyFull(): boolean {
     return this.#space !== undefined && isNearlyFull(this.#space)
   }
 
-  /** Resolves after the first check; further ones follow until `close`. */
+  /** Resolves after the first check. Checks then repeat until `close` is called. */
   async start(): Promise<void> {
     await this.#check()
     if (this.#closed) return
@@ -87,12 +87,12 @@ export class DataDirectory {
     metrics.gauge('weir_data_dir_usable_bytes', space.usableBytes)
     if (!isNearlyFull(space)) this.#nearlyFullChecks = 0
     else if (this.#nearlyFullChecks++ % REMINDER_CHECKS === 0) {
-      logger.warn('the volume of data.dir is nearly full: free space, or give it more', { dir, ...space })
+      logger.warn('data.dir volume is nearly full; free up space or expand the volume', { dir, ...space })
     }
   }
 }
 
-/** Ignores a failed check, which proves nothing: a broken disk will make writes fail. */
+/** Returns undefined if a check fails with DiskError. A broken disk is detected separately, when writes fail. */
 async function unlessItFails<T>(look: () => Promise<T>): Promise<T | undefined> {
   try {
     return await look()

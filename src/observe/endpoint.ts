@@ -1,4 +1,4 @@
-// The HTTP server for monitoring: /metrics for Prometheus, /live and /health for probes, /status for people.
+// The HTTP server for monitoring: /metrics for Prometheus, /live and /health for probes, and /status for operators.
 
 import { createServer, type IncomingMessage, type Server, type ServerOptions, type ServerResponse } from 'node:http'
 import { createServer as createSecureServer } from 'node:https'
@@ -14,11 +14,11 @@ import type { RenderedMetrics } from './metrics.ts'
 const MAX_HEADER_BYTES = 8 * 1024
 const HEADERS_TIMEOUT_MS = 5_000
 const REQUEST_TIMEOUT_MS = 10_000
-/** How often Node.js checks the two time-outs above, ms. */
+/** The interval at which Node.js checks the header and request timeouts. */
 const CHECK_INTERVAL_MS = 10_000
 const KEEP_ALIVE_MS = 5_000
 const MAX_CONNECTIONS = 64
-/** Node.js starts all pipelined requests at once, and each one may render all metrics. */
+/** Limits pipelining. Node.js handles all pipelined requests at once, and each of them may render all metrics. */
 const MAX_REQUESTS_PER_CONNECTION = 32
 
 export interface Health {
@@ -28,25 +28,28 @@ export interface Health {
 }
 
 export interface EndpointOptions {
-  /** host:port, `[host]:port` for IPv6; port 0 takes a free one. */
+  /** The address to bind: `host:port`, or `[host]:port` for IPv6. Port 0 selects a free port. */
   readonly address: string
   readonly metrics: Pick<RenderedMetrics, 'render' | 'contentType'>
   readonly health: () => Health
   readonly onInternalError: Ports['onInternalError']
-  /** Without it, and while it allows plain connections, the endpoint has no TLS. */
+  /** The endpoint uses HTTPS only if this is set and does not allow plaintext connections. */
   readonly tls?: TlsAcceptance | undefined
-  /** Why somebody may not read more than the probes /live and /health; undefined when it may. Only with TLS. */
+  /**
+   * Returns the reason for denying a client access, or undefined to allow it. Called only with HTTPS, and not for the
+   * probes /live and /health.
+   */
   readonly faultOf?: (client: HttpClient) => Promise<string | undefined>
 }
 
 export interface Endpoint {
   /** The bound host:port. */
   readonly address: string
-  /** Destroys open connections; resolves when the port is free. */
+  /** Destroys open connections and resolves when the port has been released. */
   close(): Promise<void>
 }
 
-/** Rejects with NetworkError: INVALID_ADDRESS, EADDRINUSE, EACCES. */
+/** Starts the HTTP server. Rejects with a NetworkError whose code is INVALID_ADDRESS, EADDRINUSE or EACCES. */
 export async function startEndpoint(options: EndpointOptions): Promise<Endpoint> {
   const limits = {
     maxHeaderSize: MAX_HEADER_BYTES,
@@ -75,7 +78,7 @@ export async function startEndpoint(options: EndpointOptions): Promise<Endpoint>
   }
 }
 
-/** Clients without a certificate are let in, since probes have none, and get /live and /health only. */
+/** Creates the HTTPS server. It accepts clients without a certificate, because health probes do not have one. */
 function secureServer(
   { certificates }: TlsAcceptance,
   limits: ServerOptions,
@@ -101,7 +104,7 @@ function secureServer(
 }
 
 function answer(options: EndpointOptions, request: IncomingMessage, response: ServerResponse): void {
-  // Request bodies are not read, so the connection cannot be used again after one.
+  // Request bodies are never read, so the connection cannot be reused after a request that has one.
   if (request.headers['content-length'] !== undefined || request.headers['transfer-encoding'] !== undefined) {
     response.setHeader('connection', 'close')
   }
@@ -116,7 +119,7 @@ function answer(options: EndpointOptions, request: IncomingMessage, response: Se
 async function route(options: EndpointOptions, request: IncomingMessage, response: ServerResponse): Promise<void> {
   if (request.method !== 'GET' && request.method !== 'HEAD') {
     response.setHeader('allow', 'GET, HEAD')
-    sendJson(response, 405, { error: `${request.method} is not served: use GET` })
+    sendJson(response, 405, { error: `method ${request.method} is not allowed: use GET` })
     return
   }
   const path = request.url?.split('?', 1)[0]
@@ -128,7 +131,7 @@ async function route(options: EndpointOptions, request: IncomingMessage, respons
     })
     if (fault !== undefined) {
       response.setHeader('www-authenticate', 'Basic realm="weir"')
-      sendJson(response, 401, { error: `${path} is not for everybody: ${fault}` })
+      sendJson(response, 401, { error: `access to ${path} denied: ${fault}` })
       return
     }
   }
@@ -143,7 +146,7 @@ async function route(options: EndpointOptions, request: IncomingMessage, respons
     const health = options.health()
     sendJson(response, 200, { ok: health.ok, detail: health.detail })
   } else {
-    sendJson(response, 404, { error: 'not found: there are /metrics, /live, /health and /status' })
+    sendJson(response, 404, { error: 'not found: the available paths are /metrics, /live, /health and /status' })
   }
 }
 

@@ -1,11 +1,11 @@
-// The `onInternalError` port of a real node: logs each contained error with its stack, and counts it.
+// The production implementation of the `onInternalError` port. Logs each error with its stack trace and counts it.
 
 import type { Ports } from '../ports.ts'
 
-/** With this environment variable set to 1, a contained error is thrown again, uncaught. Test suites set it. */
+/** If this environment variable is 1, internal errors are rethrown as uncaught exceptions. The test suites set it. */
 export const FAIL_FAST_VARIABLE = 'WEIR_FAIL_FAST'
 
-/** A client that repeats a failing request must not fill the disk with stacks. */
+/** Limits logging, so that a client that repeats a failing request cannot fill the disk with stack traces. */
 const LINES_PER_SECOND_MAX = 10
 
 export function internalErrorReporter(

@@ -1,4 +1,4 @@
-// The Logger port over pino: one JSON object per line, written at once.
+// Implements the Logger port with pino. Writes one JSON object per line, without buffering.
 
 import { pino, stdTimeFunctions, type Logger as Pino } from 'pino'
 
@@ -8,15 +8,15 @@ const LOG_LEVELS = ['debug', 'info', 'warn', 'error', 'silent'] as const
 export type LogLevel = (typeof LOG_LEVELS)[number]
 
 export interface LoggerOptions {
-  /** The least severe level that is written. */
+  /** The minimum severity of the lines that are written. */
   readonly level: LogLevel
-  /** The field `name` of each line, which identifies the node. */
+  /** The value of the `name` field in every line, which identifies the node. */
   readonly name?: string
-  /** Gets whole lines with their newline. Must neither block nor throw. */
+  /** Receives complete lines, including the newline. Must not block or throw. */
   readonly destination: { write(line: string): void }
 }
 
-/** Lines are `{"level":"info","time":"2026-01-31T12:00:00.000Z","name":…,…fields,"msg":"text"}`. */
+/** Creates a logger that writes `{"level":"info","time":"2026-01-31T12:00:00.000Z","name":…,…fields,"msg":"text"}`. */
 export function createLogger(options: LoggerOptions): Logger {
   const lines = pino(
     {

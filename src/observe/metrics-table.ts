@@ -1,151 +1,154 @@
-// The table of all metrics. To add a metric, add a row; its help text is the documentation.
+// Defines all metrics. To add a metric, add a row. Its help text also appears in the documentation.
 
 export interface MetricRow {
-  /** `weir_…`, snake case, unit last (`_ms`, `_bytes`, `_records`); counters end with `_total`. */
+  /**
+   * A snake_case name with the prefix `weir_` and a unit suffix (`_ms`, `_bytes`, `_records`). Counters end in
+   * `_total`.
+   */
   readonly name: string
   readonly kind: 'counter' | 'gauge' | 'histogram'
   readonly help: string
-  /** Upper bounds of a histogram's buckets, ascending, in the metric's unit. */
+  /** The upper bounds of a histogram's buckets, in ascending order and in the metric's unit. */
   readonly buckets?: readonly number[]
-  /** Of a gauge with one value for each combination of them that is not 0. */
+  /** The label names of a gauge. The gauge has one series for each combination of label values that has been set. */
   readonly labels?: readonly string[]
 }
 
-/** Buckets for latencies, ms, from a cached read to a stalled disk. */
+/** Latency buckets in milliseconds, ranging from a cached read to a stalled disk. */
 const LATENCY_MS: readonly number[] = [
   0.25, 0.5, 1, 2, 3, 5, 7.5, 10, 15, 20, 30, 50, 75, 100, 250, 500, 1000, 5000, 30_000
 ]
 
-// The library adds the metrics of the process (weir_process_…, weir_nodejs_…): see metrics.ts.
+// prom-client adds the process metrics (weir_process_…, weir_nodejs_…). See metrics.ts.
 export const METRICS: readonly MetricRow[] = [
-  { name: 'weir_data_dir_total_bytes', kind: 'gauge', help: 'Size of the volume that data.dir lies on.' },
+  { name: 'weir_data_dir_total_bytes', kind: 'gauge', help: 'Total size of the volume that contains data.dir, in bytes.' },
   {
     name: 'weir_data_dir_usable_bytes',
     kind: 'gauge',
-    help: 'What this node may still write on the volume that data.dir lies on.'
+    help: 'Free space available to this node on the volume that contains data.dir, in bytes.'
   },
   {
     name: 'weir_tls_certificate_days_left',
     kind: 'gauge',
-    help: 'Days until the certificate of this node ends; none without TLS.'
+    help: "Number of days until this node's TLS certificate expires. Not set if TLS is disabled."
   },
   {
     name: 'weir_internal_errors_total',
     kind: 'counter',
-    help: 'Bugs that failed a request, closed a stream or reloaded a coordinator. The log has their stacks.'
+    help: 'Total number of unexpected errors that failed a request, closed a stream or reloaded a coordinator. ' + "Stack traces are in the node's log."
   },
   {
     name: 'weir_controller_commands_total',
     kind: 'counter',
-    help: 'Commands that the active controller proposed to the metadata log.'
+    help: 'Total number of commands proposed to the metadata log as the active controller.'
   },
   {
     name: 'weir_controller_active',
     kind: 'gauge',
-    help: 'Whether this is the active controller: 1 on exactly one of them.'
+    help: 'Whether this node is the active controller (1) or not (0). Exactly one controller should report 1.'
   },
   {
     name: 'weir_broker_fences_total',
     kind: 'counter',
-    help: 'Brokers that this controller took out: connection lost, session timeout, or unreachable for others.'
+    help: 'Total number of times this controller fenced a broker because its connection was lost, its session timed ' + 'out, or other brokers could not reach it.'
   },
-  { name: 'weir_produced_batches_total', kind: 'counter', help: 'Record batches appended as partition leader.' },
-  { name: 'weir_produced_bytes_total', kind: 'counter', help: 'Bytes of record batches appended as partition leader.' },
-  { name: 'weir_replicated_bytes_total', kind: 'counter', help: 'Bytes of record batches appended as follower.' },
-  { name: 'weir_fetched_bytes_total', kind: 'counter', help: 'Bytes of record batches sent to consumers.' },
+  { name: 'weir_produced_batches_total', kind: 'counter', help: 'Total number of record batches appended as partition leader.' },
+  { name: 'weir_produced_bytes_total', kind: 'counter', help: 'Total bytes of record batches appended as partition leader.' },
+  { name: 'weir_replicated_bytes_total', kind: 'counter', help: 'Total bytes of record batches appended as follower.' },
+  { name: 'weir_fetched_bytes_total', kind: 'counter', help: 'Total bytes of record batches sent to consumers.' },
   {
     name: 'weir_produce_ms',
     kind: 'histogram',
     buckets: LATENCY_MS,
-    help: 'From the arrival of a produce request to its answer, replication and flush included.'
+    help: 'Produce request latency in milliseconds, including replication and fsync.'
   },
-  { name: 'weir_partitions_led', kind: 'gauge', help: 'Partitions that this broker leads.' },
-  { name: 'weir_partitions_hosted', kind: 'gauge', help: 'Partitions of which this broker has a replica.' },
+  { name: 'weir_partitions_led', kind: 'gauge', help: 'Number of partitions for which this broker is the leader.' },
+  { name: 'weir_partitions_hosted', kind: 'gauge', help: 'Number of partition replicas on this broker.' },
   {
     name: 'weir_disconnected_brokers',
     kind: 'gauge',
-    help: 'Registered brokers with which this broker has exchanged no pings for a second: down, or cut off.'
+    help: 'Number of registered brokers with which this broker has not exchanged a ping in the last second, because ' + 'they are down or unreachable.'
   },
   {
     name: 'weir_isr_changes_total',
     kind: 'counter',
-    help: 'Changes of an in-sync set that this broker proposed as partition leader.'
+    help: 'Total number of ISR changes proposed as partition leader.'
   },
-  { name: 'weir_kafka_connections', kind: 'gauge', help: 'Kafka clients connected.' },
+  { name: 'weir_kafka_connections', kind: 'gauge', help: 'Number of open Kafka client connections.' },
   {
     name: 'weir_kafka_cut_connections_total',
     kind: 'counter',
-    help: 'Connections of Kafka clients ended by the broker: over a limit, too slow, or not understood.'
+    help: 'Total number of Kafka client connections that the broker closed because of an exceeded limit, a slow ' + 'client or an invalid request.'
   },
   {
     name: 'weir_group_lag_records',
     kind: 'gauge',
     labels: ['group', 'topic'],
-    help: 'Records that a consumer group can read and has not, as its coordinator measures them every 10 s.'
+    help: 'Consumer lag: the number of readable records that the group has not consumed. Measured by the group ' + 'coordinator every 10 seconds.'
   },
   {
     name: 'weir_group_lag_ms',
     kind: 'gauge',
     labels: ['group', 'topic'],
-    help: 'Age of the oldest of these records; 0 when there are none.'
+    help: 'Age of the oldest record that the group has not consumed, in milliseconds. 0 if the group has no lag.'
   },
   {
     name: 'weir_group_rebalances_total',
     kind: 'counter',
-    help: 'Rebalances of the consumer groups that this broker coordinates.'
+    help: 'Total number of rebalances of the consumer groups that this broker coordinates.'
   },
   {
     name: 'weir_group_rebalance_ms',
     kind: 'histogram',
     buckets: LATENCY_MS,
-    help: 'From the cause of a rebalance until all members had their partitions.'
+    help: 'Rebalance duration in milliseconds, from its trigger until all members have their assignments.'
   },
   {
     name: 'weir_log_lines_lost_total',
     kind: 'counter',
-    help: 'Lines of this node that stderr did not take: a reader that stands still, a full volume.'
+    help: 'Total number of log lines dropped because stderr was not writable, for example due to a stalled reader ' + 'or a full disk.'
   },
-  { name: 'weir_raft_term', kind: 'gauge', help: 'Current term of this controller.' },
-  { name: 'weir_raft_commit_index', kind: 'gauge', help: 'Last metadata log entry this controller applied.' },
+  { name: 'weir_raft_term', kind: 'gauge', help: 'Current Raft term of this controller.' },
+  { name: 'weir_raft_commit_index', kind: 'gauge', help: 'Index of the last metadata log entry that this controller has applied.' },
   {
     name: 'weir_log_offline_total',
     kind: 'counter',
-    help: 'Partition logs taken offline by a disk error; each is opened again after a pause.'
+    help: 'Total number of times a disk error took a partition log offline. The log is reopened after a delay.'
   },
   {
     name: 'weir_log_compacted_bytes_total',
     kind: 'counter',
-    help: 'Size of the segments that compaction has replaced, before it did.'
+    help: 'Total bytes of segments replaced by compaction, measured before compaction.'
   },
   {
     name: 'weir_log_cleaner_failing',
     kind: 'gauge',
     labels: ['topic', 'partition'],
-    help: 'Is 1 for each partition whose last compaction failed. It is tried again; the log of the broker says why.'
+    help: 'Set to 1 for each partition whose last compaction failed. Compaction is retried, and the cause is in the ' + "broker's log."
   },
   {
     name: 'weir_log_damaged_records',
     kind: 'gauge',
     labels: ['topic', 'partition', 'offsets'],
-    help: 'Number of offsets in each range that is damaged on this broker and not repaired yet.'
+    help: 'Number of offsets in each corrupt range on this broker that has not been repaired yet.'
   },
-  { name: 'weir_log_damage_found_total', kind: 'counter', help: 'Damaged ranges of records found on this broker.' },
-  { name: 'weir_log_damage_repaired_total', kind: 'counter', help: 'Damaged ranges replaced by a good copy.' },
-  { name: 'weir_log_scrubbed_bytes_total', kind: 'counter', help: 'Bytes that the search for damage has read.' },
-  { name: 'weir_log_volume_free_bytes', kind: 'gauge', help: 'Free space on the volume of data.dir of this broker.' },
+  { name: 'weir_log_damage_found_total', kind: 'counter', help: 'Total number of corrupt record ranges detected on this broker.' },
+  { name: 'weir_log_damage_repaired_total', kind: 'counter', help: 'Total number of corrupt record ranges repaired from an intact copy.' },
+  { name: 'weir_log_scrubbed_bytes_total', kind: 'counter', help: 'Total bytes read by the scrubber to check for corruption.' },
+  { name: 'weir_log_volume_free_bytes', kind: 'gauge', help: "Free space on the volume that contains this broker's data.dir, in bytes." },
   {
     name: 'weir_log_volume_min_free_bytes',
     kind: 'gauge',
-    help: 'Free space below which this broker takes no records (log.min.free.bytes).'
+    help: 'Free space below which this broker rejects new records (log.min.free.bytes), in bytes.'
   },
   {
     name: 'weir_log_lost_durable_total',
     kind: 'counter',
-    help: 'Recoveries that found records missing which had been durable. Must stay 0: more means a faulty disk.'
+    help: 'Total number of log recoveries that found fsynced records missing. Any value above 0 indicates a faulty ' + 'disk.'
   },
   {
     name: 'weir_truncated_below_high_watermark_total',
     kind: 'counter',
-    help: 'Truncations of a replica below its own high watermark. Must stay 0: more means lost committed records.'
+    help: 'Total number of times a replica was truncated below its high watermark. Any value above 0 means that ' + 'committed records were lost.'
   }
 ]

@@ -1,4 +1,4 @@
-// The Metrics port over prom-client: the metrics of the table, and those of the process itself.
+// Implements the Metrics port with prom-client. Exposes the metrics in metrics-table.ts and Node.js process metrics.
 
 import { collectDefaultMetrics, Counter, Gauge, Histogram, Registry } from 'prom-client'
 
@@ -7,16 +7,16 @@ import { printableLines } from '../base/printable.ts'
 import type { Metrics } from '../ports.ts'
 import { METRICS, type MetricRow } from './metrics-table.ts'
 
-/** How often the delay of the event loop is sampled, ms. Short enough to see long steps, and cheap when idle. */
+/** The sampling interval for event loop delay. It is short enough to detect stalls, but cheap on an idle node. */
 const LOOP_SAMPLING_MS = 20
 
 export interface RenderedMetrics extends Metrics {
-  /** The text that Prometheus reads. */
+  /** Returns all metrics in the Prometheus text format. */
   render(): Promise<string>
   readonly contentType: string
 }
 
-/** Each call creates a separate registry, since a process may run several nodes. Only tests pass `rows`. */
+/** Creates a separate registry on each call, because a process may run several nodes. Only tests pass `rows`. */
 export function createMetrics(rows: readonly MetricRow[] = METRICS): RenderedMetrics {
   return new PrometheusMetrics(rows)
 }
@@ -31,7 +31,7 @@ class PrometheusMetrics implements RenderedMetrics {
   constructor(rows: readonly MetricRow[]) {
     const names = new Set<string>()
     for (const row of rows) {
-      assert(!names.has(row.name), `metric ${row.name} has one row`)
+      assert(!names.has(row.name), `metric ${row.name} must be defined only once`)
       names.add(row.name)
       this.#register(row)
     }
@@ -46,7 +46,7 @@ class PrometheusMetrics implements RenderedMetrics {
   }
   gauge(name: string, value: number | undefined, labels: Readonly<Record<string, string>> = {}): void {
     const gauge = find(this.#gauges, 'gauge', name)
-    // Prometheus' format has escapes only for quotes, backslashes and line feeds.
+    // The Prometheus text format can escape only quotes, backslashes and line feeds.
     const escaped = Object.fromEntries(Object.entries(labels).map(([label, text]) => [label, printableLines(text)]))
     if (value === undefined) gauge.remove(escaped)
     else gauge.set(escaped, value)
@@ -57,7 +57,7 @@ class PrometheusMetrics implements RenderedMetrics {
   }
 
   async render(): Promise<string> {
-    // Sampling starts with the first scrape.
+    // Process metrics are collected only after the first scrape.
     if (!this.#watchesProcess) {
       this.#watchesProcess = true
       collectDefaultMetrics({
@@ -79,7 +79,7 @@ class PrometheusMetrics implements RenderedMetrics {
         this.#gauges.set(row.name, new Gauge({ ...settings, labelNames: row.labels ?? [] }))
         break
       case 'histogram': {
-        assert(row.buckets !== undefined, `histogram ${row.name} has buckets`)
+        assert(row.buckets !== undefined, `histogram ${row.name} must define buckets`)
         this.#histograms.set(row.name, new Histogram({ ...settings, buckets: [...row.buckets] }))
         break
       }
@@ -89,6 +89,6 @@ class PrometheusMetrics implements RenderedMetrics {
 
 function find<T>(among: ReadonlyMap<string, T>, kind: MetricRow['kind'], name: string): T {
   const found = among.get(name)
-  assert(found !== undefined, () => `${name} is a ${kind} of the table in src/observe/metrics-table.ts: add a row`)
+  assert(found !== undefined, () => `unknown ${kind} ${name}: define it in src/observe/metrics-table.ts`)
   return found
 }

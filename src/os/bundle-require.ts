@@ -1,6 +1,7 @@
-// Lets the CommonJS packages that the SDK uses load Node's own modules inside an ES module bundle. There esbuild
-// replaces `require` by a function that throws unless a global `require` exists. This module defines that global only
-// then, when the program could not start otherwise. It must be evaluated before those packages.
+// Lets the SDK's CommonJS dependencies load Node.js built-in modules from within an ES module bundle. In such a bundle,
+// esbuild replaces `require` with a function that throws unless a global `require` exists. This module defines the
+// global only in that case, where the program could not start otherwise. It must be evaluated before those
+// dependencies.
 
 import Module from 'node:module'
 

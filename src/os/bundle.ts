@@ -1,5 +1,5 @@
-// Runs a bundled script with V8's code cache. The cache is a file beside the script, so only those who may change the
-// script can change it. Where that directory cannot be written, each start compiles the script.
+// Runs a bundled script with V8's code cache. The cache file is stored next to the script, so that modifying it
+// requires the same permissions. If that directory is not writable, the script is compiled at every startup.
 
 import { createHash } from 'node:crypto'
 import { readFileSync } from 'node:fs'
@@ -16,13 +16,15 @@ const SAVE_AFTER_MS = 1_500
 
 export interface Bundle {
   readonly exports: unknown
-  /** Whether the code came from the cache. */
+  /** True if the code was loaded from the cache. */
   readonly isCached: boolean
-  /** Saves the code that is compiled by now. Does nothing when the file cannot be written. */
+  /** Saves the code compiled so far. Does nothing if the cache file cannot be written. */
   saveCache(): Promise<void>
 }
 
-/** The script sees `module` and `require` as CommonJS does, and its own URL as `bundleUrl`. */
+/**
+ * Loads and runs a bundle. The script receives `module` and `require` as in CommonJS, and its own URL as `bundleUrl`.
+ */
 export function loadBundle(url: URL): Bundle {
   const filename = fileURLToPath(url)
   const cacheFile = `${filename}.${process.version}-${process.arch}.cache`
@@ -42,14 +44,14 @@ export function loadBundle(url: URL): Bundle {
   }
 }
 
-/** Waits until the functions that a start needs are compiled. Does not keep the process alive. */
+/** Saves the cache after a delay, once the startup code has been compiled. Does not keep the process alive. */
 export function saveCacheSoon(bundle: Bundle): void {
   setTimeout(() => {
     void bundle.saveCache()
   }, SAVE_AFTER_MS).unref()
 }
 
-/** V8 compares only the length of the source, and would run damaged code. So the file begins with a digest of both. */
+/** Returns the digest at the start of the cache file. V8 checks only the source length and would run corrupt code. */
 function digestOf(source: Buffer, code: Buffer): Buffer {
   return createHash('sha256').update(source).update(code).digest()
 }
@@ -68,7 +70,7 @@ function readCache(path: string, source: Buffer): Buffer | undefined {
 async function writeCache(path: string, source: Buffer, script: Script): Promise<void> {
   const temporary = `${path}.${process.pid}`
   try {
-    // The empty file first: to collect the code takes some time, in vain where nothing can be written.
+    // Create the file first, to skip the expensive serialization if the directory is not writable.
     await writeFile(temporary, '', { mode: 0o644 })
     const code = script.createCachedData()
     await writeFile(temporary, [digestOf(source, code), code])

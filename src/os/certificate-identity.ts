@@ -1,4 +1,4 @@
-// Which user or server a verified certificate stands for.
+// Determines the user or server that a verified certificate identifies.
 
 import { checkServerIdentity, type PeerCertificate } from 'node:tls'
 
@@ -6,32 +6,32 @@ import { formatDistinguishedName, readSubject } from '../base/distinguished-name
 import type { PrincipalMapping } from '../base/principal-mapping.ts'
 import { hasNodeUri } from './certificates.ts'
 
-/** The attributes whose order shows the direction of a subject. Others, such as an email address, may be anywhere. */
+/** The attributes that reveal the ordering of a subject. Others, such as an email address, may appear anywhere. */
 const HIERARCHY: ReadonlySet<string> = new Set(['DC', 'C', 'ST', 'L', 'O', 'OU', 'CN'])
 
 /**
- * The result of `mapping`, or without one the most specific common name. Undefined when there is no certificate, or it
- * names no user.
+ * Returns the user name in a certificate, which is the result of `mapping` or, by default, the most specific common
+ * name. Returns undefined if there is no certificate or it yields no name.
  */
 export function certificateUser(
   certificate: PeerCertificate | undefined,
   mapping: PrincipalMapping | undefined
 ): string | undefined {
-  // Node.js gives an empty object for no certificate.
+  // Node.js returns an empty object if there is no certificate.
   if (certificate?.raw === undefined) return undefined
   if (mapping === undefined) return commonName(certificate) || undefined
   const subject = subjectText(certificate)
   return subject === undefined ? undefined : mapping(subject) || undefined
 }
 
-/** The distinguished name as Kafka prints it. */
+/** Returns the certificate's distinguished name in Kafka's format. */
 export function subjectText({ raw }: PeerCertificate): string | undefined {
   const subject = readSubject(raw)
   return subject === undefined ? undefined : formatDistinguishedName(subject)
 }
 
 function commonName({ raw, subject }: PeerCertificate): string | undefined {
-  // Whatever the types say, an empty subject may be undefined, and several names are an array.
+  // Contrary to the declared types, an empty subject may be undefined, and multiple common names are an array.
   const names = (subject as { readonly CN?: string | readonly string[] } | undefined)?.CN
   if (typeof names !== 'object') return names
   const isCommonName = readSubject(raw)
@@ -43,8 +43,8 @@ function commonName({ raw, subject }: PeerCertificate): string | undefined {
 }
 
 /**
- * Node's check of the host name, except that the common name counts only in the certificate of a node. In a client's
- * certificate it is a user name, which may well look like a host name.
+ * Verifies the host name as Node.js does, but accepts a match on the common name only for a node certificate. In a
+ * client certificate, the common name is a user name, which may look like a host name.
  */
 export function checkServerCertificate(host: string, certificate: PeerCertificate): Error | undefined {
   const mismatch = checkServerIdentity(host, certificate)

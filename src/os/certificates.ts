@@ -1,5 +1,5 @@
-// The certificate with which a node or a client proves who it is, and the authorities that it trusts, from PEM files.
-// Each new connection uses the files as they are, so that certificates are renewed without a restart.
+// Loads the certificate and trusted CAs of a node or client from PEM files. New connections use the current content of
+// the files, so certificates can be renewed without a restart.
 
 import { X509Certificate } from 'node:crypto'
 import { readFileSync } from 'node:fs'
@@ -8,30 +8,30 @@ import { createSecureContext, DEFAULT_CIPHERS, type SecureContext, type SecureCo
 import { noop } from '../base/async.ts'
 import { weirError, WeirError } from '../base/error-code.ts'
 
-/** Paths of PEM files; empty = none. */
+/** The paths of the PEM files. An empty path means that the file is not used. */
 export interface CertificateFiles {
-  /** The certificate, followed by those between it and its authority. */
+  /** The certificate, followed by any intermediate certificates. */
   readonly cert: string
-  /** The private key of the certificate. It may be in the same file. */
+  /** The certificate's private key. This may be the same file as `cert`. */
   readonly key: string
-  /** The authorities from which others must have their certificates; none = those that Node.js trusts. */
+  /** The trusted CAs. If empty, the default CAs of Node.js are used. */
   readonly ca: string
-  /** Lists of revoked certificates. */
+  /** The certificate revocation lists (CRLs). */
   readonly crl: string
 }
 
 type Pem = { readonly [Name in keyof CertificateFiles]: Buffer | undefined }
 
-/** What the files held when they were read last. */
+/** The content of the files when they were last loaded. */
 export interface LoadedCertificates {
   readonly pem: Pem
   readonly context: SecureContext
-  /** When the own certificate ends, ms since the epoch. */
+  /** When the local certificate expires, in ms since the Unix epoch. */
   readonly expiresMs: number
 }
 
 const DAY_MS = 24 * 3600 * 1000
-/** How old the content of the files may be when a connection is made, ms. */
+/** How long the loaded files are used before they are checked for changes. */
 const AGE_MAX_MS = 1_000
 
 export class Certificates {
@@ -42,17 +42,17 @@ export class Certificates {
   #fault = ''
 
   /**
-   * Throws WeirError INVALID_CONFIG when the files cannot be used. `onFault` is told when that happens later; then the
-   * former ones stay in force.
+   * Loads the files, or throws WeirError INVALID_CONFIG. If a later reload fails, `onFault` is called and the previous
+   * certificates remain in use.
    */
   constructor(files: CertificateFiles, onFault: (why: string) => void = noop) {
     this.#files = files
     this.#onFault = onFault
     this.#loaded = load(files, read(files))
-    if (this.daysLeft < 0) throw weirError('INVALID_CONFIG', `the certificate in ${files.cert} has ended`, 'renew it')
+    if (this.daysLeft < 0) throw weirError('INVALID_CONFIG', `the certificate in ${files.cert} has expired`, 'renew it')
   }
 
-  /** Whole days until the own certificate ends; Infinity without one. */
+  /** The number of whole days until the local certificate expires, or Infinity if there is none. */
   get daysLeft(): number {
     return Math.floor((this.current.expiresMs - Date.now()) / DAY_MS)
   }
@@ -86,7 +86,7 @@ function read(files: CertificateFiles): Pem {
     try {
       return readFileSync(path)
     } catch (error) {
-      throw weirError('INVALID_CONFIG', `a certificate file cannot be read: ${(error as Error).message}`)
+      throw weirError('INVALID_CONFIG', `cannot read certificate file: ${(error as Error).message}`)
     }
   }
   return { cert: content(files.cert), key: content(files.key), ca: content(files.ca), crl: content(files.crl) }
@@ -108,16 +108,16 @@ function load(files: CertificateFiles, pem: Pem): LoadedCertificates {
       .join(', ')
     throw weirError(
       'INVALID_CONFIG',
-      `the certificates in ${named} cannot be used: ${(error as Error).message}`,
-      'expected PEM files, and a key that belongs to its certificate'
+      `cannot load the certificates in ${named}: ${(error as Error).message}`,
+      'the files must be in PEM format, and the private key must match the certificate'
     )
   }
 }
 
-/** Those of Node.js, AES with 128 bits first: it is as safe, and a tenth faster. */
+/** The default ciphers of Node.js, with AES-128 first because it is secure enough and about 10% faster. */
 const CIPHERS = `TLS_AES_128_GCM_SHA256:${DEFAULT_CIPHERS}`
 
-/** As Node.js takes them: without fields that are undefined. */
+/** Returns the options for `createSecureContext`, omitting undefined fields. */
 export function contextOptions(pem: Pem): SecureContextOptions {
   return {
     ...Object.fromEntries(Object.entries(pem).filter(([, content]) => content !== undefined)),
@@ -127,7 +127,7 @@ export function contextOptions(pem: Pem): SecureContextOptions {
   }
 }
 
-/** Node.js reads only the first list of a text, and each authority needs its own. */
+/** Splits a PEM file into CRLs. Each CA needs its own CRL, but Node.js reads only the first one in a string. */
 function revocationLists(file: Buffer): string[] {
   const text = file.toString()
   return text.match(/-----BEGIN X509 CRL-----[^-]*(?:-----END X509 CRL-----)?/g) ?? [text]
@@ -137,12 +137,12 @@ function revocationLists(file: Buffer): string[] {
 
 const NODE_URI = /^URI:weir:\/\/([^/]+)\/(broker|controller)\/(\d{1,10})$/
 
-/** The alternative name by which the certificate of a node says which one it is. */
+/** Returns the URI that identifies a node in the subject alternative names of its certificate. */
 export function nodeUri(clusterId: string, kind: 'broker' | 'controller', id: number): string {
   return `weir://${clusterId}/${kind}/${id}`
 }
 
-/** `broker-3` for the certificate of that node of the cluster, empty for any other one. */
+/** Returns the node name, such as `broker-3`, in a certificate of this cluster, or '' for any other certificate. */
 export function nodeOfCertificate(alternativeNames: string, clusterId: string): string {
   for (const name of splitNames(alternativeNames)) {
     const [, cluster, kind, id] = NODE_URI.exec(name) ?? []
@@ -151,12 +151,12 @@ export function nodeOfCertificate(alternativeNames: string, clusterId: string): 
   return ''
 }
 
-/** Whether these are the alternative names of a node of any cluster. */
+/** True if the subject alternative names identify a node of any cluster. */
 export function hasNodeUri(alternativeNames: string): boolean {
   return splitNames(alternativeNames).some((name) => NODE_URI.test(name))
 }
 
-/** Node.js lists the names with commas between them, and with quotes around those that contain a comma. */
+/** Splits the comma-separated names that Node.js returns. Quoted names, which may contain commas, are dropped. */
 function splitNames(alternativeNames: string): string[] {
   return alternativeNames.replaceAll(/"(?:[^"\\]|\\.)*"/g, '').split(', ')
 }

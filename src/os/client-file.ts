@@ -1,8 +1,8 @@
-// The file in which a client finds the cluster and its own certificate, as `weir secure init` writes it:
+// Reads the client file that `weir secure init` writes. It contains the cluster address and the client's credentials:
 //
 //   { "bootstrap": ["host:7201"], "tls": { "ca": "ca.pem", "cert": "admin.pem" } }
 //
-// With `user` and `password` it needs no certificate.
+// A client with `user` and `password` does not need a certificate.
 
 import { readFileSync } from 'node:fs'
 import { dirname, resolve } from 'node:path'
@@ -11,11 +11,11 @@ import { weirError } from '../base/error-code.ts'
 
 /** Paths of PEM files. */
 export interface ClientTls {
-  /** The authorities from which nodes have their certificates. Default: those that Node.js trusts. */
+  /** The CAs that issue the nodes' certificates. Default: the CAs that Node.js trusts. */
   readonly ca?: string
   /** The certificate of this client. */
   readonly cert?: string
-  /** Its private key. Default: in the same file. */
+  /** The private key of the certificate. Default: read from the `cert` file. */
   readonly key?: string
 }
 
@@ -26,7 +26,9 @@ export interface ClientFile {
   readonly password?: string
 }
 
-/** Its paths are relative to the file. Throws WeirError INVALID_CONFIG when it cannot be read or used. */
+/**
+ * Reads a client file and resolves its paths relative to it. Throws WeirError INVALID_CONFIG if the file is invalid.
+ */
 export function readClientFile(file: string): ClientFile {
   const found = parsed(file)
   const fault = faultOf(found)
@@ -45,24 +47,24 @@ function parsed(file: string): unknown {
   } catch (error) {
     throw weirError(
       'INVALID_CONFIG',
-      `the client file ${file} cannot be used: ${(error as Error).message}`,
-      '`weir secure init` writes one'
+      `cannot read client file ${file}: ${(error as Error).message}`,
+      'run `weir secure init` to create one'
     )
   }
 }
 
 function faultOf(found: unknown): string | undefined {
-  if (typeof found !== 'object' || found === null) return 'it is no object'
+  if (typeof found !== 'object' || found === null) return 'the content must be a JSON object'
   const { bootstrap, password = '', tls = {}, user = '', ...unknown } = found as Readonly<Record<string, unknown>>
   const [name] = Object.keys(unknown)
   if (name !== undefined) return `unknown field ${name}`
   if (!Array.isArray(bootstrap) || bootstrap.length === 0 || !bootstrap.every((one) => typeof one === 'string')) {
     return 'bootstrap must be a list of addresses'
   }
-  if (typeof user !== 'string' || typeof password !== 'string') return 'user and password must be texts'
+  if (typeof user !== 'string' || typeof password !== 'string') return 'user and password must be strings'
   if (typeof tls !== 'object' || tls === null) return 'tls must be an object'
   const wrong = Object.entries(tls).find(
     ([field, path]) => !['ca', 'cert', 'key'].includes(field) || typeof path !== 'string' || path === ''
   )
-  return wrong === undefined ? undefined : `tls.${wrong[0]}: only the paths ca, cert and key are known`
+  return wrong === undefined ? undefined : `tls.${wrong[0]}: the allowed fields are ca, cert and key, and each must be a path`
 }

@@ -1,4 +1,4 @@
-// Runs a system tool for a fact that Node.js does not provide.
+// Runs a system command to obtain information that Node.js does not provide.
 
 import { execFile, spawnSync } from 'node:child_process'
 
@@ -15,7 +15,7 @@ function options() {
   } as const
 }
 
-/** What the command prints, trimmed; empty when it is missing, fails or times out. */
+/** Returns the command's trimmed output, or '' if the command is missing, fails or times out. */
 export function commandOutput(command: string, args: readonly string[]): Promise<string> {
   return new Promise((resolve) => {
     execFile(command, args, options(), (error, stdout) => {
@@ -24,7 +24,7 @@ export function commandOutput(command: string, args: readonly string[]): Promise
   })
 }
 
-/** As `commandOutput`, but blocks the event loop: only for the start of a process. */
+/** The synchronous version of `commandOutput`. It blocks the event loop, so use it only during startup. */
 export function commandOutputSync(command: string, args: readonly string[]): string {
   const { status, stdout } = spawnSync(command, args, options())
   return status === 0 ? stdout.trim() : ''

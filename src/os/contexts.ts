@@ -1,5 +1,5 @@
-// Clusters that a person works with, by name: their addresses and how to log in, in one file that only its owner can
-// read.
+// Stores the user's named contexts, each with the addresses and credentials of a cluster, in a file that only its owner
+// can read.
 
 import { mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { homedir } from 'node:os'
@@ -9,7 +9,7 @@ import { weirError } from '../base/error-code.ts'
 import type { ClientFile } from './client-file.ts'
 
 export interface Contexts {
-  /** Name of the one in use; undefined = none. */
+  /** The name of the current context, or undefined if none is selected. */
   readonly current: string | undefined
   readonly contexts: Readonly<Record<string, ClientFile>>
 }
@@ -20,19 +20,19 @@ export function contextsFile(): string {
   return join(process.env['XDG_CONFIG_HOME'] ?? join(homedir(), '.config'), 'weir', 'contexts.json')
 }
 
-/** Throws WeirError INVALID_CONFIG when the file is no such file. */
+/** Reads the contexts file, which may be missing. Throws WeirError INVALID_CONFIG if it is unreadable or malformed. */
 export function readContexts(file = contextsFile()): Contexts {
   try {
     const { contexts, current } = JSON.parse(readFileSync(file, 'utf8')) as Partial<Contexts>
     if (typeof contexts === 'object' && !Array.isArray(contexts)) return { current: current ?? undefined, contexts }
-    throw new SyntaxError('it has no contexts')
+    throw new SyntaxError('missing "contexts" object')
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return { current: undefined, contexts: {} }
-    throw weirError('INVALID_CONFIG', `${file} cannot be used: ${(error as Error).message}`, 'mend or remove it')
+    throw weirError('INVALID_CONFIG', `cannot read ${file}: ${(error as Error).message}`, 'fix or delete the file')
   }
 }
 
-/** Replaces the file as a whole. */
+/** Replaces the contexts file atomically. */
 export function writeContexts(contexts: Contexts, file = contextsFile()): void {
   const next = `${file}.${process.pid}`
   mkdirSync(dirname(file), { recursive: true, mode: 0o700 })
@@ -40,7 +40,7 @@ export function writeContexts(contexts: Contexts, file = contextsFile()): void {
   renameSync(next, file)
 }
 
-/** How to reach the cluster in use; undefined when none is. */
+/** Returns the connection settings of the current context, or undefined if none is selected. */
 export function currentContext(): ClientFile | undefined {
   const { contexts, current } = readContexts()
   return current !== undefined && Object.hasOwn(contexts, current) ? contexts[current] : undefined

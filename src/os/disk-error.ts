@@ -1,20 +1,22 @@
-// Converts errors of node:fs and LevelDB to `DiskError`, with the path, the failed operation and advice for operators.
+// Converts node:fs and LevelDB errors to a `DiskError` with the path, the failed operation and advice for operators.
 
 import { DiskError } from '../ports.ts'
 
 const ADVICE: Readonly<Record<string, string>> = {
-  ENOSPC: 'the volume is full: free space, or lower retention.ms or retention.bytes',
-  EDQUOT: 'the disk quota is used up: raise it, or lower retention.ms or retention.bytes',
-  EACCES: 'give this process read and write permission there',
-  EPERM: 'give this process read and write permission there',
-  EROFS: 'the volume is mounted read-only: mount it writable',
+  ENOSPC: 'the volume is full: free up space, or decrease retention.ms or retention.bytes',
+  EDQUOT: 'the disk quota is exceeded: increase it, or decrease retention.ms or retention.bytes',
+  EACCES: 'grant this process read and write permission on the path',
+  EPERM: 'grant this process read and write permission on the path',
+  EROFS: 'the volume is mounted read-only: remount it read-write',
   EMFILE: 'this process has too many open files: raise its limit (ulimit -n)',
   ENFILE: 'the system has too many open files: raise its limit (fs.file-max)',
-  EBADMSG: 'the content is damaged: check the disk, and let replication refill it',
-  EIO: 'the device failed: look into the kernel log, replace the disk, and let replication refill it'
+  EBADMSG: 'the data is corrupt: check the disk, and let replication restore the data',
+  EIO: 'the device failed: check the kernel log, replace the disk, and let replication restore the data'
 }
 
-/** `tried` completes "cannot …". Errors that are not from a system call are programmer errors and thrown again. */
+/**
+ * Converts a system call error. `operation` completes the phrase "cannot …". Any other error is a bug and is rethrown.
+ */
 export function asDiskError(error: unknown, path: string, tried: string): DiskError {
   if (error instanceof DiskError) return error
   if (!isSystemError(error)) throw error
@@ -41,7 +43,7 @@ function isSystemError(error: unknown): error is SystemError {
   return error instanceof Error && 'code' in error && typeof error.code === 'string' && 'syscall' in error
 }
 
-/** The errno name of a failed system call; undefined for any other error. */
+/** Returns the errno name of a failed system call, or undefined for any other error. */
 export function errnoOf(error: unknown): string | undefined {
   return isSystemError(error) ? error.code : undefined
 }

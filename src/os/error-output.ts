@@ -1,4 +1,4 @@
-// Writes to stderr without ever blocking or ending this process: not for a slow reader, a full volume or a closed
+// Writes to stderr without blocking or crashing the process, even with a slow reader, a full volume or a closed
 // terminal.
 
 import * as fs from 'node:fs'
@@ -8,12 +8,13 @@ import { errnoOf } from './disk-error.ts'
 import { LineWriter, type LossReport, type WriteNow } from './line-writer.ts'
 
 const STDERR = 2
-/** How long the process may wait at its exit for the last lines to be written. */
+/** How long the process waits at exit for buffered lines to be written. */
 const EXIT_WAIT_MS = 1_000
 
 /**
- * Set by a parent that redirects stderr to this file, to which nothing else writes. The file is rotated at
- * LOG_FILE_BYTES; LOG_FILES_KEPT older files are kept beside it, `log.1` being the newest.
+ * A parent process sets this variable to the file to which it has redirected stderr. Nothing else may write to that
+ * file. It is rotated at LOG_FILE_BYTES, and LOG_FILES_KEPT older files are kept next to it, of which `log.1` is the
+ * newest.
  */
 export const LOG_FILE_VARIABLE = 'WEIR_LOG_FILE'
 export const LOG_FILE_BYTES = 4 * 1024 * 1024
@@ -25,10 +26,10 @@ function errorOutput(): LineWriter {
   if (output !== undefined) return output
   const opened = new LineWriter(writeNowTo(process.env[LOG_FILE_VARIABLE]), {
     lost: () => {
-      /* reported once writing works again */
+      // The loss is reported when writes succeed again.
     },
     recovered: (lines) => {
-      opened.write(`${lines} lines could not be written here\n`)
+      opened.write(`dropped ${lines} lines that could not be written\n`)
     }
   })
   process.once('exit', () => {
@@ -38,17 +39,17 @@ function errorOutput(): LineWriter {
   return opened
 }
 
-/** Writes to stderr, at once when that does not block, otherwise later. Escapes control characters. */
+/** Writes to stderr, or buffers the text if the write would block. Escapes control characters. */
 export function writeError(text: string): void {
   errorOutput().write(printableLines(text))
 }
 
-/** Reports lost lines to `report` instead of on stderr. */
+/** Reports dropped lines to `report` instead of to stderr. */
 export function reportLostLines(report: LossReport): void {
   errorOutput().reportTo(report)
 }
 
-/** Resolves when everything is written, or when the reader is not just slow but gone. */
+/** Resolves when all buffered output has been written, or when writing fails for a reason other than a slow reader. */
 export function whenErrorsTaken(): Promise<void> {
   return output?.whenTaken() ?? Promise.resolve()
 }
@@ -77,9 +78,9 @@ function writeNowTo(logFile: string | undefined): WriteNow {
 }
 
 /**
- * A non-blocking descriptor of stderr, on which a write fails with EAGAIN instead of waiting. Opening stderr again
- * gives a descriptor with its own mode. That is impossible for a socket: then Node's stream sets the mode, which other
- * processes with the same socket share.
+ * Returns a non-blocking descriptor for stderr, on which writes fail with EAGAIN instead of blocking. Reopening stderr
+ * yields a descriptor with its own mode. A socket cannot be reopened, so in that case `process.stderr` sets the mode,
+ * which also affects other processes that share the socket.
  */
 function withoutWaiting(): number {
   const { O_WRONLY, O_NONBLOCK, O_NOCTTY } = fs.constants
@@ -92,8 +93,8 @@ function withoutWaiting(): number {
 }
 
 /**
- * Copies the log file instead of renaming it, because V8 writes its last message to the open file when it crashes. If
- * the process is killed after the copy, the next start copies the file again.
+ * Rotates the log files. The current file is copied rather than renamed, because V8 writes its crash message to the
+ * open descriptor. If the process is killed right after the copy, the next startup copies the file again.
  */
 function keepOld(path: string): void {
   try {
@@ -103,7 +104,7 @@ function keepOld(path: string): void {
     fs.copyFileSync(path, `${path}.1`)
   } catch (error) {
     if (errnoOf(error) === undefined) throw error
-    // The volume may lack space for the old lines and still have some for new ones.
+    // The volume may have no space for the copy but still enough for new lines, so give up on the copy.
     fs.rmSync(`${path}.1`, { force: true })
   }
 }

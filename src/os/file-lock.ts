@@ -1,9 +1,9 @@
-// An exclusive lock on a path that is released when its holder dies.
+// An exclusive lock on a path, which is released when the holding process exits.
 //
-// Node has no flock(2). But the command flock(1) can lock an open file that it inherits from this process, and the lock
-// remains when the command ends. The kernel releases it when this process dies, and it works between containers.
-// Without the command (macOS, Windows) the lock is a file that names its holder; it is taken over when the holder is
-// dead.
+// Node.js does not expose flock(2). However, the flock(1) command can lock a file descriptor that it inherits from this
+// process, and the lock persists after the command exits. The kernel releases the lock when this process exits, and it
+// works across containers. Where the command is unavailable (macOS, Windows), a lock file records the holder instead,
+// and the lock is taken over if that process is dead.
 
 import { spawn } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
@@ -14,24 +14,24 @@ import type { DiskLock } from '../ports.ts'
 import { commandOutputSync } from './command-output.ts'
 import { asDiskError, diskError, errnoOf } from './disk-error.ts'
 
-/** Paths locked by this process, which must not lock them twice either. */
+/** The paths locked by this process, which prevents it from locking the same path twice. */
 const held = new Set<string>()
 
-/** 'kernel' requires flock(1), 'file' works everywhere, 'auto' uses the kernel's lock when possible. */
+/** 'kernel' requires flock(1), 'file' works everywhere, and 'auto' prefers the kernel lock. */
 export type LockScheme = 'auto' | 'kernel' | 'file'
 
 /**
- * Rejects with DiskError: EBUSY when `path` is locked, ENOENT when its directory is missing. All processes that lock
- * the same path must use the same scheme.
+ * Acquires the lock. Rejects with DiskError EBUSY if `path` is locked, or ENOENT if its directory does not exist. All
+ * processes that lock the same path must use the same scheme.
  */
 export async function takeLock(path: string, scheme: LockScheme = 'auto'): Promise<DiskLock> {
   const key = resolve(path)
-  if (held.has(key)) throw busy(path, 'this process itself')
+  if (held.has(key)) throw busy(path, 'this process')
   held.add(key)
   try {
     const lock =
       (scheme === 'file' ? undefined : await kernelLock(path)) ?? (scheme === 'kernel' ? undefined : fileLock(path))
-    if (lock === undefined) throw diskError('ENOTSUP', path, 'lock: the command flock(1) is missing or failed')
+    if (lock === undefined) throw diskError('ENOTSUP', path, 'lock: the flock(1) command is missing or failed')
     let released = false
     return {
       release: () => {
@@ -49,12 +49,13 @@ export async function takeLock(path: string, scheme: LockScheme = 'auto'): Promi
   }
 }
 
-// ---- the kernel's lock ------------------------------------------------------------------------------------
+// ---- kernel lock ------------------------------------------------------------------------------------------
 
 const FLOCK_CONFLICT = 1
 
 /**
- * Undefined when flock(1) does not work here. The file is never removed: otherwise two processes could lock two files.
+ * Acquires a kernel lock and returns its release function, or undefined if flock(1) is unavailable. The file is never
+ * removed, because two processes could then lock different files at the same path.
  */
 async function kernelLock(path: string): Promise<(() => void) | undefined> {
   const fd = fs.openSync(path, fs.constants.O_RDWR | fs.constants.O_CREAT, 0o644)
@@ -71,7 +72,7 @@ async function kernelLock(path: string): Promise<(() => void) | undefined> {
   throw busy(path, nameOf(holderIn(path)))
 }
 
-/** Writes the holder into the file, for error messages only. On a full volume the lock works without it. */
+/** Records the holder in the file. This is only for error messages, so a full volume is ignored. */
 function nameHolder(fd: number): void {
   fs.ftruncateSync(fd)
   try {
@@ -81,7 +82,7 @@ function nameHolder(fd: number): void {
   }
 }
 
-/** Exit status of flock(1) on our descriptor, which is number 3 there; undefined when it did not run. */
+/** Runs flock(1) on `fd`, passed as descriptor 3. Resolves with the exit status, or undefined if it did not run. */
 function flock(fd: number): Promise<number | undefined> {
   return new Promise((settle) => {
     const command = spawn('flock', ['-n', '3'], { stdio: ['ignore', 'ignore', 'ignore', fd] })
@@ -94,11 +95,12 @@ function flock(fd: number): Promise<number | undefined> {
   })
 }
 
-// ---- the lock in a file -----------------------------------------------------------------------------------
+// ---- lock file --------------------------------------------------------------------------------------------
 
 /**
- * `started` distinguishes processes that had the same id. It is the result of `startOf`, or without /proc `@` and the
- * time of locking in ms since the Unix epoch. Earlier releases left it empty there.
+ * The process that holds a lock. `started` distinguishes processes with the same pid. It is the result of `startOf` or,
+ * without /proc, `@` followed by the lock time in ms since the Unix epoch. It may be empty in a file from an older
+ * release.
  */
 interface Holder {
   readonly pid: number
@@ -106,7 +108,7 @@ interface Holder {
 }
 
 const ATTEMPTS = 5
-/** Allows for coarse timestamps and small corrections of the clock. */
+/** Allows for coarse timestamps and small clock adjustments. */
 const CLOCK_TOLERANCE_MS = 2_000
 
 function fileLock(path: string): () => void {
@@ -121,7 +123,7 @@ function fileLock(path: string): () => void {
     if (holder !== undefined && isAlive(holder, path)) throw busy(path, nameOf(holder))
     if (found !== undefined) setAside(path, found)
   }
-  throw busy(path, 'processes that contend for it')
+  throw busy(path, 'a competing process')
 }
 
 /** Creates the file atomically with its content, so that no process sees a lock without a holder. */
@@ -139,7 +141,7 @@ function createWith(path: string, content: string): boolean {
   }
 }
 
-/** Removes the file of a dead holder; restores it when another process had replaced it in the meantime. */
+/** Removes the lock file of a dead holder. Restores the file if another process had replaced it in the meantime. */
 function setAside(path: string, found: string): void {
   const aside = `${path}.${randomBytes(6).toString('hex')}`
   try {
@@ -153,7 +155,7 @@ function setAside(path: string, found: string): void {
 }
 
 function isAlive(holder: Holder, path: string): boolean {
-  // A dead holder may have had our process id. Locks of this process are in `held`.
+  // A dead holder may have had the same pid as this process. Locks that this process holds are tracked in `held`.
   if (holder.pid === process.pid) return false
   try {
     process.kill(holder.pid, 0)
@@ -166,13 +168,13 @@ function isAlive(holder: Holder, path: string): boolean {
   return started === '' || started === holder.started
 }
 
-/** True when the process that has the holder's id now is too young to have taken the lock. False when unknown. */
+/** True if the process that now has the holder's pid started after the lock was acquired. False if unknown. */
 function startedAfterLocking({ pid, started }: Holder, path: string): boolean {
   const lockedMs = started === '' ? fs.statSync(path, { throwIfNoEntry: false })?.mtimeMs : Number(started.slice(1))
   return lockedMs !== undefined && startTimeMs(pid) > lockedMs + CLOCK_TOLERANCE_MS
 }
 
-/** In ms since the Unix epoch; NaN when unknown. */
+/** Returns the start time of a process in ms since the Unix epoch, or NaN if unknown. */
 function startTimeMs(pid: number): number {
   if (process.platform !== 'win32') {
     return Date.parse(`${commandOutputSync('ps', ['-o', 'lstart=', '-p', String(pid)])} UTC`)
@@ -181,14 +183,15 @@ function startTimeMs(pid: number): number {
   return Date.parse(commandOutputSync('powershell.exe', ['-NoProfile', '-NonInteractive', '-Command', script]))
 }
 
-// ---- who holds it -----------------------------------------------------------------------------------------
+// ---- lock holder ------------------------------------------------------------------------------------------
 
 function myself(): Holder {
   return { pid: process.pid, started: startOf(process.pid) || `@${Date.now()}` }
 }
 
 /**
- * Boot id and start time in clock ticks since boot (field 22 of /proc/PID/stat; field 2, a name, may contain spaces).
+ * Returns the boot id and the start time of a process in clock ticks since boot, or '' if unknown. The start time is
+ * field 22 of /proc/PID/stat. Field 2 is the command name, which may contain spaces.
  */
 function startOf(pid: number): string {
   const stat = read(`/proc/${pid}/stat`)

@@ -1,4 +1,4 @@
-// The KeyValueStore port over LevelDB, keys and values as bytes.
+// Implements the KeyValueStore port with LevelDB. Keys and values are byte arrays.
 
 import { Level } from 'level'
 import { readdir } from 'node:fs/promises'
@@ -9,12 +9,12 @@ import type { DiskError, KeyValueStore, OpenKeyValueStore } from '../ports.ts'
 import { diskError, errnoOf } from './disk-error.ts'
 import { identityOf, nodeDisk } from './node-disk.ts'
 
-/** The types of `level` lack methods that browsers do not have. */
+/** The typings of `level` omit the methods that are unavailable in browsers. */
 type Database = Level<Uint8Array, Uint8Array> & { getProperty(name: 'leveldb.sstables'): string }
 
-/** Rejects with DiskError: EBUSY when the store is open already, here or in another process. */
+/** Opens a store. Rejects with DiskError, whose code is EBUSY if any process already has the store open. */
 export const levelStore: OpenKeyValueStore = async (path) => {
-  // Uncompressed, so that the check of the tables needs no codec.
+  // Compression is disabled, so that table files can be verified without a decompressor.
   const database = new Level<Uint8Array, Uint8Array>(path, {
     keyEncoding: 'view',
     valueEncoding: 'view',
@@ -25,8 +25,8 @@ export const levelStore: OpenKeyValueStore = async (path) => {
   } catch (error) {
     throw levelError(error, path, 'open the store')
   }
-  // LevelDB renames CURRENT last and does not sync the directory: without this a power loss could make the store
-  // unusable.
+  // LevelDB renames CURRENT last and does not sync the directory. Without these syncs, a power loss could leave the
+  // store unusable.
   await nodeDisk().syncDir(path)
   await nodeDisk().syncDir(dirname(path))
   const store = new LevelStore(database, path)
@@ -37,7 +37,7 @@ export const levelStore: OpenKeyValueStore = async (path) => {
 class LevelStore implements KeyValueStore {
   readonly #database: Database
   readonly #path: string
-  /** Files that LevelDB keeps open, by kind, as they were first seen. */
+  /** The name and identity of each file that LevelDB keeps open, by kind, as of the previous check. */
   readonly #open = new Map<string, { readonly name: string; readonly identity: string }>()
 
   constructor(database: Database, path: string) {
@@ -59,7 +59,7 @@ class LevelStore implements KeyValueStore {
   }
 
   async range(from: Uint8Array, to: Uint8Array, limit: number): ReturnType<KeyValueStore['range']> {
-    assert(limit >= 0, () => `limit ${limit} >= 0`)
+    assert(limit >= 0, () => `limit must not be negative, got ${limit}`)
     const entries = await this.#attempt('read a range', () =>
       this.#database.iterator({ gte: from, lt: to, limit }).all()
     )
@@ -67,7 +67,7 @@ class LevelStore implements KeyValueStore {
   }
 
   lostFile(): Promise<string | undefined> {
-    return this.#attempt('look at the files', () => this.#lostFile())
+    return this.#attempt('check the files', () => this.#lostFile())
   }
 
   async #lostFile(): Promise<string | undefined> {
@@ -77,7 +77,7 @@ class LevelStore implements KeyValueStore {
     const names = await listed(this.#path)
     const gone = ['CURRENT', ...tables].find((name) => !names.includes(name))
     if (gone !== undefined) return join(this.#path, gone)
-    // LevelDB keeps these open: the manifest and the newest log.
+    // LevelDB keeps the manifest and the newest log open.
     for (const kind of [/^MANIFEST-/, /^\d+\.log$/]) {
       const name = names
         .filter((one) => kind.test(one))
@@ -129,12 +129,12 @@ const TEXTS: readonly (readonly [RegExp, string])[] = [
   [/Permission denied/, 'EACCES'],
   [/Read-only file system/, 'EROFS'],
   [/Too many open files/, 'EMFILE'],
-  // One of its files is missing, or shorter than expected.
+  // One of the store's files is missing or truncated.
   [/No such file or directory|Invalid argument/, 'EBADMSG']
 ]
 
 function levelError(error: unknown, path: string, tried: string): DiskError {
-  // A failed open says "not open" and carries the reason as its cause.
+  // A failed open is reported as "not open", with the actual error as its cause.
   const reason = error instanceof Error && codeOf(error.cause) !== undefined ? error.cause : error
   const code = codeOf(reason)
   if (!(reason instanceof Error) || code === undefined) throw error

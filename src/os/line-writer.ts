@@ -1,33 +1,33 @@
-// Writes lines to a destination that may be full, slow or gone, without blocking. Lines that cannot be written now are
-// kept up to a limit and retried; lines beyond the limit are dropped and counted.
+// Writes lines without blocking to a destination that may be full, slow or closed. Lines that cannot be written
+// immediately are buffered and retried. When the buffer is full, further lines are dropped and counted.
 
 import { errnoOf } from './disk-error.ts'
 import { blockFor } from './system.ts'
 
-/** Most bytes that are kept: about 5,000 log lines. */
+/** The buffer limit, which is about 5,000 log lines. */
 const WAITING_BYTES_MAX = 1024 * 1024
 const RETRY_MS = 100
 const PAUSE_MS = 5
 
-/** Writes without blocking and returns the number of bytes written. Throws the error of the system call. */
+/** Writes without blocking and returns the number of bytes written. Throws if the system call fails. */
 export type WriteNow = (bytes: Uint8Array) => number
 
-/** Told about lines that are dropped. */
+/** Receives notifications about dropped lines. */
 export interface LossReport {
-  /** A line was dropped. */
+  /** Called for each dropped line. */
   lost(): void
-  /** Writing works again after `lines` dropped lines. */
+  /** Called when writes succeed again, with the number of lines that were dropped. */
   recovered(lines: number): void
 }
 
 export class LineWriter {
   readonly #writeNow: WriteNow
   #report: LossReport
-  /** Unwritten lines in order; the first may be the rest of a line. */
+  /** The buffered lines, in order. The first may be the remainder of a partially written line. */
   #waiting: Uint8Array[] = []
   #waitingBytes = 0
   #lost = 0
-  /** True when the destination is only slow (EAGAIN). */
+  /** True if the last write failed only because the destination is slow (EAGAIN). */
   #isBusy = false
   #retry: NodeJS.Timeout | undefined
 
@@ -36,14 +36,14 @@ export class LineWriter {
     this.#report = report
   }
 
-  /** Replaces the receiver of reports. */
+  /** Replaces the receiver of loss notifications. */
   reportTo(report: LossReport): void {
     this.#report = report
   }
 
   /**
-   * Neither blocks nor throws. After a dropped line all others are dropped until the kept ones are written, to leave
-   * one gap.
+   * Writes or buffers a line. Never blocks or throws. Once a line has been dropped, all further lines are dropped until
+   * the buffer is empty, so that the output has a single gap.
    */
   write(line: string): void {
     const bytes = Buffer.from(line)
@@ -57,7 +57,7 @@ export class LineWriter {
     if (this.#retry === undefined) this.flush()
   }
 
-  /** Writes as much as possible without blocking. True when nothing is left. */
+  /** Writes as much as possible without blocking. Returns true if the buffer is now empty. */
   flush(): boolean {
     if (this.#waiting.length > 0) {
       const bytes = this.#waiting.length === 1 ? this.#waiting[0]! : Buffer.concat(this.#waiting)
@@ -92,7 +92,7 @@ export class LineWriter {
     return taken
   }
 
-  /** Resolves when everything is written, or when the destination is not just slow but failing. */
+  /** Resolves when the buffer is empty, or when a write fails with an error other than EAGAIN. */
   async whenTaken(): Promise<void> {
     while (!this.flush() && this.#isBusy)
       await new Promise((resolve) => {
@@ -100,7 +100,7 @@ export class LineWriter {
       })
   }
 
-  /** Call it before an exit: blocks the process for up to `waitMs` until a slow reader has taken everything. */
+  /** Blocks the process for up to `waitMs` while a slow reader drains the buffer. Call it just before exiting. */
   finish(waitMs: number): void {
     const untilMs = performance.now() + waitMs
     while (!this.flush() && this.#isBusy && performance.now() < untilMs) blockFor(PAUSE_MS)

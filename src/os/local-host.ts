@@ -6,12 +6,12 @@ import { networkInterfaces } from 'node:os'
 
 import { bareHost, isLoopback, parseAddress } from '../base/address.ts'
 
-/** Longest wait for the name of a peer to resolve. */
+/** The timeout for resolving a peer's host name. */
 const LOOKUP_TIMEOUT_MS = 2_000
 
 /**
- * The local address of the route to one of `peers` (host:port), or else the first address of a network interface.
- * Undefined when there is only loopback. IPv6 addresses are in brackets.
+ * Returns the local address used to reach one of `peers` (host:port), falling back to the first network interface
+ * address. Returns undefined if there is only loopback. IPv6 addresses are enclosed in brackets.
  */
 export async function findLocalHost(peers: readonly string[], allowIpv6: boolean): Promise<string | undefined> {
   const families = allowIpv6 ? (['udp4', 'udp6'] as const) : (['udp4'] as const)
@@ -32,7 +32,9 @@ function isLinkLocal(address: string): boolean {
   return /^(169\.254\.|fe[89ab][0-9a-f]:)/i.test(address)
 }
 
-/** Connecting a UDP socket selects a route and sends nothing. Undefined when there is no route. */
+/**
+ * Returns the local address of the route to `peer`, if any. Connecting a UDP socket selects a route but sends nothing.
+ */
 function sourceAddress(peer: string, family: 'udp4' | 'udp6'): Promise<string | undefined> {
   const target = parseAddress(peer)
   if (target === undefined || target.port === 0) return Promise.resolve(undefined)

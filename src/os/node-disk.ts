@@ -1,4 +1,4 @@
-// The Disk port over node:fs.
+// Implements the Disk port with node:fs.
 
 import * as fs from 'node:fs'
 import { promisify } from 'node:util'
@@ -41,9 +41,9 @@ export function nodeDisk(): Disk {
     exists: (path) => attempt(path, 'look up', () => identityOf(path) !== undefined),
     identityOf: (path) => attempt(path, 'look up', () => identityOf(path)),
     modifiedMs: (path) => attempt(path, 'look up', async () => Math.ceil((await fs.promises.stat(path)).mtimeMs)),
-    setModifiedMs: (path, ms) => attempt(path, 'set the time', () => fs.promises.utimes(path, ms / 1000, ms / 1000)),
+    setModifiedMs: (path, ms) => attempt(path, 'set the modification time', () => fs.promises.utimes(path, ms / 1000, ms / 1000)),
     makeDir: (dir) =>
-      attempt(dir, 'make directory', async () => {
+      attempt(dir, 'create directory', async () => {
         await fs.promises.mkdir(dir, { recursive: true })
       }),
     rename: (from, to) => attempt(from, `rename to ${to}`, () => fs.promises.rename(from, to)),
@@ -65,7 +65,7 @@ export function nodeDisk(): Disk {
   }
 }
 
-/** The size of an open file is in memory: to ask for it never waits for the disk. */
+/** Wraps an open descriptor. The synchronous fstat is safe, because the size of an open file is cached in memory. */
 function fileOf(fd: number, path: string): NodeFile {
   try {
     return new NodeFile(fd, path, fs.fstatSync(fd).size)
@@ -84,8 +84,8 @@ async function attempt<T>(path: string, tried: string, call: () => T | Promise<T
 }
 
 /**
- * Device and inode; undefined when `path` does not exist. Not in the thread pool: nodes ask every second for files that
- * they have open, which the system knows without the disk.
+ * Returns the device and inode of `path`, or undefined if it does not exist. This is synchronous because nodes call it
+ * every second for files that they have open, which needs no disk access.
  */
 export function identityOf(path: string): string | undefined {
   try {

@@ -1,5 +1,5 @@
-// An open file over node:fs. Writes and small reads are synchronous, since they only touch the page cache. Syncs,
-// truncates and other reads run in the thread pool.
+// Implements DiskFile with node:fs. Writes and small reads are synchronous, because they normally touch only the page
+// cache. Syncs, truncations and larger reads run in the thread pool.
 
 import * as fs from 'node:fs'
 import { promisify } from 'node:util'
@@ -12,19 +12,21 @@ const read = promisify(fs.read)
 const fdatasync = promisify(fs.fdatasync)
 const ftruncate = promisify(fs.ftruncate)
 
-/** The way through the thread pool costs as much as such a read from a solid-state disk. */
+/** Reads up to this size are synchronous, because a thread pool round trip costs as much as such a read from an SSD. */
 const SMALL_READ_BYTES = 16 * 1024
 
 export class NodeFile implements DiskFile {
   readonly #fd: number
   readonly #path: string
   #size: number
-  /** Calls in the thread pool. Close the descriptor only after them, since its number may be reused at once. */
+  /**
+   * The number of calls in the thread pool. `close` must wait for them, as the descriptor number can be reused at once.
+   */
   #running = 0
   #onIdle: (() => void) | undefined
   #closed: Promise<void> | undefined
 
-  /** Owns `fd`; `size` is the file's length now, bytes. */
+  /** Takes ownership of `fd`. `size` is the file's current length in bytes. */
   constructor(fd: number, path: string, size: number) {
     this.#fd = fd
     this.#path = path
@@ -66,7 +68,7 @@ export class NodeFile implements DiskFile {
 
   writeNow(parts: readonly Uint8Array[], position: number): void {
     this.#checkOpen('write')
-    assert(position >= 0, () => `position ${position} >= 0`)
+    assert(position >= 0, () => `position must not be negative, got ${position}`)
     let length = 0
     for (const part of parts) length += part.length
     try {
@@ -87,7 +89,7 @@ export class NodeFile implements DiskFile {
     this.#size = size
   }
 
-  /** Frees the descriptor at once, or after the calls that still run. A second close does nothing. */
+  /** Closes the descriptor as soon as no calls are in progress. Calling it again has no effect. */
   close(): Promise<void> {
     this.#closed ??= this.#close()
     return this.#closed

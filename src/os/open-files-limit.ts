@@ -1,18 +1,18 @@
-// Finds out how many files this process may have open.
+// Determines how many files this process may have open.
 
 import * as fs from 'node:fs'
 
 import { commandOutputSync } from './command-output.ts'
 import { errnoOf } from './disk-error.ts'
 
-/** Size of the descriptor table of the C runtime, which Node.js uses for files. */
+/** The size of the C runtime's descriptor table, which Node.js uses for files on Windows. */
 const WINDOWS_LIMIT = 8_192
-/** OPEN_MAX, assumed when the tools report nothing. */
+/** OPEN_MAX on macOS. Used if neither ulimit nor sysctl reports a limit. */
 const MACOS_DEFAULT_LIMIT = 10_240
 
 let limitFromTools: number | undefined
 
-/** The soft limit, which Node.js raises to the hard one when it starts. Infinity when it is unknown. */
+/** Returns the soft limit, which Node.js raises to the hard limit at startup, or Infinity if it is unknown. */
 export function openFilesMax(): number {
   if (process.platform === 'win32') return WINDOWS_LIMIT
   return limitFromProc() ?? (limitFromTools ??= askTools())

@@ -1,21 +1,22 @@
-// Lets a node notice that its parent process ended: stdin is a pipe to which the parent never writes, and the kernel
-// closes it however the parent dies. The node then also removes the directory of a temporary cluster.
+// Lets a node detect that its parent process has exited. The node's stdin is a pipe to which the parent never writes,
+// and the kernel closes it regardless of how the parent exits. The node then also removes the directory of a temporary
+// cluster.
 
 import { rmSync } from 'node:fs'
 
 import { errnoOf } from './disk-error.ts'
 import { blockFor } from './system.ts'
 
-/** Set by a parent that keeps the other end of stdin open. */
+/** Set by a parent process that keeps the write end of the node's stdin open. */
 export const PARENT_PIPE_VARIABLE = 'WEIR_PARENT_PIPE'
 
-/** Set by such a parent to the directory of a temporary cluster. */
+/** Set by the parent process to the directory of a temporary cluster, which is removed when the parent exits. */
 export const EPHEMERAL_DIR_VARIABLE = 'WEIR_EPHEMERAL_DIR'
 
 const REMOVE_TRIES = 50
 const REMOVE_PAUSE_MS = 20
 
-/** Calls `run` once stdin has ended. Does not keep this process alive. */
+/** Calls `run` when stdin closes. Does not keep this process alive. */
 export function onParentGone(run: () => void): void {
   const { stdin } = process
   stdin.once('end', run)
@@ -26,8 +27,8 @@ export function onParentGone(run: () => void): void {
 }
 
 /**
- * Removes `dir` synchronously, although processes that are about to end may still write there. It does not report a
- * failure, since the process is about to exit.
+ * Removes `dir` synchronously, retrying because other exiting processes may still be writing to it. Failures are not
+ * reported, because this process is about to exit.
  */
 export function removeEphemeral(dir: string): void {
   for (let attempt = 0; attempt < REMOVE_TRIES; attempt++) {

@@ -1,7 +1,7 @@
 // Reserves TCP ports on 127.0.0.1 for nodes that start later, or that restart on the same port.
 //
-// A port is reserved by binding the UDP port of the same number. That does not keep the node from listening, but every
-// other reservation on this machine skips the port, so clusters can start and restart in parallel processes.
+// A port is reserved by binding the UDP port with the same number. The node can still listen on the TCP port, but all
+// other reservations on this machine skip it, so clusters in parallel processes can start and restart safely.
 
 import { createSocket, type Socket } from 'node:dgram'
 import { once } from 'node:events'
@@ -11,14 +11,14 @@ import { weirError } from '../base/error-code.ts'
 
 const HOST = '127.0.0.1'
 /**
- * The range is below the system's ephemeral ports (from 32768 on Linux, from 49152 elsewhere). Otherwise an outgoing
- * connection could take a port before its node listens, or while it restarts.
+ * The range is below the ephemeral port range (from 32768 on Linux and 49152 elsewhere). Otherwise an outgoing
+ * connection could take a port before its node starts listening, or while the node restarts.
  */
 const PORT_MIN = 12_000
 const PORT_MAX = 32_000
 const ATTEMPTS_MAX = 1_000
 
-/** Reservations last until `release` or the end of the process. They do not keep the process running. */
+/** A set of reservations, which last until `release` or process exit. They do not keep the process alive. */
 export class PortReservations {
   readonly #sockets: Socket[] = []
   readonly #pick: () => number
@@ -27,12 +27,12 @@ export class PortReservations {
     this.#pick = pick
   }
 
-  /** Rejects with WeirError if it finds no free port. */
+  /** Reserves a port and returns its number. Rejects with WeirError if no free port is found. */
   async reserve(): Promise<number> {
     let lastError: unknown
     for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
       const port = this.#pick()
-      // `exclusive`, because the workers of node:cluster would share the socket.
+      // Without `exclusive`, node:cluster workers would share the socket.
       const socket = createSocket('udp4').unref().bind({ address: HOST, port, exclusive: true })
       try {
         await once(socket, 'listening')
@@ -64,7 +64,7 @@ export function isPortFree(port: number): Promise<boolean> {
 
 /** Rejects unless a TCP server can listen on the port. */
 async function probe(port: number): Promise<void> {
-  // A client that still tries to reach the port's last owner must not keep the server from closing.
+  // Destroy connections, so that a client of the port's previous owner cannot prevent the server from closing.
   const server = createServer((connection) => {
     connection.destroy()
   })

@@ -1,4 +1,4 @@
-// Signals, exit codes, crash policy, environment and standard output of this process.
+// Handles the signals, exit codes, crashes, environment and standard output of this process.
 
 import type { Logger, Ports } from '../ports.ts'
 import { errnoOf } from './disk-error.ts'
@@ -7,9 +7,9 @@ export const EXIT = {
   ok: 0,
   /** The operation failed, or a second signal interrupted the shutdown. */
   failed: 1,
-  /** Wrong arguments or configuration; nothing was started. */
+  /** The arguments or the configuration are invalid, and nothing was started. */
   usage: 2,
-  /** An error this process must not survive; the supervisor should restart it. */
+  /** A fatal error occurred. The supervisor should restart the process. */
   crashed: 70
 } as const
 
@@ -19,17 +19,17 @@ export function exit(code: ExitCode): never {
   process.exit(code)
 }
 
-/** The code to exit with once nothing keeps the process alive. */
+/** Sets the code with which the process exits once the event loop is empty. */
 export function setExitCode(code: ExitCode): void {
   process.exitCode = code
 }
 
-/** Sent by Ctrl-C, a supervisor, and a terminal that is closed. */
+/** The signals sent by Ctrl-C, by a supervisor, and when the terminal closes. */
 const END_SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
 
 /**
- * Calls `first` at the first signal that asks this process to end, and `again` at each later one. SIGHUP is never a
- * later one: when a terminal closes, shell and kernel both send it. Returns a function that stops listening.
+ * Calls `first` for the first termination signal and `again` for each later one. SIGHUP never triggers `again`, because
+ * both the shell and the kernel send it when a terminal closes. Returns a function that removes the handlers.
  */
 export function onEndSignals(first: (signal: string) => void, again: (signal: string) => void): () => void {
   let ending = false
@@ -48,8 +48,9 @@ export function onEndSignals(first: (signal: string) => void, again: (signal: st
 }
 
 /**
- * The first signal calls `drain` and exits 0 when it resolves (a rejection is left to the crash policy). The second
- * calls `now`, if given, and exits 1 at once. Returns a function that stops listening.
+ * On the first termination signal, calls `drain` and exits with code 0 when it resolves. A rejection is handled by the
+ * crash policy. On the second signal, calls `now` and exits immediately with code 1. Returns a function that removes
+ * the handlers.
  */
 export function onSignals(actions: {
   readonly drain: (signal: string) => Promise<void>
@@ -66,7 +67,7 @@ export function onSignals(actions: {
   )
 }
 
-/** Logs errors outside every error boundary and exits with code 70: the state of a log or of Raft may be damaged. */
+/** Logs any uncaught error and exits with code 70, because the state of a log or of Raft may be inconsistent. */
 export function installCrashPolicy(logger: Logger): void {
   process.on('uncaughtException', (error: unknown) => {
     crash(logger, 'uncaught exception', error)
@@ -76,16 +77,16 @@ export function installCrashPolicy(logger: Logger): void {
   })
 }
 
-/** Logs the warnings of Node.js, which would otherwise write them to stderr and block until they are read. */
+/** Routes Node.js warnings to the logger. By default they are written to stderr, which can block the process. */
 export function logWarnings(logger: Logger): void {
   process.removeAllListeners('warning')
   process.on('warning', (warning) => {
-    logger.warn('Node.js warns', { warning: String(warning) })
+    logger.warn('Node.js warning', { warning: String(warning) })
   })
 }
 
 /**
- * The `die` port of a server: logs the reason and exits with code 70. error-output.ts writes the last lines at the
+ * Returns the production `die` port, which logs the reason and exits with code 70. error-output.ts flushes the log at
  * exit.
  */
 export function dieWith(logger: Logger): Ports['die'] {
@@ -96,7 +97,7 @@ export function dieWith(logger: Logger): Ports['die'] {
 
 function crash(logger: Logger, reason: string, cause: unknown): never {
   try {
-    logger.error('this process must not go on', { reason, ...describe(cause) })
+    logger.error('fatal error, exiting', { reason, ...describe(cause) })
   } finally {
     exit(EXIT.crashed)
   }
@@ -113,14 +114,14 @@ export function readEnv(): Readonly<Record<string, string | undefined>> {
   return { ...process.env }
 }
 
-/** The arguments after the name of the program. */
+/** Returns the command-line arguments that follow the program name. */
 export function readArguments(): readonly string[] {
   return process.argv.slice(2)
 }
 
 /**
- * Resolves when `text` is written to stdout. Ends the process quietly when the reader (`| head`) or the terminal is
- * gone.
+ * Writes `text` to stdout and resolves when it has been written. Exits silently if the reader (as with `| head`) or the
+ * terminal has closed.
  */
 export function writeOut(text: string | Uint8Array): Promise<void> {
   return new Promise((resolve, reject) => {

@@ -1,4 +1,4 @@
-// The arithmetic of SCRAM (RFC 5802, RFC 7677), with the hash functions of Node.js.
+// The cryptographic operations of SCRAM (RFC 5802, RFC 7677), implemented with node:crypto.
 
 import { createHash, createHmac, pbkdf2, randomBytes, timingSafeEqual } from 'node:crypto'
 import { promisify } from 'node:util'
@@ -11,7 +11,7 @@ const HASHES = {
 } as const
 export type ScramName = keyof typeof HASHES
 
-/** What a server keeps of a password. */
+/** The keys that a server stores instead of the password. */
 export interface ScramKeys {
   readonly storedKey: Buffer
   readonly serverKey: Buffer
@@ -37,7 +37,7 @@ export function keysOf(mechanism: ScramName, salted: Uint8Array): ScramKeys {
 const ITERATIONS = 4_096
 const SALT_BYTES = 16
 
-/** What a server needs to let a user in with this password. */
+/** Derives the credential that a server stores for a password, using a random salt. */
 export async function newCredential(
   mechanism: ScramName,
   password: string
@@ -53,7 +53,7 @@ export async function newCredential(
   return { mechanism, iterations: ITERATIONS, salt, ...keysOf(mechanism, salted) }
 }
 
-/** Stands in for the credential of an unknown user: it has the sizes of a real one, and depends only on `seed`. */
+/** Returns a fake credential for an unknown user. It has the same sizes as a real one and depends only on `seed`. */
 export function decoyCredential(
   mechanism: ScramName,
   seed: string
@@ -66,7 +66,7 @@ export function decoyCredential(
   return { iterations: ITERATIONS, salt, ...keysOf(mechanism, secret) }
 }
 
-/** Whether `proof` shows that the client has the password behind `storedKey`. */
+/** True if `proof` shows that the client knows the password from which `storedKey` was derived. */
 export function isProof(mechanism: ScramName, storedKey: Uint8Array, exchanged: string, proof: Uint8Array): boolean {
   const signature = hmac(mechanism, storedKey, exchanged)
   if (proof.length !== signature.length) return false
@@ -74,7 +74,7 @@ export function isProof(mechanism: ScramName, storedKey: Uint8Array, exchanged: 
   return isSameKey(hash(mechanism, clientKey), storedKey)
 }
 
-/** Shows the client that the server knows the password. */
+/** Returns the signature that proves to the client that the server has its credential. */
 export function serverSignature(mechanism: ScramName, serverKey: Uint8Array, exchanged: string): Buffer {
   return hmac(mechanism, serverKey, exchanged)
 }
@@ -83,7 +83,7 @@ export function isSameKey(one: Uint8Array, other: Uint8Array): boolean {
   return one.length === other.length && timingSafeEqual(one, other)
 }
 
-/** Stands for a secret where it must be found again, and not be read. */
+/** Returns a hash of a secret, for use as a lookup key that does not reveal the secret. */
 export function fingerprint(secret: string): string {
   return createHash('sha256').update(secret).digest('base64')
 }

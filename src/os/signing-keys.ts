@@ -1,5 +1,5 @@
-// The keys with which an identity provider signs tokens (JWKS, RFC 7517). The last good keys stay in use while they
-// cannot be refreshed.
+// Loads and caches the keys that verify an identity provider's tokens (JWKS, RFC 7517). If a refresh fails, the
+// previous keys remain in use.
 
 import { createReadStream } from 'node:fs'
 
@@ -9,12 +9,12 @@ import type { Clock, Logger } from '../ports.ts'
 
 const TIMEOUT_MS = 5_000
 const BYTES_MAX = 1024 * 1024
-/** How long keys are used before they are loaded again. */
+/** How long keys from a file or a URL are cached before they are reloaded. */
 const FILE_AGE_MAX_MS = 10_000
 const URL_AGE_MAX_MS = 600_000
-/** A token with an unknown key id causes a reload at most this often, since anybody can send one. */
+/** A token with an unknown key id triggers a reload at most this often, because any client can send such a token. */
 const UNKNOWN_KEY_RELOAD_MS = 30_000
-/** The pause after a failed attempt. */
+/** The delay before retrying a failed load. */
 const RETRY_MS = 1_000
 
 export interface SigningKeyPorts {
@@ -30,32 +30,32 @@ export class SigningKeys {
   #hasFailed = false
   #loading: Promise<void> | undefined
 
-  /** `url`: `https://…`, `http://…` or `file:///…`. */
+  /** `url` is an `https://`, `http://` or `file://` URL. */
   constructor(url: string, ports: SigningKeyPorts) {
     this.#url = url
     this.#ports = ports
   }
 
-  /** Whether the last attempt to load the keys failed, so that the provider may have keys that are unknown here. */
+  /** True if the last load failed, in which case the provider may have keys that are missing from the cache. */
   get isStale(): boolean {
     return this.#hasFailed
   }
 
-  /** Undefined until the keys have been loaded once. */
+  /** Returns the keys, refreshing them if necessary. Returns undefined if they have never been loaded. */
   async current(): Promise<JWTVerifyGetKey | undefined> {
     const loading = this.#loadAfter(this.#url.startsWith('file:') ? FILE_AGE_MAX_MS : URL_AGE_MAX_MS)
-    // During an outage, logins do not wait for attempts that are likely to time out.
+    // During an outage, authentication does not wait for reloads, which are likely to time out.
     if (!this.#hasFailed || this.#keys === undefined) await loading
     return this.#keys
   }
 
-  /** The keys after a reload, for a token whose key is not among the current ones. */
+  /** Reloads the keys, subject to a rate limit, and returns them. Used when a token has an unknown key id. */
   async reloaded(): Promise<JWTVerifyGetKey | undefined> {
     await this.#loadAfter(UNKNOWN_KEY_RELOAD_MS)
     return this.#keys
   }
 
-  /** Undefined when no attempt is due. The promise never rejects. */
+  /** Starts a load if one is due, and otherwise returns undefined. The promise never rejects. */
   #loadAfter(ageMs: number): Promise<void> | undefined {
     if (this.#ports.clock.monotonicMs() - this.#attemptedMs < (this.#hasFailed ? RETRY_MS : ageMs)) return undefined
     return (this.#loading ??= this.#load())

@@ -1,5 +1,5 @@
-// Accepts TCP connections for every protocol that a node serves: Kafka, gRPC and direct connections, with TLS or
-// without. The counterpart that dials is src/rpc/dial.ts.
+// Accepts TCP connections, with or without TLS, for the Kafka protocol, gRPC and direct connections. Outgoing
+// connections are opened in src/rpc/dial.ts.
 
 import { createServer, type AddressInfo, type Server, type Socket } from 'node:net'
 
@@ -9,26 +9,26 @@ import { acceptTls, type TlsAcceptance } from './tls-server.ts'
 
 export type { Socket } from 'node:net'
 
-/** Connections that the system accepts before we do. */
+/** The maximum number of connections that the kernel queues until they are accepted. */
 const BACKLOG = 511
 
 export interface SocketOptions {
-  /** Size of the unsent data above which a `write` on the socket returns false, bytes. Default: that of Node.js. */
+  /** The number of buffered bytes above which a socket's `write` returns false. Default: the Node.js default. */
   readonly highWaterMark?: number
-  /** Without it all connections are plain. */
+  /** If undefined, all connections are plaintext. */
   readonly tls?: TlsAcceptance | undefined
 }
 
 export interface SocketListener {
   /** The bound host:port. */
   readonly address: string
-  /** False once `close` was called; connections accepted before may still be open. */
+  /** False once `close` has been called. Existing connections may still be open. */
   readonly listening: boolean
-  /** Accepts no more connections. Resolves when all are closed; those still open after `graceMs` are destroyed. */
+  /** Stops accepting connections and resolves when all are closed. Those still open after `graceMs` are destroyed. */
   close(graceMs: number): Promise<void>
 }
 
-/** Listens on host:port; port 0 = any free one. Rejects with NetworkError. */
+/** Listens on host:port. Port 0 selects a free port. Rejects with NetworkError if the address cannot be bound. */
 export async function listenForSockets(
   address: string,
   accept: (socket: Socket, listener: Pick<SocketListener, 'listening'>) => void,
@@ -69,7 +69,7 @@ export async function listenForSockets(
   }
 }
 
-/** Binds any TCP server, and resolves with the bound host:port. Rejects with NetworkError. */
+/** Binds a TCP server and resolves with the bound host:port. Rejects with NetworkError on failure. */
 export async function bind(server: Server, address: string): Promise<string> {
   const parsed = parseAddress(address)
   if (parsed === undefined) {

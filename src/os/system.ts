@@ -1,4 +1,4 @@
-// The real Clock, Timers and Random ports.
+// The production implementations of the Clock, Timers and Random ports.
 
 import { randomBytes } from 'node:crypto'
 
@@ -6,20 +6,20 @@ import { assert } from '../base/assert.ts'
 import { fromSeed } from '../base/seeded-random.ts'
 import type { Clock, Random, Timer, Timers } from '../ports.ts'
 
-/** Longest delay of setTimeout; with a longer one Node would fire at once. */
+/** The maximum delay of setTimeout. With a longer delay, Node.js fires the timer immediately. */
 const LONGEST_TIMEOUT_MS = 2 ** 31 - 1
-/** From this delay on a timer is set a millisecond later: if it fired early, the process would have to wake twice. */
+/** Delays of at least this length are padded by 1 ms, because a timer that fires early wakes the process twice. */
 const PADDED_MS_MIN = 20
 
 export function systemClock(): Clock {
   return { monotonicMs: () => performance.now(), wallMs: () => Date.now() }
 }
 
-/** A timer keeps the process alive until it fires or is cancelled. */
+/** Returns timers that keep the process alive until they fire or are canceled. */
 export function systemTimers(): Timers {
   return {
     after: (delayMs, fire) => {
-      assert(delayMs >= 0, () => `timer delay ${delayMs} ms >= 0`)
+      assert(delayMs >= 0, () => `timer delay must not be negative, got ${delayMs} ms`)
       return new SystemTimer(performance.now() + delayMs, fire)
     },
     cancel: (timer) => {
@@ -51,7 +51,7 @@ class SystemTimer implements Timer {
   }
 
   #arm(): NodeJS.Timeout {
-    // Node warns of a negative delay.
+    // Node.js emits a warning for a negative delay.
     const leftMs = Math.max(Math.ceil(this.#dueMs - performance.now()), 0)
     const delayMs = leftMs < PADDED_MS_MIN ? leftMs : leftMs + 1
     return setTimeout(
@@ -62,14 +62,14 @@ class SystemTimer implements Timer {
     )
   }
 
-  /** Node counts whole milliseconds and may fire slightly early; then wait for the rest. */
+  /** Node.js timers have millisecond resolution and may fire slightly early, in which case the timer is re-armed. */
   #elapsed(): void {
     if (performance.now() >= this.#dueMs) this.#fire()
     else this.#timeout = this.#arm()
   }
 }
 
-/** Numbers come from a generator seeded by the system's secure source, ids directly from that source. */
+/** Numbers come from a pseudorandom generator with a secure seed. Ids come directly from the secure random source. */
 export function systemRandom(): Random {
   const seed = randomBytes(16)
   const word = (index: number) => seed.readUInt32LE(index * 4)
@@ -82,7 +82,7 @@ export function systemRandom(): Random {
   }
 }
 
-/** Blocks the whole process for `ms`. Use it only before an exit. */
+/** Blocks the event loop for `ms`. Use it only when the process is about to exit. */
 export function blockFor(ms: number): void {
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms)
 }

@@ -1,11 +1,11 @@
-// The Tcp port over Node's sockets.
+// Implements the Tcp port with Node.js sockets.
 
 import { ANONYMOUS, userPrincipal } from '../base/principal.ts'
 import type { Connection, ConnectionHandlers, TlsMode, Tcp } from '../ports.ts'
 import { listenForSockets, type Socket } from './sockets.ts'
 import { verifiedName, type TlsAcceptance } from './tls-server.ts'
 
-/** Size of the unsent data above which `write` returns false, bytes. */
+/** The number of buffered bytes above which `write` returns false. */
 const HIGH_WATER_BYTES = 256 * 1024
 
 export function systemTcp(tls?: TlsAcceptance): Tcp {
@@ -16,7 +16,7 @@ export function systemTcp(tls?: TlsAcceptance): Tcp {
         address,
         (socket) => {
           const user = verifiedName(socket, own)
-          // The handshake accepts a trusted certificate even if it names no user.
+          // The TLS handshake accepts a trusted certificate even if it yields no user name.
           if (user === undefined && own?.needsCertificate === true) socket.destroy()
           else connect(socket, user, accept)
         },
@@ -32,7 +32,7 @@ function tlsFor(tlsMode: TlsMode | undefined, tls: TlsAcceptance | undefined): T
   return tlsMode === 'plain' ? undefined : { ...tls, allowsPlain: false, needsCertificate: tlsMode === 'mtls' }
 }
 
-/** `user`: the name in the client's certificate. */
+/** Wraps a socket in a `Connection`. `user` is the user name in the client's certificate, if any. */
 function connect(
   socket: Socket,
   user: string | undefined,
@@ -60,9 +60,9 @@ function connect(
               }
         )
       }
-      // The responses that one flush sets free leave with one write.
+      // Uncork on the next tick, so that all responses released by one fsync are sent in a single write.
       process.nextTick(uncork)
-      // 'drain' follows: sockets with TLS ask for it at a smaller size.
+      // Returning false here is always followed by 'drain', even on TLS sockets, whose high-water mark is lower.
       return socket.writableLength < HIGH_WATER_BYTES
     },
     pause: () => {
@@ -85,7 +85,7 @@ function connect(
   socket.on('drain', () => {
     handlers.drain()
   })
-  // 'close' always follows, and is handled there.
+  // An error is always followed by 'close', which handles it.
   socket.on('error', () => {
     socket.destroy()
   })

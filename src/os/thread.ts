@@ -1,5 +1,6 @@
-// Calls functions in a thread of their own, so that long work does not hold up the event loop. Caller and functions are
-// in one module, which the thread loads again: `CalledThread` in the one, `serveThread` in the other.
+// Calls functions in a worker thread, so that long-running work does not block the event loop. The caller and the
+// functions are in the same module, which the worker loads again. The main thread uses `WorkerClient`, and the worker
+// uses `serveThread`.
 
 import { constants, getPriority, platform, setPriority } from 'node:os'
 import { parentPort, Worker, workerData } from 'node:worker_threads'
@@ -24,7 +25,7 @@ interface Reply {
   readonly value?: unknown
   readonly failure?: Failure
 }
-/** An Error loses its class and its own fields on the way between threads. */
+/** The serializable form of an error. An Error loses its class and custom fields when it is posted between threads. */
 interface Failure {
   readonly message: string
   readonly stack: string
@@ -41,9 +42,9 @@ export class CalledThread {
   #lastId = 0
   #end: Error | undefined
 
-  /** `module`: import.meta.url of the module that calls `serveThread`. */
+  /** `module` is the `import.meta.url` of the module that calls `serveThread`. */
   constructor(module: string) {
-    // A thread inherits the options of `node`, but cannot load a file under this one, which goes with `--eval`.
+    // A worker inherits the options of `node`, but cannot load a file with `--input-type`, which is used with `--eval`.
     const hasInputType = process.execArgv.some((option) => option.startsWith('--input-type'))
     this.#worker = new Worker(new URL(module), {
       workerData: { serves: module },
@@ -56,18 +57,20 @@ export class CalledThread {
       this.#fail(error)
     })
     this.#worker.on('exit', () => {
-      this.#fail(new Error(`the thread of ${module} has ended`))
+      this.#fail(new Error(`the worker thread of ${module} has exited`))
     })
-    // Last: a listener for messages would keep the process alive again.
+    // This must come last, because adding a message listener references the worker again.
     this.#worker.unref()
   }
 
-  /** True when calls fail, since the thread has ended. */
+  /** True if the worker has exited, in which case all calls fail. */
   get hasEnded(): boolean {
     return this.#end !== undefined
   }
 
-  /** Rejects as the function does, and with the reason of `signal` when that is aborted. `request` is copied. */
+  /**
+   * Calls a function in the worker with a copy of `request`. Rejects with its error, or with the reason of `signal`.
+   */
   async call(name: string, request: unknown, signal?: AbortSignal): Promise<unknown> {
     signal?.throwIfAborted()
     if (this.#end !== undefined) throw this.#end
@@ -89,7 +92,7 @@ export class CalledThread {
     }
   }
 
-  /** Ends the thread at once. Calls under way reject. */
+  /** Terminates the worker immediately. Calls in progress reject. */
   end(): void {
     void this.#worker.terminate()
   }
@@ -108,7 +111,7 @@ export class CalledThread {
   }
 }
 
-/** Serves the calls of a `CalledThread` when this is its thread; does nothing elsewhere. */
+/** Serves the calls of a `WorkerClient` if the current thread is its worker. Does nothing in any other thread. */
 export function serveThread<Name extends string>(module: string, functions: () => ThreadFunctions<Name>): void {
   const port = parentPort
   if (port === null || (workerData as { serves?: unknown } | null)?.serves !== module) return
@@ -138,8 +141,8 @@ export function serveThread<Name extends string>(module: string, functions: () =
 }
 
 /**
- * Lets the other threads go first when they need the same core. Call it in the thread. Linux only: elsewhere a priority
- * is that of the whole process. A priority that is lower already stays, since only root may raise it.
+ * Lowers the priority of the calling thread, so that other threads are preferred on a shared core. Applies only on
+ * Linux, because elsewhere priority is per process. An already lower priority is kept, because only root may raise it.
  */
 export function lowerThreadPriority(): void {
   const niceness = constants.priority.PRIORITY_BELOW_NORMAL

@@ -1,5 +1,5 @@
-// Accepts connections with TLS and, where that is allowed, plain ones on the same port: the first byte tells them
-// apart.
+// Accepts TLS connections and, if allowed, plaintext connections on the same port. The first byte of a connection
+// determines which it is.
 
 import type { Socket } from 'node:net'
 import { createServer, TLSSocket, type PeerCertificate } from 'node:tls'
@@ -8,27 +8,29 @@ import type { PrincipalMapping } from '../base/principal-mapping.ts'
 import { certificateUser, subjectText } from './certificate-identity.ts'
 import { contextOptions, hasNodeUri, type Certificates } from './certificates.ts'
 
-/** How long a client may take to send its first byte, and for the handshake, ms. */
+/** The timeout for a client's first byte, and for the TLS handshake. */
 const HANDSHAKE_MS = 10_000
-/** Clients that may do so at one time, in all and from one address. */
+/** The maximum number of concurrent handshakes, in total and per IP address. */
 const HANDSHAKES_MAX = 1_000
 const HANDSHAKES_PER_ADDRESS_MAX = 250
-/** Begins every handshake of TLS. No protocol that is served here begins with it. */
+/** The first byte of every TLS handshake. None of the plaintext protocols that Weir serves starts with this byte. */
 const HANDSHAKE_BYTE = 22
 
 export interface TlsAcceptance {
   readonly certificates: Certificates
-  /** Whether connections without TLS are served as well. */
+  /** Whether plaintext connections are also accepted. */
   readonly allowsPlain: boolean
-  /** Whether clients must have a certificate of a trusted authority. Those of nodes are asked for in any case. */
+  /** Whether clients must present a certificate from a trusted CA. A certificate is requested even if this is false. */
   readonly needsCertificate: boolean
-  /** Turns the subject of a certificate into a user name. Default: its most specific common name. */
+  /** Maps the subject of a certificate to a user name. Default: the most specific common name. */
   readonly principalMapping?: PrincipalMapping | undefined
-  /** A connection, or its certificate alone, was refused before its first request. */
+  /** Called when a connection, or only its certificate, is rejected before the first request. */
   onRefused(peer: string, why: string): void
 }
 
-/** Takes new connections, and calls `accept` with those that may be served. */
+/**
+ * Returns a handler for new connections, which performs the TLS handshake and passes allowed connections to `accept`.
+ */
 export function acceptTls(of: TlsAcceptance, accept: (socket: Socket) => void): (socket: Socket) => void {
   let used = of.certificates.current
   const server = createServer({
@@ -42,7 +44,7 @@ export function acceptTls(of: TlsAcceptance, accept: (socket: Socket) => void): 
   server.on('secureConnection', (socket) => {
     handshakes.end(socket)
     const why = certificateFault(socket, of)
-    if (why !== undefined) of.onRefused(socket.remoteAddress ?? 'unknown', `${why}; it counts as a client without one`)
+    if (why !== undefined) of.onRefused(socket.remoteAddress ?? 'unknown', `${why}; treating the client as having no certificate`)
     accept(socket)
   })
   server.on('tlsClientError', (error, socket) => {
@@ -79,26 +81,29 @@ export function acceptTls(of: TlsAcceptance, accept: (socket: Socket) => void): 
         handshakes.end(socket)
         accept(socket)
       } else {
-        of.onRefused(socket.remoteAddress ?? 'unknown', 'it spoke without TLS')
+        of.onRefused(socket.remoteAddress ?? 'unknown', 'the client did not use TLS')
         drop()
       }
     })
   }
 }
 
-/** The clients that have not said whether they use TLS, or are in its handshake. */
+/** Tracks the connections that have not sent their first byte or are still in the TLS handshake. */
 class Handshakes {
-  /** Ports, by address: a socket with TLS is another object than the one below it. */
+  /**
+   * The remote ports by address. Sockets cannot be the key, because a TLS socket is a different object from its TCP
+   * socket.
+   */
   readonly #pending = new Map<string, Set<number>>()
   #count = 0
 
-  /** Returns why this client has to come back later, if it has to. */
+  /** Registers a connection, or returns the reason for rejecting it if a limit has been reached. */
   begin(socket: Socket): string | undefined {
     const { remoteAddress: address = '', remotePort: port = 0 } = socket
     const ports = this.#pending.get(address) ?? new Set()
-    if (this.#count >= HANDSHAKES_MAX) return `${HANDSHAKES_MAX} others are in their handshake`
+    if (this.#count >= HANDSHAKES_MAX) return `too many concurrent TLS handshakes (limit ${HANDSHAKES_MAX})`
     if (ports.size >= HANDSHAKES_PER_ADDRESS_MAX) {
-      return `${HANDSHAKES_PER_ADDRESS_MAX} others from its address are in their handshake`
+      return `too many concurrent TLS handshakes from this address (limit ${HANDSHAKES_PER_ADDRESS_MAX})`
     }
     this.#pending.set(address, ports.add(port))
     this.#count++
@@ -120,39 +125,42 @@ class Handshakes {
   }
 }
 
-/** Undefined when the client went away by itself. */
+/** Returns the reason why a handshake failed, or undefined if the client simply disconnected. */
 function refusal(error: NodeJS.ErrnoException & { readonly reason?: string }, socket: TLSSocket): string | undefined {
-  // A string, whatever its type says; Node.js then closes the connection without another error.
+  // Despite its declared type, this is a string. If it is set, Node.js closes the connection without another error.
   const { authorizationError } = socket as { readonly authorizationError?: unknown }
-  if (authorizationError) return `its certificate is refused: ${String(authorizationError)}`
+  if (authorizationError) return `client certificate rejected: ${String(authorizationError)}`
   return error.code === 'ECONNRESET' ? undefined : (error.reason ?? error.message)
 }
 
-/** Why the certificate of a client does not authenticate it; undefined when it does, or when there is none. */
+/** Returns the reason why a client's certificate does not authenticate it, or undefined if it does or is absent. */
 function certificateFault(socket: TLSSocket, tls: TlsAcceptance): string | undefined {
   const certificate = socket.getPeerCertificate()
   if (certificate?.raw === undefined) return undefined
-  if (!socket.authorized) return `its certificate is refused: ${String(socket.authorizationError)}`
+  if (!socket.authorized) return `client certificate rejected: ${String(socket.authorizationError)}`
   if (hasNodeUri(certificate.subjectaltname ?? '')) return undefined
   if (certificateUser(certificate, tls.principalMapping) !== undefined) return undefined
   const why =
     tls.principalMapping === undefined
       ? 'has no common name, and ssl.principal.mapping.rules is not set'
-      : 'gets no user name from ssl.principal.mapping.rules'
-  return `its certificate ${JSON.stringify(subjectText(certificate) ?? '')} ${why}`
+      : 'is not mapped to a user name by ssl.principal.mapping.rules'
+  return `client certificate ${JSON.stringify(subjectText(certificate) ?? '')} ${why}`
 }
 
-/** The user in the client's certificate; undefined unless that is from a trusted authority and names one. */
+/** Returns the user name in the client's certificate, or undefined unless it has one and is from a trusted CA. */
 export function verifiedName(socket: Socket, tls: TlsAcceptance | undefined): string | undefined {
   return certificateUser(verified(socket), tls?.principalMapping)
 }
 
-/** The alternative names in such a certificate. */
+/** Returns the subject alternative names in the client's certificate, if it is from a trusted CA. */
 export function verifiedNames(socket: Socket): string | undefined {
   return verified(socket)?.subjectaltname
 }
 
-/** A session of TLS 1.3 that is taken up again counts as authorized, with or without a certificate. */
+/**
+ * Returns the verified certificate. It may be empty, because a resumed TLS 1.3 session is `authorized` even without
+ * one.
+ */
 function verified(socket: Socket): PeerCertificate | undefined {
   return socket instanceof TLSSocket && socket.authorized ? socket.getPeerCertificate() : undefined
 }

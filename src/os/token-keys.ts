@@ -1,34 +1,34 @@
-// Checks tokens that an identity provider has signed (JWT, RFC 7519), with the keys that it publishes.
+// Verifies tokens signed by an identity provider (JWT, RFC 7519) against the provider's published keys.
 
 import type { JWTVerifyGetKey } from 'jose'
 
 import { SigningKeys, type SigningKeyPorts } from './signing-keys.ts'
 
 export interface TokenRules {
-  /** `https://…` or `file:///…` of the keys (JWKS, RFC 7517). */
+  /** The `https://` or `file://` URL of the key set (JWKS, RFC 7517). */
   readonly keys: string
   readonly issuer: string
   readonly audience: string
-  /** The claim that names the user. */
+  /** The claim that contains the user name. */
   readonly nameClaim: string
 }
 
 /**
- * The user and the end of the token (wall clock, ms), why it is refused, or why it cannot be checked now. It never has
- * a part of the token.
+ * The result of verifying a token: the user and the expiry time (wall clock, ms), the reason for rejecting the token,
+ * or the reason why it cannot be verified at the moment. The result never contains any part of the token.
  */
 export type CheckedToken =
   | { readonly user: string; readonly expiresMs: number }
   | { readonly refused: string }
   | { readonly unavailable: string }
 
-/** Signatures that only the provider can make, and everybody can check. */
+/** Only asymmetric algorithms are allowed, so that a party that can verify tokens cannot also sign them. */
 const ALGORITHMS = ['RS256', 'RS384', 'RS512', 'PS256', 'PS384', 'PS512', 'ES256', 'ES384', 'ES512', 'EdDSA', 'Ed25519']
-/** By which the clocks of the provider and of this machine may differ. */
+/** The allowed clock skew between the identity provider and this machine. */
 const TOLERANCE = '10s'
 
-const KEYS_UNAVAILABLE = { unavailable: 'the keys at sasl.oauthbearer.jwks.endpoint.url cannot be loaded' }
-const UNKNOWN_KEY = { refused: 'it is not signed with a key of the identity provider' }
+const KEYS_UNAVAILABLE = { unavailable: 'cannot load the keys from sasl.oauthbearer.jwks.endpoint.url' }
+const UNKNOWN_KEY = { refused: 'the signing key is not in the key set of the identity provider' }
 
 export function tokenCheck(rules: TokenRules, ports: SigningKeyPorts): (token: string) => Promise<CheckedToken> {
   const keys = new SigningKeys(rules.keys, ports)
@@ -52,8 +52,8 @@ async function verify(token: string, keys: JWTVerifyGetKey | undefined, rules: T
       requiredClaims: ['exp', rules.nameClaim]
     })
     const user = payload[rules.nameClaim]
-    if (typeof user !== 'string' || user === '') return { refused: `its claim ${rules.nameClaim} is no name` }
-    // The claim may be any number, but clients are told the remaining time as an int64.
+    if (typeof user !== 'string' || user === '') return { refused: `the ${rules.nameClaim} claim must be a non-empty string` }
+    // The claim may be any number, but the remaining session time is sent to clients as an int64.
     return { user, expiresMs: Math.min(Math.floor(payload.exp! * 1000), Number.MAX_SAFE_INTEGER) }
   } catch (error) {
     return error instanceof errors.JWKSNoMatchingKey ? UNKNOWN_KEY : { refused: (error as Error).message }

@@ -1,7 +1,7 @@
 // Measures the size and free space of a volume.
 //
-// statfs(2) counts in fragments, but not every release of Node.js reports their size. It is usually the block size. On
-// a Docker Desktop mount a block is hundreds of times larger, so the size is derived from the output of df(1).
+// statfs(2) counts in fragments, but not every Node.js release reports the fragment size. It usually equals the block
+// size, but on a Docker Desktop mount a block is hundreds of times larger, so it is derived from the output of df(1).
 
 import * as fs from 'node:fs'
 import { resolve } from 'node:path'
@@ -9,7 +9,10 @@ import { resolve } from 'node:path'
 import type { DiskSpace } from '../ports.ts'
 import { commandOutput } from './command-output.ts'
 
-/** Returns a function that rejects as `fs.promises.statfs` does. It runs df at most once for each directory. */
+/**
+ * Returns a function that measures a volume and rejects like `fs.promises.statfs`. It runs df at most once per
+ * directory.
+ */
 export function volumeMeter(): (dir: string) => Promise<DiskSpace> {
   const fragmentBytesByDir = new Map<string, number>()
   return async (dir) => {
@@ -24,6 +27,6 @@ async function fragmentBytes(dir: string, { blocks, bsize }: fs.StatsFs): Promis
   if (process.platform === 'win32' || blocks === 0) return bsize
   const output = await commandOutput('df', ['-Pk', resolve(dir)])
   const totalKiB = Number(/ (\d+) +\d+ +-?\d+ +\d+% /.exec(output)?.[1] ?? 0)
-  // Rounded to a power of two, because some volumes change their size between the two measurements.
+  // Round to a power of two, because some volumes change size between the two measurements.
   return totalKiB === 0 ? bsize : 2 ** Math.round(Math.log2((totalKiB * 1024) / blocks))
 }

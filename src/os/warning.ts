@@ -1,6 +1,6 @@
-// Warnings of the SDK to the program that uses it.
+// Emits warnings from the SDK to the application.
 
-/** Node.js prints the warning on stderr, and passes it to listeners of `process.on('warning')`. */
+/** Emits a process warning, which Node.js prints to stderr and passes to `process.on('warning')` listeners. */
 export function emitWarning(code: string, message: string): void {
   process.emitWarning(message, { type: 'WeirWarning', code })
 }

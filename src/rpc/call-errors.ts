@@ -1,4 +1,4 @@
-// The gRPC status of a failed call: a WeirError keeps its code, everything else becomes UNKNOWN_SERVER_ERROR.
+// Converts errors to gRPC statuses. A WeirError keeps its code, and any other error becomes UNKNOWN_SERVER_ERROR.
 
 import type { StatusObject } from '@grpc/grpc-js'
 
@@ -15,14 +15,14 @@ export class ErrorResponses {
     this.#onInternalError = onInternalError
   }
 
-  /** For any error of a handler. One that is not a WeirError is a bug, whose details the caller must not see. */
+  /** Returns the status for a handler's error. Anything but a WeirError is a bug, and is reported but not disclosed. */
   of(error: unknown, path: string): StatusObject {
     if (error instanceof WeirError) return statusOfFault(error.fault())
     this.#onInternalError(error, { method: path })
     return internalErrorStatus(path)
   }
 
-  /** The error boundary of one call. `refuse` ends the call. */
+  /** Creates the error boundary of a call. After an error, `reject` is called to terminate the call. */
   boundary(path: string, refuse: (how: StatusObject) => void): ErrorBoundary {
     return new ErrorBoundary({ timers: TIMERS, onInternalError: this.#onInternalError }, { method: path }, () => {
       refuse(internalErrorStatus(path))
@@ -41,8 +41,8 @@ export class ErrorResponses {
     return statusOfFault(
       fault(
         'REQUEST_TIMED_OUT',
-        `${path} took longer than ${timeoutMs} ms, the limit of calls without a deadline`,
-        'set a deadline (the grpc-timeout header) that allows more'
+        `${path} timed out after ${timeoutMs} ms, the default for calls without a deadline`,
+        'set a longer deadline (the grpc-timeout header)'
       )
     )
   }

@@ -1,39 +1,41 @@
-// Implements `MessageStream` (order, back-pressure, life cycle) over any transport: a gRPC call on the client's or the
-// server's side, or a direct connection.
+// Implements `MessageStream` (ordering, backpressure and lifecycle) on top of a transport, which is either side of a
+// gRPC call or of a direct connection.
 
 import { status } from '@grpc/grpc-js'
 
 import { assert } from '../base/assert.ts'
 import { NetworkError, type MessageStream, type StreamHandlers } from '../ports.ts'
 
-/** `send` returns false while more bytes than this wait to be written. */
+/** `send` returns false when more than this many bytes are buffered. */
 const HIGH_WATER_BYTES = 1024 * 1024
-/** `drain` is called when fewer bytes than this wait. The gap to the high mark keeps that from happening often. */
+/** `drain` is called when the buffer falls below this size. The gap to the high-water mark keeps `drain` infrequent. */
 const LOW_WATER_BYTES = HIGH_WATER_BYTES / 2
-/** Size of the header that gRPC puts before each message. */
+/** The size of the header that precedes each gRPC message. */
 const FRAME_BYTES = 5
 
-/** What carries a stream. It reports to the stream through `received`, `peerEnded` and `closed`. */
+/**
+ * The transport underneath a stream. It reports events by calling `received`, `peerEnded` and `closed` on the stream.
+ */
 export interface StreamTransport {
-  /** Largest message that may be sent. */
+  /** The maximum size of an outgoing message. */
   readonly maxMessageBytes: number
-  /** The next message is written only while fewer bytes than this are written but not yet `done`. */
+  /** The in-flight limit. The next message is written only while fewer than this many bytes await their `done` call. */
   readonly windowBytes: number
   write(parts: readonly Uint8Array[], done: () => void): void
-  /** Requests one event: a message, or the peer's end. */
+  /** Requests the next event, which is either a message or the peer's half-close. */
   read(): void
-  /** Ends this side of the stream. Every message written before is `done`. */
+  /** Half-closes this side of the stream. Called only after all writes have completed. */
   finish(): void
   abort(code: status, reason: string): void
-  /** Nobody uses these bytes of a received message any more. */
+  /** Called when the buffer of a received message is no longer in use and may be freed. */
   giveBack?(bytes: Uint8Array): void
-  /** One of the stream's handlers threw. */
+  /** Called when one of the stream's handlers throws. */
   handlerFailed(error: unknown): void
 }
 
 export interface StreamCodec<Out, In> {
   readonly path: string
-  /** Encodes one message as parts to be written back to back. They must not be changed afterwards. */
+  /** Encodes a message as a list of buffers to write consecutively. The buffers must not be modified afterwards. */
   readonly encode: (message: Out) => readonly Uint8Array[]
   readonly decode: (bytes: Uint8Array) => In
 }
@@ -49,7 +51,7 @@ export class CallStream<Out, In> implements MessageStream<Out, In> {
   readonly #codec: StreamCodec<Out, In>
   #handlers: StreamHandlers<In> | undefined
   readonly #queue: Queued[] = []
-  /** Bytes queued or in flight; `#inflightBytes` is the part in flight. */
+  /** The number of bytes that are queued or in flight. `#inflightBytes` counts only those in flight. */
   #bufferedBytes = 0
   #inflightBytes = 0
   #full = false
@@ -58,7 +60,7 @@ export class CallStream<Out, In> implements MessageStream<Out, In> {
   #reading = false
   #paused = false
   #peerEnded = false
-  /** True once the stream is over: `close` was delivered, or is about to be. */
+  /** True once the stream is closed, even if the `close` event has not been delivered yet. */
   #over = false
 
   constructor(transport: StreamTransport, codec: StreamCodec<Out, In>) {
@@ -69,7 +71,7 @@ export class CallStream<Out, In> implements MessageStream<Out, In> {
   get handled(): boolean {
     return this.#handlers !== undefined
   }
-  /** This side has sent its end. */
+  /** True once this side has sent its half-close. */
   get finished(): boolean {
     return this.#finished
   }
@@ -105,7 +107,7 @@ export class CallStream<Out, In> implements MessageStream<Out, In> {
   }
 
   handle(handlers: StreamHandlers<In>): void {
-    assert(this.#handlers === undefined, () => `${this.#codec.path}: the stream has its handlers already`)
+    assert(this.#handlers === undefined, () => `${this.#codec.path}: handle() must be called only once`)
     this.#handlers = handlers
     this.#read()
   }
@@ -119,7 +121,7 @@ export class CallStream<Out, In> implements MessageStream<Out, In> {
     this.#read()
   }
 
-  // ---- events of the transport --------------------------------------------------------------------------------
+  // ---- transport events ---------------------------------------------------------------------------------------
 
   received(bytes: Buffer): void {
     if (this.#over) return
@@ -132,7 +134,9 @@ export class CallStream<Out, In> implements MessageStream<Out, In> {
     this.decoded(message, bytes)
   }
 
-  /** Until this is called the stream reads nothing more, so messages keep their order. */
+  /**
+   * Delivers a decoded message. The stream reads nothing further until this is called, which preserves message order.
+   */
   protected decoded(message: In, bytes: Buffer): void {
     this.#reading = false
     if (this.#over) return
@@ -148,7 +152,7 @@ export class CallStream<Out, In> implements MessageStream<Out, In> {
     else this.#transport.handlerFailed(error)
   }
 
-  /** The peer will send no more messages. */
+  /** Called when the peer has half-closed the stream. */
   peerEnded(): void {
     this.#reading = false
     if (this.#over || this.#peerEnded) return
@@ -156,7 +160,7 @@ export class CallStream<Out, In> implements MessageStream<Out, In> {
     this.#call((handlers) => handlers.end?.())
   }
 
-  /** The transport is closed; `error` is undefined when both sides had ended. */
+  /** Called when the transport has closed. `error` is undefined if both sides ended the stream normally. */
   closed(error: NetworkError | undefined): void {
     if (this.#over) return
     this.#over = true
@@ -203,8 +207,8 @@ export class CallStream<Out, In> implements MessageStream<Out, In> {
     this.#over = true
     this.#queue.length = 0
     this.#transport.abort(toPeer, reason)
-    // In a microtask, so that a handler that destroys its stream is not called from within itself.
-    const error = new NetworkError(code, `${this.#codec.path} was dropped here: ${reason}`)
+    // Deliver `close` in a microtask, so that a handler that destroys its own stream is not re-entered.
+    const error = new NetworkError(code, `${this.#codec.path} was aborted locally: ${reason}`)
     queueMicrotask(() => {
       this.#call((handlers) => {
         handlers.close(error)
@@ -222,7 +226,7 @@ export class CallStream<Out, In> implements MessageStream<Out, In> {
   }
 }
 
-/** A view of the same bytes as the Buffer that gRPC requires. */
+/** Returns `bytes` as a Buffer, which gRPC requires, without copying. */
 export function asBuffer(bytes: Uint8Array): Buffer {
   return Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength)
 }

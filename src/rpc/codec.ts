@@ -1,4 +1,4 @@
-// Encoding and decoding of one message type, from its descriptor.
+// Builds the encoder and decoder of a protobuf message type from its descriptor.
 
 import protobuf from 'protobufjs'
 
@@ -6,42 +6,42 @@ import type { Steps } from '../ports.ts'
 import { CONVERSION, decodeStepwise, type DecodeLimits } from './stepwise-decoder.ts'
 import { BoundedReader, WireReader } from './wire-reader.ts'
 
-/** A message up to this size is decoded in one step. It cannot have more elements than bytes. */
+/** A message up to this size is decoded in one step. Its size also bounds its number of elements. */
 export const STEP_BYTES = 16 * 1024
-/** A larger message is decoded by the generated code, which is faster, if it has at most these bytes and fields. */
+/** A larger message uses the faster generated decoder if it stays within these limits on bytes and fields. */
 const GENERATED_BYTES_MAX = 4 * 1024 * 1024
 const GENERATED_FIELDS_MAX = 48_000
-/** Most items of a list that are encoded in one step, and the size that a step aims at. */
+/** The maximum number of list items, and the target number of bytes, encoded in one step. */
 const STEP_ITEMS = 1_000
 const STEP_ENCODED_BYTES = 128 * 1024
-/** The items of a forwarded message may have long lists of their own, so it is encoded in steps from fewer items on. */
+/** A lower threshold for encoding a forwarded message in steps, because its items may contain long nested lists. */
 const FORWARDED_ITEMS_AT_ONCE = 32
 
 /**
- * The writer that all encoders share, since `finish` copies the message out of its buffer. Undefined while in use, and
- * after a message so large that its buffer is not worth keeping.
+ * A writer shared by all encoders, which is safe because `finish` copies the message out of its buffer. Undefined while
+ * it is in use, and after a message so large that the buffer is not worth keeping.
  */
 let scratch: protobuf.Writer | undefined
 const SCRATCH_BYTES_MAX = 4 * 1024 * 1024
 
 export interface Codec {
-  /** The caller owns the bytes. Fields with their default value are left out. */
+  /** Encodes a message, omitting fields that have their default value. The caller owns the returned bytes. */
   readonly encode: (message: unknown) => Uint8Array
   /**
-   * `bytes` fields are views of `bytes`. Throws RangeError on malformed bytes, on an int64 beyond ±(2^53−1) unless the
-   * codec clamps, and on an unknown value of an enum. Unknown fields are skipped.
+   * Decodes a message, skipping unknown fields. Fields of type `bytes` are views of the input. Throws RangeError for
+   * malformed input, an unknown enum value, or an int64 outside ±(2^53−1) unless the codec clamps.
    */
   readonly decode: (bytes: Uint8Array) => unknown
-  /** `encode` in steps; undefined unless one of the message's own lists is long, or its items may be large. */
+  /** Encodes incrementally. Returns undefined unless the message has a long top-level list or a list of large items. */
   readonly encodeInSteps: (message: unknown, hasLargeItems: boolean) => Steps<Uint8Array> | undefined
-  /** `decode` in steps, within `limits`; undefined for a small message. */
+  /** Decodes incrementally, enforcing `limits`. Returns undefined for a small message. */
   readonly decodeInSteps: (bytes: Uint8Array, limits: DecodeLimits) => Steps<unknown> | undefined
 }
 
 export interface CodecOptions {
-  /** See `WireReader`. */
+  /** Whether an int64 outside ±(2^53−1) is clamped instead of rejected. */
   readonly clamps?: boolean
-  /** Nodes pass such messages on unchanged. For a large one `encode` returns the bytes that it was decoded from. */
+  /** True if nodes forward these messages unchanged. For a large message, `encode` then returns the original bytes. */
   readonly isForwarded?: boolean
 }
 
@@ -90,7 +90,10 @@ export function codecOf(type: protobuf.Type, { clamps = false, isForwarded = fal
   }
 }
 
-/** Undefined for a message that needs steps, or is malformed. Any other is within the limits of a request. */
+/**
+ * Decodes a message with the generated decoder. Returns undefined if it is malformed or needs incremental decoding. A
+ * message that this function accepts is always within the request limits.
+ */
 function decodeOrdinary(type: protobuf.Type, bytes: Uint8Array, clamps: boolean): Fields | undefined {
   if (bytes.length > GENERATED_BYTES_MAX) return undefined
   try {
@@ -101,12 +104,12 @@ function decodeOrdinary(type: protobuf.Type, bytes: Uint8Array, clamps: boolean)
   }
 }
 
-/** Every failure of decoding is due to malformed bytes; protobufjs also throws Error and TypeError for them. */
+/** Wraps a decoding error in a RangeError. protobufjs also throws Error and TypeError for malformed input. */
 function malformed(type: protobuf.Type, error: unknown): RangeError {
   return new RangeError(`${type.name}: ${error instanceof Error ? error.message : String(error)}`, { cause: error })
 }
 
-/** Protobuf reads messages that follow each other as one, and joins their lists. */
+/** Encodes a list in slices. This works because protobuf merges concatenated messages and appends their lists. */
 function* encodeInSlices(encode: Codec['encode'], message: Fields, list: string): Steps<Uint8Array> {
   const items = message[list] as List
   const parts = [encode({ ...message, [list]: [] })]
@@ -130,7 +133,10 @@ type List = readonly unknown[]
 type Fields = Readonly<Record<string, unknown>>
 type Check = (message: Fields) => void
 
-/** Throws RangeError on an unknown enum value anywhere in a message; undefined for a type that has no enum in it. */
+/**
+ * Returns a function that throws RangeError if a message has an unknown enum value, or undefined if the type has no
+ * enums.
+ */
 function enumCheck(type: protobuf.Type): Check | undefined {
   const checks = type.fieldsArray.flatMap((field) => fieldCheck(field.resolve()) ?? [])
   return checks.length === 0
@@ -160,7 +166,7 @@ function valueCheck(field: protobuf.Field): ((value: unknown) => void) | undefin
     return (value) => {
       if (value === undefined || known.has(value as number)) return
       const expected = [...known].join(', ')
-      throw new RangeError(`${field.name} ${String(value)} is no ${resolvedType.name}: expected ${expected}`)
+      throw new RangeError(`invalid ${resolvedType.name} ${String(value)} in field ${field.name}: expected ${expected}`)
     }
   }
   if (!(resolvedType instanceof protobuf.Type)) return undefined

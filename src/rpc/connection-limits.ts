@@ -1,4 +1,4 @@
-// Limits the connections of a gRPC port, direct ones included: their number, and their time to authenticate.
+// Limits the number of connections to the gRPC port, including direct connections, and their time to authenticate.
 
 import { noop } from '../base/async.ts'
 import type { Socket } from '../os/sockets.ts'
@@ -6,22 +6,22 @@ import { verifiedName, verifiedNames } from '../os/tls-server.ts'
 import { nodeOf, type ServerTls } from './node-certificate.ts'
 import { after } from './time.ts'
 
-/** How long a client without a certificate may take to make an authenticated call, ms. */
+/** The time within which a client without a certificate must make an authenticated call. */
 const AUTHENTICATION_TIMEOUT_MS = 10_000
 
 export interface ListenerLimits {
-  /** grpc.max.connections */
+  /** The value of grpc.max.connections. */
   readonly connections: number
-  /** grpc.max.connections.per.ip */
+  /** The value of grpc.max.connections.per.ip. */
   readonly connectionsPerAddress: number
-  /** grpc.max.concurrent.streams, which HTTP/2 enforces. */
+  /** The value of grpc.max.concurrent.streams, which the HTTP/2 layer enforces. */
   readonly streams: number
   /** Called for each connection that is closed because of a limit. */
   readonly onClosed: (peer: string, reason: string) => void
 }
 
 export interface LimitedConnection {
-  /** Calls in progress that need no authentication. */
+  /** The number of health and reflection calls in progress. These calls require no authentication. */
   publicCalls: number
   /** Cancels the authentication timeout. */
   readonly authenticated: () => void
@@ -30,10 +30,10 @@ export interface LimitedConnection {
 export class ConnectionLimits {
   readonly #options: ListenerLimits
   readonly #tls: ServerTls | undefined
-  /** By `address:port` of the client, which is all that grpc-js tells about the connection of a call. */
+  /** Keyed by the client's `address:port`, which is all that grpc-js exposes about the connection of a call. */
   readonly #connections = new Map<string, LimitedConnection>()
   readonly #countByAddress = new Map<string, number>()
-  /** Closes each connection that has yet to authenticate, oldest first. */
+  /** One close function for each connection that has not authenticated yet, oldest first. */
   readonly #unauthenticated = new Set<(reason: string) => void>()
   #count = 0
 
@@ -42,12 +42,15 @@ export class ConnectionLimits {
     this.#tls = tls
   }
 
-  /** `peer`: as grpc-js names it. Undefined for a node of the cluster, and after the connection was closed. */
+  /** Looks up a connection by its grpc-js peer name. Returns undefined for a cluster node or a closed connection. */
   find(peer: string): LimitedConnection | undefined {
     return this.#connections.get(peer)
   }
 
-  /** Returns false when it has closed the socket. Nodes with a certificate are exempt: clients cannot lock them out. */
+  /**
+   * Admits a new connection, or closes it and returns false. Nodes with a certificate are exempt from the limits, so
+   * that clients cannot lock them out.
+   */
   admit(socket: Socket): boolean {
     const node = nodeOf(this.#tls, () => verifiedNames(socket))
     if (node !== undefined && node !== '') return true
@@ -57,7 +60,10 @@ export class ConnectionLimits {
     return reason === undefined
   }
 
-  /** Returns why there is no room. The oldest connection that has not authenticated gives way to a new one. */
+  /**
+   * Returns the reason for rejecting a new connection, if any. At the total limit, the oldest unauthenticated
+   * connection is closed to make room.
+   */
   #makeRoom(address: string): string | undefined {
     const { connections, connectionsPerAddress } = this.#options
     if ((this.#countByAddress.get(address) ?? 0) >= connectionsPerAddress) {

@@ -1,7 +1,7 @@
-// Decodes the requests of a listener. One that takes several steps waits here, and gets one step in each turn of the
-// event loop. Such requests are decoded one after the other, which bounds their memory. Later requests of the same
-// connection wait behind them, so handlers get the requests of a connection in the order of their arrival.
-// Raft, replication and heartbeats have a lane of their own, so that no client's request delays them.
+// Decodes a listener's requests without blocking the event loop. A request that needs several steps is queued and
+// advances by one step per event loop iteration. Queued requests are decoded one at a time, which bounds memory use.
+// Later requests on the same connection are queued as well, so that handlers receive them in arrival order. Raft,
+// replication and heartbeats use a separate queue, so that client requests cannot delay them.
 
 import { noop } from '../base/async.ts'
 import type { Method, Steps } from '../ports.ts'
@@ -23,12 +23,15 @@ interface Waiting {
 
 const NODE_SERVICES = ['/weir.v1.Raft/', '/weir.v1.Replica/', '/weir.v1.BrokerLink/']
 
-/** Each open call has at most one request here, so the listener's limits on connections and streams bound the queue. */
+/** Each open call has at most one queued request, so the listener's connection and stream limits bound the queue. */
 export class DecodeQueue {
   readonly #nodes = new Lane()
   readonly #clients = new Lane()
 
-  /** Calls one of `events`, usually before it returns. Returns `noop` then, or else a function that withdraws. */
+  /**
+   * Decodes a request and reports the result to `events`. Returns `noop` if it completed synchronously, which is the
+   * usual case, and otherwise a function that cancels the queued request.
+   */
   decode(peer: string, method: Method<unknown, unknown>, bytes: Uint8Array, events: DecodeEvents): () => void {
     const lane = NODE_SERVICES.some((service) => method.path.startsWith(service)) ? this.#nodes : this.#clients
     return lane.decode(peer, method, bytes, events)
@@ -90,7 +93,7 @@ function inOneStep(method: Method<unknown, unknown>, bytes: Uint8Array): Steps<u
   return { next: () => ({ done: true, value: method.decodeRequest(bytes) }) }
 }
 
-/** Runs one step. After the last one, returns a function that reports the outcome to `events`. */
+/** Runs one step. After the last step, returns a function that reports the outcome to `events`. */
 function advance(steps: Steps<unknown>, events: DecodeEvents): (() => void) | undefined {
   try {
     const step = steps.next()

@@ -1,5 +1,5 @@
-// Opens every connection to another node: gRPC channels and direct connections, with TLS or without. The counterpart
-// that accepts is src/os/sockets.ts.
+// Opens all outgoing connections to nodes: gRPC channels and direct connections, with or without TLS. Incoming
+// connections are accepted in src/os/sockets.ts.
 
 import { connect, isIP } from 'node:net'
 import { connect as connectTls, type ConnectionOptions } from 'node:tls'
@@ -12,19 +12,21 @@ import { checkServerCertificate } from '../os/certificate-identity.ts'
 import type { Certificates } from '../os/certificates.ts'
 import type { Socket } from '../os/sockets.ts'
 
-/** Size of the buffer that every read of a socket uses again. */
+/** The size of a socket's read buffer, which is reused for every read. */
 const READ_BYTES = 256 * 1024
 
 export interface DialOptions {
-  /** With them a connection has TLS. */
+  /** If set, connections use TLS. */
   readonly certificates?: Certificates | undefined
-  /** Returns the `authorization` header, for each call since tokens expire. An exception fails that call only. */
+  /**
+   * Returns the `authorization` header. Invoked per call, because tokens expire. If it throws, only that call fails.
+   */
   readonly authorization?: (() => string) | undefined
 }
 
 /**
- * Connects to `address`, which must be valid. `take` gets the bytes read, and may keep none of them. `onReady` is
- * called when the other side may answer.
+ * Connects to `address`, which must be valid. `onData` receives the incoming bytes and must not retain them. `onReady`
+ * is called when the connection, including any TLS handshake, is established.
  */
 export function dialSocket(
   address: string,
@@ -48,11 +50,11 @@ export function dialSocket(
     certificates === undefined
       ? connect(to, onReady)
       : connectTls({ ...to, ...tlsOptions(to.host, certificates) }, onReady)
-  // A socket with TLS ignores the option `noDelay`. Its acknowledgements would wait up to 40 ms for those of TCP.
+  // TLS sockets ignore the `noDelay` option. Without it, small writes would wait up to 40 ms for a delayed TCP ACK.
   return socket.setNoDelay()
 }
 
-/** The certificate of the server must have `host`. TLS forbids to send an IP address as the name of the server. */
+/** Returns options that verify the server's certificate against `host`. TLS forbids sending an IP address as SNI. */
 function tlsOptions(host: string, certificates: Certificates): ConnectionOptions {
   return {
     host,
@@ -62,7 +64,7 @@ function tlsOptions(host: string, certificates: Certificates): ConnectionOptions
   }
 }
 
-/** Connects on the first call, and again by need. */
+/** Creates a channel that connects on the first call and reconnects as needed. */
 export function dialChannel(address: string, { certificates }: DialOptions, options: ChannelOptions): Channel {
   return new Channel(
     address,
@@ -73,7 +75,7 @@ export function dialChannel(address: string, { certificates }: DialOptions, opti
   )
 }
 
-/** The credentials that come with gRPC either keep their first certificates, or know no revocation lists. */
+/** TLS credentials that reload certificates and support revocation lists. None of those built into grpc-js do both. */
 class RenewingCredentials extends ChannelCredentials {
   readonly #host: string
   readonly #certificates: Certificates
@@ -103,10 +105,10 @@ class RenewingCredentials extends ChannelCredentials {
             }
           )
           socket.on('error', (error: NodeJS.ErrnoException) => {
-            reject(error.code === 'ERR_SSL_WRONG_VERSION_NUMBER' ? new Error('the server answers without TLS') : error)
+            reject(error.code === 'ERR_SSL_WRONG_VERSION_NUMBER' ? new Error('the server does not use TLS') : error)
           })
           socket.once('close', () => {
-            reject(new Error('the connection ended during the handshake of TLS'))
+            reject(new Error('the connection was closed during the TLS handshake'))
           })
         }),
       waitForReady: () => Promise.resolve(),

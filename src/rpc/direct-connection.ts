@@ -1,37 +1,37 @@
-// A TCP connection that carries a single stream in frames of our own. It exists because HTTP/2 splits messages into
-// small frames and copies them several times, which would be the largest cost of replication.
+// A direct connection is a TCP connection that carries a single stream with Weir's own framing. It bypasses HTTP/2,
+// which splits messages into small frames and copies them several times, and would be the largest cost of replication.
 
 import type { Socket } from '../os/sockets.ts'
 import { frameHead, frameKind, FrameReader } from './direct-frames.ts'
 import { after, every } from './time.ts'
 
-/** Most bytes written to the socket and not yet accepted by the operating system. */
+/** The maximum number of bytes written to the socket but not yet accepted by the operating system. */
 export const INFLIGHT_BYTES_MAX = 512 * 1024
-/** To copy so few bytes costs less than a write of several buffers. */
+/** Up to this size, copying a frame into one buffer is cheaper than writing several buffers. */
 const COPIED_BYTES_MAX = 512
 const KEEPALIVE_MS = 10_000
-/** The connection counts as dead after this many keepalive periods without any data. */
+/** The connection is considered dead after this many keepalive intervals without incoming data. */
 const MISSED_MAX = 2
-/** How long the peer may take to close a connection that we ended. */
+/** How long to wait for the peer to close the connection after this side has ended it. */
 const LINGER_MS = 5_000
 
 export interface DirectConnectionEvents {
-  /** The client's first frame; only servers get it. */
+  /** Called on the server with the content of the client's first frame. */
   open?(text: string): void
-  /** A keepalive arrived. A server sends the first one as soon as it has accepted the connection. */
+  /** Called for each keepalive frame. A server sends the first one as soon as it accepts the connection. */
   alive?(): void
-  /** One call of this or `end` follows each `read`, in order. */
+  /** Called with the next message. Each `read` results in one call to `message` or `end`, in order. */
   message(bytes: Buffer): void
-  /** The peer will send no more messages. */
+  /** Called when the peer has half-closed the stream. */
   end(): void
-  /** The peer dropped the stream. */
+  /** Called when the peer has aborted the stream. */
   failure(bytes: Buffer): void
   /**
-   * The peer sent a frame that is too long; its later bytes are ignored. Without this handler the connection is
-   * destroyed.
+   * Called when the peer sends an oversized frame, after which all input is ignored. If this handler is absent, the
+   * connection is destroyed.
    */
   oversize?(why: string): void
-  /** The last event: the connection is closed, and unread messages are lost. */
+  /** Called last, when the connection has closed. Unread messages are discarded. */
   close(why: string): void
 }
 
@@ -46,9 +46,9 @@ export class DirectConnection {
   #delivering = false
   #missed = 0
   #ignoresInput = false
-  #why = 'the connection broke'
+  #why = 'connection lost'
 
-  /** `opening` is the content of a client's first frame; servers leave it out. */
+  /** `opening` is the content of a client's first frame. Servers omit it. */
   constructor(socket: Socket, lengthMax: number, events: DirectConnectionEvents, opening?: string) {
     this.#socket = socket
     this.#events = events
@@ -58,7 +58,7 @@ export class DirectConnection {
     this.#stopHeartbeat = every(KEEPALIVE_MS, () => {
       this.#heartbeat()
     })
-    // 'close' always follows, and is handled there.
+    // An error is always followed by 'close', which handles it.
     socket.on('error', (error) => {
       this.#why = error.message
     })
@@ -70,7 +70,7 @@ export class DirectConnection {
     else this.send(frameKind.open, [Buffer.from(opening)])
   }
 
-  /** Takes bytes read from the socket. The caller may reuse their memory on return. */
+  /** Processes bytes read from the socket. The caller may reuse the buffer on return. */
   take(bytes: Uint8Array): void {
     this.#missed = 0
     if (this.#ignoresInput) return
@@ -86,12 +86,12 @@ export class DirectConnection {
     this.#deliver()
   }
 
-  /** Reads no more from the socket until the next `read`. */
+  /** Stops reading from the socket until the next call to `read`. */
   hold(): void {
     this.#held = true
   }
 
-  /** Drops all further input, but keeps reading in order to see the peer close. */
+  /** Discards all further input, but keeps reading in order to detect when the peer closes the connection. */
   discardInput(): void {
     this.#ignoresInput = true
     this.#held = false
@@ -99,7 +99,7 @@ export class DirectConnection {
     this.#socket.resume()
   }
 
-  /** Requests one event: a message, or the peer's end. */
+  /** Requests the next event, which is either a message or the peer's half-close. */
   read(): void {
     this.#held = false
     this.#wanted = true
@@ -107,7 +107,8 @@ export class DirectConnection {
   }
 
   /**
-   * `parts` must not change until `done`: the operating system has accepted them. A broken connection never calls it.
+   * Sends a frame. `parts` must not be modified until `done` is called, which happens when the operating system has
+   * accepted the data. `done` is never called if the connection breaks.
    */
   send(kind: number, parts: readonly Uint8Array[], done?: () => void): void {
     const socket = this.#socket
@@ -127,7 +128,7 @@ export class DirectConnection {
     socket.uncork()
   }
 
-  /** Closes the connection once everything is written. */
+  /** Closes the connection after all buffered data has been written. */
   end(): void {
     this.#stopHeartbeat()
     this.#socket.end()
@@ -173,6 +174,6 @@ export class DirectConnection {
   #heartbeat(): void {
     this.send(frameKind.alive, [])
     if (this.#socket.isPaused()) return
-    if (this.#missed++ >= MISSED_MAX) this.destroy(`nothing was heard for ${MISSED_MAX * KEEPALIVE_MS} ms`)
+    if (this.#missed++ >= MISSED_MAX) this.destroy(`no data received for ${MISSED_MAX * KEEPALIVE_MS} ms`)
   }
 }

@@ -1,24 +1,24 @@
-// The frames of a direct connection: one byte of kind, four bytes of length (big endian), then the payload.
+// The framing of direct connections. A frame has a 1-byte kind, a 4-byte big-endian length, and a payload.
 
 export const frameKind = {
-  /** The first frame of a client, with the method path and the dialled address. HTTP/2 connections start with a 'P'. */
+  /** A client's first frame, with the method path and target address. 'W' differs from the 'P' that starts HTTP/2. */
   open: 'W'.charCodeAt(0),
   message: 1,
   /** The sender will send no more messages. */
   end: 2,
-  /** The sender drops the stream; this is its last frame. A server adds the reason: a status, as JSON. */
+  /** The sender aborts the stream and sends no further frames. A server includes a JSON status as the reason. */
   failure: 3,
-  /** A keepalive without content. */
+  /** A keepalive, which has no payload. */
   alive: 4
 } as const
 
 const FRAME_HEAD_BYTES = 5
 /**
- * Largest buffer allocated for a frame before its bytes arrive. It then grows with them, so a length alone costs
- * little.
+ * The largest buffer allocated before a frame's payload arrives. The buffer then grows with the data, so that a peer
+ * cannot cause a large allocation just by declaring a length.
  */
 const INITIAL_BUFFER_BYTES = 2 * 1024 * 1024
-/** Largest first frame. */
+/** The maximum payload size of a client's first frame. */
 export const OPEN_BYTES_MAX = 1024
 const NOTHING = Buffer.alloc(0)
 
@@ -39,15 +39,15 @@ export class FrameReader {
   #payload = NOTHING
   #payloadBytes = 0
 
-  /** `frame` is called for each frame, in order, and owns the payload it gets. */
+  /** `frame` is called for each frame in order, and takes ownership of the payload. */
   constructor(lengthMax: number, frame: (kind: number, payload: Buffer) => void) {
     this.#lengthMax = lengthMax
     this.#frame = frame
   }
 
   /**
-   * Copies what it keeps of `bytes`. Throws RangeError on a frame that is too long; the rest of the stream is lost
-   * then.
+   * Consumes `bytes`, copying any data that it retains. Throws RangeError for an oversized frame, after which the
+   * stream cannot be read further.
    */
   push(bytes: Uint8Array): void {
     for (let at = 0; at < bytes.length; ) {
@@ -68,7 +68,7 @@ export class FrameReader {
   #begin(): void {
     this.#length = this.#head.readUInt32BE(1)
     const [lengthMax, setting] =
-      this.#head[0] === frameKind.open ? [OPEN_BYTES_MAX, 'for the first one'] : [this.#lengthMax, 'maxMessageBytes']
+      this.#head[0] === frameKind.open ? [OPEN_BYTES_MAX, 'limit of the first frame'] : [this.#lengthMax, 'maxMessageBytes']
     if (this.#length > lengthMax) {
       throw new RangeError(`a message of ${this.#length} bytes is larger than max ${lengthMax} (${setting})`)
     }

@@ -1,9 +1,9 @@
-// The streams that carry records or heartbeats. Weir's own programs open them over direct connections; other clients
-// use the same methods over gRPC.
+// Lists the streams that use direct connections, which are those that carry records or heartbeats. Weir's nodes and SDK
+// open them as direct connections, while other clients call the same methods over gRPC.
 
 import { fetchResponseParts, methods, replicaResponseParts } from './protos.ts'
 
-/** Path of the method -> encoder of the server's messages. */
+/** Maps a method path to the encoder of its response messages. */
 export type DirectMethods = ReadonlyMap<string, (response: never) => readonly Uint8Array[]>
 
 const { fetchStream, produceStream } = methods.data

@@ -1,4 +1,4 @@
-// The client's side of a stream on a direct connection.
+// The client side of a stream on a direct connection.
 
 import { status } from '@grpc/grpc-js'
 
@@ -15,11 +15,14 @@ export interface DirectStreamOptions extends Pick<DialOptions, 'certificates'> {
   /** The value of the `authorization` header. */
   readonly authorization?: string | undefined
   readonly maxMessageBytes: number
-  /** How long the server may take to answer the first frame, ms. */
+  /** How long to wait for the server to respond to the first frame. */
   readonly openTimeoutMs: number
-  /** The server accepted the connection, but does not support this stream on it: it said so, or it hung up. */
-  readonly onUnsupported: (how: 'refused' | 'silent') => void
-  /** The connection is closed. */
+  /**
+   * Called if the server accepts the connection but does not support this stream on it. The server either rejected the
+   * stream explicitly or closed the connection without responding.
+   */
+  readonly onUnsupported: (how: 'rejected' | 'silent') => void
+  /** Called when the connection has closed. */
   readonly onClose: () => void
 }
 
@@ -32,19 +35,21 @@ function openingText(path: string, address: string, authorization: string | unde
   return [path, address, ...(authorization === undefined ? [] : [authorization])].join(' ')
 }
 
-/** False for long credentials, such as most JWTs. */
+/** True if the opening text fits in the first frame. Long credentials, including most JWTs, do not fit. */
 export function fitsFirstFrame(path: string, address: string, authorization: string | undefined): boolean {
   return Buffer.byteLength(openingText(path, address, authorization)) <= OPEN_BYTES_MAX
 }
 
-/** `address` must be valid. */
+/** Opens a stream on a new direct connection. `address` must be valid. */
 export function openDirect<Req, Res>(
   address: string,
   method: Method<Req, Res>,
   options: DirectStreamOptions
 ): DirectStream<Req, Res> {
   const { path } = method
-  /** True while connected without having received a frame. A peer that closes then does not know direct connections. */
+  /**
+   * True from connecting until the first frame. A server that closes in that state does not support direct connections.
+   */
   let silent = false
   const socket = dialSocket(
     address,
@@ -57,7 +62,7 @@ export function openDirect<Req, Res>(
     }
   )
   const answered = after(options.openTimeoutMs, () => {
-    connection.destroy(`${address} did not answer within ${options.openTimeoutMs} ms`)
+    connection.destroy(`${address} did not respond within ${options.openTimeoutMs} ms`)
   })
   const connection = new DirectConnection(
     socket,
@@ -77,7 +82,7 @@ export function openDirect<Req, Res>(
       },
       failure: (bytes) => {
         const how = statusFromText(bytes.toString())
-        if (how.code === status.UNIMPLEMENTED) options.onUnsupported('refused')
+        if (how.code === status.UNIMPLEMENTED) options.onUnsupported('rejected')
         stream.closed(streamErrorOfStatus(how, path))
         connection.end()
       },

@@ -1,17 +1,17 @@
-// Lets a record of a response carry its headers already encoded. A record may have half a million headers, and an
-// object for each would hold the event loop for half a second.
+// Lets a record in a response carry pre-encoded headers. A record may have half a million headers, and creating an
+// object for each would block the event loop for half a second.
 
 import { protoRoot } from './proto-root.ts'
 
 const HEADERS_TAG = (3 << 3) | 2
 const KEY_TAG = (1 << 3) | 2
 const VALUE_TAG = (2 << 3) | 2
-/** Three tags and three lengths. */
+/** The maximum overhead per header: three tags and three lengths. */
 const HEADER_OVERHEAD_BYTES = 3 * 6
-/** Up to this length a loop copies faster than `set`. */
+/** Up to this length, a loop copies faster than `Uint8Array.set`. */
 const SHORT_BYTES = 64
 
-/** The encoder of `Record` writes these bytes after the other fields. */
+/** A `Record` whose encoder appends `encodedHeaders` after the other fields. */
 export interface WithEncodedHeaders {
   readonly encodedHeaders?: Uint8Array
 }
@@ -30,18 +30,18 @@ export class HeaderEncoder {
   #bytes: Buffer
   #at = 0
 
-  /** There will be `count` headers, with at most `dataBytes` in their keys and values. */
+  /** Allocates space for `count` headers whose keys and values total at most `dataBytes`. */
   constructor(source: Uint8Array, count: number, dataBytes: number) {
     this.#source = source
     this.#bytes = Buffer.allocUnsafe(count * HEADER_OVERHEAD_BYTES + dataBytes)
   }
 
-  /** The key must be valid UTF-8. `valueLength` is -1 for null. */
+  /** Adds a header. The key must be valid UTF-8. A `valueLength` of -1 means a null value. */
   add(keyEnd: number, keyLength: number, valueEnd: number, valueLength: number): void {
     this.#add(this.#source, keyEnd, keyLength, valueEnd, valueLength)
   }
 
-  /** As `add`, for a key that replaces the one in the source, and may be longer. */
+  /** Like `add`, but uses `key` instead of the key in the source. The replacement may be longer. */
   addWithKey(key: Uint8Array, valueEnd: number, valueLength: number): void {
     this.#add(key, key.length, key.length, valueEnd, valueLength)
   }
@@ -75,7 +75,7 @@ export class HeaderEncoder {
   }
 }
 
-/** With its tag and its length. */
+/** Returns the encoded size of a length-delimited field, including its tag and length prefix. */
 function fieldBytes(length: number): number {
   return 1 + Math.max(Math.ceil((32 - Math.clz32(length)) / 7), 1) + length
 }

@@ -1,17 +1,17 @@
-// The metadata entry in which a broker says for whom it forwards a call. Nodes of older releases ignore it.
+// Reads and writes the gRPC metadata that identifies the original caller of a forwarded call. Older nodes ignore it.
 
 import type { Metadata } from '@grpc/grpc-js'
 
 import { ANONYMOUS } from '../base/principal.ts'
 import type { ForwardedCaller } from '../ports.ts'
 
-/** The suffix allows any bytes in the value, and so any name. */
+/** The `-bin` suffix allows arbitrary bytes in the value, so any principal name can be sent. */
 const KEY = 'weir-forwarded-caller-bin'
-/** The address of the client, unless the call is the broker's own. */
+/** Contains the client's address. Absent if the broker makes the call on its own behalf. */
 const HOST_KEY = 'weir-forwarded-host'
-/** Broker id, broker epoch, type and name of the principal. */
+/** Matches the broker id, the broker epoch, and the principal's type and name. */
 const FORMAT = /^(-?\d{1,15}) (-?\d{1,15}) ([^:]*):(.*)$/s
-/** Stands for a malformed entry. No broker has this id, so no controller believes it. */
+/** The result for a malformed entry. No broker has this id, so controllers never trust it. */
 const MALFORMED: ForwardedCaller = { principal: ANONYMOUS, brokerId: -1, brokerEpoch: -1 }
 
 export function writeForwardedCaller(metadata: Metadata, { principal, brokerId, brokerEpoch }: ForwardedCaller): void {
@@ -19,7 +19,7 @@ export function writeForwardedCaller(metadata: Metadata, { principal, brokerId, 
   if (principal.host !== undefined) metadata.set(HOST_KEY, principal.host)
 }
 
-/** Undefined when the call is not forwarded. */
+/** Returns undefined if the call was not forwarded. */
 export function readForwardedCaller(metadata: Metadata): ForwardedCaller | undefined {
   const [value] = metadata.get(KEY)
   if (value === undefined) return undefined

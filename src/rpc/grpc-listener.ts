@@ -1,4 +1,4 @@
-// The server's side of the Network port: handlers on a gRPC server, with the standard health and reflection services.
+// The server side of the Network port. Serves handlers over gRPC, along with the health and reflection services.
 
 import {
   Metadata,
@@ -32,15 +32,15 @@ import { ErrorResponses } from './call-errors.ts'
 import { nodeOf, type ServerTls } from './node-certificate.ts'
 
 const KEEPALIVE_MS = 10_000
-/** Most bytes of a stream in flight: enough to fill packets, and little memory when the client is slow. */
+/** The in-flight limit per stream. It is enough to fill packets, but uses little memory if the client is slow. */
 const INFLIGHT_BYTES_MAX = 256 * 1024
-/** The response to a larger request may repeat long names. */
+/** A request above this size may contain long names that the response repeats, so the response is encoded in steps. */
 const LARGE_REQUEST_BYTES = 4 * 1024 * 1024
 
 export interface ListenerOptions {
-  /** Largest message sent. */
+  /** The maximum size of an outgoing message. */
   readonly maxMessageBytes: number
-  /** Largest message accepted. */
+  /** The maximum size of an incoming message. */
   readonly maxRequestBytes: number
   readonly onInternalError: Ports['onInternalError']
   /** The streams that are also served on direct connections. */
@@ -49,7 +49,7 @@ export interface ListenerOptions {
   readonly limits: ListenerLimits
 }
 
-/** Rejects with NetworkError. */
+/** Starts a gRPC server on `address`. Rejects with NetworkError if the address cannot be bound. */
 export async function listenGrpc(
   address: string,
   handlers: readonly Handler[],
@@ -72,9 +72,9 @@ export async function listenGrpc(
     kind,
     method: { path }
   } of handlers) {
-    // Never runs: the interceptor takes over the call before.
+    // The registered function never runs, because the interceptor handles the call first.
     const isNew = server.register(path, noop, same, same, kind === 'unary' ? 'unary' : 'bidi')
-    assert(isNew, `${path} has two handlers`)
+    assert(isNew, `duplicate handler for ${path}`)
   }
   const services = [...new Set(handlers.map(({ method }) => serviceOf(method.path)))]
   const setServing = addHealth(server, services)
@@ -104,7 +104,7 @@ export async function listenGrpc(
   return { address: sockets.address, setServing, close: (graceMs) => close(server, sockets, graceMs) }
 }
 
-/** `weir.v1.Data` of `/weir.v1.Data/Produce` */
+/** Returns the service of a method path, such as `weir.v1.Data` for `/weir.v1.Data/Produce`. */
 function serviceOf(path: string): string {
   return path.slice(1, path.indexOf('/', 1))
 }
@@ -131,8 +131,8 @@ interface CallContext extends ListenerContext {
 }
 
 /**
- * Runs handlers on the call itself: gRPC would read a unary request before its caller is known, and its stream object
- * writes only one message at a time.
+ * Returns an interceptor that runs handlers directly on the call. The regular grpc-js API would read a unary request
+ * before the caller is authenticated, and its stream object writes only one message at a time.
  */
 function interceptor(
   handlers: ReadonlyMap<string, Handler>,
@@ -201,7 +201,7 @@ function identityOf(call: Pick<ServerCall, 'getAuthContext'>, tls: ServerTls | u
   }
 }
 
-/** Reads the request only once the caller has authenticated. */
+/** Handles a unary call. The request is read only after the caller has been authenticated. */
 function runUnary(
   handler: Handler & { readonly kind: 'unary' },
   call: ServerCall,
@@ -229,12 +229,12 @@ function runUnary(
     else call.sendStatus(refused)
   }
   const rejectMessageCount = () => {
-    reply({ refused: { code: status.UNIMPLEMENTED, details: `${path} takes one request`, metadata: new Metadata() } })
+    reply({ refused: { code: status.UNIMPLEMENTED, details: `${path} expects exactly one request message`, metadata: new Metadata() } })
   }
   startCall(call, boundary, {
     onReceiveMetadata: (metadata) => {
       caller = new IncomingCall(call, identityOf(call, options.tls), defaultDeadlineMs(path), metadata)
-      // gRPC itself enforces the deadlines that clients set.
+      // grpc-js enforces client deadlines, so a timer is needed only for the default deadline.
       if (call.getDeadline() === Infinity) {
         const { timeoutMs } = caller
         deadline = boundary.after(timeoutMs, () => {
@@ -325,7 +325,7 @@ function runStream(
     read: () => {
       call.startRead()
     },
-    // A gRPC server cannot half-close, so this ends the call for both sides.
+    // A gRPC server cannot half-close, so this ends the call in both directions.
     finish: () => {
       call.sendStatus({ code: status.OK, details: 'OK' })
     },
@@ -341,7 +341,7 @@ function runStream(
   startCall(call, boundary, {
     onReceiveMetadata: (metadata) => {
       caller.takeAuthorization(metadata)
-      // Send the metadata at once, so that the client knows that the stream was accepted.
+      // Send the metadata immediately, so that the client knows that the stream was accepted.
       call.sendMetadata(new Metadata())
       stream.run(connection)
     },
@@ -349,13 +349,13 @@ function runStream(
       stream.received(message)
     },
     onReceiveHalfClose: () => {
-      // When a Node.js client cancels, an end arrives right before the reset. Delay the end, so that the reset wins.
+      // When a Node.js client cancels, a half-close arrives just before the reset. Delay it so the reset is seen first.
       boundary.soon(() => {
         stream.peerEnded()
       })
     },
     onCancel: () => {
-      stream.gone(`${caller.peer} cancelled the stream, or its connection broke`)
+      stream.gone(`${caller.peer} canceled the stream or lost its connection`)
     }
   })
 }

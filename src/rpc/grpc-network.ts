@@ -1,4 +1,4 @@
-// The Network port over gRPC.
+// Implements the Network port with gRPC.
 
 import { STORED_BATCH_BYTES_MAX } from '../base/size-limits.ts'
 import type { Certificates } from '../os/certificates.ts'
@@ -8,14 +8,14 @@ import { GrpcPeer } from './grpc-peer.ts'
 import { directMethods, type DirectMethods } from './direct-methods.ts'
 import type { ServerTls } from './node-certificate.ts'
 
-/** Space for what shares a message with the largest batch: other fields, and the records of other partitions. */
+/** Headroom for the rest of a message that contains the largest batch: other fields and other partitions' records. */
 const SLACK_BYTES = 8 * 1024 * 1024
-/** A smaller limit would stop replication and consumers for good at a batch that the leader has accepted. */
+/** With a smaller limit, a batch that the leader has accepted could block replication and consumers permanently. */
 const MESSAGE_BYTES = STORED_BATCH_BYTES_MAX + SLACK_BYTES
 /**
- * HTTP/2 window of responses, for each connection and each stream on it. Requests must keep HTTP/2's default of 64 KiB:
- * Node does not read while a write is in progress, so if both windows exceeded the kernel's buffers, two peers that
- * send bulk data at the same time would wait for each other forever.
+ * The HTTP/2 flow control window for responses, per connection and per stream. Requests must keep the default window of
+ * 64 KiB. Node.js does not read while a write is in progress, so if both windows exceeded the kernel's buffers, two
+ * peers that send bulk data at the same time would deadlock.
  */
 const RESPONSE_WINDOW_BYTES = 16 * 1024 * 1024
 
@@ -27,26 +27,26 @@ const NO_LIMITS: ListenerLimits = {
 }
 
 export interface GrpcNetworkOptions {
-  /** Largest message sent, and accepted in answers. Default 136 MiB. */
+  /** The maximum size of an outgoing message and of an incoming response. Default: 136 MiB. */
   readonly maxMessageBytes?: number
-  /** Largest message a listener accepts. Default `maxMessageBytes`. */
+  /** The maximum size of a message that a listener accepts. Default: `maxMessageBytes`. */
   readonly maxRequestBytes?: number
-  /** Of a listener. Default: none. */
+  /** The connection and stream limits of a listener. Default: unlimited. */
   readonly limits?: ListenerLimits
-  /** Called when a handler fails with an error that is no WeirError. Its caller gets UNKNOWN_SERVER_ERROR. */
+  /** Called when a handler fails with an error other than WeirError. The client receives UNKNOWN_SERVER_ERROR. */
   readonly onInternalError?: Ports['onInternalError']
   /** The streams that use direct connections. Default: those that carry records or heartbeats. */
   readonly direct?: DirectMethods
-  /** Default: all connections are plain. */
+  /** The TLS configuration. Default: all connections are plaintext. */
   readonly tls?: NetworkTls | undefined
 }
 
 export interface NetworkTls {
-  /** For connections to others; undefined while these are still plain. */
+  /** The certificates for outgoing connections, or undefined if those are plaintext. */
   readonly dial: Certificates | undefined
-  /** For connections from others. */
+  /** The TLS configuration for incoming connections. */
   readonly accept?: ServerTls | undefined
-  /** See `DialOptions`. */
+  /** See `DialOptions.authorization`. */
   readonly authorization?: (() => string) | undefined
 }
 
@@ -58,7 +58,7 @@ export function grpcNetwork(options: GrpcNetworkOptions = {}): Network {
   const { tls } = options
   return {
     listen: async (address: string, handlers: readonly Handler[]) => {
-      // Clients start faster without the server's side.
+      // The server code is loaded on demand, so that clients start faster.
       const { listenGrpc } = await import('./grpc-listener.ts')
       return listenGrpc(address, handlers, {
         maxMessageBytes,

@@ -1,4 +1,4 @@
-// The client's side of the Network port: one gRPC channel, with its own connection, for each peer.
+// The client side of the Network port. Each peer has its own gRPC channel and connection.
 
 import { Metadata, status, type Channel, type StatusObject } from '@grpc/grpc-js'
 
@@ -14,7 +14,7 @@ import { errorOfStatus, streamErrorOfStatus } from './grpc-status.ts'
 import { finishInTurns } from './steps.ts'
 import { after, deadlineIn } from './time.ts'
 
-/** How long a peer may take to accept a stream, ms. */
+/** How long to wait for a peer to accept a stream. */
 const OPEN_TIMEOUT_MS = 10_000
 const KEEPALIVE_MS = 10_000
 const BACKOFF_MS = 50
@@ -37,9 +37,9 @@ export class GrpcPeer implements Peer {
   readonly #direct = new Set<{ close(why: string): void }>()
   #channel: Channel | undefined
   #closed = false
-  /** True when the last direct connection met an HTTP/2 proxy or an older server: the next stream uses gRPC. */
+  /** True if the last direct connection reached an HTTP/2 proxy or an older server, so the next stream uses gRPC. */
   #wantsHttp2 = false
-  /** Paths that this server, of an earlier release, serves by gRPC only. To try again would delay each reconnection. */
+  /** The methods that this (older) server offers only over gRPC. Retrying them directly would delay every reconnect. */
   readonly #refusedDirect = new Set<string>()
 
   constructor(address: string, options: PeerOptions) {
@@ -48,7 +48,7 @@ export class GrpcPeer implements Peer {
   }
 
   call<Req, Res>(method: Method<Req, Res>, request: Req, timeoutMs: number, forwarded?: ForwardedCaller): Promise<Res> {
-    assert(timeoutMs > 0, () => `timeoutMs=${timeoutMs}: expected more than 0`)
+    assert(timeoutMs > 0, () => `timeoutMs must be positive, got ${timeoutMs}`)
     const bytes = asBuffer(method.encodeRequest(request))
     const { maxMessageBytes } = this.#options
     if (bytes.length > maxMessageBytes) {
@@ -56,7 +56,7 @@ export class GrpcPeer implements Peer {
         new NetworkError(
           'OVERSIZE',
           `${method.path}: a request of ${bytes.length} bytes is ` +
-            `larger than max ${maxMessageBytes} (maxMessageBytes): send less at a time`
+            `larger than max ${maxMessageBytes} (maxMessageBytes): send smaller requests`
         )
       )
     }
@@ -72,7 +72,7 @@ export class GrpcPeer implements Peer {
         onReceiveMetadata: () => {},
         onReceiveMessage: (message: Buffer) => {
           response = message
-          // gRPC delivers the status only after another read.
+          // grpc-js delivers the status only after another read.
           call.startRead()
         },
         onReceiveStatus: (ended) => {
@@ -110,7 +110,7 @@ export class GrpcPeer implements Peer {
     if (call instanceof NetworkError) return failedStream(codec, call)
     const stream = new CallStream(transportOf(call, this.#options.maxMessageBytes), codec)
     const answered = after(OPEN_TIMEOUT_MS, () => {
-      call.cancelWithStatus(status.UNAVAILABLE, `${this.address} did not answer within ${OPEN_TIMEOUT_MS} ms`)
+      call.cancelWithStatus(status.UNAVAILABLE, `${this.address} did not respond within ${OPEN_TIMEOUT_MS} ms`)
     })
     call.start(newMetadata(authorization), {
       onReceiveMetadata: answered,
@@ -128,7 +128,7 @@ export class GrpcPeer implements Peer {
     return stream
   }
 
-  /** A failure is reported as a network error, which callers retry. */
+  /** Returns the `authorization` header. A failure is returned as a NetworkError, which callers retry. */
   #authorization(path: string): string | undefined | NetworkError {
     try {
       return this.#options.authorization?.()
@@ -145,7 +145,7 @@ export class GrpcPeer implements Peer {
       maxMessageBytes,
       openTimeoutMs: OPEN_TIMEOUT_MS,
       onUnsupported: (how) => {
-        if (how === 'refused') this.#refusedDirect.add(method.path)
+        if (how === 'rejected') this.#refusedDirect.add(method.path)
         else this.#wantsHttp2 = true
       },
       onClose: () => {
@@ -159,16 +159,16 @@ export class GrpcPeer implements Peer {
   close(): void {
     if (this.#closed) return
     this.#closed = true
-    const reason = `the peer ${this.address} was closed here`
+    const reason = `the connection to ${this.address} was closed locally`
     for (const call of this.#calls) call.cancelWithStatus(status.UNAVAILABLE, reason)
     for (const direct of this.#direct) direct.close(reason)
     this.#channel?.close()
   }
 
   #start(path: string, deadline: number): Call | NetworkError {
-    if (this.#closed) return new NetworkError('UNAVAILABLE', `${path}: the peer ${this.address} was closed here`)
+    if (this.#closed) return new NetworkError('UNAVAILABLE', `${path}: the connection to ${this.address} was closed locally`)
     if (parseAddress(this.address) === undefined) {
-      return new NetworkError('INVALID_ADDRESS', `${path}: '${this.address}' is no address: expected host:port`)
+      return new NetworkError('INVALID_ADDRESS', `${path}: invalid address '${this.address}': expected host:port`)
     }
     this.#channel ??= openChannel(this.address, this.#options)
     const call = this.#channel.createCall(path, deadline, null, null, null)
@@ -183,7 +183,7 @@ function newMetadata(authorization: string | undefined): Metadata {
   return metadata
 }
 
-/** A stream that closes with `error` once its caller has set the handlers. */
+/** Returns a stream that closes with `error` after the caller has registered its handlers. */
 function failedStream<Req, Res>(codec: StreamCodec<Req, Res>, error: NetworkError): MessageStream<Req, Res> {
   const stream = new CallStream(CLOSED_TRANSPORT, codec)
   queueMicrotask(() => {
@@ -197,7 +197,7 @@ function openChannel(address: string, { certificates, maxMessageBytes, windowByt
     address,
     { certificates },
     {
-      // Peers share no connection, so that a closed or stuck one affects only its own peer.
+      // Peers do not share connections, so that a closed or stalled connection affects only one peer.
       'grpc.use_local_subchannel_pool': 1,
       'grpc.initial_reconnect_backoff_ms': BACKOFF_MS,
       'grpc.max_reconnect_backoff_ms': BACKOFF_MS_MAX,
@@ -207,7 +207,7 @@ function openChannel(address: string, { certificates, maxMessageBytes, windowByt
       'grpc.max_send_message_length': -1,
       'grpc.max_receive_message_length': maxMessageBytes,
       'grpc-node.flow_control_window': windowBytes,
-      // Callers retry by themselves. Without a retry buffer, a write is done as soon as the transport accepted it.
+      // Callers handle retries. Without a retry buffer, a write completes as soon as the transport accepts it.
       'grpc.enable_retries': 0,
       'grpc.per_rpc_retry_buffer_size': 0,
       'grpc.service_config_disable_resolution': 1,
@@ -216,7 +216,7 @@ function openChannel(address: string, { certificates, maxMessageBytes, windowByt
   )
 }
 
-/** The result of `call`. Throws the error that it rejects with. A node that forwards decodes in several turns. */
+/** Decodes the response to a unary call, or throws the call's error. Forwarded responses are decoded incrementally. */
 function answer<Req, Res>(
   method: Method<Req, Res>,
   response: Buffer | undefined,
@@ -224,7 +224,7 @@ function answer<Req, Res>(
   isForwarded: boolean
 ): Res | Promise<Res> {
   if (ended.code !== status.OK) throw errorOfStatus(ended, method.path)
-  if (response === undefined) throw new NetworkError('UNAVAILABLE', `${method.path}: ended without a response`)
+  if (response === undefined) throw new NetworkError('UNAVAILABLE', `${method.path}: the call completed without a response`)
   const fail = (error: unknown): never => {
     if (!(error instanceof RangeError)) throw error
     throw new NetworkError('UNAVAILABLE', `${method.path}: malformed response: ${error.message}`, error)
@@ -240,7 +240,7 @@ function answer<Req, Res>(
 function transportOf(call: Call, maxMessageBytes: number): StreamTransport {
   return {
     maxMessageBytes,
-    // gRPC's client keeps only one message in flight anyway.
+    // The grpc-js client keeps only one message in flight in any case.
     windowBytes: 1,
     write: ([bytes], done) => {
       call.sendMessageWithContext(
@@ -265,7 +265,7 @@ function transportOf(call: Call, maxMessageBytes: number): StreamTransport {
   }
 }
 
-/** Transport of a stream that could not be opened. */
+/** The transport of a stream that could not be opened. */
 const CLOSED_TRANSPORT: StreamTransport = {
   maxMessageBytes: Infinity,
   windowBytes: 0,
@@ -276,7 +276,7 @@ const CLOSED_TRANSPORT: StreamTransport = {
   handlerFailed: rethrow
 }
 
-/** Throws outside of gRPC's callbacks, which would swallow the error. */
+/** Rethrows an error outside of grpc-js callbacks, which would swallow it. */
 function rethrow(error: unknown): void {
   queueMicrotask(() => {
     throw error

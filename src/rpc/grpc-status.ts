@@ -1,17 +1,17 @@
-// Errors of calls over gRPC. A server refuses a call with a gRPC status and the whole Fault in the trailer
-// `weir-error`; everything else that ends a call (no connection, deadline, size) becomes a NetworkError.
+// Converts between errors and gRPC statuses. A server rejects a call with a gRPC status and puts the full Fault in the
+// `weir-error` trailer. Transport failures (no connection, deadline exceeded, message too large) become a NetworkError.
 
 import { Metadata, status, type StatusObject } from '@grpc/grpc-js'
 
 import { errorName, weirError, WeirError, type ErrorName, type Fault, type LeaderHint } from '../base/error-code.ts'
 import { NetworkError } from '../ports.ts'
 
-/** JSON of a Fault, in printable ASCII. */
+/** The trailer that contains a Fault as JSON, restricted to printable ASCII. */
 const TRAILER = 'weir-error'
-/** Longest message in a trailer, in UTF-16 units, since peers limit the size of headers. Longer ones are cut. */
+/** Longer messages are truncated to this many UTF-16 code units, because peers limit the size of headers. */
 const TEXT_MAX = 1000
 
-/** The gRPC code of each error, for clients that know nothing of Weir. An error without a row is INTERNAL. */
+/** The gRPC status code of each error, for generic gRPC clients. Errors that are not listed map to INTERNAL. */
 const STATUS_BY_NAME: { readonly [Name in ErrorName]?: status } = {
   OFFSET_OUT_OF_RANGE: status.OUT_OF_RANGE,
   CORRUPT_MESSAGE: status.INVALID_ARGUMENT,
@@ -111,7 +111,7 @@ const STATUS_BY_NAME: { readonly [Name in ErrorName]?: status } = {
   INVALID_REGULAR_EXPRESSION: status.INVALID_ARGUMENT
 }
 
-/** CANCELLED is missing on purpose: we handle our own cancellations elsewhere, so here it means a broken connection. */
+/** CANCELLED is deliberately absent. Local cancellations are handled elsewhere, so here it means a lost connection. */
 const NETWORK_CODE: { readonly [Code in status]?: NetworkError['code'] } = {
   [status.DEADLINE_EXCEEDED]: 'TIMEOUT',
   [status.ABORTED]: 'CANCELLED',
@@ -125,7 +125,7 @@ export function statusToText({ code, details, metadata }: PartialStatus): string
   return JSON.stringify({ code, details: statusDetails(details), trailer: metadata?.get(TRAILER)[0] })
 }
 
-/** Decodes what `statusToText` wrote; any other text becomes the details of an UNKNOWN status. */
+/** The inverse of `statusToText`. Any other text becomes the details of an UNKNOWN status. */
 export function statusFromText(text: string): StatusObject {
   const { code, details, trailer } = parseObject(text) ?? {}
   const known = Object.values(status).find((value): value is status => value === code)
@@ -134,7 +134,7 @@ export function statusFromText(text: string): StatusObject {
   return { code: known ?? status.UNKNOWN, details: typeof details === 'string' ? details : text, metadata }
 }
 
-/** The status with which a server refuses a call. */
+/** Returns the status with which a server rejects a call. */
 export function statusOfFault(fault: Fault): StatusObject {
   const { hint, leader } = fault
   const sent: Fault = {
@@ -148,7 +148,7 @@ export function statusOfFault(fault: Fault): StatusObject {
   return { code: STATUS_BY_NAME[errorName(fault.code)] ?? status.INTERNAL, details: sent.message, metadata }
 }
 
-/** The error for a client whose call of `path` ended with the status `from`, which is not OK. */
+/** Returns the client-side error for a call to `path` that failed with the status `from`. */
 export function errorOfStatus(from: StatusObject, path: string): WeirError | NetworkError {
   const [trailer] = from.metadata.get(TRAILER)
   const fault = typeof trailer === 'string' ? parseFault(trailer) : undefined
@@ -156,37 +156,38 @@ export function errorOfStatus(from: StatusObject, path: string): WeirError | Net
   const text = `${path}: ${from.details}`
   if (from.code === status.INVALID_ARGUMENT) return weirError('INVALID_REQUEST', text)
   if (from.code === status.UNIMPLEMENTED) {
-    return weirError('UNSUPPORTED_VERSION', text, 'the server is older, or of another kind, than this client expects')
+    return weirError('UNSUPPORTED_VERSION', text, 'the server is an older release or the wrong kind of node for this request')
   }
   const code = NETWORK_CODE[from.code] ?? 'UNAVAILABLE'
   return new NetworkError(
     code,
-    code === 'OVERSIZE' ? `${text}: send less at a time, or raise max.request.bytes of the server` : text
+    code === 'OVERSIZE' ? `${text}: send smaller requests, or increase max.request.bytes on the server` : text
   )
 }
 
 /**
- * The same for a stream, which always ends with a NetworkError; its cause is the WeirError of a server that refused.
+ * Like `errorOfStatus`, but for streams, which always fail with a NetworkError. If the server rejected the stream, its
+ * WeirError is the cause.
  */
 export function streamErrorOfStatus(from: StatusObject, path: string): NetworkError {
   const error = errorOfStatus(from, path)
   if (error instanceof NetworkError) return error
-  return new NetworkError('UNAVAILABLE', `${path} was refused: ${error.name}: ${error.message}`, error)
+  return new NetworkError('UNAVAILABLE', `${path} was rejected: ${error.name}: ${error.message}`, error)
 }
 
-/** Text that grpc-js can send as the details of a status. It throws on others, where no handler can catch it. */
+/** Sanitizes text for the details of a status. Invalid text makes grpc-js throw where no handler can catch it. */
 export function statusDetails(text: string): string {
   const shorter = text.length <= TEXT_MAX ? text : `${text.slice(0, TEXT_MAX)}…`
-  // The cut may leave half of a surrogate pair, which UTF-8 cannot represent: this replaces it by U+FFFD.
+  // Truncation may split a surrogate pair. The round trip through UTF-8 replaces the lone half with U+FFFD.
   return Buffer.from(shorter).toString()
 }
 
-/** Escapes what JSON leaves as it is and headers must not contain: everything outside printable ASCII. */
+/** Escapes all characters outside printable ASCII, which JSON allows but HTTP headers do not. */
 function ascii(json: string): string {
   return json.replaceAll(/[^ -~]/g, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`)
 }
 
-/** Undefined when the trailer is not from a Weir server. */
+/** Parses the `weir-error` trailer. Returns undefined if it is not a valid Fault. */
 function parseFault(json: string): Fault | undefined {
   const { code, message, hint, leader } = parseObject(json) ?? {}
   if (typeof code !== 'number' || typeof message !== 'string') return undefined

@@ -1,5 +1,5 @@
-// The standard health service of gRPC. The library for it would load a second protobufjs and parse its .proto file at
-// each start.
+// Implements the standard gRPC health service. The grpc-health-check library is not used for this, because it would
+// load a second copy of protobufjs and parse its .proto file at every startup.
 
 import { status, type handleUnaryCall, type Server, type ServerWritableStream } from '@grpc/grpc-js'
 import protobuf from 'protobufjs'
@@ -8,7 +8,7 @@ import { asBuffer } from './call-stream.ts'
 import { codecOf } from './codec.ts'
 
 export const HEALTH_SERVICE = 'grpc.health.v1.Health'
-/** Serving for as long as the process responds. All other names report readiness. */
+/** A service name that reports SERVING as long as the process responds. All other names report readiness. */
 const LIVENESS = 'liveness'
 const SERVING = 1
 const NOT_SERVING = 2
@@ -24,7 +24,10 @@ const messages = new protobuf.Root()
   .add(new protobuf.Type('Response').add(new protobuf.Field('status', 1, 'int32')))
   .add(new protobuf.Type('List').add(new protobuf.MapField('statuses', 1, 'string', 'Response')))
 
-/** Reports on `services` and on the whole server, whose name is empty. They serve until the result says otherwise. */
+/**
+ * Registers the health service for `services` and for the server as a whole (the empty name). Returns a function that
+ * sets their status, which is initially SERVING.
+ */
 export function addHealth(server: Pick<Server, 'register'>, services: readonly string[]): (serving: boolean) => void {
   const known = ['', LIVENESS, ...services]
   const watchers = new Set<Watcher>()
@@ -32,7 +35,7 @@ export function addHealth(server: Pick<Server, 'register'>, services: readonly s
   const statusOf = (service: string) => (service === LIVENESS ? { status: SERVING } : current)
   const check: handleUnaryCall<Request, object> = ({ request }, answer) => {
     if (known.includes(request.service)) answer(null, statusOf(request.service))
-    else answer({ code: status.NOT_FOUND, details: `no such service here: expected one of ${services.join(', ')}` })
+    else answer({ code: status.NOT_FOUND, details: `unknown service: expected one of ${services.join(', ')}` })
   }
   const list: handleUnaryCall<Request, object> = (_call, answer) => {
     answer(null, { statuses: Object.fromEntries(known.map((service) => [service, statusOf(service)])) })

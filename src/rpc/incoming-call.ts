@@ -1,4 +1,4 @@
-// What a handler can learn about its caller: addresses, time left, and whether the caller still waits.
+// Implements `Caller`, which gives a handler the caller's identity, address, deadline and cancellation signal.
 
 import type { Metadata, ServerInterceptingCallInterface } from '@grpc/grpc-js'
 
@@ -7,18 +7,18 @@ import type { Caller, ForwardedCaller } from '../ports.ts'
 import { readForwardedCaller } from './forwarded-caller.ts'
 import { timeLeft } from './time.ts'
 
-/** Deadline of a unary call whose client set none, ms. The `.proto` files document it. */
+/** The deadline of a unary call whose client did not set one. It is documented in the `.proto` files. */
 const DEFAULT_DEADLINE_MS = 30_000
-/** The same for calls that wait as long as their request asks for. It exceeds the longest wait that settings allow. */
+/** The default deadline of calls that specify their own wait time. It exceeds the longest wait that settings allow. */
 const LONG_POLL_DEADLINE_MS = 660_000
 const LONG_POLLS: ReadonlySet<string> = new Set(['/weir.v1.Data/Produce', '/weir.v1.Data/Fetch'])
 
-/** How long a unary call to `path` may take when its client set no deadline, as most clients do by default. */
+/** Returns the deadline of a unary call to `path` whose client did not set one. Most clients set none by default. */
 export function defaultDeadlineMs(path: string): number {
   return LONG_POLLS.has(path) ? LONG_POLL_DEADLINE_MS : DEFAULT_DEADLINE_MS
 }
 
-/** What the connection of a call says about its caller; read when somebody asks, since few do. */
+/** The identity in the caller's TLS certificate. It is computed lazily, because few handlers need it. */
 export interface Identity {
   /** See `Caller.node`. */
   node(): string | undefined
@@ -39,7 +39,7 @@ export class IncomingCall implements Caller {
   readonly #identity: Identity
   #node: string | undefined
 
-  /** `defaultMs`: the time left for a call whose client set no deadline. */
+  /** `defaultMs` is the timeout to use if the client did not set a deadline. */
   constructor(
     call: Pick<ServerInterceptingCallInterface, 'getPeer' | 'getHost' | 'getDeadline'>,
     identity: Identity,
@@ -49,7 +49,7 @@ export class IncomingCall implements Caller {
     this.#identity = identity
     if (metadata !== undefined) this.takeAuthorization(metadata)
     this.#metadata = metadata
-    // grpc-js appends the port to an IPv6 address without brackets, where it looks like a part of the address.
+    // grpc-js appends the port to an IPv6 address without adding brackets, which makes it ambiguous.
     this.peer = call.getPeer().replace(/^([^[]*:.*):(\d+)$/, '[$1]:$2')
     this.dialled = call.getHost()
     const leftMs = timeLeft(call.getDeadline())
@@ -71,7 +71,7 @@ export class IncomingCall implements Caller {
     return this.#metadata === undefined ? undefined : readForwardedCaller(this.#metadata)
   }
 
-  /** Created on demand, since few handlers use it. */
+  /** The signal is created lazily, because few handlers use it. */
   get signal(): AbortSignal {
     this.#controller ??= new AbortController()
     if (this.#state === 'gone') this.#controller.abort()
@@ -79,7 +79,8 @@ export class IncomingCall implements Caller {
   }
 
   /**
-   * The caller went away, or its deadline passed. gRPC also reports this after every answered call; that is ignored.
+   * Aborts the signal because the caller disconnected or its deadline passed. grpc-js also reports a cancellation after
+   * every completed call, which is ignored.
    */
   gone(): void {
     if (this.#state !== 'running') return

@@ -1,4 +1,4 @@
-// A stream on the server's side, over gRPC or a direct connection: passes it to its handler.
+// The server side of a stream over gRPC or a direct connection. Connects the stream to its handler.
 
 import type { StatusObject } from '@grpc/grpc-js'
 
@@ -14,10 +14,10 @@ import type { ErrorResponses } from './call-errors.ts'
 export type StreamHandler = Handler & { readonly kind: 'stream' }
 
 export interface IncomingTransport extends Omit<StreamTransport, 'handlerFailed'> {
-  /** Default: the encoder of the method. */
+  /** Overrides the method's response encoder. */
   readonly encode?: ((message: unknown) => readonly Uint8Array[]) | undefined
   readonly decodeQueue: DecodeQueue
-  /** Ends the call with a status that says what went wrong. */
+  /** Terminates the call with an error status. */
   readonly refuse: (how: StatusObject) => void
 }
 
@@ -34,7 +34,7 @@ export class IncomingStream extends CallStream<unknown, unknown> {
     const fail = (error: unknown) => {
       transport.refuse(errors.of(error, path))
       queueMicrotask(() => {
-        this.closed(new NetworkError('CANCELLED', `${path} failed here: ${String(error)}`, error))
+        this.closed(new NetworkError('CANCELLED', `${path} handler failed: ${String(error)}`, error))
       })
     }
     super(
@@ -61,26 +61,26 @@ export class IncomingStream extends CallStream<unknown, unknown> {
         this.decodingFailed(error)
       }
     })
-    // A message that was decoded at once may have led to the next one, which waits.
+    // Synchronous decoding may already have queued the next message. Do not overwrite its cancel function.
     if (withdraw !== noop) this.#withdraw = withdraw
   }
 
   /** Calls the handler, which must call `handle` on the stream before it returns. */
   run(connection: LimitedConnection | undefined): void {
-    // The handler itself ends the stream of a caller that it rejects.
+    // A failure is ignored here, because the handler itself closes the stream of an unauthenticated caller.
     if (this.#caller.node !== undefined) {
       this.#handler.authenticate?.(this.#caller).then(connection?.authenticated, noop)
     }
     const run = this.#handler.run as unknown as (stream: CallStream<unknown, unknown>, caller: IncomingCall) => void
     try {
       run(this, this.#caller)
-      assert(this.handled, `${this.#handler.method.path}: the stream got no handlers in the turn it came`)
+      assert(this.handled, `${this.#handler.method.path}: the handler must call handle() synchronously`)
     } catch (error) {
       this.#fail(error)
     }
   }
 
-  /** The connection broke (UNAVAILABLE), or the client cancelled the stream (CANCELLED). */
+  /** Closes the stream because the connection was lost (UNAVAILABLE) or the client canceled it (CANCELLED). */
   gone(why: string, code: 'UNAVAILABLE' | 'CANCELLED' = 'UNAVAILABLE'): void {
     this.#withdraw()
     if (!this.finished) this.#caller.gone()

@@ -1,4 +1,4 @@
-// The limits of a node's gRPC port, from its configuration.
+// Derives the limits of a node's gRPC listener from its configuration.
 
 import type { Clock, Logger } from '../ports.ts'
 import type { GrpcNetworkOptions } from './grpc-network.ts'

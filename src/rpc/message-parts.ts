@@ -1,4 +1,4 @@
-// Encodes messages with large `bytes` fields without copying these: each one becomes a part of its own.
+// Encodes messages without copying their large `bytes` fields. Each such field is returned as a separate buffer.
 
 import protobuf from 'protobufjs'
 
@@ -9,12 +9,12 @@ const NOTHING = new Uint8Array(0)
 
 type Fields = Readonly<Record<string, unknown>>
 
-/** Below this amount of data the general encoder is faster. */
+/** Below this amount of data, the general-purpose encoder is faster. */
 const BULK_BYTES = 16 * 1024
 
 /**
- * As `codec`, the general codec of `type`, but copies the data once instead of three times. For `items` and `bulk` see
- * below.
+ * Wraps `codec`, the general-purpose codec of `type`, so that bulk data is copied once instead of three times. See
+ * `partsEncoder` for `items` and `bulk`.
  */
 export function bulkCodecOf(codec: Codec, type: protobuf.Type, items: string, bulk: string): Codec {
   const parts = partsEncoder(type, items, bulk)
@@ -32,9 +32,8 @@ export function bulkCodecOf(codec: Codec, type: protobuf.Type, items: string, bu
 }
 
 /**
- * Returns an encoder for messages of `type`, whose repeated field `items` holds messages with large data in their field
- * `bulk`. The parts joined equal what `codecOf` encodes, except for the order of fields. Parts with data are views of
- * it.
+ * Returns an encoder for messages of `type`. `items` names a repeated field whose elements have bulk data in the field
+ * `bulk`. The concatenated parts equal the output of `codecOf`, except for field order. The bulk data is not copied.
  */
 export function partsEncoder(type: protobuf.Type, items: string, bulk: string): (message: Fields) => Uint8Array[] {
   const itemsField = type.fields[items]!.resolve()

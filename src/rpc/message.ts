@@ -1,8 +1,9 @@
-// Turns the types that proto-loader generates for received messages into types that fit both directions.
+// Adapts the types that proto-loader generates for received messages, so that they also describe sent messages.
 //
-// - All fields are present on decode, and required on send; `bytes` are Uint8Array, int64 is a safe integer.
-// - A field that is a message is null when absent; members of a oneof and `optional` fields may be missing.
-// - Received bytes are views of the receive buffer. Copy small ones that are kept, or they keep the whole buffer alive.
+// - All fields are present after decoding and required for sending. `bytes` is Uint8Array and int64 is a safe integer.
+// - An absent message field is null. Members of a oneof and `optional` fields may be missing.
+// - Received `bytes` fields are views of the receive buffer. Copy them before retaining them, or the whole buffer stays
+// in memory.
 
 type Leaf = string | number | boolean | null | undefined
 
@@ -22,12 +23,10 @@ type Fields<Generated> = keyof Generated extends never
         : Key]: undefined extends Generated[Key] ? Message<Generated[Key]> | undefined : Message<Generated[Key]>
     }
 
-/** The type `{}` would accept anything. */
+/** A message without fields. The type `{}` cannot be used, because it accepts anything. */
 interface Empty {
   readonly [field: string]: never
 }
 
-/**
- * The generated types have a field for the name of each oneof, a union of field names. Our codec does not produce it.
- */
+/** Detects the discriminator field that the generated types have for each oneof. Weir's codec does not produce it. */
 type IsOneofName<Value> = Value extends string ? (string extends Value ? false : true) : false

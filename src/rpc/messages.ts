@@ -1,4 +1,4 @@
-// One type for each message and enum of proto/, under its name there; `Record` is called WireRecord. `make proto`
-// writes them, `Message` in message.ts says how they look.
+// Exports a type for each message and enum in proto/ under the same name, except that `Record` is WireRecord. `make
+// proto` generates the types, and `Message` in message.ts defines their shape.
 
 export type * from './generated/messages.ts'

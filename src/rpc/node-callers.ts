@@ -1,28 +1,28 @@
-// The services that nodes have for each other. Where certificates are required only a node may call them, and only in
-// its own name.
+// Restricts inter-node services to cluster nodes. When certificates are required, only a node may call them, and the
+// sender id in a request must match the caller's certificate.
 
 import { noop } from '../base/async.ts'
 import { weirError } from '../base/error-code.ts'
 import type { Caller, Handler, MessageStream } from '../ports.ts'
 
 type Kind = 'broker' | 'controller'
-/** The id of the node from which a request says that it comes; undefined when it does not say it. */
+/** Returns the node id that a request claims as its sender, or undefined if the request has none. */
 type SenderOf<Req> = (request: Req) => number | undefined
 
-/** Lets nobody but nodes of this `kind` call `handlers`. */
+/** Wraps `handlers` so that only nodes of the given `kind` can call them. */
 export function forNodesOnly<Req>(
   kind: Kind,
   senderOf: SenderOf<Req>,
   handlers: readonly Handler[]
 ): readonly Handler[] {
-  /** Without a request, checks only the kind of node. */
+  /** Returns the reason for rejecting a caller, if any. Without a request, only the kind of node is checked. */
   const fault = (request: Req | undefined, { node }: Caller): string | undefined => {
     if (node === undefined) return undefined
     const sender = request === undefined ? undefined : senderOf(request)
     const isAllowed = sender === undefined ? node.startsWith(`${kind}-`) : node === `${kind}-${sender}`
     if (isAllowed) return undefined
     const wanted = sender === undefined ? `a ${kind}` : `${kind} ${sender}`
-    return `the certificate of the caller is that of ${node === '' ? 'no node' : node}, not of ${wanted}`
+    return `expected the certificate of ${wanted}, but the caller is ${node === '' ? 'not a node of this cluster' : node}`
   }
   const authenticate = (caller: Caller): Promise<void> => {
     const wrong = fault(undefined, caller)
@@ -57,7 +57,7 @@ function rejectUnread(stream: MessageStream<never, never>, reason: string): void
   stream.destroy(reason)
 }
 
-/** The same stream, which ends at the first message with a fault. */
+/** Wraps `stream` so that it is destroyed at the first message for which `fault` returns an error. */
 function checked<Out, In>(
   stream: MessageStream<Out, In>,
   fault: (message: In) => string | undefined

@@ -1,14 +1,16 @@
-// Which node of the cluster a caller is, as its certificate says.
+// Identifies a calling cluster node by its certificate.
 
 import { nodeOfCertificate } from '../os/certificates.ts'
 import type { TlsAcceptance } from '../os/tls-server.ts'
 
 export interface ServerTls extends TlsAcceptance {
-  /** Certificates of the nodes of other clusters mean nothing. */
+  /** The id of this cluster. A node certificate from another cluster does not identify a node. */
   readonly clusterId: string
 }
 
-/** See `Caller.node`. `alternativeNames`: those of a certificate that was verified; undefined = there is none. */
+/**
+ * Computes `Caller.node`. `alternativeNames` returns the subject alternative names of the verified certificate, if any.
+ */
 export function nodeOf(tls: ServerTls | undefined, alternativeNames: () => string | undefined): string | undefined {
   return tls === undefined || tls.allowsPlain ? undefined : nodeOfCertificate(alternativeNames() ?? '', tls.clusterId)
 }

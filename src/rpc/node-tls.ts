@@ -1,5 +1,5 @@
-// TLS of a node, from its configuration. Settings that contradict each other stop the start, so that no node serves
-// plainly by mistake.
+// Builds a node's TLS setup from its configuration. Inconsistent settings prevent startup, so that a node never serves
+// plaintext by mistake.
 
 import { weirError } from '../base/error-code.ts'
 import { parsePrincipalMapping } from '../base/principal-mapping.ts'
@@ -18,7 +18,7 @@ export interface TlsConfig {
   readonly 'tls.client.auth': 'required' | 'none'
   readonly 'ssl.principal.mapping.rules': string
   readonly 'sasl.enabled.mechanisms': string
-  /** Of brokers only. */
+  /** Present only in a broker's configuration. */
   readonly 'kafka.security'?: string
   readonly 'sasl.oauthbearer.jwks.endpoint.url': string
   readonly 'sasl.oauthbearer.expected.issuer': string
@@ -38,10 +38,10 @@ const TOKEN_KEYS = [
   'sasl.oauthbearer.expected.audience'
 ] as const
 const FILES = ['tls.cert.file', 'tls.key.file', 'tls.ca.file', 'tls.crl.file'] as const
-/** Time between two log lines about refused connections, ms. */
+/** The minimum interval between log lines about rejected connections. */
 const REFUSAL_LOG_MS = 1_000
 
-/** Undefined when all connections are plain. Throws WeirError INVALID_CONFIG. */
+/** Returns undefined if TLS is disabled. Throws WeirError INVALID_CONFIG if the settings are invalid. */
 export function nodeTls(
   config: TlsConfig,
   ports: { readonly clock: Clock; readonly logger: Logger }
@@ -56,16 +56,16 @@ export function nodeTls(
     if (given.length === 0) return undefined
     throw weirError(
       'INVALID_CONFIG',
-      `${given.join(', ')} and tls.mode=off contradict each other`,
-      'set tls.mode=required, or leave the files out'
+      `${given.join(', ')} cannot be used with tls.mode=off`,
+      'set tls.mode=required, or remove the certificate settings'
     )
   }
   const missing = (['tls.cert.file', 'tls.ca.file'] as const).filter((name) => config[name] === '')
   if (missing.length > 0) {
     throw weirError(
       'INVALID_CONFIG',
-      `tls.mode=${mode} needs ${missing.join(' and ')}`,
-      '`weir secure init` makes them'
+      `tls.mode=${mode} requires ${missing.join(' and ')}`,
+      'run `weir secure init` to create the certificates'
     )
   }
   const cert = config['tls.cert.file']
@@ -77,7 +77,7 @@ export function nodeTls(
       crl: config['tls.crl.file']
     },
     (why) => {
-      logger.error('changed certificates are not used', { reason: why })
+      logger.error('failed to reload TLS certificates, keeping the previous ones', { reason: why })
     }
   )
   return {
@@ -94,7 +94,7 @@ export function nodeTls(
   }
 }
 
-/** Settings about who somebody is, and what users may do. */
+/** Validates the authentication and authorization settings. */
 function checkIdentities(config: TlsConfig): void {
   const isRequired = config['tls.mode'] === 'required'
   const mechanisms = config['sasl.enabled.mechanisms']
@@ -102,33 +102,33 @@ function checkIdentities(config: TlsConfig): void {
   if (mechanisms !== '' && !hasOwnListener && (!isRequired || config['tls.client.auth'] !== 'none')) {
     throw weirError(
       'INVALID_CONFIG',
-      'sasl.enabled.mechanisms needs tls.mode=required and tls.client.auth=none',
-      'passwords travel with TLS only, and who has a certificate needs none; kafka.security allows more for a listener'
+      'sasl.enabled.mechanisms requires tls.mode=required and tls.client.auth=none',
+      'passwords must be sent over TLS, and clients with a certificate need no password; use kafka.security to configure a single listener differently'
     )
   }
   if (mechanisms === '' && isRequired && config['tls.client.auth'] === 'none') {
     throw weirError(
       'INVALID_CONFIG',
-      'tls.client.auth=none needs sasl.enabled.mechanisms',
-      'otherwise clients could not say who they are'
+      'tls.client.auth=none requires sasl.enabled.mechanisms',
+      'otherwise clients have no way to authenticate'
     )
   }
   const missing = TOKEN_KEYS.filter((name) => config[name] === '')
   if (mechanisms.includes('OAUTHBEARER') ? missing.length > 0 : missing.length < TOKEN_KEYS.length) {
     throw weirError(
       'INVALID_CONFIG',
-      `OAUTHBEARER in sasl.enabled.mechanisms needs ${TOKEN_KEYS.join(', ')}`,
-      'set all of them, or none: a token for somebody else must not open this cluster'
+      `OAUTHBEARER in sasl.enabled.mechanisms requires ${TOKEN_KEYS.join(', ')}`,
+      'set all of them together with OAUTHBEARER, or none, so that tokens issued for other services are rejected'
     )
   }
   if (config['super.users'] !== '' && !isRequired) {
-    throw weirError('INVALID_CONFIG', 'super.users needs tls.mode=required', 'otherwise nobody proves who they are')
+    throw weirError('INVALID_CONFIG', 'super.users requires tls.mode=required', 'otherwise clients are not authenticated')
   }
   if (config['allow.everyone.if.no.acl.found'] && config['super.users'] === '') {
     throw weirError(
       'INVALID_CONFIG',
-      'allow.everyone.if.no.acl.found needs super.users',
-      'without super users nobody is refused anything'
+      'allow.everyone.if.no.acl.found requires super.users',
+      'authorization is disabled unless super.users is set'
     )
   }
 }
@@ -146,7 +146,7 @@ export function refusalLog({
     unlogged++
     const nowMs = clock.monotonicMs()
     if (nowMs - loggedMs < REFUSAL_LOG_MS) return
-    logger.warn('connection refused', { peer, reason: why, refused: unlogged })
+    logger.warn('rejected connection', { peer, reason: why, refused: unlogged })
     loggedMs = nowMs
     unlogged = 0
   }

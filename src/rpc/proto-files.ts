@@ -1,4 +1,4 @@
-// Names the files of the protocol, finds their directory, and parses them.
+// Lists, locates and parses the .proto files.
 
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
@@ -19,11 +19,11 @@ export const PROTO_FILES = [
   'raft.proto'
 ]
 
-/** proto/ is in the root of the package: two directories above the sources, three or four above the compiled files. */
+/** proto/ is in the package root, which is two levels above the sources and three or four above the compiled files. */
 const found = ['../../proto', '../../../proto', '../../../../proto']
   .map((path) => fileURLToPath(new URL(path, import.meta.url)))
   .find((path) => existsSync(join(path, PROTO_FILES[0]!)))
-assert(found !== undefined, 'the directory proto/ is missing in the installed package')
+assert(found !== undefined, 'the proto/ directory is missing from the installed package')
 export const PROTO_DIRECTORY = found
 
 export function parseProtos(): protobuf.Root {

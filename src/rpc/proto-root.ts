@@ -1,4 +1,4 @@
-// The parsed proto/*.proto. The build replaces this module by its result, so that a bundle needs no proto/ directory.
+// The parsed proto/*.proto files. The build inlines the result into this module, so that bundles do not need proto/.
 
 import { parseProtos } from './proto-files.ts'
 

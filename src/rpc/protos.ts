@@ -1,4 +1,4 @@
-// Makes one Method for each rpc of proto/*.proto.
+// Creates a `Method` for each RPC in proto/*.proto.
 
 import type protobuf from 'protobufjs'
 import type { MethodDefinition } from '@grpc/proto-loader'
@@ -23,7 +23,7 @@ import { NO_LIMITS, REQUEST_LIMITS } from './stepwise-decoder.ts'
 
 const PACKAGE = 'weir.v1'
 
-/** Messages with large data: their repeated field, and the field of its items that holds the data. */
+/** For each message with bulk data: its repeated field, and the field of each item that contains the data. */
 const BULK: Readonly<Record<string, readonly [items: string, data: string]>> = {
   ProduceRequest: ['partitions', 'batch'],
   FetchStreamResponse: ['partitions', 'batches'],
@@ -31,8 +31,8 @@ const BULK: Readonly<Record<string, readonly [items: string, data: string]>> = {
 }
 
 /**
- * Requests in which clients may send any int64 as offset or timestamp. It is read as the nearest safe integer, and
- * answered like any offset or time that is not in the log. All other messages with such a value are refused.
+ * The requests in which clients may send any int64 as an offset or timestamp. The value is clamped to the nearest safe
+ * integer and then treated like any offset or time outside the log. Other messages with such a value are rejected.
  */
 const CLAMPED: ReadonlySet<string> = new Set([
   'ProduceRequest',
@@ -42,13 +42,13 @@ const CLAMPED: ReadonlySet<string> = new Set([
   'TrimPartitionRequest'
 ])
 
-/** Services whose requests a node may pass on to a coordinator or to the active controller. */
+/** The services whose requests a node may forward to a coordinator or to the active controller. */
 const FORWARDED: ReadonlySet<string> = new Set(['Admin', 'Groups', 'Transactions'])
 
 const codecs = new Map<protobuf.Type, Codec>()
 
 function codec(type: protobuf.Type | null, isForwarded: boolean): Codec {
-  assert(type !== null, 'a message type is not resolved')
+  assert(type !== null, 'the message type must be resolved')
   const known = codecs.get(type)
   if (known !== undefined) return known
   const bulk = BULK[type.name]
@@ -58,7 +58,7 @@ function codec(type: protobuf.Type | null, isForwarded: boolean): Codec {
   return made
 }
 
-/** Method name in camelCase -> Method, with the types of the generated definition. */
+/** Maps each camelCase method name to a `Method` with the request and response types of the generated definition. */
 type MethodsOf<Definition> = {
   readonly [Name in keyof Definition as string extends Name
     ? never
@@ -89,7 +89,7 @@ function methodOf(rpc: protobuf.Method): Method<unknown, unknown> {
   const request = codec(rpc.resolvedRequestType, isForwarded)
   const response = codec(rpc.resolvedResponseType, isForwarded)
   const streams = rpc.requestStream === true
-  assert(streams === (rpc.responseStream === true), `${rpc.fullName} must stream both ways or not at all`)
+  assert(streams === (rpc.responseStream === true), `${rpc.fullName} must be unary or bidirectional`)
   return Object.freeze({
     path: `/${PACKAGE}.${rpc.parent!.name}/${rpc.name}`,
     kind: streams ? 'stream' : 'unary',
@@ -121,7 +121,7 @@ export const methods = Object.freeze({
 
 const partsOf = (name: string) => partsEncoder(root.lookupType(`${PACKAGE}.${name}`), ...BULK[name]!)
 
-/** Encode responses as parts, without copying their data. */
+/** These encoders return a response as a list of buffers, without copying its record data. */
 export const replicaResponseParts: (response: ReplicaResponse) => readonly Uint8Array[] = partsOf('ReplicaResponse')
 export const fetchResponseParts: (response: FetchStreamResponse) => readonly Uint8Array[] =
   partsOf('FetchStreamResponse')

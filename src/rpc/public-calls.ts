@@ -1,19 +1,19 @@
-// Limits the calls that need no authentication: those of the standard health and reflection services.
+// Limits calls to the standard health and reflection services, which require no authentication.
 
 import { ServerInterceptingCall, status, type ServerInterceptingCallInterface } from '@grpc/grpc-js'
 
 import type { LimitedConnection } from './connection-limits.ts'
 
-/** Their requests hold one name. */
+/** A health or reflection request contains only a single name, so this limit can be small. */
 const REQUEST_BYTES_MAX = 16 * 1024
-/** In progress on one connection. */
+/** The maximum number of concurrent health and reflection calls per connection. */
 const CALLS_MAX = 32
 
-/** Private fields of grpc-js, whose options have only one size limit for all methods of a server. */
+/** Private fields of a grpc-js call. The public options allow only one size limit for all methods of a server. */
 interface SizeLimits {
-  /** Checked during decompression. */
+  /** The limit that is checked during decompression. */
   maxReceiveMessageSize: number
-  /** Checked at the length prefix. */
+  /** The limit that is checked against a message's length prefix. */
   readonly decoder: { maxReadMessageLength: number }
 }
 
@@ -40,7 +40,7 @@ export function limitPublicCall(
           connection.publicCalls++
           proceed(metadata)
         },
-        // grpc-js reports the end of every call in this way.
+        // grpc-js calls `onCancel` at the end of every call, including successful ones.
         onCancel: () => {
           if (isCounted) connection.publicCalls--
         }

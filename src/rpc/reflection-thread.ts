@@ -1,5 +1,5 @@
-// Answers reflection requests in a thread of its own, which begins with the first request. Loading the library and the
-// descriptors would hold the event loop for several hundred milliseconds.
+// Handles reflection requests in a worker thread that starts with the first request. Loading the library and the
+// descriptors would block the event loop for several hundred milliseconds.
 
 import type { ServiceDefinition, UntypedServiceImplementation } from '@grpc/grpc-js'
 import type { MessageTypeDefinition, PackageDefinition } from '@grpc/proto-loader'
@@ -8,25 +8,25 @@ import { getOrCreate } from '../base/maps.ts'
 import { CalledThread, serveThread } from '../os/thread.ts'
 
 export interface ReflectionRequest {
-  /** Full names of the services that the server has. */
+  /** The fully qualified names of the server's services. */
   readonly services: readonly string[]
-  /** The method, which tells the version of the protocol. */
+  /** The method path, which determines the version of the reflection protocol. */
   readonly path: string
   readonly bytes: Uint8Array
 }
 
 export type ReflectionAnswer = { readonly response: Uint8Array } | { readonly malformed: string }
 
-/** Shared by all servers in the process. */
+/** The worker thread, shared by all servers in the process. */
 let thread: CalledThread | undefined
 
 export async function reflect(request: ReflectionRequest): Promise<ReflectionAnswer> {
   if (thread === undefined || thread.hasEnded) thread = new CalledThread(import.meta.url)
-  // A view would take the whole buffer that it is part of to the thread.
+  // Copy the bytes, because posting a view would clone its entire underlying buffer.
   return (await thread.call('reflect', { ...request, bytes: new Uint8Array(request.bytes) })) as ReflectionAnswer
 }
 
-/** One version of the service, as the library registers it with a server. */
+/** One version of the reflection service, as registered by the library. */
 interface Version {
   readonly definition: ServiceDefinition[string]
   readonly handle: (stream: unknown) => void
@@ -34,7 +34,7 @@ interface Version {
 
 let descriptors: Promise<PackageDefinition> | undefined
 
-/** List of services -> the versions by their path. */
+/** For each list of services, the versions of the reflection service by method path. */
 const byServices = new Map<string, Promise<ReadonlyMap<string, Version>>>()
 
 async function answer({ bytes, path, services }: ReflectionRequest): Promise<ReflectionAnswer> {
@@ -45,7 +45,7 @@ async function answer({ bytes, path, services }: ReflectionRequest): Promise<Ref
   } catch (error) {
     return { malformed: String(error) }
   }
-  // The library's handler writes one response for each request, at once.
+  // The library's handler synchronously writes one response per request.
   let response: unknown
   handle({
     on: (event: string, listener: (value: unknown) => void) => {
@@ -64,7 +64,7 @@ async function load(services: readonly string[]): Promise<ReadonlyMap<string, Ve
   const { packageDefinition } = await import('./package-definition.ts')
   descriptors ??= withMapEntries(packageDefinition([healthProto]))
   const versions = new Map<string, Version>()
-  // The library can only add itself to a server, so this one records what it adds.
+  // The library exposes its handlers only by registering them with a server, so a stub server captures them.
   const recorder = {
     addService: (definitions: ServiceDefinition, handlers: UntypedServiceImplementation) => {
       for (const [name, definition] of Object.entries(definitions)) {
@@ -86,12 +86,12 @@ interface MessageShape {
 }
 
 /**
- * Corrects the names of map entries: protobufjs calls the type behind a map field `sizes` Sizes instead of SizesEntry,
- * and tools written in Go refuse such a file.
+ * Fixes the type names of map entries. For a map field `sizes`, protobufjs names the entry type Sizes instead of
+ * SizesEntry, and tools written in Go reject such a descriptor.
  */
 async function withMapEntries(definitions: PackageDefinition): Promise<PackageDefinition> {
   const { FileDescriptorProto } = (await import('protobufjs/ext/descriptor.js')).default
-  // Every message has the same list of files, and reflection needs nothing else.
+  // Every message has the same list of file descriptors, which is all that reflection needs.
   const message = Object.values(definitions).find((one) => 'fileDescriptorProtos' in one) as MessageTypeDefinition<
     object,
     object

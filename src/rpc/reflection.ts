@@ -7,7 +7,7 @@ import { asBuffer } from './call-stream.ts'
 import type { ErrorResponses } from './call-errors.ts'
 import { reflect } from './reflection-thread.ts'
 
-/** Tools use one or the other version. */
+/** Both versions are served, because tools differ in which one they use. */
 const METHODS = [
   '/grpc.reflection.v1.ServerReflection/ServerReflectionInfo',
   '/grpc.reflection.v1alpha.ServerReflection/ServerReflectionInfo'
@@ -15,7 +15,7 @@ const METHODS = [
 
 type Bytes = ServerDuplexStream<Buffer, Buffer>
 
-/** Describes `services` (full names) and the types that they use. */
+/** Registers the reflection service for `services` (fully qualified names) and the types that they use. */
 export function addReflection(
   server: Pick<Server, 'register'>,
   services: readonly string[],
@@ -51,10 +51,10 @@ function serve(stream: Bytes, path: string, services: readonly string[], errors:
       })
     else stream.emit('error', malformed(result.malformed))
   }
-  // A caller that went away needs no response.
+  // Ignore stream errors, because a client that has disconnected needs no response.
   stream.on('error', noop)
   stream.on('data', (bytes: Buffer) => {
-    // A response can be thousands of times larger than its request, so only one is buffered.
+    // A response can be thousands of times larger than its request, so buffer only one at a time.
     stream.pause()
     boundary.spawn(order.run(() => answer(bytes)))
   })

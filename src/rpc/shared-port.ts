@@ -1,4 +1,4 @@
-// Direct connections and gRPC share one port; the first byte of a connection tells them apart. Serves the direct ones.
+// Serves direct connections on the same port as gRPC. The first byte of a connection determines its protocol.
 
 import { status } from '@grpc/grpc-js'
 
@@ -18,11 +18,11 @@ import type { ErrorResponses } from './call-errors.ts'
 import { nodeOf, type ServerTls } from './node-certificate.ts'
 import { statusToText, type PartialStatus } from './grpc-status.ts'
 
-/** How long a client may take to send its first byte, ms. */
+/** How long a client may take to send its first byte. */
 const FIRST_BYTE_MS = 10_000
 
 export interface SharedPortDependencies {
-  /** By the path of their method. */
+  /** The handlers, keyed by method path. */
   readonly handlers: ReadonlyMap<string, Handler>
   readonly direct: DirectMethods
   readonly maxMessageBytes: number
@@ -31,13 +31,13 @@ export interface SharedPortDependencies {
   readonly tls: ServerTls | undefined
   readonly connections: ConnectionLimits
   readonly decodeQueue: DecodeQueue
-  /** Takes over every connection that is not a direct one. */
+  /** Receives every connection that is not a direct connection. */
   readonly other: (socket: Socket) => void
 }
 
 type Listening = Pick<SocketListener, 'listening'>
 
-/** Accepts the connections of a listener. Once that is closed, open connections can start no stream. */
+/** Returns the connection handler for a listener. After the listener closes, open connections cannot start a stream. */
 export function sharedPort(deps: SharedPortDependencies): (socket: Socket, listener: Listening) => void {
   return (socket, listener) => {
     const drop = () => {
@@ -68,10 +68,10 @@ function serve(socket: Socket, listener: Listening, deps: SharedPortDependencies
     open: (text) => {
       if (isOpened) return
       isOpened = true
-      // The handler reads only once the caller has authenticated.
+      // Stop reading until the handler has authenticated the caller.
       connection.hold()
       if (listener.listening) stream = open(text, socket, connection, deps)
-      else connection.destroy('this server is closed')
+      else connection.destroy('the server is shutting down')
     },
     message: (bytes) => {
       stream?.received(bytes)
@@ -80,7 +80,7 @@ function serve(socket: Socket, listener: Listening, deps: SharedPortDependencies
       stream?.peerEnded()
     },
     failure: () => {
-      stream?.gone('the client dropped the stream', 'CANCELLED')
+      stream?.gone('the client aborted the stream', 'CANCELLED')
       connection.end()
     },
     oversize: (why) => {
@@ -106,8 +106,8 @@ function refuse(connection: DirectConnection, how: PartialStatus): void {
 }
 
 /**
- * `text` has the path of the method, the address that the client dialled and, if it has one, what stands in the header
- * `authorization`. Returns undefined when it refused.
+ * Starts the stream requested by a first frame, or rejects it and returns undefined. `text` contains the method path,
+ * the address that the client connected to, and optionally the value of the `authorization` header.
  */
 function open(
   text: string,
@@ -120,7 +120,7 @@ function open(
   const handler = handlers.get(path)
   const encode = direct.get(path)
   if (handler?.kind !== 'stream' || encode === undefined) {
-    refuse(connection, { code: status.UNIMPLEMENTED, details: `${path} is not served on direct connections` })
+    refuse(connection, { code: status.UNIMPLEMENTED, details: `${path} is not available on direct connections` })
     return undefined
   }
   const caller = new IncomingCall(

@@ -1,4 +1,4 @@
-// Converts between a Fault, or a WeirError, and the `Status` message in responses.
+// Converts between a Fault or WeirError and the `Status` message in responses.
 
 import { errorName, isRetriable, WeirError, type Fault } from '../base/error-code.ts'
 import type { Status } from './messages.ts'
@@ -24,7 +24,7 @@ export function statusOf(fault: Fault | undefined): Status {
   }
 }
 
-/** The fault in a status; undefined when the status is missing or reports success. */
+/** Returns the error in a status, or undefined if the status is missing or reports success. */
 export function faultOf(status: Status | null | undefined): Fault | undefined {
   if (status === null || status === undefined || status.code === 0) return undefined
   return {
@@ -35,7 +35,7 @@ export function faultOf(status: Status | null | undefined): Fault | undefined {
   }
 }
 
-/** As `faultOf`, to be thrown. */
+/** Like `faultOf`, but returns a WeirError that can be thrown. */
 export function errorOf(status: Status | null | undefined): WeirError | undefined {
   const fault = faultOf(status)
   return fault === undefined ? undefined : new WeirError(fault)

@@ -1,4 +1,4 @@
-// Long computations as generators that yield wherever the event loop may take a turn.
+// Runs incremental computations, which are generators that yield wherever they may be suspended.
 
 import { nextTurn } from '../base/async.ts'
 import type { Steps } from '../ports.ts'
@@ -11,7 +11,7 @@ export function finishAtOnce<T>(steps: Steps<T>): T {
   }
 }
 
-/** Runs the first step in this turn, and each further step in a turn of its own. */
+/** Runs the first step synchronously, and each further step in a separate event loop iteration. */
 export async function finishInTurns<T>(steps: Steps<T>): Promise<T> {
   for (;;) {
     const step = steps.next()

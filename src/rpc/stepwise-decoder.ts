@@ -1,32 +1,32 @@
-// Decodes a large message in steps. An element takes one or two bytes of a message, but about a hundred bytes of memory
-// and up to a microsecond to decode. The code that protobufjs generates cannot be interrupted, so this walks the
-// descriptors, with the same result.
+// Decodes a large message incrementally. An element takes only one or two bytes on the wire, but about 100 bytes of
+// memory and up to a microsecond to decode. The decoders that protobufjs generates cannot be suspended, so this module
+// walks the descriptors instead and produces the same result.
 
 import protobuf from 'protobufjs'
 
 import type { WireReader } from './wire-reader.ts'
 
-/** Most elements of a request: items of repeated fields, unknown fields, and further occurrences of singular fields. */
+/** The maximum number of elements in a request. Repeated-field items, unknown fields and duplicate fields all count. */
 export const ELEMENTS_MAX = 500_000
 
 export interface DecodeLimits {
   readonly elements: number
   readonly stringBytes: number
 }
-/** A string is decoded, and perhaps repeated in the response, in one piece. No valid name is nearly as long. */
+/** Strings are limited because each is decoded, and possibly echoed, in one step. Valid names are far shorter. */
 export const REQUEST_LIMITS: DecodeLimits = { elements: ELEMENTS_MAX, stringBytes: 4 * 1024 * 1024 }
 export const NO_LIMITS: DecodeLimits = { elements: Infinity, stringBytes: Infinity }
 
-/** A few milliseconds of work. */
+/** This many fields take a few milliseconds to decode. */
 const FIELDS_PER_STEP = 16_384
-/** A string counts as one more field for each so many bytes. */
+/** A string counts as one additional field per this many bytes. */
 const FIELD_BYTES = 64
 const LENGTH_DELIMITED = 2
 const START_GROUP = 3
 
 /**
- * Decodes to plain objects with every field: defaults, empty arrays, null for no message. Only `optional` fields and
- * members of a oneof may be missing.
+ * Conversion options that produce plain objects with every field set: defaults, empty arrays, and null for an absent
+ * message. Only `optional` fields and members of a oneof may be missing.
  */
 export const CONVERSION = { defaults: true, longs: Number, enums: Number }
 
@@ -36,9 +36,9 @@ interface FieldPlan {
   readonly name: string
   readonly wireType: number
   readonly isRepeated: boolean
-  /** The other members of its oneof. */
+  /** The other members of the field's oneof, which are cleared when this field is set. */
   readonly excludes: readonly string[]
-  /** A message type, or the method that reads a scalar. */
+  /** The plan of a nested message, or the name of the reader method for a scalar. */
   readonly content: MessagePlan | ScalarMethod
 }
 
@@ -49,19 +49,19 @@ interface MessagePlan {
   readonly byId: readonly (FieldPlan | undefined)[]
 }
 
-/** A message, or a packed list of numbers, whose end has not been reached yet. */
+/** A message or packed list that is currently being decoded. */
 interface Open {
   readonly plan: MessagePlan
   readonly message: Fields
   readonly end: number
   readonly packed: FieldPlan | undefined
-  /** One bit for each field number; every message has fewer than 32. */
+  /** A bit set of the field numbers seen so far. All field numbers are below 32. */
   seen: number
 }
 
 const plans = new Map<protobuf.Type, MessagePlan>()
 
-/** No message type contains itself or a map. */
+/** Returns the cached decoding plan of a type. Recursive types and map fields are not supported. */
 function planOf(type: protobuf.Type): MessagePlan {
   const known = plans.get(type)
   if (known !== undefined) return known
@@ -88,7 +88,7 @@ function planOf(type: protobuf.Type): MessagePlan {
 
 const NO_FIELDS = {} as protobuf.Message
 
-/** Throws on malformed bytes, and beyond `limits`. The elements of nested messages count too. */
+/** Decodes a message. Throws if it is malformed or exceeds `limits`, counting the elements of nested messages too. */
 export function* decodeStepwise(
   type: protobuf.Type,
   reader: WireReader,
@@ -100,7 +100,7 @@ export function* decodeStepwise(
   for (;;) {
     const isDone = decoder.step()
     if (decoder.elements > limits.elements) {
-      throw new RangeError(`more than ${limits.elements} elements in one request: send less at a time`)
+      throw new RangeError(`more than ${limits.elements} elements in one request: send smaller requests`)
     }
     if (isDone) return message
     yield
@@ -110,7 +110,7 @@ export function* decodeStepwise(
 class Decoder {
   elements = 0
   readonly #reader: WireReader
-  /** The innermost is last. The reader ends where that one does. */
+  /** The stack of open messages, innermost last. The reader's limit is set to the end of the innermost message. */
   readonly #open: Open[]
   readonly #stringBytesMax: number
   #fieldsLeft = 0
@@ -121,13 +121,13 @@ class Decoder {
     this.#open = [root]
   }
 
-  /** Returns true at the end of the message. */
+  /** Decodes the next group of fields. Returns true when the message is complete. */
   step(): boolean {
     const reader = this.#reader
     for (this.#fieldsLeft = FIELDS_PER_STEP; this.#fieldsLeft > 0; this.#fieldsLeft--) {
       const open = this.#open[this.#open.length - 1]
       if (open === undefined) return true
-      if (reader.pos > open.end) throw new RangeError(`a field ends beyond its ${open.plan.type.name}`)
+      if (reader.pos > open.end) throw new RangeError(`a field extends past the end of ${open.plan.type.name}`)
       reader.len = open.end
       if (reader.pos === open.end) {
         this.#open.pop()
@@ -154,8 +154,8 @@ class Decoder {
     } else if (field?.isRepeated === true && wireType === LENGTH_DELIMITED) {
       this.#enter(open.plan, open.message, field)
     } else {
-      // A group has no length, so it could not be skipped in steps. proto3 has none.
-      if (wireType === START_GROUP) throw new RangeError(`field ${id} is a group`)
+      // Groups have no length prefix, so they cannot be skipped incrementally. proto3 does not use them.
+      if (wireType === START_GROUP) throw new RangeError(`field ${id} uses the unsupported group wire type`)
       reader.skipType(wireType, 0, id)
     }
   }
@@ -165,7 +165,7 @@ class Decoder {
     if (typeof content === 'string') {
       value = this.#readScalar(content)
     } else {
-      // A further occurrence of a singular message is merged into the first.
+      // A duplicate of a singular message field is merged into the first occurrence.
       value = (isRepeated ? undefined : message[name]) ?? content.type.toObject(NO_FIELDS, CONVERSION)
       this.#enter(content, value as Fields, undefined)
     }
@@ -180,7 +180,7 @@ class Decoder {
     const start = reader.pos
     const bytes = reader.size()
     if (bytes > this.#stringBytesMax) {
-      throw new RangeError(`a string of ${bytes} bytes, the limit is ${this.#stringBytesMax}`)
+      throw new RangeError(`a string of ${bytes} bytes exceeds the limit of ${this.#stringBytesMax}`)
     }
     this.#fieldsLeft -= Math.floor(bytes / FIELD_BYTES)
     reader.pos = start
@@ -190,7 +190,7 @@ class Decoder {
   #enter(plan: MessagePlan, message: Fields, packed: FieldPlan | undefined): void {
     const reader = this.#reader
     const end = reader.size() + reader.pos
-    if (end > reader.len) throw new RangeError(`a length ends ${end - reader.len} bytes beyond its message`)
+    if (end > reader.len) throw new RangeError(`a field extends ${end - reader.len} bytes past the end of its message`)
     this.#open.push({ plan, message, end, packed, seen: 0 })
   }
 }

@@ -1,21 +1,21 @@
-// The system's clock and timers. This module uses them instead of the ports because gRPC counts its deadlines by them.
+// The system clock and timers. src/rpc uses them instead of the ports, because gRPC deadlines are based on real time.
 
 import type { Timers } from '../ports.ts'
 
-/** Longest delay that Node's timers support, ms. */
+/** The maximum delay that Node.js timers support. */
 const TIMEOUT_MS_MAX = 2 ** 31 - 1
 
-/** The deadline as gRPC expects it: milliseconds since the Unix epoch. */
+/** Returns a deadline in the form that gRPC expects, which is milliseconds since the Unix epoch. */
 export function deadlineIn(timeoutMs: number): number {
   return Date.now() + Math.min(timeoutMs, TIMEOUT_MS_MAX)
 }
 
-/** Milliseconds until `deadline`, 0 when it has passed; Infinity stays. */
+/** Returns the milliseconds until `deadline`: 0 if it has passed, or Infinity if it is infinite. */
 export function timeLeft(deadline: Date | number): number {
   return Math.max(Number(deadline) - Date.now(), 0)
 }
 
-/** Calls `fire` once after `delayMs`, unless the function returned was called before. Keeps the process alive. */
+/** Calls `fire` once after `delayMs`. Returns a function that cancels the timer. The timer keeps the process alive. */
 export function after(delayMs: number, fire: () => void): () => void {
   const timer = setTimeout(fire, Math.min(Math.max(delayMs, 0), TIMEOUT_MS_MAX))
   return () => {
@@ -23,7 +23,7 @@ export function after(delayMs: number, fire: () => void): () => void {
   }
 }
 
-/** Calls `fire` every `periodMs` until the function returned is called. */
+/** Calls `fire` every `periodMs`. Returns a function that stops the timer. */
 export function every(periodMs: number, fire: () => void): () => void {
   const timer = setInterval(fire, periodMs)
   return () => {
@@ -31,12 +31,12 @@ export function every(periodMs: number, fire: () => void): () => void {
   }
 }
 
-/** Calls `run` after the I/O events that are ready now. */
+/** Calls `run` after pending I/O events have been processed. */
 export function soon(run: () => void): void {
   setImmediate(run)
 }
 
-/** `after` and `soon` in the form of the port. */
+/** Exposes `after` and `soon` as a `Timers` port. */
 export const TIMERS: Timers = {
   after: (delayMs, fire) => ({ id: after(delayMs, fire) }),
   cancel: ({ id }) => {

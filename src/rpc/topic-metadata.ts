@@ -1,9 +1,9 @@
-// The `TopicMetadata` message, which brokers and controllers build from their metadata in the same way.
+// Builds the `TopicMetadata` message from the metadata image. Shared by brokers and controllers.
 
 import type { PartitionMetadata, TopicMetadata } from './messages.ts'
 import { okStatus } from './status-codec.ts'
 
-/** The fields of a partition in the metadata image that clients see. */
+/** The fields of a partition in the metadata image that are visible to clients. */
 export interface PartitionState {
   readonly leader: number
   readonly leaderEpoch: number

@@ -1,5 +1,5 @@
-// Reads protobuf's wire format with int64 as numbers. A value that is no safe integer is refused or clamped, never
-// rounded.
+// Reads the protobuf wire format, representing int64 as numbers. A value that is not a safe integer is rejected or
+// clamped, never rounded.
 
 import protobuf from 'protobufjs'
 
@@ -8,11 +8,11 @@ import { clampInt64 } from '../base/int64.ts'
 const TWO_28 = 2 ** 28
 const TWO_56 = 2 ** 56
 
-/** Reads `bytes` fields as views of the buffer, of type Uint8Array and not Buffer, so that their `slice` copies. */
+/** Returns `bytes` fields as views of the input. They are Uint8Array rather than Buffer, so that `slice` copies. */
 export class WireReader extends protobuf.Reader {
   readonly #clamps: boolean
 
-  /** `clamps`: an int64 beyond ±(2^53−1) reads as the nearer of these two, instead of throwing RangeError. */
+  /** If `clamps` is true, an int64 outside ±(2^53−1) is clamped instead of throwing RangeError. */
   constructor(bytes: Uint8Array, clamps = false) {
     super(new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength))
     this.discardUnknown = true
@@ -25,12 +25,12 @@ export class WireReader extends protobuf.Reader {
   }
 
   #int64(): number {
-    // Sixty-four bits in two's complement, seven to a byte: 28 bits, 28 bits, and the eight on top, with the sign.
+    // Collect the 64-bit two's complement value, 7 bits per byte, in parts of 28, 28 and 8 bits. `high` has the sign.
     let low = 0
     let middle = 0
     let high = 0
     for (let index = 0; index < 10; index++) {
-      if (this.pos >= this.len) throw new RangeError('an int64 ends beyond its message')
+      if (this.pos >= this.len) throw new RangeError('an int64 extends past the end of its message')
       const byte = this.buf[this.pos++]!
       const bits = byte & 0x7f
       if (index < 4) low |= bits << (7 * index)
@@ -44,7 +44,7 @@ export class WireReader extends protobuf.Reader {
   }
 }
 
-/** Throws RangeError when a message has more than a given number of fields, those of nested messages included. */
+/** A reader that throws RangeError if a message, including its nested messages, has more than `fieldsMax` fields. */
 export class BoundedReader extends WireReader {
   #fieldsLeft: number
 
@@ -68,7 +68,10 @@ export class BoundedReader extends WireReader {
   }
 }
 
-/** Rounding cannot hide an overflow: no sum beyond the safe integers is rounded to a safe one. */
+/**
+ * Throws unless `value` is a safe integer. Rounding cannot hide an overflow, as an unsafe sum never rounds to a safe
+ * one.
+ */
 function safe(value: number): number {
   if (Number.isSafeInteger(value)) return value
   throw new RangeError(`int64 ${value} is beyond ±${Number.MAX_SAFE_INTEGER}`)

@@ -1,4 +1,4 @@
-// Locates files of the repository and their compiled output, for the build scripts and the tests.
+// Locates repository files and their compiled output for the build scripts and the tests.
 
 import { join, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'

@@ -1,5 +1,5 @@
-// Replaces the compiled modules that read files of the package by modules that contain those files. A bundler follows
-// imports only, so this is what lets the nodes, and programs that use the SDK, run from a bundle.
+// Replaces the compiled modules that read data files with modules that embed those files. A bundler follows only
+// imports, so this is what allows the nodes, and applications that use the SDK, to run from a bundle.
 
 import { build } from 'esbuild'
 import { readFileSync } from 'node:fs'
@@ -11,7 +11,7 @@ import { parseProtos } from '../../rpc/proto-files.ts'
 import { builtPath, repoPath } from '../paths.ts'
 import { replaceFile } from './replace-file.ts'
 
-/** Resolves with the files of other packages that were embedded. */
+/** Embeds the files, and resolves with the paths of those that come from third-party packages. */
 export async function embedFiles(): Promise<readonly string[]> {
   embedProtos()
   return embedZstd()

@@ -1,5 +1,5 @@
-// Writes dist/bundle: one script for a broker and one for a controller, each with the packages that it needs to start.
-// To find, read and link hundreds of modules would take most of a start. src/os/bundle.ts runs the scripts.
+// Writes dist/bundle, which has one script for the broker and one for the controller, each including its dependencies.
+// Resolving, reading and linking hundreds of modules would dominate startup time. src/os/bundle.ts runs the scripts.
 
 import { build, type Plugin } from 'esbuild'
 import { mkdirSync, readdirSync, readFileSync } from 'node:fs'
@@ -10,10 +10,10 @@ import { embedFiles } from './embedded-files.ts'
 import { replaceFile } from './replace-file.ts'
 
 const TO = repoPath('dist/bundle')
-/** These packages read files beside their own code, so they stay where npm puts them. */
+/** These packages read files next to their own code, so they cannot be bundled. */
 const EXTERNAL = ['level', '@grpc/proto-loader', '@grpc/reflection', 'grpc-health-check']
 
-/** Our modules keep the URL of their own file: threads and packages that are loaded later are found from there. */
+/** Preserves each module's `import.meta.url`, which is used to locate worker threads and lazily loaded packages. */
 const ownModules: Plugin = {
   name: 'own modules',
   setup: (bundler) => {
@@ -25,7 +25,7 @@ const ownModules: Plugin = {
   }
 }
 
-/** Resolves with the files that went into it. */
+/** Writes the bundle for one kind of node, and resolves with its input files. */
 async function writeBundle(kind: string): Promise<readonly string[]> {
   const { metafile, outputFiles } = await build({
     stdin: {
@@ -52,7 +52,7 @@ async function writeBundle(kind: string): Promise<readonly string[]> {
   return Object.keys(metafile.inputs)
 }
 
-/** Name, version and licence of each package that `inputs` are from. */
+/** Returns the name, version and license text of each package that `inputs` belong to. */
 function licences(inputs: readonly string[]): string {
   const dirs = new Set(inputs.flatMap((input) => /^.*node_modules\/(@[^/]+\/)?[^/]+/.exec(input)?.[0] ?? []))
   return [...dirs]

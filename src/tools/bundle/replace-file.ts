@@ -1,8 +1,8 @@
-// Writes a file of the build atomically.
+// Writes a build output file atomically.
 
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 
-/** A node that starts meanwhile reads the old text or the new one. */
+/** Replaces a file by renaming, so that a node that starts during the build reads either the old or the new content. */
 export function replaceFile(path: string, text: string): void {
   if (existsSync(path) && readFileSync(path, 'utf8') === text) return
   writeFileSync(`${path}.${process.pid}`, text)

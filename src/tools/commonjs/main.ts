@@ -1,5 +1,5 @@
-// Writes dist/commonjs: the SDK and the testing API once more, as CommonJS. Node.js needs it for nothing, since its
-// `require` reads ES modules; other loaders, like that of Jest, do not.
+// Writes dist/commonjs, a CommonJS copy of the SDK and the testing API. Node.js does not need it, because its `require`
+// can load ES modules, but other loaders such as Jest's cannot.
 
 import { transformFileSync, type Options } from '@swc/core'
 import { copyFileSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -15,14 +15,14 @@ const OPTIONS: Options = {
   configFile: false,
   swcrc: false,
   jsc: { target: 'es2022', parser: { syntax: 'ecmascript' } },
-  // As Node.js imports CommonJS packages.
+  // Import CommonJS packages with the same semantics as Node.js.
   module: { type: 'commonjs', importInterop: 'node' }
 }
 
-/** Both forms of every module that the entries lead to: code as CommonJS, and types as they are. */
+/** Converts every module reachable from the entry points to CommonJS, and copies its type declarations. */
 function writeModules(): void {
   const names = new Set(ENTRIES)
-  // A set that grows is walked to its new end.
+  // Iterating over a Set also visits the names added during the loop.
   for (const name of names) {
     const types = readFileSync(join(FROM, `${name}.d.ts`), 'utf8')
     const { code } = transformFileSync(join(FROM, `${name}.js`), OPTIONS)
