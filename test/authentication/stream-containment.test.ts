@@ -12,7 +12,7 @@ import { FakeTime } from '../support/fake-time.ts'
 
 describe('stream authentication', () => {
   const bug = new TypeError('a bug')
-  const INTERNAL = 'an internal error occurred: see the log of the node'
+  const INTERNAL = 'an internal error occurred: see the server log for details'
 
   async function open(authenticator: Partial<Authenticator>): Promise<{ reported: unknown[]; reasons: string[] }> {
     const timers = new FakeTime()

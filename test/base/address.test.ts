@@ -1,18 +1,18 @@
-// Addresses as configurations write them: what is one, and what is none.
+// Tests the parsing of host:port addresses.
 
 import { expect } from 'chai'
 
 import { parseAddress } from '../../src/base/address.ts'
 
 describe('address', () => {
-  it('is host:port', () => {
+  it('parses host:port', () => {
     expect(parseAddress('b1:9092')).to.deep.equal({ host: 'b1', port: 9092 })
     expect(parseAddress('127.0.0.1:0')).to.deep.equal({ host: '127.0.0.1', port: 0 })
     expect(parseAddress('a-b.c_d.example:65535')).to.deep.equal({ host: 'a-b.c_d.example', port: 65_535 })
     expect(parseAddress('[::1]:80')).to.deep.equal({ host: '[::1]', port: 80 })
   })
 
-  it('is nothing else', () => {
+  it('rejects malformed addresses', () => {
     for (const address of [
       '',
       'b1',

@@ -1,4 +1,4 @@
-// Assertions: silent when true, loud when not, and free of the cost of their message.
+// Tests assertions, including the lazy construction of their messages.
 
 import { expect } from 'chai'
 
@@ -15,13 +15,13 @@ describe('assert', () => {
     }).to.throw(AssertionError, 'made late')
   })
 
-  it('does not build the message of one that holds', () => {
+  it('does not build the message when the condition holds', () => {
     assert(true, () => {
       throw new Error('was built')
     })
   })
 
-  it('unreachable names the value', () => {
+  it('includes the value in the error from `unreachable`', () => {
     expect(() => unreachable('x' as never)).to.throw(AssertionError, 'unreachable: x')
   })
 })

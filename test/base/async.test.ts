@@ -1,4 +1,4 @@
-// Awaiting tools: order and isolation of the serial queue, backoff bounds, timeouts on a virtual clock.
+// Tests the serial queue, exponential backoff, and timeouts on a virtual clock.
 
 import { expect } from 'chai'
 
@@ -11,7 +11,7 @@ async function rejection(promise: Promise<unknown>): Promise<unknown> {
   } catch (error) {
     return error
   }
-  throw new Error('was expected to reject')
+  throw new Error('expected the promise to reject')
 }
 
 describe('SerialQueue', () => {
@@ -36,7 +36,7 @@ describe('SerialQueue', () => {
     expect(trace).to.deep.equal(['start 0', 'end 0', 'start 1', 'end 1', 'start 2', 'end 2'])
   })
 
-  it('starts no task on the turn of the caller', async () => {
+  it('does not start a task synchronously', async () => {
     const queue = new SerialQueue()
     let started = false
     const run = queue.run(() => {
@@ -48,7 +48,7 @@ describe('SerialQueue', () => {
     expect(started).to.equal(true)
   })
 
-  it('hands a failure to its caller only', async () => {
+  it('reports a failure only to the caller of the failed task', async () => {
     const queue = new SerialQueue()
     const failed = queue.run(() => Promise.reject(new Error('boom')))
     const thrown = queue.run(() => {
@@ -60,7 +60,7 @@ describe('SerialQueue', () => {
     expect(await behind).to.equal('fine')
   })
 
-  it('is idle when all that was queued before has settled, failures included', async () => {
+  it('becomes idle when all previously queued tasks have settled, including failed ones', async () => {
     const queue = new SerialQueue()
     await queue.idle()
     const gate = deferred<void>()
@@ -85,7 +85,7 @@ describe('SerialQueue', () => {
 })
 
 describe('backoffMs', () => {
-  it('doubles from first to max, jittered over the upper half', () => {
+  it('doubles from firstMs to maxMs, with jitter over the upper half', () => {
     const at = (attempt: number, unit: number) => backoffMs({ attempt, firstMs: 100, maxMs: 1000, unit })
     expect([0, 1, 2, 3, 4, 50].map((attempt) => at(attempt, 0))).to.deep.equal([50, 100, 200, 400, 500, 500])
     expect([0, 1, 2, 3, 4, 50].map((attempt) => at(attempt, 0.5))).to.deep.equal([75, 150, 300, 600, 750, 750])
@@ -102,7 +102,7 @@ describe('backoffMs', () => {
 })
 
 describe('sleep and withTimeout', () => {
-  it('sleep ends when its timer fires', async () => {
+  it('sleep resolves when its timer fires', async () => {
     const time = new FakeTime()
     let isAwake = false
     const asleep = sleep(time, 25).then(() => {
@@ -114,7 +114,7 @@ describe('sleep and withTimeout', () => {
     await asleep
   })
 
-  it('withTimeout settles as the promise does, and takes its timer back', async () => {
+  it('withTimeout returns the result of the promise and cancels its timer', async () => {
     const time = new FakeTime()
     expect(await withTimeout(time, Promise.resolve(7), 10, () => new Error('late'))).to.equal(7)
     const own = Promise.reject(new Error('own'))
@@ -122,13 +122,13 @@ describe('sleep and withTimeout', () => {
     expect(time.pending).to.equal(0)
   })
 
-  it('withTimeout rejects when time is up, whatever the promise does later', async () => {
+  it('withTimeout rejects on timeout, regardless of how the promise settles later', async () => {
     const time = new FakeTime()
     const slow = deferred<number>()
     const waited = rejection(withTimeout(time, slow.promise, 10, () => new Error('late')))
     await time.advance(10)
     expect(await waited).to.have.property('message', 'late')
-    slow.reject(new Error('nobody listens, and it is no unhandled rejection'))
+    slow.reject(new Error('this late rejection must not be reported as unhandled'))
     await new Promise((resolve) => {
       setImmediate(resolve)
     })

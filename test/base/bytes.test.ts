@@ -1,4 +1,4 @@
-// ByteReader and ByteWriter: varints against a BigInt reference, and every way bytes can be wrong.
+// Tests ByteReader and ByteWriter, including varints against a BigInt reference and malformed input.
 
 import { expect } from 'chai'
 
@@ -7,7 +7,7 @@ import { edges, integer, seeded } from '../support/numbers.ts'
 
 const MAX = Number.MAX_SAFE_INTEGER
 
-/** LEB128 of an unsigned value. */
+/** Returns the LEB128 encoding of an unsigned value. */
 function leb128(value: bigint): number[] {
   const bytes: number[] = []
   for (let rest = value; ; rest >>= 7n) {
@@ -30,7 +30,7 @@ function reader(bytes: readonly number[]): ByteReader {
   return new ByteReader(Uint8Array.from(bytes))
 }
 
-/** Reads one value from all of `bytes`, which must be whole and well-formed. */
+/** Reads one value, and asserts that it is well-formed and consumes all of `bytes`. */
 function read<T>(bytes: readonly number[], take: (from: ByteReader) => T): T {
   const from = reader(bytes)
   const value = take(from)
@@ -41,12 +41,12 @@ function read<T>(bytes: readonly number[], take: (from: ByteReader) => T): T {
 function faultOf(bytes: readonly number[], take: (from: ByteReader) => unknown): { fault?: string; value: unknown } {
   const from = reader(bytes)
   const value = take(from)
-  expect(from.remaining, 'a faulty reader has nothing left').to.equal(0)
+  expect(from.remaining, 'remaining bytes after a read error').to.equal(0)
   return from.fault === undefined ? { value } : { fault: from.fault, value }
 }
 
 describe('varints', () => {
-  it('uvarint: all edges of 32 bits', () => {
+  it('encode and decode the boundary values of uvarint', () => {
     for (const value of edges(2 ** 32 - 1).filter((edge) => edge >= 0)) {
       const bytes = leb128(BigInt(value))
       expect(
@@ -59,7 +59,7 @@ describe('varints', () => {
     }
   })
 
-  it('varint: all edges of 32 bits', () => {
+  it('encode and decode the boundary values of varint', () => {
     for (const value of [...edges(2 ** 31 - 1), -(2 ** 31)]) {
       const bytes = leb128(zigzag(value))
       expect(
@@ -72,7 +72,7 @@ describe('varints', () => {
     }
   })
 
-  it('varlong: all edges of the safe range', () => {
+  it('encode and decode the boundary values of varlong', () => {
     for (const value of edges(MAX)) {
       const bytes = leb128(zigzag(value))
       expect(
@@ -101,13 +101,13 @@ describe('varints', () => {
     }
   })
 
-  it('accept padding up to the longest form, as Kafka does', () => {
+  it('accept padding up to the maximum length, as Kafka does', () => {
     expect(read([0x81, 0x80, 0x80, 0x80, 0x00], (from) => from.uvarint())).to.equal(1)
     const ten = [0x82, 0x80, 0x80, 0x80, 0x80, 0x80, 0x80, 0x80, 0x80, 0x00]
     expect(read(ten, (from) => from.varlong())).to.equal(1)
   })
 
-  it('refuse more than their bits', () => {
+  it('reject values that exceed their width', () => {
     for (const bytes of [leb128(2n ** 32n), leb128(2n ** 35n - 1n), [0x80, 0x80, 0x80, 0x80, 0x80, 0x00]]) {
       expect(faultOf(bytes, (from) => from.uvarint())).to.deep.include({ value: 0 })
       expect(faultOf(bytes, (from) => from.varint()).fault).to.match(/longer than 32 bits/)
@@ -121,7 +121,7 @@ describe('varints', () => {
     expect(faultOf(new Array<number>(11).fill(0x80), (from) => from.varlong()).fault).to.match(/varlong/)
   })
 
-  it('cut short are a fault and read as zero', () => {
+  it('report an error and read as zero when truncated', () => {
     for (const take of [
       (from: ByteReader) => from.uvarint(),
       (from: ByteReader) => from.varint(),
@@ -134,7 +134,7 @@ describe('varints', () => {
     }
   })
 
-  it('refuse to be written outside their range', () => {
+  it('throw when writing an out-of-range value', () => {
     for (const value of [-1, 0.5, Number.NaN, 2 ** 53]) {
       expect(
         () =>
@@ -166,7 +166,7 @@ describe('varints', () => {
 })
 
 describe('ByteReader', () => {
-  it('reads fixed widths and signs', () => {
+  it('reads fixed-width signed and unsigned integers', () => {
     const from = reader([
       0x80, 0x80, 0xff, 0xfe, 0xff, 0xff, 0xff, 0xfd, 0xff, 0xff, 0xff, 0xfc, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff, 0xff,
       0xfb
@@ -182,11 +182,11 @@ describe('ByteReader', () => {
     expect([from.fault, from.position, from.remaining]).to.deep.equal([undefined, 20, 0])
   })
 
-  it('stays faulty after the first fault, and keeps its reason', () => {
+  it('stays failed after the first error and keeps its message', () => {
     const from = reader([1, 2, 3])
     expect([from.int16(), from.int16()]).to.deep.equal([0x0102, 0])
     const { fault } = from
-    expect(fault).to.equal('needs 2 bytes, has 1 at byte 2')
+    expect(fault).to.equal('expected 2 bytes but only 1 remain at byte 2')
     expect([
       from.int8(),
       from.uint8(),
@@ -205,18 +205,18 @@ describe('ByteReader', () => {
     expect(from.fault).to.equal(fault)
   })
 
-  it('refuses an int64 beyond the safe range', () => {
+  it('rejects an int64 outside the safe range', () => {
     expect(faultOf([0x00, 0x20, 0, 0, 0, 0, 0, 0], (from) => from.int64()).fault).to.match(/beyond/)
     expect(read([0x00, 0x1f, 255, 255, 255, 255, 255, 255], (from) => from.int64())).to.equal(MAX)
   })
 
-  it('refuses negative lengths', () => {
-    expect(faultOf([1, 2], (from) => from.bytes(-1)).fault).to.match(/needs -1 bytes/)
+  it('rejects negative lengths', () => {
+    expect(faultOf([1, 2], (from) => from.bytes(-1)).fault).to.match(/expected -1 bytes/)
     expect(faultOf([1, 2], (from) => from.utf8(-1)).value).to.equal('')
     expect(faultOf([0xff, 0xff, 65], (from) => from.string()).value).to.equal('')
   })
 
-  it('gives views, not copies', () => {
+  it('returns views, not copies', () => {
     const bytes = Uint8Array.from([1, 2, 3, 4])
     const view = new ByteReader(bytes, 1).bytes(2)
     bytes[1] = 9
@@ -228,7 +228,7 @@ describe('ByteReader', () => {
     const from = new ByteReader(bytes, 1, 4)
     expect([from.position, from.remaining, from.int16(), from.int8()]).to.deep.equal([1, 3, 0x0203, 4])
     expect(from.int8()).to.equal(0)
-    expect(from.fault).to.match(/needs 1 bytes, has 0/)
+    expect(from.fault).to.match(/expected 1 bytes but only 0 remain/)
     for (const [start, end] of [
       [-1, 2],
       [3, 2],
@@ -236,11 +236,11 @@ describe('ByteReader', () => {
     ] as const) {
       const outside = new ByteReader(bytes, start, end)
       expect([outside.remaining, outside.int8()], `[${start}, ${end})`).to.deep.equal([0, 0])
-      expect(outside.fault).to.match(/is not within 5 bytes/)
+      expect(outside.fault).to.match(/is out of bounds for 5 bytes/)
     }
   })
 
-  it('refuses malformed UTF-8 and keeps every character, a leading U+FEFF too', () => {
+  it('rejects malformed UTF-8, and preserves a leading U+FEFF', () => {
     for (const bytes of [[0xff], [0xc3], [0xc0, 0x80], [0xed, 0xa0, 0x80]]) {
       expect(faultOf(bytes, (from) => from.utf8(bytes.length)).fault, bytes.join(' ')).to.match(/malformed UTF-8/)
     }
@@ -255,7 +255,7 @@ describe('ByteReader', () => {
     }
   })
 
-  it('reads malformed UTF-8 leniently as question marks, never longer than it was', () => {
+  it('replaces malformed UTF-8 with question marks in lenient mode, without growing the string', () => {
     for (const [bytes, text] of [
       [[0x61, 0xff, 0x62], 'a?b'],
       [[0xc3], '?'],
@@ -267,7 +267,7 @@ describe('ByteReader', () => {
     }
   })
 
-  it('refuses counts that cannot fit what is left', () => {
+  it('rejects counts that exceed the remaining bytes', () => {
     const eight = [1, 2, 3, 4, 5, 6, 7, 8]
     expect(reader(eight).count(2, 4)).to.equal(2)
     expect(reader(eight).count(0, 4)).to.equal(0)
@@ -278,13 +278,13 @@ describe('ByteReader', () => {
       [2 ** 31 - 1, 1]
     ] as const) {
       expect(faultOf(eight, (from) => from.count(declared, each))).to.deep.equal({
-        fault: `count ${declared} does not fit the 8 bytes left at byte 0`,
+        fault: `count ${declared} is invalid for the remaining 8 bytes at byte 0`,
         value: 0
       })
     }
   })
 
-  it('never throws and never reads outside, whatever the bytes', () => {
+  it('never throws or reads out of bounds on arbitrary input', () => {
     const random = seeded(3)
     const takes: readonly ((from: ByteReader) => unknown)[] = [
       (from) => from.int8(),
@@ -313,7 +313,7 @@ describe('ByteReader', () => {
 })
 
 describe('ByteWriter', () => {
-  it('writes what the reader reads, growing from any capacity', () => {
+  it('round-trips values, growing from any initial capacity', () => {
     for (const capacity of [0, 1, 7, 1024]) {
       const writer = new ByteWriter(capacity)
       writer.int8(-1)
@@ -337,7 +337,7 @@ describe('ByteWriter', () => {
     }
   })
 
-  it('patches what was written, and only that', () => {
+  it('patches only bytes that were already written', () => {
     const writer = new ByteWriter(64)
     writer.int32(0)
     writer.int8(5)
@@ -349,7 +349,7 @@ describe('ByteWriter', () => {
       }, `${at}`).to.throw('written')
   })
 
-  it('refuses a string longer than its length field holds', () => {
+  it('rejects a string that is too long for its length prefix', () => {
     expect(
       write((writer) => {
         writer.string('a'.repeat(32767))
@@ -363,8 +363,8 @@ describe('ByteWriter', () => {
   })
 })
 
-describe('a string that is like another', () => {
-  it('is read as it was written, whatever was expected', () => {
+describe('stringLike', () => {
+  it('returns the written string regardless of the expected one', () => {
     const texts = ['', 'ab', 'ac', 'abc', 'é', 'Ã©']
     for (const [text, likely] of texts.flatMap((one) => texts.map((other) => [one, other] as const))) {
       const to = new ByteWriter()
@@ -374,6 +374,6 @@ describe('a string that is like another', () => {
     }
     const short = new ByteReader(Uint8Array.of(0, 2, 97, 98), 0, 3)
     short.stringLike('ab')
-    expect(short.fault).to.contain('needs 2 bytes')
+    expect(short.fault).to.contain('expected 2 bytes')
   })
 })

@@ -1,4 +1,4 @@
-// The error table against Kafka's published numbers, and the two forms of a failure.
+// Tests the error table against Kafka's published codes, and the conversion between Fault and WeirError.
 
 import { expect } from 'chai'
 
@@ -14,7 +14,7 @@ import {
   type ErrorName
 } from '../../src/base/error-code.ts'
 
-// From the error table of Kafka's protocol guide. A wrong number here talks to clients in a foreign language.
+// Copied from the error table in Kafka's protocol guide. Clients would misinterpret any code that differs.
 const PUBLISHED: readonly (readonly [ErrorName, number, boolean])[] = [
   ['UNKNOWN_SERVER_ERROR', -1, false],
   ['NONE', 0, false],
@@ -67,33 +67,33 @@ const PUBLISHED: readonly (readonly [ErrorName, number, boolean])[] = [
 ]
 
 describe('error codes', () => {
-  it("are Kafka's", () => {
+  it('match Kafka\'s', () => {
     for (const [name, code, retriable] of PUBLISHED) {
       expect([ErrorCode[name], errorName(code), isRetriable(code)]).to.deep.equal([code, name, retriable])
     }
   })
 
-  it('are one to one, and frozen', () => {
+  it('are unique and frozen', () => {
     const codes = Object.values(ErrorCode)
     expect(new Set(codes).size).to.equal(codes.length)
     for (const [name, code] of Object.entries(ErrorCode)) expect(errorName(code)).to.equal(name)
     expect(Object.isFrozen(ErrorCode)).to.equal(true)
   })
 
-  it('of a later release read as an unknown server error, not retriable', () => {
+  it('map to a non-retriable UNKNOWN_SERVER_ERROR when unknown', () => {
     expect([errorName(9999), isRetriable(9999)]).to.deep.equal(['UNKNOWN_SERVER_ERROR', false])
   })
 })
 
-describe('faults', () => {
-  it('carry a hint only when there is one', () => {
+describe('Fault', () => {
+  it('has a hint only when one is given', () => {
     expect(fault('NOT_CONTROLLER', 'no')).to.deep.equal({ code: 41, message: 'no' })
     expect(fault('NOT_CONTROLLER', 'no', 'ask 2')).to.deep.equal({ code: 41, message: 'no', hint: 'ask 2' })
     expect(refuse('NOT_CONTROLLER', 'no')).to.deep.equal({ ok: false, fault: { code: 41, message: 'no' } })
     expect(ok(3)).to.deep.equal({ ok: true, value: 3 })
   })
 
-  it('become a WeirError and come back whole', () => {
+  it('round-trips through WeirError', () => {
     const leader = { id: 2, address: 'h:1', leaderEpoch: 5 }
     const full = { code: 6, message: 'not me', hint: 'refresh', leader }
     const cause = new Error('below')

@@ -1,4 +1,4 @@
-// Fifo: order, bound, and nothing kept alive behind its back.
+// Tests the order and the capacity limit of Fifo.
 
 import { expect } from 'chai'
 
@@ -6,7 +6,7 @@ import { Fifo } from '../../src/base/fifo.ts'
 import { seeded } from '../support/numbers.ts'
 
 describe('Fifo', () => {
-  it('gives items back in order and says when it has none', () => {
+  it('returns items in order, and undefined when empty', () => {
     const fifo = new Fifo<string>(3)
     expect([fifo.peek(), fifo.shift(), fifo.length, fifo.full]).to.deep.equal([undefined, undefined, 0, false])
     fifo.push('a')
@@ -14,7 +14,7 @@ describe('Fifo', () => {
     expect([fifo.peek(), fifo.shift(), fifo.shift(), fifo.shift()]).to.deep.equal(['a', 'a', 'b', undefined])
   })
 
-  it('refuses above its bound, adds nothing then, and takes again once there is room', () => {
+  it('rejects items when full, and accepts them again when there is room', () => {
     for (const bound of [1, 2, 15, 16, 17, 33, 100]) {
       const fifo = new Fifo<number>(bound)
       for (let item = 0; item < bound; item++) expect(fifo.push(item)).to.equal(true)
@@ -26,11 +26,11 @@ describe('Fifo', () => {
     }
   })
 
-  it('refuses a bound below one', () => {
+  it('rejects a bound below 1', () => {
     expect(() => new Fifo(0)).to.throw('bound 0 >= 1')
   })
 
-  it('behaves as an array does, through growth and wrap-around', () => {
+  it('behaves like an array through growth and wraparound', () => {
     const random = seeded(4)
     for (let round = 0; round < 50; round++) {
       const bound = 1 + Math.floor(random() * 80)

@@ -1,11 +1,11 @@
-// The binary heap, against a sorted array.
+// Tests the binary heap against a sorted array.
 
 import { expect } from 'chai'
 
 import { Heap } from '../../src/base/heap.ts'
 import { seededRandom } from '../../src/base/seeded-random.ts'
 
-describe('a heap', () => {
+describe('Heap', () => {
   it('always pops its smallest item, and undefined when it is empty', () => {
     const random = seededRandom(1)
     const ascending = (a: number, b: number) => a - b

@@ -1,4 +1,4 @@
-// Int64 ⇄ number: every edge of the safe range, against BigInt and DataView as references.
+// Tests the conversion between int64 and number at the boundaries of the safe range, against BigInt and DataView.
 
 import { expect } from 'chai'
 
@@ -29,7 +29,7 @@ function written(value: number): Uint8Array {
 }
 
 describe('int64', () => {
-  it('writes and reads every edge of the safe range as BigInt does', () => {
+  it('writes and reads the boundaries of the safe range as BigInt does', () => {
     for (const value of edges(MAX)) {
       expect(written(value), `${value}`).to.deep.equal(bytesOf(BigInt(value)))
       expect(readInt64(bytesOf(BigInt(value)), 0) + 0, `${value}`).to.equal(value + 0)
@@ -46,7 +46,7 @@ describe('int64', () => {
     }
   })
 
-  it('refuses to read what a number cannot hold', () => {
+  it('throws when reading a value outside the safe range', () => {
     const limit = 2n ** 53n
     const beyond = [limit, limit + 1n, 2n * limit, 2n ** 62n, 2n ** 63n - 1n]
     for (const value of [...beyond, ...beyond.map((positive) => -positive), -(2n ** 63n)]) {
@@ -56,7 +56,7 @@ describe('int64', () => {
     expect(readInt64(bytesOf(1n - limit), 0)).to.equal(-MAX)
   })
 
-  it('clamps to the edges of the safe range where that is asked for', () => {
+  it('clamps to the safe range in readClampedInt64', () => {
     const limit = 2n ** 53n
     for (const value of [limit - 1n, limit, limit + 1n, 2n ** 62n, 2n ** 63n - 1n]) {
       expect(readClampedInt64(bytesOf(value), 0), `${value}`).to.equal(MAX)
@@ -66,7 +66,7 @@ describe('int64', () => {
     for (const value of [limit - 2n, 0n, -1n]) expect(readClampedInt64(bytesOf(value), 0)).to.equal(Number(value))
   })
 
-  it('refuses to write what is no safe integer', () => {
+  it('throws when writing a value that is not a safe integer', () => {
     for (const value of [2 ** 53, -(2 ** 53), 2 ** 63, 0.5, Number.NaN, Infinity, -Infinity]) {
       const bytes = new Uint8Array(8)
       expect(() => {
@@ -76,7 +76,7 @@ describe('int64', () => {
     }
   })
 
-  it('refuses positions outside the bytes, and leaves the neighbours alone', () => {
+  it('rejects out-of-bounds positions without modifying adjacent bytes', () => {
     const bytes = new Uint8Array(10).fill(7)
     for (const at of [-1, 3, 10]) {
       expect(() => readInt64(bytes, at)).to.throw(RangeError, 'past the end')
@@ -97,7 +97,7 @@ describe('int64', () => {
 })
 
 describe('int32 and int16', () => {
-  it('agree with DataView at every edge', () => {
+  it('agree with DataView on boundary values', () => {
     const bytes = new Uint8Array(6)
     const view = new DataView(bytes.buffer)
     for (const value of edges(2 ** 31).filter((edge) => edge < 2 ** 31)) {
@@ -114,7 +114,7 @@ describe('int32 and int16', () => {
     }
   })
 
-  it('take an unsigned 32-bit value by its bits: checksums', () => {
+  it('write the bits of an unsigned 32-bit value such as a checksum', () => {
     const bytes = new Uint8Array(4)
     writeInt32(bytes, 0xe3069283, 0)
     expect([readUint32(bytes, 0), readInt32(bytes, 0)]).to.deep.equal([0xe3069283, 0xe3069283 | 0])

@@ -1,4 +1,4 @@
-// Tests of the seeded generator: repeatable, fair enough, forks that stand alone.
+// Tests that the seeded generator is deterministic and uniform, and that its forks are independent.
 
 import { expect } from 'chai'
 
@@ -9,22 +9,22 @@ function draw(random: SeededRandom, count: number): number[] {
 }
 
 describe('seededRandom', () => {
-  it('is xoshiro128**', () => {
-    // First outputs of the reference implementation (Blackman and Vigna) from the state 1, 2, 3, 4.
+  it('matches the xoshiro128** reference implementation', () => {
+    // The first outputs of the reference implementation (Blackman and Vigna) for the state 1, 2, 3, 4.
     expect(draw(fromSeed([1, 2, 3, 4]), 4)).to.deep.equal([11520, 0, 5927040, 70819200])
   })
 
-  it('repeats from the same seed and differs from another', () => {
+  it('produces the same sequence only for the same seed', () => {
     expect(draw(seededRandom(7), 20)).to.deep.equal(draw(seededRandom(7), 20))
     expect(draw(seededRandom(7), 20)).to.not.deep.equal(draw(seededRandom(8), 20))
     expect(new Set(draw(seededRandom(0), 100)).size).to.equal(100)
   })
 
-  it('leaves the all-zero state', () => {
+  it('avoids the all-zero state', () => {
     expect(new Set(draw(fromSeed([0, 0, 0, 0]), 100)).size).to.be.greaterThan(90)
   })
 
-  it('draws below a bound, evenly', () => {
+  it('draws uniformly below a bound', () => {
     const random = seededRandom(1)
     const counts = new Array<number>(6).fill(0)
     for (let draws = 0; draws < 60_000; draws++) counts[random.below(6)]!++
@@ -35,7 +35,7 @@ describe('seededRandom', () => {
   })
 
   it('draws uniformly from a bound that does not divide 2^32', () => {
-    // By plain modulo the lowest third of this bound would come up twice as often as another.
+    // With a plain modulo, the lowest third of this range would be drawn twice as often as each other third.
     const random = seededRandom(2)
     const bound = 3 * 2 ** 30
     let low = 0
@@ -43,14 +43,14 @@ describe('seededRandom', () => {
     expect(low).to.be.within(3_133, 3_533)
   })
 
-  it('makes ids of 32 hex digits', () => {
+  it('generates ids of 32 hex digits', () => {
     const random = seededRandom(3)
     const ids = Array.from({ length: 100 }, () => random.id())
     for (const id of ids) expect(id).to.match(/^[0-9a-f]{32}$/)
     expect(new Set(ids).size).to.equal(100)
   })
 
-  it('forks by seed and name only', () => {
+  it('derives forks from only the seed and the name', () => {
     const fresh = seededRandom(9)
     const used = seededRandom(9)
     draw(used, 50)

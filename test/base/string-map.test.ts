@@ -1,4 +1,4 @@
-// StringMap behaves as a Map does, also with keys that V8 hashes by their length alone.
+// Tests that StringMap behaves like a Map, including for long keys that V8 hashes by length only.
 
 import { expect } from 'chai'
 
@@ -6,7 +6,7 @@ import { seededRandom } from '../../src/base/seeded-random.ts'
 import { StringMap } from '../../src/base/string-map.ts'
 
 describe('StringMap', () => {
-  it('has the entries and the order of a Map after the same changes', () => {
+  it('has the same entries and order as a Map after the same operations', () => {
     const keys = [0, 16_382, 16_383, 32_765, 32_766].flatMap((length) =>
       ['a', 'b'].flatMap((end) => ['x'.repeat(length) + end, end + 'x'.repeat(length)])
     )
@@ -26,7 +26,7 @@ describe('StringMap', () => {
     expect([...map.keys()].map((key) => keys.indexOf(key))).to.deep.equal(numbered(model).map(([index]) => index))
   })
 
-  it('gives V8 no key that it would hash by its length', () => {
+  it('never stores a key that V8 would hash by length only', () => {
     const map = new StringMap([['x'.repeat(16_384), 1]])
     expect([...Map.prototype.keys.call(map)].map((key) => typeof key)).to.deep.equal(['object'])
   })

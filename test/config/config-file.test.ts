@@ -1,4 +1,4 @@
-// Tests of configuration files as people write and save them: what is read is what stands there.
+// Tests the parsing of hand-written configuration files, including common mistakes and encodings.
 
 import { expect } from 'chai'
 import { writeFileSync } from 'node:fs'
@@ -26,14 +26,14 @@ describe('a configuration file', () => {
     try {
       return loadConfig(BROKER_KEYS, 'broker', { file })
     } catch (error) {
-      // The directory is another one each time.
+      // Remove the directory from the messages, because it differs on each run.
       throw Object.assign(error as Error, {
         faults: (error as ConfigError).faults.map((fault) => fault.replace(file, 'FILE'))
       })
     }
   }
 
-  /** A whole file with `lines` in place of the keys they name. */
+  /** Returns a complete configuration file in which `lines` override the default entries. */
   function yaml(...lines: readonly string[]): string {
     const rest = Object.entries(BASE).filter(([name]) => !lines.some((line) => line.startsWith(`${name}:`)))
     return `${[...lines, ...rest.map(([name, value]) => `${name}: ${value}`)].join('\n')}\n`
@@ -58,21 +58,21 @@ describe('a configuration file', () => {
     '123',
     '12345678901234567890'
   ]) {
-    it(`has ${text} for a name as it stands there`, () => {
+    it(`preserves the name ${text} as written`, () => {
       expect(load(yaml(`cluster.id: ${text}`))['cluster.id']).to.equal(text)
       expect(load(yaml(`cluster.id: "${text}"`))['cluster.id']).to.equal(text)
       expect(load(yaml(`cluster.id: '${text}' # a comment`))['cluster.id']).to.equal(text)
     })
   }
 
-  it('keeps the zero of a rack 1.10, in YAML and in JSON', () => {
+  it('preserves the trailing zero of the rack 1.10, in YAML and in JSON', () => {
     expect(load(yaml('rack: 1.10')).rack).to.equal('1.10')
     const json = JSON.stringify({ ...BASE, rack: 'RACK' }, undefined, 2).replace('"RACK"', '1.10')
     expect(load(json, 'broker.json').rack).to.equal('1.10')
     expect(load(json.replaceAll('  ', '\t'), 'broker.json').rack).to.equal('1.10')
   })
 
-  it('takes every spelling that YAML has for a number or a truth value where one is wanted', () => {
+  it('accepts every YAML notation for numeric and boolean settings', () => {
     const spelled: readonly (readonly [string, number])[] = [
       ['4096', 4096],
       ['0x1000', 4096],
@@ -89,7 +89,7 @@ describe('a configuration file', () => {
     }
   })
 
-  it('takes a line without a value as empty, and a list where one is wanted', () => {
+  it('reads a key without a value as empty, and accepts a list for a list setting', () => {
     for (const line of ['http:', 'http: # none', 'http: null', "http: ''"]) expect(load(yaml(line)).http).to.equal('')
     const controllers = [
       { id: 1, address: 'a:1' },
@@ -100,7 +100,7 @@ describe('a configuration file', () => {
     }
   })
 
-  it('refuses what is no such value, as it stands there, with its line', () => {
+  it('reports an invalid value as written, with its line number', () => {
     expect(
       faultsOf(yaml('node.id: 9007199254740993', 'fetch.max.bytes: 1_000', 'auto.create.topics.enable: no'))
     ).to.deep.equal([
@@ -110,42 +110,42 @@ describe('a configuration file', () => {
     ])
   })
 
-  it('refuses a key that is there twice, by name, in YAML and in JSON', () => {
+  it('rejects a duplicate key by name, in YAML and in JSON', () => {
     expect(faultsOf(yaml('rack: a', 'http: h:3', 'rack: b'))).to.deep.equal([
-      'FILE:3: rack is given twice, first in line 1'
+      'FILE:3: duplicate key rack, first set on line 1'
     ])
     expect(faultsOf('{\n"rack": "a",\n"rack": "b"\n}', 'broker.json')).to.deep.equal([
-      'FILE:3: rack is given twice, first in line 2'
+      'FILE:3: duplicate key rack, first set on line 2'
     ])
   })
 
   const FAULTS: readonly (readonly [string, string, string])[] = [
-    ['nothing where something is needed', yaml('http: h:3', 'cluster.id:'), 'FILE:2: cluster.id="": expected 1 to 64'],
+    ['a missing required value', yaml('http: h:3', 'cluster.id:'), 'FILE:2: cluster.id="": expected 1 to 64'],
     ['a list for a single value', yaml('http: [h:3]'), 'FILE:1: http must be a single value'],
-    ['a list of lists', yaml('controllers: [[1@h:2]]'), 'FILE:1: controllers must be a single value, or a list'],
-    ['a home directory', yaml('data.dir: ~/weir'), 'FILE:1: data.dir="~/weir": expected a path, with ~'],
+    ['a list of lists', yaml('controllers: [[1@h:2]]'), 'FILE:1: controllers must be a single value or a flat list'],
+    ['a home directory', yaml('data.dir: ~/weir'), 'FILE:1: data.dir="~/weir": expected a path that does not'],
     ['typographic quotes', yaml('data.dir: \u201C/weir\u201D'), 'FILE:1: data.dir has a stray character (U+201C)'],
     ['a no-break space at the end', yaml('data.dir: /weir\u00A0'), 'FILE:1: data.dir has a stray character (U+00A0)'],
     ['a space in quotes', yaml('data.dir: "/weir "'), 'FILE:1: data.dir has a stray character (U+0020)'],
-    ['the same in JSON', JSON.stringify({ 'data.dir': '/weir ' }), 'FILE:1: data.dir has a stray character (U+0020)'],
-    ['a variable of the shell', yaml('data.dir: $HOME/weir'), 'FILE:1: data.dir="$HOME/weir": expected a path, with ~'],
-    ['a map', 'node:\n  id: 1\n', 'FILE:1: node must be a single value; keys have dots, as in node.id: 1'],
+    ['a trailing space in JSON', JSON.stringify({ 'data.dir': '/weir ' }), 'FILE:1: data.dir has a stray character (U+0020)'],
+    ['a shell variable', yaml('data.dir: $HOME/weir'), 'FILE:1: data.dir="$HOME/weir": expected a path that does not'],
+    ['a map', 'node:\n  id: 1\n', 'FILE:1: node must be a single value; use dotted keys, such as node.id: 1'],
     ['an unknown key', yaml('http: h:3', 'rak: a'), 'FILE:2: unknown broker key "rak" (did you mean rack?)'],
-    ['a tab for indentation', 'rack: a\n\thttp: h:3\n', 'FILE:2: no valid YAML: Tabs are not'],
-    ['a no-break space', 'rack: a\nhttp:\u00A0h:3\n', 'FILE:2: no valid YAML: a no-break space stands for a space'],
-    ['JSON that ends too soon', '{\n"rack": "a",\n', 'FILE:3: '],
+    ['a tab for indentation', 'rack: a\n\thttp: h:3\n', 'FILE:2: invalid YAML: Tabs are not'],
+    ['a no-break space', 'rack: a\nhttp:\u00A0h:3\n', 'FILE:2: invalid YAML: the line contains a no-break space'],
+    ['truncated JSON', '{\n"rack": "a",\n', 'FILE:3: '],
     ['two documents', 'rack: a\n---\nrack: b\n', 'FILE:2: '],
-    ['properties', 'rack=a\nhttp=h:3\n', 'FILE: expected a map of keys to values']
+    ['Java properties syntax', 'rack=a\nhttp=h:3\n', 'FILE: expected a map of keys to values']
   ]
   for (const [what, content, fault] of FAULTS) {
-    it(`with ${what} is refused in words`, () => {
+    it(`reports a clear error for ${what}`, () => {
       const [first, ...more] = faultsOf(content)
       expect(first).to.satisfy((text: string) => text.startsWith(fault), first)
       expect(more).to.deep.equal([])
     })
   }
 
-  it('is the same with a byte-order mark, in UTF-16, with CRLF, and with tabs behind the colons', () => {
+  it('accepts a byte-order mark, UTF-16, CRLF, and tabs after colons', () => {
     const text = yaml('rack: 1.10')
     const little = Buffer.from(`\uFEFF${text}`, 'utf16le')
     for (const content of [
@@ -163,12 +163,12 @@ describe('a configuration file', () => {
     expect(load(`\uFEFF${JSON.stringify({ ...BASE, rack: '1.10' })}`, 'broker.json')).to.deep.equal(load(text))
   })
 
-  it('in another encoding, or endless, is refused', () => {
+  it('is rejected if it has another encoding or is too large', () => {
     expect(faultsOf(Buffer.from('rack: a\ndata.dir: Z\xfcrich\n', 'latin1'))).to.deep.equal([
-      'FILE:2: this is not UTF-8 text; save the file as UTF-8'
+      'FILE:2: invalid UTF-8; save the file as UTF-8'
     ])
     expect(faultsOf(' '.repeat(1024 * 1024 + 1))).to.deep.equal([
-      'FILE: has 1048577 bytes, a configuration file at most 1048576'
+      'FILE: configuration file is too large: 1048577 bytes, limit 1048576'
     ])
   })
 })

@@ -1,11 +1,11 @@
-// Settings of several Kafka listeners, and those that contradict each other.
+// Tests the configuration of multiple Kafka listeners, including inconsistent settings.
 
 import { expect } from 'chai'
 
 import { readListeners, writeListeners } from '../../src/base/listeners.ts'
 import { kafkaListeners, type KafkaListenConfig } from '../../src/config/kafka-listeners.ts'
 
-describe('listeners for Kafka clients', () => {
+describe('Kafka listeners', () => {
   const read = (more: Partial<KafkaListenConfig>) =>
     kafkaListeners({
       'kafka.listen': 'h:1',
@@ -17,7 +17,7 @@ describe('listeners for Kafka clients', () => {
       ...more
     })
 
-  it('have a name, an address and security each', () => {
+  it('each have a name, an address and a security protocol', () => {
     expect(read({})).to.deep.equal([{ name: '', address: 'h:1', advertised: 'auto', protocol: 'PLAINTEXT' }])
     expect(read({ 'kafka.listen': '' })).to.deep.equal([])
     expect(
@@ -34,18 +34,18 @@ describe('listeners for Kafka clients', () => {
     ])
   })
 
-  it('are refused when they contradict each other', () => {
+  it('are rejected when their settings are inconsistent', () => {
     for (const [wrong, reason] of [
-      [{ 'kafka.listen': 'A://h:1,A://h:2' }, 'each listener once'],
-      [{ 'kafka.listen': 'A://h:1', 'kafka.advertised': 'B://h:2' }, 'no listener "B"'],
-      [{ 'kafka.listen': 'A://h:1', 'kafka.advertised': 'h:2' }, 'no listener ""'],
-      [{ 'kafka.listen': 'A://h:1', 'kafka.security': 'A:SSL' }, 'needs certificates'],
-      [{ 'kafka.listen': 'A://h:1', 'kafka.security': 'A:SASL_PLAINTEXT' }, 'needs sasl.enabled.mechanisms']
+      [{ 'kafka.listen': 'A://h:1,A://h:2' }, 'names must be unique'],
+      [{ 'kafka.listen': 'A://h:1', 'kafka.advertised': 'B://h:2' }, 'listener "B" in kafka.advertised or kafka.security is not defined'],
+      [{ 'kafka.listen': 'A://h:1', 'kafka.advertised': 'h:2' }, 'listener "" in kafka.advertised or kafka.security is not defined'],
+      [{ 'kafka.listen': 'A://h:1', 'kafka.security': 'A:SSL' }, 'requires TLS'],
+      [{ 'kafka.listen': 'A://h:1', 'kafka.security': 'A:SASL_PLAINTEXT' }, 'requires sasl.enabled.mechanisms']
     ] as const)
       expect(() => read(wrong)).to.throw(reason)
   })
 
-  it('are written as they are read', () => {
+  it('round-trip through parsing and formatting', () => {
     for (const text of ['', 'h:1', 'A://h:1', 'A://h:1,B://[::1]:2']) {
       expect(writeListeners(readListeners(text)!)).to.equal(text)
     }

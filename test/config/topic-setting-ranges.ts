@@ -1,5 +1,5 @@
-// The ends of the range of every topic setting, or all of its values. They are those of Kafka 4.4 (LogConfig), except
-// that Weir has flush.mode and allows a smaller segment.bytes, and that sizes of segments cannot be negative.
+// The minimum and maximum, or all allowed values, of every topic setting. They match Kafka 4.4 (LogConfig), except that
+// Weir adds flush.mode, allows a smaller segment.bytes, and rejects negative segment sizes.
 
 const INT_MAX = '2147483647'
 const LONG_MAX = '9223372036854775807'

@@ -1,4 +1,4 @@
-// Which values of topic settings the controller accepts, and in which form it stores them.
+// Tests which values of topic settings the controller accepts, and how it normalizes them.
 
 import { expect } from 'chai'
 
@@ -6,7 +6,7 @@ import { ADMIN_KEYS } from '../../src/config/admin-keys.ts'
 import { nameOf, StateCluster } from '../controller/state/cluster.ts'
 import { RANGE_ENDS } from './topic-setting-ranges.ts'
 
-/** The stored value, or the name of the error. */
+/** Returns the stored value, or the error name if the value is rejected. */
 function stored(key: string, value: string): string {
   const cluster = new StateCluster().brokers(1).topic([1])
   const [error] = cluster
@@ -20,7 +20,7 @@ function stored(key: string, value: string): string {
 }
 
 describe('topic settings', () => {
-  it('are those of Kafka, and flush.mode', () => {
+  it('consist of Kafka\'s settings and flush.mode', () => {
     expect(Object.keys(ADMIN_KEYS.topic).sort()).to.deep.equal(Object.keys(RANGE_ENDS))
   })
 
@@ -31,7 +31,7 @@ describe('topic settings', () => {
     expect(rejected).to.deep.equal([])
   })
 
-  it('accept every spelling that Kafka accepts, and store one that earlier releases can parse', () => {
+  it('accept every notation that Kafka accepts, and store a form that earlier releases can parse', () => {
     for (const [key, value, expected] of [
       ['retention.ms', ' +5 ', '5'],
       ['retention.ms', '9223372036854775807', '9223372036854775807'],
@@ -50,7 +50,7 @@ describe('topic settings', () => {
       expect(stored(key, value), `${key}=${value}`).to.equal(expected)
   })
 
-  it('reject what Kafka rejects', () => {
+  it('reject the values that Kafka rejects', () => {
     for (const [key, value] of [
       ['retention.ms', '9223372036854775808'],
       ['retention.ms', '-2'],

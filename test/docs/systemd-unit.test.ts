@@ -37,7 +37,7 @@ describe('the systemd unit in the manual', () => {
     let log = ''
     child.stderr.setEncoding('utf8').on('data', (text: string) => {
       log += text
-      if (!child.killed && log.includes('"listens"')) child.kill('SIGTERM')
+      if (!child.killed && log.includes('"listening"')) child.kill('SIGTERM')
     })
     return (await once(child, 'close'))[0]
   }

@@ -132,7 +132,7 @@ describe('permissions', () => {
 function outcomeOf(answer: unknown, { isList }: RequestSample): string {
   if (answer instanceof WeirError) return REFUSALS.has(answer.code) ? 'refused' : 'served'
   if (answer instanceof Error) {
-    return /connection is closed|may not|not authorized|authentication required|certificate of the caller/.test(
+    return /connection is closed|may not|not authorized|authentication required|expected the certificate of/.test(
       answer.message
     )
       ? 'refused'

@@ -95,9 +95,9 @@ describe('Kafka schema', () => {
   })
 
   it('rejects counts that exceed the remaining bytes before allocating memory', () => {
-    expect(read({ all: list(int32) }, uvarints(1000, 1, 1))).to.match(/count 999 does not fit/)
+    expect(read({ all: list(int32) }, uvarints(1000, 1, 1))).to.match(/count 999 is invalid for the remaining/)
     expect(read({ all: list(int32) }, Uint8Array.of(0x7f, 0xff, 0xff, 0xff, 0, 0, 0, 0), false)).to.match(
-      /count 2147483647 does not fit/
+      /count 2147483647 is invalid for the remaining/
     )
     expect(read({ all: list(int32) }, Uint8Array.of(0xff, 0xff, 0xff, 0xfe), false)).to.match(/length -2/)
     expect(read({ text: string }, uvarints(0))).to.match(/null in a non-nullable field/)

@@ -1,4 +1,4 @@
-// The periodic check of the node's certificate.
+// Tests the periodic expiry check of the node's certificate.
 
 import { expect } from 'chai'
 
@@ -7,7 +7,7 @@ import type { Certificates } from '../../src/os/certificates.ts'
 import { failOnInternalError, FakeLogger, FakeMetrics } from '../support/fake-ports.ts'
 import { FakeTime } from '../support/fake-time.ts'
 
-describe('the check of the certificate expiry', () => {
+describe('certificate expiry check', () => {
   it('sets a metric, and warns daily during the last 14 days until the certificate is renewed', async () => {
     const [timers, logger, metrics] = [new FakeTime(), new FakeLogger(), new FakeMetrics()]
     const certificates = { daysLeft: 14 }
@@ -31,7 +31,7 @@ describe('the check of the certificate expiry', () => {
     expect(timers.pending).to.equal(0)
   })
 
-  it('skips a round that has an internal error', async () => {
+  it('continues after a check fails with an internal error', async () => {
     const [timers, metrics] = [new FakeTime(), new FakeMetrics()]
     const reported: unknown[] = []
     let checks = 0

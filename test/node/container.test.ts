@@ -1,5 +1,5 @@
-// Nodes as containers run them: settings from the environment alone, and listeners on every address. They run in a
-// network namespace of their own, so nothing listens on this machine's addresses.
+// Tests nodes as they run in containers, configured only by environment variables and listening on wildcard addresses.
+// The nodes run in a separate network namespace, so nothing listens on this machine's addresses.
 
 import { expect } from 'chai'
 import { spawn, spawnSync, type ChildProcess } from 'node:child_process'
@@ -12,7 +12,7 @@ import { scratch } from '../support/scratch.ts'
 import { PROCESS_TIMEOUT_MS } from '../support/timeouts.ts'
 
 const CLI = fileURLToPath(new URL('../../src/cli/main.js', import.meta.url))
-/** The controllers are on the second of two networks. */
+/** Creates two networks. The controllers are on the second one. */
 const NETWORKS = `ip link set lo up && ip link add net2 type veth peer name net1 &&
   ip link set net1 up && ip link set net2 up && ip addr add 10.1.0.5/24 dev net1 &&
   ip addr add 10.2.0.5/24 dev net2 && ip addr add fd00::5/64 dev net2 nodad`
@@ -20,14 +20,14 @@ const NETWORKS = `ip link set lo up && ip link add net2 type veth peer name net1
 describe('a node without --config', () => {
   const newDir = scratch('environment')
   for (const kind of ['broker', 'controller']) {
-    it(`a ${kind} names each missing setting with its variable`, () => {
+    it(`lists each missing ${kind} setting with its environment variable`, () => {
       const { status, stderr } = spawnSync(process.execPath, [CLI, kind], { env: { WEIR_NODE_ID: '1' } })
       expect(status).to.equal(2)
       expect(String(stderr)).to.contain('data.dir is missing').and.contain('WEIR_DATA_DIR').and.not.contain('NODE_ID')
     })
   }
 
-  it('`weir quorum recover` finds the controller in the environment', () => {
+  it('`weir quorum recover` reads the controller configuration from the environment', () => {
     const dir = newDir()
     const { stderr } = spawnSync(process.execPath, [CLI, 'quorum', 'recover', '--dry-run'], {
       env: {
@@ -85,7 +85,7 @@ describe('nodes in a network namespace, configured by the environment', function
     return log
   }
 
-  /** What the SDK is told when it connects through loopback, and kafkajs through `kafkaHost`. */
+  /** Returns the addresses advertised to the SDK over loopback, and to kafkajs over `kafkaHost`. */
   function advertised(kafkaHost: string): unknown {
     const script = `import { Kafka } from 'kafkajs'
       import { connect } from '${new URL('../../src/client/index.js', import.meta.url).href}'
@@ -122,7 +122,7 @@ describe('nodes in a network namespace, configured by the environment', function
         WEIR_KAFKA_LISTEN: `${wildcard}:9092`,
         WEIR_HTTP: `${wildcard}:7301`
       })
-      // The only broker is where the Kafka client found it, also on the network without the controllers.
+      // The broker advertises the address that the Kafka client connected to, even on the network without controllers.
       const kafkaHost = wildcard === '[::]' ? '::ffff:10.1.0.5' : '10.1.0.5'
       expect(advertised('10.1.0.5')).to.deep.equal([`${host}:7201`, `${host}:7301`, kafkaHost])
       expect(log).to.contain(`"advertised":"${host}:7201"`).and.contain(`"advertised":"${host}:7301"`)

@@ -1,4 +1,4 @@
-// Tests of what every node does as a process, with a program that does nothing but talk.
+// Tests the process-level behavior common to all nodes, using a program that only writes log lines.
 
 import { expect } from 'chai'
 import { spawn, type ChildProcess } from 'node:child_process'
@@ -11,7 +11,7 @@ import { scratch } from '../support/scratch.ts'
 const RUN_MODULE = new URL('../../src/node/run.js', import.meta.url).href
 const KEYS_MODULE = new URL('../../src/config/keys.js', import.meta.url).href
 
-/** `talk` runs with `logger` when the node starts. The HTTP address is the first line of stdout. */
+/** Starts a node that runs `script` with `logger` in scope. The HTTP address is the first line of stdout. */
 function start(place: string, talk: string): ChildProcess {
   const config = join(place, 'config.json')
   writeFileSync(
@@ -35,10 +35,10 @@ function start(place: string, talk: string): ChildProcess {
   return spawn(process.execPath, ['--input-type=module', '-e', script], { stdio: ['ignore', 'pipe', 'pipe'] })
 }
 
-describe('a node as a process', () => {
+describe('a node process', () => {
   const dir = scratch('node')
 
-  it('serves while nobody reads its log, counts the lines it loses, and says so when somebody reads', async () => {
+  it('keeps serving while its log is not read, and counts and later reports the dropped lines', async () => {
     const child = start(dir(), `for (let n = 0; n < 3072; n++) logger.info('x'.repeat(1024), { n })`)
     const [http] = (await once(child.stdout!.setEncoding('utf8'), 'data')) as [string]
     const metrics = await (await fetch(`http://${http.trim()}/metrics`)).text()
@@ -59,27 +59,27 @@ describe('a node as a process', () => {
       .map((line) => JSON.parse(line) as Readonly<Record<string, unknown>>)
     const gap = lines.findIndex(({ n }) => n === undefined)
     expect(lines[gap]).to.include({ level: 'error', lines: lost, name: 'controller-1' })
-    expect(lines.slice(gap + 1).map(({ msg }) => msg)).to.deep.equal(['stops', 'stopped'])
+    expect(lines.slice(gap + 1).map(({ msg }) => msg)).to.deep.equal(['shutting down', 'shutdown complete'])
   })
 
-  it('drains at a signal as soon as its log says that it listens', async () => {
+  it('shuts down gracefully on a signal sent right after it logs "listening"', async () => {
     const child = start(dir(), '')
     let text = ''
     child.stderr!.setEncoding('utf8').on('data', (chunk: string) => {
       text += chunk
-      if (chunk.includes('"listens"')) child.kill('SIGTERM')
+      if (chunk.includes('"listening"')) child.kill('SIGTERM')
     })
     expect((await once(child, 'close'))[0]).to.equal(0)
-    expect(text).to.contain('"stopped"')
+    expect(text).to.contain('"shutdown complete"')
   })
 
-  it('has the warnings of Node.js in its log, one line each', async () => {
+  it('logs each Node.js warning as one line', async () => {
     const child = start(dir(), `process.emitWarning('careful\\nnow', 'SomeWarning')`)
     let text = ''
     await new Promise<void>((resolve) => {
       child.stderr!.setEncoding('utf8').on('data', (chunk: string) => {
         text += chunk
-        if (text.includes('"Node.js warns"') && text.includes('"listens"')) resolve()
+        if (text.includes('"Node.js warning"') && text.includes('"listening"')) resolve()
       })
     })
     child.kill('SIGTERM')
@@ -88,7 +88,7 @@ describe('a node as a process', () => {
       .trimEnd()
       .split('\n')
       .map((line) => JSON.parse(line) as Readonly<Record<string, unknown>>)
-    expect(lines.find(({ msg }) => msg === 'Node.js warns')).to.include({
+    expect(lines.find(({ msg }) => msg === 'Node.js warning')).to.include({
       level: 'warn',
       warning: 'SomeWarning: careful\nnow'
     })

@@ -1,4 +1,4 @@
-// A data directory that is looked at in virtual time: files that go, a volume that fills up.
+// Tests the data directory monitor in virtual time, with missing files and a volume that fills up.
 
 import { expect } from 'chai'
 
@@ -37,8 +37,8 @@ function begin(lost: () => string | undefined, space: () => DiskSpace) {
 describe('data directory', () => {
   const roomy = () => ({ totalBytes: 100 * GIB, usableBytes: 90 * GIB })
 
-  it('a file that is missing twice in a row is lost, which is told once', async () => {
-    // Replaced by the node itself, at a bad moment; then gone for good.
+  it('reports a file as lost, once, after it is missing in two consecutive checks', async () => {
+    // The first check runs while the node is replacing the file. Later, the file is removed permanently.
     const looks = ['/d/1', '/d/2', undefined, '/d/2', '/d/2', '/d/2']
     const { time, told } = begin(() => looks.shift(), roomy)
     await time.advance(3_500)
@@ -48,7 +48,7 @@ describe('data directory', () => {
     expect(time.pending).to.equal(0)
   })
 
-  it('does not warn while 10 GiB are free, however large the volume is', async () => {
+  it('does not warn while 10 GiB are free, regardless of the volume size', async () => {
     let usableBytes = 10 * GIB
     const { time, logger, directory } = begin(
       () => undefined,
@@ -62,7 +62,7 @@ describe('data directory', () => {
     directory.close()
   })
 
-  it('says how full its volume is, and warns before it is full', async () => {
+  it('reports volume usage as metrics, and warns when the volume is nearly full', async () => {
     let usableBytes = 50 * GIB
     const { time, logger, gauges, directory } = begin(
       () => undefined,

@@ -1,4 +1,4 @@
-// Tests of the HTTP endpoint for metrics and health.
+// Tests the HTTP endpoint for metrics and health.
 
 import { expect } from 'chai'
 import { once } from 'node:events'
@@ -31,7 +31,7 @@ describe('startEndpoint', () => {
 
   const ask = (path: string, init?: RequestInit) => fetch(`http://${endpoint.address}${path}`, init)
 
-  it('tells the port it got', () => {
+  it('reports the bound port', () => {
     expect(endpoint.address).to.match(/^127[.]0[.]0[.]1:[1-9]\d*$/)
   })
 
@@ -52,14 +52,14 @@ describe('startEndpoint', () => {
     expect(await bad.json()).to.deep.equal({ ok: false, detail: { fenced: true } })
   })
 
-  it('serves status, whatever the health', async () => {
+  it('serves status with 200 regardless of health', async () => {
     health = () => ({ ok: false, detail: 'starting' })
     const response = await ask('/status')
     expect(response.status).to.equal(200)
     expect(await response.json()).to.deep.equal({ ok: false, detail: 'starting' })
   })
 
-  it('answers 404 elsewhere, 405 to a write, 500 to a failure, and lives on', async () => {
+  it('responds with 404 to unknown paths, 405 to writes and 500 on errors, and keeps serving', async () => {
     expect((await ask('/')).status).to.equal(404)
     expect((await ask('/metrics/x')).status).to.equal(404)
     const post = await ask('/health', { method: 'POST', body: 'x'.repeat(100_000) })
@@ -76,11 +76,11 @@ describe('startEndpoint', () => {
     expect([head.status, await head.text()]).to.deep.equal([200, ''])
   })
 
-  it('refuses headers beyond 8 KiB', async () => {
+  it('rejects headers larger than 8 KiB', async () => {
     expect((await ask('/health', { headers: { 'x-long': 'x'.repeat(10_000) } })).status).to.equal(431)
   })
 
-  it('closes with connections open, and frees the port', async () => {
+  it('closes despite open connections, and releases the port', async () => {
     const [host, port] = endpoint.address.split(':')
     const socket = connect(Number(port), host)
     socket.on('error', () => {
@@ -94,7 +94,7 @@ describe('startEndpoint', () => {
     await again.close()
   })
 
-  it('says why it cannot listen', async () => {
+  it('reports why it cannot listen', async () => {
     const taken = await failureOf(startEndpoint({ address: endpoint.address, metrics, health, onInternalError }))
     expect(taken).to.be.instanceOf(NetworkError)
     expect(taken).to.include({ code: 'EADDRINUSE' })

@@ -1,4 +1,4 @@
-// What an operator sees of a contained error.
+// Tests how internal errors are logged and counted.
 
 import { expect } from 'chai'
 
@@ -7,7 +7,7 @@ import { FakeLogger, FakeMetrics } from '../support/fake-ports.ts'
 import { FakeTime } from '../support/fake-time.ts'
 
 describe('internal errors', () => {
-  it('are all counted, and up to 10 a second are logged with their stack and place', async () => {
+  it('are all counted, and up to 10 per second are logged with their stack trace and context', async () => {
     const [clock, logger, metrics] = [new FakeTime(), new FakeLogger(), new FakeMetrics()]
     const report = internalErrorReporter({ clock, logger, metrics }, {})
     const bug = new TypeError('bug')

@@ -1,4 +1,4 @@
-// Tests of log lines: their form, their levels, the fields bound to them.
+// Tests the format, levels and bound fields of log lines.
 
 import { expect } from 'chai'
 
@@ -16,7 +16,7 @@ function capture(level: LogLevel, name?: string) {
 }
 
 describe('createLogger', () => {
-  it('writes one JSON object a line: level, time, name, fields, text', () => {
+  it('writes one JSON object per line, with level, time, name, fields and message', () => {
     const { logger, lines, parsed } = capture('info', 'broker')
     logger.info('partition is online', { topic: 'a\nb', partition: 3, leader: null, fenced: false, epoch: undefined })
     expect(lines).to.have.lengthOf(1)
@@ -34,7 +34,7 @@ describe('createLogger', () => {
     expect(time).to.match(/^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d[.]\d{3}Z$/)
   })
 
-  it('writes levels from the given one up', () => {
+  it('writes only lines at or above the configured level', () => {
     const expected: Readonly<Record<LogLevel, string[]>> = {
       debug: ['debug', 'info', 'warn', 'error'],
       info: ['info', 'warn', 'error'],
@@ -55,7 +55,7 @@ describe('createLogger', () => {
     }
   })
 
-  it('binds fields, layer upon layer, and leaves the parent alone', () => {
+  it('binds fields in nested child loggers without affecting the parent', () => {
     const { logger, parsed } = capture('info')
     const partition = logger.with({ topic: 't' }).with({ partition: 1 })
     partition.warn('slow', { tookMs: 5 })

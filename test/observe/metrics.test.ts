@@ -1,4 +1,4 @@
-// Tests of the metrics: the table is sound, figures come out as Prometheus text, unknown names are refused.
+// Tests the metric definitions, the Prometheus output, and the rejection of unknown names.
 
 import { expect } from 'chai'
 import { readFileSync } from 'node:fs'
@@ -14,7 +14,7 @@ const ROWS: readonly MetricRow[] = [
 ]
 
 describe('createMetrics', () => {
-  it('renders what was counted, set and observed', async () => {
+  it('renders counters, gauges and histograms', async () => {
     const metrics = createMetrics(ROWS)
     metrics.count('weir_things_total')
     metrics.count('weir_things_total', 4)
@@ -38,7 +38,7 @@ describe('createMetrics', () => {
     expect(metrics.contentType).to.match(/^text\/plain/)
   })
 
-  it('tells about the process: CPU, memory, delay of the event loop', async () => {
+  it('includes the CPU, memory and event loop delay of the process', async () => {
     const metrics = createMetrics()
     await metrics.render()
     const text = await metrics.render()
@@ -51,7 +51,7 @@ describe('createMetrics', () => {
     }
   })
 
-  it('has the open files of the process and their limit on Linux', async function () {
+  it('includes the number of open files and its limit on Linux', async function () {
     if (process.platform !== 'linux') this.skip()
     const text = await createMetrics().render()
     for (const name of ['weir_process_open_fds', 'weir_process_max_fds']) {
@@ -59,7 +59,7 @@ describe('createMetrics', () => {
     }
   })
 
-  it('starts every row of the table at zero, so that an alert sees the first count', async () => {
+  it('initializes every metric to zero, so that alerts detect the first increment', async () => {
     const text = await createMetrics().render()
     for (const { name, kind, labels } of METRICS) {
       if (labels !== undefined) continue
@@ -67,32 +67,32 @@ describe('createMetrics', () => {
     }
   })
 
-  it('refuses a name that is not in the table, or not of that kind', () => {
+  it('rejects an unknown name, or a name of the wrong kind', () => {
     const metrics = createMetrics(ROWS)
     expect(() => {
       metrics.count('weir_unknown_total')
-    }).to.throw('weir_unknown_total is a counter')
+    }).to.throw('unknown counter weir_unknown_total')
     expect(() => {
       metrics.count('weir_level')
-    }).to.throw('weir_level is a counter')
+    }).to.throw('unknown counter weir_level')
     expect(() => {
       metrics.gauge('weir_things_total', 1)
-    }).to.throw('weir_things_total is a gauge')
+    }).to.throw('unknown gauge weir_things_total')
     expect(() => {
       metrics.observe('weir_level', 1)
-    }).to.throw('weir_level is a histogram')
-    expect(() => createMetrics([...ROWS, ...ROWS])).to.throw('has one row')
+    }).to.throw('unknown histogram weir_level')
+    expect(() => createMetrics([...ROWS, ...ROWS])).to.throw('defined only once')
   })
 
-  it('keeps two nodes in one process apart', async () => {
+  it('keeps the metrics of two nodes in one process separate', async () => {
     const [one, other] = [createMetrics(ROWS), createMetrics(ROWS)]
     one.count('weir_things_total')
     expect(await other.render()).to.include('weir_things_total 0')
   })
 })
 
-describe('the table of metrics', () => {
-  it('follows its own rules', () => {
+describe('the metrics table', () => {
+  it('follows the naming conventions', () => {
     for (const row of METRICS) {
       expect(row.name).to.match(/^weir_[a-z0-9]+(_[a-z0-9]+)*$/)
       expect(row.name.endsWith('_total'), row.name).to.equal(row.kind === 'counter')
@@ -105,10 +105,10 @@ describe('the table of metrics', () => {
     }
   })
 
-  it('has every name the servers use, and no other', () => {
+  it('defines exactly the metrics that the servers use', () => {
     const used = new Set<string>()
     for (const file of sourceFiles().filter((name) => /^(src|broker|controller)\//.test(name))) {
-      // The bench reads what the library says of other processes.
+      // The benchmarks read prom-client's process metrics from other processes.
       if (file === 'src/observe/metrics-table.ts' || file.startsWith('src/bench/')) continue
       for (const [name] of readFileSync(repoPath(file), 'utf8').matchAll(/(?<=')weir_[a-z0-9_]+[a-z0-9](?=')/g)) {
         used.add(name)

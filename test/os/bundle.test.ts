@@ -1,4 +1,4 @@
-// The code cache of a bundle is used only when it is whole and belongs to the script.
+// Tests that a bundle's code cache is used only if it is intact and matches the script.
 
 import { expect } from 'chai'
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -23,20 +23,20 @@ describe('bundle', () => {
     cache = join(dir, readdirSync(dir).find((name) => name.endsWith('.cache'))!)
   })
 
-  it('runs from the cache, but not from that of another script of the same length', () => {
+  it('uses the cache, but not the cache of a different script with the same length', () => {
     expect(load()).to.include({ exports: 1, isCached: true })
     write(2)
     expect(load()).to.include({ exports: 2, isCached: false })
   })
 
-  it('ignores a damaged cache', () => {
+  it('ignores a corrupt cache', () => {
     const bytes = readFileSync(cache)
     bytes[bytes.length - 20]! ^= 1
     writeFileSync(cache, bytes)
     expect(load()).to.include({ exports: 1, isCached: false })
   })
 
-  it('runs when the cache can be neither read nor written, and leaves no file', async () => {
+  it('runs when the cache is neither readable nor writable, and leaves no temporary file', async () => {
     rmSync(cache)
     mkdirSync(cache)
     const bundle = load()

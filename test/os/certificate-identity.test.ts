@@ -1,4 +1,4 @@
-// The user name of a certificate: its common name, its distinguished name, and Kafka's mapping rules.
+// Tests how a user name is derived from a certificate: by common name, distinguished name, or Kafka's mapping rules.
 
 import { X509Certificate } from 'node:crypto'
 import { readFileSync } from 'node:fs'
@@ -12,7 +12,7 @@ import { certificateUser } from '../../src/os/certificate-identity.ts'
 import { customCertificate } from '../support/custom-certificate.ts'
 import { scratch } from '../support/scratch.ts'
 
-describe('the user of a certificate', () => {
+describe('the user name of a certificate', () => {
   const newDir = scratch('certificate-identity')
   let dir: string
   before(async () => {
@@ -27,7 +27,7 @@ describe('the user of a certificate', () => {
       rules === undefined ? undefined : parsePrincipalMapping(rules)
     )
 
-  it('is its most specific common name, in whichever direction the subject is encoded', async () => {
+  it('is its most specific common name, regardless of the order in which the subject is encoded', async () => {
     for (const subject of [
       'CN=alice',
       'O=Example,CN=alice',
@@ -94,7 +94,7 @@ describe('the user of a certificate', () => {
     }
   })
 
-  it('cannot be mapped by malformed rules, nor by syntax that only Java has', () => {
+  it('cannot be mapped by malformed rules or Java-only syntax', () => {
     for (const rules of [
       'default',
       'DEFAULT/L',

@@ -1,4 +1,4 @@
-// Certificates from PEM files: which node one names, and files that cannot be used.
+// Tests the loading of certificates from PEM files, and the node identity that they contain.
 
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -12,16 +12,16 @@ import { scratch } from '../support/scratch.ts'
 describe('certificates', () => {
   const newDir = scratch('certificates')
 
-  it('name one node of one cluster', () => {
+  it('identify one node of one cluster', () => {
     const of = (names: string) => nodeOfCertificate(names, 'c1')
     expect(of(`DNS:localhost, IP Address:127.0.0.1, URI:${nodeUri('c1', 'broker', 3)}`)).to.equal('broker-3')
     expect(of(`URI:${nodeUri('other', 'broker', 3)}`)).to.equal('')
     expect(of('DNS:localhost')).to.equal('')
-    // Node.js puts a name with a comma in quotes: it must not pass for two names.
+    // Node.js quotes a name that contains a comma. It must not be mistaken for two names.
     expect(of(`DNS:"a, URI:${nodeUri('c1', 'broker', 3)}, b"`)).to.equal('')
   })
 
-  it('are refused with their files named when they cannot be used', async () => {
+  it('fail to load with an error that names the invalid files', async () => {
     const dir = newDir()
     const node = (await secureNodes(dir, 'c1', [{ kind: 'broker', id: 1, hosts: ['localhost'] }], 1)).get('broker-1')!
     const [cert, ca] = [node['tls.cert.file']!, node['tls.ca.file']!]

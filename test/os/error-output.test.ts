@@ -1,4 +1,4 @@
-// Tests of stderr as it is in real life, in processes of their own: unread, full, gone, a file that must not grow.
+// Tests stderr output in child processes, with a stalled reader, a full volume, a closed pipe and log rotation.
 
 import { expect } from 'chai'
 import { spawn, type ChildProcess } from 'node:child_process'
@@ -11,7 +11,7 @@ import { scratch } from '../support/scratch.ts'
 
 const MODULE = new URL('../../src/os/error-output.js', import.meta.url).href
 const MIB = 1024 * 1024
-/** 3 MiB of numbered lines: more than a pipe and the writer's memory hold together. */
+/** Writes 3 MiB of numbered lines, which is more than the pipe and the writer's buffer hold together. */
 const WRITE_MUCH = `const line = (n) => String(n).padStart(1023, '0') + '\\n'
   for (let n = 0; n < 3072; n++) errors.writeError(line(n))`
 
@@ -36,7 +36,7 @@ async function exitCode(child: ChildProcess): Promise<number | null> {
 describe('stderr', () => {
   const dir = scratch('error-output')
 
-  it('does not block the process when nobody reads, and reports the gap later', async () => {
+  it('does not block the process when the reader stalls, and reports the dropped lines later', async () => {
     const child = start(
       `${WRITE_MUCH}
       setTimeout(() => { console.log('goes on') }, 1)
@@ -49,7 +49,7 @@ describe('stderr', () => {
     const gap = new Promise<void>((resolve) => {
       child.stderr!.setEncoding('latin1').on('data', (chunk: string) => {
         text += chunk
-        if (text.includes('could not be written here\n')) resolve()
+        if (text.includes('could not be written\n')) resolve()
       })
     })
     await gap
@@ -59,10 +59,10 @@ describe('stderr', () => {
     const kept = lines.length - 2
     expect(lines.slice(0, kept).map(Number)).to.deep.equal(Array.from({ length: kept }, (_, index) => index))
     expect(kept).to.be.at.least(1024)
-    expect(lines.slice(kept)).to.deep.equal([`${3072 - kept} lines could not be written here`, 'last'])
+    expect(lines.slice(kept)).to.deep.equal([`dropped ${3072 - kept} lines that could not be written`, 'last'])
   })
 
-  it('writes the last lines before an exit when the reader is slow', async () => {
+  it('flushes the last lines before exiting when the reader is slow', async () => {
     const child = start(
       `errors.writeError('x'.repeat(500_000)); errors.writeError('last')
       process.on('exit', () => {})
@@ -81,13 +81,13 @@ describe('stderr', () => {
     expect(text.slice(-4)).to.equal('last')
   })
 
-  it('does not block an exit when nobody reads', async () => {
+  it('does not block exit when the reader stalls', async () => {
     const child = start(`${WRITE_MUCH}; process.exit(3)`, 'pipe')
     expect(await exitCode(child)).to.equal(3)
     child.stderr!.destroy()
   })
 
-  it('does not end the process on a full volume, or when the reader is gone', async () => {
+  it('does not crash the process on a full volume or a closed pipe', async () => {
     const full = openSync('/dev/full', 'w')
     const onFull = start(`${WRITE_MUCH}; setTimeout(() => { process.exitCode = 4 }, 1)`, full)
     closeSync(full)
@@ -96,7 +96,7 @@ describe('stderr', () => {
     expect(await Promise.all([exitCode(onFull), exitCode(alone)])).to.deep.equal([4, 5])
   })
 
-  it('rotates its log file, and loses no line', async () => {
+  it('rotates the log file without losing lines', async () => {
     const path = join(dir(), 'log')
     const LINES = 22 * 1024
     for (const from of [0, LINES]) {

@@ -1,4 +1,4 @@
-// Tests of locks: against this process, against another, and after the death of a holder.
+// Tests file locks within one process, between processes, and after the holder has died.
 
 import { expect } from 'chai'
 import { spawn, type ChildProcess } from 'node:child_process'
@@ -13,7 +13,7 @@ import { scratch } from '../support/scratch.ts'
 
 const LOCK_MODULE = new URL('../../src/os/file-lock.js', import.meta.url).href
 
-/** Another process that holds `path` until it is killed. */
+/** Starts a process that holds the lock on `path` until it is killed. */
 async function holderOf(path: string, scheme: LockScheme): Promise<ChildProcess> {
   const script = `const { takeLock } = await import(${JSON.stringify(LOCK_MODULE)})
     await takeLock(${JSON.stringify(path)}, ${JSON.stringify(scheme)})
@@ -23,7 +23,7 @@ async function holderOf(path: string, scheme: LockScheme): Promise<ChildProcess>
   await Promise.race([
     once(child.stdout, 'data'),
     once(child, 'exit').then(() => {
-      throw new Error('the other process did not get the lock')
+      throw new Error('the child process failed to acquire the lock')
     })
   ])
   return child
@@ -43,7 +43,7 @@ for (const scheme of ['kernel', 'file'] as const) {
       if (scheme === 'kernel' && !hasFlock) this.skip()
     })
 
-    it('excludes a second taker in this process until released', async () => {
+    it('rejects a second acquisition in the same process until released', async () => {
       const path = `${newDir()}/lock`
       const lock = await takeLock(path, scheme)
       const refused = await failureOf(takeLock(`${path}/../lock`, scheme))
@@ -51,13 +51,13 @@ for (const scheme of ['kernel', 'file'] as const) {
       expect(refused).to.include({ code: 'EBUSY' })
       await lock.release()
       const next = await takeLock(path, scheme)
-      // The first holder is history: releasing again must not free the second one's lock.
+      // Releasing the first lock again must not release the second holder's lock.
       await lock.release()
       expect(await failureOf(takeLock(path, scheme))).to.include({ code: 'EBUSY', path })
       await next.release()
     })
 
-    it('gives it to one of many who ask at once', async () => {
+    it('grants the lock to exactly one of several concurrent callers', async () => {
       const path = `${newDir()}/lock`
       const outcomes = await Promise.allSettled(Array.from({ length: 5 }, () => takeLock(path, scheme)))
       const got = outcomes.filter((outcome) => outcome.status === 'fulfilled')
@@ -65,7 +65,7 @@ for (const scheme of ['kernel', 'file'] as const) {
       await got[0]!.value.release()
     })
 
-    it('excludes another process, names it, and is free when it is killed', async () => {
+    it('reports the process that holds the lock, and succeeds after that process is killed', async () => {
       const path = `${newDir()}/lock`
       const other = await holderOf(path, scheme)
       try {
@@ -78,11 +78,11 @@ for (const scheme of ['kernel', 'file'] as const) {
       await (await takeLock(path, scheme)).release()
     })
 
-    it('wants the directory to be there', async () => {
+    it('fails if the directory does not exist', async () => {
       expect(await failureOf(takeLock(`${newDir()}/missing/lock`, scheme))).to.include({ code: 'ENOENT' })
     })
 
-    it('leaves nothing but the lock behind', async () => {
+    it('leaves no files other than the lock file', async () => {
       const dir = newDir()
       const lock = await takeLock(`${dir}/lock`, scheme)
       expect(readdirSync(dir)).to.deep.equal(['lock'])
@@ -94,7 +94,7 @@ for (const scheme of ['kernel', 'file'] as const) {
 
 describe('takeLock, file scheme', () => {
   const newDir = scratch('lock')
-  it('takes over from a process id that another process has now', async function () {
+  it('takes over a lock whose pid has been reused by another process', async function () {
     if (!existsSync('/proc/self/stat')) this.skip()
     const path = `${newDir()}/lock`
     const other = await holderOf(`${path}-of-another`, 'file')
@@ -109,7 +109,7 @@ describe('takeLock, file scheme', () => {
   })
 
   for (const left of ['', 'garbage', `${process.pid} another-boot/1\n`]) {
-    it(`takes over a file with ${JSON.stringify(left.replace(String(process.pid), 'our own id'))}`, async () => {
+    it(`takes over a lock file that contains ${JSON.stringify(left.replace(String(process.pid), 'our own id'))}`, async () => {
       const path = `${newDir()}/lock`
       writeFileSync(path, left)
       const lock = await takeLock(path, 'file')
@@ -121,7 +121,7 @@ describe('takeLock, file scheme', () => {
 
 describe('nodeDisk().lock', () => {
   const newDir = scratch('lock')
-  it('is such a lock', async () => {
+  it('acquires an exclusive lock', async () => {
     const path = `${newDir()}/lock`
     const lock = await nodeDisk().lock(path)
     expect(await failureOf(nodeDisk().lock(path))).to.include({ code: 'EBUSY', path })

@@ -1,4 +1,4 @@
-// Tests of the key-value store over LevelDB.
+// Tests the LevelDB key-value store.
 
 import { expect } from 'chai'
 import { copyFileSync, readdirSync, renameSync, writeFileSync } from 'node:fs'
@@ -15,7 +15,7 @@ describe('levelStore', () => {
   const newDir = scratch('level')
   behavesAsKeyValueStore((test) => test(new LevelPlace(newDir)))
 
-  it('says which path it could not open', async () => {
+  it('reports the path that it failed to open', async () => {
     const path = `${newDir()}/file`
     writeFileSync(path, 'not a directory')
     const failure = await failureOf(levelStore(path))
@@ -23,13 +23,13 @@ describe('levelStore', () => {
     expect((failure as Error).message).to.include(`${path}: cannot open the store`)
   })
 
-  it('names each of its files that is gone, or another one', async () => {
+  it('reports each file that was removed or replaced', async () => {
     const path = newDir()
     const store = await levelStore(path)
     for (let key = 0; key < 10; key++) {
       await store.write([{ kind: 'put', key: Uint8Array.of(key), value: new Uint8Array(2 ** 20) }], 'sync')
     }
-    // LevelDB writes a table in the background. It needs the table only from when it removes the log of its entries.
+    // LevelDB writes tables in the background, and depends on a table only after it has removed the corresponding log.
     const logs = () => readdirSync(path).filter((name) => name.endsWith('.log'))
     await until(() => Promise.resolve(logs().length === 1 ? undefined : `the logs ${logs().join(', ')}`))
     const log = logs()[0]!

@@ -1,4 +1,4 @@
-// Tests of lines to a place that fills up, takes half of them, or comes back.
+// Tests LineWriter with a destination that fills up, accepts partial writes, and recovers.
 
 import { expect } from 'chai'
 
@@ -6,7 +6,7 @@ import { LineWriter } from '../../src/os/line-writer.ts'
 
 const MIB = 1024 * 1024
 
-/** A place that takes `room` bytes and then fails as a system call does. */
+/** A destination that accepts `room` bytes and then fails like a system call. */
 class Place {
   room = Infinity
   code = 'ENOSPC'
@@ -35,7 +35,7 @@ class Place {
 }
 
 describe('LineWriter', () => {
-  it('writes each line at once where it can', () => {
+  it('writes each line immediately when possible', () => {
     const place = new Place()
     place.writer.write('a\n')
     expect(place.text).to.equal('a\n')
@@ -44,7 +44,7 @@ describe('LineWriter', () => {
   })
 
   for (const code of ['ENOSPC', 'EIO', 'EAGAIN', 'EPIPE']) {
-    it(`keeps lines over ${code}, and goes on in the middle of the one that was cut`, () => {
+    it(`buffers lines during ${code}, and resumes in the middle of a partially written line`, () => {
       const place = new Place()
       Object.assign(place, { room: 3, code })
       for (const line of ['one\n', 'two\n', 'three\n']) place.writer.write(line)
@@ -56,13 +56,13 @@ describe('LineWriter', () => {
     })
   }
 
-  it('keeps 1 MiB, counts dropped lines, and reports a single gap', () => {
+  it('buffers 1 MiB, counts dropped lines, and reports a single gap', () => {
     const place = new Place()
     place.room = 0
     const line = `${'x'.repeat(1023)}\n`
     for (let count = 0; count < 1024 + 5; count++) place.writer.write(line)
     expect(place.lost).to.equal(5)
-    // Some room is no end of the gap: what came now would stand before older lines are told to be missing.
+    // Partial progress must not end the gap, or new lines would appear before the report of the dropped ones.
     place.room = MIB / 2
     expect(place.writer.flush()).to.equal(false)
     place.writer.write('late\n')
@@ -74,7 +74,7 @@ describe('LineWriter', () => {
     expect(place.gaps).to.deep.equal([6])
   })
 
-  it('does not delay an exit when the reader is gone', () => {
+  it('does not delay exit when the reader has closed', () => {
     const place = new Place()
     Object.assign(place, { room: 0, code: 'EPIPE' })
     place.writer.write('a\n')

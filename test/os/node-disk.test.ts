@@ -1,4 +1,4 @@
-// Tests of the Disk port over node:fs, in a temporary directory.
+// Tests the node:fs implementation of the Disk port in a temporary directory.
 
 import { expect } from 'chai'
 import { execFileSync } from 'node:child_process'
@@ -37,7 +37,7 @@ describe('nodeDisk', () => {
     expect(readFileSync(path, 'utf8')).to.equal('aXYdeF')
   })
 
-  it('knows how many files may be open: Node.js takes all that the hard limit allows', function () {
+  it('reports the open-file limit, which Node.js raises to the hard limit', function () {
     if (process.platform !== 'linux') return this.skip()
     const tell = `import('${builtPath('src/os/node-disk.ts')}').then((m) => console.log(m.nodeDisk().openFilesMax()))`
     const limited = 'ulimit -Sn 100 && ulimit -Hn 700 && exec "$0" -e "$1"'
@@ -45,7 +45,7 @@ describe('nodeDisk', () => {
     expect(said.toString().trim()).to.equal('700')
   })
 
-  it('writes more parts than one system call takes', async () => {
+  it('writes more buffers than one system call accepts', async () => {
     const file = disk.createNow(`${newDir()}/many`)
     const parts = Array.from({ length: 3000 }, (_unset, index) => bytes(`${index},`))
     file.writeNow(parts, 0)
@@ -57,7 +57,7 @@ describe('nodeDisk', () => {
     await file.close()
   })
 
-  it('truncates, extends, and finds the size again', async () => {
+  it('truncates and extends a file, and reports its size after reopening', async () => {
     const path = `${newDir()}/log`
     const file = await disk.open(path, { create: true })
     file.writeNow([bytes('abcdef')], 0)
@@ -73,7 +73,7 @@ describe('nodeDisk', () => {
     await again.close()
   })
 
-  it('keeps a file, makes none unasked, and creates only what is new', async () => {
+  it('preserves an existing file, creates one only on request, and fails createNow if it exists', async () => {
     const dir = newDir()
     const missing = await failureOf(disk.open(`${dir}/missing`, { create: false }))
     expect(missing).to.be.instanceOf(DiskError)
@@ -86,7 +86,7 @@ describe('nodeDisk', () => {
     await file.close()
   })
 
-  it('says what failed on a closed handle, and closes twice', async () => {
+  it('reports the failed operation on a closed handle, and tolerates a second close', async () => {
     const path = `${newDir()}/log`
     const file = await disk.open(path, { create: true })
     const sync = file.sync()
@@ -104,7 +104,7 @@ describe('nodeDisk', () => {
     }
   })
 
-  it('passes programmer errors through', async () => {
+  it('rethrows programmer errors unchanged', async () => {
     const file = disk.createNow(`${newDir()}/log`)
     expect(
       throwing(() => {
@@ -114,14 +114,14 @@ describe('nodeDisk', () => {
     await file.close()
   })
 
-  it('lists by code unit', async () => {
+  it('lists names sorted by code unit', async () => {
     const dir = newDir()
     for (const name of ['b', 'a', 'B', '10', '9', '.hidden']) writeFileSync(`${dir}/${name}`, '')
     expect(await disk.list(dir)).to.deep.equal(['.hidden', '10', '9', 'B', 'a', 'b'])
     expect(await failureOf(disk.list(`${dir}/missing`))).to.include({ code: 'ENOENT' })
   })
 
-  it('makes, renames, syncs and removes directories', async () => {
+  it('creates, renames, syncs and removes directories', async () => {
     const dir = newDir()
     await disk.makeDir(`${dir}/a/b/c`)
     await disk.makeDir(`${dir}/a/b/c`)
@@ -147,7 +147,7 @@ describe('nodeDisk', () => {
     expect(await disk.list(dir)).to.deep.equal(['old'])
   })
 
-  it('tells a file from another one in its place', async () => {
+  it('distinguishes a file from its replacement', async () => {
     const dir = newDir()
     const file = await disk.open(`${dir}/a`, { create: true })
     const identity = await disk.identityOf(`${dir}/a`)

@@ -1,4 +1,4 @@
-// Windows, macOS and Docker Desktop, faked: a child process gets their name, their system call results and their tools.
+// Tests the behavior on Windows, macOS and Docker Desktop by faking the platform name, system calls and commands.
 
 import { expect } from 'chai'
 import { execFileSync } from 'node:child_process'
@@ -15,16 +15,18 @@ const FAILING_FSYNC = `fs.fsync = (fd, done) => {
 
 interface FakePlatform {
   readonly name: string
-  /** Statements that change `fs`. */
+  /** JavaScript statements that patch `fs`. */
   readonly patch: string
-  /** The only commands there are, as shell scripts. */
+  /** The available commands, as shell scripts. No others exist. */
   readonly commands?: Readonly<Record<string, string>>
 }
 
 describe('faked platforms', () => {
   const newDir = scratch('platforms')
 
-  /** The value of `expression` as text, or the code of its error. It may use `disk` and `dir`. */
+  /**
+   * Evaluates `expression`, which may use `disk` and `dir`, in a child process. Returns its value or its error code.
+   */
   function evaluate({ commands = {}, name, patch }: FakePlatform, expression: string, dir = newDir()): string {
     const bin = newDir()
     for (const [command, script] of Object.entries(commands)) {
@@ -42,7 +44,7 @@ describe('faked platforms', () => {
     return execFileSync(process.execPath, args, { env: { PATH: bin }, encoding: 'utf8' }).trim()
   }
 
-  it('Windows cannot sync a directory, which is an error everywhere else', () => {
+  it('skips directory syncs on Windows, but reports their failure on other platforms', () => {
     const sync = `disk.syncDir(dir).then(() => 'done')`
     expect(evaluate({ name: 'win32', patch: FAILING_FSYNC }, sync)).to.equal('done')
     expect(evaluate({ name: 'linux', patch: FAILING_FSYNC }, sync)).to.equal('EPERM')
@@ -63,7 +65,7 @@ describe('faked platforms', () => {
           dir
         )
       }
-      // Earlier releases wrote no time.
+      // Earlier releases did not record the lock time.
       for (const content of [`${process.pid} \n`, `${process.pid} @${Date.UTC(2020, 0)}\n`]) {
         expect(lock(`echo '${later}'`, content)).to.equal('locked')
         expect(lock(`echo '${earlier}'`, content)).to.equal('EBUSY')

@@ -1,4 +1,4 @@
-// Port reservations exclude each other and ports in use, and leave the port to the server that it is meant for.
+// Tests that port reservations skip reserved and used ports, and still let a server listen on the reserved port.
 
 import { expect } from 'chai'
 import { once } from 'node:events'
@@ -21,7 +21,7 @@ describe('PortReservations', () => {
     expect(await isPortFree(port)).to.equal(true)
   })
 
-  it('skips a port that is reserved although nothing listens on it, until it is released', async () => {
+  it('skips a reserved port until it is released, even if nothing listens on it', async () => {
     const other = new PortReservations(() => port)
     expect(String(await failureOf(other.reserve())))
       .to.include('found no free port')

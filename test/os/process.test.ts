@@ -1,4 +1,4 @@
-// Tests of signals, crashes and exits, in processes of their own.
+// Tests signals, crashes and exit codes in child processes.
 
 import { expect } from 'chai'
 import { spawn } from 'node:child_process'
@@ -16,7 +16,7 @@ interface Ended {
   readonly err: string
 }
 
-/** Runs `body` as a module that sees the file under test as `os`; sends a signal at each line that says `signal`. */
+/** Runs `body` in a child process with the module under test as `os`. Sends a signal for each output line `signal`. */
 async function run(body: string): Promise<Ended> {
   const script = `const os = await import(${JSON.stringify(PROCESS_MODULE)})
     const { writeError } = await import(${JSON.stringify(ERRORS_MODULE)})
@@ -38,7 +38,7 @@ async function run(body: string): Promise<Ended> {
 }
 
 describe('onSignals', () => {
-  it('drains at the first signal and exits 0 behind it', async () => {
+  it('drains on the first signal and then exits with code 0', async () => {
     const ended = await run(`
       const alive = setInterval(() => {}, 60_000)
       os.onSignals({ drain: async (signal) => { await os.writeOut('drained ' + signal + '\\n') } })
@@ -46,7 +46,7 @@ describe('onSignals', () => {
     expect(ended).to.include({ code: 0, out: 'signal SIGTERM\ndrained SIGTERM\n' })
   })
 
-  it('exits 1 at the second signal, whatever the drain does', async () => {
+  it('exits with code 1 on the second signal, without waiting for the drain', async () => {
     const ended = await run(`
       const alive = setInterval(() => {}, 60_000)
       os.onSignals({
@@ -62,7 +62,7 @@ describe('onSignals', () => {
       const alive = setInterval(() => {}, 60_000)
       os.onSignals({
         drain: async (signal) => {
-          // The second one comes while this waits.
+          // The second SIGHUP arrives during this wait.
           const second = new Promise((resolve) => { process.once('SIGHUP', resolve) })
           await os.writeOut('signal SIGHUP\\n')
           await second
@@ -74,7 +74,7 @@ describe('onSignals', () => {
     expect(ended).to.include({ code: 0, out: 'signal SIGHUP\nsignal SIGHUP\ndrained SIGHUP' })
   })
 
-  it('leaves a failed drain to the crash policy', async () => {
+  it('handles a failed drain with the crash policy', async () => {
     const ended = await run(`
       const alive = setInterval(() => {}, 60_000)
       os.installCrashPolicy(logger)
@@ -84,7 +84,7 @@ describe('onSignals', () => {
     expect(JSON.parse(ended.err)).to.include({ reason: 'unhandled rejection', error: 'stuck' })
   })
 
-  it('stops listening when asked to', async () => {
+  it('removes its signal handlers on request', async () => {
     const ended = await run(`
       const stop = os.onSignals({ drain: async () => {} })
       const count = () => ['SIGTERM', 'SIGINT', 'SIGHUP'].map((signal) => process.listenerCount(signal)).join('')
@@ -108,7 +108,7 @@ describe('the crash policy', () => {
       { reason: 'unhandled rejection', error: 'lost' }
     ],
     [
-      'a thrown value that is no error',
+      'a thrown value that is not an Error',
       `setTimeout(() => { throw 'text' })`,
       { reason: 'uncaught exception', error: 'text' }
     ],
@@ -120,7 +120,7 @@ describe('the crash policy', () => {
     ['die without a cause', `os.dieWith(logger)('broken')`, { reason: 'broken' }]
   ]
   for (const [what, body, line] of CRASHES) {
-    it(`logs ${what} and exits 70`, async () => {
+    it(`logs ${what} and exits with code 70`, async () => {
       const ended = await run(`os.installCrashPolicy(logger)
         setInterval(() => {}, 60_000)
         ${body}`)
@@ -129,20 +129,20 @@ describe('the crash policy', () => {
     })
   }
 
-  it('exits 70 even when the logger fails', async () => {
+  it('exits with code 70 even when the logger fails', async () => {
     const ended = await run(`os.dieWith({ error: () => { throw new Error('no logger') } })('broken')`)
     expect(ended.code).to.equal(70)
   })
 })
 
 describe('the standard streams and the environment', () => {
-  it('writes all of a long text before it exits', async () => {
+  it('writes a long text completely before exiting', async () => {
     const ended = await run(`await os.writeOut('x'.repeat(1_000_000)); os.exit(os.EXIT.usage)`)
     expect(ended.code).to.equal(2)
     expect(ended.out.length).to.equal(1_000_000)
   })
 
-  it('ends quietly when nobody reads any more', async () => {
+  it('exits silently when the reader has closed', async () => {
     const ended = await run(`
       const broken = Object.assign(new Error('write EPIPE'), { code: 'EPIPE', syscall: 'write' })
       process.stdout._write = (chunk, encoding, done) => { done(broken) }
@@ -151,7 +151,7 @@ describe('the standard streams and the environment', () => {
     expect(ended).to.include({ code: 0, err: '' })
   })
 
-  it('sets an exit code for later', async () => {
+  it('sets the exit code without exiting', async () => {
     expect((await run(`os.setExitCode(os.EXIT.failed)`)).code).to.equal(1)
   })
 

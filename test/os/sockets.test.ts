@@ -1,4 +1,4 @@
-// Tests of the one place that accepts TCP connections.
+// Tests the TCP listener that all protocols share.
 
 import { once } from 'node:events'
 import { connect } from 'node:net'
@@ -34,7 +34,7 @@ describe('listenForSockets', () => {
     return socket
   }
 
-  it('accepts no more connections once it closes, and waits for those that are open', async () => {
+  it('stops accepting connections on close, and waits for the open ones', async () => {
     const client = await dial()
     const closed = listener.close(60_000)
     expect(listener.listening).to.equal(false)
@@ -48,7 +48,7 @@ describe('listenForSockets', () => {
   })
 
   for (const graceMs of [0, 10]) {
-    it(`destroys what is open after a grace period of ${graceMs} ms`, async () => {
+    it(`destroys open connections after a grace period of ${graceMs} ms`, async () => {
       const client = await dial()
       const lost = once(client, 'close')
       client.resume()
@@ -57,7 +57,7 @@ describe('listenForSockets', () => {
     })
   }
 
-  it('says which address it cannot use, and what to do', async () => {
+  it('reports the address that it cannot bind, with advice', async () => {
     const taken = await failureOf(listenForSockets(listener.address, () => {}))
     expect(taken).to.include({ code: 'EADDRINUSE' })
     expect(String(taken)).to.contain(`cannot listen on ${listener.address}`).and.to.contain('choose another address')

@@ -1,4 +1,4 @@
-// Tests of real time and chance.
+// Tests the production clock, timers and random number generator.
 
 import { expect } from 'chai'
 import { writeFileSync, readFile } from 'node:fs'
@@ -7,7 +7,7 @@ import { systemClock, systemRandom, systemTimers } from '../../src/os/system.ts'
 import { scratch } from '../support/scratch.ts'
 
 describe('systemClock', () => {
-  it('never falls, and tells the date', () => {
+  it('has a monotonic clock that never decreases, and a wall clock', () => {
     const clock = systemClock()
     let last = clock.monotonicMs()
     for (let reads = 0; reads < 1000; reads++) {
@@ -24,7 +24,7 @@ describe('systemTimers', () => {
   const newDir = scratch('soon')
   const timers = systemTimers()
 
-  it('fires not before the delay has passed', async () => {
+  it('does not fire before the delay has passed', async () => {
     for (const delayMs of [0, 0.4, 1.7, 5]) {
       const start = performance.now()
       await new Promise<void>((resolve) => {
@@ -34,7 +34,7 @@ describe('systemTimers', () => {
     }
   })
 
-  it('does not take a delay beyond 2^31 ms, or an endless one, for none', async () => {
+  it('does not fire immediately for a delay above 2^31 ms or an infinite delay', async () => {
     let fired = 0
     const long = timers.after(2 ** 31 + 5, () => {
       fired++
@@ -50,7 +50,7 @@ describe('systemTimers', () => {
     expect(fired).to.equal(0)
   })
 
-  it('does not fire once cancelled; cancelling again, or late, does nothing', async () => {
+  it('does not fire after being canceled, and ignores a repeated or late cancel', async () => {
     let fired = 0
     const cancelled = timers.after(1, () => {
       fired++
@@ -67,7 +67,7 @@ describe('systemTimers', () => {
     expect(fired).to.equal(0)
   })
 
-  it('refuses a negative delay', () => {
+  it('rejects a negative delay', () => {
     expect(() =>
       timers.after(-1, () => {
         throw new Error('fired')
@@ -80,7 +80,7 @@ describe('systemTimers', () => {
     ).to.throw('>= 0')
   })
 
-  it('runs `soon` in call order, after this turn and its promises', async () => {
+  it('runs `soon` callbacks in order, after the current tick and its microtasks', async () => {
     const order: string[] = []
     await new Promise<void>((resolve) => {
       timers.soon(() => {
@@ -98,7 +98,7 @@ describe('systemTimers', () => {
     expect(order).to.deep.equal(['now', 'promise', 'first', 'second'])
   })
 
-  it('lets I/O through when `soon` feeds itself', async () => {
+  it('does not starve I/O when `soon` reschedules itself', async () => {
     const file = `${newDir()}/file`
     writeFileSync(file, 'x')
     let done = false
@@ -117,12 +117,12 @@ describe('systemTimers', () => {
 })
 
 describe('systemRandom', () => {
-  it('differs from generator to generator', () => {
+  it('produces a different sequence for each generator', () => {
     expect(systemRandom().uint32()).to.not.equal(systemRandom().uint32())
     expect(systemRandom().fork('a').id()).to.not.equal(systemRandom().fork('a').id())
   })
 
-  it('makes ids, and forks that depend on the name only', () => {
+  it('generates ids, and forks that depend only on the name', () => {
     const random = systemRandom()
     expect(random.id()).to.match(/^[0-9a-f]{32}$/)
     expect(random.id()).to.not.equal(random.id())

@@ -1,4 +1,4 @@
-// Calls to a thread: values and errors come back, an abort reaches it, and its end fails what waits.
+// Tests calls to a worker thread: results, errors, aborts, and termination of the worker.
 
 import { expect } from 'chai'
 import { readdirSync, readFileSync } from 'node:fs'
@@ -32,7 +32,7 @@ serveThread(import.meta.url, () => ({
   }
 }))
 
-/** Nice value of each thread of this process, in ascending order. */
+/** Returns the nice value of each thread of this process, in ascending order. */
 function nicenesses(): readonly number[] {
   const tasks = '/proc/self/task'
   return readdirSync(tasks)
@@ -41,7 +41,7 @@ function nicenesses(): readonly number[] {
         const stat = readFileSync(`${tasks}/${id}/stat`, 'utf8')
         return [Number(stat.slice(stat.lastIndexOf(')') + 2).split(' ')[16])]
       } catch (error) {
-        // The thread has ended meanwhile. A file that is open by then says ESRCH.
+        // The thread has exited in the meantime. Reading an already opened file then fails with ESRCH.
         if (['ENOENT', 'ESRCH'].includes((error as NodeJS.ErrnoException).code!)) return []
         throw error
       }
@@ -49,10 +49,10 @@ function nicenesses(): readonly number[] {
     .sort((a, b) => a - b)
 }
 
-// The thread loads this file, too, and has no test runner.
+// The worker thread also loads this file, but has no test runner.
 if (typeof describe === 'function') {
   describe('thread', function () {
-    it('returns values, and errors of the disk as such', async () => {
+    it('returns values, and preserves DiskError', async () => {
       const thread = new CalledThread(import.meta.url)
       expect(await Promise.all([thread.call('double', 4), thread.call('double', 5)])).to.deep.equal([8, 10])
       const error = (await failureOf(thread.call('failDisk', undefined))) as DiskError
@@ -61,7 +61,7 @@ if (typeof describe === 'function') {
       thread.end()
     })
 
-    it('hears an abort, and rejects with its reason', async () => {
+    it('forwards an abort to the worker, and rejects with its reason', async () => {
       const thread = new CalledThread(import.meta.url)
       const aborter = new AbortController()
       const waiting = thread.call('wait', undefined, aborter.signal)
@@ -74,12 +74,12 @@ if (typeof describe === 'function') {
     it('does not keep the process alive', async () => {
       const thread = new CalledThread(import.meta.url)
       await thread.call('double', 1)
-      // Threads of tests before this one may still be ending.
+      // Threads from earlier tests may still be exiting.
       while (process.getActiveResourcesInfo().includes('MessagePort')) await sleep(10)
       thread.end()
     })
 
-    it('has a priority of its own', async function () {
+    it('lowers only the priority of the worker', async function () {
       if (platform() !== 'linux') this.skip()
       const thread = new CalledThread(import.meta.url)
       const before = nicenesses()
@@ -89,18 +89,18 @@ if (typeof describe === 'function') {
       thread.end()
     })
 
-    it('keeps a priority that is lower already, which only root could raise', async function () {
+    it('keeps an already lower priority, which only root could raise', async function () {
       if (platform() !== 'linux') this.skip()
       const thread = new CalledThread(import.meta.url)
       expect(await thread.call('alreadyLow', undefined)).to.equal(15)
       thread.end()
     })
 
-    it('fails what waits when the thread ends', async () => {
+    it('rejects pending calls when the worker exits', async () => {
       const thread = new CalledThread(import.meta.url)
-      expect(String(await failureOf(thread.call('exit', undefined)))).to.match(/has ended/)
+      expect(String(await failureOf(thread.call('exit', undefined)))).to.match(/has exited/)
       expect(thread.hasEnded).to.equal(true)
-      expect(String(await failureOf(thread.call('double', 1)))).to.match(/has ended/)
+      expect(String(await failureOf(thread.call('double', 1)))).to.match(/has exited/)
     })
   })
 }

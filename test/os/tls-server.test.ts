@@ -1,4 +1,4 @@
-// Who a server with TLS takes its clients for.
+// Tests how a TLS server identifies and limits its clients.
 
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
@@ -14,7 +14,7 @@ import { Certificates } from '../../src/os/certificates.ts'
 import { acceptTls, verifiedName } from '../../src/os/tls-server.ts'
 import { scratch } from '../support/scratch.ts'
 
-describe('a server with TLS', () => {
+describe('a TLS server', () => {
   const newDir = scratch('tls-server')
   let [ca, own] = ['', '']
   let dir: string
@@ -50,7 +50,7 @@ describe('a server with TLS', () => {
   })
   const place = () => ({ host: '127.0.0.1', port: (server.address() as AddressInfo).port })
 
-  it('knows no name of a client without certificate, also when it takes up its session again', async () => {
+  it('reports no user for a client without a certificate, even when it resumes a session', async () => {
     await secureClient(dir, 'alice', { bootstrap: ['a:1'], kafkaBootstrap: [] }, 1)
     const names: (string | undefined)[] = []
     accepted = (socket) => {
@@ -58,7 +58,7 @@ describe('a server with TLS', () => {
       socket.end('x')
     }
 
-    /** Whether the session was taken up again, and the session for the next time. */
+    /** Connects, and returns whether the session was resumed along with the session to use next time. */
     const visit = (more: object) =>
       new Promise<{ readonly reused: boolean; readonly session: Buffer }>((resolve) => {
         let session: Buffer
@@ -82,7 +82,7 @@ describe('a server with TLS', () => {
     expect(names).to.deep.equal([undefined, undefined, 'alice', 'alice'])
   })
 
-  it('has 250 clients of one address in their handshake, and no more', async () => {
+  it('allows at most 250 concurrent handshakes from one address', async () => {
     const served: Socket[] = []
     accepted = (socket) => {
       served.push(socket)
@@ -97,9 +97,9 @@ describe('a server with TLS', () => {
           .once('close', resolve)
       })
     await visit()
-    expect([served.length, refusals]).to.deep.equal([0, ['250 others from its address are in their handshake']])
+    expect([served.length, refusals]).to.deep.equal([0, ['too many concurrent TLS handshakes from this address (limit 250)']])
     await Promise.all(silent.map((socket) => once(socket.destroy(), 'close')))
-    // The server notices a moment later.
+    // The server detects the closed connection asynchronously.
     for (let tries = 0; tries < 100 && served.length === 0; tries++) await visit()
     expect(served).to.have.length(1)
   })

@@ -1,4 +1,4 @@
-// `CallStream` over a transport that the test controls.
+// Tests `CallStream` with a fake transport.
 
 import { status } from '@grpc/grpc-js'
 import { expect } from 'chai'
@@ -9,7 +9,7 @@ import { CallStream, type StreamTransport } from '../../src/rpc/call-stream.ts'
 
 const MEBIBYTE = 1024 * 1024
 
-/** Messages are their bytes as text; `!` alone is malformed. */
+/** Creates a stream whose messages are plain text. The message `!` is treated as malformed. */
 function stage(options: { readonly windowBytes?: number; readonly maxMessageBytes?: number } = {}) {
   const log: string[] = []
   const dones: (() => void)[] = []
@@ -58,7 +58,7 @@ function stage(options: { readonly windowBytes?: number; readonly maxMessageByte
       log.push(`close ${error?.code ?? 'in order'}`)
     }
   }
-  /** What happened since the last look. */
+  /** Returns the events since the previous call. */
   const seen = () => log.splice(0)
   return {
     stream,
@@ -78,8 +78,8 @@ function handled(options?: Parameters<typeof stage>[0]) {
   return staged
 }
 
-describe('stream', () => {
-  it('writes one message at a time with a window of one, in order', () => {
+describe('CallStream', () => {
+  it('writes one message at a time, in order, with a window of 1', () => {
     const { stream, seen, done } = handled()
     for (const message of ['a', 'b', 'c']) expect(stream.send(message)).to.equal(true)
     expect(seen()).to.deep.equal(['write a'])
@@ -90,7 +90,7 @@ describe('stream', () => {
     expect(seen()).to.deep.equal(['write c'])
   })
 
-  it('says that a message is sent when the transport is done with it, and never of one that was dropped', () => {
+  it('calls `whenSent` when the transport has written a message, and never for a dropped message', () => {
     const { stream, done } = handled()
     const sent: string[] = []
     for (const message of ['a', 'b', 'c'])
@@ -105,7 +105,7 @@ describe('stream', () => {
     expect(sent).to.deep.equal(['a', 'b'])
   })
 
-  it('writes on while less than its window is in flight', () => {
+  it('keeps writing while the bytes in flight are below the window', () => {
     const { stream, seen, done } = handled({ windowBytes: 12 })
     for (const message of ['a', 'b', 'c', 'd']) stream.send(message)
     expect(seen()).to.deep.equal(['write a', 'write b'])
@@ -113,7 +113,7 @@ describe('stream', () => {
     expect(seen()).to.deep.equal(['write c'])
   })
 
-  it('ends once all is written', () => {
+  it('half-closes after all messages are written', () => {
     const { stream, seen, done } = handled()
     stream.send('a')
     stream.send('b')
@@ -128,7 +128,7 @@ describe('stream', () => {
     expect(stream.finished).to.equal(true)
   })
 
-  it('ends at once when nothing was sent', () => {
+  it('half-closes immediately when nothing was sent', () => {
     const { stream, seen } = handled()
     stream.end()
     expect(seen()).to.deep.equal(['finish'])
@@ -154,7 +154,7 @@ describe('stream', () => {
     expect(stream.send('again')).to.equal(true)
   })
 
-  it('reads the next message when the last one was handled', () => {
+  it('reads the next message after the previous one was handled', () => {
     const { stream, handlers, seen } = stage()
     expect(seen()).to.deep.equal([])
     stream.handle(handlers)
@@ -199,7 +199,7 @@ describe('stream', () => {
     expect(seen()).to.deep.equal(['close in order'])
   })
 
-  it('when destroyed tells the peer at once, and its handlers in a later turn', async () => {
+  it('aborts the transport immediately on destroy, and calls `close` asynchronously', async () => {
     const { stream, seen, done } = handled()
     stream.send('a')
     stream.send('b')
@@ -214,7 +214,7 @@ describe('stream', () => {
     expect(seen()).to.deep.equal([])
   })
 
-  it('is destroyed by a message it cannot read', async () => {
+  it('is destroyed by a malformed message', async () => {
     const { stream, seen } = handled()
     stream.received(Buffer.from('!'))
     await Promise.resolve()
@@ -233,7 +233,7 @@ describe('stream', () => {
     ])
   })
 
-  it('may be destroyed from within a message', async () => {
+  it('can be destroyed from within a message handler', async () => {
     const { stream, handlers, seen } = stage()
     let closedWith: NetworkError | undefined
     stream.handle({
@@ -253,7 +253,7 @@ describe('stream', () => {
     expect(closedWith?.message).to.contain('enough')
   })
 
-  it('passes an exception of a handler to its transport', () => {
+  it('reports an exception in a handler to the transport', () => {
     const { stream, handlers, thrown } = stage()
     const broken = new Error('broken')
     stream.handle({
@@ -270,6 +270,6 @@ describe('stream', () => {
     const { stream, handlers } = handled()
     expect(() => {
       stream.handle(handlers)
-    }).to.throw(AssertionError, 'handlers already')
+    }).to.throw(AssertionError, 'must be called only once')
   })
 })

@@ -1,4 +1,4 @@
-// Limits on the connections of the gRPC port and of the HTTP endpoint.
+// Tests the connection limits of the gRPC port and the HTTP endpoint.
 
 import { once } from 'node:events'
 import { connect as connectHttp2, type Settings } from 'node:http2'
@@ -141,7 +141,7 @@ describe('connection limits', () => {
     expect(settings.maxConcurrentStreams).to.equal(123)
   })
 
-  it('does not read a large message of a direct connection until its handler asks for it', async () => {
+  it('does not read a large message on a direct connection until the handler requests it', async () => {
     const { produceStream } = methods.data
     const opened = deferred<() => void>()
     const received = deferred<void>()
@@ -181,7 +181,7 @@ describe('connection limits', () => {
       }
     )
     const resume = await opened.promise
-    // Enough turns of the event loop to transfer the message many times.
+    // This is enough event loop iterations to transfer the message many times over.
     for (let turn = 0; turn < 5_000; turn++) await new Promise(setImmediate)
     expect(isWritten).to.equal(false)
     resume()
@@ -204,7 +204,7 @@ describe('connection limits', () => {
 
     it('closes a connection that does not complete its TLS handshake', async () => {
       // Without the limit, Node.js would close it after two minutes.
-      await withTimeout(systemTimers(), closed(await start(tls)), 60_000, () => new Error('it is still open'))
+      await withTimeout(systemTimers(), closed(await start(tls)), 60_000, () => new Error('the connection is still open'))
     })
 
     it('serves at most 32 requests on a connection', async () => {

@@ -1,4 +1,4 @@
-// Direct connections: frames split anywhere, messages in parts, and what a server accepts on the port shared with gRPC.
+// Tests direct connections: framing, zero-copy encoding, and sharing a port with gRPC.
 
 import { once } from 'node:events'
 import { connect, createServer, type AddressInfo, type Socket } from 'node:net'
@@ -28,7 +28,7 @@ function push(subscription: number, bytes: number): ReplicaPush {
 }
 
 describe('direct connections', () => {
-  it('frames arrive whole, wherever the bytes were split', () => {
+  it('reassemble frames regardless of where the bytes are split', () => {
     const random = seededRandom(1)
     const sent = Array.from({ length: 60 }, (_none, at) => ({
       kind: at % 5,
@@ -43,22 +43,22 @@ describe('direct connections', () => {
       const piece = Buffer.from(wire.subarray(at, at + 1 + random.below(random.below(4) === 0 ? 400_000 : 10)))
       reader.push(piece)
       at += piece.length
-      // A socket reads the next bytes into the same memory.
+      // Overwrite the buffer, as a socket does with its next read.
       piece.fill(0xff)
     }
     expect(got).to.deep.equal(sent)
   })
 
-  it('a frame beyond the limit is refused by its length', () => {
+  it('reject an oversized frame based on its declared length', () => {
     const reader = new FrameReader(1_000, () => {
-      throw new Error('no frame is whole')
+      throw new Error('no frame should be complete')
     })
     expect(() => {
       reader.push(frameHead(1, 1_001))
     }).to.throw(RangeError, '1001 bytes is larger than max 1000')
   })
 
-  it('a message in parts is the same message, and its data is not copied', () => {
+  it('encode a message in parts without changing it or copying its data', () => {
     for (const sizes of [[], [0], [1], [200, 0, 70_000], [2_000_000]]) {
       const response: ReplicaResponse = { partitions: sizes.map((bytes, at) => push(at + 1, bytes)) }
       const parts = replicaResponseParts(response)
@@ -71,7 +71,7 @@ describe('direct connections', () => {
     }
   })
 
-  it('a request with much data in one partition leaves the others as they are', () => {
+  it('encode a request with bulk data in one partition without altering the others', () => {
     const method = methods.data.produce
     const place = { topic: 't', partition: 0, leaderEpoch: -1 }
     const records = { records: [{ offset: 0, timestamp: 5, key: null, value: Buffer.from('v'), headers: [] }] }
@@ -112,7 +112,7 @@ describe('direct connections', () => {
     })
   }
 
-  describe('on the port of gRPC', () => {
+  describe('on the gRPC port', () => {
     let listener: Listener
     let opened: MessageStream<ReplicaResponse, ReplicaRequest>[] = []
     const network = grpcNetwork({ maxMessageBytes: 10_000 })
@@ -128,7 +128,7 @@ describe('direct connections', () => {
     })
     afterEach(() => listener.close(0))
 
-    /** What the server says to these bytes until it hangs up. */
+    /** Sends raw bytes, and returns everything that the server sends until it closes the connection. */
     function say(...parts: readonly Uint8Array[]): Promise<string> {
       return new Promise((resolve) => {
         const heard: Buffer[] = []
@@ -137,7 +137,7 @@ describe('direct connections', () => {
           heard.push(bytes)
         })
         socket.on('error', () => {
-          /* a reset is an answer, too */
+          // A connection reset is also a valid outcome.
         })
         socket.once('close', () => {
           resolve(Buffer.concat(heard).toString())
@@ -147,18 +147,18 @@ describe('direct connections', () => {
     }
     const frame = (kind: number, text: string) => Buffer.concat([frameHead(kind, text.length), Buffer.from(text)])
 
-    it('names a stream that it does not serve', async () => {
+    it('reports a stream that is not available on direct connections', async () => {
       const heard = await say(frame(frameKind.open, `${methods.raft.exchange.path} here`))
-      expect(heard).to.include('Raft/Exchange is not served on direct connections')
+      expect(heard).to.include('Raft/Exchange is not available on direct connections')
       expect(opened).to.have.length(0)
     })
 
-    it('starts no stream on an open connection once the server closes', async () => {
+    it('does not start a stream on an open connection after the server has closed', async () => {
       const open = frame(frameKind.open, `${METHOD.path} here`)
       const dial = async () => {
         const socket = connect(Number(listener.address.split(':')[1]), '127.0.0.1')
         socket.on('error', () => {
-          /* a reset is an answer, too */
+          // A connection reset is also a valid outcome.
         })
         await once(socket, 'connect')
         return socket
@@ -198,7 +198,7 @@ describe('direct connections', () => {
       peer.close()
     })
 
-    it('refuses a message that is too long, and a first frame above 1 KiB', async () => {
+    it('rejects an oversized message, and a first frame above 1 KiB', async () => {
       const peer = grpcNetwork({ maxMessageBytes: 20_000 }).dial(listener.address)
       const over = new Promise<string | undefined>((resolve) => {
         const end = peer.open(METHOD)
@@ -263,7 +263,7 @@ describe('direct connections', () => {
       const begins: string[] = []
       const proxy = createServer((near) => {
         near.on('error', () => {
-          /* the client may hang up */
+          // The client may close the connection.
         })
         near.once('data', (first: Buffer) => {
           begins.push(first.subarray(0, 3).toString())

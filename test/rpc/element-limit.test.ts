@@ -1,4 +1,4 @@
-// The limit on the elements of a gRPC request.
+// Tests the limit on the number of elements in a gRPC request.
 
 import { expect } from 'chai'
 

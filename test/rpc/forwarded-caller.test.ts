@@ -1,4 +1,4 @@
-// Tests of the metadata entry that names the original caller of a forwarded call.
+// Tests the gRPC metadata that identifies the original caller of a forwarded call.
 
 import { Metadata } from '@grpc/grpc-js'
 import { expect } from 'chai'
@@ -12,7 +12,7 @@ import { methods } from '../../src/rpc/protos.ts'
 const { listTopics } = methods.admin
 
 describe('the caller of a forwarded call', () => {
-  it('reaches the handler over gRPC, whatever its name; a call that is not forwarded has none', async () => {
+  it('reaches the handler for any principal name, and is absent from a call that is not forwarded', async () => {
     const network = grpcNetwork()
     const received: unknown[] = []
     const listener = await network.listen('127.0.0.1:0', [
@@ -33,7 +33,7 @@ describe('the caller of a forwarded call', () => {
     expect(received).to.deep.equal(sent.flatMap((forwarded) => [ANONYMOUS, forwarded]))
   })
 
-  it('is nobody that a controller believes when the entry is malformed', () => {
+  it('has a broker id that no controller trusts when the metadata is malformed', () => {
     for (const text of ['', '1', '1 2', '1 2 User', '1.5 2 User:a', `${'9'.repeat(16)} 2 User:a`]) {
       const metadata = new Metadata()
       metadata.set('weir-forwarded-caller-bin', Buffer.from(text))

@@ -1,4 +1,4 @@
-// The Network port over real connections: calls.
+// Tests unary calls through the Network port over real connections.
 
 import { Client, credentials, Metadata, status, type ServiceError } from '@grpc/grpc-js'
 import { expect } from 'chai'
@@ -70,7 +70,7 @@ describe('calls over gRPC', () => {
     expect(received).to.deep.equal(REQUEST)
   })
 
-  it('tells the handler the address of the caller, the dialled address and the time left', async () => {
+  it('passes the caller\'s address, the target address and the remaining time to the handler', async () => {
     let caller: Caller | undefined
     const peer = await serve(async (_request, from) => {
       caller = from
@@ -98,7 +98,7 @@ describe('calls over gRPC', () => {
   })
 
   for (const surprise of [new TypeError('a secret is not a function'), new AssertionError('a secret holds')]) {
-    it(`reports a ${surprise.name} of a handler, and answers UNKNOWN_SERVER_ERROR without its text`, async () => {
+    it(`reports a ${surprise.name} in a handler, and responds with UNKNOWN_SERVER_ERROR without its message`, async () => {
       const failure = await failureOf(call(await serve(() => Promise.reject(surprise))))
       expect(failure).to.be.instanceOf(WeirError).with.property('name', 'UNKNOWN_SERVER_ERROR')
       expect(String(failure)).not.to.include('secret')
@@ -106,7 +106,7 @@ describe('calls over gRPC', () => {
     })
   }
 
-  it('times out, and lets the handler know', async () => {
+  it('times out, and aborts the handler\'s signal', async () => {
     let aborted: (() => void) | undefined
     const known = new Promise<void>((resolve) => {
       aborted = resolve
@@ -125,7 +125,7 @@ describe('calls over gRPC', () => {
     await known
   })
 
-  it('gives a call without a deadline 30 s, and 660 s where the request says how long to wait', async () => {
+  it('uses a default deadline of 30 s, or 660 s for requests that specify a wait time', async () => {
     const left: number[] = []
     const took = (_request: unknown, { timeoutMs }: Caller) => {
       left.push(timeoutMs)
@@ -137,7 +137,7 @@ describe('calls over gRPC', () => {
     expect(left).to.deep.equal([30_000, 660_000, 660_000])
   })
 
-  it('ends a call without a deadline when its own has passed, and lets the handler know', async () => {
+  it('fails a call when the default deadline passes, and aborts the handler\'s signal', async () => {
     const { address } = await listen([
       unary(
         METHOD,
@@ -149,7 +149,7 @@ describe('calls over gRPC', () => {
           })
       )
     ])
-    // The limit is half a minute: this test alone waits for it on a clock that runs faster.
+    // The default deadline is 30 s, so this test speeds up the clock.
     const { setTimeout: wait } = globalThis
     globalThis.setTimeout = ((fire: () => void, ms: number) => wait(fire, ms === 30_000 ? 20 : ms)) as typeof wait
     try {
@@ -162,7 +162,7 @@ describe('calls over gRPC', () => {
     }
   })
 
-  it('refuses a malformed request', async () => {
+  it('rejects a malformed request', async () => {
     const peer = await serve(async () => RESPONSE)
     for (const bytes of [[0xff], [0x0a, 12, 0x20, ...new Array<number>(10).fill(0x80), 0x01]]) {
       const raw = { ...METHOD, encodeRequest: () => Uint8Array.from(bytes) }
@@ -189,7 +189,7 @@ describe('calls over gRPC', () => {
     expect((error as Error).message).to.contain('garbled')
   })
 
-  it('refuses a method that is not served', async () => {
+  it('rejects an unknown method', async () => {
     const peer = await serve(async () => RESPONSE)
     const error = await failureOf(
       peer.call(
@@ -207,7 +207,7 @@ describe('calls over gRPC', () => {
     expect(error).to.be.instanceOf(WeirError).with.property('name', 'UNSUPPORTED_VERSION')
   })
 
-  it('refuses what is larger than its limits: to send, to accept, and to answer with', async () => {
+  it('enforces the size limits for sent requests, received requests and responses', async () => {
     const request = (bytes: number) => ({ partitions: [{ topic: 'x'.repeat(bytes), partition: 0, timestamp: 0 }] })
     const large = { partitions: [{ ...RESPONSE.partitions[0]!, topic: 'x'.repeat(200_000) }] }
     const peer = await serve(async ({ partitions }) => (partitions.length === 0 ? large : RESPONSE))
@@ -220,12 +220,12 @@ describe('calls over gRPC', () => {
     expect(await call(peer)).to.deep.equal(RESPONSE)
   })
 
-  it('fails at once while nobody listens, and succeeds once somebody does', async () => {
+  it('fails immediately while no server is listening, and succeeds once one is', async () => {
     const { address } = await listen([])
     await listeners.pop()!.close(0)
     const peer = dial(address)
     for (let attempt = 0; attempt < 3; attempt++) {
-      // A call that waited for its deadline would fail with another code.
+      // A call that waited for its deadline would fail with a different code.
       expect(await failureOf(call(peer, REQUEST, 60_000)))
         .to.be.instanceOf(NetworkError)
         .with.property('code', 'UNAVAILABLE')
@@ -259,7 +259,7 @@ describe('calls over gRPC', () => {
       .with.property('code', 'UNAVAILABLE')
   })
 
-  it('finishes running calls before it closes, within the grace time', async () => {
+  it('finishes calls in progress before closing, within the grace period', async () => {
     let arrived: (() => void) | undefined
     let answer: ((response: ListOffsetsResponse) => void) | undefined
     const running = new Promise<void>((resolve) => {
@@ -283,7 +283,7 @@ describe('calls over gRPC', () => {
       .with.property('code', 'UNAVAILABLE')
   })
 
-  it('a closed peer fails its running calls, and every later one', async () => {
+  it('fails current and later calls when the peer is closed', async () => {
     let arrived: (() => void) | undefined
     const running = new Promise<void>((resolve) => {
       arrived = resolve
@@ -300,11 +300,11 @@ describe('calls over gRPC', () => {
     peer.close()
     for (const error of [await failure, await failureOf(call(peer))]) {
       expect(error).to.be.instanceOf(NetworkError).with.property('code', 'UNAVAILABLE')
-      expect((error as Error).message).to.contain('closed here')
+      expect((error as Error).message).to.contain('closed locally')
     }
   })
 
-  it('says why it cannot listen, or dial', async () => {
+  it('reports why it cannot listen or connect', async () => {
     const { address } = await listen([])
     expect(await failureOf(network.listen(address, [])))
       .to.be.instanceOf(NetworkError)
@@ -317,12 +317,12 @@ describe('calls over gRPC', () => {
       .with.property('code', 'INVALID_ADDRESS')
   })
 
-  it('names the port it chose', async () => {
+  it('reports the assigned port', async () => {
     const { address } = await listen([])
     expect(address).to.match(/^127\.0\.0\.1:[1-9]\d*$/)
   })
 
-  it('answers the standard health service, without a deadline', async () => {
+  it('serves the standard health service without a deadline', async () => {
     const listener = await listen([unary(METHOD, async () => RESPONSE)])
     const client = new Client(listener.address, credentials.createInsecure())
     const check = (service: string) =>
@@ -352,7 +352,7 @@ describe('calls over gRPC', () => {
     client.close()
   })
 
-  it('lists and watches health in the messages of the standard', async () => {
+  it('supports the standard List and Watch health methods', async () => {
     const listener = await listen([unary(METHOD, async () => RESPONSE)])
     const client = new Client(listener.address, credentials.createInsecure())
     const [list, watch] = [health['List']!, health['Watch']!]
@@ -377,7 +377,7 @@ describe('calls over gRPC', () => {
     client.close()
   })
 
-  it('shows by reflection the services it has, health among them, as tools in Go accept them', async () => {
+  it('lists its services, including health, by reflection in a form that Go tools accept', async () => {
     const { address } = await listen([unary(METHOD, async () => RESPONSE)])
     const client = new Client(address, credentials.createInsecure())
     const same = (bytes: Buffer): Buffer => bytes
@@ -396,7 +396,7 @@ describe('calls over gRPC', () => {
       .to.contain('weir.v1.Data')
       .and.to.contain('grpc.health.v1.Health')
       .and.to.not.contain('weir.v1.Raft')
-    // A map field `statuses` without a type of this very name makes them refuse the file.
+    // Go tools reject the descriptor unless the entry type of the map field `statuses` has exactly this name.
     expect(await ask(FILE_CONTAINING_SYMBOL, 'grpc.health.v1.Health')).to.contain('StatusesEntry')
     expect(await ask(FILE_CONTAINING_SYMBOL, 'weir.v1.Data'))
       .to.contain('leader_epoch')
@@ -438,7 +438,7 @@ describe('calls over gRPC', () => {
     expect(host).to.equal('::1')
   })
 
-  it('refuses a second handler of one method', async () => {
+  it('rejects a duplicate handler for a method', async () => {
     const handler = unary(METHOD, () => Promise.reject(weirError('UNSUPPORTED_VERSION', 'never')))
     expect(await failureOf(network.listen('127.0.0.1:0', [handler, handler]))).to.have.property(
       'name',
@@ -447,7 +447,7 @@ describe('calls over gRPC', () => {
   })
 })
 
-/** An empty request, as most clients send it by default. Resolves with its failure, or null. */
+/** Sends an empty request without a deadline, as most clients do by default. Resolves with the error, or null. */
 async function callWithoutDeadline(address: string, path: string): Promise<ServiceError | null> {
   const client = new Client(address, credentials.createInsecure())
   const same = (bytes: Buffer): Buffer => bytes

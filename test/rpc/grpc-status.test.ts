@@ -1,4 +1,4 @@
-// Failures on the wire: what a server sends comes back as what it meant.
+// Tests that errors survive the conversion to and from gRPC statuses.
 
 import { Metadata, status } from '@grpc/grpc-js'
 import { expect } from 'chai'
@@ -20,15 +20,15 @@ function backAgain(fault: Fault): Fault {
   return (error as WeirError).fault()
 }
 
-describe('failures on the wire', () => {
-  it('every error keeps its code, and has a gRPC status other than OK', () => {
+describe('gRPC status conversion', () => {
+  it('preserves every error code, with a gRPC status other than OK', () => {
     for (const code of Object.values(ErrorCode)) {
       expect(statusOfFault({ code, message: 'm' }).code, errorName(code)).to.not.equal(status.OK)
       expect(backAgain({ code, message: 'm' })).to.deep.equal({ code, message: 'm' })
     }
   })
 
-  it('clients that know only gRPC get the closest status', () => {
+  it('gives generic gRPC clients the closest status code', () => {
     const of = (code: number) => statusOfFault({ code, message: 'm' }).code
     expect(of(ErrorCode.INVALID_REQUEST)).to.equal(status.INVALID_ARGUMENT)
     expect(of(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION)).to.equal(status.NOT_FOUND)
@@ -37,8 +37,8 @@ describe('failures on the wire', () => {
     expect(of(ErrorCode.UNKNOWN_SERVER_ERROR)).to.equal(status.INTERNAL)
   })
 
-  it('retriable errors have a gRPC status that clients retry', () => {
-    // Not worth another attempt at once: another node must be asked, or the request put right first.
+  it('maps retriable errors to a gRPC status that clients retry', () => {
+    // An immediate retry cannot help with these errors. The client must contact another node or change the request.
     const elsewhere = [status.NOT_FOUND, status.FAILED_PRECONDITION, status.INVALID_ARGUMENT]
     for (const code of Object.values(ErrorCode).filter(isRetriable)) {
       expect([status.UNAVAILABLE, status.DEADLINE_EXCEEDED, ...elsewhere], errorName(code)).to.include(
@@ -49,7 +49,7 @@ describe('failures on the wire', () => {
     expect(statusOf({ code: ErrorCode.INVALID_REQUEST, message: 'm' }).retriable).to.equal(false)
   })
 
-  it('a fault arrives complete', () => {
+  it('preserves all fields of an error', () => {
     const fault = {
       code: ErrorCode.NOT_LEADER_OR_FOLLOWER,
       message: 'a "quoted"\n\tü 📚\u007f',
@@ -59,19 +59,19 @@ describe('failures on the wire', () => {
     expect(backAgain(fault)).to.deep.equal(fault)
   })
 
-  it('the trailer is printable ASCII, whatever the text', () => {
+  it('keeps the trailer in printable ASCII for any message', () => {
     const { metadata } = statusOfFault({ code: 42, message: 'ü📚\0\u001f\u007f\u2028' })
     expect(metadata.get('weir-error')[0]).to.match(/^[ -~]+$/)
   })
 
-  it('text that is no UTF-16, or endless, still goes through', () => {
+  it('handles invalid UTF-16 and very long messages', () => {
     expect(backAgain({ code: 42, message: 'half \ud83d' }).message).to.equal('half \ufffd')
     const { details } = statusOfFault({ code: 42, message: `${'x'.repeat(999)}📚${'y'.repeat(100_000)}` })
     expect(details.length).to.be.lessThan(1_010)
     expect(() => encodeURI(details)).to.not.throw()
   })
 
-  it('a call that ends without a refusal rejects with the matching NetworkError', () => {
+  it('converts a transport failure to the matching NetworkError', () => {
     const kinds = new Map([
       [status.UNAVAILABLE, 'UNAVAILABLE'],
       [status.DEADLINE_EXCEEDED, 'TIMEOUT'],
@@ -87,7 +87,7 @@ describe('failures on the wire', () => {
     expect(bare(status.RESOURCE_EXHAUSTED).message).to.contain('max.request.bytes')
   })
 
-  it('a server that does not know the method, or our request, refuses', () => {
+  it('converts an unknown method or an invalid request to a WeirError', () => {
     expect(bare(status.UNIMPLEMENTED)).to.be.instanceOf(WeirError).with.property('name', 'UNSUPPORTED_VERSION')
     expect(bare(status.INVALID_ARGUMENT)).to.be.instanceOf(WeirError).with.property('name', 'INVALID_REQUEST')
   })
@@ -105,7 +105,7 @@ describe('failures on the wire', () => {
     expect((error as WeirError).fault()).to.deep.equal({ code: 6, message: 'm' })
   })
 
-  it('a refused stream closes with a NetworkError that has the refusal as its cause', () => {
+  it('closes a rejected stream with a NetworkError caused by the server\'s error', () => {
     const error = streamErrorOfStatus(statusOfFault({ code: ErrorCode.INVALID_REQUEST, message: 'bad' }), PATH)
     expect(error).to.be.instanceOf(NetworkError).with.property('code', 'UNAVAILABLE')
     expect(error.cause).to.be.instanceOf(WeirError).with.property('name', 'INVALID_REQUEST')

@@ -1,4 +1,4 @@
-// Large requests and responses take several turns of the event loop, with the same result and in the same order.
+// Tests that large messages are processed incrementally, with unchanged content and order.
 
 import { expect } from 'chai'
 import protobuf from 'protobufjs'
@@ -18,7 +18,7 @@ import { WireReader } from '../../src/rpc/wire-reader.ts'
 const { getMetadata } = methods.data
 const names = (count: number) => getMetadata.encodeRequest({ topics: new Array<string>(count).fill('t') })
 
-/** Random fields of `type` in random order, with repetitions, packed lists and unknown fields. */
+/** Encodes random fields of `type` in random order, including duplicates, packed lists and unknown fields. */
 function randomMessage(type: protobuf.Type, random: SeededRandom): Uint8Array {
   const writer = protobuf.Writer.create()
   for (let left = random.below(2 * type.fieldsArray.length + 1); left > 0; left--) {
@@ -49,7 +49,7 @@ function outcomeOf(decode: () => unknown): unknown {
 }
 
 describe('large gRPC messages', () => {
-  it('are decoded as protobufjs decodes them, for every type, also when they are truncated', () => {
+  it('are decoded as protobufjs decodes them, for every type, even when truncated', () => {
     const random = seededRandom(1)
     const types = (protoRoot.lookup('weir.v1') as protobuf.Namespace).nestedArray.filter(
       (type) => type instanceof protobuf.Type
@@ -76,11 +76,11 @@ describe('large gRPC messages', () => {
     expect(deleteGroups.decodeResponse(finishAtOnce(steps))).to.deep.equal(response)
   })
 
-  it('may not have a string of more than 4 MiB in a request', () => {
+  it('are rejected if a request has a string of more than 4 MiB', () => {
     const decode = (bytes: number) =>
       getMetadata.decodeRequest(getMetadata.encodeRequest({ topics: ['t'.repeat(bytes)] }))
     expect(decode(2 ** 22).topics).to.have.length(1)
-    expect(() => decode(2 ** 22 + 1)).to.throw(RangeError, 'a string of 4194305 bytes, the limit is 4194304')
+    expect(() => decode(2 ** 22 + 1)).to.throw(RangeError, 'a string of 4194305 bytes exceeds the limit of 4194304')
   })
 
   it('are forwarded without being encoded again', () => {
@@ -89,7 +89,7 @@ describe('large gRPC messages', () => {
     expect(describeTopics.encodeRequest(describeTopics.decodeRequest(bytes))).to.equal(bytes)
   })
 
-  it('delay later requests of their own connection only, and can be withdrawn', async () => {
+  it('delay later requests only on their own connection, and can be canceled', async () => {
     const queue = new DecodeQueue()
     const events: string[] = []
     const last = deferred<void>()
@@ -114,7 +114,7 @@ describe('large gRPC messages', () => {
     expect(events).to.deep.equal(['other connection', 'next turn', 'large', 'after large'])
   })
 
-  it('of replication do not wait for those of clients', async () => {
+  it('from replication do not wait for those from clients', async () => {
     const queue = new DecodeQueue()
     const events: string[] = []
     const send = (peer: string, method: Method<unknown, unknown>, bytes: Uint8Array) =>
@@ -137,7 +137,7 @@ describe('large gRPC messages', () => {
   })
 
   for (const transport of ['direct', 'HTTP/2']) {
-    it(`keep their place in a stream, before its end: ${transport}`, async () => {
+    it(`are delivered in order and before the end of a stream: ${transport}`, async () => {
       const method = methods.replica.fetchStream
       const network = grpcNetwork(transport === 'direct' ? {} : { direct: new Map() })
       const sizes: number[] = []
@@ -170,7 +170,7 @@ describe('large gRPC messages', () => {
     })
   }
 
-  it('reach a unary handler, and its caller', async () => {
+  it('are delivered to a unary handler and back to its caller', async () => {
     const { deleteGroups } = methods.groups
     const network = grpcNetwork()
     const listener = await network.listen('127.0.0.1:0', [

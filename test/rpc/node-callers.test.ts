@@ -1,4 +1,4 @@
-// Services for nodes only, where certificates say who calls.
+// Tests that inter-node services are restricted to nodes when certificates are required.
 
 import { expect } from 'chai'
 
@@ -10,10 +10,10 @@ import { methods } from '../../src/rpc/protos.ts'
 type Call = (request: unknown, caller: Partial<Caller>) => Promise<unknown>
 type Open = (stream: Partial<MessageStream<unknown, unknown>>, caller: Partial<Caller>) => void
 
-describe('services for nodes only', () => {
+describe('inter-node services', () => {
   const senderOf = ({ replicaId }: { readonly replicaId?: number }) => replicaId
 
-  /** `ok`, or why a caller with this certificate is refused. */
+  /** Returns `ok`, or the reason why a caller with this node identity is rejected. */
   async function call(node: string | undefined, replicaId?: number): Promise<string> {
     const [handler] = forNodesOnly('broker', senderOf, [
       unary(methods.replica.knownEpoch, () => Promise.resolve({ leaderEpoch: 1 }))
@@ -26,18 +26,18 @@ describe('services for nodes only', () => {
     }
   }
 
-  it('are closed to clients, to other kinds of nodes, and to nodes that speak for others', async () => {
+  it('reject clients, the wrong kind of node, and nodes that claim another id', async () => {
     expect([await call('broker-1'), await call('broker-1', 1)]).to.deep.equal(['ok', 'ok'])
-    expect(await call('')).to.include('that of no node, not of a broker')
-    expect(await call('controller-1')).to.include('that of controller-1, not of a broker')
-    expect(await call('broker-1', 12)).to.include('that of broker-1, not of broker 12')
+    expect(await call('')).to.include('of a broker, but the caller is not a node')
+    expect(await call('controller-1')).to.include('of a broker, but the caller is controller-1')
+    expect(await call('broker-1', 12)).to.include('of broker 12, but the caller is broker-1')
   })
 
-  it('are open to everybody where nobody needs a certificate', async () => {
+  it('accept any caller when certificates are not required', async () => {
     expect(await call(undefined, 5)).to.equal('ok')
   })
 
-  it('end a stream at the first message in the name of another node', () => {
+  it('destroy a stream at the first message that claims another node id', () => {
     const got: unknown[] = []
     const [handler]: readonly Handler[] = forNodesOnly('broker', senderOf, [
       stream(methods.replica.fetchStream, (incoming) => {
@@ -46,7 +46,7 @@ describe('services for nodes only', () => {
             got.push(message)
           },
           close: () => {
-            /* not here */
+            // Not used in this test.
           }
         })
       })
@@ -67,7 +67,7 @@ describe('services for nodes only', () => {
     handlers!.message({ replicaId: 2 })
     expect([got.length, reason]).to.deep.equal([
       1,
-      'the certificate of the caller is that of broker-1, not of broker 2'
+      'expected the certificate of broker 2, but the caller is broker-1'
     ])
   })
 })

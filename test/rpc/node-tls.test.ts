@@ -1,4 +1,4 @@
-// What the security settings of a node mean, and which of them contradict each other.
+// Tests the effect and the validation of a node's security settings.
 
 import { expect } from 'chai'
 
@@ -43,7 +43,7 @@ describe('the security settings of a node', () => {
   const tlsWith = (changes: Partial<TlsConfig>) =>
     nodeTls({ ...required, ...changes }, { clock: new FakeTime(), logger: new FakeLogger() })
 
-  it('decide which connections are plain, and who needs a certificate', () => {
+  it('determine which connections are plaintext and which clients need a certificate', () => {
     const meaning = (changes: Partial<TlsConfig>) => {
       const { accept, dial } = tlsWith(changes)!
       return { acceptsPlain: accept.allowsPlain, dialsTls: dial !== undefined, certificate: accept.needsCertificate }
@@ -57,20 +57,20 @@ describe('the security settings of a node', () => {
     ])
   })
 
-  it('log why a certificate does not count', () => {
+  it('log why a certificate is rejected', () => {
     const logger = new FakeLogger()
     const { accept } = nodeTls({ ...required, ...LOGIN }, { clock: new FakeTime(), logger })!
-    accept.onRefused('127.0.0.1', 'its certificate is refused: CERT_REVOKED')
+    accept.onRefused('127.0.0.1', 'client certificate rejected: CERT_REVOKED')
     expect(JSON.stringify(logger.lines)).to.include('CERT_REVOKED').and.include('127.0.0.1')
   })
 
   const REJECTED: readonly (readonly [Partial<TlsConfig>, string])[] = [
-    [{ 'tls.mode': 'off' }, 'tls.mode=off contradict each other'],
-    [{ 'tls.ca.file': '' }, 'needs tls.ca.file'],
-    [{ 'tls.cert.file': '' }, 'needs tls.cert.file'],
-    [{ 'sasl.enabled.mechanisms': 'PLAIN' }, 'sasl.enabled.mechanisms needs'],
-    [{ ...LOGIN, 'tls.mode': 'used' }, 'sasl.enabled.mechanisms needs'],
-    [{ 'tls.client.auth': 'none' }, 'tls.client.auth=none needs'],
+    [{ 'tls.mode': 'off' }, 'cannot be used with tls.mode=off'],
+    [{ 'tls.ca.file': '' }, 'requires tls.ca.file'],
+    [{ 'tls.cert.file': '' }, 'requires tls.cert.file'],
+    [{ 'sasl.enabled.mechanisms': 'PLAIN' }, 'sasl.enabled.mechanisms requires'],
+    [{ ...LOGIN, 'tls.mode': 'used' }, 'sasl.enabled.mechanisms requires'],
+    [{ 'tls.client.auth': 'none' }, 'tls.client.auth=none requires'],
     [
       {
         ...LOGIN,
@@ -78,15 +78,15 @@ describe('the security settings of a node', () => {
         'sasl.oauthbearer.jwks.endpoint.url': 'file:///keys.json',
         'sasl.oauthbearer.expected.issuer': 'issuer'
       },
-      'OAUTHBEARER in sasl.enabled.mechanisms needs'
+      'OAUTHBEARER in sasl.enabled.mechanisms requires'
     ],
-    [{ ...LOGIN, 'sasl.oauthbearer.expected.issuer': 'issuer' }, 'OAUTHBEARER in sasl.enabled.mechanisms needs'],
-    [{ 'tls.mode': 'used', 'super.users': 'User:admin' }, 'super.users needs tls.mode=required'],
-    [{ 'allow.everyone.if.no.acl.found': true }, 'needs super.users'],
+    [{ ...LOGIN, 'sasl.oauthbearer.expected.issuer': 'issuer' }, 'OAUTHBEARER in sasl.enabled.mechanisms requires'],
+    [{ 'tls.mode': 'used', 'super.users': 'User:admin' }, 'super.users requires tls.mode=required'],
+    [{ 'allow.everyone.if.no.acl.found': true }, 'requires super.users'],
     [{ 'ssl.principal.mapping.rules': 'RULE:(' }, 'RULE:(']
   ]
   for (const [changes, message] of REJECTED) {
-    it(`stop the start with ${JSON.stringify(changes)}`, () => {
+    it(`prevent startup with ${JSON.stringify(changes)}`, () => {
       expect(() => tlsWith(changes))
         .to.throw(message)
         .with.property('name', 'INVALID_CONFIG')

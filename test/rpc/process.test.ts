@@ -1,4 +1,4 @@
-// What the network does to its process: nothing of it stays after closing.
+// Tests that a closed network leaves no handles that keep the process alive.
 
 import { spawn } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
@@ -20,8 +20,8 @@ function run(): Promise<{ readonly code: number | null; readonly text: string }>
   })
 }
 
-describe('process of a network', () => {
-  it('ends by itself once peers and listeners are closed', async () => {
+describe('a process that uses the network', () => {
+  it('exits once its peers and listeners are closed', async () => {
     expect(await run()).to.deep.equal({ code: 0, text: '' })
   })
 })

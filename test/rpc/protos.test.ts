@@ -1,4 +1,4 @@
-// The protocol at run time: every rpc, every field on decode, and what decoding refuses.
+// Tests the RPC method table and the protobuf codecs, including invalid input.
 
 import { readdirSync, readFileSync } from 'node:fs'
 
@@ -14,7 +14,7 @@ const everyMethod = Object.values(methods as Readonly<Record<string, Readonly<Re
   (service) => Object.values(service) as Method<unknown, unknown>[]
 )
 
-/** A varint of up to 64 bits, the way protobuf writes it. */
+/** Encodes a protobuf varint of up to 64 bits. */
 function varint(value: bigint): number[] {
   const bytes: number[] = []
   let rest = BigInt.asUintN(64, value)
@@ -22,12 +22,12 @@ function varint(value: bigint): number[] {
   return [...bytes, Number(rest)]
 }
 
-/** FetchRequest with one partition that has only an offset. */
+/** Encodes a FetchRequest with one partition that has only an offset. */
 function fetchAt(offset: readonly number[]): Uint8Array {
   return Uint8Array.from([0x2a, offset.length + 1, 0x18, ...offset])
 }
 
-/** FetchResponse with one partition that has only a high watermark. */
+/** Encodes a FetchResponse with one partition that has only a high watermark. */
 function markAt(offset: readonly number[]): Uint8Array {
   return Uint8Array.from([0x0a, offset.length + 1, 0x20, ...offset])
 }
@@ -37,7 +37,7 @@ function offsetOf(bytes: Uint8Array): number {
 }
 
 describe('protocol', () => {
-  it('has a method for every rpc of proto/, with its path and kind', () => {
+  it('has a method for every RPC in proto/, with its path and kind', () => {
     const declared = readdirSync('proto').flatMap((file) => {
       const text = readFileSync(`proto/${file}`, 'utf8')
       const [, service] = /^service (\w+)/m.exec(text) ?? []
@@ -50,7 +50,7 @@ describe('protocol', () => {
     expect(methods.data.produceStream.path).to.equal('/weir.v1.Data/ProduceStream')
   })
 
-  it('decodes nothing into a message of defaults, for every type', () => {
+  it('decodes empty input into default values for every type', () => {
     for (const method of everyMethod) {
       for (const message of [method.decodeRequest(new Uint8Array(0)), method.decodeResponse(new Uint8Array(0))]) {
         for (const value of Object.values(message as Record<string, unknown>)) {
@@ -93,7 +93,7 @@ describe('protocol', () => {
     expect(fetch.decodeResponse(fetch.encodeResponse(response))).to.deep.equal(response)
   })
 
-  it('keeps the chosen member of a oneof, and no other', () => {
+  it('keeps only the selected member of a oneof', () => {
     const { fetchStream } = methods.data
     for (const message of [
       { open: { form: 1, creditBytes: 1024 } },
@@ -107,7 +107,7 @@ describe('protocol', () => {
     }
   })
 
-  it('leaves an optional field out that was not sent, and keeps one that was sent as its default', () => {
+  it('omits an optional field that was not sent, and keeps one that was sent with its default value', () => {
     const { produce } = methods.data
     const sent = (leaderEpoch?: number) =>
       produce.decodeRequest(
@@ -136,7 +136,7 @@ describe('protocol', () => {
     })
     const batch = produce.decodeRequest(bytes).partitions[0]!.batch!
     expect(batch.buffer).to.equal(bytes.buffer)
-    // A Buffer's slice would share its bytes.
+    // The view must not be a Buffer, whose `slice` would share memory instead of copying.
     expect(batch.slice().buffer).to.not.equal(bytes.buffer)
   })
 
@@ -170,7 +170,7 @@ describe('protocol', () => {
     }
   })
 
-  it('refuses every other int64, and does not round one into range', () => {
+  it('rejects an int64 outside the safe range instead of rounding it', () => {
     for (const edge of [2n ** 53n, 2n ** 53n + 1n, 2n ** 56n, 2n ** 63n - 1n]) {
       for (const value of [edge, -edge]) {
         expect(() => methods.data.fetch.decodeResponse(markAt(varint(value))), String(value)).to.throw(
@@ -182,19 +182,19 @@ describe('protocol', () => {
     expect(() => methods.data.fetch.decodeResponse(markAt(varint(-(2n ** 63n))))).to.throw(RangeError, /is beyond/)
   })
 
-  it('clamps offsets and times that a client asks for', () => {
+  it('clamps the offsets and timestamps in client requests', () => {
     for (const edge of [2n ** 53n - 1n, 2n ** 53n, 2n ** 53n + 1n, 2n ** 63n - 1n]) {
       expect(offsetOf(fetchAt(varint(edge))), String(edge)).to.equal(2 ** 53 - 1)
       expect(offsetOf(fetchAt(varint(-edge))), String(-edge)).to.equal(-(2 ** 53 - 1))
     }
   })
 
-  it('refuses an int64 that is cut short or too long', () => {
-    expect(() => offsetOf(fetchAt([0x80]))).to.throw(RangeError, /ends beyond/)
+  it('rejects a truncated or overlong int64', () => {
+    expect(() => offsetOf(fetchAt([0x80]))).to.throw(RangeError, /extends past the end/)
     expect(() => offsetOf(fetchAt(new Array<number>(11).fill(0x80)))).to.throw(RangeError, /ten bytes/)
   })
 
-  it('refuses an unknown value of an enum, wherever it is', () => {
+  it('rejects an unknown enum value at any depth', () => {
     expect(methods.data.fetch.decodeRequest(Uint8Array.from([0x20, 1])).form).to.equal(1)
     expect(() => methods.data.fetch.decodeRequest(Uint8Array.from([0x20, 2]))).to.throw(RangeError, 'form 2')
     const resource = Uint8Array.from([0x0a, 2, 0x08, 9])
@@ -203,18 +203,18 @@ describe('protocol', () => {
     expect(() => methods.data.fetchStream.decodeRequest(open)).to.throw(RangeError, 'form 2')
   })
 
-  it('throws RangeError, and nothing else, on malformed bytes', () => {
+  it('throws only RangeError on malformed input', () => {
     for (const bytes of [[0x0a], [0xff], [0x07], [0x2a, 200], [0x2a, 3, 0x0a, 1, 0xff], [0x2b, 0x2a], [0x00, 0x00]]) {
       expect(() => methods.data.fetch.decodeRequest(Uint8Array.from(bytes)), String(bytes)).to.throw(RangeError)
     }
   })
 
-  it('skips fields of a later release', () => {
+  it('skips unknown fields from a later release', () => {
     const later = Uint8Array.from([0xfa, 0x01, 2, 1, 1, 0x08, 5])
     expect(methods.data.fetch.decodeRequest(later)).to.include({ maxWaitMs: 5 }).and.to.not.have.property('$unknowns')
   })
 
-  it('leaves the protobufjs of others as it is', () => {
+  it('does not modify the shared protobufjs module', () => {
     expect(protobuf.util.Long).to.be.a('function')
     expect(protobuf.Reader.create(Uint8Array.from([5])).int64()).to.be.an('object')
   })

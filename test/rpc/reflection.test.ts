@@ -1,4 +1,4 @@
-// The thread of the reflection service, and back-pressure: its responses are far larger than its requests.
+// Tests the worker thread and the backpressure of the reflection service, whose responses are far larger than requests.
 
 import { execFile } from 'node:child_process'
 import { Duplex } from 'node:stream'
@@ -16,12 +16,12 @@ const SERVICE = 'weir.v1.Admin'
 const FILE_CONTAINING_SYMBOL = 0x22
 
 describe('the reflection service', () => {
-  it('reads the next request only once its last response is sent', async () => {
+  it('reads the next request only after the previous response has been sent', async () => {
     const unsent: (() => void)[] = []
     const stream = new Duplex({
       objectMode: true,
       read: () => {
-        /* the test pushes */
+        // The test pushes the data itself.
       },
       write: (_bytes, _encoding, sent) => {
         unsent.push(sent)

@@ -1,4 +1,4 @@
-// The Network port over real connections: streams.
+// Tests streams through the Network port over real connections.
 
 import { expect } from 'chai'
 
@@ -42,7 +42,7 @@ function response(partition: number, bytes = 0): ProduceResponse {
   }
 }
 
-/** One end and what it got; `over` resolves with what `close` said. */
+/** Records the events on one end of a stream. `closed` resolves with the argument of the `close` event. */
 function record<Out, In>(end: MessageStream<Out, In>, more: Partial<StreamHandlers<In>> = {}) {
   const messages: In[] = []
   const events: string[] = []
@@ -68,7 +68,7 @@ function record<Out, In>(end: MessageStream<Out, In>, more: Partial<StreamHandle
 
 const DIRECT: DirectMethods = new Map([[METHOD.path, (message: ProduceResponse) => [METHOD.encodeResponse(message)]]])
 
-/** And what a server hears of a stream that its client dropped: gRPC does not tell that from a broken connection. */
+/** The error that a server sees when the client aborts. gRPC cannot distinguish an abort from a lost connection. */
 const WAYS = [
   ['gRPC', new Map(), 'UNAVAILABLE'],
   ['direct connections', DIRECT, 'CANCELLED']
@@ -79,7 +79,7 @@ for (const [how, direct, dropped] of WAYS)
     const network = grpcNetwork({ maxMessageBytes: 64 * KIBIBYTE, direct })
     let listener: Listener
     let peer: Peer
-    /** What the server does with the next stream. */
+    /** The server's handler for the next stream. */
     let serve: (end: ServerEnd, caller: Caller) => void
 
     beforeEach(async () => {
@@ -96,7 +96,7 @@ for (const [how, direct, dropped] of WAYS)
       await listener.close(0)
     })
 
-    /** Opens a stream; `server` resolves with its other end once that is there. */
+    /** Opens a stream. `server` resolves with the server's end once the stream has been accepted. */
     function open(onServer: Partial<StreamHandlers<ProduceRequest>> = {}, onClient = {}) {
       const server = new Promise<ReturnType<typeof record<ProduceResponse, ProduceRequest>> & { caller: Caller }>(
         (resolve) => {
@@ -109,7 +109,7 @@ for (const [how, direct, dropped] of WAYS)
       return { client: record(peer.open(METHOD), onClient), server }
     }
 
-    it('delivers in order, both ways, and ends in order when both sides have', async () => {
+    it('delivers messages in order in both directions, and closes cleanly when both sides have ended', async () => {
       const { client, server } = open()
       const there = await server
       for (let at = 0; at < 200; at++) {
@@ -132,7 +132,7 @@ for (const [how, direct, dropped] of WAYS)
       expect(there.events).to.deep.equal(['end', 'close'])
     })
 
-    it('keeps sending to a side that has ended', async () => {
+    it('keeps sending to a side that has half-closed', async () => {
       const { client, server } = open()
       client.end.end()
       const there = await server
@@ -147,7 +147,7 @@ for (const [how, direct, dropped] of WAYS)
       expect(client.messages).to.have.length(2)
     })
 
-    it('ends for both when the server ends', async () => {
+    it('closes both sides when the server ends the stream', async () => {
       const { client, server } = open()
       const there = await server
       there.end.send(response(1))
@@ -158,7 +158,7 @@ for (const [how, direct, dropped] of WAYS)
       expect(client.events).to.deep.equal(['end', 'close'])
     })
 
-    it('knows its caller, and notices when it disconnects', async () => {
+    it('identifies the caller, and detects when it disconnects', async () => {
       const { client, server } = open()
       const { caller, over } = await server
       expect(caller.dialled).to.equal(listener.address)
@@ -169,7 +169,7 @@ for (const [how, direct, dropped] of WAYS)
       expect(caller.signal.aborted).to.equal(true)
     })
 
-    it('closes with an error on both sides when the client drops it', async () => {
+    it('closes with an error on both sides when the client aborts', async () => {
       const { client, server } = open()
       const there = await server
       client.end.destroy('enough')
@@ -183,7 +183,7 @@ for (const [how, direct, dropped] of WAYS)
       expect(there.events).to.deep.equal(['close'])
     })
 
-    it('closes with the reason on both sides when the server drops it', async () => {
+    it('closes with the reason on both sides when the server aborts', async () => {
       const { client, server } = open()
       const there = await server
       there.end.destroy('too many of them')
@@ -195,7 +195,7 @@ for (const [how, direct, dropped] of WAYS)
       expect(there.events).to.deep.equal(['close'])
     })
 
-    it('stops a sender while the receiver pauses, and continues without loss', async () => {
+    it('blocks a sender while the receiver is paused, and resumes without loss', async () => {
       const size = 32 * KIBIBYTE
       const total = 2_000
       let sent = 0
@@ -216,7 +216,7 @@ for (const [how, direct, dropped] of WAYS)
       const there = await server
       there.end.pause()
       fill()
-      // As much as windows and buffers on the way hold is gone at once; after that nothing moves.
+      // The flow control windows and socket buffers fill immediately. After that, no more data is sent.
       let stuckAt = -1
       while (stuckAt !== sent) {
         stuckAt = sent
@@ -239,7 +239,7 @@ for (const [how, direct, dropped] of WAYS)
       expect(drains).to.be.greaterThan(0)
     })
 
-    it('stops a server while the client pauses', async () => {
+    it('blocks the server while the client is paused', async () => {
       const total = 2_000
       let sent = 0
       const { client, server } = open({
@@ -269,7 +269,7 @@ for (const [how, direct, dropped] of WAYS)
       )
     })
 
-    it('carries bulk both ways at once', async () => {
+    it('carries bulk data in both directions at the same time', async () => {
       const total = 1_500
       const { client, server } = open()
       const there = await server
@@ -287,7 +287,7 @@ for (const [how, direct, dropped] of WAYS)
       expect([client.messages.length, there.messages.length]).to.deep.equal([total, total])
     })
 
-    it('refuses a malformed message, by an error that names it', async () => {
+    it('rejects a malformed message with an error that names its type', async () => {
       serve = (end) => {
         record(end)
       }
@@ -299,7 +299,7 @@ for (const [how, direct, dropped] of WAYS)
       expect(error!.cause).to.be.instanceOf(WeirError).with.property('name', 'INVALID_REQUEST')
     })
 
-    it('does not send what is too large', async () => {
+    it('does not send an oversized message', async () => {
       const { client, server } = open()
       await server
       client.end.send(request(0, 65 * KIBIBYTE))
@@ -317,7 +317,7 @@ for (const [how, direct, dropped] of WAYS)
         .with.property('code', 'OVERSIZE')
     })
 
-    it('answers an unexpected error of the handler with UNKNOWN_SERVER_ERROR', async () => {
+    it('responds with UNKNOWN_SERVER_ERROR when the handler throws an unexpected error', async () => {
       serve = () => {
         throw new TypeError('undefined is not a function')
       }
@@ -338,14 +338,14 @@ for (const [how, direct, dropped] of WAYS)
       expect(await (await server).over).to.be.instanceOf(NetworkError)
     })
 
-    it('can be destroyed with a reason that was cut within a character', async () => {
+    it('can be destroyed with a reason that ends in half a surrogate pair', async () => {
       const { client, server } = open()
       const there = await server
       there.end.destroy('no such user: 🙂'.slice(0, -1))
       expect(String(await client.over)).to.include('no such user: \uFFFD')
     })
 
-    it('fails alone when the callback of a sent message throws', async () => {
+    it('fails only the affected stream when a `whenSent` callback throws', async () => {
       const { client, server } = open()
       const there = await server
       there.end.send(response(0), () => {
@@ -368,7 +368,7 @@ for (const [how, direct, dropped] of WAYS)
         .with.property('code', 'UNAVAILABLE')
     })
 
-    it('closes with UNAVAILABLE when its peer is closed here', async () => {
+    it('closes with UNAVAILABLE when its peer is closed locally', async () => {
       const { client, server } = open()
       const there = await server
       peer.close()
@@ -380,16 +380,16 @@ for (const [how, direct, dropped] of WAYS)
         .with.property('code', 'UNAVAILABLE')
       const late = record(peer.open(METHOD))
       expect(late.end.send(request(0))).to.equal(true)
-      expect((await late.over)!.message).to.contain('closed here')
+      expect((await late.over)!.message).to.contain('closed locally')
     })
 
-    it('closes with UNAVAILABLE where nobody listens', async () => {
+    it('closes with UNAVAILABLE when no server is listening', async () => {
       await listener.close(0)
       const error = await record(peer.open(METHOD)).over
       expect(error).to.be.instanceOf(NetworkError).with.property('code', 'UNAVAILABLE')
     })
 
-    it('sends what was queued before it was connected', async () => {
+    it('sends the messages that were queued before it connected', async () => {
       const arrived: number[] = []
       serve = (end) => {
         record(end, {
@@ -408,7 +408,7 @@ for (const [how, direct, dropped] of WAYS)
       expect(arrived).to.deep.equal([1, 2, 3])
     })
 
-    it('streams of one peer are independent', async () => {
+    it('keeps the streams of one peer independent', async () => {
       const { client: first, server: firstServer } = open()
       const firstThere = await firstServer
       firstThere.end.pause()

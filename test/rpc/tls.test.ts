@@ -1,4 +1,4 @@
-// Connections with TLS, over gRPC and direct ones: who gets in, who does not and why, and renewed certificates.
+// Tests TLS on gRPC and direct connections, including rejected, revoked, expired and renewed certificates.
 
 import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -23,14 +23,14 @@ const CALL_MS = 2_000
 const NOWHERE = { bootstrap: ['h:1'], kafkaBootstrap: [] }
 const { fetchStream, knownEpoch } = methods.replica
 
-describe('connections with TLS', () => {
+describe('TLS connections', () => {
   const newDir = scratch('tls')
   let dir: string
   let node: Certificates
   let client: Certificates
   let listener: Listener
   let refusals: string[]
-  /** What the server knows of its callers. */
+  /** The node identity of each caller, as seen by the server. */
   let callers: (string | undefined)[]
 
   const secure = (id: number) => secureNodes(dir, 'c1', [{ kind: 'broker', id, hosts: ['127.0.0.1'] }], 30)
@@ -74,7 +74,7 @@ describe('connections with TLS', () => {
             incoming.send({ partitions: [] })
           },
           close: () => {
-            /* the client sees it, too */
+            // The client observes the error as well.
           }
         })
       })
@@ -88,7 +88,7 @@ describe('connections with TLS', () => {
   })
   afterEach(() => listener.close(0))
 
-  /** Calls over gRPC, then over a direct connection. */
+  /** Makes a call over gRPC, and then opens a stream over a direct connection. */
   async function call(certificates: Certificates | undefined): Promise<string> {
     const peer = grpcNetwork({ tls: { dial: certificates } }).dial(listener.address)
     try {
@@ -110,13 +110,13 @@ describe('connections with TLS', () => {
     })
   }
 
-  it('are open to whoever has a certificate of the authority, and tell nodes from others', async () => {
+  it('accept any certificate from the CA, and distinguish nodes from clients', async () => {
     await listen()
     expect([await call(client), await call(await nodeCertificates(2))]).to.deep.equal(['ok', 'ok'])
     expect([callers, refusals]).to.deep.equal([['', '', 'broker-2', 'broker-2'], []])
   })
 
-  it('are refused without one, with one of another authority, and without TLS', async () => {
+  it('are rejected without a certificate, with one from another CA, or without TLS', async () => {
     await listen()
     const { ca } = readClientFile(await secureClient(dir, 'admin', NOWHERE, 30)).tls!
     expect(await call(new Certificates({ ca: ca!, cert: '', key: '', crl: '' }))).to.include('certificate required')
@@ -124,17 +124,17 @@ describe('connections with TLS', () => {
     expect(await call(stranger)).to.include('self-signed certificate')
     expect(await call(undefined)).to.not.equal('ok')
     expect(callers).to.deep.equal([])
-    expect(refusals.join()).to.include('peer did not return a certificate').and.include('without TLS')
+    expect(refusals.join()).to.include('peer did not return a certificate').and.include('did not use TLS')
   })
 
-  /** Those of broker 1, with these revocation lists and authorities. */
+  /** Returns the certificates of broker 1 with the given revocation lists and CAs. */
   function revoking(lists: string, ca = join(dir, 'ca.pem')): Certificates {
     const [file, crl] = [join(dir, 'broker-1.pem'), join(newDir(), 'crl.pem')]
     writeFileSync(crl, lists)
     return new Certificates({ cert: file, key: file, ca, crl })
   }
 
-  it('are refused with a revoked certificate, whichever list of the file has it', async () => {
+  it('are rejected with a certificate that is revoked in any CRL of the file', async () => {
     const [revoked, otherDir] = [await nodeCertificates(3), newDir()]
     const other = await clientCertificates(otherDir)
     const both = join(otherDir, 'both.pem')
@@ -147,19 +147,19 @@ describe('connections with TLS', () => {
     })
     expect(await call(revoked)).to.not.equal('ok')
     expect(refusals.join()).to.include('REVOKED')
-    expect(await call(await clientCertificates(dir)), 'one that is not in the list').to.equal('ok')
+    expect(await call(await clientCertificates(dir)), 'a certificate that is not revoked').to.equal('ok')
   })
 
-  it('stay open with a revoked certificate where none is needed, and the reason is reported', async () => {
+  it('stay open with a revoked certificate if none is required, and the reason is reported', async () => {
     const revoked = await nodeCertificates(3)
     const certificates = revoking(await revocationList(dir, revoked.current.pem.cert!))
     await listen({ certificates, needsCertificate: false })
     expect(await call(revoked)).to.equal('ok')
     expect(callers).to.deep.equal(['', ''])
-    expect(refusals).to.include('its certificate is refused: CERT_REVOKED; it counts as a client without one')
+    expect(refusals).to.include('client certificate rejected: CERT_REVOKED; treating the client as having no certificate')
   })
 
-  it('are refused on both sides, with any certificate, once the revocation list has expired', async () => {
+  it('are rejected on both sides, with any certificate, once the CRL has expired', async () => {
     const expired = revoking(await expiredRevocationList(dir))
     await listen({ certificates: expired })
     expect(await call(client)).to.not.equal('ok')
@@ -169,7 +169,7 @@ describe('connections with TLS', () => {
     expect(await call(expired)).to.include('CRL has expired')
   })
 
-  it('are refused by a node that dials one with a revoked certificate', async () => {
+  it('are rejected by a node that connects to a server with a revoked certificate', async () => {
     const revoked = await nodeCertificates(4)
     await listen({ certificates: revoked })
     const dial = revoking(await revocationList(dir, revoked.current.pem.cert!))
@@ -181,19 +181,19 @@ describe('connections with TLS', () => {
     expect(await call(revoking(await revocationList(dir))), 'with an empty list').to.equal('ok')
   })
 
-  it('are refused on both sides with a certificate that has expired since the start', async () => {
+  it('are rejected on both sides with a certificate that expired after startup', async () => {
     const expired = await nodeCertificates(5)
     await secureNodes(dir, 'c1', [{ kind: 'broker', id: 5, hosts: ['127.0.0.1'] }], -0.01)
     const file = join(dir, 'broker-5.pem')
-    expect(() => new Certificates({ cert: file, key: file, ca: '', crl: '' })).to.throw('has ended')
-    await until(() => Promise.resolve(expired.daysLeft < 0 ? undefined : 'the file was not read again'))
+    expect(() => new Certificates({ cert: file, key: file, ca: '', crl: '' })).to.throw('has expired')
+    await until(() => Promise.resolve(expired.daysLeft < 0 ? undefined : 'the certificate file has not been reloaded'))
     await listen()
     expect(await call(expired)).to.not.equal('ok')
     expect(refusals.join()).to.include('CERT_HAS_EXPIRED')
     await listener.close(0)
     await listen({ needsCertificate: false })
     await call(expired)
-    expect(callers, 'where clients need no certificate, it is no node').to.deep.equal(['', ''])
+    expect(callers, 'if certificates are optional, the caller is accepted but not as a node').to.deep.equal(['', ''])
     expect(refusals.join()).to.include('CERT_HAS_EXPIRED')
     await listener.close(0)
     await listen({ certificates: expired })
@@ -205,13 +205,13 @@ describe('connections with TLS', () => {
     expect(await call(client)).to.include('TLS')
   })
 
-  it('are refused by clients when the server is not the one that they dialled', async () => {
+  it('are rejected by clients when the server certificate does not match the host name', async () => {
     await listen()
     listener = { ...listener, address: listener.address.replace('127.0.0.1', 'localhost') }
     expect(await call(client)).to.include('altnames')
   })
 
-  it('are refused by clients when the server shows a client certificate that is named after its host', async () => {
+  it('are rejected by clients when the server presents a client certificate named after its host', async () => {
     const serveAs = async (cert: string) => {
       await listen({ certificates: new Certificates({ cert, key: cert, ca: join(dir, 'ca.pem'), crl: '' }) })
       listener = { ...listener, address: listener.address.replace('127.0.0.1', 'localhost') }
@@ -235,13 +235,13 @@ describe('connections with TLS', () => {
     expect(refusals[0]).to.include('"O=Example"').and.include('ssl.principal.mapping.rules')
   })
 
-  it('share the port with plain ones while a cluster changes to TLS', async () => {
+  it('share the port with plaintext connections while a cluster migrates to TLS', async () => {
     await listen({ allowsPlain: true, needsCertificate: false })
     expect([await call(undefined), await call(client)]).to.deep.equal(['ok', 'ok'])
-    expect(callers, 'nobody can tell').to.deep.equal([undefined, undefined, undefined, undefined])
+    expect(callers, 'nodes cannot be identified while plaintext is allowed').to.deep.equal([undefined, undefined, undefined, undefined])
   })
 
-  it('get the renewed certificate when they are new, and stay when they are old', async () => {
+  it('use a renewed certificate for new connections, and keep existing connections open', async () => {
     await listen()
     const peer = grpcNetwork({ tls: { dial: client } }).dial(listener.address)
     const old = peer.open(fetchStream)
@@ -257,7 +257,7 @@ describe('connections with TLS', () => {
     const before = await serialNumber()
     await secure(1)
     while ((await serialNumber()) === before) {
-      /* files are looked at again after a second */
+      // The certificate files are checked for changes once per second.
     }
     const request = { open: null, subscribe: [], acks: [], unsubscribe: [] }
     old.send(request)
@@ -279,7 +279,7 @@ describe('connections with TLS', () => {
     })
   }
 
-  it('keep the former certificates when the changed files are no good, and say so once', async () => {
+  it('keep the previous certificates when the changed files are invalid, and report it once', async () => {
     await listen()
     const settings = (await secure(9)).get('broker-9')!
     const faults: string[] = []

@@ -1,4 +1,4 @@
-// What process.test.ts runs in a process of its own. Says nothing when all is well.
+// The child process of process.test.ts. It prints nothing on success.
 
 import { assert } from '../../../src/base/assert.ts'
 import { NetworkError, stream, unary } from '../../../src/ports.ts'
@@ -28,7 +28,7 @@ async function closesAll(): Promise<void> {
   })
   const nobody = network.dial('127.0.0.1:1')
   await nobody.call(METHOD, { partitions: [] }, 60_000).catch((error: unknown) => {
-    assert(error instanceof NetworkError, 'nobody listens on port 1')
+    assert(error instanceof NetworkError, 'a call to port 1 must fail')
   })
   nobody.close()
   peer.close()
