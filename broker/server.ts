@@ -5,7 +5,7 @@ import type { HttpAuthorizer } from '../src/authentication/http-authorization.ts
 import { sleep } from '../src/base/async.ts'
 import { writeListeners } from '../src/base/listeners.ts'
 import type { BrokerConfig, NodeAddress } from '../src/config/keys.ts'
-import { DataDirectory } from '../src/observe/data-directory.ts'
+import { DataDirectoryMonitor } from '../src/observe/data-directory.ts'
 import type { Ports } from '../src/ports.ts'
 import type { BrokerLifecycleHooks, BrokerState } from './cluster/broker-lifecycle.ts'
 import type { Readiness } from './cluster/broker-readiness.ts'
@@ -81,7 +81,7 @@ interface BrokerComponents {
   readonly logEndReports: LogEndReports
   readonly groupLag: GroupLagMetrics
   readonly listeners: BrokerListeners
-  readonly directory: DataDirectory
+  readonly directory: DataDirectoryMonitor
 }
 
 /** Rejects if the data directory is in use or belongs to another node, or if an address cannot be bound. */
@@ -128,7 +128,7 @@ async function createComponents(config: BrokerConfig, ports: Ports, options: Bro
   const logEndReports = new LogEndReports({ brokerId, timers, logger, link, metadata, replicas, brokerEpoch })
   const { groups } = coordinators
   const groupLag = new GroupLagMetrics({ clock, timers, metrics, onInternalError, groups, brokerCalls })
-  const directory = new DataDirectory({
+  const directory = new DataDirectoryMonitor({
     dir: config['data.dir'],
     disk,
     timers,

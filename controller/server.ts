@@ -8,7 +8,7 @@ import type { Access, Authorizer } from '../src/access/authorizer.ts'
 import { Quotas } from '../src/access/quotas.ts'
 import { ErrorBoundary } from '../src/error-boundary.ts'
 import type { MetadataImage } from '../src/metadata/image.ts'
-import { DataDirectory } from '../src/observe/data-directory.ts'
+import { DataDirectoryMonitor } from '../src/observe/data-directory.ts'
 import { requireAuthentication } from '../src/authentication/grpc-authentication.ts'
 import { createAuthenticator } from '../src/authentication/authentication-settings.ts'
 import { createHttpAuthorizer, type HttpAuthorizer } from '../src/authentication/http-authorization.ts'
@@ -439,8 +439,8 @@ function createStrandedBrokers(
   })
 }
 
-function createDataDirectory(config: ControllerConfig, ports: Ports, store: RaftStore): DataDirectory {
-  return new DataDirectory({
+function createDataDirectory(config: ControllerConfig, ports: Ports, store: RaftStore): DataDirectoryMonitor {
+  return new DataDirectoryMonitor({
     dir: config['data.dir'],
     disk: ports.disk,
     timers: ports.timers,

@@ -7,20 +7,24 @@ import { fault } from './base/error-code.ts'
 import type { LogFields, MessageStream, Ports, Timer, Timers } from './ports.ts'
 
 /** The error returned to the client. The stack trace appears only in the node's log. */
-export const INTERNAL_ERROR = fault('UNKNOWN_SERVER_ERROR', 'an internal error occurred', 'see the server log for details')
+export const INTERNAL_ERROR = fault(
+  'UNKNOWN_SERVER_ERROR',
+  'an internal error occurred',
+  'see the server log for details'
+)
 
 export type BoundaryDependencies = Pick<Ports, 'timers' | 'onInternalError'>
 
 /** Catches and reports errors. Also implements `Timers`, running each timer callback inside the boundary. */
 export class ErrorBoundary implements Timers {
   readonly #deps: BoundaryDependencies
-  readonly #place: LogFields
+  readonly #context: LogFields
   readonly #onFailure: (() => void) | undefined
 
   /** Reports each error with the log fields in `context`, then calls `onFailure` to close or restart the owner. */
-  constructor(deps: BoundaryDependencies, place: LogFields, onFailure?: () => void) {
+  constructor(deps: BoundaryDependencies, context: LogFields, onFailure?: () => void) {
     this.#deps = deps
-    this.#place = place
+    this.#context = context
     this.#onFailure = onFailure
   }
 
@@ -51,11 +55,11 @@ export class ErrorBoundary implements Timers {
   }
 
   fail(error: unknown): void {
-    this.#deps.onInternalError(error, this.#place)
+    this.#deps.onInternalError(error, this.#context)
     try {
       this.#onFailure?.()
     } catch (second) {
-      this.#deps.onInternalError(second, this.#place)
+      this.#deps.onInternalError(second, this.#context)
     }
   }
 

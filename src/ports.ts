@@ -264,7 +264,7 @@ export interface StreamHandlers<In> {
   close(error: NetworkError | undefined): void
 }
 
-interface Authenticating {
+interface HandlerAuthentication {
   /**
    * Rejects with WeirError if the caller may not call this method. A listener uses this check to avoid reading requests
    * from unauthenticated callers and to time out their connections. `run` does not rely on the listener doing so.
@@ -272,7 +272,7 @@ interface Authenticating {
   readonly authenticate?: (caller: Caller) => Promise<unknown>
 }
 
-export type Handler = Authenticating &
+export type Handler = HandlerAuthentication &
   (
     | {
         readonly kind: 'unary'
@@ -445,5 +445,5 @@ export interface Ports {
    * Reports an unexpected error that was caught by an error boundary (see src/error-boundary.ts). In production, the
    * error is logged and counted. In tests and the simulator, it fails the run.
    */
-  readonly onInternalError: (error: unknown, place: LogFields) => void
+  readonly onInternalError: (error: unknown, context: LogFields) => void
 }

@@ -3,7 +3,7 @@
 import type { ActionName } from '../../src/access/actions.ts'
 import type { Access } from '../../src/access/authorizer.ts'
 import { mergeDenials } from '../../src/access/batch-authorization.ts'
-import { nextTurn } from '../../src/base/async.ts'
+import { yieldToEventLoop } from '../../src/base/async.ts'
 import { ErrorCode, fault, ok, refuse, refuseWith, type Fault, type Result } from '../../src/base/error-code.ts'
 import type { Principal } from '../../src/base/principal.ts'
 import type { ProducerIdAndEpoch } from '../../src/base/producer-id-and-epoch.ts'
@@ -175,7 +175,7 @@ export class GroupCoordinator {
     const names = request.subscribedTopicNames ?? []
     let forbidden = this.#access.authorize(client.principal, 'joinGroup', groupId)
     for (let index = 0; index < names.length && forbidden === undefined; index++) {
-      if (index > 0 && index % TOPICS_PER_TURN === 0) await nextTurn(this.#timers)
+      if (index > 0 && index % TOPICS_PER_TURN === 0) await yieldToEventLoop(this.#timers)
       forbidden = this.#access.authorize(client.principal, 'describeTopic', names[index])
     }
     if (forbidden !== undefined) return refuseWith(forbidden)
@@ -279,7 +279,7 @@ export class GroupCoordinator {
     const allowed = partitions.filter((_partition, index) => faults[index] === undefined)
     const deleted = await callShardAsync(found, (shard) => shard.deleteOffsets(groupId, allowed), refuseWith)
     for (const [index, { partition, topic }] of allowed.entries()) {
-      if (index > 0 && index % AUDIT_LINES_PER_TURN === 0) await nextTurn(this.#timers)
+      if (index > 0 && index % AUDIT_LINES_PER_TURN === 0) await yieldToEventLoop(this.#timers)
       const failure = deleted.ok ? deleted.value[index]!.fault : deleted.fault
       this.#audit(principal, 'DeleteOffsets', groupId, failure, { topic, partition })
     }
@@ -343,7 +343,7 @@ export class GroupCoordinator {
     const committed = await this.commit(request, principal)
     if ((!committed.ok && !isCoordinator) || !isLogged(committed)) return committed
     for (const [index, { offset, partition, topic }] of offsets.entries()) {
-      if (index > 0 && index % AUDIT_LINES_PER_TURN === 0) await nextTurn(this.#timers)
+      if (index > 0 && index % AUDIT_LINES_PER_TURN === 0) await yieldToEventLoop(this.#timers)
       const failure = committed.ok ? committed.value[index]!.fault : committed.fault
       this.#audit(principal, 'ResetOffsets', groupId, failure, { topic, partition, offset })
     }

@@ -2,7 +2,7 @@
 // that need more steps run one at a time, because each may hold a decompressed batch of 128 MiB. A fetch or a stream
 // has at most one decoding queued here.
 
-import { nextTurn, SerialQueue } from '../../src/base/async.ts'
+import { yieldToEventLoop, SerialQueue } from '../../src/base/async.ts'
 import type { Timers } from '../../src/ports.ts'
 import type { Decoding } from './record-decoder.ts'
 
@@ -21,10 +21,10 @@ export class DecodeScheduler {
     return this.#queue.run(async () => {
       for (; step.done !== true; step = steps.next()) {
         await step.value
-        await nextTurn(this.#timers)
+        await yieldToEventLoop(this.#timers)
       }
       // Encode the response in a separate event loop iteration.
-      await nextTurn(this.#timers)
+      await yieldToEventLoop(this.#timers)
       return step.value
     })
   }

@@ -1,6 +1,6 @@
 // Handles fetch requests for both listeners. Consumers read up to the high watermark and long-poll for more records.
 
-import { nextTurn } from '../../src/base/async.ts'
+import { yieldToEventLoop } from '../../src/base/async.ts'
 import { ErrorCode } from '../../src/base/error-code.ts'
 import type { Quotas, QuotaClient } from '../../src/access/quotas.ts'
 import type { Principal } from '../../src/base/principal.ts'
@@ -93,7 +93,7 @@ export async function fetch(
     const move = watchPartitions(deps, principal)
     try {
       for (let index = 0; index < start.length; index++) {
-        if (start.length > PARTITIONS_PER_TICK && index % PARTITIONS_PER_TICK === 0) await nextTurn(deps.timers)
+        if (start.length > PARTITIONS_PER_TICK && index % PARTITIONS_PER_TICK === 0) await yieldToEventLoop(deps.timers)
         move.watch(request.partitions[index]!)
       }
       const outcomes = await readAll(deps, principal, request, progress)
@@ -214,7 +214,7 @@ async function readAll(
   let left = request.maxBytes - progress.reduce((sum, { bytes }) => sum + bytes, 0)
   let isFirst = progress.every(({ bytes }) => bytes === 0)
   for (const [index, requested] of request.partitions.entries()) {
-    if (index > 0 && index % PARTITIONS_PER_TICK === 0) await nextTurn(deps.timers)
+    if (index > 0 && index % PARTITIONS_PER_TICK === 0) await yieldToEventLoop(deps.timers)
     const { bytes, offset } = progress[index]!
     const outcome = await readPartition(
       deps,

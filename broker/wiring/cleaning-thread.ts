@@ -3,20 +3,20 @@
 
 import { nodeDisk } from '../../src/os/node-disk.ts'
 import { systemClock, systemRandom, systemTimers } from '../../src/os/system.ts'
-import { CalledThread, lowerThreadPriority, serveThread } from '../../src/os/thread.ts'
+import { WorkerClient, lowerThreadPriority, serveThread } from '../../src/os/thread.ts'
 import { SegmentCleaner, type RewriteResult, type SegmentCleaning } from '../log/compaction/segment-cleaner.ts'
 
 export function cleaningThread(): SegmentCleaning {
-  let thread: CalledThread | undefined
+  let thread: WorkerClient | undefined
   const call = (name: 'readKeys' | 'rewrite', request: unknown, signal: AbortSignal) => {
-    if (thread === undefined || thread.hasEnded) thread = new CalledThread(import.meta.url)
+    if (thread === undefined || thread.hasExited) thread = new WorkerClient(import.meta.url)
     return thread.call(name, request, signal)
   }
   return {
     readKeys: async (request, signal) => (await call('readKeys', request, signal)) as number,
     rewrite: async (request, signal) => (await call('rewrite', request, signal)) as RewriteResult,
     end: () => {
-      thread?.end()
+      thread?.terminate()
       thread = undefined
     }
   }

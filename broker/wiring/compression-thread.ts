@@ -1,6 +1,6 @@
 // Recompresses batches in a worker thread, which is started on first use.
 
-import { CalledThread, serveThread } from '../../src/os/thread.ts'
+import { WorkerClient, serveThread } from '../../src/os/thread.ts'
 import { codecByName, type Codec } from '../../src/records/compression.ts'
 import { recompressBatch } from '../../src/records/recompress.ts'
 import type { RecompressBatch } from '../replica/batch-recompression.ts'
@@ -12,9 +12,9 @@ interface RecompressRequest {
 }
 
 export function compressionThread(): RecompressBatch {
-  let thread: CalledThread | undefined
+  let thread: WorkerClient | undefined
   return async (batch, codec, level) => {
-    if (thread === undefined || thread.hasEnded) thread = new CalledThread(import.meta.url)
+    if (thread === undefined || thread.hasExited) thread = new WorkerClient(import.meta.url)
     // Copy the batch, because sending a view to the thread would clone the whole request buffer.
     const copy = new Uint8Array(batch)
     return (await thread.call('recompress', { batch: copy, codec, level } satisfies RecompressRequest)) as Uint8Array

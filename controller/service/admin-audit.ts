@@ -3,7 +3,7 @@
 
 import type { Access } from '../../src/access/authorizer.ts'
 import { assert } from '../../src/base/assert.ts'
-import { nextTurn } from '../../src/base/async.ts'
+import { yieldToEventLoop } from '../../src/base/async.ts'
 import { ErrorCode, WeirError, type Fault } from '../../src/base/error-code.ts'
 import { EMPTY_IMAGE } from '../../src/metadata/image.ts'
 import type { Caller, Timers } from '../../src/ports.ts'
@@ -50,7 +50,7 @@ export class AdminAudit {
         const seen = new Set<string>()
         let count = 0
         for (const { status, ...change } of changes) {
-          if (++count % CHANGES_PER_TICK === 0) await nextTurn(this.#timers)
+          if (++count % CHANGES_PER_TICK === 0) await yieldToEventLoop(this.#timers)
           const fault = failure ?? faultOf(status)
           if (fault === undefined) {
             // A request may list the same change twice.

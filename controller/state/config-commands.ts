@@ -3,7 +3,7 @@
 // accepted there are Kafka's fixed keys, each with its single supported value.
 
 import { fault, ok, refuse, refuseWith, type Fault, type Result } from '../../src/base/error-code.ts'
-import { ADMIN_KEYS, checkTopicConfigs, plainTopicValue } from '../../src/config/admin-keys.ts'
+import { ADMIN_KEYS, checkTopicConfigs, normalizeTopicValue } from '../../src/config/admin-keys.ts'
 import { lookup, parseValue, topicSetting, unknownKey } from '../../src/config/keys.ts'
 import { NO_CONFIGS, topicByName, type ConfigEntries, type MetadataImage } from '../../src/metadata/image.ts'
 import { coordinatorTopic } from '../../src/metadata/coordinator-topic.ts'
@@ -55,7 +55,7 @@ export function alterConfigs(image: MetadataImage, command: AlterConfigs): Comma
 function alterTopic(image: MetadataImage, resource: ConfigAlteration): Result<readonly MetadataRecord[]> {
   const topic = topicByName(image, resource.name)
   const before = image.configs.topics.get(topic?.id ?? '') ?? NO_CONFIGS
-  const set = resource.set.map(({ key, value }) => ({ key, value: plainTopicValue(key, value) }))
+  const set = resource.set.map(({ key, value }) => ({ key, value: normalizeTopicValue(key, value) }))
   const after = altered(before, { ...resource, set })
   if (topic === undefined) {
     return refuseWith(

@@ -128,10 +128,10 @@ export class Authenticator {
   /** Authenticates by bearer token. Rejects with a retriable WeirError if the signing keys are unavailable. */
   async authenticateToken(token: string): Promise<Result<AuthenticatedSession>> {
     const checked = (await this.#deps.checkToken?.(token)) ?? {
-      refused: 'OAUTHBEARER is not in sasl.enabled.mechanisms'
+      rejected: 'OAUTHBEARER is not in sasl.enabled.mechanisms'
     }
     if ('unavailable' in checked) throw unavailable(checked.unavailable)
-    if ('refused' in checked) return refuse('SASL_AUTHENTICATION_FAILED', `token rejected: ${checked.refused}`)
+    if ('rejected' in checked) return refuse('SASL_AUTHENTICATION_FAILED', `token rejected: ${checked.rejected}`)
     return { ok: true, value: { user: checked.user, expiresMs: this.#expiryMs(checked.expiresMs) } }
   }
 

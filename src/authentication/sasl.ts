@@ -1,7 +1,7 @@
 // The server side of SASL authentication: PLAIN (RFC 4616), SCRAM (RFC 5802) and OAUTHBEARER (RFC 7628).
 
 import type { ScramMechanism } from '../metadata/records.ts'
-import { isProof, serverSignature } from '../os/scram.ts'
+import { verifyProof, serverSignature } from '../os/scram.ts'
 import type { Random } from '../ports.ts'
 import type { AuthenticatedSession, Authenticator } from './authenticator.ts'
 
@@ -127,7 +127,7 @@ class ScramExchange implements SaslExchange {
     const exchanged = `${messages},${withoutProof}`
     const key = (text: string) => Buffer.from(text, 'base64')
     const { credential, isKnown } = stored
-    const isValidProof = isProof(this.#mechanism, key(credential.storedKey), exchanged, key(proof))
+    const isValidProof = verifyProof(this.#mechanism, key(credential.storedKey), exchanged, key(proof))
     const session = this.#authenticator.createSession(stored)
     if (!isKnown || !isValidProof || !this.#authenticator.isValid(session)) return invalidCredentials(stored.user)
     const signature = serverSignature(this.#mechanism, key(credential.serverKey), exchanged)

@@ -4,7 +4,7 @@ import { Fifo } from './fifo.ts'
 
 const DONE: Promise<unknown> = Promise.resolve()
 /** The number of items that `forEachYielding` processes before it yields to the event loop. */
-const TURN_ITEMS = 256
+const ITEMS_PER_TICK = 256
 
 export interface Deferred<T> {
   readonly promise: Promise<T>
@@ -73,16 +73,16 @@ export async function forEachYielding<T>(
   timers: { soon(run: () => void): void },
   items: readonly T[],
   concurrency: number,
-  act: (item: T) => Promise<void> | void
+  action: (item: T) => Promise<void> | void
 ): Promise<void> {
   let next = 0
-  let turn: Promise<void> | undefined
+  let pendingYield: Promise<void> | undefined
   const work = async () => {
     while (next < items.length) {
       const item = items[next++]!
-      if (next % TURN_ITEMS === 0) turn = nextTurn(timers)
-      if (turn !== undefined) await turn
-      await act(item)
+      if (next % ITEMS_PER_TICK === 0) pendingYield = yieldToEventLoop(timers)
+      if (pendingYield !== undefined) await pendingYield
+      await action(item)
     }
   }
   await Promise.all(Array.from({ length: Math.min(concurrency, items.length) }, work))
@@ -107,19 +107,19 @@ export function backoffMs(options: {
 }
 
 /** The part of the Timers port that `sleep` and `withTimeout` use. */
-interface After<T> {
+interface DelayTimers<T> {
   after(delayMs: number, fire: () => void): T
   cancel(timer: T): void
 }
 
-export function sleep<T>(timers: After<T>, delayMs: number): Promise<void> {
+export function sleep<T>(timers: DelayTimers<T>, delayMs: number): Promise<void> {
   return new Promise((resolve) => {
     timers.after(delayMs, resolve)
   })
 }
 
 /** Resolves in a later event loop iteration, after pending I/O. */
-export function nextTurn(timers: { soon(run: () => void): void }): Promise<void> {
+export function yieldToEventLoop(timers: { soon(run: () => void): void }): Promise<void> {
   return new Promise((resolve) => {
     timers.soon(resolve)
   })
@@ -127,14 +127,14 @@ export function nextTurn(timers: { soon(run: () => void): void }): Promise<void>
 
 /** Returns the result of `promise`, or rejects with `createError()` after `timeoutMs`. `promise` is not canceled. */
 export function withTimeout<V, T>(
-  timers: After<T>,
+  timers: DelayTimers<T>,
   promise: Promise<V>,
   timeoutMs: number,
-  late: () => Error
+  createError: () => Error
 ): Promise<V> {
   return new Promise((resolve, reject) => {
     const timer = timers.after(timeoutMs, () => {
-      reject(late())
+      reject(createError())
     })
     promise.then(
       (value) => {

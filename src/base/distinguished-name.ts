@@ -11,7 +11,7 @@ export interface NameAttribute {
 /** The components (RDNs) of a name in encoding order, normally with the most specific last. Most have one attribute. */
 export type DistinguishedName = readonly (readonly NameAttribute[])[]
 
-interface Element {
+interface DerElement {
   readonly tag: number
   readonly content: Buffer
   readonly encoding: Buffer
@@ -56,7 +56,7 @@ export function formatDistinguishedName(name: DistinguishedName): string {
     .join(',')
 }
 
-function readAttribute({ content }: Element): NameAttribute {
+function readAttribute({ content }: DerElement): NameAttribute {
   const id = readObjectId(childAt(content, 0).content)
   const value = childAt(content, 1)
   const keyword = KEYWORDS[id]
@@ -64,7 +64,7 @@ function readAttribute({ content }: Element): NameAttribute {
   return { type: keyword ?? id, value: text === undefined ? `#${value.encoding.toString('hex')}` : escapeValue(text) }
 }
 
-function readText({ content, tag }: Element): string | undefined {
+function readText({ content, tag }: DerElement): string | undefined {
   if (tag === UTF8_STRING_TAG) return content.toString()
   if (tag === BMP_STRING_TAG) return Buffer.from(content).swap16().toString('utf16le')
   return ONE_BYTE_STRING_TAGS.has(tag) ? content.toString('latin1') : undefined
@@ -93,15 +93,15 @@ function readObjectId(bytes: Buffer): string {
   return [root, first - root * 40, ...rest].join('.')
 }
 
-function childAt(bytes: Buffer, index: number): Element {
+function childAt(bytes: Buffer, index: number): DerElement {
   const element = readElements(bytes)[index]
   if (element === undefined) throw new RangeError(`missing DER element ${index}`)
   return element
 }
 
 /** Splits `bytes` into DER elements. Throws RangeError if a length is indefinite or out of bounds. */
-function readElements(bytes: Buffer): Element[] {
-  const elements: Element[] = []
+function readElements(bytes: Buffer): DerElement[] {
+  const elements: DerElement[] = []
   for (let at = 0; at < bytes.length; ) {
     const first = bytes.readUInt8(at + 1)
     const lengthBytes = first < 0x80 ? 0 : first - 0x80

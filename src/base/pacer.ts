@@ -1,9 +1,9 @@
 // Spreads the items of a large request over several event loop iterations. Starting 200,000 items at once would block
 // the event loop for seconds, and the broker would miss its heartbeats.
 
-import { nextTurn, noop } from './async.ts'
+import { yieldToEventLoop, noop } from './async.ts'
 
-const ITEMS_PER_TURN = 1_000
+const ITEMS_PER_TICK = 1_000
 /** The maximum number of pending items per list. Each uses memory, and all may resume in one event loop iteration. */
 const WAITING_MAX = 2_000
 /** A string counts as one item per this many characters. */
@@ -26,21 +26,21 @@ export type MapPaced = <T, Out>(
 
 /** Creates the pacer for one request. Nested and concurrent calls share its budget per event loop iteration. */
 export function pacer(timers: { soon(run: () => void): void }): MapPaced {
-  let startedInTurn = 0
-  let turn: Promise<void> | undefined
-  const waitForTurn = () =>
-    (turn ??= nextTurn(timers).then(() => {
-      startedInTurn = 0
-      turn = undefined
+  let startedInTick = 0
+  let pendingYield: Promise<void> | undefined
+  const waitForNextTick = () =>
+    (pendingYield ??= yieldToEventLoop(timers).then(() => {
+      startedInTick = 0
+      pendingYield = undefined
     }))
-  const isTurnFull = () => startedInTurn >= ITEMS_PER_TURN
+  const isBudgetUsed = () => startedInTick >= ITEMS_PER_TICK
   return async <T, Out>(items: Iterable<T>, work: (item: T) => Out | Promise<Out>, weight: Weight<T> = weightOf) => {
     const results: (Out | Promise<Out>)[] = []
     for (const item of items) {
       const oldest = results.length - WAITING_MAX
       if (oldest >= 0 && results[oldest] instanceof Promise) results[oldest] = await results[oldest]
-      while (isTurnFull()) await waitForTurn()
-      startedInTurn += typeof weight === 'number' ? weight : weight(item)
+      while (isBudgetUsed()) await waitForNextTick()
+      startedInTick += typeof weight === 'number' ? weight : weight(item)
       const result = work(item)
       // Avoid an unhandled rejection. The error is rethrown when the result is awaited, which may be much later.
       if (result instanceof Promise) result.catch(noop)

@@ -80,10 +80,10 @@ function expand(replacement: string, match: RegExpMatchArray): string {
   })
 }
 
-function invalidRule(rule: string, why: string): Error {
+function invalidRule(rule: string, reason: string): Error {
   return weirError(
     'INVALID_CONFIG',
-    `invalid rule ${JSON.stringify(rule)} in ssl.principal.mapping.rules: ${why}`,
+    `invalid rule ${JSON.stringify(rule)} in ssl.principal.mapping.rules: ${reason}`,
     'example: RULE:^CN=(.*?),OU=Services.*$/$1/L,DEFAULT'
   )
 }

@@ -58,7 +58,10 @@ class Xoshiro128 implements SeededRandom {
   }
 
   below(bound: number): number {
-    assert(Number.isInteger(bound) && bound >= 1 && bound <= 2 ** 32, `bound must be an integer in [1, 2^32], got ${bound}`)
+    assert(
+      Number.isInteger(bound) && bound >= 1 && bound <= 2 ** 32,
+      `bound must be an integer in [1, 2^32], got ${bound}`
+    )
     // Discard values above the largest multiple of `bound` to avoid modulo bias.
     const end = 2 ** 32 - (2 ** 32 % bound)
     let drawn = this.uint32()

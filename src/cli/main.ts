@@ -8,7 +8,7 @@
 import * as modules from 'node:module'
 import { exit as exitProcess } from 'node:process'
 
-import { whenErrorsTaken } from '../os/error-output.ts'
+import { whenStderrFlushed } from '../os/error-output.ts'
 import { readArguments } from '../os/process.ts'
 import { commandsFor } from './command-list.ts'
 import { CommandLine } from './command-run.ts'
@@ -22,6 +22,6 @@ const args = readArguments()
 const code = await runCli(await commandsFor(args), args, new CommandLine(processIo()))
 // `weir broker` and `weir controller` keep running. All other commands exit here, even if they left handles open.
 if (code !== undefined) {
-  await whenErrorsTaken()
+  await whenStderrFlushed()
   exitProcess(code)
 }

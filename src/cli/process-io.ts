@@ -7,8 +7,8 @@ import { isatty } from 'node:tty'
 import { weirError } from '../base/error-code.ts'
 import { currentContext } from '../os/contexts.ts'
 import { writeError } from '../os/error-output.ts'
-import { onParentGone, PARENT_PIPE_VARIABLE } from '../os/parent-pipe.ts'
-import { onEndSignals, writeOut } from '../os/process.ts'
+import { onParentExit, PARENT_PIPE_VARIABLE } from '../os/parent-pipe.ts'
+import { onTerminationSignals, writeOut } from '../os/process.ts'
 import type { ProcessIo } from './command-run.ts'
 import { diagnoseUnreachable } from './local/port-probes.ts'
 
@@ -32,10 +32,10 @@ export function processIo(): ProcessIo {
     diagnoseUnreachable,
     onInterrupt: (stop, withParent) => {
       if (withParent !== undefined && PARENT_PIPE_VARIABLE in process.env)
-        onParentGone(() => {
+        onParentExit(() => {
           stop('parent')
         })
-      return onEndSignals(stop, () => {
+      return onTerminationSignals(stop, () => {
         process.exit(INTERRUPTED)
       })
     },

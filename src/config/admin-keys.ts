@@ -23,14 +23,14 @@ export { kafkaBrokerValues } from './kafka-broker-keys.ts'
 
 /** The maximum length of a value in older versions of Kafka's DescribeConfigs response. */
 const VALUE_CHARS_MAX = 32_767
-const NO_TIERS = 'Has no effect, because tiered storage is not supported'
+const NO_TIERED_STORAGE = 'Has no effect, because tiered storage is not supported'
 
 const THROTTLED_REPLICAS: Key = {
   type: 'text',
   list: true,
   default: '',
   dynamic: true,
-  like: 'comma-separated partition:broker pairs, or `*`',
+  expected: 'comma-separated partition:broker pairs, or `*`',
   form: /^\*$|^[\s,]*(\d+:\d+\s*(,[\s,]*|$))*$/,
   doc: 'Has no effect, because replication throttling is not supported. Setting a throttle rate is rejected'
 }
@@ -39,8 +39,16 @@ function flag(doc: string): Key {
   return { type: 'bool', default: false, dynamic: true, doc }
 }
 
-function tieringLimit(unit: string, min: number, byDefault: number): Key {
-  return { type: 'int', unit, min, max: Number.MAX_SAFE_INTEGER, default: byDefault, dynamic: true, doc: NO_TIERS }
+function tieringLimit(unit: string, min: number, defaultValue: number): Key {
+  return {
+    type: 'int',
+    unit,
+    min,
+    max: Number.MAX_SAFE_INTEGER,
+    default: defaultValue,
+    dynamic: true,
+    doc: NO_TIERED_STORAGE
+  }
 }
 
 /** Kafka topic settings that are validated and stored, but have no effect. */
@@ -62,20 +70,24 @@ const KAFKA_TOPIC_KEYS: KeyTable = {
   preallocate: flag('Has no effect. With flush.mode=sync, up to 64 KiB is always preallocated in the active segment'),
   'remote.copy.lag.bytes': tieringLimit('bytes', -1, -1),
   'remote.copy.lag.ms': tieringLimit('ms', -1, 0),
-  'remote.log.copy.disable': flag(NO_TIERS),
-  'remote.log.delete.on.disable': flag(NO_TIERS),
+  'remote.log.copy.disable': flag(NO_TIERED_STORAGE),
+  'remote.log.delete.on.disable': flag(NO_TIERED_STORAGE),
   'remote.storage.enable': fixed('bool', 'false', 'Tiered storage is not supported. All records stay on the brokers')
 }
 
 /** Controller settings that Kafka's tools expect to find in a broker's configuration. */
-const KEYS_OF_CONTROLLERS = ['num.partitions', 'default.replication.factor', 'broker.session.timeout.ms'] as const
+const CONTROLLER_KEYS_ON_BROKERS = [
+  'num.partitions',
+  'default.replication.factor',
+  'broker.session.timeout.ms'
+] as const
 
 export const ADMIN_KEYS: Readonly<Record<'topic' | 'broker', KeyTable>> = {
   topic: { ...TOPIC_KEYS, ...KAFKA_TOPIC_KEYS },
   broker: {
     ...KAFKA_BROKER_KEYS,
     ...BROKER_KEYS,
-    ...Object.fromEntries(KEYS_OF_CONTROLLERS.map((name) => [name, CONTROLLER_KEYS[name]]))
+    ...Object.fromEntries(CONTROLLER_KEYS_ON_BROKERS.map((name) => [name, CONTROLLER_KEYS[name]]))
   }
 }
 
@@ -83,7 +95,7 @@ export const ADMIN_KEYS: Readonly<Record<'topic' | 'broker', KeyTable>> = {
 
 const JAVA_LONG = /^[+-]?0*(\d{1,19})$/
 /** The digits of 2^63. */
-const LONG_END = '9223372036854775808'
+const LONG_LIMIT_DIGITS = '9223372036854775808'
 const JAVA_DOUBLE = /^([+-]?(?:\d+(?:\.\d*)?|\.\d+)(?:e[+-]?\d+)?)[fd]?$/i
 /** Longer strings are not parsed as numbers. */
 const NUMBER_CHARS_MAX = 100
@@ -93,28 +105,29 @@ const NUMBER_CHARS_MAX = 100
  * Kafka accepts more notations than `parseValue` does: surrounding spaces, `+5`, `True`, `1.0E-4` and 64-bit integers.
  * They are normalized so that clients and earlier releases see only values that they can parse.
  */
-export function plainTopicValue(name: string, text: string): string {
+export function normalizeTopicValue(name: string, text: string): string {
   const key = lookup(ADMIN_KEYS.topic, name)
   if (key === undefined || text.length > VALUE_CHARS_MAX || parseValue(name, key, text).ok) return text
-  const plain = respell(key, text.trim())
+  const plain = normalize(key, text.trim())
   return parseValue(name, key, plain).ok ? plain : text
 }
 
-function respell(key: Key, text: string): string {
+function normalize(key: Key, text: string): string {
   if (key.type === 'bool' || (key.type === 'fixed' && key.shape === 'bool')) return text.toLowerCase()
   if (key.type === 'enum' && key.list === true) return [...new Set(text.split(',').map((item) => item.trim()))].join()
   if (text.length > NUMBER_CHARS_MAX) return text
-  return key.type === 'int' ? plainInteger(text) : key.type === 'double' ? plainDecimal(text) : text
+  return key.type === 'int' ? normalizeInteger(text) : key.type === 'double' ? normalizeDecimal(text) : text
 }
 
 /** Clamps a 64-bit integer to ±(2^53−1). No duration or size reaches that limit in practice. */
-function plainInteger(text: string): string {
-  const digits = JAVA_LONG.exec(text)?.[1]?.padStart(LONG_END.length, '0')
-  if (digits === undefined || digits > LONG_END || (digits === LONG_END && !text.startsWith('-'))) return text
+function normalizeInteger(text: string): string {
+  const digits = JAVA_LONG.exec(text)?.[1]?.padStart(LONG_LIMIT_DIGITS.length, '0')
+  if (digits === undefined || digits > LONG_LIMIT_DIGITS || (digits === LONG_LIMIT_DIGITS && !text.startsWith('-')))
+    return text
   return String(Math.min(Math.max(Number(text), Number.MIN_SAFE_INTEGER), Number.MAX_SAFE_INTEGER))
 }
 
-function plainDecimal(text: string): string {
+function normalizeDecimal(text: string): string {
   const digits = JAVA_DOUBLE.exec(text)?.[1]
   // Adding 0 turns -0 into 0.
   return digits === undefined
@@ -190,7 +203,7 @@ export function describeValues(
 }
 
 /** Returns the values in a broker's static configuration that differ from the defaults. */
-export function changedByFiles(config: BrokerConfig): ReadonlyMap<string, string> {
+export function staticOverrides(config: BrokerConfig): ReadonlyMap<string, string> {
   return new Map(
     Object.entries<Key>(BROKER_KEYS).flatMap(([name, key]) => {
       const value = formatValue(config[name as keyof BrokerConfig])
@@ -201,5 +214,5 @@ export function changedByFiles(config: BrokerConfig): ReadonlyMap<string, string
 
 /** Returns the controller settings that Kafka's tools expect to find in a broker's configuration. */
 export function controllerValues(config: ControllerConfig): ReadonlyMap<string, string> {
-  return new Map(KEYS_OF_CONTROLLERS.map((name) => [name, String(config[name])]))
+  return new Map(CONTROLLER_KEYS_ON_BROKERS.map((name) => [name, String(config[name])]))
 }

@@ -19,7 +19,7 @@ export interface FileEntry {
   /** The value as written, without quotes, or empty if there is no value. List items are joined with commas. */
   readonly text: string
   /** The value as YAML interprets it, in canonical notation: `31` for 0x1F, `true` for True. */
-  readonly meaning: string
+  readonly interpreted: string
   readonly isList: boolean
 }
 
@@ -36,7 +36,7 @@ export class ConfigError extends Error {
 /** Returns the entries in file order. Throws ConfigError if the file is unreadable or malformed. */
 export function readConfigFile(path: string): readonly FileEntry[] {
   const text = readText(path)
-  const entries = entriesOfPlainJson(text) ?? entriesOfYaml(path, text)
+  const entries = parsePlainJson(text) ?? parseYaml(path, text)
   for (const { name, line, text: value } of entries) {
     const stray = STRAY.exec(value)?.[0].codePointAt(0)?.toString(16).toUpperCase().padStart(4, '0')
     if (stray === undefined) continue
@@ -58,9 +58,9 @@ function readText(path: string): string {
   }
   // The decoder removes a byte-order mark.
   const text = new TextDecoder(encodingOf(bytes)).decode(bytes).replaceAll(/\r\n?/g, '\n')
-  const garbled = /[\0\uFFFD]/.exec(text)
-  if (garbled === null) return text
-  throw new ConfigError([`${path}:${lineAt(text, garbled.index)}: invalid UTF-8; save the file as UTF-8`])
+  const invalid = /[\0\uFFFD]/.exec(text)
+  if (invalid === null) return text
+  throw new ConfigError([`${path}:${lineAt(text, invalid.index)}: invalid UTF-8; save the file as UTF-8`])
 }
 
 function encodingOf([first, second]: Uint8Array): string {
@@ -77,7 +77,7 @@ function lineAt(text: string, index: number): number {
  * Returns undefined for any other text. `weir up` writes such files, because loading the YAML library would add 40 ms
  * to the startup of a node.
  */
-function entriesOfPlainJson(text: string): readonly FileEntry[] | undefined {
+function parsePlainJson(text: string): readonly FileEntry[] | undefined {
   let content: unknown
   try {
     content = JSON.parse(text)
@@ -94,12 +94,12 @@ function entriesOfPlainJson(text: string): readonly FileEntry[] | undefined {
     name,
     line: isIndented ? index + 2 : 1,
     text: String(value),
-    meaning: String(value),
+    interpreted: String(value),
     isList: false
   }))
 }
 
-function entriesOfYaml(path: string, text: string): readonly FileEntry[] {
+function parseYaml(path: string, text: string): readonly FileEntry[] {
   // The YAML library is slow to load, so it is loaded on demand.
   const yaml = createRequire(import.meta.url)('yaml') as typeof Yaml
   const lines = new yaml.LineCounter()
@@ -107,11 +107,11 @@ function entriesOfYaml(path: string, text: string): readonly FileEntry[] {
   const document = yaml.parseDocument(text, { lineCounter: lines, prettyErrors: false, uniqueKeys: false })
   const errorAt = (offset: number, message: string) =>
     new ConfigError([`${path}:${lines.linePos(offset).line}: ${message}`])
-  const [broken] = document.errors
-  if (broken !== undefined) {
-    const line = text.split('\n')[lines.linePos(broken.pos[0]).line - 1]
-    const reason = line?.includes(NO_BREAK_SPACE) === true ? 'the line contains a no-break space' : broken.message
-    throw errorAt(broken.pos[0], `invalid ${path.endsWith('.json') ? 'JSON' : 'YAML'}: ${reason}`)
+  const [syntaxError] = document.errors
+  if (syntaxError !== undefined) {
+    const line = text.split('\n')[lines.linePos(syntaxError.pos[0]).line - 1]
+    const reason = line?.includes(NO_BREAK_SPACE) === true ? 'the line contains a no-break space' : syntaxError.message
+    throw errorAt(syntaxError.pos[0], `invalid ${path.endsWith('.json') ? 'JSON' : 'YAML'}: ${reason}`)
   }
   if (!yaml.isMap(document.contents)) throw new ConfigError([`${path}: expected a map of keys to values`])
   const lineOf = new Map<string, number>()
@@ -120,20 +120,22 @@ function entriesOfYaml(path: string, text: string): readonly FileEntry[] {
     if (!yaml.isScalar(key)) throw errorAt(offset, 'a key must be a string')
     const name = textOf(key)
     const { line } = lines.linePos(offset)
-    const before = lineOf.get(name)
-    if (before !== undefined) throw errorAt(offset, `duplicate key ${name}, first set on line ${before}`)
+    const firstLine = lineOf.get(name)
+    if (firstLine !== undefined) throw errorAt(offset, `duplicate key ${name}, first set on line ${firstLine}`)
     lineOf.set(name, line)
     const resolve = (node: unknown) => (yaml.isAlias(node) ? node.resolve(document) : node)
     const given = resolve(value)
     if (yaml.isMap(given)) throw errorAt(offset, `${name} must be a single value; use dotted keys, such as node.id: 1`)
     const isList = yaml.isSeq(given)
     const scalars = (isList ? given.items.map(resolve) : [given]).map((scalar) => {
-      if (scalar === null) return { text: '', meaning: '' }
+      if (scalar === null) return { text: '', interpreted: '' }
       if (!yaml.isScalar(scalar)) throw errorAt(offset, `${name} must be a single value or a flat list`)
-      return scalar.value === null ? { text: '', meaning: '' } : { text: textOf(scalar), meaning: String(scalar.value) }
+      return scalar.value === null
+        ? { text: '', interpreted: '' }
+        : { text: textOf(scalar), interpreted: String(scalar.value) }
     })
-    const joined = (part: 'text' | 'meaning') => scalars.map((scalar) => scalar[part]).join(',')
-    return { name, line, text: joined('text'), meaning: joined('meaning'), isList }
+    const joined = (part: 'text' | 'interpreted') => scalars.map((scalar) => scalar[part]).join(',')
+    return { name, line, text: joined('text'), interpreted: joined('interpreted'), isList }
   })
 }
 

@@ -14,42 +14,42 @@ export interface ConfigSources {
   readonly flags?: Readonly<Record<string, string>>
 }
 
-interface Given {
+interface RawSetting {
   readonly text: string
-  readonly meaning: string
-  readonly from: string
+  readonly interpreted: string
+  readonly origin: string
 }
 
 /** Returns the frozen configuration. Throws a ConfigError that lists every unknown, invalid and missing setting. */
-export function loadConfig<T extends KeyTable>(table: T, what: string, sources: ConfigSources): ConfigOf<T> {
+export function loadConfig<T extends KeyTable>(table: T, kind: string, sources: ConfigSources): ConfigOf<T> {
   const faults: string[] = []
-  const texts = new Map<string, Given>()
-  const take = (name: string, text: string, from: string, meaning = text) => {
+  const texts = new Map<string, RawSetting>()
+  const addSetting = (name: string, text: string, origin: string, interpreted = text) => {
     if (lookup(table, name) === undefined) {
-      const fault = unknownKey(table, what, name)
-      faults.push(`${from}: ${fault.message}${fault.hint === undefined ? '' : ` (${fault.hint})`}`)
+      const fault = unknownKey(table, kind, name)
+      faults.push(`${origin}: ${fault.message}${fault.hint === undefined ? '' : ` (${fault.hint})`}`)
     } else {
-      texts.set(name, { text, from, meaning })
+      texts.set(name, { text, origin, interpreted })
     }
   }
   if (sources.file !== undefined) {
-    for (const { name, line, text, meaning, isList } of readConfigFile(sources.file)) {
-      const from = `${sources.file}:${line}`
+    for (const { name, line, text, interpreted, isList } of readConfigFile(sources.file)) {
+      const origin = `${sources.file}:${line}`
       const key = lookup(table, name)
-      if (isList && key !== undefined && !takesList(key)) faults.push(`${from}: ${name} must be a single value`)
-      take(name, text, from, meaning)
+      if (isList && key !== undefined && !acceptsList(key)) faults.push(`${origin}: ${name} must be a single value`)
+      addSetting(name, text, origin, interpreted)
     }
   }
   const keyByVariable = new Map(Object.keys(table).map((name) => [variableOf(name), name]))
   for (const [variable, value] of Object.entries(sources.env ?? {})) {
     const name = keyByVariable.get(variable)
-    if (name !== undefined && value !== undefined) take(name, value, `environment ${variable}`)
+    if (name !== undefined && value !== undefined) addSetting(name, value, `environment ${variable}`)
   }
-  for (const [name, value] of Object.entries(sources.flags ?? {})) take(name, value, `flag --${name}`)
-  return finish(table, texts, faults, sources.file === undefined && sources.env !== undefined)
+  for (const [name, value] of Object.entries(sources.flags ?? {})) addSetting(name, value, `flag --${name}`)
+  return parseSettings(table, texts, faults, sources.file === undefined && sources.env !== undefined)
 }
 
-function takesList(key: Key): boolean {
+function acceptsList(key: Key): boolean {
   return key.type === 'nodes' || (key.type === 'enum' && key.list === true)
 }
 
@@ -57,9 +57,9 @@ function variableOf(name: string): string {
   return `WEIR_${name.replaceAll('.', '_').toUpperCase()}`
 }
 
-function finish<T extends KeyTable>(
+function parseSettings<T extends KeyTable>(
   table: T,
-  texts: ReadonlyMap<string, Given>,
+  texts: ReadonlyMap<string, RawSetting>,
   faults: string[],
   isFromEnvironment: boolean
 ): ConfigOf<T> {
@@ -74,10 +74,10 @@ function finish<T extends KeyTable>(
     }
     const written = parseValue(name, key, given.text)
     // YAML has several notations for numbers and booleans. All other values are used as written.
-    const hasMeaning = key.type === 'int' || key.type === 'double' || key.type === 'bool'
-    const parsed = written.ok || !hasMeaning ? written : parseValue(name, key, given.meaning)
+    const hasYamlNotations = key.type === 'int' || key.type === 'double' || key.type === 'bool'
+    const parsed = written.ok || !hasYamlNotations ? written : parseValue(name, key, given.interpreted)
     if (parsed.ok) config[name] = parsed.value
-    else if (!written.ok) faults.push(`${given.from}: ${written.fault.message}`)
+    else if (!written.ok) faults.push(`${given.origin}: ${written.fault.message}`)
   }
   if (faults.length > 0) throw new ConfigError(faults)
   return Object.freeze(config) as unknown as ConfigOf<T>

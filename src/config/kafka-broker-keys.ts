@@ -1,7 +1,7 @@
 // The Kafka broker settings that Kafka's tools read, with the values that apply to a Weir broker. Some are derived from
 // a Weir setting with a different name, and the others are fixed.
 
-import { protocolByDefault } from './kafka-listeners.ts'
+import { defaultProtocol } from './kafka-listeners.ts'
 import { BROKER_KEYS, formatValue, TOPIC_KEYS, type FixedKey, type Key, type KeyTable } from './keys.ts'
 
 /** The value that means "no limit" in Kafka's tools. */
@@ -9,7 +9,7 @@ const NO_LIMIT = formatValue(Number.MAX_SAFE_INTEGER)
 const HOUR_MS = 3_600_000
 const REQUEST_BYTES = formatValue(BROKER_KEYS['max.request.bytes'].default)
 const NO_THROTTLE = 'Replication throttling is not supported'
-const ONE_LOOP = 'A broker runs on a single event loop'
+const SINGLE_EVENT_LOOP = 'A broker runs on a single event loop'
 
 /** Defines a setting that accepts only one value. Setting it to that value succeeds, so Kafka scripts keep working. */
 export function fixed(shape: FixedKey['shape'], value: string, doc: string): FixedKey {
@@ -90,17 +90,29 @@ export const KAFKA_BROKER_KEYS: KeyTable = {
   'delete.topic.enable': fixed('bool', 'true', 'Topic deletion is always enabled'),
   'follower.replication.throttled.rate': fixed('long', NO_LIMIT, NO_THROTTLE),
   'leader.replication.throttled.rate': fixed('long', NO_LIMIT, NO_THROTTLE),
-  'listener.security.protocol.map': derived('text', 'PLAINTEXT:PLAINTEXT', 'Derived from kafka.security, or from tls.mode and tls.client.auth'),
+  'listener.security.protocol.map': derived(
+    'text',
+    'PLAINTEXT:PLAINTEXT',
+    'Derived from kafka.security, or from tls.mode and tls.client.auth'
+  ),
   listeners: derived('text', '', 'The value of kafka.listen'),
   'log.cleaner.enable': fixed('bool', 'true', 'Topics with cleanup.policy=compact are always compacted'),
   'log.cleaner.threads': fixed('int', '1', 'One log is compacted at a time'),
   'log.dir': derived('text', '', 'The value of data.dir'),
   'log.dirs': derived('text', '', 'The value of data.dir'),
   'log.preallocate': fixed('bool', 'false', 'Segments grow as they are written'),
-  'log.retention.hours': fixed('int', String(TOPIC_KEYS['retention.ms'].default / HOUR_MS), 'The value of log.retention.ms in hours'),
-  'log.roll.hours': fixed('int', String(TOPIC_KEYS['segment.ms'].default / HOUR_MS), 'The value of log.roll.ms in hours'),
-  'num.io.threads': fixed('int', '1', ONE_LOOP),
-  'num.network.threads': fixed('int', '1', ONE_LOOP),
+  'log.retention.hours': fixed(
+    'int',
+    String(TOPIC_KEYS['retention.ms'].default / HOUR_MS),
+    'The value of log.retention.ms in hours'
+  ),
+  'log.roll.hours': fixed(
+    'int',
+    String(TOPIC_KEYS['segment.ms'].default / HOUR_MS),
+    'The value of log.roll.ms in hours'
+  ),
+  'num.io.threads': fixed('int', '1', SINGLE_EVENT_LOOP),
+  'num.network.threads': fixed('int', '1', SINGLE_EVENT_LOOP),
   'process.roles': fixed('list', 'broker', 'Controllers always run as separate nodes'),
   'remote.log.storage.system.enable': fixed('bool', 'false', 'Tiered storage is not supported'),
   'replica.alter.log.dirs.io.max.bytes.per.second': fixed('long', NO_LIMIT, 'A broker has one data directory'),
@@ -117,19 +129,19 @@ export function kafkaBrokerValues(
   files: ReadonlyMap<string, string>
 ): ReadonlyMap<string, string> {
   const fileValue = (key: keyof typeof BROKER_KEYS) => files.get(key) ?? ''
-  const protocol = protocolByDefault({
+  const protocol = defaultProtocol({
     'tls.mode': fileValue('tls.mode'),
     'tls.client.auth': fileValue('tls.client.auth')
   })
   const listener = (address: string) =>
     address === '' || address.includes('://') ? address : `${protocol}://${address}`
-  const own = fileValue('kafka.security')
+  const security = fileValue('kafka.security')
   const values: readonly (readonly [string, string])[] = [
     ['advertised.listeners', listener(broker.kafkaAddress)],
     ['broker.id', String(broker.id)],
     ['broker.rack', broker.rack],
     ['controller.quorum.voters', fileValue('controllers')],
-    ['listener.security.protocol.map', own === '' ? `${protocol}:${protocol}` : own],
+    ['listener.security.protocol.map', security === '' ? `${protocol}:${protocol}` : security],
     ['security.inter.broker.protocol', fileValue('tls.mode') === 'required' ? 'SSL' : 'PLAINTEXT'],
     ['listeners', listener(fileValue('kafka.listen'))],
     ['log.dir', fileValue('data.dir')],

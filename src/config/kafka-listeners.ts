@@ -32,14 +32,19 @@ export function kafkaListeners(config: KafkaListenConfig): readonly ListenerConf
   const advertised = isAuto ? new Map<string, string>() : readListeners(config['kafka.advertised'])
   const protocols = readProtocols(config['kafka.security'])
   if (listeners === undefined || advertised === undefined) {
-    throw invalid('listener names must be unique in kafka.listen and in kafka.advertised', 'example: INSIDE://h:9092,OUTSIDE://h:9093')
+    throw invalid(
+      'listener names must be unique in kafka.listen and in kafka.advertised',
+      'example: INSIDE://h:9092,OUTSIDE://h:9093'
+    )
   }
   const unknown = [...advertised.keys(), ...protocols.keys()].find((name) => !listeners.has(name))
   if (unknown !== undefined && listeners.size > 0) {
-    throw invalid(`listener ${JSON.stringify(unknown)} in kafka.advertised or kafka.security is not defined in kafka.listen`)
+    throw invalid(
+      `listener ${JSON.stringify(unknown)} in kafka.advertised or kafka.security is not defined in kafka.listen`
+    )
   }
   return [...listeners].map(([name, address]) => {
-    const protocol = protocols.get(name) ?? protocolByDefault(config)
+    const protocol = protocols.get(name) ?? defaultProtocol(config)
     if (protocol.endsWith('SSL') && config['tls.mode'] === 'off') {
       throw invalid(`${protocol} in kafka.security requires TLS`, 'set tls.mode, tls.cert.file and tls.ca.file')
     }
@@ -51,7 +56,7 @@ export function kafkaListeners(config: KafkaListenConfig): readonly ListenerConf
 }
 
 /** Returns the security protocol of listeners that are not listed in kafka.security. */
-export function protocolByDefault(config: Pick<KafkaListenConfig, 'tls.mode' | 'tls.client.auth'>): SecurityProtocol {
+export function defaultProtocol(config: Pick<KafkaListenConfig, 'tls.mode' | 'tls.client.auth'>): SecurityProtocol {
   if (config['tls.mode'] !== 'required') return 'PLAINTEXT'
   return config['tls.client.auth'] === 'none' ? 'SASL_SSL' : 'SSL'
 }

@@ -12,37 +12,37 @@ export interface NodeAddress {
   readonly address: string
 }
 
-interface Common {
+interface KeyBase {
   readonly doc: string
   readonly dynamic?: true
   /** An internal setting is omitted from describe responses unless it has been set. */
   readonly internal?: true
 }
-interface IntKey extends Common {
+interface IntKey extends KeyBase {
   readonly type: 'int'
   readonly unit: string
   readonly min: number
   readonly max: number
   readonly default: number
 }
-interface DoubleKey extends Common {
+interface DoubleKey extends KeyBase {
   readonly type: 'double'
   readonly min: number
   readonly max: number
   readonly default: number
 }
-interface BoolKey extends Common {
+interface BoolKey extends KeyBase {
   readonly type: 'bool'
   readonly default: boolean
 }
-interface TextKey extends Common {
+interface TextKey extends KeyBase {
   readonly type: 'text'
   readonly default: string
   readonly form?: RegExp
-  readonly like?: string
+  readonly expected?: string
   readonly list?: true
 }
-interface EnumKey extends Common {
+interface EnumKey extends KeyBase {
   readonly type: 'enum'
   readonly values: readonly string[]
   readonly default: string
@@ -50,13 +50,13 @@ interface EnumKey extends Common {
   readonly list?: true
 }
 /** A setting that exists only for compatibility with Kafka's tools and accepts a single value. */
-export interface FixedKey extends Common {
+export interface FixedKey extends KeyBase {
   readonly type: 'fixed'
   readonly default: string
   readonly shape: 'bool' | 'int' | 'long' | 'double' | 'text' | 'enum' | 'list' | 'nodes'
 }
 /** A list of controllers in the form `1@host:port,2@host:port`. Controller ids start at 1. */
-interface NodesKey extends Common {
+interface NodesKey extends KeyBase {
   readonly type: 'nodes'
   readonly default: string
 }
@@ -104,7 +104,10 @@ export const TOPIC_KEYS = {
     values: ['delete', 'compact'],
     default: 'delete',
     dynamic: true,
-    doc: 'The cleanup policy for old log segments. `delete` removes segments that exceed the retention time or ' + 'size, and `compact` retains the latest record for each key. Both can be combined. An empty value retains ' + 'all records'
+    doc:
+      'The cleanup policy for old log segments. `delete` removes segments that exceed the retention time or ' +
+      'size, and `compact` retains the latest record for each key. Both can be combined. An empty value retains ' +
+      'all records'
   },
   'compression.gzip.level': {
     type: 'int',
@@ -113,14 +116,18 @@ export const TOPIC_KEYS = {
     max: 9,
     default: -1,
     dynamic: true,
-    doc: 'The compression level used when the leader recompresses batches for compression.type=gzip: 1 to 9, or -1 ' + 'for the default level'
+    doc:
+      'The compression level used when the leader recompresses batches for compression.type=gzip: 1 to 9, or -1 ' +
+      'for the default level'
   },
   'compression.type': {
     type: 'enum',
     values: ['producer', 'uncompressed', 'gzip', 'snappy', 'lz4', 'zstd'],
     default: 'producer',
     dynamic: true,
-    doc: 'The compression codec of stored batches. `producer` retains the codec set by the producer. With any ' + 'other value, the leader recompresses batches that use a different codec'
+    doc:
+      'The compression codec of stored batches. `producer` retains the codec set by the producer. With any ' +
+      'other value, the leader recompresses batches that use a different codec'
   },
   'compression.zstd.level': {
     type: 'int',
@@ -129,7 +136,9 @@ export const TOPIC_KEYS = {
     max: 22,
     default: 3,
     dynamic: true,
-    doc: 'The compression level used when the leader recompresses batches for compression.type=zstd. The level is ' + 'capped at 19 for batches larger than 4 MiB'
+    doc:
+      'The compression level used when the leader recompresses batches for compression.type=zstd. The level is ' +
+      'capped at 19 for batches larger than 4 MiB'
   },
   'delete.retention.ms': {
     type: 'int',
@@ -138,7 +147,9 @@ export const TOPIC_KEYS = {
     max: FOREVER,
     default: DAY_MS,
     dynamic: true,
-    doc: 'How long a compacted topic retains tombstones (records with a null value), so that consumers can see ' + 'that a key was deleted'
+    doc:
+      'How long a compacted topic retains tombstones (records with a null value), so that consumers can see ' +
+      'that a key was deleted'
   },
   'file.delete.delay.ms': {
     type: 'int',
@@ -156,14 +167,18 @@ export const TOPIC_KEYS = {
     max: FOREVER,
     default: FOREVER,
     dynamic: true,
-    doc: 'The number of unflushed records at which an acknowledgment waits for an fsync, even with acks=1 or ' + 'flush.mode=replicated'
+    doc:
+      'The number of unflushed records at which an acknowledgment waits for an fsync, even with acks=1 or ' +
+      'flush.mode=replicated'
   },
   'flush.mode': {
     type: 'enum',
     values: ['sync', 'replicated'],
     default: 'sync',
     dynamic: true,
-    doc: 'When records are committed. With `sync`, a replica acknowledges records only after fdatasync. With ' + '`replicated`, it acknowledges them from the page cache and durability relies on replication, as in Kafka'
+    doc:
+      'When records are committed. With `sync`, a replica acknowledges records only after fdatasync. With ' +
+      '`replicated`, it acknowledges them from the page cache and durability relies on replication, as in Kafka'
   },
   'flush.ms': {
     type: 'int',
@@ -172,7 +187,9 @@ export const TOPIC_KEYS = {
     max: FOREVER,
     default: FOREVER,
     dynamic: true,
-    doc: 'The maximum time between an append and the start of an fsync with flush.mode=replicated. With ' + 'flush.mode=sync, the fsync starts immediately'
+    doc:
+      'The maximum time between an append and the start of an fsync with flush.mode=replicated. With ' +
+      'flush.mode=sync, the fsync starts immediately'
   },
   'index.interval.bytes': {
     type: 'int',
@@ -200,7 +217,9 @@ export const TOPIC_KEYS = {
     max: FOREVER,
     default: FOREVER,
     dynamic: true,
-    doc: 'The maximum time a record remains uncompacted. After this time the log is compacted regardless of ' + 'min.cleanable.dirty.ratio'
+    doc:
+      'The maximum time a record remains uncompacted. After this time the log is compacted regardless of ' +
+      'min.cleanable.dirty.ratio'
   },
   'max.decompressed.message.bytes': {
     type: 'int',
@@ -218,7 +237,9 @@ export const TOPIC_KEYS = {
     max: 2 ** 31 - 1,
     default: MIB + 12,
     dynamic: true,
-    doc: 'The maximum size of a record batch after compression, including its header. The batch must also fit ' + "within the broker's max.request.bytes"
+    doc:
+      'The maximum size of a record batch after compression, including its header. The batch must also fit ' +
+      "within the broker's max.request.bytes"
   },
   'message.timestamp.after.max.ms': {
     type: 'int',
@@ -243,7 +264,9 @@ export const TOPIC_KEYS = {
     values: ['CreateTime', 'LogAppendTime'],
     default: 'CreateTime',
     dynamic: true,
-    doc: "The source of record timestamps. `CreateTime` retains the producer's timestamp, and `LogAppendTime` uses " + 'the time at which the leader appends the record'
+    doc:
+      "The source of record timestamps. `CreateTime` retains the producer's timestamp, and `LogAppendTime` uses " +
+      'the time at which the leader appends the record'
   },
   'min.cleanable.dirty.ratio': {
     type: 'double',
@@ -269,7 +292,9 @@ export const TOPIC_KEYS = {
     max: 2 ** 31 - 1,
     default: 1,
     dynamic: true,
-    doc: 'The minimum number of in-sync replicas (ISR) required to accept writes with acks=all and to advance the ' + 'high watermark'
+    doc:
+      'The minimum number of in-sync replicas (ISR) required to accept writes with acks=all and to advance the ' +
+      'high watermark'
   },
   'retention.bytes': {
     type: 'int',
@@ -287,7 +312,9 @@ export const TOPIC_KEYS = {
     max: FOREVER,
     default: 7 * DAY_MS,
     dynamic: true,
-    doc: 'How long a segment is retained before it is deleted, measured from its largest record timestamp, or from ' + 'its last modification if it has no timestamps. -1 means no limit'
+    doc:
+      'How long a segment is retained before it is deleted, measured from its largest record timestamp, or from ' +
+      'its last modification if it has no timestamps. -1 means no limit'
   },
   'segment.bytes': {
     type: 'int',
@@ -329,7 +356,9 @@ export const TOPIC_KEYS = {
     type: 'bool',
     default: false,
     dynamic: true,
-    doc: 'Whether a replica outside the ISR may be elected leader as a last resort. Doing so can lose acknowledged ' + 'records'
+    doc:
+      'Whether a replica outside the ISR may be elected leader as a last resort. Doing so can lose acknowledged ' +
+      'records'
   }
 } as const satisfies KeyTable
 
@@ -347,7 +376,7 @@ const NODE_KEYS = {
     type: 'text',
     default: '',
     form: /^[A-Za-z0-9_-]{1,64}$/,
-    like: '1 to 64 characters from [A-Za-z0-9_-]',
+    expected: '1 to 64 characters from [A-Za-z0-9_-]',
     required: true,
     doc: 'The id of the cluster. Nodes with a different cluster id are rejected'
   },
@@ -355,7 +384,7 @@ const NODE_KEYS = {
     type: 'text',
     default: '',
     form: ADDRESS,
-    like: 'host:port',
+    expected: 'host:port',
     required: true,
     doc: 'The address (host:port) of the gRPC listener. Port 0 selects a free port'
   },
@@ -363,48 +392,53 @@ const NODE_KEYS = {
     type: 'text',
     default: 'auto',
     form: /^auto$|:\d{1,5}$/,
-    like: 'auto or host:port',
-    doc: 'The gRPC address that a broker advertises to clients and other nodes. `auto` uses the listen address, or ' + "one of the machine's addresses when listening on 0.0.0.0 or [::]. Controllers are always reached at " + 'their address in `controllers`'
+    expected: 'auto or host:port',
+    doc:
+      'The gRPC address that a broker advertises to clients and other nodes. `auto` uses the listen address, or ' +
+      "one of the machine's addresses when listening on 0.0.0.0 or [::]. Controllers are always reached at " +
+      'their address in `controllers`'
   },
   http: {
     type: 'text',
     default: '',
     form: ADDRESS_OR_OFF,
-    like: 'host:port or empty',
+    expected: 'host:port or empty',
     doc: 'The address (host:port) of the HTTP endpoint that serves /metrics and /health. An empty value disables it'
   },
   'tls.mode': {
     type: 'enum',
     values: ['off', 'accepted', 'used', 'required'],
     default: 'off',
-    doc: 'How this node uses TLS. `accepted` accepts both TLS and plaintext connections. `used` also uses TLS for ' + 'outgoing connections. `required` rejects plaintext connections'
+    doc:
+      'How this node uses TLS. `accepted` accepts both TLS and plaintext connections. `used` also uses TLS for ' +
+      'outgoing connections. `required` rejects plaintext connections'
   },
   'tls.cert.file': {
     type: 'text',
     default: '',
     form: PATH_OR_NONE,
-    like: 'a path that does not start with ~ or $',
+    expected: 'a path that does not start with ~ or $',
     doc: "The PEM file that contains this node's certificate, followed by any intermediate certificates"
   },
   'tls.key.file': {
     type: 'text',
     default: '',
     form: PATH_OR_NONE,
-    like: 'a path that does not start with ~ or $',
+    expected: 'a path that does not start with ~ or $',
     doc: "The PEM file that contains this node's private key. If empty, the key is read from tls.cert.file"
   },
   'tls.ca.file': {
     type: 'text',
     default: '',
     form: PATH_OR_NONE,
-    like: 'a path that does not start with ~ or $',
+    expected: 'a path that does not start with ~ or $',
     doc: 'The PEM file that contains the certificate authorities (CAs) trusted to issue node and client certificates'
   },
   'tls.crl.file': {
     type: 'text',
     default: '',
     form: PATH_OR_NONE,
-    like: 'a path that does not start with ~ or $',
+    expected: 'a path that does not start with ~ or $',
     doc: 'The PEM file that contains certificate revocation lists (CRLs). If empty, revocation is not checked'
   },
   'tls.client.auth': {
@@ -417,42 +451,46 @@ const NODE_KEYS = {
     type: 'text',
     default: '',
     form: /^[^\0]{0,10000}$/,
-    like: 'up to 10000 characters, such as RULE:^CN=(.*?),OU=Services.*$/$1/L,DEFAULT',
-    doc: "Rules, in Kafka's syntax, that map the subject of a client certificate to a user name. If empty, the " + 'most specific common name (CN) is used'
+    expected: 'up to 10000 characters, such as RULE:^CN=(.*?),OU=Services.*$/$1/L,DEFAULT',
+    doc:
+      "Rules, in Kafka's syntax, that map the subject of a client certificate to a user name. If empty, the " +
+      'most specific common name (CN) is used'
   },
   'sasl.enabled.mechanisms': {
     type: 'text',
     default: '',
     form: SASL_MECHANISMS,
-    like: 'a comma-separated list of PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER',
-    doc: 'The SASL mechanisms with which clients can authenticate by password or token. An empty value disables ' + 'SASL. Clients with a certificate can skip SASL'
+    expected: 'a comma-separated list of PLAIN, SCRAM-SHA-256, SCRAM-SHA-512, OAUTHBEARER',
+    doc:
+      'The SASL mechanisms with which clients can authenticate by password or token. An empty value disables ' +
+      'SASL. Clients with a certificate can skip SASL'
   },
   'sasl.oauthbearer.jwks.endpoint.url': {
     type: 'text',
     default: '',
     form: /^$|^(https?|file):\/\/\S+$/,
-    like: 'https://… or file:///…',
+    expected: 'https://… or file:///…',
     doc: 'The URL of the JSON Web Key Set (JWKS) with which OAuth tokens from the identity provider are verified'
   },
   'sasl.oauthbearer.expected.issuer': {
     type: 'text',
     default: '',
     form: /^[^\0]{0,1000}$/,
-    like: 'a name or URL',
+    expected: 'a name or URL',
     doc: 'The issuer that OAuth tokens must have in their `iss` claim'
   },
   'sasl.oauthbearer.expected.audience': {
     type: 'text',
     default: '',
     form: /^[^\0]{0,1000}$/,
-    like: 'a name or URL',
+    expected: 'a name or URL',
     doc: 'The audience that OAuth tokens must have in their `aud` claim'
   },
   'sasl.oauthbearer.sub.claim.name': {
     type: 'text',
     default: 'sub',
     form: /^[^\s]{1,100}$/,
-    like: 'a name',
+    expected: 'a name',
     doc: 'The OAuth token claim that contains the user name'
   },
   'connections.max.reauth.ms': {
@@ -461,26 +499,32 @@ const NODE_KEYS = {
     min: 0,
     max: FOREVER,
     default: 0,
-    doc: 'How long a SASL session lasts before the client must re-authenticate, which Kafka clients do ' + 'automatically. With 0, the session lasts until the connection closes or the token expires'
+    doc:
+      'How long a SASL session lasts before the client must re-authenticate, which Kafka clients do ' +
+      'automatically. With 0, the session lasts until the connection closes or the token expires'
   },
   'super.users': {
     type: 'text',
     default: '',
     form: PRINCIPALS,
-    like: 'User:admin;User:ops',
-    doc: 'The users who are allowed to perform any operation. Setting this enables authorization: all other users ' + 'need an ACL'
+    expected: 'User:admin;User:ops',
+    doc:
+      'The users who are allowed to perform any operation. Setting this enables authorization: all other users ' +
+      'need an ACL'
   },
   'allow.everyone.if.no.acl.found': {
     type: 'bool',
     default: false,
-    doc: 'Whether all users may access a topic, group or cluster resource that has no ACLs. Applies only when ' + 'super.users is set'
+    doc:
+      'Whether all users may access a topic, group or cluster resource that has no ACLs. Applies only when ' +
+      'super.users is set'
   },
   'data.dir': {
     type: 'text',
     default: '',
     form: /^(?![~$])[^\0]+$/,
     required: true,
-    like: 'a path that does not start with ~ or $',
+    expected: 'a path that does not start with ~ or $',
     doc: 'The directory in which this node stores its data. It is locked while the node runs and cannot be shared'
   },
   'log.level': {
@@ -503,7 +547,9 @@ const NODE_KEYS = {
     min: 1,
     max: 1_000_000,
     default: 20_000,
-    doc: 'The maximum number of connections to the gRPC listener. With tls.mode=required, connections from other ' + 'nodes are exempt'
+    doc:
+      'The maximum number of connections to the gRPC listener. With tls.mode=required, connections from other ' +
+      'nodes are exempt'
   },
   'grpc.max.connections.per.ip': {
     type: 'int',
@@ -519,7 +565,9 @@ const NODE_KEYS = {
     min: 100,
     max: 1_000_000,
     default: 20_000,
-    doc: 'The maximum number of concurrent calls and streams on one gRPC connection. Additional calls are queued ' + 'by the client'
+    doc:
+      'The maximum number of concurrent calls and streams on one gRPC connection. Additional calls are queued ' +
+      'by the client'
   }
 } as const satisfies KeyTable
 
@@ -530,31 +578,41 @@ export const BROKER_KEYS = {
     type: 'text',
     default: '',
     form: /^[A-Za-z0-9._-]{0,64}$/,
-    like: 'up to 64 characters from [A-Za-z0-9._-]',
+    expected: 'up to 64 characters from [A-Za-z0-9._-]',
     doc: 'The rack of this broker. The replicas of a partition are spread across racks'
   },
   'kafka.listen': {
     type: 'text',
     default: '',
     form: KAFKA_LISTENERS,
-    like: 'host:port or empty',
-    doc: 'The address (host:port) of the listener for Kafka clients, or a list of named listeners such as ' + 'INSIDE://host:port,OUTSIDE://host:port. An empty value disables the Kafka listener'
+    expected: 'host:port or empty',
+    doc:
+      'The address (host:port) of the listener for Kafka clients, or a list of named listeners such as ' +
+      'INSIDE://host:port,OUTSIDE://host:port. An empty value disables the Kafka listener'
   },
   'kafka.advertised': {
     type: 'text',
     default: 'auto',
     form: /^auto$|:\d{1,5}$/,
-    like: 'auto or host:port',
-    doc: 'The address advertised to Kafka clients, or a list of named addresses as in kafka.listen. `auto` uses ' + 'the listen address'
+    expected: 'auto or host:port',
+    doc:
+      'The address advertised to Kafka clients, or a list of named addresses as in kafka.listen. `auto` uses ' +
+      'the listen address'
   },
   'kafka.security': {
     type: 'text',
     default: '',
     form: KAFKA_SECURITY,
-    like: 'INSIDE:SSL,OUTSIDE:SASL_SSL',
-    doc: 'The security protocol of each named Kafka listener: PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL. ' + 'Listeners that are not listed follow tls.mode and sasl.enabled.mechanisms'
+    expected: 'INSIDE:SSL,OUTSIDE:SASL_SSL',
+    doc:
+      'The security protocol of each named Kafka listener: PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL. ' +
+      'Listeners that are not listed follow tls.mode and sasl.enabled.mechanisms'
   },
-  'auto.create.topics.enable': { type: 'bool', default: true, doc: 'Whether to create a topic automatically when a Kafka client first requests it' },
+  'auto.create.topics.enable': {
+    type: 'bool',
+    default: true,
+    doc: 'Whether to create a topic automatically when a Kafka client first requests it'
+  },
   'max.connections': {
     type: 'int',
     unit: 'connections',
@@ -627,14 +685,23 @@ export const BROKER_KEYS = {
     default: 8 * MIB,
     doc: 'The maximum number of record bytes in a fetch response'
   },
-  'fetch.max.wait.ms': { type: 'int', unit: 'ms', min: 0, max: 600_000, default: 60_000, doc: 'The maximum time a fetch request may wait for new records' },
+  'fetch.max.wait.ms': {
+    type: 'int',
+    unit: 'ms',
+    min: 0,
+    max: 600_000,
+    default: 60_000,
+    doc: 'The maximum time a fetch request may wait for new records'
+  },
   'max.parked.requests': {
     type: 'int',
     unit: 'requests',
     min: 1,
     max: 1_000_000,
     default: 10_000,
-    doc: 'The maximum number of produce and fetch requests that can wait in the broker at the same time. At the ' + 'limit, produce requests are rejected and fetch requests return early'
+    doc:
+      'The maximum number of produce and fetch requests that can wait in the broker at the same time. At the ' +
+      'limit, produce requests are rejected and fetch requests return early'
   },
   'max.inflight.produce.bytes': {
     type: 'int',
@@ -642,7 +709,9 @@ export const BROKER_KEYS = {
     min: MIB,
     max: 4096 * MIB,
     default: 64 * MIB,
-    doc: 'The maximum size of the unacknowledged produce requests on one gRPC stream. At the limit, the broker ' + 'stops reading from the stream'
+    doc:
+      'The maximum size of the unacknowledged produce requests on one gRPC stream. At the limit, the broker ' +
+      'stops reading from the stream'
   },
   'log.tail.cache.bytes': {
     type: 'int',
@@ -658,7 +727,9 @@ export const BROKER_KEYS = {
     min: 1,
     max: 64,
     default: 4,
-    doc: 'The maximum number of concurrent fsync calls. The limit is multiplied by 8 while more than 64 files are ' + 'waiting'
+    doc:
+      'The maximum number of concurrent fsync calls. The limit is multiplied by 8 while more than 64 files are ' +
+      'waiting'
   },
   'log.cleaner.backoff.ms': {
     type: 'int',
@@ -666,7 +737,9 @@ export const BROKER_KEYS = {
     min: 10,
     max: 86_400_000,
     default: 15_000,
-    doc: 'The interval between checks for logs to compact. A log whose compaction failed is retried with ' + 'increasing backoff'
+    doc:
+      'The interval between checks for logs to compact. A log whose compaction failed is retried with ' +
+      'increasing backoff'
   },
   'log.cleaner.dedupe.buffer.size': {
     type: 'int',
@@ -674,7 +747,9 @@ export const BROKER_KEYS = {
     min: 16 * 1024,
     max: 4096 * MIB,
     default: 128 * MIB,
-    doc: 'The maximum memory used to deduplicate keys during compaction. A log whose keys do not fit is compacted ' + 'in several passes'
+    doc:
+      'The maximum memory used to deduplicate keys during compaction. A log whose keys do not fit is compacted ' +
+      'in several passes'
   },
   'log.cleaner.io.max.bytes.per.second': {
     type: 'int',
@@ -698,7 +773,9 @@ export const BROKER_KEYS = {
     min: -1,
     max: FOREVER,
     default: -1,
-    doc: 'The free space on the data.dir volume below which the broker rejects new records. -1 means 5% of the ' + 'volume, up to 256 MiB'
+    doc:
+      'The free space on the data.dir volume below which the broker rejects new records. -1 means 5% of the ' +
+      'volume, up to 256 MiB'
   },
   'log.retention.check.interval.ms': {
     type: 'int',
@@ -714,7 +791,9 @@ export const BROKER_KEYS = {
     min: 0,
     max: FOREVER,
     default: 8 * MIB,
-    doc: 'The maximum number of bytes per second that the scrubber reads to detect corrupt records. 0 disables ' + 'scrubbing, so that corruption is detected only when records are read'
+    doc:
+      'The maximum number of bytes per second that the scrubber reads to detect corrupt records. 0 disables ' +
+      'scrubbing, so that corruption is detected only when records are read'
   },
   'log.scrub.interval.ms': {
     type: 'int',
@@ -746,7 +825,9 @@ export const BROKER_KEYS = {
     min: 0,
     max: 600_000,
     default: 3_000,
-    doc: 'How long the first rebalance of a new consumer group waits for more members to join. `weir up` and test ' + 'clusters use 0'
+    doc:
+      'How long the first rebalance of a new consumer group waits for more members to join. `weir up` and test ' +
+      'clusters use 0'
   },
   'group.min.session.timeout.ms': {
     type: 'int',
@@ -786,7 +867,10 @@ export const BROKER_KEYS = {
     min: -1,
     max: 60_000,
     default: -1,
-    doc: "How long a group member may take to reconnect before it is removed from the group. 0 means the member's " + 'session timeout. -1 means the session timeout for Kafka clients, and group.grpc.connection.loss.grace.ms ' + 'for gRPC clients'
+    doc:
+      "How long a group member may take to reconnect before it is removed from the group. 0 means the member's " +
+      'session timeout. -1 means the session timeout for Kafka clients, and group.grpc.connection.loss.grace.ms ' +
+      'for gRPC clients'
   },
   'group.grpc.connection.loss.grace.ms': {
     type: 'int',
@@ -794,7 +878,10 @@ export const BROKER_KEYS = {
     min: 0,
     max: 60_000,
     default: 200,
-    doc: 'How long a gRPC group member may take to reconnect before it is removed from the group, unless ' + "group.connection.loss.grace.ms is set. 0 means the member's session timeout. `weir up` and test clusters " + 'use 100'
+    doc:
+      'How long a gRPC group member may take to reconnect before it is removed from the group, unless ' +
+      "group.connection.loss.grace.ms is set. 0 means the member's session timeout. `weir up` and test clusters " +
+      'use 100'
   },
   'group.consumer.session.timeout.ms': {
     type: 'int',
@@ -802,7 +889,9 @@ export const BROKER_KEYS = {
     min: 1_000,
     max: 86_400_000,
     default: 45_000,
-    doc: 'The session timeout of members that use the consumer protocol (KIP-848). A member that sends no ' + 'heartbeat for this long is removed from its group'
+    doc:
+      'The session timeout of members that use the consumer protocol (KIP-848). A member that sends no ' +
+      'heartbeat for this long is removed from its group'
   },
   'group.consumer.heartbeat.interval.ms': {
     type: 'int',
@@ -810,13 +899,17 @@ export const BROKER_KEYS = {
     min: 100,
     max: 86_400_000,
     default: 5_000,
-    doc: 'The heartbeat interval of members that use the consumer protocol (KIP-848), capped at a third of the ' + 'session timeout. librdkafka also uses this value as the timeout of its heartbeat requests'
+    doc:
+      'The heartbeat interval of members that use the consumer protocol (KIP-848), capped at a third of the ' +
+      'session timeout. librdkafka also uses this value as the timeout of its heartbeat requests'
   },
   'group.consumer.migration.policy': {
     type: 'enum',
     values: ['bidirectional', 'upgrade', 'downgrade', 'disabled'],
     default: 'bidirectional',
-    doc: 'Whether a non-empty group may be converted from the classic protocol to the consumer protocol ' + '(`upgrade`), in the opposite direction (`downgrade`), or both'
+    doc:
+      'Whether a non-empty group may be converted from the classic protocol to the consumer protocol ' +
+      '(`upgrade`), in the opposite direction (`downgrade`), or both'
   },
   'offsets.topic.num.partitions': {
     type: 'int',
@@ -824,7 +917,9 @@ export const BROKER_KEYS = {
     min: 1,
     max: 1_000,
     default: 50,
-    doc: 'The number of partitions with which __consumer_offsets is created. Groups are distributed across these ' + 'partitions. `weir up` and test clusters use 6'
+    doc:
+      'The number of partitions with which __consumer_offsets is created. Groups are distributed across these ' +
+      'partitions. `weir up` and test clusters use 6'
   },
   'offsets.topic.replication.factor': {
     type: 'int',
@@ -840,7 +935,9 @@ export const BROKER_KEYS = {
     min: 1024,
     max: 2 ** 31 - 1,
     default: 2 * MIB,
-    doc: 'The segment.bytes with which __consumer_offsets and __transaction_state are created. The active segment ' + 'is never compacted, so small segments speed up coordinator loading'
+    doc:
+      'The segment.bytes with which __consumer_offsets and __transaction_state are created. The active segment ' +
+      'is never compacted, so small segments speed up coordinator loading'
   },
   'offsets.retention.minutes': {
     type: 'int',
@@ -864,7 +961,9 @@ export const BROKER_KEYS = {
     min: 1,
     max: 600_000,
     default: 5_000,
-    doc: 'The maximum time a coordinator waits for a write to be replicated. Applies to offset commits and other ' + 'writes to __consumer_offsets, and to writes to __transaction_state'
+    doc:
+      'The maximum time a coordinator waits for a write to be replicated. Applies to offset commits and other ' +
+      'writes to __consumer_offsets, and to writes to __transaction_state'
   },
   'transaction.state.log.num.partitions': {
     type: 'int',
@@ -872,7 +971,9 @@ export const BROKER_KEYS = {
     min: 1,
     max: 1_000,
     default: 50,
-    doc: 'The number of partitions with which __transaction_state is created. Transactional ids are distributed ' + 'across these partitions. `weir up` and test clusters use 6'
+    doc:
+      'The number of partitions with which __transaction_state is created. Transactional ids are distributed ' +
+      'across these partitions. `weir up` and test clusters use 6'
   },
   'transaction.state.log.replication.factor': {
     type: 'int',
@@ -920,7 +1021,9 @@ export const BROKER_KEYS = {
     min: 0,
     max: 600_000,
     default: 5_000,
-    doc: 'The maximum time a broker waits for partition leadership to move to other brokers during a graceful ' + 'shutdown (SIGTERM)'
+    doc:
+      'The maximum time a broker waits for partition leadership to move to other brokers during a graceful ' +
+      'shutdown (SIGTERM)'
   }
 } as const satisfies KeyTable
 
@@ -940,7 +1043,9 @@ export const CONTROLLER_KEYS = {
     type: 'nodes',
     default: '',
     required: true,
-    doc: 'The voters of the controller quorum, as id@host:port,…. The list must be the same on every controller ' + 'and cannot change during the life of the cluster'
+    doc:
+      'The voters of the controller quorum, as id@host:port,…. The list must be the same on every controller ' +
+      'and cannot change during the life of the cluster'
   },
   'raft.heartbeat.interval.ms': {
     type: 'int',
@@ -956,7 +1061,9 @@ export const CONTROLLER_KEYS = {
     min: 20,
     max: 60_000,
     default: 150,
-    doc: 'The minimum time without contact from the Raft leader before a controller starts an election. Each ' + 'controller picks a random timeout between this value and twice this value'
+    doc:
+      'The minimum time without contact from the Raft leader before a controller starts an election. Each ' +
+      'controller picks a random timeout between this value and twice this value'
   },
   'raft.snapshot.bytes': {
     type: 'int',
@@ -993,7 +1100,9 @@ export const CONTROLLER_KEYS = {
   'broker.fence.on.connection.loss': {
     type: 'bool',
     default: true,
-    doc: 'Whether to fence a broker that has lost its connection to the active controller without waiting for ' + 'broker.session.timeout.ms'
+    doc:
+      'Whether to fence a broker that has lost its connection to the active controller without waiting for ' +
+      'broker.session.timeout.ms'
   },
   'broker.connection.loss.grace.ms': {
     type: 'int',
@@ -1001,7 +1110,9 @@ export const CONTROLLER_KEYS = {
     min: 0,
     max: 60_000,
     default: 20,
-    doc: 'How long a broker that has lost its connection to the active controller may take to reconnect before it ' + 'is fenced'
+    doc:
+      'How long a broker that has lost its connection to the active controller may take to reconnect before it ' +
+      'is fenced'
   },
   'leader.rebalance.delay.ms': {
     type: 'int',
@@ -1009,7 +1120,9 @@ export const CONTROLLER_KEYS = {
     min: 0,
     max: 86_400_000,
     default: 60_000,
-    doc: 'How long a preferred replica must be in sync before leadership moves back to it. 0 disables automatic ' + 'leader rebalancing'
+    doc:
+      'How long a preferred replica must be in sync before leadership moves back to it. 0 disables automatic ' +
+      'leader rebalancing'
   },
   'num.partitions': {
     type: 'int',
@@ -1046,8 +1159,10 @@ export function parseValue(name: string, key: Key, text: string): Result<ValueOf
   const bad = (expected: string) => refuse('INVALID_CONFIG', `${name}=${show(text)}: expected ${expected}`, key.doc)
   switch (key.type) {
     case 'fixed': {
-      const isIt = text === key.default || (text === KAFKA_FOREVER && key.default === String(FOREVER))
-      return isIt ? ok(key.default) : bad(key.default === '' ? 'an empty value' : `${key.default}, the only supported value`)
+      const isSupported = text === key.default || (text === KAFKA_FOREVER && key.default === String(FOREVER))
+      return isSupported
+        ? ok(key.default)
+        : bad(key.default === '' ? 'an empty value' : `${key.default}, the only supported value`)
     }
     case 'int': {
       const value = text === KAFKA_FOREVER ? FOREVER : Number(text)
@@ -1070,7 +1185,7 @@ export function parseValue(name: string, key: Key, text: string): Result<ValueOf
       return isValid ? ok(parts.join(',')) : bad(`one ${many}of ${key.values.join(', ')}`)
     }
     case 'text':
-      return key.form === undefined || key.form.test(text) ? ok(text) : bad(key.like ?? 'text')
+      return key.form === undefined || key.form.test(text) ? ok(text) : bad(key.expected ?? 'text')
     case 'nodes': {
       const nodes = text.split(',').map((part) => /^(\d{1,10})@(.+)$/.exec(part.trim()))
       if (nodes.some((node) => node === null || !ADDRESS.test(node[2]!))) return bad('id@host:port,id@host:port,…')
@@ -1096,12 +1211,12 @@ export function lookup(table: KeyTable, name: string): Key | undefined {
   return Object.hasOwn(table, name) ? table[name] : undefined
 }
 
-export function unknownKey(table: KeyTable, what: string, name: string): Fault {
+export function unknownKey(table: KeyTable, kind: string, name: string): Fault {
   const near = nearest(Object.keys(table), name)
   return fault(
     'INVALID_CONFIG',
-    `unknown ${what} key ${show(name)}`,
-    near === undefined ? `\`weir config list --node ${what}\` lists all settings` : `did you mean ${near}?`
+    `unknown ${kind} key ${show(name)}`,
+    near === undefined ? `\`weir config list --node ${kind}\` lists all settings` : `did you mean ${near}?`
   )
 }
 

@@ -5,7 +5,7 @@ import type { Certificates } from '../os/certificates.ts'
 import type { Ports, Timer } from '../ports.ts'
 
 const CHECK_MS = 60_000
-const CHECKS_A_DAY = 24 * 60
+const CHECKS_PER_DAY = 24 * 60
 const WARN_DAYS = 14
 
 /** Starts the periodic check and returns a function that stops it. */
@@ -21,7 +21,7 @@ export function watchExpiry(
     timer = boundary.after(CHECK_MS, check)
     const { daysLeft } = certificates
     metrics.gauge('weir_tls_certificate_days_left', daysLeft)
-    if (daysLeft < WARN_DAYS && checks++ % CHECKS_A_DAY === 0) {
+    if (daysLeft < WARN_DAYS && checks++ % CHECKS_PER_DAY === 0) {
       logger.warn('TLS certificate expires soon', { daysLeft })
     }
   }

@@ -12,7 +12,7 @@ import { createLogger, type LogLevel } from '../observe/logger.ts'
 import { createMetrics } from '../observe/metrics.ts'
 import { reportLostLines, writeError } from '../os/error-output.ts'
 import { nodeDisk } from '../os/node-disk.ts'
-import { EPHEMERAL_DIR_VARIABLE, onParentGone, PARENT_PIPE_VARIABLE, removeEphemeral } from '../os/parent-pipe.ts'
+import { EPHEMERAL_DIR_VARIABLE, onParentExit, PARENT_PIPE_VARIABLE, removeEphemeral } from '../os/parent-pipe.ts'
 import { dieWith, EXIT, exit, installCrashPolicy, logWarnings, onSignals, readEnv, setExitCode } from '../os/process.ts'
 import { systemClock, systemRandom, systemTimers } from '../os/system.ts'
 import { systemTcp } from '../os/tcp.ts'
@@ -65,7 +65,7 @@ export async function runNode<T extends KeyTable>(program: NodeProgram<T>, confi
   })
   installCrashPolicy(logger)
   logWarnings(logger)
-  endWithParent(logger)
+  exitWithParent(logger)
   const metrics = createMetrics()
   reportLostLines({
     lost: () => {
@@ -80,13 +80,13 @@ export async function runNode<T extends KeyTable>(program: NodeProgram<T>, confi
   const onInternalError = internalErrorReporter({ clock, logger, metrics }, readEnv())
   let node: RunningNode | undefined
   let endpoint: Endpoint | undefined
-  let endWatch = noop
+  let stopExpiryCheck = noop
   let tls: ReturnType<typeof nodeTls>
   try {
     tls = nodeTls(common, { clock, logger })
-    if (tls !== undefined) endWatch = watchExpiry(tls.certificates, { logger, metrics, timers, onInternalError })
+    if (tls !== undefined) stopExpiryCheck = watchExpiry(tls.certificates, { logger, metrics, timers, onInternalError })
     const health = () => node?.health() ?? { ok: false, detail: 'starting' }
-    const faultOf = (client: HttpClient) =>
+    const authorize = (client: HttpClient) =>
       node?.authorizeHttpRequest(client) ?? Promise.resolve('the node is still starting')
     if (common.http !== '') {
       endpoint = await startEndpoint({
@@ -94,7 +94,7 @@ export async function runNode<T extends KeyTable>(program: NodeProgram<T>, confi
         metrics,
         health,
         tls: tls?.accept,
-        faultOf,
+        authorize,
         onInternalError
       })
     }
@@ -120,16 +120,16 @@ export async function runNode<T extends KeyTable>(program: NodeProgram<T>, confi
       endpoint?.address ?? ''
     )
   } catch (error) {
-    endWatch()
+    stopExpiryCheck()
     await endpoint?.close()
-    refuseToStart(program.kind, error)
+    reportStartupError(program.kind, error)
     return setExitCode(EXIT.failed)
   }
   const running = node
   onSignals({
     drain: async (signal) => {
       logger.info('shutting down', { signal })
-      endWatch()
+      stopExpiryCheck()
       await running.close()
       await endpoint?.close()
       logger.info('shutdown complete')
@@ -147,10 +147,10 @@ export async function runNode<T extends KeyTable>(program: NodeProgram<T>, confi
   logger.info('listening', { address: running.address, http: endpoint?.address ?? '' })
 }
 
-function endWithParent(logger: Logger): void {
+function exitWithParent(logger: Logger): void {
   const { [PARENT_PIPE_VARIABLE]: pipe, [EPHEMERAL_DIR_VARIABLE]: dir } = readEnv()
   if (pipe === undefined) return
-  onParentGone(() => {
+  onParentExit(() => {
     logger.error('parent process exited, exiting immediately')
     if (dir !== undefined) removeEphemeral(dir)
     exit(EXIT.failed)
@@ -168,7 +168,7 @@ function readConfig<T extends KeyTable>(program: NodeProgram<T>, file?: string):
 }
 
 /** Prints an expected startup error in one or two lines. Any other error is a bug and is rethrown to show its stack. */
-function refuseToStart(kind: string, error: unknown): void {
+function reportStartupError(kind: string, error: unknown): void {
   const expected = error instanceof WeirError || error instanceof DiskError || error instanceof NetworkError
   if (!expected) throw error
   writeError(`${kind} cannot start: ${error.message}\n`)

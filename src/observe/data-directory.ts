@@ -31,7 +31,7 @@ function isNearlyFull({ totalBytes, usableBytes }: DiskSpace): boolean {
   return totalBytes > 0 && usableBytes < Math.min(totalBytes * LOW_SHARE, AMPLE_BYTES)
 }
 
-export class DataDirectory {
+export class DataDirectoryMonitor {
   readonly #deps: DataDirectoryDependencies
   #timer: Timer | undefined
   #space: DiskSpace | undefined
@@ -64,7 +64,7 @@ export class DataDirectory {
 
   async #check(): Promise<void> {
     const { disk, dir } = this.#deps
-    const lost = await unlessItFails(() => this.#deps.lostFile())
+    const lost = await ignoreDiskError(() => this.#deps.lostFile())
     if (this.#closed) return
     if (lost !== undefined && lost === this.#suspect) {
       this.close()
@@ -72,11 +72,11 @@ export class DataDirectory {
       return
     }
     this.#suspect = lost
-    this.#space = await unlessItFails(() => disk.space(dir))
+    this.#space = await ignoreDiskError(() => disk.space(dir))
     const space = this.#space
     if (this.#closed || space === undefined) return
     this.#report(space)
-    await unlessItFails(async () => {
+    await ignoreDiskError(async () => {
       await this.#deps.measured?.(space)
     })
   }
@@ -93,9 +93,9 @@ export class DataDirectory {
 }
 
 /** Returns undefined if a check fails with DiskError. A broken disk is detected separately, when writes fail. */
-async function unlessItFails<T>(look: () => Promise<T>): Promise<T | undefined> {
+async function ignoreDiskError<T>(check: () => Promise<T>): Promise<T | undefined> {
   try {
-    return await look()
+    return await check()
   } catch (error) {
     if (error instanceof DiskError) return undefined
     throw error

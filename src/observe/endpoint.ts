@@ -39,7 +39,7 @@ export interface EndpointOptions {
    * Returns the reason for denying a client access, or undefined to allow it. Called only with HTTPS, and not for the
    * probes /live and /health.
    */
-  readonly faultOf?: (client: HttpClient) => Promise<string | undefined>
+  readonly authorize?: (client: HttpClient) => Promise<string | undefined>
 }
 
 export interface Endpoint {
@@ -59,7 +59,7 @@ export async function startEndpoint(options: EndpointOptions): Promise<Endpoint>
     keepAliveTimeout: KEEP_ALIVE_MS
   }
   const serve = (request: IncomingMessage, response: ServerResponse) => {
-    answer(options, request, response)
+    handleRequest(options, request, response)
   }
   const { tls } = options
   const server = tls === undefined || tls.allowsPlain ? createServer(limits, serve) : secureServer(tls, limits, serve)
@@ -103,7 +103,7 @@ function secureServer(
   return server
 }
 
-function answer(options: EndpointOptions, request: IncomingMessage, response: ServerResponse): void {
+function handleRequest(options: EndpointOptions, request: IncomingMessage, response: ServerResponse): void {
   // Request bodies are never read, so the connection cannot be reused after a request that has one.
   if (request.headers['content-length'] !== undefined || request.headers['transfer-encoding'] !== undefined) {
     response.setHeader('connection', 'close')
@@ -124,7 +124,7 @@ async function route(options: EndpointOptions, request: IncomingMessage, respons
   }
   const path = request.url?.split('?', 1)[0]
   if (path !== '/health' && path !== '/live' && options.tls?.allowsPlain === false) {
-    const fault = await options.faultOf?.({
+    const fault = await options.authorize?.({
       certificate: verifiedName(request.socket, options.tls),
       authorization: request.headers.authorization,
       peer: request.socket.remoteAddress ?? ''

@@ -15,7 +15,7 @@ export function internalErrorReporter(
   let windowEndMs = -Infinity
   let lines = 0
   let suppressed = 0
-  return (error, place) => {
+  return (error, context) => {
     metrics.count('weir_internal_errors_total')
     if (env[FAIL_FAST_VARIABLE] === '1')
       queueMicrotask(() => {
@@ -31,7 +31,7 @@ export function internalErrorReporter(
       return
     }
     const stack = error instanceof Error ? (error.stack ?? error.message) : String(error)
-    logger.error('internal error', { ...place, error: stack, ...(suppressed > 0 ? { suppressed } : {}) })
+    logger.error('internal error', { ...context, error: stack, ...(suppressed > 0 ? { suppressed } : {}) })
     suppressed = 0
   }
 }

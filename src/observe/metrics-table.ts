@@ -21,7 +21,11 @@ const LATENCY_MS: readonly number[] = [
 
 // prom-client adds the process metrics (weir_process_…, weir_nodejs_…). See metrics.ts.
 export const METRICS: readonly MetricRow[] = [
-  { name: 'weir_data_dir_total_bytes', kind: 'gauge', help: 'Total size of the volume that contains data.dir, in bytes.' },
+  {
+    name: 'weir_data_dir_total_bytes',
+    kind: 'gauge',
+    help: 'Total size of the volume that contains data.dir, in bytes.'
+  },
   {
     name: 'weir_data_dir_usable_bytes',
     kind: 'gauge',
@@ -35,7 +39,9 @@ export const METRICS: readonly MetricRow[] = [
   {
     name: 'weir_internal_errors_total',
     kind: 'counter',
-    help: 'Total number of unexpected errors that failed a request, closed a stream or reloaded a coordinator. ' + "Stack traces are in the node's log."
+    help:
+      'Total number of unexpected errors that failed a request, closed a stream or reloaded a coordinator. ' +
+      "Stack traces are in the node's log."
   },
   {
     name: 'weir_controller_commands_total',
@@ -50,10 +56,20 @@ export const METRICS: readonly MetricRow[] = [
   {
     name: 'weir_broker_fences_total',
     kind: 'counter',
-    help: 'Total number of times this controller fenced a broker because its connection was lost, its session timed ' + 'out, or other brokers could not reach it.'
+    help:
+      'Total number of times this controller fenced a broker because its connection was lost, its session timed ' +
+      'out, or other brokers could not reach it.'
   },
-  { name: 'weir_produced_batches_total', kind: 'counter', help: 'Total number of record batches appended as partition leader.' },
-  { name: 'weir_produced_bytes_total', kind: 'counter', help: 'Total bytes of record batches appended as partition leader.' },
+  {
+    name: 'weir_produced_batches_total',
+    kind: 'counter',
+    help: 'Total number of record batches appended as partition leader.'
+  },
+  {
+    name: 'weir_produced_bytes_total',
+    kind: 'counter',
+    help: 'Total bytes of record batches appended as partition leader.'
+  },
   { name: 'weir_replicated_bytes_total', kind: 'counter', help: 'Total bytes of record batches appended as follower.' },
   { name: 'weir_fetched_bytes_total', kind: 'counter', help: 'Total bytes of record batches sent to consumers.' },
   {
@@ -67,7 +83,9 @@ export const METRICS: readonly MetricRow[] = [
   {
     name: 'weir_disconnected_brokers',
     kind: 'gauge',
-    help: 'Number of registered brokers with which this broker has not exchanged a ping in the last second, because ' + 'they are down or unreachable.'
+    help:
+      'Number of registered brokers with which this broker has not exchanged a ping in the last second, because ' +
+      'they are down or unreachable.'
   },
   {
     name: 'weir_isr_changes_total',
@@ -78,13 +96,17 @@ export const METRICS: readonly MetricRow[] = [
   {
     name: 'weir_kafka_cut_connections_total',
     kind: 'counter',
-    help: 'Total number of Kafka client connections that the broker closed because of an exceeded limit, a slow ' + 'client or an invalid request.'
+    help:
+      'Total number of Kafka client connections that the broker closed because of an exceeded limit, a slow ' +
+      'client or an invalid request.'
   },
   {
     name: 'weir_group_lag_records',
     kind: 'gauge',
     labels: ['group', 'topic'],
-    help: 'Consumer lag: the number of readable records that the group has not consumed. Measured by the group ' + 'coordinator every 10 seconds.'
+    help:
+      'Consumer lag: the number of readable records that the group has not consumed. Measured by the group ' +
+      'coordinator every 10 seconds.'
   },
   {
     name: 'weir_group_lag_ms',
@@ -106,10 +128,16 @@ export const METRICS: readonly MetricRow[] = [
   {
     name: 'weir_log_lines_lost_total',
     kind: 'counter',
-    help: 'Total number of log lines dropped because stderr was not writable, for example due to a stalled reader ' + 'or a full disk.'
+    help:
+      'Total number of log lines dropped because stderr was not writable, for example due to a stalled reader ' +
+      'or a full disk.'
   },
   { name: 'weir_raft_term', kind: 'gauge', help: 'Current Raft term of this controller.' },
-  { name: 'weir_raft_commit_index', kind: 'gauge', help: 'Index of the last metadata log entry that this controller has applied.' },
+  {
+    name: 'weir_raft_commit_index',
+    kind: 'gauge',
+    help: 'Index of the last metadata log entry that this controller has applied.'
+  },
   {
     name: 'weir_log_offline_total',
     kind: 'counter',
@@ -124,7 +152,9 @@ export const METRICS: readonly MetricRow[] = [
     name: 'weir_log_cleaner_failing',
     kind: 'gauge',
     labels: ['topic', 'partition'],
-    help: 'Set to 1 for each partition whose last compaction failed. Compaction is retried, and the cause is in the ' + "broker's log."
+    help:
+      'Set to 1 for each partition whose last compaction failed. Compaction is retried, and the cause is in the ' +
+      "broker's log."
   },
   {
     name: 'weir_log_damaged_records',
@@ -132,10 +162,26 @@ export const METRICS: readonly MetricRow[] = [
     labels: ['topic', 'partition', 'offsets'],
     help: 'Number of offsets in each corrupt range on this broker that has not been repaired yet.'
   },
-  { name: 'weir_log_damage_found_total', kind: 'counter', help: 'Total number of corrupt record ranges detected on this broker.' },
-  { name: 'weir_log_damage_repaired_total', kind: 'counter', help: 'Total number of corrupt record ranges repaired from an intact copy.' },
-  { name: 'weir_log_scrubbed_bytes_total', kind: 'counter', help: 'Total bytes read by the scrubber to check for corruption.' },
-  { name: 'weir_log_volume_free_bytes', kind: 'gauge', help: "Free space on the volume that contains this broker's data.dir, in bytes." },
+  {
+    name: 'weir_log_damage_found_total',
+    kind: 'counter',
+    help: 'Total number of corrupt record ranges detected on this broker.'
+  },
+  {
+    name: 'weir_log_damage_repaired_total',
+    kind: 'counter',
+    help: 'Total number of corrupt record ranges repaired from an intact copy.'
+  },
+  {
+    name: 'weir_log_scrubbed_bytes_total',
+    kind: 'counter',
+    help: 'Total bytes read by the scrubber to check for corruption.'
+  },
+  {
+    name: 'weir_log_volume_free_bytes',
+    kind: 'gauge',
+    help: "Free space on the volume that contains this broker's data.dir, in bytes."
+  },
   {
     name: 'weir_log_volume_min_free_bytes',
     kind: 'gauge',
@@ -144,11 +190,15 @@ export const METRICS: readonly MetricRow[] = [
   {
     name: 'weir_log_lost_durable_total',
     kind: 'counter',
-    help: 'Total number of log recoveries that found fsynced records missing. Any value above 0 indicates a faulty ' + 'disk.'
+    help:
+      'Total number of log recoveries that found fsynced records missing. Any value above 0 indicates a faulty ' +
+      'disk.'
   },
   {
     name: 'weir_truncated_below_high_watermark_total',
     kind: 'counter',
-    help: 'Total number of times a replica was truncated below its high watermark. Any value above 0 means that ' + 'committed records were lost.'
+    help:
+      'Total number of times a replica was truncated below its high watermark. Any value above 0 means that ' +
+      'committed records were lost.'
   }
 ]

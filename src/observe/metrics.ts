@@ -87,8 +87,8 @@ class PrometheusMetrics implements RenderedMetrics {
   }
 }
 
-function find<T>(among: ReadonlyMap<string, T>, kind: MetricRow['kind'], name: string): T {
-  const found = among.get(name)
+function find<T>(metrics: ReadonlyMap<string, T>, kind: MetricRow['kind'], name: string): T {
+  const found = metrics.get(name)
   assert(found !== undefined, () => `unknown ${kind} ${name}: define it in src/observe/metrics-table.ts`)
   return found
 }

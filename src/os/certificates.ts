@@ -36,7 +36,7 @@ const AGE_MAX_MS = 1_000
 
 export class Certificates {
   readonly #files: CertificateFiles
-  readonly #onFault: (why: string) => void
+  readonly #onFault: (reason: string) => void
   #loaded: LoadedCertificates
   #readAtMs = performance.now()
   #fault = ''
@@ -45,7 +45,7 @@ export class Certificates {
    * Loads the files, or throws WeirError INVALID_CONFIG. If a later reload fails, `onFault` is called and the previous
    * certificates remain in use.
    */
-  constructor(files: CertificateFiles, onFault: (why: string) => void = noop) {
+  constructor(files: CertificateFiles, onFault: (reason: string) => void = noop) {
     this.#files = files
     this.#onFault = onFault
     this.#loaded = load(files, read(files))

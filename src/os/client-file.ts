@@ -30,8 +30,8 @@ export interface ClientFile {
  * Reads a client file and resolves its paths relative to it. Throws WeirError INVALID_CONFIG if the file is invalid.
  */
 export function readClientFile(file: string): ClientFile {
-  const found = parsed(file)
-  const fault = faultOf(found)
+  const found = readJson(file)
+  const fault = validate(found)
   if (fault !== undefined) {
     throw weirError('INVALID_CONFIG', `${file}: ${fault}`, 'expected { "bootstrap": ["host:port"] }')
   }
@@ -41,7 +41,7 @@ export function readClientFile(file: string): ClientFile {
   return { ...others, tls: Object.fromEntries(absolute) as ClientTls }
 }
 
-function parsed(file: string): unknown {
+function readJson(file: string): unknown {
   try {
     return JSON.parse(readFileSync(file, 'utf8').replace(/^\uFEFF/, ''))
   } catch (error) {
@@ -53,7 +53,7 @@ function parsed(file: string): unknown {
   }
 }
 
-function faultOf(found: unknown): string | undefined {
+function validate(found: unknown): string | undefined {
   if (typeof found !== 'object' || found === null) return 'the content must be a JSON object'
   const { bootstrap, password = '', tls = {}, user = '', ...unknown } = found as Readonly<Record<string, unknown>>
   const [name] = Object.keys(unknown)
@@ -63,8 +63,10 @@ function faultOf(found: unknown): string | undefined {
   }
   if (typeof user !== 'string' || typeof password !== 'string') return 'user and password must be strings'
   if (typeof tls !== 'object' || tls === null) return 'tls must be an object'
-  const wrong = Object.entries(tls).find(
+  const invalid = Object.entries(tls).find(
     ([field, path]) => !['ca', 'cert', 'key'].includes(field) || typeof path !== 'string' || path === ''
   )
-  return wrong === undefined ? undefined : `tls.${wrong[0]}: the allowed fields are ca, cert and key, and each must be a path`
+  return invalid === undefined
+    ? undefined
+    : `tls.${invalid[0]}: the allowed fields are ca, cert and key, and each must be a path`
 }

@@ -17,19 +17,19 @@ const ADVICE: Readonly<Record<string, string>> = {
 /**
  * Converts a system call error. `operation` completes the phrase "cannot …". Any other error is a bug and is rethrown.
  */
-export function asDiskError(error: unknown, path: string, tried: string): DiskError {
+export function asDiskError(error: unknown, path: string, operation: string): DiskError {
   if (error instanceof DiskError) return error
   if (!isSystemError(error)) throw error
-  return diskError(error.code, path, tried, error)
+  return diskError(error.code, path, operation, error)
 }
 
-export function diskError(code: string, path: string, tried: string, cause?: Error): DiskError {
+export function diskError(code: string, path: string, operation: string, cause?: Error): DiskError {
   const advice = ADVICE[code]
   const reason = cause === undefined ? code : cause.message
   return new DiskError(
     code,
     path,
-    `${path}: cannot ${tried}: ${reason}${advice === undefined ? '' : ` (${advice})`}`,
+    `${path}: cannot ${operation}: ${reason}${advice === undefined ? '' : ` (${advice})`}`,
     cause
   )
 }

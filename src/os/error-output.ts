@@ -50,14 +50,14 @@ export function reportLostLines(report: LossReport): void {
 }
 
 /** Resolves when all buffered output has been written, or when writing fails for a reason other than a slow reader. */
-export function whenErrorsTaken(): Promise<void> {
-  return output?.whenTaken() ?? Promise.resolve()
+export function whenStderrFlushed(): Promise<void> {
+  return output?.whenFlushed() ?? Promise.resolve()
 }
 
 function writeNowTo(logFile: string | undefined): WriteNow {
   const stderr = fs.fstatSync(STDERR)
   if (!stderr.isFile()) {
-    const fd = withoutWaiting()
+    const fd = openNonBlocking()
     return (bytes) => fs.writeSync(fd, bytes)
   }
   const named = logFile === undefined ? undefined : fs.statSync(logFile, { throwIfNoEntry: false })
@@ -67,13 +67,13 @@ function writeNowTo(logFile: string | undefined): WriteNow {
   let fileBytes = stderr.size
   return (bytes) => {
     if (fileBytes > 0 && fileBytes + bytes.length > LOG_FILE_BYTES) {
-      keepOld(logFile)
+      rotate(logFile)
       fs.ftruncateSync(STDERR)
       fileBytes = 0
     }
-    const taken = fs.writeSync(STDERR, bytes)
-    fileBytes += taken
-    return taken
+    const written = fs.writeSync(STDERR, bytes)
+    fileBytes += written
+    return written
   }
 }
 
@@ -82,7 +82,7 @@ function writeNowTo(logFile: string | undefined): WriteNow {
  * yields a descriptor with its own mode. A socket cannot be reopened, so in that case `process.stderr` sets the mode,
  * which also affects other processes that share the socket.
  */
-function withoutWaiting(): number {
+function openNonBlocking(): number {
   const { O_WRONLY, O_NONBLOCK, O_NOCTTY } = fs.constants
   try {
     return fs.openSync(`/proc/self/fd/${STDERR}`, O_WRONLY | O_NONBLOCK | O_NOCTTY)
@@ -96,7 +96,7 @@ function withoutWaiting(): number {
  * Rotates the log files. The current file is copied rather than renamed, because V8 writes its crash message to the
  * open descriptor. If the process is killed right after the copy, the next startup copies the file again.
  */
-function keepOld(path: string): void {
+function rotate(path: string): void {
   try {
     for (let age = LOG_FILES_KEPT; age > 1; age--) {
       if (fs.existsSync(`${path}.${age - 1}`)) fs.renameSync(`${path}.${age - 1}`, `${path}.${age}`)

@@ -24,7 +24,7 @@ export type LockScheme = 'auto' | 'kernel' | 'file'
  * Acquires the lock. Rejects with DiskError EBUSY if `path` is locked, or ENOENT if its directory does not exist. All
  * processes that lock the same path must use the same scheme.
  */
-export async function takeLock(path: string, scheme: LockScheme = 'auto'): Promise<DiskLock> {
+export async function lockPath(path: string, scheme: LockScheme = 'auto'): Promise<DiskLock> {
   const key = resolve(path)
   if (held.has(key)) throw busy(path, 'this process')
   held.add(key)
@@ -61,7 +61,7 @@ async function kernelLock(path: string): Promise<(() => void) | undefined> {
   const fd = fs.openSync(path, fs.constants.O_RDWR | fs.constants.O_CREAT, 0o644)
   const status = await flock(fd)
   if (status === 0) {
-    nameHolder(fd)
+    recordHolder(fd)
     return () => {
       fs.ftruncateSync(fd)
       fs.closeSync(fd)
@@ -73,10 +73,10 @@ async function kernelLock(path: string): Promise<(() => void) | undefined> {
 }
 
 /** Records the holder in the file. This is only for error messages, so a full volume is ignored. */
-function nameHolder(fd: number): void {
+function recordHolder(fd: number): void {
   fs.ftruncateSync(fd)
   try {
-    fs.writeSync(fd, describe(myself()), 0)
+    fs.writeSync(fd, describe(currentHolder()), 0)
   } catch (error) {
     if (errnoOf(error) !== 'ENOSPC' && errnoOf(error) !== 'EDQUOT') throw error
   }
@@ -102,7 +102,7 @@ function flock(fd: number): Promise<number | undefined> {
  * without /proc, `@` followed by the lock time in ms since the Unix epoch. It may be empty in a file from an older
  * release.
  */
-interface Holder {
+interface LockHolder {
   readonly pid: number
   readonly started: string
 }
@@ -112,16 +112,16 @@ const ATTEMPTS = 5
 const CLOCK_TOLERANCE_MS = 2_000
 
 function fileLock(path: string): () => void {
-  const mine = describe(myself())
+  const ownContent = describe(currentHolder())
   for (let attempt = 0; attempt < ATTEMPTS; attempt++) {
-    if (createWith(path, mine))
+    if (createWith(path, ownContent))
       return () => {
         fs.rmSync(path, { force: true })
       }
     const found = read(path)
     const holder = found === undefined ? undefined : parse(found)
     if (holder !== undefined && isAlive(holder, path)) throw busy(path, nameOf(holder))
-    if (found !== undefined) setAside(path, found)
+    if (found !== undefined) removeStaleLock(path, found)
   }
   throw busy(path, 'a competing process')
 }
@@ -142,7 +142,7 @@ function createWith(path: string, content: string): boolean {
 }
 
 /** Removes the lock file of a dead holder. Restores the file if another process had replaced it in the meantime. */
-function setAside(path: string, found: string): void {
+function removeStaleLock(path: string, found: string): void {
   const aside = `${path}.${randomBytes(6).toString('hex')}`
   try {
     fs.renameSync(path, aside)
@@ -154,7 +154,7 @@ function setAside(path: string, found: string): void {
   fs.rmSync(aside, { force: true })
 }
 
-function isAlive(holder: Holder, path: string): boolean {
+function isAlive(holder: LockHolder, path: string): boolean {
   // A dead holder may have had the same pid as this process. Locks that this process holds are tracked in `held`.
   if (holder.pid === process.pid) return false
   try {
@@ -169,7 +169,7 @@ function isAlive(holder: Holder, path: string): boolean {
 }
 
 /** True if the process that now has the holder's pid started after the lock was acquired. False if unknown. */
-function startedAfterLocking({ pid, started }: Holder, path: string): boolean {
+function startedAfterLocking({ pid, started }: LockHolder, path: string): boolean {
   const lockedMs = started === '' ? fs.statSync(path, { throwIfNoEntry: false })?.mtimeMs : Number(started.slice(1))
   return lockedMs !== undefined && startTimeMs(pid) > lockedMs + CLOCK_TOLERANCE_MS
 }
@@ -185,7 +185,7 @@ function startTimeMs(pid: number): number {
 
 // ---- lock holder ------------------------------------------------------------------------------------------
 
-function myself(): Holder {
+function currentHolder(): LockHolder {
   return { pid: process.pid, started: startOf(process.pid) || `@${Date.now()}` }
 }
 
@@ -200,21 +200,21 @@ function startOf(pid: number): string {
   return ticks === undefined || boot === undefined ? '' : `${boot.trim()}/${ticks}`
 }
 
-function describe(holder: Holder): string {
+function describe(holder: LockHolder): string {
   return `${holder.pid} ${holder.started}\n`
 }
 
-function parse(content: string): Holder | undefined {
+function parse(content: string): LockHolder | undefined {
   const match = /^(\d+) (\S*)\n$/.exec(content)
   return match === null ? undefined : { pid: Number(match[1]), started: match[2] ?? '' }
 }
 
-function holderIn(path: string): Holder | undefined {
+function holderIn(path: string): LockHolder | undefined {
   const content = read(path)
   return content === undefined ? undefined : parse(content)
 }
 
-function nameOf(holder: Holder | undefined): string {
+function nameOf(holder: LockHolder | undefined): string {
   return holder === undefined ? 'another process' : `process ${holder.pid}`
 }
 

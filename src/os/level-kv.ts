@@ -74,9 +74,9 @@ class LevelStore implements KeyValueStore {
     const tables = [...this.#database.getProperty('leveldb.sstables').matchAll(/^ (\d+):/gm)].map(
       ([, number]) => `${number!.padStart(6, '0')}.ldb`
     )
-    const names = await listed(this.#path)
-    const gone = ['CURRENT', ...tables].find((name) => !names.includes(name))
-    if (gone !== undefined) return join(this.#path, gone)
+    const names = await listFiles(this.#path)
+    const missing = ['CURRENT', ...tables].find((name) => !names.includes(name))
+    if (missing !== undefined) return join(this.#path, missing)
     // LevelDB keeps the manifest and the newest log open.
     for (const kind of [/^MANIFEST-/, /^\d+\.log$/]) {
       const name = names
@@ -97,16 +97,16 @@ class LevelStore implements KeyValueStore {
     await this.#attempt('close the store', () => this.#database.close())
   }
 
-  async #attempt<T>(tried: string, call: () => Promise<T>): Promise<T> {
+  async #attempt<T>(operation: string, call: () => Promise<T>): Promise<T> {
     try {
       return await call()
     } catch (error) {
-      throw levelError(error, this.#path, tried)
+      throw levelError(error, this.#path, operation)
     }
   }
 }
 
-async function listed(dir: string): Promise<readonly string[]> {
+async function listFiles(dir: string): Promise<readonly string[]> {
   try {
     return await readdir(dir)
   } catch (error) {
@@ -133,13 +133,13 @@ const TEXTS: readonly (readonly [RegExp, string])[] = [
   [/No such file or directory|Invalid argument/, 'EBADMSG']
 ]
 
-function levelError(error: unknown, path: string, tried: string): DiskError {
+function levelError(error: unknown, path: string, operation: string): DiskError {
   // A failed open is reported as "not open", with the actual error as its cause.
   const reason = error instanceof Error && codeOf(error.cause) !== undefined ? error.cause : error
   const code = codeOf(reason)
   if (!(reason instanceof Error) || code === undefined) throw error
   const byText = TEXTS.find(([text]) => text.test(reason.message))?.[1]
-  return diskError(byText ?? CODES[code] ?? (code.startsWith('LEVEL_') ? 'EIO' : code), path, tried, reason)
+  return diskError(byText ?? CODES[code] ?? (code.startsWith('LEVEL_') ? 'EIO' : code), path, operation, reason)
 }
 
 function codeOf(error: unknown): string | undefined {

@@ -61,7 +61,7 @@ export class LineWriter {
   flush(): boolean {
     if (this.#waiting.length > 0) {
       const bytes = this.#waiting.length === 1 ? this.#waiting[0]! : Buffer.concat(this.#waiting)
-      const rest = bytes.subarray(this.#taken(bytes))
+      const rest = bytes.subarray(this.#tryWrite(bytes))
       this.#waiting = rest.length === 0 ? [] : [rest]
       this.#waitingBytes = rest.length
     }
@@ -79,21 +79,21 @@ export class LineWriter {
     return true
   }
 
-  #taken(bytes: Uint8Array): number {
-    let taken = 0
+  #tryWrite(bytes: Uint8Array): number {
+    let written = 0
     this.#isBusy = false
     try {
-      while (taken < bytes.length) taken += this.#writeNow(bytes.subarray(taken))
+      while (written < bytes.length) written += this.#writeNow(bytes.subarray(written))
     } catch (error) {
       const code = errnoOf(error)
       if (code === undefined) throw error
       this.#isBusy = code === 'EAGAIN'
     }
-    return taken
+    return written
   }
 
   /** Resolves when the buffer is empty, or when a write fails with an error other than EAGAIN. */
-  async whenTaken(): Promise<void> {
+  async whenFlushed(): Promise<void> {
     while (!this.flush() && this.#isBusy)
       await new Promise((resolve) => {
         setTimeout(resolve, PAUSE_MS)

@@ -5,7 +5,7 @@ import { promisify } from 'node:util'
 
 import type { Disk } from '../ports.ts'
 import { asDiskError, errnoOf } from './disk-error.ts'
-import { takeLock } from './file-lock.ts'
+import { lockPath } from './file-lock.ts'
 import { NodeFile } from './node-file.ts'
 import { openFilesMax } from './open-files-limit.ts'
 import { volumeMeter } from './volume-space.ts'
@@ -41,7 +41,8 @@ export function nodeDisk(): Disk {
     exists: (path) => attempt(path, 'look up', () => identityOf(path) !== undefined),
     identityOf: (path) => attempt(path, 'look up', () => identityOf(path)),
     modifiedMs: (path) => attempt(path, 'look up', async () => Math.ceil((await fs.promises.stat(path)).mtimeMs)),
-    setModifiedMs: (path, ms) => attempt(path, 'set the modification time', () => fs.promises.utimes(path, ms / 1000, ms / 1000)),
+    setModifiedMs: (path, ms) =>
+      attempt(path, 'set the modification time', () => fs.promises.utimes(path, ms / 1000, ms / 1000)),
     makeDir: (dir) =>
       attempt(dir, 'create directory', async () => {
         await fs.promises.mkdir(dir, { recursive: true })
@@ -61,7 +62,7 @@ export function nodeDisk(): Disk {
       }),
     space: (dir) => attempt(dir, 'measure the volume', () => measureVolume(dir)),
     openFilesMax,
-    lock: (path) => takeLock(path)
+    lock: (path) => lockPath(path)
   }
 }
 
@@ -75,11 +76,11 @@ function fileOf(fd: number, path: string): NodeFile {
   }
 }
 
-async function attempt<T>(path: string, tried: string, call: () => T | Promise<T>): Promise<T> {
+async function attempt<T>(path: string, operation: string, call: () => T | Promise<T>): Promise<T> {
   try {
     return await call()
   } catch (error) {
-    throw asDiskError(error, path, tried)
+    throw asDiskError(error, path, operation)
   }
 }
 

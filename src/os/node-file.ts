@@ -107,20 +107,20 @@ export class NodeFile implements DiskFile {
     }
   }
 
-  async #run<T>(tried: string, call: () => Promise<T>): Promise<T> {
-    this.#checkOpen(tried)
+  async #run<T>(operation: string, call: () => Promise<T>): Promise<T> {
+    this.#checkOpen(operation)
     this.#running++
     try {
       return await call()
     } catch (error) {
-      throw asDiskError(error, this.#path, tried)
+      throw asDiskError(error, this.#path, operation)
     } finally {
       if (--this.#running === 0) this.#onIdle?.()
     }
   }
 
-  #checkOpen(tried: string): void {
-    if (this.#closed !== undefined) throw diskError('EBADF', this.#path, `${tried}: this handle is closed`)
+  #checkOpen(operation: string): void {
+    if (this.#closed !== undefined) throw diskError('EBADF', this.#path, `${operation}: this handle is closed`)
   }
 }
 

@@ -15,7 +15,7 @@ let limitFromTools: number | undefined
 /** Returns the soft limit, which Node.js raises to the hard limit at startup, or Infinity if it is unknown. */
 export function openFilesMax(): number {
   if (process.platform === 'win32') return WINDOWS_LIMIT
-  return limitFromProc() ?? (limitFromTools ??= askTools())
+  return limitFromProc() ?? (limitFromTools ??= queryLimit())
 }
 
 function limitFromProc(): number | undefined {
@@ -27,7 +27,7 @@ function limitFromProc(): number | undefined {
   }
 }
 
-function askTools(): number {
+function queryLimit(): number {
   // The shell inherits the limit of this process.
   const soft = parseLimit(commandOutputSync('sh', ['-c', 'ulimit -n']))
   if (process.platform !== 'darwin') return soft

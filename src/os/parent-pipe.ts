@@ -17,7 +17,7 @@ const REMOVE_TRIES = 50
 const REMOVE_PAUSE_MS = 20
 
 /** Calls `run` when stdin closes. Does not keep this process alive. */
-export function onParentGone(run: () => void): void {
+export function onParentExit(run: () => void): void {
   const { stdin } = process
   stdin.once('end', run)
   stdin.once('error', run)

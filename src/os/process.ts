@@ -25,25 +25,25 @@ export function setExitCode(code: ExitCode): void {
 }
 
 /** The signals sent by Ctrl-C, by a supervisor, and when the terminal closes. */
-const END_SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
+const TERMINATION_SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
 
 /**
  * Calls `first` for the first termination signal and `again` for each later one. SIGHUP never triggers `again`, because
  * both the shell and the kernel send it when a terminal closes. Returns a function that removes the handlers.
  */
-export function onEndSignals(first: (signal: string) => void, again: (signal: string) => void): () => void {
-  let ending = false
+export function onTerminationSignals(first: (signal: string) => void, again: (signal: string) => void): () => void {
+  let isTerminating = false
   const received = (signal: NodeJS.Signals) => {
-    if (!ending) {
-      ending = true
+    if (!isTerminating) {
+      isTerminating = true
       first(signal)
     } else if (signal !== 'SIGHUP') {
       again(signal)
     }
   }
-  for (const signal of END_SIGNALS) process.on(signal, received)
+  for (const signal of TERMINATION_SIGNALS) process.on(signal, received)
   return () => {
-    for (const signal of END_SIGNALS) process.off(signal, received)
+    for (const signal of TERMINATION_SIGNALS) process.off(signal, received)
   }
 }
 
@@ -56,7 +56,7 @@ export function onSignals(actions: {
   readonly drain: (signal: string) => Promise<void>
   readonly now?: (signal: string) => void
 }): () => void {
-  return onEndSignals(
+  return onTerminationSignals(
     (signal) => {
       void actions.drain(signal).then(() => exit(EXIT.ok))
     },

@@ -67,16 +67,21 @@ export function decoyCredential(
 }
 
 /** True if `proof` shows that the client knows the password from which `storedKey` was derived. */
-export function isProof(mechanism: ScramName, storedKey: Uint8Array, exchanged: string, proof: Uint8Array): boolean {
-  const signature = hmac(mechanism, storedKey, exchanged)
+export function verifyProof(
+  mechanism: ScramName,
+  storedKey: Uint8Array,
+  authMessage: string,
+  proof: Uint8Array
+): boolean {
+  const signature = hmac(mechanism, storedKey, authMessage)
   if (proof.length !== signature.length) return false
   const clientKey = signature.map((byte, index) => byte ^ proof[index]!)
   return isSameKey(hash(mechanism, clientKey), storedKey)
 }
 
 /** Returns the signature that proves to the client that the server has its credential. */
-export function serverSignature(mechanism: ScramName, serverKey: Uint8Array, exchanged: string): Buffer {
-  return hmac(mechanism, serverKey, exchanged)
+export function serverSignature(mechanism: ScramName, serverKey: Uint8Array, authMessage: string): Buffer {
+  return hmac(mechanism, serverKey, authMessage)
 }
 
 export function isSameKey(one: Uint8Array, other: Uint8Array): boolean {

@@ -38,13 +38,13 @@ export async function listenForSockets(
   const serve = (socket: Socket) => {
     accept(socket, server)
   }
-  const take = tls === undefined ? serve : acceptTls(tls, serve)
+  const onConnection = tls === undefined ? serve : acceptTls(tls, serve)
   const server = createServer({ noDelay: true, ...options }, (socket) => {
     sockets.add(socket)
     socket.once('close', () => {
       sockets.delete(socket)
     })
-    take(socket)
+    onConnection(socket)
   })
   const bound = await bind(server, address)
   const destroyAll = () => {

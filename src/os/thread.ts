@@ -11,36 +11,36 @@ export type ThreadFunctions<Name extends string> = Readonly<
   Record<Name, (request: never, signal: AbortSignal) => Promise<unknown>>
 >
 
-interface Call {
+interface WorkerRequest {
   readonly id: number
   readonly name: string
   readonly request: unknown
 }
-interface Abort {
+interface WorkerAbort {
   readonly id: number
   readonly abort: true
 }
-interface Reply {
+interface WorkerReply {
   readonly id: number
   readonly value?: unknown
-  readonly failure?: Failure
+  readonly failure?: SerializedError
 }
 /** The serializable form of an error. An Error loses its class and custom fields when it is posted between threads. */
-interface Failure {
+interface SerializedError {
   readonly message: string
   readonly stack: string
   readonly disk?: { code: string; path: string }
 }
-interface Waiting {
+interface PendingWorkerCall {
   readonly resolve: (value: unknown) => void
   readonly reject: (reason: unknown) => void
 }
 
-export class CalledThread {
+export class WorkerClient {
   readonly #worker: Worker
-  readonly #waiting = new Map<number, Waiting>()
+  readonly #waiting = new Map<number, PendingWorkerCall>()
   #lastId = 0
-  #end: Error | undefined
+  #exitError: Error | undefined
 
   /** `module` is the `import.meta.url` of the module that calls `serveThread`. */
   constructor(module: string) {
@@ -50,7 +50,7 @@ export class CalledThread {
       workerData: { serves: module },
       ...(hasInputType && { execArgv: [] })
     })
-    this.#worker.on('message', (reply: Reply) => {
+    this.#worker.on('message', (reply: WorkerReply) => {
       this.#settle(reply)
     })
     this.#worker.on('error', (error) => {
@@ -64,8 +64,8 @@ export class CalledThread {
   }
 
   /** True if the worker has exited, in which case all calls fail. */
-  get hasEnded(): boolean {
-    return this.#end !== undefined
+  get hasExited(): boolean {
+    return this.#exitError !== undefined
   }
 
   /**
@@ -73,16 +73,16 @@ export class CalledThread {
    */
   async call(name: string, request: unknown, signal?: AbortSignal): Promise<unknown> {
     signal?.throwIfAborted()
-    if (this.#end !== undefined) throw this.#end
+    if (this.#exitError !== undefined) throw this.#exitError
     const id = ++this.#lastId
     const abort = () => {
-      this.#worker.postMessage({ id, abort: true } satisfies Abort)
+      this.#worker.postMessage({ id, abort: true } satisfies WorkerAbort)
     }
     signal?.addEventListener('abort', abort, { once: true })
     try {
       return await new Promise((resolve, reject) => {
         this.#waiting.set(id, { resolve, reject })
-        this.#worker.postMessage({ id, name, request } satisfies Call)
+        this.#worker.postMessage({ id, name, request } satisfies WorkerRequest)
       })
     } catch (error) {
       signal?.throwIfAborted()
@@ -93,19 +93,19 @@ export class CalledThread {
   }
 
   /** Terminates the worker immediately. Calls in progress reject. */
-  end(): void {
+  terminate(): void {
     void this.#worker.terminate()
   }
 
-  #settle({ failure, id, value }: Reply): void {
+  #settle({ failure, id, value }: WorkerReply): void {
     const waiting = this.#waiting.get(id)
     this.#waiting.delete(id)
     if (failure === undefined) waiting?.resolve(value)
-    else waiting?.reject(toError(failure))
+    else waiting?.reject(deserializeError(failure))
   }
 
   #fail(reason: Error): void {
-    this.#end ??= reason
+    this.#exitError ??= reason
     for (const { reject } of this.#waiting.values()) reject(reason)
     this.#waiting.clear()
   }
@@ -117,7 +117,7 @@ export function serveThread<Name extends string>(module: string, functions: () =
   if (port === null || (workerData as { serves?: unknown } | null)?.serves !== module) return
   const served = functions()
   const running = new Map<number, AbortController>()
-  port.on('message', (message: Call | Abort) => {
+  port.on('message', (message: WorkerRequest | WorkerAbort) => {
     if ('abort' in message) {
       running.get(message.id)?.abort()
       return
@@ -128,10 +128,10 @@ export function serveThread<Name extends string>(module: string, functions: () =
     served[name as Name](request as never, aborter.signal)
       .then(
         (value) => {
-          port.postMessage({ id, value } satisfies Reply)
+          port.postMessage({ id, value } satisfies WorkerReply)
         },
         (error: unknown) => {
-          port.postMessage({ id, failure: toFailure(error) } satisfies Reply)
+          port.postMessage({ id, failure: serializeError(error) } satisfies WorkerReply)
         }
       )
       .finally(() => {
@@ -149,7 +149,7 @@ export function lowerThreadPriority(): void {
   if (platform() === 'linux' && getPriority(0) < niceness) setPriority(0, niceness)
 }
 
-function toFailure(error: unknown): Failure {
+function serializeError(error: unknown): SerializedError {
   if (!(error instanceof Error)) return { message: String(error), stack: '' }
   const { message, stack = '' } = error
   return error instanceof DiskError
@@ -157,7 +157,7 @@ function toFailure(error: unknown): Failure {
     : { message, stack }
 }
 
-function toError({ disk, message, stack }: Failure): Error {
+function deserializeError({ disk, message, stack }: SerializedError): Error {
   const error = disk === undefined ? new Error(message) : new DiskError(disk.code, disk.path, message)
   error.stack = stack
   return error

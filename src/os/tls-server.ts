@@ -25,34 +25,35 @@ export interface TlsAcceptance {
   /** Maps the subject of a certificate to a user name. Default: the most specific common name. */
   readonly principalMapping?: PrincipalMapping | undefined
   /** Called when a connection, or only its certificate, is rejected before the first request. */
-  onRefused(peer: string, why: string): void
+  onRejected(peer: string, reason: string): void
 }
 
 /**
  * Returns a handler for new connections, which performs the TLS handshake and passes allowed connections to `accept`.
  */
-export function acceptTls(of: TlsAcceptance, accept: (socket: Socket) => void): (socket: Socket) => void {
-  let used = of.certificates.current
+export function acceptTls(tls: TlsAcceptance, accept: (socket: Socket) => void): (socket: Socket) => void {
+  let used = tls.certificates.current
   const server = createServer({
     ...contextOptions(used.pem),
     ALPNProtocols: ['h2', 'http/1.1'],
     requestCert: true,
-    rejectUnauthorized: of.needsCertificate,
+    rejectUnauthorized: tls.needsCertificate,
     handshakeTimeout: HANDSHAKE_MS
   })
   const handshakes = new Handshakes()
   server.on('secureConnection', (socket) => {
     handshakes.end(socket)
-    const why = certificateFault(socket, of)
-    if (why !== undefined) of.onRefused(socket.remoteAddress ?? 'unknown', `${why}; treating the client as having no certificate`)
+    const reason = certificateFault(socket, tls)
+    if (reason !== undefined)
+      tls.onRejected(socket.remoteAddress ?? 'unknown', `${reason}; treating the client as having no certificate`)
     accept(socket)
   })
   server.on('tlsClientError', (error, socket) => {
-    const why = refusal(error, socket)
-    if (why !== undefined) of.onRefused(socket.remoteAddress ?? 'unknown', why)
+    const reason = handshakeFailure(error, socket)
+    if (reason !== undefined) tls.onRejected(socket.remoteAddress ?? 'unknown', reason)
   })
   const renew = () => {
-    const { current } = of.certificates
+    const { current } = tls.certificates
     if (current === used) return
     used = current
     server.setSecureContext(contextOptions(current.pem))
@@ -60,7 +61,7 @@ export function acceptTls(of: TlsAcceptance, accept: (socket: Socket) => void): 
   return (socket) => {
     const fault = handshakes.begin(socket)
     if (fault !== undefined) {
-      of.onRefused(socket.remoteAddress ?? 'unknown', fault)
+      tls.onRejected(socket.remoteAddress ?? 'unknown', fault)
       socket.destroy()
       return
     }
@@ -77,11 +78,11 @@ export function acceptTls(of: TlsAcceptance, accept: (socket: Socket) => void): 
       if (first[0] === HANDSHAKE_BYTE) {
         renew()
         server.emit('connection', socket)
-      } else if (of.allowsPlain) {
+      } else if (tls.allowsPlain) {
         handshakes.end(socket)
         accept(socket)
       } else {
-        of.onRefused(socket.remoteAddress ?? 'unknown', 'the client did not use TLS')
+        tls.onRejected(socket.remoteAddress ?? 'unknown', 'the client did not use TLS')
         drop()
       }
     })
@@ -126,7 +127,10 @@ class Handshakes {
 }
 
 /** Returns the reason why a handshake failed, or undefined if the client simply disconnected. */
-function refusal(error: NodeJS.ErrnoException & { readonly reason?: string }, socket: TLSSocket): string | undefined {
+function handshakeFailure(
+  error: NodeJS.ErrnoException & { readonly reason?: string },
+  socket: TLSSocket
+): string | undefined {
   // Despite its declared type, this is a string. If it is set, Node.js closes the connection without another error.
   const { authorizationError } = socket as { readonly authorizationError?: unknown }
   if (authorizationError) return `client certificate rejected: ${String(authorizationError)}`
@@ -140,11 +144,11 @@ function certificateFault(socket: TLSSocket, tls: TlsAcceptance): string | undef
   if (!socket.authorized) return `client certificate rejected: ${String(socket.authorizationError)}`
   if (hasNodeUri(certificate.subjectaltname ?? '')) return undefined
   if (certificateUser(certificate, tls.principalMapping) !== undefined) return undefined
-  const why =
+  const reason =
     tls.principalMapping === undefined
       ? 'has no common name, and ssl.principal.mapping.rules is not set'
       : 'is not mapped to a user name by ssl.principal.mapping.rules'
-  return `client certificate ${JSON.stringify(subjectText(certificate) ?? '')} ${why}`
+  return `client certificate ${JSON.stringify(subjectText(certificate) ?? '')} ${reason}`
 }
 
 /** Returns the user name in the client's certificate, or undefined unless it has one and is from a trusted CA. */

@@ -19,7 +19,7 @@ export interface TokenRules {
  */
 export type CheckedToken =
   | { readonly user: string; readonly expiresMs: number }
-  | { readonly refused: string }
+  | { readonly rejected: string }
   | { readonly unavailable: string }
 
 /** Only asymmetric algorithms are allowed, so that a party that can verify tokens cannot also sign them. */
@@ -28,7 +28,7 @@ const ALGORITHMS = ['RS256', 'RS384', 'RS512', 'PS256', 'PS384', 'PS512', 'ES256
 const TOLERANCE = '10s'
 
 const KEYS_UNAVAILABLE = { unavailable: 'cannot load the keys from sasl.oauthbearer.jwks.endpoint.url' }
-const UNKNOWN_KEY = { refused: 'the signing key is not in the key set of the identity provider' }
+const UNKNOWN_KEY = { rejected: 'the signing key is not in the key set of the identity provider' }
 
 export function tokenCheck(rules: TokenRules, ports: SigningKeyPorts): (token: string) => Promise<CheckedToken> {
   const keys = new SigningKeys(rules.keys, ports)
@@ -52,10 +52,11 @@ async function verify(token: string, keys: JWTVerifyGetKey | undefined, rules: T
       requiredClaims: ['exp', rules.nameClaim]
     })
     const user = payload[rules.nameClaim]
-    if (typeof user !== 'string' || user === '') return { refused: `the ${rules.nameClaim} claim must be a non-empty string` }
+    if (typeof user !== 'string' || user === '')
+      return { rejected: `the ${rules.nameClaim} claim must be a non-empty string` }
     // The claim may be any number, but the remaining session time is sent to clients as an int64.
     return { user, expiresMs: Math.min(Math.floor(payload.exp! * 1000), Number.MAX_SAFE_INTEGER) }
   } catch (error) {
-    return error instanceof errors.JWKSNoMatchingKey ? UNKNOWN_KEY : { refused: (error as Error).message }
+    return error instanceof errors.JWKSNoMatchingKey ? UNKNOWN_KEY : { rejected: (error as Error).message }
   }
 }

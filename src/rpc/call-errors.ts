@@ -16,21 +16,21 @@ export class ErrorResponses {
   }
 
   /** Returns the status for a handler's error. Anything but a WeirError is a bug, and is reported but not disclosed. */
-  of(error: unknown, path: string): StatusObject {
+  fromError(error: unknown, path: string): StatusObject {
     if (error instanceof WeirError) return statusOfFault(error.fault())
     this.#onInternalError(error, { method: path })
     return internalErrorStatus(path)
   }
 
   /** Creates the error boundary of a call. After an error, `reject` is called to terminate the call. */
-  boundary(path: string, refuse: (how: StatusObject) => void): ErrorBoundary {
+  boundary(path: string, reject: (status: StatusObject) => void): ErrorBoundary {
     return new ErrorBoundary({ timers: TIMERS, onInternalError: this.#onInternalError }, { method: path }, () => {
-      refuse(internalErrorStatus(path))
+      reject(internalErrorStatus(path))
     })
   }
 
-  ofDecoding(error: unknown, path: string): StatusObject {
-    return error instanceof RangeError ? this.malformed(error.message, path) : this.of(error, path)
+  fromDecodingError(error: unknown, path: string): StatusObject {
+    return error instanceof RangeError ? this.malformed(error.message, path) : this.fromError(error, path)
   }
 
   malformed(reason: string, path: string): StatusObject {

@@ -28,7 +28,7 @@ export interface StreamTransport {
   finish(): void
   abort(code: status, reason: string): void
   /** Called when the buffer of a received message is no longer in use and may be freed. */
-  giveBack?(bytes: Uint8Array): void
+  release?(bytes: Uint8Array): void
   /** Called when one of the stream's handlers throws. */
   handlerFailed(error: unknown): void
 }
@@ -40,7 +40,7 @@ export interface StreamCodec<Out, In> {
   readonly decode: (bytes: Uint8Array) => In
 }
 
-interface Queued {
+interface QueuedMessage {
   readonly parts: readonly Uint8Array[]
   readonly size: number
   readonly whenSent: (() => void) | undefined
@@ -50,7 +50,7 @@ export class CallStream<Out, In> implements MessageStream<Out, In> {
   readonly #transport: StreamTransport
   readonly #codec: StreamCodec<Out, In>
   #handlers: StreamHandlers<In> | undefined
-  readonly #queue: Queued[] = []
+  readonly #queue: QueuedMessage[] = []
   /** The number of bytes that are queued or in flight. `#inflightBytes` counts only those in flight. */
   #bufferedBytes = 0
   #inflightBytes = 0
@@ -61,7 +61,7 @@ export class CallStream<Out, In> implements MessageStream<Out, In> {
   #paused = false
   #peerEnded = false
   /** True once the stream is closed, even if the `close` event has not been delivered yet. */
-  #over = false
+  #isClosed = false
 
   constructor(transport: StreamTransport, codec: StreamCodec<Out, In>) {
     this.#transport = transport
@@ -77,7 +77,7 @@ export class CallStream<Out, In> implements MessageStream<Out, In> {
   }
 
   send(message: Out, whenSent?: () => void): boolean {
-    if (this.#over || this.#sendEnded) return true
+    if (this.#isClosed || this.#sendEnded) return true
     const parts = this.#codec.encode(message)
     const bytes = parts.reduce((sum, part) => sum + part.length, 0)
     if (bytes > this.#transport.maxMessageBytes) {
@@ -97,7 +97,7 @@ export class CallStream<Out, In> implements MessageStream<Out, In> {
   }
 
   end(): void {
-    if (this.#over || this.#sendEnded) return
+    if (this.#isClosed || this.#sendEnded) return
     this.#sendEnded = true
     this.#write()
   }
@@ -124,7 +124,7 @@ export class CallStream<Out, In> implements MessageStream<Out, In> {
   // ---- transport events ---------------------------------------------------------------------------------------
 
   received(bytes: Buffer): void {
-    if (this.#over) return
+    if (this.#isClosed) return
     let message: In
     try {
       message = this.#codec.decode(bytes)
@@ -139,11 +139,11 @@ export class CallStream<Out, In> implements MessageStream<Out, In> {
    */
   protected decoded(message: In, bytes: Buffer): void {
     this.#reading = false
-    if (this.#over) return
+    if (this.#isClosed) return
     this.#call((handlers) => {
       handlers.message(message)
     })
-    if (this.#handlers?.borrows === true) this.#transport.giveBack?.(bytes)
+    if (this.#handlers?.borrows === true) this.#transport.release?.(bytes)
     this.#read()
   }
 
@@ -155,15 +155,15 @@ export class CallStream<Out, In> implements MessageStream<Out, In> {
   /** Called when the peer has half-closed the stream. */
   peerEnded(): void {
     this.#reading = false
-    if (this.#over || this.#peerEnded) return
+    if (this.#isClosed || this.#peerEnded) return
     this.#peerEnded = true
     this.#call((handlers) => handlers.end?.())
   }
 
   /** Called when the transport has closed. `error` is undefined if both sides ended the stream normally. */
   closed(error: NetworkError | undefined): void {
-    if (this.#over) return
-    this.#over = true
+    if (this.#isClosed) return
+    this.#isClosed = true
     this.#queue.length = 0
     this.#call((handlers) => {
       handlers.close(error)
@@ -189,7 +189,7 @@ export class CallStream<Out, In> implements MessageStream<Out, In> {
   #written(size: number): void {
     this.#inflightBytes -= size
     this.#bufferedBytes -= size
-    if (this.#over) return
+    if (this.#isClosed) return
     this.#write()
     if (!this.#full || this.#bufferedBytes >= LOW_WATER_BYTES) return
     this.#full = false
@@ -197,14 +197,14 @@ export class CallStream<Out, In> implements MessageStream<Out, In> {
   }
 
   #read(): void {
-    if (this.#handlers === undefined || this.#reading || this.#paused || this.#peerEnded || this.#over) return
+    if (this.#handlers === undefined || this.#reading || this.#paused || this.#peerEnded || this.#isClosed) return
     this.#reading = true
     this.#transport.read()
   }
 
   #fail(toPeer: status, code: NetworkError['code'], reason: string): void {
-    if (this.#over) return
-    this.#over = true
+    if (this.#isClosed) return
+    this.#isClosed = true
     this.#queue.length = 0
     this.#transport.abort(toPeer, reason)
     // Deliver `close` in a microtask, so that a handler that destroys its own stream is not re-entered.

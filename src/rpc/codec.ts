@@ -53,7 +53,7 @@ export function codecOf(type: protobuf.Type, { clamps = false, isForwarded = fal
   const encode = (message: unknown) => {
     const writer = scratch ?? protobuf.Writer.create()
     scratch = undefined
-    const bytes = type.encode(message as Fields, writer.reset()).finish()
+    const bytes = type.encode(message as MessageFields, writer.reset()).finish()
     if (bytes.length <= SCRATCH_BYTES_MAX) scratch = writer
     return bytes
   }
@@ -61,7 +61,7 @@ export function codecOf(type: protobuf.Type, { clamps = false, isForwarded = fal
     try {
       const message =
         decodeOrdinary(type, bytes, clamps) ??
-        ((yield* decodeStepwise(type, new WireReader(bytes, clamps), limits)) as Fields)
+        ((yield* decodeStepwise(type, new WireReader(bytes, clamps), limits)) as MessageFields)
       checkEnums?.(message)
       if (isForwarded) received.set(message, bytes)
       return message
@@ -83,8 +83,10 @@ export function codecOf(type: protobuf.Type, { clamps = false, isForwarded = fal
     encodeInSteps: (message, hasLargeItems) => {
       if (isForwarded && received.has(message as object)) return undefined
       const atOnce = hasLargeItems ? 1 : isForwarded ? FORWARDED_ITEMS_AT_ONCE : STEP_ITEMS
-      const list = lists.find((name) => (((message as Fields)[name] as List | undefined)?.length ?? 0) > atOnce)
-      return list === undefined ? undefined : encodeInSlices(encode, message as Fields, list)
+      const list = lists.find(
+        (name) => (((message as MessageFields)[name] as RepeatedField | undefined)?.length ?? 0) > atOnce
+      )
+      return list === undefined ? undefined : encodeInSlices(encode, message as MessageFields, list)
     },
     decodeInSteps: (bytes, limits) => (bytes.length <= STEP_BYTES ? undefined : decodeInSteps(bytes, limits))
   }
@@ -94,7 +96,7 @@ export function codecOf(type: protobuf.Type, { clamps = false, isForwarded = fal
  * Decodes a message with the generated decoder. Returns undefined if it is malformed or needs incremental decoding. A
  * message that this function accepts is always within the request limits.
  */
-function decodeOrdinary(type: protobuf.Type, bytes: Uint8Array, clamps: boolean): Fields | undefined {
+function decodeOrdinary(type: protobuf.Type, bytes: Uint8Array, clamps: boolean): MessageFields | undefined {
   if (bytes.length > GENERATED_BYTES_MAX) return undefined
   try {
     return type.toObject(type.decode(new BoundedReader(bytes, clamps, GENERATED_FIELDS_MAX)), CONVERSION)
@@ -110,8 +112,8 @@ function malformed(type: protobuf.Type, error: unknown): RangeError {
 }
 
 /** Encodes a list in slices. This works because protobuf merges concatenated messages and appends their lists. */
-function* encodeInSlices(encode: Codec['encode'], message: Fields, list: string): Steps<Uint8Array> {
-  const items = message[list] as List
+function* encodeInSlices(encode: Codec['encode'], message: MessageFields, list: string): Steps<Uint8Array> {
+  const items = message[list] as RepeatedField
   const parts = [encode({ ...message, [list]: [] })]
   for (let from = 0, count = 1; from < items.length; ) {
     yield
@@ -129,15 +131,15 @@ function* encodeInSlices(encode: Codec['encode'], message: Fields, list: string)
   return joined
 }
 
-type List = readonly unknown[]
-type Fields = Readonly<Record<string, unknown>>
-type Check = (message: Fields) => void
+type RepeatedField = readonly unknown[]
+type MessageFields = Readonly<Record<string, unknown>>
+type EnumValidator = (message: MessageFields) => void
 
 /**
  * Returns a function that throws RangeError if a message has an unknown enum value, or undefined if the type has no
  * enums.
  */
-function enumCheck(type: protobuf.Type): Check | undefined {
+function enumCheck(type: protobuf.Type): EnumValidator | undefined {
   const checks = type.fieldsArray.flatMap((field) => fieldCheck(field.resolve()) ?? [])
   return checks.length === 0
     ? undefined
@@ -146,7 +148,7 @@ function enumCheck(type: protobuf.Type): Check | undefined {
       }
 }
 
-function fieldCheck(field: protobuf.Field): Check | undefined {
+function fieldCheck(field: protobuf.Field): EnumValidator | undefined {
   const check = valueCheck(field)
   if (check === undefined) return undefined
   const { name } = field
@@ -174,7 +176,7 @@ function valueCheck(field: protobuf.Field): ((value: unknown) => void) | undefin
   return (
     inner &&
     ((value) => {
-      if (value !== undefined && value !== null) inner(value as Fields)
+      if (value !== undefined && value !== null) inner(value as MessageFields)
     })
   )
 }

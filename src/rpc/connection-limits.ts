@@ -86,15 +86,15 @@ export class ConnectionLimits {
       remove()
       this.#close(socket, reason)
     }
-    const stopWaiting = () => {
+    const stopAuthenticationTimer = () => {
       cancelTimeout()
       this.#unauthenticated.delete(close)
     }
-    const connection = { publicCalls: 0, authenticated: stopWaiting }
+    const connection = { publicCalls: 0, authenticated: stopAuthenticationTimer }
     const remove = () => {
       if (!isCounted) return
       isCounted = false
-      stopWaiting()
+      stopAuthenticationTimer()
       if (this.#connections.get(peer) === connection) this.#connections.delete(peer)
       this.#adjustCount(address, -1)
     }

@@ -14,7 +14,7 @@ export interface DecodeEvents {
   failed(error: unknown): void
 }
 
-interface Waiting {
+interface PendingDecode {
   readonly peer: string
   readonly size: number
   readonly steps: Steps<unknown>
@@ -39,7 +39,7 @@ export class DecodeQueue {
 }
 
 class Lane {
-  readonly #waiting = new Set<Waiting>()
+  readonly #waiting = new Set<PendingDecode>()
   readonly #countByPeer = new Map<string, number>()
   #isScheduled = false
 
@@ -64,12 +64,12 @@ class Lane {
     this.#isScheduled = true
     soon(() => {
       this.#isScheduled = false
-      this.#takeTurn()
+      this.#runStep()
       this.#schedule()
     })
   }
 
-  #takeTurn(): void {
+  #runStep(): void {
     let bytes = 0
     for (const waiting of this.#waiting) {
       const report = advance(waiting.steps, waiting.events)
@@ -81,7 +81,7 @@ class Lane {
     }
   }
 
-  #remove(waiting: Waiting): void {
+  #remove(waiting: PendingDecode): void {
     if (!this.#waiting.delete(waiting)) return
     const count = this.#countByPeer.get(waiting.peer)! - 1
     if (count === 0) this.#countByPeer.delete(waiting.peer)

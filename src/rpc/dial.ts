@@ -31,7 +31,7 @@ export interface DialOptions {
 export function dialSocket(
   address: string,
   { certificates }: DialOptions,
-  take: (bytes: Uint8Array) => void,
+  onData: (bytes: Uint8Array) => void,
   onReady: () => void
 ): Socket {
   const { host, port } = parseAddress(address)!
@@ -41,7 +41,7 @@ export function dialSocket(
     onread: {
       buffer: Buffer.allocUnsafeSlow(READ_BYTES),
       callback: (count: number, buffer: Uint8Array) => {
-        take(buffer.subarray(0, count))
+        onData(buffer.subarray(0, count))
         return true
       }
     }

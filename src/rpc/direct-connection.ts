@@ -30,9 +30,9 @@ export interface DirectConnectionEvents {
    * Called when the peer sends an oversized frame, after which all input is ignored. If this handler is absent, the
    * connection is destroyed.
    */
-  oversize?(why: string): void
+  oversize?(reason: string): void
   /** Called last, when the connection has closed. Unread messages are discarded. */
-  close(why: string): void
+  close(reason: string): void
 }
 
 export class DirectConnection {
@@ -41,12 +41,12 @@ export class DirectConnection {
   readonly #events: DirectConnectionEvents
   readonly #waiting: (() => void)[] = []
   readonly #stopHeartbeat: () => void
-  #wanted = false
+  #isReadRequested = false
   #held = false
   #delivering = false
   #missed = 0
   #ignoresInput = false
-  #why = 'connection lost'
+  #closeReason = 'connection lost'
 
   /** `opening` is the content of a client's first frame. Servers omit it. */
   constructor(socket: Socket, lengthMax: number, events: DirectConnectionEvents, opening?: string) {
@@ -60,18 +60,18 @@ export class DirectConnection {
     })
     // An error is always followed by 'close', which handles it.
     socket.on('error', (error) => {
-      this.#why = error.message
+      this.#closeReason = error.message
     })
     socket.once('close', () => {
       this.#stopHeartbeat()
-      events.close(this.#why)
+      events.close(this.#closeReason)
     })
     if (opening === undefined) this.send(frameKind.alive, [])
     else this.send(frameKind.open, [Buffer.from(opening)])
   }
 
   /** Processes bytes read from the socket. The caller may reuse the buffer on return. */
-  take(bytes: Uint8Array): void {
+  receive(bytes: Uint8Array): void {
     this.#missed = 0
     if (this.#ignoresInput) return
     try {
@@ -102,7 +102,7 @@ export class DirectConnection {
   /** Requests the next event, which is either a message or the peer's half-close. */
   read(): void {
     this.#held = false
-    this.#wanted = true
+    this.#isReadRequested = true
     this.#deliver()
   }
 
@@ -138,8 +138,8 @@ export class DirectConnection {
     this.#socket.once('close', closed)
   }
 
-  destroy(why: string): void {
-    this.#why = why
+  destroy(reason: string): void {
+    this.#closeReason = reason
     this.#socket.destroy()
   }
 
@@ -161,8 +161,8 @@ export class DirectConnection {
   #deliver(): void {
     if (this.#delivering) return
     this.#delivering = true
-    while (this.#wanted && this.#waiting.length > 0) {
-      this.#wanted = false
+    while (this.#isReadRequested && this.#waiting.length > 0) {
+      this.#isReadRequested = false
       this.#waiting.shift()!()
     }
     this.#delivering = false

@@ -20,7 +20,7 @@ const FRAME_HEAD_BYTES = 5
 const INITIAL_BUFFER_BYTES = 2 * 1024 * 1024
 /** The maximum payload size of a client's first frame. */
 export const OPEN_BYTES_MAX = 1024
-const NOTHING = Buffer.alloc(0)
+const EMPTY = Buffer.alloc(0)
 
 export function frameHead(kind: number, length: number): Buffer {
   const head = Buffer.allocUnsafe(FRAME_HEAD_BYTES)
@@ -36,7 +36,7 @@ export class FrameReader {
   readonly #head = Buffer.alloc(FRAME_HEAD_BYTES)
   #headBytes = 0
   #length = 0
-  #payload = NOTHING
+  #payload = EMPTY
   #payloadBytes = 0
 
   /** `frame` is called for each frame in order, and takes ownership of the payload. */
@@ -68,11 +68,13 @@ export class FrameReader {
   #begin(): void {
     this.#length = this.#head.readUInt32BE(1)
     const [lengthMax, setting] =
-      this.#head[0] === frameKind.open ? [OPEN_BYTES_MAX, 'limit of the first frame'] : [this.#lengthMax, 'maxMessageBytes']
+      this.#head[0] === frameKind.open
+        ? [OPEN_BYTES_MAX, 'limit of the first frame']
+        : [this.#lengthMax, 'maxMessageBytes']
     if (this.#length > lengthMax) {
       throw new RangeError(`a message of ${this.#length} bytes is larger than max ${lengthMax} (${setting})`)
     }
-    this.#payload = this.#length === 0 ? NOTHING : Buffer.allocUnsafe(Math.min(this.#length, INITIAL_BUFFER_BYTES))
+    this.#payload = this.#length === 0 ? EMPTY : Buffer.allocUnsafe(Math.min(this.#length, INITIAL_BUFFER_BYTES))
   }
 
   #grow(bytes: number): void {
@@ -84,7 +86,7 @@ export class FrameReader {
 
   #complete(): void {
     const payload = this.#payload
-    this.#payload = NOTHING
+    this.#payload = EMPTY
     this.#payloadBytes = 0
     this.#headBytes = 0
     this.#frame(this.#head[0]!, payload)

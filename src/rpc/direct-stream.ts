@@ -28,7 +28,7 @@ export interface DirectStreamOptions extends Pick<DialOptions, 'certificates'> {
 
 export interface DirectStream<Req, Res> {
   readonly stream: CallStream<Req, Res>
-  close(why: string): void
+  close(reason: string): void
 }
 
 function openingText(path: string, address: string, authorization: string | undefined): string {
@@ -55,13 +55,13 @@ export function openDirect<Req, Res>(
     address,
     { certificates: options.certificates },
     (bytes) => {
-      connection.take(bytes)
+      connection.receive(bytes)
     },
     () => {
       silent = true
     }
   )
-  const answered = after(options.openTimeoutMs, () => {
+  const cancelOpenTimeout = after(options.openTimeoutMs, () => {
     connection.destroy(`${address} did not respond within ${options.openTimeoutMs} ms`)
   })
   const connection = new DirectConnection(
@@ -70,7 +70,7 @@ export function openDirect<Req, Res>(
     {
       alive: () => {
         silent = false
-        answered()
+        cancelOpenTimeout()
       },
       message: (bytes) => {
         stream.received(bytes)
@@ -81,16 +81,16 @@ export function openDirect<Req, Res>(
         connection.end()
       },
       failure: (bytes) => {
-        const how = statusFromText(bytes.toString())
-        if (how.code === status.UNIMPLEMENTED) options.onUnsupported('rejected')
-        stream.closed(streamErrorOfStatus(how, path))
+        const failure = statusFromText(bytes.toString())
+        if (failure.code === status.UNIMPLEMENTED) options.onUnsupported('rejected')
+        stream.closed(streamErrorOfStatus(failure, path))
         connection.end()
       },
-      close: (why) => {
-        answered()
+      close: (reason) => {
+        cancelOpenTimeout()
         if (silent) options.onUnsupported('silent')
         options.onClose()
-        stream.closed(new NetworkError('UNAVAILABLE', `${path}: ${address}: ${why}`))
+        stream.closed(new NetworkError('UNAVAILABLE', `${path}: ${address}: ${reason}`))
       }
     },
     openingText(path, address, options.authorization)
@@ -105,7 +105,7 @@ export function openDirect<Req, Res>(
       read: () => {
         connection.read()
       },
-      giveBack: free,
+      release: free,
       finish: () => {
         connection.send(frameKind.end, [])
       },
@@ -126,9 +126,9 @@ export function openDirect<Req, Res>(
       decode: (bytes) => method.decodeResponse(bytes)
     }
   )
-  const close = (why: string) => {
+  const close = (reason: string) => {
     silent = false
-    connection.destroy(why)
+    connection.destroy(reason)
   }
   return { stream, close }
 }

@@ -21,11 +21,11 @@ import { ConnectionLimits, type LimitedConnection, type ListenerLimits } from '.
 import { DecodeQueue } from './decode-queue.ts'
 import { statusDetails } from './grpc-status.ts'
 import { addHealth, HEALTH_SERVICE } from './health-service.ts'
-import { defaultDeadlineMs, IncomingCall, type Identity } from './incoming-call.ts'
+import { defaultDeadlineMs, IncomingCall, type CertificateIdentity } from './incoming-call.ts'
 import { IncomingStream, type StreamHandler } from './incoming-stream.ts'
 import { limitPublicCall } from './public-calls.ts'
 import { sharedPort } from './shared-port.ts'
-import { finishInTurns } from './steps.ts'
+import { runStepsYielding } from './steps.ts'
 import type { DirectMethods } from './direct-methods.ts'
 import { addReflection } from './reflection.ts'
 import { ErrorResponses } from './call-errors.ts'
@@ -73,7 +73,7 @@ export async function listenGrpc(
     method: { path }
   } of handlers) {
     // The registered function never runs, because the interceptor handles the call first.
-    const isNew = server.register(path, noop, same, same, kind === 'unary' ? 'unary' : 'bidi')
+    const isNew = server.register(path, noop, passThrough, passThrough, kind === 'unary' ? 'unary' : 'bidi')
     assert(isNew, `duplicate handler for ${path}`)
   }
   const services = [...new Set(handlers.map(({ method }) => serviceOf(method.path)))]
@@ -92,7 +92,7 @@ export async function listenGrpc(
       tls,
       connections,
       decodeQueue,
-      other: (socket) => {
+      onHttp2: (socket) => {
         injector.injectConnection(socket)
       }
     }),
@@ -143,10 +143,10 @@ function interceptor(
     const handler = handlers.get(method.path)
     const connection = connections.find(call.getPeer())
     if (handler === undefined) return limitPublicCall(call, connection)
-    const boundary = errors.boundary(method.path, (how) => {
-      call.sendStatus(how)
+    const boundary = errors.boundary(method.path, (rejection) => {
+      call.sendStatus(rejection)
     })
-    return new TakenOver(
+    return new InterceptedCall(
       call,
       boundary.guard(() => {
         const context = { boundary, connection, options, errors, decodeQueue }
@@ -157,7 +157,7 @@ function interceptor(
   }
 }
 
-class TakenOver extends ServerInterceptingCall {
+class InterceptedCall extends ServerInterceptingCall {
   readonly #run: () => void
 
   constructor(call: ServerCall, run: () => void) {
@@ -189,9 +189,9 @@ function startCall(call: ServerCall, boundary: ErrorBoundary, listener: Paramete
 
 // ---- unary ------------------------------------------------------------------------------------------------
 
-const same = (bytes: Buffer): Buffer => bytes
+const passThrough = (bytes: Buffer): Buffer => bytes
 
-function identityOf(call: Pick<ServerCall, 'getAuthContext'>, tls: ServerTls | undefined): Identity {
+function identityOf(call: Pick<ServerCall, 'getAuthContext'>, tls: ServerTls | undefined): CertificateIdentity {
   let context: ReturnType<ServerCall['getAuthContext']> | undefined
   // Undefined unless the certificate was verified.
   const certificate = () => (context ??= call.getAuthContext()).sslPeerCertificate
@@ -212,16 +212,16 @@ function runUnary(
   let caller: IncomingCall | undefined
   let request: Buffer | undefined
   let deadline: Timer | undefined
-  const stopAlarm = () => {
+  const cancelDeadline = () => {
     if (deadline !== undefined) boundary.cancel(deadline)
   }
   let open = true
-  let withdraw = noop
-  const reply = ({ response, refused }: Answer) => {
+  let cancelDecode = noop
+  const reply = ({ response, error: refused }: UnaryResult) => {
     if (!open) return
     open = false
-    stopAlarm()
-    caller?.answered()
+    cancelDeadline()
+    caller?.complete()
     if (refused === null)
       call.sendMessage(response, () => {
         call.sendStatus({ code: status.OK, details: 'OK' })
@@ -229,7 +229,13 @@ function runUnary(
     else call.sendStatus(refused)
   }
   const rejectMessageCount = () => {
-    reply({ refused: { code: status.UNIMPLEMENTED, details: `${path} expects exactly one request message`, metadata: new Metadata() } })
+    reply({
+      error: {
+        code: status.UNIMPLEMENTED,
+        details: `${path} expects exactly one request message`,
+        metadata: new Metadata()
+      }
+    })
   }
   startCall(call, boundary, {
     onReceiveMetadata: (metadata) => {
@@ -238,8 +244,8 @@ function runUnary(
       if (call.getDeadline() === Infinity) {
         const { timeoutMs } = caller
         deadline = boundary.after(timeoutMs, () => {
-          caller?.gone()
-          reply({ refused: errors.timedOut(path, timeoutMs) })
+          caller?.abort()
+          reply({ error: errors.timedOut(path, timeoutMs) })
         })
       }
       if (caller.node === undefined || handler.authenticate === undefined) return call.startRead()
@@ -250,7 +256,7 @@ function runUnary(
             call.startRead()
           },
           (error: unknown) => {
-            reply({ refused: errors.of(error, path) })
+            reply({ error: errors.fromError(error, path) })
           }
         )
       )
@@ -264,44 +270,44 @@ function runUnary(
       if (request === undefined) return rejectMessageCount()
       if (!open || caller === undefined) return
       const isLarge = request.length > LARGE_REQUEST_BYTES
-      withdraw = decodeQueue.decode(caller.peer, method, request, {
+      cancelDecode = decodeQueue.decode(caller.peer, method, request, {
         decoded: (message) => {
-          boundary.spawn(answer(handler, message, isLarge, caller!, errors).then(reply))
+          boundary.spawn(invokeHandler(handler, message, isLarge, caller!, errors).then(reply))
         },
         failed: boundary.guard((error) => {
-          reply({ refused: errors.ofDecoding(error, path) })
+          reply({ error: errors.fromDecodingError(error, path) })
         })
       })
     },
     onCancel: () => {
-      stopAlarm()
-      withdraw()
-      caller?.gone()
+      cancelDeadline()
+      cancelDecode()
+      caller?.abort()
     }
   })
 }
 
-interface Answer {
+interface UnaryResult {
   readonly response?: Buffer
-  readonly refused: StatusObject | null
+  readonly error: StatusObject | null
 }
 
-async function answer(
+async function invokeHandler(
   handler: Handler & { readonly kind: 'unary' },
   request: unknown,
   isLarge: boolean,
   caller: IncomingCall,
   errors: ErrorResponses
-): Promise<Answer> {
+): Promise<UnaryResult> {
   const method = handler.method as unknown as Method<unknown, unknown>
   const run = handler.run as unknown as (request: unknown, caller: IncomingCall) => Promise<unknown>
   try {
     const response = await run(request, caller)
     const steps = method.inSteps?.encodeResponse(response, isLarge)
-    const bytes = steps === undefined ? method.encodeResponse(response) : await finishInTurns(steps)
-    return { response: asBuffer(bytes), refused: null }
+    const bytes = steps === undefined ? method.encodeResponse(response) : await runStepsYielding(steps)
+    return { response: asBuffer(bytes), error: null }
   } catch (error) {
-    return { refused: errors.of(error, method.path) }
+    return { error: errors.fromError(error, method.path) }
   }
 }
 
@@ -334,13 +340,13 @@ function runStream(
         code === status.INVALID_ARGUMENT ? errors.malformed(reason, path) : { code, details: statusDetails(reason) }
       )
     },
-    refuse: (how) => {
-      call.sendStatus(how)
+    reject: (rejection) => {
+      call.sendStatus(rejection)
     }
   })
   startCall(call, boundary, {
     onReceiveMetadata: (metadata) => {
-      caller.takeAuthorization(metadata)
+      caller.readAuthorization(metadata)
       // Send the metadata immediately, so that the client knows that the stream was accepted.
       call.sendMetadata(new Metadata())
       stream.run(connection)
@@ -355,7 +361,7 @@ function runStream(
       })
     },
     onCancel: () => {
-      stream.gone(`${caller.peer} canceled the stream or lost its connection`)
+      stream.disconnect(`${caller.peer} canceled the stream or lost its connection`)
     }
   })
 }

@@ -11,7 +11,7 @@ import type { DirectMethods } from './direct-methods.ts'
 import { fitsFirstFrame, openDirect } from './direct-stream.ts'
 import { writeForwardedCaller } from './forwarded-caller.ts'
 import { errorOfStatus, streamErrorOfStatus } from './grpc-status.ts'
-import { finishInTurns } from './steps.ts'
+import { runStepsYielding } from './steps.ts'
 import { after, deadlineIn } from './time.ts'
 
 /** How long to wait for a peer to accept a stream. */
@@ -21,7 +21,7 @@ const BACKOFF_MS = 50
 const BACKOFF_MS_MAX = 500
 const RESOLVE_AGAIN_MS = 1_000
 
-type Call = ReturnType<Channel['createCall']>
+type ClientCall = ReturnType<Channel['createCall']>
 
 export interface PeerOptions extends DialOptions {
   readonly maxMessageBytes: number
@@ -33,14 +33,14 @@ export interface PeerOptions extends DialOptions {
 export class GrpcPeer implements Peer {
   readonly address: string
   readonly #options: PeerOptions
-  readonly #calls = new Set<Call>()
-  readonly #direct = new Set<{ close(why: string): void }>()
+  readonly #calls = new Set<ClientCall>()
+  readonly #direct = new Set<{ close(reason: string): void }>()
   #channel: Channel | undefined
   #closed = false
   /** True if the last direct connection reached an HTTP/2 proxy or an older server, so the next stream uses gRPC. */
-  #wantsHttp2 = false
+  #needsHttp2 = false
   /** The methods that this (older) server offers only over gRPC. Retrying them directly would delay every reconnect. */
-  readonly #refusedDirect = new Set<string>()
+  readonly #grpcOnlyPaths = new Set<string>()
 
   constructor(address: string, options: PeerOptions) {
     this.address = address
@@ -75,10 +75,10 @@ export class GrpcPeer implements Peer {
           // grpc-js delivers the status only after another read.
           call.startRead()
         },
-        onReceiveStatus: (ended) => {
+        onReceiveStatus: (callStatus) => {
           this.#calls.delete(call)
           try {
-            resolve(answer(method, response, ended, forwarded !== undefined))
+            resolve(decodeResult(method, response, callStatus, forwarded !== undefined))
           } catch (error) {
             reject(error)
           }
@@ -99,28 +99,28 @@ export class GrpcPeer implements Peer {
     const authorization = this.#authorization(method.path)
     if (authorization instanceof NetworkError) return failedStream(codec, authorization)
     const mayBeDirect =
-      !this.#wantsHttp2 &&
+      !this.#needsHttp2 &&
       !this.#closed &&
       parseAddress(this.address) !== undefined &&
-      !this.#refusedDirect.has(method.path) &&
+      !this.#grpcOnlyPaths.has(method.path) &&
       fitsFirstFrame(method.path, this.address, authorization)
     if (mayBeDirect && this.#options.direct.has(method.path)) return this.#openDirect(method, authorization)
-    this.#wantsHttp2 = false
+    this.#needsHttp2 = false
     const call = this.#start(method.path, Infinity)
     if (call instanceof NetworkError) return failedStream(codec, call)
     const stream = new CallStream(transportOf(call, this.#options.maxMessageBytes), codec)
-    const answered = after(OPEN_TIMEOUT_MS, () => {
+    const cancelOpenTimeout = after(OPEN_TIMEOUT_MS, () => {
       call.cancelWithStatus(status.UNAVAILABLE, `${this.address} did not respond within ${OPEN_TIMEOUT_MS} ms`)
     })
     call.start(newMetadata(authorization), {
-      onReceiveMetadata: answered,
+      onReceiveMetadata: cancelOpenTimeout,
       onReceiveMessage: (message: Buffer) => {
         stream.received(message)
       },
-      onReceiveStatus: (ended) => {
-        answered()
+      onReceiveStatus: (callStatus) => {
+        cancelOpenTimeout()
         this.#calls.delete(call)
-        if (ended.code !== status.OK) return stream.closed(streamErrorOfStatus(ended, method.path))
+        if (callStatus.code !== status.OK) return stream.closed(streamErrorOfStatus(callStatus, method.path))
         stream.peerEnded()
         stream.closed(undefined)
       }
@@ -145,8 +145,8 @@ export class GrpcPeer implements Peer {
       maxMessageBytes,
       openTimeoutMs: OPEN_TIMEOUT_MS,
       onUnsupported: (how) => {
-        if (how === 'rejected') this.#refusedDirect.add(method.path)
-        else this.#wantsHttp2 = true
+        if (how === 'rejected') this.#grpcOnlyPaths.add(method.path)
+        else this.#needsHttp2 = true
       },
       onClose: () => {
         this.#direct.delete(direct)
@@ -165,8 +165,9 @@ export class GrpcPeer implements Peer {
     this.#channel?.close()
   }
 
-  #start(path: string, deadline: number): Call | NetworkError {
-    if (this.#closed) return new NetworkError('UNAVAILABLE', `${path}: the connection to ${this.address} was closed locally`)
+  #start(path: string, deadline: number): ClientCall | NetworkError {
+    if (this.#closed)
+      return new NetworkError('UNAVAILABLE', `${path}: the connection to ${this.address} was closed locally`)
     if (parseAddress(this.address) === undefined) {
       return new NetworkError('INVALID_ADDRESS', `${path}: invalid address '${this.address}': expected host:port`)
     }
@@ -217,27 +218,28 @@ function openChannel(address: string, { certificates, maxMessageBytes, windowByt
 }
 
 /** Decodes the response to a unary call, or throws the call's error. Forwarded responses are decoded incrementally. */
-function answer<Req, Res>(
+function decodeResult<Req, Res>(
   method: Method<Req, Res>,
   response: Buffer | undefined,
-  ended: StatusObject,
+  callStatus: StatusObject,
   isForwarded: boolean
 ): Res | Promise<Res> {
-  if (ended.code !== status.OK) throw errorOfStatus(ended, method.path)
-  if (response === undefined) throw new NetworkError('UNAVAILABLE', `${method.path}: the call completed without a response`)
+  if (callStatus.code !== status.OK) throw errorOfStatus(callStatus, method.path)
+  if (response === undefined)
+    throw new NetworkError('UNAVAILABLE', `${method.path}: the call completed without a response`)
   const fail = (error: unknown): never => {
     if (!(error instanceof RangeError)) throw error
     throw new NetworkError('UNAVAILABLE', `${method.path}: malformed response: ${error.message}`, error)
   }
   const steps = isForwarded ? method.inSteps?.decodeResponse(response) : undefined
   try {
-    return steps === undefined ? method.decodeResponse(response) : finishInTurns(steps).catch(fail)
+    return steps === undefined ? method.decodeResponse(response) : runStepsYielding(steps).catch(fail)
   } catch (error) {
     return fail(error)
   }
 }
 
-function transportOf(call: Call, maxMessageBytes: number): StreamTransport {
+function transportOf(call: ClientCall, maxMessageBytes: number): StreamTransport {
   return {
     maxMessageBytes,
     // The grpc-js client keeps only one message in flight in any case.

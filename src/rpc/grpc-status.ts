@@ -156,7 +156,11 @@ export function errorOfStatus(from: StatusObject, path: string): WeirError | Net
   const text = `${path}: ${from.details}`
   if (from.code === status.INVALID_ARGUMENT) return weirError('INVALID_REQUEST', text)
   if (from.code === status.UNIMPLEMENTED) {
-    return weirError('UNSUPPORTED_VERSION', text, 'the server is an older release or the wrong kind of node for this request')
+    return weirError(
+      'UNSUPPORTED_VERSION',
+      text,
+      'the server is an older release or the wrong kind of node for this request'
+    )
   }
   const code = NETWORK_CODE[from.code] ?? 'UNAVAILABLE'
   return new NetworkError(

@@ -14,10 +14,10 @@ const SERVING = 1
 const NOT_SERVING = 2
 const SERVICE_UNKNOWN = 3
 
-interface Request {
+interface HealthRequest {
   readonly service: string
 }
-type Watcher = ServerWritableStream<Request, object>
+type Watcher = ServerWritableStream<HealthRequest, object>
 
 const messages = new protobuf.Root()
   .add(new protobuf.Type('Request').add(new protobuf.Field('service', 1, 'string')))
@@ -33,12 +33,12 @@ export function addHealth(server: Pick<Server, 'register'>, services: readonly s
   const watchers = new Set<Watcher>()
   let current = { status: SERVING }
   const statusOf = (service: string) => (service === LIVENESS ? { status: SERVING } : current)
-  const check: handleUnaryCall<Request, object> = ({ request }, answer) => {
-    if (known.includes(request.service)) answer(null, statusOf(request.service))
-    else answer({ code: status.NOT_FOUND, details: `unknown service: expected one of ${services.join(', ')}` })
+  const check: handleUnaryCall<HealthRequest, object> = ({ request }, respond) => {
+    if (known.includes(request.service)) respond(null, statusOf(request.service))
+    else respond({ code: status.NOT_FOUND, details: `unknown service: expected one of ${services.join(', ')}` })
   }
-  const list: handleUnaryCall<Request, object> = (_call, answer) => {
-    answer(null, { statuses: Object.fromEntries(known.map((service) => [service, statusOf(service)])) })
+  const list: handleUnaryCall<HealthRequest, object> = (_call, respond) => {
+    respond(null, { statuses: Object.fromEntries(known.map((service) => [service, statusOf(service)])) })
   }
   const watch = (call: Watcher) => {
     if (known.includes(call.request.service)) watchers.add(call)
@@ -47,7 +47,7 @@ export function addHealth(server: Pick<Server, 'register'>, services: readonly s
     })
     call.write(watchers.has(call) ? statusOf(call.request.service) : { status: SERVICE_UNKNOWN })
   }
-  const decode = codecOf(messages.lookupType('Request')).decode as (bytes: Buffer) => Request
+  const decode = codecOf(messages.lookupType('Request')).decode as (bytes: Buffer) => HealthRequest
   server.register(`/${HEALTH_SERVICE}/Check`, check, encoderOf('Response'), decode, 'unary')
   server.register(`/${HEALTH_SERVICE}/List`, list, encoderOf('List'), decode, 'unary')
   server.register(`/${HEALTH_SERVICE}/Watch`, watch, encoderOf('Response'), decode, 'serverStream')

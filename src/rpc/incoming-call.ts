@@ -19,7 +19,7 @@ export function defaultDeadlineMs(path: string): number {
 }
 
 /** The identity in the caller's TLS certificate. It is computed lazily, because few handlers need it. */
-export interface Identity {
+export interface CertificateIdentity {
   /** See `Caller.node`. */
   node(): string | undefined
   /** See `Caller.certificate`. */
@@ -33,21 +33,21 @@ export class IncomingCall implements Caller {
   readonly timeoutMs: number
   readonly #metadata: Metadata | undefined
   #controller: AbortController | undefined
-  #state: 'running' | 'gone' | 'answered' = 'running'
+  #state: 'running' | 'aborted' | 'completed' = 'running'
 
   authorization: string | undefined
-  readonly #identity: Identity
+  readonly #identity: CertificateIdentity
   #node: string | undefined
 
   /** `defaultMs` is the timeout to use if the client did not set a deadline. */
   constructor(
     call: Pick<ServerInterceptingCallInterface, 'getPeer' | 'getHost' | 'getDeadline'>,
-    identity: Identity,
+    identity: CertificateIdentity,
     defaultMs = Infinity,
     metadata?: Metadata
   ) {
     this.#identity = identity
-    if (metadata !== undefined) this.takeAuthorization(metadata)
+    if (metadata !== undefined) this.readAuthorization(metadata)
     this.#metadata = metadata
     // grpc-js appends the port to an IPv6 address without adding brackets, which makes it ambiguous.
     this.peer = call.getPeer().replace(/^([^[]*:.*):(\d+)$/, '[$1]:$2')
@@ -63,7 +63,7 @@ export class IncomingCall implements Caller {
     return this.#identity.certificate()
   }
 
-  takeAuthorization(metadata: Metadata): void {
+  readAuthorization(metadata: Metadata): void {
     this.authorization = metadata.get('authorization')[0]?.toString()
   }
 
@@ -74,7 +74,7 @@ export class IncomingCall implements Caller {
   /** The signal is created lazily, because few handlers use it. */
   get signal(): AbortSignal {
     this.#controller ??= new AbortController()
-    if (this.#state === 'gone') this.#controller.abort()
+    if (this.#state === 'aborted') this.#controller.abort()
     return this.#controller.signal
   }
 
@@ -82,13 +82,13 @@ export class IncomingCall implements Caller {
    * Aborts the signal because the caller disconnected or its deadline passed. grpc-js also reports a cancellation after
    * every completed call, which is ignored.
    */
-  gone(): void {
+  abort(): void {
     if (this.#state !== 'running') return
-    this.#state = 'gone'
+    this.#state = 'aborted'
     this.#controller?.abort()
   }
 
-  answered(): void {
-    if (this.#state === 'running') this.#state = 'answered'
+  complete(): void {
+    if (this.#state === 'running') this.#state = 'completed'
   }
 }

@@ -18,7 +18,7 @@ export interface IncomingTransport extends Omit<StreamTransport, 'handlerFailed'
   readonly encode?: ((message: unknown) => readonly Uint8Array[]) | undefined
   readonly decodeQueue: DecodeQueue
   /** Terminates the call with an error status. */
-  readonly refuse: (how: StatusObject) => void
+  readonly reject: (status: StatusObject) => void
 }
 
 export class IncomingStream extends CallStream<unknown, unknown> {
@@ -26,13 +26,13 @@ export class IncomingStream extends CallStream<unknown, unknown> {
   readonly #caller: IncomingCall
   readonly #fail: (error: unknown) => void
   readonly #decodeQueue: DecodeQueue
-  #withdraw = noop
+  #cancelDecode = noop
 
   constructor(handler: StreamHandler, caller: IncomingCall, errors: ErrorResponses, transport: IncomingTransport) {
     const method = handler.method as unknown as Method<unknown, unknown>
     const { path } = method
     const fail = (error: unknown) => {
-      transport.refuse(errors.of(error, path))
+      transport.reject(errors.fromError(error, path))
       queueMicrotask(() => {
         this.closed(new NetworkError('CANCELLED', `${path} handler failed: ${String(error)}`, error))
       })
@@ -53,7 +53,7 @@ export class IncomingStream extends CallStream<unknown, unknown> {
 
   override received(bytes: Buffer): void {
     const method = this.#handler.method as unknown as Method<unknown, unknown>
-    const withdraw = this.#decodeQueue.decode(this.#caller.peer, method, bytes, {
+    const cancelDecode = this.#decodeQueue.decode(this.#caller.peer, method, bytes, {
       decoded: (message) => {
         this.decoded(message, bytes)
       },
@@ -62,7 +62,7 @@ export class IncomingStream extends CallStream<unknown, unknown> {
       }
     })
     // Synchronous decoding may already have queued the next message. Do not overwrite its cancel function.
-    if (withdraw !== noop) this.#withdraw = withdraw
+    if (cancelDecode !== noop) this.#cancelDecode = cancelDecode
   }
 
   /** Calls the handler, which must call `handle` on the stream before it returns. */
@@ -81,9 +81,9 @@ export class IncomingStream extends CallStream<unknown, unknown> {
   }
 
   /** Closes the stream because the connection was lost (UNAVAILABLE) or the client canceled it (CANCELLED). */
-  gone(why: string, code: 'UNAVAILABLE' | 'CANCELLED' = 'UNAVAILABLE'): void {
-    this.#withdraw()
-    if (!this.finished) this.#caller.gone()
-    this.closed(this.finished ? undefined : new NetworkError(code, `${this.#handler.method.path}: ${why}`))
+  disconnect(reason: string, code: 'UNAVAILABLE' | 'CANCELLED' = 'UNAVAILABLE'): void {
+    this.#cancelDecode()
+    if (!this.finished) this.#caller.abort()
+    this.closed(this.finished ? undefined : new NetworkError(code, `${this.#handler.method.path}: ${reason}`))
   }
 }

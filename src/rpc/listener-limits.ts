@@ -2,7 +2,7 @@
 
 import type { Clock, Logger } from '../ports.ts'
 import type { GrpcNetworkOptions } from './grpc-network.ts'
-import { refusalLog } from './node-tls.ts'
+import { createRejectionLogger } from './node-tls.ts'
 
 export interface ListenerLimitConfig {
   readonly 'max.request.bytes': number
@@ -21,7 +21,7 @@ export function listenerLimits(
       connections: config['grpc.max.connections'],
       connectionsPerAddress: config['grpc.max.connections.per.ip'],
       streams: config['grpc.max.concurrent.streams'],
-      onClosed: refusalLog(ports)
+      onClosed: createRejectionLogger(ports)
     }
   }
 }

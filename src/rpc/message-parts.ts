@@ -5,9 +5,9 @@ import protobuf from 'protobufjs'
 import { codecOf, type Codec } from './codec.ts'
 
 const LENGTH_DELIMITED = 2
-const NOTHING = new Uint8Array(0)
+const EMPTY = new Uint8Array(0)
 
-type Fields = Readonly<Record<string, unknown>>
+type MessageFields = Readonly<Record<string, unknown>>
 
 /** Below this amount of data, the general-purpose encoder is faster. */
 const BULK_BYTES = 16 * 1024
@@ -21,8 +21,8 @@ export function bulkCodecOf(codec: Codec, type: protobuf.Type, items: string, bu
   return {
     ...codec,
     encode: (message) => {
-      const fields = message as Fields
-      const bytes = (fields[items] as readonly Fields[]).reduce(
+      const fields = message as MessageFields
+      const bytes = (fields[items] as readonly MessageFields[]).reduce(
         (sum, one) => sum + ((one[bulk] as Uint8Array | undefined)?.length ?? 0),
         0
       )
@@ -35,7 +35,11 @@ export function bulkCodecOf(codec: Codec, type: protobuf.Type, items: string, bu
  * Returns an encoder for messages of `type`. `items` names a repeated field whose elements have bulk data in the field
  * `bulk`. The concatenated parts equal the output of `codecOf`, except for field order. The bulk data is not copied.
  */
-export function partsEncoder(type: protobuf.Type, items: string, bulk: string): (message: Fields) => Uint8Array[] {
+export function partsEncoder(
+  type: protobuf.Type,
+  items: string,
+  bulk: string
+): (message: MessageFields) => Uint8Array[] {
   const itemsField = type.fields[items]!.resolve()
   const itemType = itemsField.resolvedType as protobuf.Type
   const bulkField = itemType.fields[bulk]!
@@ -48,11 +52,11 @@ export function partsEncoder(type: protobuf.Type, items: string, bulk: string): 
       .finish()
   return (message) => {
     const parts = [whole.encode({ ...message, [items]: [] })]
-    for (const one of message[items] as readonly Fields[]) {
-      const data = (one[bulk] as Uint8Array | undefined) ?? NOTHING
+    for (const one of message[items] as readonly MessageFields[]) {
+      const data = (one[bulk] as Uint8Array | undefined) ?? EMPTY
       const hasData = data.length > 0
-      const rest = item.encode(hasData ? { ...one, [bulk]: NOTHING } : one)
-      const dataHead = hasData ? head(bulkField, data.length) : NOTHING
+      const rest = item.encode(hasData ? { ...one, [bulk]: EMPTY } : one)
+      const dataHead = hasData ? head(bulkField, data.length) : EMPTY
       const length = rest.length + dataHead.length + data.length
       parts.push(Buffer.concat([head(itemsField, length), rest, dataHead]), data)
     }

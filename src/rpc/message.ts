@@ -13,10 +13,10 @@ export type Message<Generated> = Generated extends Leaf
     ? Uint8Array
     : Generated extends readonly (infer Item)[]
       ? readonly Message<Item>[]
-      : Fields<Generated>
+      : MessageShape<Generated>
 
-type Fields<Generated> = keyof Generated extends never
-  ? Empty
+type MessageShape<Generated> = keyof Generated extends never
+  ? EmptyMessage
   : {
       readonly [Key in keyof Generated as true extends IsOneofName<Generated[Key]>
         ? never
@@ -24,7 +24,7 @@ type Fields<Generated> = keyof Generated extends never
     }
 
 /** A message without fields. The type `{}` cannot be used, because it accepts anything. */
-interface Empty {
+interface EmptyMessage {
   readonly [field: string]: never
 }
 

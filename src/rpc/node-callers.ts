@@ -5,13 +5,13 @@ import { noop } from '../base/async.ts'
 import { weirError } from '../base/error-code.ts'
 import type { Caller, Handler, MessageStream } from '../ports.ts'
 
-type Kind = 'broker' | 'controller'
+type NodeKind = 'broker' | 'controller'
 /** Returns the node id that a request claims as its sender, or undefined if the request has none. */
 type SenderOf<Req> = (request: Req) => number | undefined
 
 /** Wraps `handlers` so that only nodes of the given `kind` can call them. */
 export function forNodesOnly<Req>(
-  kind: Kind,
+  kind: NodeKind,
   senderOf: SenderOf<Req>,
   handlers: readonly Handler[]
 ): readonly Handler[] {
@@ -21,20 +21,20 @@ export function forNodesOnly<Req>(
     const sender = request === undefined ? undefined : senderOf(request)
     const isAllowed = sender === undefined ? node.startsWith(`${kind}-`) : node === `${kind}-${sender}`
     if (isAllowed) return undefined
-    const wanted = sender === undefined ? `a ${kind}` : `${kind} ${sender}`
-    return `expected the certificate of ${wanted}, but the caller is ${node === '' ? 'not a node of this cluster' : node}`
+    const expected = sender === undefined ? `a ${kind}` : `${kind} ${sender}`
+    return `expected the certificate of ${expected}, but the caller is ${node === '' ? 'not a node of this cluster' : node}`
   }
   const authenticate = (caller: Caller): Promise<void> => {
-    const wrong = fault(undefined, caller)
-    return wrong === undefined ? Promise.resolve() : Promise.reject(weirError('CLUSTER_AUTHORIZATION_FAILED', wrong))
+    const reason = fault(undefined, caller)
+    return reason === undefined ? Promise.resolve() : Promise.reject(weirError('CLUSTER_AUTHORIZATION_FAILED', reason))
   }
   return handlers.map((handler): Handler => {
     if (handler.kind === 'stream') {
       return {
         ...handler,
         run: (stream: MessageStream<never, never>, caller: Caller) => {
-          const wrong = fault(undefined, caller)
-          if (wrong !== undefined) return rejectUnread(stream, wrong)
+          const reason = fault(undefined, caller)
+          if (reason !== undefined) return rejectUnread(stream, reason)
           handler.run(caller.node === undefined ? stream : checked(stream, (message) => fault(message, caller)), caller)
         }
       }
@@ -43,8 +43,8 @@ export function forNodesOnly<Req>(
       ...handler,
       authenticate,
       run: async (request: never, caller: Caller) => {
-        const wrong = fault(request, caller)
-        if (wrong !== undefined) throw weirError('CLUSTER_AUTHORIZATION_FAILED', wrong)
+        const reason = fault(request, caller)
+        if (reason !== undefined) throw weirError('CLUSTER_AUTHORIZATION_FAILED', reason)
         return handler.run(request, caller)
       }
     }
@@ -80,9 +80,9 @@ function checked<Out, In>(
       stream.handle({
         ...handlers,
         message: (message) => {
-          const wrong = fault(message)
-          if (wrong === undefined) handlers.message(message)
-          else stream.destroy(wrong)
+          const reason = fault(message)
+          if (reason === undefined) handlers.message(message)
+          else stream.destroy(reason)
         }
       })
     }

@@ -39,7 +39,7 @@ const TOKEN_KEYS = [
 ] as const
 const FILES = ['tls.cert.file', 'tls.key.file', 'tls.ca.file', 'tls.crl.file'] as const
 /** The minimum interval between log lines about rejected connections. */
-const REFUSAL_LOG_MS = 1_000
+const REJECTION_LOG_MS = 1_000
 
 /** Returns undefined if TLS is disabled. Throws WeirError INVALID_CONFIG if the settings are invalid. */
 export function nodeTls(
@@ -48,7 +48,7 @@ export function nodeTls(
 ): NodeTls | undefined {
   const { logger } = ports
   const mode = config['tls.mode']
-  checkIdentities(config)
+  checkSecuritySettings(config)
   const rules = config['ssl.principal.mapping.rules']
   const principalMapping = rules === '' ? undefined : parsePrincipalMapping(rules)
   const given = FILES.filter((name) => config[name] !== '')
@@ -76,8 +76,8 @@ export function nodeTls(
       ca: config['tls.ca.file'],
       crl: config['tls.crl.file']
     },
-    (why) => {
-      logger.error('failed to reload TLS certificates, keeping the previous ones', { reason: why })
+    (reason) => {
+      logger.error('failed to reload TLS certificates, keeping the previous ones', { reason })
     }
   )
   return {
@@ -89,13 +89,13 @@ export function nodeTls(
       allowsPlain: mode !== 'required',
       principalMapping,
       needsCertificate: mode === 'required' && config['tls.client.auth'] === 'required',
-      onRefused: refusalLog(ports)
+      onRejected: createRejectionLogger(ports)
     }
   }
 }
 
 /** Validates the authentication and authorization settings. */
-function checkIdentities(config: TlsConfig): void {
+function checkSecuritySettings(config: TlsConfig): void {
   const isRequired = config['tls.mode'] === 'required'
   const mechanisms = config['sasl.enabled.mechanisms']
   const hasOwnListener = config['kafka.security']?.includes('SASL_') === true
@@ -122,7 +122,11 @@ function checkIdentities(config: TlsConfig): void {
     )
   }
   if (config['super.users'] !== '' && !isRequired) {
-    throw weirError('INVALID_CONFIG', 'super.users requires tls.mode=required', 'otherwise clients are not authenticated')
+    throw weirError(
+      'INVALID_CONFIG',
+      'super.users requires tls.mode=required',
+      'otherwise clients are not authenticated'
+    )
   }
   if (config['allow.everyone.if.no.acl.found'] && config['super.users'] === '') {
     throw weirError(
@@ -133,20 +137,20 @@ function checkIdentities(config: TlsConfig): void {
   }
 }
 
-export function refusalLog({
+export function createRejectionLogger({
   clock,
   logger
 }: {
   readonly clock: Clock
   readonly logger: Logger
-}): ServerTls['onRefused'] {
+}): ServerTls['onRejected'] {
   let loggedMs = -Infinity
   let unlogged = 0
-  return (peer, why) => {
+  return (peer, reason) => {
     unlogged++
     const nowMs = clock.monotonicMs()
-    if (nowMs - loggedMs < REFUSAL_LOG_MS) return
-    logger.warn('rejected connection', { peer, reason: why, refused: unlogged })
+    if (nowMs - loggedMs < REJECTION_LOG_MS) return
+    logger.warn('rejected connection', { peer, reason, refused: unlogged })
     loggedMs = nowMs
     unlogged = 0
   }

@@ -18,7 +18,7 @@ import type { TransactionsDefinition } from './generated/weir/v1/Transactions.ts
 import type { Message } from './message.ts'
 import type { FetchStreamResponse, ReplicaResponse } from './messages.ts'
 import { protoRoot as root } from './proto-root.ts'
-import { finishAtOnce } from './steps.ts'
+import { runSteps } from './steps.ts'
 import { NO_LIMITS, REQUEST_LIMITS } from './stepwise-decoder.ts'
 
 const PACKAGE = 'weir.v1'
@@ -53,9 +53,9 @@ function codec(type: protobuf.Type | null, isForwarded: boolean): Codec {
   if (known !== undefined) return known
   const bulk = BULK[type.name]
   const simple = codecOf(type, { clamps: CLAMPED.has(type.name), isForwarded })
-  const made = bulk === undefined ? simple : bulkCodecOf(simple, type, ...bulk)
-  codecs.set(type, made)
-  return made
+  const created = bulk === undefined ? simple : bulkCodecOf(simple, type, ...bulk)
+  codecs.set(type, created)
+  return created
 }
 
 /** Maps each camelCase method name to a `Method` with the request and response types of the generated definition. */
@@ -96,7 +96,7 @@ function methodOf(rpc: protobuf.Method): Method<unknown, unknown> {
     encodeRequest: request.encode,
     decodeRequest: (bytes: Uint8Array) => {
       const steps = request.decodeInSteps(bytes, REQUEST_LIMITS)
-      return steps === undefined ? request.decode(bytes) : finishAtOnce(steps)
+      return steps === undefined ? request.decode(bytes) : runSteps(steps)
     },
     encodeResponse: response.encode,
     decodeResponse: response.decode,

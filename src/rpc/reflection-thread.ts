@@ -5,7 +5,7 @@ import type { ServiceDefinition, UntypedServiceImplementation } from '@grpc/grpc
 import type { MessageTypeDefinition, PackageDefinition } from '@grpc/proto-loader'
 
 import { getOrCreate } from '../base/maps.ts'
-import { CalledThread, serveThread } from '../os/thread.ts'
+import { WorkerClient, serveThread } from '../os/thread.ts'
 
 export interface ReflectionRequest {
   /** The fully qualified names of the server's services. */
@@ -15,19 +15,19 @@ export interface ReflectionRequest {
   readonly bytes: Uint8Array
 }
 
-export type ReflectionAnswer = { readonly response: Uint8Array } | { readonly malformed: string }
+export type ReflectionResult = { readonly response: Uint8Array } | { readonly malformed: string }
 
 /** The worker thread, shared by all servers in the process. */
-let thread: CalledThread | undefined
+let thread: WorkerClient | undefined
 
-export async function reflect(request: ReflectionRequest): Promise<ReflectionAnswer> {
-  if (thread === undefined || thread.hasEnded) thread = new CalledThread(import.meta.url)
+export async function reflect(request: ReflectionRequest): Promise<ReflectionResult> {
+  if (thread === undefined || thread.hasExited) thread = new WorkerClient(import.meta.url)
   // Copy the bytes, because posting a view would clone its entire underlying buffer.
-  return (await thread.call('reflect', { ...request, bytes: new Uint8Array(request.bytes) })) as ReflectionAnswer
+  return (await thread.call('reflect', { ...request, bytes: new Uint8Array(request.bytes) })) as ReflectionResult
 }
 
 /** One version of the reflection service, as registered by the library. */
-interface Version {
+interface ReflectionVersion {
   readonly definition: ServiceDefinition[string]
   readonly handle: (stream: unknown) => void
 }
@@ -35,9 +35,9 @@ interface Version {
 let descriptors: Promise<PackageDefinition> | undefined
 
 /** For each list of services, the versions of the reflection service by method path. */
-const byServices = new Map<string, Promise<ReadonlyMap<string, Version>>>()
+const byServices = new Map<string, Promise<ReadonlyMap<string, ReflectionVersion>>>()
 
-async function answer({ bytes, path, services }: ReflectionRequest): Promise<ReflectionAnswer> {
+async function handleRequest({ bytes, path, services }: ReflectionRequest): Promise<ReflectionResult> {
   const { definition, handle } = (await getOrCreate(byServices, services.join(' '), () => load(services))).get(path)!
   let request: unknown
   try {
@@ -58,17 +58,17 @@ async function answer({ bytes, path, services }: ReflectionRequest): Promise<Ref
   return { response: new Uint8Array(definition.responseSerialize(response)) }
 }
 
-async function load(services: readonly string[]): Promise<ReadonlyMap<string, Version>> {
+async function load(services: readonly string[]): Promise<ReadonlyMap<string, ReflectionVersion>> {
   const { ReflectionService } = await import('@grpc/reflection')
   const { protoPath: healthProto } = await import('grpc-health-check')
   const { packageDefinition } = await import('./package-definition.ts')
   descriptors ??= withMapEntries(packageDefinition([healthProto]))
-  const versions = new Map<string, Version>()
+  const versions = new Map<string, ReflectionVersion>()
   // The library exposes its handlers only by registering them with a server, so a stub server captures them.
   const recorder = {
     addService: (definitions: ServiceDefinition, handlers: UntypedServiceImplementation) => {
       for (const [name, definition] of Object.entries(definitions)) {
-        versions.set(definition.path, { definition, handle: handlers[name] as Version['handle'] })
+        versions.set(definition.path, { definition, handle: handlers[name] as ReflectionVersion['handle'] })
       }
     }
   }
@@ -111,4 +111,4 @@ async function withMapEntries(definitions: PackageDefinition): Promise<PackageDe
   return { files: { ...message, fileDescriptorProtos } }
 }
 
-serveThread(import.meta.url, () => ({ reflect: answer }))
+serveThread(import.meta.url, () => ({ reflect: handleRequest }))

@@ -13,7 +13,7 @@ const METHODS = [
   '/grpc.reflection.v1alpha.ServerReflection/ServerReflectionInfo'
 ]
 
-type Bytes = ServerDuplexStream<Buffer, Buffer>
+type ByteStream = ServerDuplexStream<Buffer, Buffer>
 
 /** Registers the reflection service for `services` (fully qualified names) and the types that they use. */
 export function addReflection(
@@ -24,26 +24,26 @@ export function addReflection(
   for (const path of METHODS) {
     server.register(
       path,
-      (stream: Bytes) => {
+      (stream: ByteStream) => {
         serve(stream, path, services, errors)
       },
-      same,
-      same,
+      passThrough,
+      passThrough,
       'bidi'
     )
   }
 }
 
-function same(bytes: Buffer): Buffer {
+function passThrough(bytes: Buffer): Buffer {
   return bytes
 }
 
-function serve(stream: Bytes, path: string, services: readonly string[], errors: ErrorResponses): void {
-  const boundary = errors.boundary(path, (how) => {
-    stream.emit('error', how)
+function serve(stream: ByteStream, path: string, services: readonly string[], errors: ErrorResponses): void {
+  const boundary = errors.boundary(path, (failure) => {
+    stream.emit('error', failure)
   })
   const order = new SerialQueue()
-  const answer = async (bytes: Buffer) => {
+  const respond = async (bytes: Buffer) => {
     const result = await reflect({ services, path, bytes })
     if ('response' in result)
       stream.write(asBuffer(result.response), () => {
@@ -56,7 +56,7 @@ function serve(stream: Bytes, path: string, services: readonly string[], errors:
   stream.on('data', (bytes: Buffer) => {
     // A response can be thousands of times larger than its request, so buffer only one at a time.
     stream.pause()
-    boundary.spawn(order.run(() => answer(bytes)))
+    boundary.spawn(order.run(() => respond(bytes)))
   })
   stream.on('end', () => {
     boundary.spawn(

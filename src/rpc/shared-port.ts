@@ -32,7 +32,7 @@ export interface SharedPortDependencies {
   readonly connections: ConnectionLimits
   readonly decodeQueue: DecodeQueue
   /** Receives every connection that is not a direct connection. */
-  readonly other: (socket: Socket) => void
+  readonly onHttp2: (socket: Socket) => void
 }
 
 type Listening = Pick<SocketListener, 'listening'>
@@ -55,7 +55,7 @@ export function sharedPort(deps: SharedPortDependencies): (socket: Socket, liste
         socket.setTimeout(0, drop)
         socket.unshift(first)
         if (first[0] === frameKind.open) serve(socket, listener, deps, boundary)
-        else deps.other(socket)
+        else deps.onHttp2(socket)
       })
     )
   }
@@ -80,27 +80,27 @@ function serve(socket: Socket, listener: Listening, deps: SharedPortDependencies
       stream?.peerEnded()
     },
     failure: () => {
-      stream?.gone('the client aborted the stream', 'CANCELLED')
+      stream?.disconnect('the client aborted the stream', 'CANCELLED')
       connection.end()
     },
-    oversize: (why) => {
-      refuse(connection, { code: status.RESOURCE_EXHAUSTED, details: why })
+    oversize: (reason) => {
+      reject(connection, { code: status.RESOURCE_EXHAUSTED, details: reason })
     },
-    close: boundary.guard((why) => {
-      stream?.gone(why)
+    close: boundary.guard((reason) => {
+      stream?.disconnect(reason)
     })
   })
   socket.on(
     'data',
     boundary.guard((bytes: Buffer) => {
-      connection.take(bytes)
+      connection.receive(bytes)
       free(bytes)
     })
   )
 }
 
-function refuse(connection: DirectConnection, how: PartialStatus): void {
-  connection.send(frameKind.failure, [Buffer.from(statusToText(how))])
+function reject(connection: DirectConnection, rejection: PartialStatus): void {
+  connection.send(frameKind.failure, [Buffer.from(statusToText(rejection))])
   connection.discardInput()
   connection.end()
 }
@@ -120,7 +120,7 @@ function open(
   const handler = handlers.get(path)
   const encode = direct.get(path)
   if (handler?.kind !== 'stream' || encode === undefined) {
-    refuse(connection, { code: status.UNIMPLEMENTED, details: `${path} is not available on direct connections` })
+    reject(connection, { code: status.UNIMPLEMENTED, details: `${path} is not available on direct connections` })
     return undefined
   }
   const caller = new IncomingCall(
@@ -137,8 +137,8 @@ function open(
     decodeQueue: deps.decodeQueue,
     maxMessageBytes,
     windowBytes: INFLIGHT_BYTES_MAX,
-    refuse: (how) => {
-      refuse(connection, how)
+    reject: (rejection) => {
+      reject(connection, rejection)
     },
     write: (parts, done) => {
       connection.send(frameKind.message, parts, done)
@@ -150,7 +150,7 @@ function open(
       connection.send(frameKind.end, [])
     },
     abort: (code, details) => {
-      refuse(connection, code === status.INVALID_ARGUMENT ? errors.malformed(details, path) : { code, details })
+      reject(connection, code === status.INVALID_ARGUMENT ? errors.malformed(details, path) : { code, details })
     }
   })
   stream.run(deps.connections.find(peerOf(socket)))

@@ -1,10 +1,10 @@
 // Runs incremental computations, which are generators that yield wherever they may be suspended.
 
-import { nextTurn } from '../base/async.ts'
+import { yieldToEventLoop } from '../base/async.ts'
 import type { Steps } from '../ports.ts'
 import { TIMERS } from './time.ts'
 
-export function finishAtOnce<T>(steps: Steps<T>): T {
+export function runSteps<T>(steps: Steps<T>): T {
   for (;;) {
     const step = steps.next()
     if (step.done === true) return step.value
@@ -12,10 +12,10 @@ export function finishAtOnce<T>(steps: Steps<T>): T {
 }
 
 /** Runs the first step synchronously, and each further step in a separate event loop iteration. */
-export async function finishInTurns<T>(steps: Steps<T>): Promise<T> {
+export async function runStepsYielding<T>(steps: Steps<T>): Promise<T> {
   for (;;) {
     const step = steps.next()
     if (step.done === true) return step.value
-    await nextTurn(TIMERS)
+    await yieldToEventLoop(TIMERS)
   }
 }

@@ -30,7 +30,7 @@ const START_GROUP = 3
  */
 export const CONVERSION = { defaults: true, longs: Number, enums: Number }
 
-type Fields = Record<string, unknown>
+type DecodedFields = Record<string, unknown>
 
 interface FieldPlan {
   readonly name: string
@@ -50,9 +50,9 @@ interface MessagePlan {
 }
 
 /** A message or packed list that is currently being decoded. */
-interface Open {
+interface OpenMessage {
   readonly plan: MessagePlan
-  readonly message: Fields
+  readonly message: DecodedFields
   readonly end: number
   readonly packed: FieldPlan | undefined
   /** A bit set of the field numbers seen so far. All field numbers are below 32. */
@@ -111,11 +111,11 @@ class Decoder {
   elements = 0
   readonly #reader: WireReader
   /** The stack of open messages, innermost last. The reader's limit is set to the end of the innermost message. */
-  readonly #open: Open[]
+  readonly #open: OpenMessage[]
   readonly #stringBytesMax: number
   #fieldsLeft = 0
 
-  constructor(reader: WireReader, root: Open, stringBytesMax: number) {
+  constructor(reader: WireReader, root: OpenMessage, stringBytesMax: number) {
     this.#stringBytesMax = stringBytesMax
     this.#reader = reader
     this.#open = [root]
@@ -141,7 +141,7 @@ class Decoder {
     return false
   }
 
-  #readField(open: Open): void {
+  #readField(open: OpenMessage): void {
     const reader = this.#reader
     const tag = reader.tag()
     const id = tag >>> 3
@@ -160,14 +160,14 @@ class Decoder {
     }
   }
 
-  #readValue(message: Fields, { content, excludes, isRepeated, name }: FieldPlan): void {
+  #readValue(message: DecodedFields, { content, excludes, isRepeated, name }: FieldPlan): void {
     let value: unknown
     if (typeof content === 'string') {
       value = this.#readScalar(content)
     } else {
       // A duplicate of a singular message field is merged into the first occurrence.
       value = (isRepeated ? undefined : message[name]) ?? content.type.toObject(NO_FIELDS, CONVERSION)
-      this.#enter(content, value as Fields, undefined)
+      this.#enter(content, value as DecodedFields, undefined)
     }
     if (isRepeated) (message[name] as unknown[]).push(value)
     else message[name] = value
@@ -187,7 +187,7 @@ class Decoder {
     return reader.stringVerify()
   }
 
-  #enter(plan: MessagePlan, message: Fields, packed: FieldPlan | undefined): void {
+  #enter(plan: MessagePlan, message: DecodedFields, packed: FieldPlan | undefined): void {
     const reader = this.#reader
     const end = reader.size() + reader.pos
     if (end > reader.len) throw new RangeError(`a field extends ${end - reader.len} bytes past the end of its message`)

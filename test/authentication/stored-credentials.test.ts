@@ -6,7 +6,7 @@ import { alterUsers } from '../../controller/state/user-commands.ts'
 import { ErrorCode, valueOf } from '../../src/base/error-code.ts'
 import { encodeRecords } from '../../src/metadata/codec.ts'
 import { EMPTY_IMAGE } from '../../src/metadata/image.ts'
-import { isProof } from '../../src/os/scram.ts'
+import { verifyProof } from '../../src/os/scram.ts'
 
 describe('a stored credential', () => {
   for (const part of ['salt', 'storedKey', 'serverKey']) {
@@ -41,6 +41,6 @@ describe('a stored credential', () => {
   }
 
   it('matches no proof when its key has the size of another mechanism', () => {
-    expect(isProof('SCRAM-SHA-512', Buffer.alloc(32), 'messages', Buffer.alloc(64))).to.equal(false)
+    expect(verifyProof('SCRAM-SHA-512', Buffer.alloc(32), 'messages', Buffer.alloc(64))).to.equal(false)
   })
 })

@@ -53,15 +53,15 @@ describe('a token', () => {
       ['aud', await provider.token({ sub: 'alice', aud: 'another' })],
       ['exp', await provider.token({ sub: 'alice' }, '-1m')],
       ['sub', await provider.token({})],
-      ['no name', await provider.token({ sub: '' })],
+      ['must be a non-empty string', await provider.token({ sub: '' })],
       ['JW', 'x.y'],
       ['JW', ''],
       ['', 'a.b.c']
     ]
     for (const [reason, token] of wrong) {
-      const checked = (await check(token)) as { readonly refused: string }
-      expect(checked.refused, token).to.include(reason)
-      if (token.length > 10) expect(checked.refused).to.not.include(token.slice(-10))
+      const checked = (await check(token)) as { readonly rejected: string }
+      expect(checked.rejected, token).to.include(reason)
+      if (token.length > 10) expect(checked.rejected).to.not.include(token.slice(-10))
     }
   })
 

@@ -67,7 +67,7 @@ const PUBLISHED: readonly (readonly [ErrorName, number, boolean])[] = [
 ]
 
 describe('error codes', () => {
-  it('match Kafka\'s', () => {
+  it("match Kafka's", () => {
     for (const [name, code, retriable] of PUBLISHED) {
       expect([ErrorCode[name], errorName(code), isRetriable(code)]).to.deep.equal([code, name, retriable])
     }

@@ -127,7 +127,11 @@ describe('a configuration file', () => {
     ['typographic quotes', yaml('data.dir: \u201C/weir\u201D'), 'FILE:1: data.dir has a stray character (U+201C)'],
     ['a no-break space at the end', yaml('data.dir: /weir\u00A0'), 'FILE:1: data.dir has a stray character (U+00A0)'],
     ['a space in quotes', yaml('data.dir: "/weir "'), 'FILE:1: data.dir has a stray character (U+0020)'],
-    ['a trailing space in JSON', JSON.stringify({ 'data.dir': '/weir ' }), 'FILE:1: data.dir has a stray character (U+0020)'],
+    [
+      'a trailing space in JSON',
+      JSON.stringify({ 'data.dir': '/weir ' }),
+      'FILE:1: data.dir has a stray character (U+0020)'
+    ],
     ['a shell variable', yaml('data.dir: $HOME/weir'), 'FILE:1: data.dir="$HOME/weir": expected a path that does not'],
     ['a map', 'node:\n  id: 1\n', 'FILE:1: node must be a single value; use dotted keys, such as node.id: 1'],
     ['an unknown key', yaml('http: h:3', 'rak: a'), 'FILE:2: unknown broker key "rak" (did you mean rack?)'],

@@ -102,7 +102,7 @@ function rangeOf(key: Key): string {
     case 'enum':
       return key.values.map(code).join(', ')
     case 'text':
-      return (key.like ?? 'text').replace(/\[\S+\]/, code)
+      return (key.expected ?? 'text').replace(/\[\S+\]/, code)
     case 'nodes':
       return 'id@host:port,…'
     case 'fixed':

@@ -160,7 +160,7 @@ describe('an internal error', () => {
 
   it('in the transport of a gRPC call or a direct connection ends that call or connection', async () => {
     const isOurs = (metadata: Metadata) => metadata.get('authorization')[0] === 'injected'
-    injectBug(IncomingCall.prototype, 'takeAuthorization', { when: isOurs })
+    injectBug(IncomingCall.prototype, 'readAuthorization', { when: isOurs })
     const marked = grpcNetwork({ tls: { dial: undefined, authorization: () => 'injected' } }).dial(peer.address)
     expect(await failureOf(marked.call(methods.data.getMetadata, { topics: [] }, TIMEOUT_MS))).to.include({
       name: 'UNKNOWN_SERVER_ERROR'

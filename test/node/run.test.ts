@@ -11,9 +11,9 @@ import { scratch } from '../support/scratch.ts'
 const RUN_MODULE = new URL('../../src/node/run.js', import.meta.url).href
 const KEYS_MODULE = new URL('../../src/config/keys.js', import.meta.url).href
 
-/** Starts a node that runs `script` with `logger` in scope. The HTTP address is the first line of stdout. */
-function start(place: string, talk: string): ChildProcess {
-  const config = join(place, 'config.json')
+/** Starts a node that runs `body` with `logger` in scope. The HTTP address is the first line of stdout. */
+function start(dir: string, body: string): ChildProcess {
+  const config = join(dir, 'config.json')
   writeFileSync(
     config,
     JSON.stringify({
@@ -28,7 +28,7 @@ function start(place: string, talk: string): ChildProcess {
   const script = `const { runNode } = await import(${JSON.stringify(RUN_MODULE)})
     const { CONTROLLER_KEYS } = await import(${JSON.stringify(KEYS_MODULE)})
     await runNode({ kind: 'controller', table: CONTROLLER_KEYS, start: async (config, { logger }, http) => {
-      ${talk}
+      ${body}
       console.log(http)
       return { address: 'h:1', health: () => ({ ok: true, detail: '' }), close: async () => {} }
     } }, ${JSON.stringify(config)})`

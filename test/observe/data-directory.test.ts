@@ -2,19 +2,19 @@
 
 import { expect } from 'chai'
 
-import { DataDirectory } from '../../src/observe/data-directory.ts'
+import { DataDirectoryMonitor } from '../../src/observe/data-directory.ts'
 import type { DiskSpace } from '../../src/ports.ts'
 import { FakeLogger, noMetrics } from '../support/fake-ports.ts'
 import { FakeTime } from '../support/fake-time.ts'
 
 const GIB = 1024 ** 3
 
-function begin(lost: () => string | undefined, space: () => DiskSpace) {
+function startMonitor(lost: () => string | undefined, space: () => DiskSpace) {
   const time = new FakeTime()
   const logger = new FakeLogger()
   const gauges = new Map<string, number>()
-  const told: string[] = []
-  const directory = new DataDirectory({
+  const reported: string[] = []
+  const directory = new DataDirectoryMonitor({
     dir: '/d',
     disk: { space: () => Promise.resolve(space()) },
     timers: time,
@@ -27,30 +27,30 @@ function begin(lost: () => string | undefined, space: () => DiskSpace) {
     },
     lostFile: () => Promise.resolve(lost()),
     onLost: (path) => {
-      told.push(path)
+      reported.push(path)
     }
   })
   void directory.start()
-  return { time, logger, gauges, told, directory }
+  return { time, logger, gauges, reported, directory }
 }
 
 describe('data directory', () => {
-  const roomy = () => ({ totalBytes: 100 * GIB, usableBytes: 90 * GIB })
+  const ampleSpace = () => ({ totalBytes: 100 * GIB, usableBytes: 90 * GIB })
 
   it('reports a file as lost, once, after it is missing in two consecutive checks', async () => {
     // The first check runs while the node is replacing the file. Later, the file is removed permanently.
-    const looks = ['/d/1', '/d/2', undefined, '/d/2', '/d/2', '/d/2']
-    const { time, told } = begin(() => looks.shift(), roomy)
+    const results = ['/d/1', '/d/2', undefined, '/d/2', '/d/2', '/d/2']
+    const { time, reported } = startMonitor(() => results.shift(), ampleSpace)
     await time.advance(3_500)
-    expect(told).to.deep.equal([])
+    expect(reported).to.deep.equal([])
     await time.advance(60_000)
-    expect(told).to.deep.equal(['/d/2'])
+    expect(reported).to.deep.equal(['/d/2'])
     expect(time.pending).to.equal(0)
   })
 
   it('does not warn while 10 GiB are free, regardless of the volume size', async () => {
     let usableBytes = 10 * GIB
-    const { time, logger, directory } = begin(
+    const { time, logger, directory } = startMonitor(
       () => undefined,
       () => ({ totalBytes: 1_000 * GIB, usableBytes })
     )
@@ -64,7 +64,7 @@ describe('data directory', () => {
 
   it('reports volume usage as metrics, and warns when the volume is nearly full', async () => {
     let usableBytes = 50 * GIB
-    const { time, logger, gauges, directory } = begin(
+    const { time, logger, gauges, directory } = startMonitor(
       () => undefined,
       () => ({ totalBytes: 100 * GIB, usableBytes })
     )

@@ -29,55 +29,55 @@ describe('startEndpoint', () => {
   })
   afterEach(() => endpoint.close())
 
-  const ask = (path: string, init?: RequestInit) => fetch(`http://${endpoint.address}${path}`, init)
+  const request = (path: string, init?: RequestInit) => fetch(`http://${endpoint.address}${path}`, init)
 
   it('reports the bound port', () => {
     expect(endpoint.address).to.match(/^127[.]0[.]0[.]1:[1-9]\d*$/)
   })
 
   it('serves metrics', async () => {
-    const response = await ask('/metrics?x=1')
+    const response = await request('/metrics?x=1')
     expect(response.status).to.equal(200)
     expect(response.headers.get('content-type')).to.equal(metrics.contentType)
     expect(await response.text()).to.include('weir_controller_commands_total 0')
   })
 
   it('serves health as 200 or 503', async () => {
-    const good = await ask('/health')
+    const good = await request('/health')
     expect(good.status).to.equal(200)
     expect(await good.json()).to.deep.equal({ ok: true, detail: 'active' })
     health = () => ({ ok: false, detail: { fenced: true } })
-    const bad = await ask('/health')
+    const bad = await request('/health')
     expect(bad.status).to.equal(503)
     expect(await bad.json()).to.deep.equal({ ok: false, detail: { fenced: true } })
   })
 
   it('serves status with 200 regardless of health', async () => {
     health = () => ({ ok: false, detail: 'starting' })
-    const response = await ask('/status')
+    const response = await request('/status')
     expect(response.status).to.equal(200)
     expect(await response.json()).to.deep.equal({ ok: false, detail: 'starting' })
   })
 
   it('responds with 404 to unknown paths, 405 to writes and 500 on errors, and keeps serving', async () => {
-    expect((await ask('/')).status).to.equal(404)
-    expect((await ask('/metrics/x')).status).to.equal(404)
-    const post = await ask('/health', { method: 'POST', body: 'x'.repeat(100_000) })
+    expect((await request('/')).status).to.equal(404)
+    expect((await request('/metrics/x')).status).to.equal(404)
+    const post = await request('/health', { method: 'POST', body: 'x'.repeat(100_000) })
     expect(post.status).to.equal(405)
     expect(post.headers.get('allow')).to.equal('GET, HEAD')
     health = () => {
       throw new Error('no health')
     }
-    const failed = await ask('/health')
+    const failed = await request('/health')
     expect(failed.status).to.equal(500)
     expect(await failed.json()).to.deep.equal({ error: 'an internal error occurred' })
     expect(internalErrors.map(String)).to.deep.equal(['Error: no health'])
-    const head = await ask('/metrics', { method: 'HEAD' })
+    const head = await request('/metrics', { method: 'HEAD' })
     expect([head.status, await head.text()]).to.deep.equal([200, ''])
   })
 
   it('rejects headers larger than 8 KiB', async () => {
-    expect((await ask('/health', { headers: { 'x-long': 'x'.repeat(10_000) } })).status).to.equal(431)
+    expect((await request('/health', { headers: { 'x-long': 'x'.repeat(10_000) } })).status).to.equal(431)
   })
 
   it('closes despite open connections, and releases the port', async () => {

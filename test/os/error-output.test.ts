@@ -23,7 +23,7 @@ function start(body: string, stderr: 'pipe' | number, env: Readonly<Record<strin
   })
 }
 
-async function said(child: ChildProcess): Promise<string> {
+async function readOutput(child: ChildProcess): Promise<string> {
   const [text] = (await once(child.stdout!.setEncoding('utf8'), 'data')) as [string]
   return text
 }
@@ -44,7 +44,7 @@ describe('stderr', () => {
       process.once('SIGTERM', () => { errors.writeError('last\\n'); process.exit(0) })`,
       'pipe'
     )
-    expect(await said(child)).to.equal('goes on\n')
+    expect(await readOutput(child)).to.equal('goes on\n')
     let text = ''
     const gap = new Promise<void>((resolve) => {
       child.stderr!.setEncoding('latin1').on('data', (chunk: string) => {
@@ -70,7 +70,7 @@ describe('stderr', () => {
       process.exit(3)`,
       'pipe'
     )
-    await said(child)
+    await readOutput(child)
     let text = ''
     child.stderr!.setEncoding('latin1').on('data', (chunk: string) => {
       text += chunk

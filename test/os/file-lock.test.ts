@@ -5,7 +5,7 @@ import { spawn, type ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 
-import { takeLock, type LockScheme } from '../../src/os/file-lock.ts'
+import { lockPath, type LockScheme } from '../../src/os/file-lock.ts'
 import { nodeDisk } from '../../src/os/node-disk.ts'
 import { DiskError } from '../../src/ports.ts'
 import { failureOf } from '../support/failures.ts'
@@ -14,9 +14,9 @@ import { scratch } from '../support/scratch.ts'
 const LOCK_MODULE = new URL('../../src/os/file-lock.js', import.meta.url).href
 
 /** Starts a process that holds the lock on `path` until it is killed. */
-async function holderOf(path: string, scheme: LockScheme): Promise<ChildProcess> {
-  const script = `const { takeLock } = await import(${JSON.stringify(LOCK_MODULE)})
-    await takeLock(${JSON.stringify(path)}, ${JSON.stringify(scheme)})
+async function startHolder(path: string, scheme: LockScheme): Promise<ChildProcess> {
+  const script = `const { lockPath } = await import(${JSON.stringify(LOCK_MODULE)})
+    await lockPath(${JSON.stringify(path)}, ${JSON.stringify(scheme)})
     console.log('held')
     setInterval(() => {}, 60_000)`
   const child = spawn(process.execPath, ['--input-type=module', '-e', script], { stdio: ['ignore', 'pipe', 'inherit'] })
@@ -37,7 +37,7 @@ async function kill(child: ChildProcess): Promise<void> {
 const hasFlock = (process.env['PATH'] ?? '').split(':').some((dir) => existsSync(`${dir}/flock`))
 
 for (const scheme of ['kernel', 'file'] as const) {
-  describe(`takeLock, ${scheme} scheme`, () => {
+  describe(`lockPath, ${scheme} scheme`, () => {
     const newDir = scratch('lock')
     before(function () {
       if (scheme === 'kernel' && !hasFlock) this.skip()
@@ -45,46 +45,46 @@ for (const scheme of ['kernel', 'file'] as const) {
 
     it('rejects a second acquisition in the same process until released', async () => {
       const path = `${newDir()}/lock`
-      const lock = await takeLock(path, scheme)
-      const refused = await failureOf(takeLock(`${path}/../lock`, scheme))
-      expect(refused).to.be.instanceOf(DiskError)
-      expect(refused).to.include({ code: 'EBUSY' })
+      const lock = await lockPath(path, scheme)
+      const rejection = await failureOf(lockPath(`${path}/../lock`, scheme))
+      expect(rejection).to.be.instanceOf(DiskError)
+      expect(rejection).to.include({ code: 'EBUSY' })
       await lock.release()
-      const next = await takeLock(path, scheme)
+      const next = await lockPath(path, scheme)
       // Releasing the first lock again must not release the second holder's lock.
       await lock.release()
-      expect(await failureOf(takeLock(path, scheme))).to.include({ code: 'EBUSY', path })
+      expect(await failureOf(lockPath(path, scheme))).to.include({ code: 'EBUSY', path })
       await next.release()
     })
 
     it('grants the lock to exactly one of several concurrent callers', async () => {
       const path = `${newDir()}/lock`
-      const outcomes = await Promise.allSettled(Array.from({ length: 5 }, () => takeLock(path, scheme)))
-      const got = outcomes.filter((outcome) => outcome.status === 'fulfilled')
-      expect(got.length).to.equal(1)
-      await got[0]!.value.release()
+      const outcomes = await Promise.allSettled(Array.from({ length: 5 }, () => lockPath(path, scheme)))
+      const acquired = outcomes.filter((outcome) => outcome.status === 'fulfilled')
+      expect(acquired.length).to.equal(1)
+      await acquired[0]!.value.release()
     })
 
     it('reports the process that holds the lock, and succeeds after that process is killed', async () => {
       const path = `${newDir()}/lock`
-      const other = await holderOf(path, scheme)
+      const other = await startHolder(path, scheme)
       try {
-        const refused = (await failureOf(takeLock(path, scheme))) as DiskError
-        expect(refused).to.include({ code: 'EBUSY', path })
-        expect(refused.message).to.include(`process ${other.pid}`)
+        const rejection = (await failureOf(lockPath(path, scheme))) as DiskError
+        expect(rejection).to.include({ code: 'EBUSY', path })
+        expect(rejection.message).to.include(`process ${other.pid}`)
       } finally {
         await kill(other)
       }
-      await (await takeLock(path, scheme)).release()
+      await (await lockPath(path, scheme)).release()
     })
 
     it('fails if the directory does not exist', async () => {
-      expect(await failureOf(takeLock(`${newDir()}/missing/lock`, scheme))).to.include({ code: 'ENOENT' })
+      expect(await failureOf(lockPath(`${newDir()}/missing/lock`, scheme))).to.include({ code: 'ENOENT' })
     })
 
     it('leaves no files other than the lock file', async () => {
       const dir = newDir()
-      const lock = await takeLock(`${dir}/lock`, scheme)
+      const lock = await lockPath(`${dir}/lock`, scheme)
       expect(readdirSync(dir)).to.deep.equal(['lock'])
       await lock.release()
       expect(readdirSync(dir)).to.deep.equal(scheme === 'kernel' ? ['lock'] : [])
@@ -92,17 +92,17 @@ for (const scheme of ['kernel', 'file'] as const) {
   })
 }
 
-describe('takeLock, file scheme', () => {
+describe('lockPath, file scheme', () => {
   const newDir = scratch('lock')
   it('takes over a lock whose pid has been reused by another process', async function () {
     if (!existsSync('/proc/self/stat')) this.skip()
     const path = `${newDir()}/lock`
-    const other = await holderOf(`${path}-of-another`, 'file')
+    const other = await startHolder(`${path}-of-another`, 'file')
     try {
       writeFileSync(path, `${other.pid} another-boot/1\n`)
-      await (await takeLock(path, 'file')).release()
+      await (await lockPath(path, 'file')).release()
       writeFileSync(path, readFileSync(`${path}-of-another`))
-      expect(await failureOf(takeLock(path, 'file'))).to.include({ code: 'EBUSY' })
+      expect(await failureOf(lockPath(path, 'file'))).to.include({ code: 'EBUSY' })
     } finally {
       await kill(other)
     }
@@ -112,7 +112,7 @@ describe('takeLock, file scheme', () => {
     it(`takes over a lock file that contains ${JSON.stringify(left.replace(String(process.pid), 'our own id'))}`, async () => {
       const path = `${newDir()}/lock`
       writeFileSync(path, left)
-      const lock = await takeLock(path, 'file')
+      const lock = await lockPath(path, 'file')
       expect(readFileSync(path, 'utf8')).to.match(new RegExp(`^${process.pid} `))
       await lock.release()
     })

@@ -39,10 +39,10 @@ describe('nodeDisk', () => {
 
   it('reports the open-file limit, which Node.js raises to the hard limit', function () {
     if (process.platform !== 'linux') return this.skip()
-    const tell = `import('${builtPath('src/os/node-disk.ts')}').then((m) => console.log(m.nodeDisk().openFilesMax()))`
+    const script = `import('${builtPath('src/os/node-disk.ts')}').then((m) => console.log(m.nodeDisk().openFilesMax()))`
     const limited = 'ulimit -Sn 100 && ulimit -Hn 700 && exec "$0" -e "$1"'
-    const said = execFileSync('sh', ['-c', limited, process.execPath, tell])
-    expect(said.toString().trim()).to.equal('700')
+    const output = execFileSync('sh', ['-c', limited, process.execPath, script])
+    expect(output.toString().trim()).to.equal('700')
   })
 
   it('writes more buffers than one system call accepts', async () => {

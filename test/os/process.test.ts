@@ -10,14 +10,14 @@ const PROCESS_MODULE = new URL('../../src/os/process.js', import.meta.url).href
 const ERRORS_MODULE = new URL('../../src/os/error-output.js', import.meta.url).href
 const LOGGER_MODULE = new URL('../../src/observe/logger.js', import.meta.url).href
 
-interface Ended {
+interface ChildResult {
   readonly code: number | null
   readonly out: string
   readonly err: string
 }
 
 /** Runs `body` in a child process with the module under test as `os`. Sends a signal for each output line `signal`. */
-async function run(body: string): Promise<Ended> {
+async function run(body: string): Promise<ChildResult> {
   const script = `const os = await import(${JSON.stringify(PROCESS_MODULE)})
     const { writeError } = await import(${JSON.stringify(ERRORS_MODULE)})
     const { createLogger } = await import(${JSON.stringify(LOGGER_MODULE)})

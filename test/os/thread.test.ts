@@ -5,7 +5,7 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { getPriority, platform, setPriority } from 'node:os'
 import { setTimeout as sleep } from 'node:timers/promises'
 
-import { CalledThread, lowerThreadPriority, serveThread } from '../../src/os/thread.ts'
+import { WorkerClient, lowerThreadPriority, serveThread } from '../../src/os/thread.ts'
 import { DiskError } from '../../src/ports.ts'
 import { failureOf } from '../support/failures.ts'
 
@@ -53,53 +53,53 @@ function nicenesses(): readonly number[] {
 if (typeof describe === 'function') {
   describe('thread', function () {
     it('returns values, and preserves DiskError', async () => {
-      const thread = new CalledThread(import.meta.url)
+      const thread = new WorkerClient(import.meta.url)
       expect(await Promise.all([thread.call('double', 4), thread.call('double', 5)])).to.deep.equal([8, 10])
       const error = (await failureOf(thread.call('failDisk', undefined))) as DiskError
       expect(error).to.be.instanceOf(DiskError)
       expect([error.code, error.path, error.message]).to.deep.equal(['ENOSPC', '/data', 'full'])
-      thread.end()
+      thread.terminate()
     })
 
     it('forwards an abort to the worker, and rejects with its reason', async () => {
-      const thread = new CalledThread(import.meta.url)
+      const thread = new WorkerClient(import.meta.url)
       const aborter = new AbortController()
       const waiting = thread.call('wait', undefined, aborter.signal)
       await thread.call('double', 1)
       aborter.abort(new Error('enough'))
       expect(String(await failureOf(waiting))).to.equal('Error: enough')
-      thread.end()
+      thread.terminate()
     })
 
     it('does not keep the process alive', async () => {
-      const thread = new CalledThread(import.meta.url)
+      const thread = new WorkerClient(import.meta.url)
       await thread.call('double', 1)
       // Threads from earlier tests may still be exiting.
       while (process.getActiveResourcesInfo().includes('MessagePort')) await sleep(10)
-      thread.end()
+      thread.terminate()
     })
 
     it('lowers only the priority of the worker', async function () {
       if (platform() !== 'linux') this.skip()
-      const thread = new CalledThread(import.meta.url)
+      const thread = new WorkerClient(import.meta.url)
       const before = nicenesses()
       const after = (await thread.call('niceness', undefined)) as readonly number[]
       expect(after.filter((value) => value === 10)).to.have.length(1)
       expect(after[0]).to.equal(before[0])
-      thread.end()
+      thread.terminate()
     })
 
     it('keeps an already lower priority, which only root could raise', async function () {
       if (platform() !== 'linux') this.skip()
-      const thread = new CalledThread(import.meta.url)
+      const thread = new WorkerClient(import.meta.url)
       expect(await thread.call('alreadyLow', undefined)).to.equal(15)
-      thread.end()
+      thread.terminate()
     })
 
     it('rejects pending calls when the worker exits', async () => {
-      const thread = new CalledThread(import.meta.url)
+      const thread = new WorkerClient(import.meta.url)
       expect(String(await failureOf(thread.call('exit', undefined)))).to.match(/has exited/)
-      expect(thread.hasEnded).to.equal(true)
+      expect(thread.hasExited).to.equal(true)
       expect(String(await failureOf(thread.call('double', 1)))).to.match(/has exited/)
     })
   })

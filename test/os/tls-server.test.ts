@@ -18,7 +18,7 @@ describe('a TLS server', () => {
   const newDir = scratch('tls-server')
   let [ca, own] = ['', '']
   let dir: string
-  const refusals: string[] = []
+  const rejections: string[] = []
   let server: Server
   let accepted: (socket: Socket) => void
 
@@ -32,8 +32,8 @@ describe('a TLS server', () => {
           certificates: new Certificates({ ca, cert: own, key: own, crl: '' }),
           allowsPlain: false,
           needsCertificate: false,
-          onRefused: (_, why) => {
-            refusals.push(why)
+          onRejected: (_, why) => {
+            rejections.push(why)
           }
         },
         (socket) => {
@@ -48,7 +48,7 @@ describe('a TLS server', () => {
   after(() => {
     server.close()
   })
-  const place = () => ({ host: '127.0.0.1', port: (server.address() as AddressInfo).port })
+  const target = () => ({ host: '127.0.0.1', port: (server.address() as AddressInfo).port })
 
   it('reports no user for a client without a certificate, even when it resumes a session', async () => {
     await secureClient(dir, 'alice', { bootstrap: ['a:1'], kafkaBootstrap: [] }, 1)
@@ -63,7 +63,7 @@ describe('a TLS server', () => {
       new Promise<{ readonly reused: boolean; readonly session: Buffer }>((resolve) => {
         let session: Buffer
         let reused = false
-        const socket: TLSSocket = connect({ ...place(), ca: readFileSync(ca), ...more })
+        const socket: TLSSocket = connect({ ...target(), ca: readFileSync(ca), ...more })
         socket.on('session', (given: Buffer) => {
           session = given
         })
@@ -88,16 +88,19 @@ describe('a TLS server', () => {
       served.push(socket)
       socket.destroy()
     }
-    const silent = Array.from({ length: 250 }, () => connectPlainly(place()))
+    const silent = Array.from({ length: 250 }, () => connectPlainly(target()))
     await Promise.all(silent.map((socket) => once(socket, 'connect')))
     const visit = () =>
       new Promise((resolve) => {
-        connect({ ...place(), ca: readFileSync(ca) })
+        connect({ ...target(), ca: readFileSync(ca) })
           .on('error', noop)
           .once('close', resolve)
       })
     await visit()
-    expect([served.length, refusals]).to.deep.equal([0, ['too many concurrent TLS handshakes from this address (limit 250)']])
+    expect([served.length, rejections]).to.deep.equal([
+      0,
+      ['too many concurrent TLS handshakes from this address (limit 250)']
+    ])
     await Promise.all(silent.map((socket) => once(socket.destroy(), 'close')))
     // The server detects the closed connection asynchronously.
     for (let tries = 0; tries < 100 && served.length === 0; tries++) await visit()

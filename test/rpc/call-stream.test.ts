@@ -10,7 +10,7 @@ import { CallStream, type StreamTransport } from '../../src/rpc/call-stream.ts'
 const MEBIBYTE = 1024 * 1024
 
 /** Creates a stream whose messages are plain text. The message `!` is treated as malformed. */
-function stage(options: { readonly windowBytes?: number; readonly maxMessageBytes?: number } = {}) {
+function createStream(options: { readonly windowBytes?: number; readonly maxMessageBytes?: number } = {}) {
   const log: string[] = []
   const dones: (() => void)[] = []
   const thrown: unknown[] = []
@@ -71,16 +71,16 @@ function stage(options: { readonly windowBytes?: number; readonly maxMessageByte
   }
 }
 
-function handled(options?: Parameters<typeof stage>[0]) {
-  const staged = stage(options)
-  staged.stream.handle(staged.handlers)
-  staged.seen()
-  return staged
+function createHandledStream(options?: Parameters<typeof createStream>[0]) {
+  const fixture = createStream(options)
+  fixture.stream.handle(fixture.handlers)
+  fixture.seen()
+  return fixture
 }
 
 describe('CallStream', () => {
   it('writes one message at a time, in order, with a window of 1', () => {
-    const { stream, seen, done } = handled()
+    const { stream, seen, done } = createHandledStream()
     for (const message of ['a', 'b', 'c']) expect(stream.send(message)).to.equal(true)
     expect(seen()).to.deep.equal(['write a'])
     done()
@@ -91,7 +91,7 @@ describe('CallStream', () => {
   })
 
   it('calls `whenSent` when the transport has written a message, and never for a dropped message', () => {
-    const { stream, done } = handled()
+    const { stream, done } = createHandledStream()
     const sent: string[] = []
     for (const message of ['a', 'b', 'c'])
       stream.send(message, () => {
@@ -106,7 +106,7 @@ describe('CallStream', () => {
   })
 
   it('keeps writing while the bytes in flight are below the window', () => {
-    const { stream, seen, done } = handled({ windowBytes: 12 })
+    const { stream, seen, done } = createHandledStream({ windowBytes: 12 })
     for (const message of ['a', 'b', 'c', 'd']) stream.send(message)
     expect(seen()).to.deep.equal(['write a', 'write b'])
     done()
@@ -114,7 +114,7 @@ describe('CallStream', () => {
   })
 
   it('half-closes after all messages are written', () => {
-    const { stream, seen, done } = handled()
+    const { stream, seen, done } = createHandledStream()
     stream.send('a')
     stream.send('b')
     stream.end()
@@ -129,13 +129,13 @@ describe('CallStream', () => {
   })
 
   it('half-closes immediately when nothing was sent', () => {
-    const { stream, seen } = handled()
+    const { stream, seen } = createHandledStream()
     stream.end()
     expect(seen()).to.deep.equal(['finish'])
   })
 
   it('returns false above its high-water mark, and calls `drain` once', () => {
-    const { stream, seen, done } = handled()
+    const { stream, seen, done } = createHandledStream()
     const half = 'x'.repeat(MEBIBYTE / 2)
     expect([stream.send(half), stream.send(half), stream.send('s'), stream.send('t')]).to.deep.equal([
       true,
@@ -155,7 +155,7 @@ describe('CallStream', () => {
   })
 
   it('reads the next message after the previous one was handled', () => {
-    const { stream, handlers, seen } = stage()
+    const { stream, handlers, seen } = createStream()
     expect(seen()).to.deep.equal([])
     stream.handle(handlers)
     expect(seen()).to.deep.equal(['read'])
@@ -164,7 +164,7 @@ describe('CallStream', () => {
   })
 
   it('reads nothing while paused', () => {
-    const { stream, seen } = handled()
+    const { stream, seen } = createHandledStream()
     stream.pause()
     stream.received(Buffer.from('a'))
     expect(seen()).to.deep.equal(['message a'])
@@ -174,7 +174,7 @@ describe('CallStream', () => {
   })
 
   it('continues sending after the peer has ended', () => {
-    const { stream, seen } = handled()
+    const { stream, seen } = createHandledStream()
     stream.peerEnded()
     stream.peerEnded()
     stream.resume()
@@ -183,7 +183,7 @@ describe('CallStream', () => {
   })
 
   it('closes once, and neither sends nor delivers anything afterwards', () => {
-    const { stream, seen, done } = handled()
+    const { stream, seen, done } = createHandledStream()
     stream.send('a')
     stream.send('b')
     seen()
@@ -200,7 +200,7 @@ describe('CallStream', () => {
   })
 
   it('aborts the transport immediately on destroy, and calls `close` asynchronously', async () => {
-    const { stream, seen, done } = handled()
+    const { stream, seen, done } = createHandledStream()
     stream.send('a')
     stream.send('b')
     seen()
@@ -215,14 +215,14 @@ describe('CallStream', () => {
   })
 
   it('is destroyed by a malformed message', async () => {
-    const { stream, seen } = handled()
+    const { stream, seen } = createHandledStream()
     stream.received(Buffer.from('!'))
     await Promise.resolve()
     expect(seen()).to.deep.equal([`abort ${status.INVALID_ARGUMENT} no message`, 'close CANCELLED'])
   })
 
   it('is destroyed by a message too large to send', async () => {
-    const { stream, seen } = handled({ maxMessageBytes: 3 })
+    const { stream, seen } = createHandledStream({ maxMessageBytes: 3 })
     stream.send('abc')
     stream.send('abcd')
     await Promise.resolve()
@@ -234,7 +234,7 @@ describe('CallStream', () => {
   })
 
   it('can be destroyed from within a message handler', async () => {
-    const { stream, handlers, seen } = stage()
+    const { stream, handlers, seen } = createStream()
     let closedWith: NetworkError | undefined
     stream.handle({
       ...handlers,
@@ -254,7 +254,7 @@ describe('CallStream', () => {
   })
 
   it('reports an exception in a handler to the transport', () => {
-    const { stream, handlers, thrown } = stage()
+    const { stream, handlers, thrown } = createStream()
     const broken = new Error('broken')
     stream.handle({
       ...handlers,
@@ -267,7 +267,7 @@ describe('CallStream', () => {
   })
 
   it('accepts handlers only once', () => {
-    const { stream, handlers } = handled()
+    const { stream, handlers } = createHandledStream()
     expect(() => {
       stream.handle(handlers)
     }).to.throw(AssertionError, 'must be called only once')

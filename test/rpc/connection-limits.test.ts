@@ -36,15 +36,15 @@ describe('connection limits', () => {
   const cleanUps: (() => unknown)[] = []
   let tls: ServerTls
   let node: Certificates
-  let stranger: Certificates
+  let noCertificate: Certificates
   let reasons: string[]
 
   before(async () => {
     const secured = await secureNodes(newDir(), 'c1', [{ kind: 'broker', id: 1, hosts: ['127.0.0.1'] }], 30)
     const { 'tls.cert.file': cert = '', 'tls.ca.file': ca = '' } = secured.get('broker-1')!
     node = new Certificates({ cert, key: cert, ca, crl: '' })
-    stranger = new Certificates({ cert: '', key: '', ca, crl: '' })
-    tls = { certificates: node, clusterId: 'c1', allowsPlain: false, needsCertificate: false, onRefused: noop }
+    noCertificate = new Certificates({ cert: '', key: '', ca, crl: '' })
+    tls = { certificates: node, clusterId: 'c1', allowsPlain: false, needsCertificate: false, onRejected: noop }
   })
   afterEach(async () => {
     for (const cleanUp of cleanUps.splice(0).toReversed()) await cleanUp()
@@ -122,11 +122,11 @@ describe('connection limits', () => {
     const idle = track(connectTls({ ...parseAddress(address)!, ca: node.current.pem.ca }))
     const idleClosed = closed(idle)
     await once(idle, 'session')
-    const user = newCaller(address, stranger)
+    const user = newCaller(address, noCertificate)
     expect(await user.call()).to.equal('served')
     await idleClosed
     expect([
-      await newCaller(address, stranger).call(),
+      await newCaller(address, noCertificate).call(),
       await newCaller(address, node).call(),
       await user.call()
     ]).to.deep.equal(['closed', 'served', 'served'])
@@ -204,7 +204,12 @@ describe('connection limits', () => {
 
     it('closes a connection that does not complete its TLS handshake', async () => {
       // Without the limit, Node.js would close it after two minutes.
-      await withTimeout(systemTimers(), closed(await start(tls)), 60_000, () => new Error('the connection is still open'))
+      await withTimeout(
+        systemTimers(),
+        closed(await start(tls)),
+        60_000,
+        () => new Error('the connection is still open')
+      )
     })
 
     it('serves at most 32 requests on a connection', async () => {

@@ -35,9 +35,9 @@ describe('direct connections', () => {
       payload: Buffer.alloc(at % 7 === 0 ? 0 : random.below(at === 30 ? 5_000_000 : 3_000), at)
     }))
     const wire = Buffer.concat(sent.flatMap(({ kind, payload }) => [frameHead(kind, payload.length), payload]))
-    const got: { kind: number; payload: Buffer }[] = []
+    const frames: { kind: number; payload: Buffer }[] = []
     const reader = new FrameReader(5_000_000, (kind, payload) => {
-      got.push({ kind, payload })
+      frames.push({ kind, payload })
     })
     for (let at = 0; at < wire.length; ) {
       const piece = Buffer.from(wire.subarray(at, at + 1 + random.below(random.below(4) === 0 ? 400_000 : 10)))
@@ -46,7 +46,7 @@ describe('direct connections', () => {
       // Overwrite the buffer, as a socket does with its next read.
       piece.fill(0xff)
     }
-    expect(got).to.deep.equal(sent)
+    expect(frames).to.deep.equal(sent)
   })
 
   it('reject an oversized frame based on its declared length', () => {
@@ -73,9 +73,9 @@ describe('direct connections', () => {
 
   it('encode a request with bulk data in one partition without altering the others', () => {
     const method = methods.data.produce
-    const place = { topic: 't', partition: 0, leaderEpoch: -1 }
+    const partition = { topic: 't', partition: 0, leaderEpoch: -1 }
     const records = { records: [{ offset: 0, timestamp: 5, key: null, value: Buffer.from('v'), headers: [] }] }
-    const partitions = [{ ...place, batch: new Uint8Array(50_000).fill(7) }, { ...place, records }, place]
+    const partitions = [{ ...partition, batch: new Uint8Array(50_000).fill(7) }, { ...partition, records }, partition]
     const [first, second, third] = method.decodeRequest(
       method.encodeRequest({ acks: 1, timeoutMs: 9, partitions } as never)
     ).partitions
@@ -99,8 +99,8 @@ describe('direct connections', () => {
           peer.open(METHOD).handle({
             borrows,
             close: () => {},
-            message: ({ partitions: [got] }) => {
-              resolve({ batches: got!.batches, wasWhole: Buffer.compare(got!.batches, sent.batches) === 0 })
+            message: ({ partitions: [frames] }) => {
+              resolve({ batches: frames!.batches, wasWhole: Buffer.compare(frames!.batches, sent.batches) === 0 })
             }
           })
         })
@@ -129,18 +129,18 @@ describe('direct connections', () => {
     afterEach(() => listener.close(0))
 
     /** Sends raw bytes, and returns everything that the server sends until it closes the connection. */
-    function say(...parts: readonly Uint8Array[]): Promise<string> {
+    function sendRaw(...parts: readonly Uint8Array[]): Promise<string> {
       return new Promise((resolve) => {
-        const heard: Buffer[] = []
+        const received: Buffer[] = []
         const socket: Socket = connect(Number(listener.address.split(':')[1]), '127.0.0.1')
         socket.on('data', (bytes) => {
-          heard.push(bytes)
+          received.push(bytes)
         })
         socket.on('error', () => {
           // A connection reset is also a valid outcome.
         })
         socket.once('close', () => {
-          resolve(Buffer.concat(heard).toString())
+          resolve(Buffer.concat(received).toString())
         })
         for (const part of parts) socket.write(part)
       })
@@ -148,8 +148,8 @@ describe('direct connections', () => {
     const frame = (kind: number, text: string) => Buffer.concat([frameHead(kind, text.length), Buffer.from(text)])
 
     it('reports a stream that is not available on direct connections', async () => {
-      const heard = await say(frame(frameKind.open, `${methods.raft.exchange.path} here`))
-      expect(heard).to.include('Raft/Exchange is not available on direct connections')
+      const received = await sendRaw(frame(frameKind.open, `${methods.raft.exchange.path} here`))
+      expect(received).to.include('Raft/Exchange is not available on direct connections')
       expect(opened).to.have.length(0)
     })
 
@@ -180,13 +180,13 @@ describe('direct connections', () => {
 
     it('closes a connection with malformed frames, and keeps serving others', async () => {
       const open = frame(frameKind.open, `${METHOD.path} here`)
-      await say(Buffer.from('What is this?'))
-      await say(open, frame(frameKind.failure, ''))
-      await say(open, frameHead(frameKind.message, 10_001))
-      expect(await say(open, frame(frameKind.message, '\xff\xff\xff'))).to.include('ReplicaRequest')
+      await sendRaw(Buffer.from('What is this?'))
+      await sendRaw(open, frame(frameKind.failure, ''))
+      await sendRaw(open, frameHead(frameKind.message, 10_001))
+      expect(await sendRaw(open, frame(frameKind.message, '\xff\xff\xff'))).to.include('ReplicaRequest')
       expect(opened).to.have.length(3)
       const peer = network.dial(listener.address)
-      const answered = new Promise((resolve) => {
+      const responded = new Promise((resolve) => {
         peer.open(METHOD).handle({ message: () => {}, close: resolve })
       })
       while (opened.length < 4)
@@ -194,13 +194,13 @@ describe('direct connections', () => {
           setTimeout(resolve, 1)
         })
       opened[3]!.end()
-      expect(await answered).to.equal(undefined)
+      expect(await responded).to.equal(undefined)
       peer.close()
     })
 
     it('rejects an oversized message, and a first frame above 1 KiB', async () => {
       const peer = grpcNetwork({ maxMessageBytes: 20_000 }).dial(listener.address)
-      const over = new Promise<string | undefined>((resolve) => {
+      const closed = new Promise<string | undefined>((resolve) => {
         const end = peer.open(METHOD)
         end.handle({
           message: () => {},
@@ -210,10 +210,10 @@ describe('direct connections', () => {
         })
         end.send({ open: null, subscribe: [], acks: [], unsubscribe: new Array<number>(12_000).fill(1) })
       })
-      expect(await over).to.equal('OVERSIZE')
+      expect(await closed).to.equal('OVERSIZE')
       peer.close()
       const before = opened.length
-      expect(await say(frameHead(frameKind.open, 1_025))).to.include('1025 bytes is larger than max 1024')
+      expect(await sendRaw(frameHead(frameKind.open, 1_025))).to.include('1025 bytes is larger than max 1024')
       expect(opened).to.have.length(before)
     })
 
@@ -245,7 +245,7 @@ describe('direct connections', () => {
         })
       ])
       const peer = network.dial(older.address)
-      const over = () =>
+      const openStream = () =>
         new Promise<boolean>((resolve) => {
           peer.open(METHOD).handle({
             message: () => {},
@@ -254,7 +254,7 @@ describe('direct connections', () => {
             }
           })
         })
-      expect([await over(), await over(), await over()]).to.deep.equal([false, true, true])
+      expect([await openStream(), await openStream(), await openStream()]).to.deep.equal([false, true, true])
       peer.close()
       await older.close(0)
     })
@@ -285,7 +285,7 @@ describe('direct connections', () => {
       })
       await once(proxy.listen(0, '127.0.0.1'), 'listening')
       const peer = network.dial(`127.0.0.1:${(proxy.address() as AddressInfo).port}`)
-      const over = () =>
+      const openStream = () =>
         new Promise<string | undefined>((resolve) => {
           peer.open(METHOD).handle({
             message: () => {},
@@ -294,8 +294,8 @@ describe('direct connections', () => {
             }
           })
         })
-      expect(await over()).to.equal('UNAVAILABLE')
-      const second = over()
+      expect(await openStream()).to.equal('UNAVAILABLE')
+      const second = openStream()
       while (opened.length === 0)
         await new Promise((resolve) => {
           setTimeout(resolve, 1)

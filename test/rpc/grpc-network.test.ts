@@ -22,7 +22,7 @@ const RESPONSE: ListOffsetsResponse = {
   partitions: [{ topic: 'orders', partition: 3, status: null, offset: -(2 ** 53 - 1), timestamp: -1, leaderEpoch: 0 }]
 }
 
-type Run = (request: ListOffsetsRequest, caller: Caller) => Promise<ListOffsetsResponse>
+type ListOffsetsHandler = (request: ListOffsetsRequest, caller: Caller) => Promise<ListOffsetsResponse>
 
 describe('calls over gRPC', () => {
   const unexpected: unknown[] = []
@@ -54,7 +54,7 @@ describe('calls over gRPC', () => {
     return peer
   }
 
-  async function serve(run: Run): Promise<Peer> {
+  async function serve(run: ListOffsetsHandler): Promise<Peer> {
     return dial((await listen([unary(METHOD, run)])).address)
   }
 
@@ -70,7 +70,7 @@ describe('calls over gRPC', () => {
     expect(received).to.deep.equal(REQUEST)
   })
 
-  it('passes the caller\'s address, the target address and the remaining time to the handler', async () => {
+  it("passes the caller's address, the target address and the remaining time to the handler", async () => {
     let caller: Caller | undefined
     const peer = await serve(async (_request, from) => {
       caller = from
@@ -97,16 +97,16 @@ describe('calls over gRPC', () => {
     expect(unexpected).to.deep.equal([])
   })
 
-  for (const surprise of [new TypeError('a secret is not a function'), new AssertionError('a secret holds')]) {
-    it(`reports a ${surprise.name} in a handler, and responds with UNKNOWN_SERVER_ERROR without its message`, async () => {
-      const failure = await failureOf(call(await serve(() => Promise.reject(surprise))))
+  for (const thrown of [new TypeError('a secret is not a function'), new AssertionError('a secret holds')]) {
+    it(`reports a ${thrown.name} in a handler, and responds with UNKNOWN_SERVER_ERROR without its message`, async () => {
+      const failure = await failureOf(call(await serve(() => Promise.reject(thrown))))
       expect(failure).to.be.instanceOf(WeirError).with.property('name', 'UNKNOWN_SERVER_ERROR')
       expect(String(failure)).not.to.include('secret')
-      expect(unexpected).to.deep.equal([surprise])
+      expect(unexpected).to.deep.equal([thrown])
     })
   }
 
-  it('times out, and aborts the handler\'s signal', async () => {
+  it("times out, and aborts the handler's signal", async () => {
     let aborted: (() => void) | undefined
     const known = new Promise<void>((resolve) => {
       aborted = resolve
@@ -127,17 +127,21 @@ describe('calls over gRPC', () => {
 
   it('uses a default deadline of 30 s, or 660 s for requests that specify a wait time', async () => {
     const left: number[] = []
-    const took = (_request: unknown, { timeoutMs }: Caller) => {
+    const recordTimeout = (_request: unknown, { timeoutMs }: Caller) => {
       left.push(timeoutMs)
       return Promise.resolve({ partitions: [] })
     }
     const { fetch, produce } = methods.data
-    const { address } = await listen([unary(METHOD, took), unary(fetch, took), unary(produce, took)])
+    const { address } = await listen([
+      unary(METHOD, recordTimeout),
+      unary(fetch, recordTimeout),
+      unary(produce, recordTimeout)
+    ])
     for (const { path } of [METHOD, fetch, produce]) expect(await callWithoutDeadline(address, path)).to.equal(null)
     expect(left).to.deep.equal([30_000, 660_000, 660_000])
   })
 
-  it('fails a call when the default deadline passes, and aborts the handler\'s signal', async () => {
+  it("fails a call when the default deadline passes, and aborts the handler's signal", async () => {
     const { address } = await listen([
       unary(
         METHOD,
@@ -212,8 +216,8 @@ describe('calls over gRPC', () => {
     const large = { partitions: [{ ...RESPONSE.partitions[0]!, topic: 'x'.repeat(200_000) }] }
     const peer = await serve(async ({ partitions }) => (partitions.length === 0 ? large : RESPONSE))
     expect(await call(peer, request(9_000))).to.deep.equal(RESPONSE)
-    for (const refused of [request(200_000), request(11_000), { partitions: [] }]) {
-      const error = await failureOf(call(peer, refused))
+    for (const oversized of [request(200_000), request(11_000), { partitions: [] }]) {
+      const error = await failureOf(call(peer, oversized))
       expect(error).to.be.instanceOf(NetworkError).with.property('code', 'OVERSIZE')
       expect((error as Error).message).to.contain('larger than max')
     }
@@ -261,21 +265,21 @@ describe('calls over gRPC', () => {
 
   it('finishes calls in progress before closing, within the grace period', async () => {
     let arrived: (() => void) | undefined
-    let answer: ((response: ListOffsetsResponse) => void) | undefined
+    let respond: ((response: ListOffsetsResponse) => void) | undefined
     const running = new Promise<void>((resolve) => {
       arrived = resolve
     })
     const peer = await serve(
       () =>
         new Promise((resolve) => {
-          answer = resolve
+          respond = resolve
           arrived!()
         })
     )
     const response = call(peer)
     await running
     const closed = listeners[0]!.close(TIMEOUT_MS)
-    answer!(RESPONSE)
+    respond!(RESPONSE)
     expect(await response).to.deep.equal(RESPONSE)
     await closed
     expect(await failureOf(call(peer)))
@@ -382,7 +386,7 @@ describe('calls over gRPC', () => {
     const client = new Client(address, credentials.createInsecure())
     const same = (bytes: Buffer): Buffer => bytes
     const stream = client.makeBidiStreamRequest('/grpc.reflection.v1.ServerReflection/ServerReflectionInfo', same, same)
-    const ask = (field: number, text: string) =>
+    const reflect = (field: number, text: string) =>
       new Promise<string>((resolve, reject) => {
         stream.once('data', (bytes: Buffer) => {
           resolve(bytes.toString('latin1'))
@@ -392,13 +396,13 @@ describe('calls over gRPC', () => {
       })
     const LIST_SERVICES = 7
     const FILE_CONTAINING_SYMBOL = 4
-    expect(await ask(LIST_SERVICES, ''))
+    expect(await reflect(LIST_SERVICES, ''))
       .to.contain('weir.v1.Data')
       .and.to.contain('grpc.health.v1.Health')
       .and.to.not.contain('weir.v1.Raft')
     // Go tools reject the descriptor unless the entry type of the map field `statuses` has exactly this name.
-    expect(await ask(FILE_CONTAINING_SYMBOL, 'grpc.health.v1.Health')).to.contain('StatusesEntry')
-    expect(await ask(FILE_CONTAINING_SYMBOL, 'weir.v1.Data'))
+    expect(await reflect(FILE_CONTAINING_SYMBOL, 'grpc.health.v1.Health')).to.contain('StatusesEntry')
+    expect(await reflect(FILE_CONTAINING_SYMBOL, 'weir.v1.Data'))
       .to.contain('leader_epoch')
       .and.not.to.contain('leaderEpoch')
     stream.end()

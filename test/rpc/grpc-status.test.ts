@@ -14,7 +14,7 @@ function bare(code: status, details = 'why'): Error {
   return errorOfStatus({ code, details, metadata: new Metadata() }, PATH)
 }
 
-function backAgain(fault: Fault): Fault {
+function roundTrip(fault: Fault): Fault {
   const error = errorOfStatus(statusOfFault(fault), PATH)
   expect(error).to.be.instanceOf(WeirError)
   return (error as WeirError).fault()
@@ -24,7 +24,7 @@ describe('gRPC status conversion', () => {
   it('preserves every error code, with a gRPC status other than OK', () => {
     for (const code of Object.values(ErrorCode)) {
       expect(statusOfFault({ code, message: 'm' }).code, errorName(code)).to.not.equal(status.OK)
-      expect(backAgain({ code, message: 'm' })).to.deep.equal({ code, message: 'm' })
+      expect(roundTrip({ code, message: 'm' })).to.deep.equal({ code, message: 'm' })
     }
   })
 
@@ -56,7 +56,7 @@ describe('gRPC status conversion', () => {
       hint: 'ask the leader',
       leader: { id: 2, address: 'b2:9092', leaderEpoch: 7 }
     }
-    expect(backAgain(fault)).to.deep.equal(fault)
+    expect(roundTrip(fault)).to.deep.equal(fault)
   })
 
   it('keeps the trailer in printable ASCII for any message', () => {
@@ -65,7 +65,7 @@ describe('gRPC status conversion', () => {
   })
 
   it('handles invalid UTF-16 and very long messages', () => {
-    expect(backAgain({ code: 42, message: 'half \ud83d' }).message).to.equal('half \ufffd')
+    expect(roundTrip({ code: 42, message: 'half \ud83d' }).message).to.equal('half \ufffd')
     const { details } = statusOfFault({ code: 42, message: `${'x'.repeat(999)}📚${'y'.repeat(100_000)}` })
     expect(details.length).to.be.lessThan(1_010)
     expect(() => encodeURI(details)).to.not.throw()
@@ -105,7 +105,7 @@ describe('gRPC status conversion', () => {
     expect((error as WeirError).fault()).to.deep.equal({ code: 6, message: 'm' })
   })
 
-  it('closes a rejected stream with a NetworkError caused by the server\'s error', () => {
+  it("closes a rejected stream with a NetworkError caused by the server's error", () => {
     const error = streamErrorOfStatus(statusOfFault({ code: ErrorCode.INVALID_REQUEST, message: 'bad' }), PATH)
     expect(error).to.be.instanceOf(NetworkError).with.property('code', 'UNAVAILABLE')
     expect(error.cause).to.be.instanceOf(WeirError).with.property('name', 'INVALID_REQUEST')

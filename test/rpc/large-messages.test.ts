@@ -11,7 +11,7 @@ import { DecodeQueue } from '../../src/rpc/decode-queue.ts'
 import { grpcNetwork } from '../../src/rpc/grpc-network.ts'
 import { protoRoot } from '../../src/rpc/proto-root.ts'
 import { methods } from '../../src/rpc/protos.ts'
-import { finishAtOnce } from '../../src/rpc/steps.ts'
+import { runSteps } from '../../src/rpc/steps.ts'
 import { decodeStepwise, NO_LIMITS } from '../../src/rpc/stepwise-decoder.ts'
 import { WireReader } from '../../src/rpc/wire-reader.ts'
 
@@ -61,7 +61,7 @@ describe('large gRPC messages', () => {
         const whole = randomMessage(type, random)
         const bytes = round < 4 ? whole : whole.subarray(0, random.below(whole.length + 1))
         expect(
-          outcomeOf(() => finishAtOnce(decodeStepwise(type, new WireReader(bytes), NO_LIMITS))),
+          outcomeOf(() => runSteps(decodeStepwise(type, new WireReader(bytes), NO_LIMITS))),
           type.name
         ).to.deep.equal(round < 4 ? decode(bytes) : outcomeOf(() => decode(bytes)))
       }
@@ -73,7 +73,7 @@ describe('large gRPC messages', () => {
     const response = { groups: Array.from({ length: 2_500 }, (_, index) => ({ group: `g${index}`, status: null })) }
     const steps = deleteGroups.inSteps!.encodeResponse(response, false)!
     expect(steps.next().done).to.equal(false)
-    expect(deleteGroups.decodeResponse(finishAtOnce(steps))).to.deep.equal(response)
+    expect(deleteGroups.decodeResponse(runSteps(steps))).to.deep.equal(response)
   })
 
   it('are rejected if a request has a string of more than 4 MiB', () => {

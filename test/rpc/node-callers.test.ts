@@ -7,8 +7,8 @@ import { stream, unary } from '../../src/ports.ts'
 import { forNodesOnly } from '../../src/rpc/node-callers.ts'
 import { methods } from '../../src/rpc/protos.ts'
 
-type Call = (request: unknown, caller: Partial<Caller>) => Promise<unknown>
-type Open = (stream: Partial<MessageStream<unknown, unknown>>, caller: Partial<Caller>) => void
+type UnaryHandler = (request: unknown, caller: Partial<Caller>) => Promise<unknown>
+type StreamOpener = (stream: Partial<MessageStream<unknown, unknown>>, caller: Partial<Caller>) => void
 
 describe('inter-node services', () => {
   const senderOf = ({ replicaId }: { readonly replicaId?: number }) => replicaId
@@ -19,7 +19,7 @@ describe('inter-node services', () => {
       unary(methods.replica.knownEpoch, () => Promise.resolve({ leaderEpoch: 1 }))
     ])
     try {
-      await (handler!.run as unknown as Call)({ replicaId }, { node })
+      await (handler!.run as unknown as UnaryHandler)({ replicaId }, { node })
       return 'ok'
     } catch (error) {
       return (error as Error).message
@@ -38,12 +38,12 @@ describe('inter-node services', () => {
   })
 
   it('destroy a stream at the first message that claims another node id', () => {
-    const got: unknown[] = []
+    const received: unknown[] = []
     const [handler]: readonly Handler[] = forNodesOnly('broker', senderOf, [
       stream(methods.replica.fetchStream, (incoming) => {
         incoming.handle({
           message: (message) => {
-            got.push(message)
+            received.push(message)
           },
           close: () => {
             // Not used in this test.
@@ -61,11 +61,11 @@ describe('inter-node services', () => {
         reason = why
       }
     }
-    ;(handler!.run as unknown as Open)(incoming, { node: 'broker-1' })
+    ;(handler!.run as unknown as StreamOpener)(incoming, { node: 'broker-1' })
     handlers!.message({ replicaId: 1 })
-    expect([got.length, reason]).to.deep.equal([1, ''])
+    expect([received.length, reason]).to.deep.equal([1, ''])
     handlers!.message({ replicaId: 2 })
-    expect([got.length, reason]).to.deep.equal([
+    expect([received.length, reason]).to.deep.equal([
       1,
       'expected the certificate of broker 2, but the caller is broker-1'
     ])

@@ -60,7 +60,7 @@ describe('the security settings of a node', () => {
   it('log why a certificate is rejected', () => {
     const logger = new FakeLogger()
     const { accept } = nodeTls({ ...required, ...LOGIN }, { clock: new FakeTime(), logger })!
-    accept.onRefused('127.0.0.1', 'client certificate rejected: CERT_REVOKED')
+    accept.onRejected('127.0.0.1', 'client certificate rejected: CERT_REVOKED')
     expect(JSON.stringify(logger.lines)).to.include('CERT_REVOKED').and.include('127.0.0.1')
   })
 

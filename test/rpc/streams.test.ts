@@ -46,7 +46,7 @@ function response(partition: number, bytes = 0): ProduceResponse {
 function record<Out, In>(end: MessageStream<Out, In>, more: Partial<StreamHandlers<In>> = {}) {
   const messages: In[] = []
   const events: string[] = []
-  const over = new Promise<NetworkError | undefined>((resolve) => {
+  const closed = new Promise<NetworkError | undefined>((resolve) => {
     end.handle({
       ...more,
       message: (message) => {
@@ -63,7 +63,7 @@ function record<Out, In>(end: MessageStream<Out, In>, more: Partial<StreamHandle
       }
     })
   })
-  return { end, messages, events, over }
+  return { end, messages, events, closed }
 }
 
 const DIRECT: DirectMethods = new Map([[METHOD.path, (message: ProduceResponse) => [METHOD.encodeResponse(message)]]])
@@ -111,88 +111,88 @@ for (const [how, direct, dropped] of WAYS)
 
     it('delivers messages in order in both directions, and closes cleanly when both sides have ended', async () => {
       const { client, server } = open()
-      const there = await server
+      const serverEnd = await server
       for (let at = 0; at < 200; at++) {
         client.end.send(request(at, at * 100))
-        there.end.send(response(at, at * 100))
+        serverEnd.end.send(response(at, at * 100))
       }
       client.end.end()
-      while (!there.events.includes('end'))
+      while (!serverEnd.events.includes('end'))
         await new Promise((resolve) => {
           setTimeout(resolve, 1)
         })
-      there.end.end()
-      expect(await client.over).to.equal(undefined)
-      expect(await there.over).to.equal(undefined)
+      serverEnd.end.end()
+      expect(await client.closed).to.equal(undefined)
+      expect(await serverEnd.closed).to.equal(undefined)
       const counting = Array.from({ length: 200 }, (_none, at) => at)
-      expect(there.messages.map(({ timeoutMs }) => timeoutMs)).to.deep.equal(counting)
+      expect(serverEnd.messages.map(({ timeoutMs }) => timeoutMs)).to.deep.equal(counting)
       expect(client.messages.map(({ partitions }) => partitions[0]!.partition)).to.deep.equal(counting)
-      expect(there.messages[199]!.partitions[0]!.batch!.length).to.equal(19_900)
+      expect(serverEnd.messages[199]!.partitions[0]!.batch!.length).to.equal(19_900)
       expect(client.events).to.deep.equal(['end', 'close'])
-      expect(there.events).to.deep.equal(['end', 'close'])
+      expect(serverEnd.events).to.deep.equal(['end', 'close'])
     })
 
     it('keeps sending to a side that has half-closed', async () => {
       const { client, server } = open()
       client.end.end()
-      const there = await server
-      while (!there.events.includes('end'))
+      const serverEnd = await server
+      while (!serverEnd.events.includes('end'))
         await new Promise((resolve) => {
           setTimeout(resolve, 1)
         })
-      there.end.send(response(1))
-      there.end.send(response(2))
-      there.end.end()
-      expect(await client.over).to.equal(undefined)
+      serverEnd.end.send(response(1))
+      serverEnd.end.send(response(2))
+      serverEnd.end.end()
+      expect(await client.closed).to.equal(undefined)
       expect(client.messages).to.have.length(2)
     })
 
     it('closes both sides when the server ends the stream', async () => {
       const { client, server } = open()
-      const there = await server
-      there.end.send(response(1))
-      there.end.end()
-      expect(await client.over).to.equal(undefined)
-      expect(await there.over).to.equal(undefined)
+      const serverEnd = await server
+      serverEnd.end.send(response(1))
+      serverEnd.end.end()
+      expect(await client.closed).to.equal(undefined)
+      expect(await serverEnd.closed).to.equal(undefined)
       expect(client.messages).to.have.length(1)
       expect(client.events).to.deep.equal(['end', 'close'])
     })
 
     it('identifies the caller, and detects when it disconnects', async () => {
       const { client, server } = open()
-      const { caller, over } = await server
+      const { caller, closed } = await server
       expect(caller.dialled).to.equal(listener.address)
       expect(caller.timeoutMs).to.equal(Infinity)
       expect(caller.signal.aborted).to.equal(false)
       client.end.destroy('enough')
-      await over
+      await closed
       expect(caller.signal.aborted).to.equal(true)
     })
 
     it('closes with an error on both sides when the client aborts', async () => {
       const { client, server } = open()
-      const there = await server
+      const serverEnd = await server
       client.end.destroy('enough')
-      expect(await client.over)
+      expect(await client.closed)
         .to.be.instanceOf(NetworkError)
         .with.property('code', 'CANCELLED')
-      expect(await there.over)
+      expect(await serverEnd.closed)
         .to.be.instanceOf(NetworkError)
         .with.property('code', dropped)
       expect(client.events).to.deep.equal(['close'])
-      expect(there.events).to.deep.equal(['close'])
+      expect(serverEnd.events).to.deep.equal(['close'])
     })
 
     it('closes with the reason on both sides when the server aborts', async () => {
       const { client, server } = open()
-      const there = await server
-      there.end.destroy('too many of them')
-      for (const error of [await client.over, await there.over]) {
+      const serverEnd = await server
+      serverEnd.end.destroy('too many of them')
+      for (const error of [await client.closed, await serverEnd.closed]) {
         expect(error).to.be.instanceOf(NetworkError).with.property('code', 'CANCELLED')
         expect(error!.message).to.contain('too many of them')
       }
       expect(client.events).to.deep.equal(['close'])
-      expect(there.events).to.deep.equal(['close'])
+      expect(serverEnd.events).to.deep.equal(['close'])
     })
 
     it('blocks a sender while the receiver is paused, and resumes without loss', async () => {
@@ -213,8 +213,8 @@ for (const [how, direct, dropped] of WAYS)
         while (sent < total) if (!client.end.send(request(sent++, size))) return
         client.end.end()
       }
-      const there = await server
-      there.end.pause()
+      const serverEnd = await server
+      serverEnd.end.pause()
       fill()
       // The flow control windows and socket buffers fill immediately. After that, no more data is sent.
       let stuckAt = -1
@@ -225,15 +225,15 @@ for (const [how, direct, dropped] of WAYS)
         })
       }
       expect(sent).to.be.lessThan(total)
-      expect(there.messages.length).to.be.at.most(1)
-      there.end.resume()
-      while (!there.events.includes('end'))
+      expect(serverEnd.messages.length).to.be.at.most(1)
+      serverEnd.end.resume()
+      while (!serverEnd.events.includes('end'))
         await new Promise((resolve) => {
           setTimeout(resolve, 1)
         })
-      there.end.end()
-      expect(await client.over).to.equal(undefined)
-      expect(there.messages.map(({ timeoutMs }) => timeoutMs)).to.deep.equal(
+      serverEnd.end.end()
+      expect(await client.closed).to.equal(undefined)
+      expect(serverEnd.messages.map(({ timeoutMs }) => timeoutMs)).to.deep.equal(
         Array.from({ length: total }, (_x, at) => at)
       )
       expect(drains).to.be.greaterThan(0)
@@ -248,10 +248,10 @@ for (const [how, direct, dropped] of WAYS)
         }
       })
       client.end.pause()
-      const there = await server
+      const serverEnd = await server
       function fill(): void {
-        while (sent < total) if (!there.end.send(response(sent++, 32 * KIBIBYTE))) return
-        there.end.end()
+        while (sent < total) if (!serverEnd.end.send(response(sent++, 32 * KIBIBYTE))) return
+        serverEnd.end.end()
       }
       fill()
       let stuckAt = -1
@@ -263,7 +263,7 @@ for (const [how, direct, dropped] of WAYS)
       }
       expect(sent).to.be.lessThan(total)
       client.end.resume()
-      expect(await client.over).to.equal(undefined)
+      expect(await client.closed).to.equal(undefined)
       expect(client.messages.map(({ partitions }) => partitions[0]!.partition)).to.deep.equal(
         Array.from({ length: total }, (_x, at) => at)
       )
@@ -272,19 +272,19 @@ for (const [how, direct, dropped] of WAYS)
     it('carries bulk data in both directions at the same time', async () => {
       const total = 1_500
       const { client, server } = open()
-      const there = await server
+      const serverEnd = await server
       for (let at = 0; at < total; at++) {
         client.end.send(request(at, 16 * KIBIBYTE))
-        there.end.send(response(at, 16 * KIBIBYTE))
+        serverEnd.end.send(response(at, 16 * KIBIBYTE))
       }
       client.end.end()
-      while (!there.events.includes('end'))
+      while (!serverEnd.events.includes('end'))
         await new Promise((resolve) => {
           setTimeout(resolve, 1)
         })
-      there.end.end()
-      expect(await client.over).to.equal(undefined)
-      expect([client.messages.length, there.messages.length]).to.deep.equal([total, total])
+      serverEnd.end.end()
+      expect(await client.closed).to.equal(undefined)
+      expect([client.messages.length, serverEnd.messages.length]).to.deep.equal([total, total])
     })
 
     it('rejects a malformed message with an error that names its type', async () => {
@@ -294,7 +294,7 @@ for (const [how, direct, dropped] of WAYS)
       const raw = { ...METHOD, encodeRequest: () => Uint8Array.from([0xff]) }
       const client = record(peer.open(raw))
       client.end.send(request(0))
-      const error = await client.over
+      const error = await client.closed
       expect(error).to.be.instanceOf(NetworkError)
       expect(error!.cause).to.be.instanceOf(WeirError).with.property('name', 'INVALID_REQUEST')
     })
@@ -303,16 +303,16 @@ for (const [how, direct, dropped] of WAYS)
       const { client, server } = open()
       await server
       client.end.send(request(0, 65 * KIBIBYTE))
-      expect(await client.over)
+      expect(await client.closed)
         .to.be.instanceOf(NetworkError)
         .with.property('code', 'OVERSIZE')
       const { client: other, server: otherServer } = open()
-      const there = await otherServer
-      there.end.send(response(0, 65 * KIBIBYTE))
-      expect(await there.over)
+      const serverEnd = await otherServer
+      serverEnd.end.send(response(0, 65 * KIBIBYTE))
+      expect(await serverEnd.closed)
         .to.be.instanceOf(NetworkError)
         .with.property('code', 'OVERSIZE')
-      expect(await other.over)
+      expect(await other.closed)
         .to.be.instanceOf(NetworkError)
         .with.property('code', 'OVERSIZE')
     })
@@ -322,7 +322,7 @@ for (const [how, direct, dropped] of WAYS)
         throw new TypeError('undefined is not a function')
       }
       const opened = record(peer.open(METHOD))
-      expect((await opened.over)!.cause)
+      expect((await opened.closed)!.cause)
         .to.be.instanceOf(WeirError)
         .with.property('name', 'UNKNOWN_SERVER_ERROR')
       const { client, server } = open({
@@ -332,60 +332,60 @@ for (const [how, direct, dropped] of WAYS)
       })
       await server
       client.end.send(request(0))
-      expect((await client.over)!.cause)
+      expect((await client.closed)!.cause)
         .to.be.instanceOf(WeirError)
         .with.property('name', 'UNKNOWN_SERVER_ERROR')
-      expect(await (await server).over).to.be.instanceOf(NetworkError)
+      expect(await (await server).closed).to.be.instanceOf(NetworkError)
     })
 
     it('can be destroyed with a reason that ends in half a surrogate pair', async () => {
       const { client, server } = open()
-      const there = await server
-      there.end.destroy('no such user: 🙂'.slice(0, -1))
-      expect(String(await client.over)).to.include('no such user: \uFFFD')
+      const serverEnd = await server
+      serverEnd.end.destroy('no such user: 🙂'.slice(0, -1))
+      expect(String(await client.closed)).to.include('no such user: \uFFFD')
     })
 
     it('fails only the affected stream when a `whenSent` callback throws', async () => {
       const { client, server } = open()
-      const there = await server
-      there.end.send(response(0), () => {
+      const serverEnd = await server
+      serverEnd.end.send(response(0), () => {
         throw new TypeError('not a function')
       })
-      expect((await client.over)!.cause)
+      expect((await client.closed)!.cause)
         .to.be.instanceOf(WeirError)
         .with.property('name', 'UNKNOWN_SERVER_ERROR')
     })
 
     it('closes with UNAVAILABLE when the server dies', async () => {
       const { client, server } = open()
-      const there = await server
+      const serverEnd = await server
       await listener.close(0)
-      expect(await client.over)
+      expect(await client.closed)
         .to.be.instanceOf(NetworkError)
         .with.property('code', 'UNAVAILABLE')
-      expect(await there.over)
+      expect(await serverEnd.closed)
         .to.be.instanceOf(NetworkError)
         .with.property('code', 'UNAVAILABLE')
     })
 
     it('closes with UNAVAILABLE when its peer is closed locally', async () => {
       const { client, server } = open()
-      const there = await server
+      const serverEnd = await server
       peer.close()
-      expect(await client.over)
+      expect(await client.closed)
         .to.be.instanceOf(NetworkError)
         .with.property('code', 'UNAVAILABLE')
-      expect(await there.over)
+      expect(await serverEnd.closed)
         .to.be.instanceOf(NetworkError)
         .with.property('code', 'UNAVAILABLE')
       const late = record(peer.open(METHOD))
       expect(late.end.send(request(0))).to.equal(true)
-      expect((await late.over)!.message).to.contain('closed locally')
+      expect((await late.closed)!.message).to.contain('closed locally')
     })
 
     it('closes with UNAVAILABLE when no server is listening', async () => {
       await listener.close(0)
-      const error = await record(peer.open(METHOD)).over
+      const error = await record(peer.open(METHOD)).closed
       expect(error).to.be.instanceOf(NetworkError).with.property('code', 'UNAVAILABLE')
     })
 
@@ -404,26 +404,26 @@ for (const [how, direct, dropped] of WAYS)
       const client = record(peer.open(METHOD))
       for (const at of [1, 2, 3]) client.end.send(request(at))
       client.end.end()
-      expect(await client.over).to.equal(undefined)
+      expect(await client.closed).to.equal(undefined)
       expect(arrived).to.deep.equal([1, 2, 3])
     })
 
     it('keeps the streams of one peer independent', async () => {
       const { client: first, server: firstServer } = open()
-      const firstThere = await firstServer
-      firstThere.end.pause()
+      const firstEnd = await firstServer
+      firstEnd.end.pause()
       const { client: second, server: secondServer } = open()
-      const secondThere = await secondServer
+      const secondEnd = await secondServer
       first.end.destroy('enough')
-      await firstThere.over
+      await firstEnd.closed
       second.end.send(request(5))
       second.end.end()
-      while (!secondThere.events.includes('end'))
+      while (!secondEnd.events.includes('end'))
         await new Promise((resolve) => {
           setTimeout(resolve, 1)
         })
-      secondThere.end.end()
-      expect(await second.over).to.equal(undefined)
-      expect(secondThere.messages).to.have.length(1)
+      secondEnd.end.end()
+      expect(await second.closed).to.equal(undefined)
+      expect(secondEnd.messages).to.have.length(1)
     })
   })

@@ -29,7 +29,7 @@ describe('TLS connections', () => {
   let node: Certificates
   let client: Certificates
   let listener: Listener
-  let refusals: string[]
+  let rejections: string[]
   /** The node identity of each caller, as seen by the server. */
   let callers: (string | undefined)[]
 
@@ -46,7 +46,7 @@ describe('TLS connections', () => {
   }
 
   async function listen(tls: Partial<ServerTls> = {}): Promise<void> {
-    refusals = []
+    rejections = []
     callers = []
     listener = await grpcNetwork({
       tls: {
@@ -56,8 +56,8 @@ describe('TLS connections', () => {
           clusterId: 'c1',
           allowsPlain: false,
           needsCertificate: true,
-          onRefused: (_peer, why) => {
-            refusals.push(why)
+          onRejected: (_peer, why) => {
+            rejections.push(why)
           },
           ...tls
         }
@@ -93,8 +93,8 @@ describe('TLS connections', () => {
     const peer = grpcNetwork({ tls: { dial: certificates } }).dial(listener.address)
     try {
       await peer.call(knownEpoch, { topicId: '', partition: 0 }, CALL_MS)
-      const answered = echo(peer.open(fetchStream))
-      await answered
+      const echoed = echo(peer.open(fetchStream))
+      await echoed
       return 'ok'
     } catch (error) {
       return (error as Error).message
@@ -113,18 +113,18 @@ describe('TLS connections', () => {
   it('accept any certificate from the CA, and distinguish nodes from clients', async () => {
     await listen()
     expect([await call(client), await call(await nodeCertificates(2))]).to.deep.equal(['ok', 'ok'])
-    expect([callers, refusals]).to.deep.equal([['', '', 'broker-2', 'broker-2'], []])
+    expect([callers, rejections]).to.deep.equal([['', '', 'broker-2', 'broker-2'], []])
   })
 
   it('are rejected without a certificate, with one from another CA, or without TLS', async () => {
     await listen()
     const { ca } = readClientFile(await secureClient(dir, 'admin', NOWHERE, 30)).tls!
     expect(await call(new Certificates({ ca: ca!, cert: '', key: '', crl: '' }))).to.include('certificate required')
-    const stranger = await clientCertificates(newDir())
-    expect(await call(stranger)).to.include('self-signed certificate')
+    const otherCa = await clientCertificates(newDir())
+    expect(await call(otherCa)).to.include('self-signed certificate')
     expect(await call(undefined)).to.not.equal('ok')
     expect(callers).to.deep.equal([])
-    expect(refusals.join()).to.include('peer did not return a certificate').and.include('did not use TLS')
+    expect(rejections.join()).to.include('peer did not return a certificate').and.include('did not use TLS')
   })
 
   /** Returns the certificates of broker 1 with the given revocation lists and CAs. */
@@ -146,7 +146,7 @@ describe('TLS connections', () => {
       )
     })
     expect(await call(revoked)).to.not.equal('ok')
-    expect(refusals.join()).to.include('REVOKED')
+    expect(rejections.join()).to.include('REVOKED')
     expect(await call(await clientCertificates(dir)), 'a certificate that is not revoked').to.equal('ok')
   })
 
@@ -156,14 +156,16 @@ describe('TLS connections', () => {
     await listen({ certificates, needsCertificate: false })
     expect(await call(revoked)).to.equal('ok')
     expect(callers).to.deep.equal(['', ''])
-    expect(refusals).to.include('client certificate rejected: CERT_REVOKED; treating the client as having no certificate')
+    expect(rejections).to.include(
+      'client certificate rejected: CERT_REVOKED; treating the client as having no certificate'
+    )
   })
 
   it('are rejected on both sides, with any certificate, once the CRL has expired', async () => {
     const expired = revoking(await expiredRevocationList(dir))
     await listen({ certificates: expired })
     expect(await call(client)).to.not.equal('ok')
-    expect(refusals.join()).to.include('CRL_HAS_EXPIRED')
+    expect(rejections.join()).to.include('CRL_HAS_EXPIRED')
     await listener.close(0)
     await listen()
     expect(await call(expired)).to.include('CRL has expired')
@@ -189,12 +191,12 @@ describe('TLS connections', () => {
     await until(() => Promise.resolve(expired.daysLeft < 0 ? undefined : 'the certificate file has not been reloaded'))
     await listen()
     expect(await call(expired)).to.not.equal('ok')
-    expect(refusals.join()).to.include('CERT_HAS_EXPIRED')
+    expect(rejections.join()).to.include('CERT_HAS_EXPIRED')
     await listener.close(0)
     await listen({ needsCertificate: false })
     await call(expired)
     expect(callers, 'if certificates are optional, the caller is accepted but not as a node').to.deep.equal(['', ''])
-    expect(refusals.join()).to.include('CERT_HAS_EXPIRED')
+    expect(rejections.join()).to.include('CERT_HAS_EXPIRED')
     await listener.close(0)
     await listen({ certificates: expired })
     expect(await call(client)).to.include('certificate has expired')
@@ -230,26 +232,31 @@ describe('TLS connections', () => {
     await listen()
     const callAs = (cert: string) => call(new Certificates({ cert, key: cert, ca: join(dir, 'ca.pem'), crl: '' }))
     await callAs(await customCertificate(dir, 'O=Example', { type: 'url', value: 'weir://c1/broker/2' }))
-    expect([callers, refusals]).to.deep.equal([['broker-2', 'broker-2'], []])
+    expect([callers, rejections]).to.deep.equal([['broker-2', 'broker-2'], []])
     await callAs(await customCertificate(dir, 'O=Example'))
-    expect(refusals[0]).to.include('"O=Example"').and.include('ssl.principal.mapping.rules')
+    expect(rejections[0]).to.include('"O=Example"').and.include('ssl.principal.mapping.rules')
   })
 
   it('share the port with plaintext connections while a cluster migrates to TLS', async () => {
     await listen({ allowsPlain: true, needsCertificate: false })
     expect([await call(undefined), await call(client)]).to.deep.equal(['ok', 'ok'])
-    expect(callers, 'nodes cannot be identified while plaintext is allowed').to.deep.equal([undefined, undefined, undefined, undefined])
+    expect(callers, 'nodes cannot be identified while plaintext is allowed').to.deep.equal([
+      undefined,
+      undefined,
+      undefined,
+      undefined
+    ])
   })
 
   it('use a renewed certificate for new connections, and keep existing connections open', async () => {
     await listen()
     const peer = grpcNetwork({ tls: { dial: client } }).dial(listener.address)
     const old = peer.open(fetchStream)
-    const answer = deferred<unknown>()
+    const response = deferred<unknown>()
     const closed = new Promise((resolve) => {
       old.handle({
         message: (message) => {
-          answer.resolve(message)
+          response.resolve(message)
         },
         close: resolve
       })
@@ -261,7 +268,7 @@ describe('TLS connections', () => {
     }
     const request = { open: null, subscribe: [], acks: [], unsubscribe: [] }
     old.send(request)
-    await answer.promise
+    await response.promise
     expect(await call(client)).to.equal('ok')
     peer.close()
     await closed

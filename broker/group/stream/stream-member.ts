@@ -2,7 +2,7 @@
 // coordinator on the client's behalf, and pushes assignments and revocations to the client.
 
 import type { Access } from '../../../src/access/authorizer.ts'
-import { deferred, nextTurn, sleep } from '../../../src/base/async.ts'
+import { deferred, yieldToEventLoop, sleep } from '../../../src/base/async.ts'
 import {
   ErrorCode,
   fault,
@@ -297,7 +297,7 @@ export class StreamMember {
         this.#handover.resume(held.slice(at, at + PARTITIONS_PER_STEP), this.#deps.image())
         this.#handover.loseAll()
         await this.#revokeLost()
-        await nextTurn(this.#deps.timers)
+        await yieldToEventLoop(this.#deps.timers)
       }
     } else {
       const failure = await this.#joinGroup(held)

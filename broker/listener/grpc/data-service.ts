@@ -5,7 +5,7 @@
 // - ProduceStream responds in request order, even if replication completes in a different order.
 // - A partition error is reported in that partition's status. Only an invalid request fails the whole call.
 
-import { nextTurn, noop } from '../../../src/base/async.ts'
+import { yieldToEventLoop, noop } from '../../../src/base/async.ts'
 import { fault, WeirError, weirError, type Fault } from '../../../src/base/error-code.ts'
 import { Fifo } from '../../../src/base/fifo.ts'
 import type { Principal } from '../../../src/base/principal.ts'
@@ -286,7 +286,7 @@ async function serveFetch(
       : new RecordDecoder(Math.min(bytesMax, storedBytes + quotaBytesMax(deps, caller)), deps.replicas.recompress)
   const partitions: FetchResult[] = []
   for (const [index, outcome] of outcomes.entries()) {
-    if (index > 0 && index % PARTITIONS_PER_TURN === 0) await nextTurn(deps.timers)
+    if (index > 0 && index % PARTITIONS_PER_TURN === 0) await yieldToEventLoop(deps.timers)
     const requested = request.partitions[index]!
     const result =
       decoder === undefined || outcome.parts.length === 0
@@ -357,7 +357,7 @@ async function serveListOffsets(
   }
   const partitions: ListOffsetsResult[] = []
   for (const [index, requested] of request.partitions.entries()) {
-    if (index > 0 && index % PARTITIONS_PER_TURN === 0) await nextTurn(deps.timers)
+    if (index > 0 && index % PARTITIONS_PER_TURN === 0) await yieldToEventLoop(deps.timers)
     const found = authorizeAndFindLeader(deps, principal, 'findOffsets', {
       ...requested,
       leaderEpoch: requested.leaderEpoch ?? -1

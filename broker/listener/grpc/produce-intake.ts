@@ -2,7 +2,7 @@
 // request with very many partitions or records is spread over several event loop iterations, and later requests on the
 // same connection wait until it has been appended.
 
-import { nextTurn, noop } from '../../../src/base/async.ts'
+import { yieldToEventLoop, noop } from '../../../src/base/async.ts'
 import { fault, type Fault } from '../../../src/base/error-code.ts'
 import type { ErrorBoundary } from '../../../src/error-boundary.ts'
 import type { Caller, Timers } from '../../../src/ports.ts'
@@ -143,7 +143,7 @@ export class ProduceIntake {
       converted = []
     }
     const pace = pacer(timers, appendConverted)
-    if (startsTurn) await nextTurn(timers)
+    if (startsTurn) await yieldToEventLoop(timers)
     for (const wire of request.partitions) {
       const content = contentOf(wire, request, nowMs)
       const isCompressed = requestsCompression(wire)
@@ -153,7 +153,7 @@ export class ProduceIntake {
         : await batchFromManyRecords(content, recompress, (record) => pace(recordWork(record, isCompressed)))
       converted.push(withBatch(wire, batch))
     }
-    if (isLarge) await nextTurn(timers)
+    if (isLarge) await yieldToEventLoop(timers)
     appendConverted()
     return parts
   }
@@ -190,7 +190,7 @@ function pacer(timers: Timers, endTurn: () => void): (work: number) => Promise<v
     if (spent <= WORK_PER_TURN) return undefined
     spent = work
     endTurn()
-    return nextTurn(timers)
+    return yieldToEventLoop(timers)
   }
 }
 

@@ -1,7 +1,7 @@
 // Decodes a Kafka request, runs the handler for its API and encodes the response. This module performs no socket I/O.
 
 import type { Quotas } from '../../../src/access/quotas.ts'
-import { nextTurn } from '../../../src/base/async.ts'
+import { yieldToEventLoop } from '../../../src/base/async.ts'
 import { ByteReader } from '../../../src/base/bytes.ts'
 import { ErrorCode, WeirError, type Fault } from '../../../src/base/error-code.ts'
 import type { Principal } from '../../../src/base/principal.ts'
@@ -198,7 +198,7 @@ export class Dispatch {
     const timers = isLarge || !carriesRecords(api) ? this.#timersFor(client) : this.#deps.timers
     const call = { version, client, frame, isLarge, timers }
     if (!isLarge) {
-      if (timers instanceof RequestMeter) await nextTurn(timers)
+      if (timers instanceof RequestMeter) await yieldToEventLoop(timers)
       return this.#run(apiHandler, header, request, reader.fault, call)
     }
     client.suspendPipelining()
@@ -296,10 +296,10 @@ function encode(
 
 /** Runs each slice of `work` in a separate event loop iteration, and yields once more before resolving. */
 async function runSliced<T>(timers: Timers, work: Sliced<T>): Promise<T> {
-  await nextTurn(timers)
+  await yieldToEventLoop(timers)
   for (;;) {
     const step = work.next()
-    await nextTurn(timers)
+    await yieldToEventLoop(timers)
     if (step.done === true) return step.value
   }
 }

@@ -1,7 +1,7 @@
 // The Fetch handler for consumers. Weir replicas use the gRPC Replica service, so a Kafka follower is treated as a
 // consumer.
 
-import { nextTurn } from '../../../src/base/async.ts'
+import { yieldToEventLoop } from '../../../src/base/async.ts'
 import { getOrCreate } from '../../../src/base/maps.ts'
 import type { Principal } from '../../../src/base/principal.ts'
 import { SLICE_ELEMENTS } from '../../../src/kafka/message-codec.ts'
@@ -68,7 +68,7 @@ export function fetchHandler(deps: KafkaFetchDependencies): ApiHandler {
     const isFull = isFullRequest(sessionRequest)
     const partitions = session?.partitions ?? sessionRequest.requested.map(newSessionPartition)
     const readOf = (partition: SessionPartition) => toRead(deps, client.principal, partition, byId, request.rackId)
-    if (isLarge) await nextTurn(timers)
+    if (isLarge) await yieldToEventLoop(timers)
     const reads = isLarge ? await pacer(timers)(partitions, readOf) : partitions.map(readOf)
     const isolation = isolationOf(request.isolationLevel)
     // librdkafka rotates its partition order with every request. Under throttling, the partitions that happen to come
@@ -96,7 +96,7 @@ export function fetchHandler(deps: KafkaFetchDependencies): ApiHandler {
     client.throttledSinceMs = isThrottled ? (client.throttledSinceMs ?? deps.clock.monotonicMs()) : undefined
     const builder = new FetchResponseBuilder(version, isolation === 'committed')
     for (const [index, outcome] of outcomes.entries()) {
-      if (isLarge && index % SLICE_ELEMENTS === 0) await nextTurn(timers)
+      if (isLarge && index % SLICE_ELEMENTS === 0) await yieldToEventLoop(timers)
       const partition = partitions[index]!
       const { preferredReplica } = reads[index]!
       if (isFull || preferredReplica !== undefined || hasChanged(partition, outcome)) {

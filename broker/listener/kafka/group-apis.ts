@@ -3,7 +3,7 @@
 
 import type { ActionName } from '../../../src/access/actions.ts'
 import type { Access } from '../../../src/access/authorizer.ts'
-import { nextTurn } from '../../../src/base/async.ts'
+import { yieldToEventLoop } from '../../../src/base/async.ts'
 import { ErrorCode, fault, type Fault, type Result } from '../../../src/base/error-code.ts'
 import { StringMap } from '../../../src/base/string-map.ts'
 import {
@@ -141,7 +141,7 @@ function memberHandlers({ access, groups }: GroupDependencies): readonly ApiHand
       const leaving = isSingleMember ? [{ memberId, groupInstanceId: null, reason: null }] : members
       const left: MemberLeaveResult[] = []
       for (let at = 0; at === 0 || at < leaving.length; at += LEAVING_PER_TURN) {
-        if (at > 0) await nextTurn(timers)
+        if (at > 0) await yieldToEventLoop(timers)
         const part = groups.leave(groupId, leaving.slice(at, at + LEAVING_PER_TURN), client.principal)
         if (!part.ok) return { errorCode: part.fault.code, members: [] }
         left.push(...part.value)

@@ -1,6 +1,6 @@
 // Handlers for Produce and InitProducerId.
 
-import { nextTurn, noop } from '../../../src/base/async.ts'
+import { yieldToEventLoop, noop } from '../../../src/base/async.ts'
 import { ErrorCode, fault, valueOf, weirError, WeirError, type Fault } from '../../../src/base/error-code.ts'
 import { free } from '../../../src/base/free.ts'
 import type { Principal } from '../../../src/base/principal.ts'
@@ -110,7 +110,7 @@ async function appendInChunks(
 ): Promise<ProduceOutcome[]> {
   const parts: Promise<ProduceOutcome[]>[] = []
   for (let at = 0; at < partitions.length; at += PARTITIONS_PER_TURN) {
-    await nextTurn(timers)
+    await yieldToEventLoop(timers)
     const part = append(partitions.slice(at, at + PARTITIONS_PER_TURN))
     // Avoid an unhandled rejection. `Promise.all` below rethrows the error.
     part.catch(noop)

@@ -2,7 +2,7 @@
 
 import { hiddenTopicIdFault } from '../../../src/access/visible-topics.ts'
 import { ErrorCode, fault, ok, refuse, refuseWith, type Result } from '../../../src/base/error-code.ts'
-import { ADMIN_KEYS, checkTopicConfigs, describeValues, plainTopicValue } from '../../../src/config/admin-keys.ts'
+import { ADMIN_KEYS, checkTopicConfigs, describeValues, normalizeTopicValue } from '../../../src/config/admin-keys.ts'
 import { createPartitions, createTopics, deleteTopics } from '../../../src/kafka/messages/topic-messages.ts'
 import { NO_UUID, type Received, type Sent } from '../../../src/kafka/schema.ts'
 import { TopicCollisions, topicNameFault } from '../../../src/metadata/topic-name.ts'
@@ -129,7 +129,9 @@ function validateTopic(
       (image().topicIdByName.has(name) ? fault('TOPIC_ALREADY_EXISTS', `topic ${name} already exists`) : undefined) ??
       existing.check(name) ??
       checkTopicConfigs(
-        new Map(configs.flatMap(({ name: key, value }) => (value === null ? [] : [[key, plainTopicValue(key, value)]])))
+        new Map(
+          configs.flatMap(({ name: key, value }) => (value === null ? [] : [[key, normalizeTopicValue(key, value)]]))
+        )
       ) ??
       converted.fault
   )

@@ -174,7 +174,7 @@ function rangeOf(key: Key): string | null {
     case 'enum':
       return key.values.join(', ')
     case 'text':
-      return key.like ?? null
+      return key.expected ?? null
     case 'nodes':
       return 'id@host:port,…'
     case 'fixed':

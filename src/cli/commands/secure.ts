@@ -170,9 +170,9 @@ async function client(run: CommandRun, dir: string, name: string, { days }: { re
 }
 
 function parseClusterId(text: string): string {
-  const { form, like } = BROKER_KEYS['cluster.id']
+  const { form, expected } = BROKER_KEYS['cluster.id']
   if (form.test(text)) return text
-  throw new UsageError(`invalid cluster id ${quoted(text)}`, `expected ${like}`)
+  throw new UsageError(`invalid cluster id ${quoted(text)}`, `expected ${expected}`)
 }
 
 function parseNode(text: string): Omit<SecuredNode, 'hosts'> {

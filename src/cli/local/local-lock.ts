@@ -3,7 +3,7 @@
 import { mkdirSync, readdirSync } from 'node:fs'
 import { join } from 'node:path'
 
-import { takeLock } from '../../os/file-lock.ts'
+import { lockPath } from '../../os/file-lock.ts'
 import { DiskError, type DiskLock } from '../../ports.ts'
 import { UsageError } from '../parse.ts'
 
@@ -38,7 +38,7 @@ async function acquireLock(data: string, path: string, waitMs: number): Promise<
   const untilMs = performance.now() + waitMs
   for (;;) {
     try {
-      return await takeLock(path)
+      return await lockPath(path)
     } catch (error) {
       if (!(error instanceof DiskError) || error.code !== 'EBUSY') throw error
       if (performance.now() >= untilMs) {

@@ -26,11 +26,11 @@ async function closesAll(): Promise<void> {
       }
     })
   })
-  const nobody = network.dial('127.0.0.1:1')
-  await nobody.call(METHOD, { partitions: [] }, 60_000).catch((error: unknown) => {
+  const unreachable = network.dial('127.0.0.1:1')
+  await unreachable.call(METHOD, { partitions: [] }, 60_000).catch((error: unknown) => {
     assert(error instanceof NetworkError, 'a call to port 1 must fail')
   })
-  nobody.close()
+  unreachable.close()
   peer.close()
   await closed
   await listener.close(60_000)
