@@ -22,7 +22,8 @@ export function forNodesOnly<Req>(
     const isAllowed = sender === undefined ? node.startsWith(`${kind}-`) : node === `${kind}-${sender}`
     if (isAllowed) return undefined
     const expected = sender === undefined ? `a ${kind}` : `${kind} ${sender}`
-    return `expected the certificate of ${expected}, but the caller is ${node === '' ? 'not a node of this cluster' : node}`
+    const actual = node === '' ? 'not a node of this cluster' : node
+    return `expected the certificate of ${expected}, but the caller is ${actual}`
   }
   const authenticate = (caller: Caller): Promise<void> => {
     const reason = fault(undefined, caller)

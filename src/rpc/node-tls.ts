@@ -103,7 +103,8 @@ function checkSecuritySettings(config: TlsConfig): void {
     throw weirError(
       'INVALID_CONFIG',
       'sasl.enabled.mechanisms requires tls.mode=required and tls.client.auth=none',
-      'passwords must be sent over TLS, and clients with a certificate need no password; use kafka.security to configure a single listener differently'
+      'passwords must be sent over TLS, and clients with a certificate need no password; ' +
+        'use kafka.security to configure a single listener differently'
     )
   }
   if (mechanisms === '' && isRequired && config['tls.client.auth'] === 'none') {

@@ -27,7 +27,7 @@ describe('Fifo', () => {
   })
 
   it('rejects a bound below 1', () => {
-    expect(() => new Fifo(0)).to.throw('bound 0 >= 1')
+    expect(() => new Fifo(0)).to.throw('at least 1, got 0')
   })
 
   it('behaves like an array through growth and wraparound', () => {

@@ -109,7 +109,7 @@ describe('lockPath, file scheme', () => {
   })
 
   for (const left of ['', 'garbage', `${process.pid} another-boot/1\n`]) {
-    it(`takes over a lock file that contains ${JSON.stringify(left.replace(String(process.pid), 'our own id'))}`, async () => {
+    it(`takes over a file containing ${JSON.stringify(left.replace(String(process.pid), 'our own id'))}`, async () => {
       const path = `${newDir()}/lock`
       writeFileSync(path, left)
       const lock = await lockPath(path, 'file')

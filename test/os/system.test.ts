@@ -72,12 +72,12 @@ describe('systemTimers', () => {
       timers.after(-1, () => {
         throw new Error('fired')
       })
-    ).to.throw('>= 0')
+    ).to.throw('must not be negative')
     expect(() =>
       timers.after(Number.NaN, () => {
         throw new Error('fired')
       })
-    ).to.throw('>= 0')
+    ).to.throw('must not be negative')
   })
 
   it('runs `soon` callbacks in order, after the current tick and its microtasks', async () => {

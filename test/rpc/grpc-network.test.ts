@@ -98,7 +98,7 @@ describe('calls over gRPC', () => {
   })
 
   for (const thrown of [new TypeError('a secret is not a function'), new AssertionError('a secret holds')]) {
-    it(`reports a ${thrown.name} in a handler, and responds with UNKNOWN_SERVER_ERROR without its message`, async () => {
+    it(`reports a ${thrown.name} in a handler, and responds with a generic UNKNOWN_SERVER_ERROR`, async () => {
       const failure = await failureOf(call(await serve(() => Promise.reject(thrown))))
       expect(failure).to.be.instanceOf(WeirError).with.property('name', 'UNKNOWN_SERVER_ERROR')
       expect(String(failure)).not.to.include('secret')

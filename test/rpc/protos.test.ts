@@ -196,11 +196,11 @@ describe('protocol', () => {
 
   it('rejects an unknown enum value at any depth', () => {
     expect(methods.data.fetch.decodeRequest(Uint8Array.from([0x20, 1])).form).to.equal(1)
-    expect(() => methods.data.fetch.decodeRequest(Uint8Array.from([0x20, 2]))).to.throw(RangeError, 'form 2')
+    expect(() => methods.data.fetch.decodeRequest(Uint8Array.from([0x20, 2]))).to.throw(RangeError, '2 in field form')
     const resource = Uint8Array.from([0x0a, 2, 0x08, 9])
-    expect(() => methods.admin.describeConfigs.decodeRequest(resource)).to.throw(RangeError, 'scope 9')
+    expect(() => methods.admin.describeConfigs.decodeRequest(resource)).to.throw(RangeError, '9 in field scope')
     const open = Uint8Array.from([0x0a, 2, 0x08, 2])
-    expect(() => methods.data.fetchStream.decodeRequest(open)).to.throw(RangeError, 'form 2')
+    expect(() => methods.data.fetchStream.decodeRequest(open)).to.throw(RangeError, '2 in field form')
   })
 
   it('throws only RangeError on malformed input', () => {
