@@ -15,8 +15,8 @@ import {
   ErrorCode,
   fault,
   ok,
-  refuse,
-  refuseWith,
+  err,
+  errFrom,
   WeirError,
   weirError,
   type Fault,
@@ -267,13 +267,13 @@ export class ActiveController {
     const next = delta.apply(speculative.offset + 1)
     const data = joinRecords(this.#withKeepAlive(encodeRecords(this.#withKeepAlive(records))))
     if (data.length > COMMAND_BYTES_MAX) {
-      return refuse(
+      return err(
         'INVALID_REQUEST',
         `the request produces ${data.length} bytes of metadata, the limit is ${COMMAND_BYTES_MAX}`,
         'split it into smaller requests'
       )
     }
-    return this.#deps.propose(data) ? ok({ delta, next }) : refuseWith(this.notController())
+    return this.#deps.propose(data) ? ok({ delta, next }) : errFrom(this.notController())
   }
 
   *#withKeepAlive<T>(records: readonly T[]): Iterable<T> {
@@ -400,7 +400,7 @@ function replayedReply<K extends Command['kind']>(
   const completed = requestId === '' ? undefined : image.requests.get(requestId)
   if (completed === undefined) return undefined
   if (completed.command !== command.kind) {
-    return refuse(
+    return err(
       'INVALID_REQUEST',
       `request id ${requestId} was already used for ${completed.command} and cannot be reused for ${command.kind}`,
       'use a new id for each request'

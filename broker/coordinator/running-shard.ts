@@ -5,16 +5,7 @@
 
 import { assert } from '../../src/base/assert.ts'
 import { deferred, noop, sleep } from '../../src/base/async.ts'
-import {
-  ErrorCode,
-  fault,
-  ok,
-  refuse,
-  refuseWith,
-  WeirError,
-  type Fault,
-  type Result
-} from '../../src/base/error-code.ts'
+import { ErrorCode, fault, ok, err, errFrom, WeirError, type Fault, type Result } from '../../src/base/error-code.ts'
 import type { ProducerIdAndEpoch } from '../../src/base/producer-id-and-epoch.ts'
 import { awaitParked } from '../../src/base/timed-wait.ts'
 import { ErrorBoundary, INTERNAL_ERROR, type BoundaryDependencies } from '../../src/error-boundary.ts'
@@ -246,7 +237,7 @@ export class RunningShard<R, S extends Shard<R>> implements ShardHandle<S> {
 
   #decode({ offset, key, value }: KeyedRecord): R | undefined {
     const decoded: Result<R | undefined> =
-      key === null ? refuse('INVALID_RECORD', 'coordinator record has no key') : this.#deps.codec.decode(key, value)
+      key === null ? err('INVALID_RECORD', 'coordinator record has no key') : this.#deps.codec.decode(key, value)
     if (decoded.ok) return decoded.value
     this.#reportUnreadable(offset, decoded.fault)
     return undefined
@@ -300,7 +291,7 @@ export class RunningShard<R, S extends Shard<R>> implements ShardHandle<S> {
   }
 
   #awaitReplication(): Promise<Result<undefined>> {
-    if (this.#state !== 'serving') return Promise.resolve(refuseWith(NOT_COORDINATOR))
+    if (this.#state !== 'serving') return Promise.resolve(errFrom(NOT_COORDINATOR))
     return this.#awaitReplicas(this.#partition.logEndOffset)
   }
 
@@ -317,7 +308,7 @@ export class RunningShard<R, S extends Shard<R>> implements ShardHandle<S> {
       const { timers, topic, writeTimeoutMs } = this.#deps
       const timer = timers.after(writeTimeoutMs, () => {
         resolve(
-          refuse(
+          err(
             'COORDINATOR_NOT_AVAILABLE',
             `the replicas of ${topic}-${this.#partition.index} did not confirm its leader ` +
               `within offsets.commit.timeout.ms=${writeTimeoutMs}`,
@@ -328,7 +319,7 @@ export class RunningShard<R, S extends Shard<R>> implements ShardHandle<S> {
       this.#boundary.spawn(
         this.#partition.confirmLeadership().then((isLeader) => {
           timers.cancel(timer)
-          resolve(isLeader ? ok(undefined) : refuseWith(NOT_COORDINATOR))
+          resolve(isLeader ? ok(undefined) : errFrom(NOT_COORDINATOR))
         })
       )
     })
@@ -337,26 +328,22 @@ export class RunningShard<R, S extends Shard<R>> implements ShardHandle<S> {
   #awaitReplicas(endOffset: number): Promise<Result<undefined>> {
     const { timers, topic, writeTimeoutMs } = this.#deps
     return awaitParked(timers, writeTimeoutMs, (wake) => this.#partition.awaitReplicas(endOffset, wake), {
-      woken: (code) => (code === 0 ? ok(undefined) : refuseWith(NOT_COORDINATOR)),
+      woken: (code) => (code === 0 ? ok(undefined) : errFrom(NOT_COORDINATOR)),
       timedOut: () =>
-        refuse(
+        err(
           'COORDINATOR_NOT_AVAILABLE',
           `the replicas of ${topic}-${this.#partition.index} did not acknowledge the write ` +
             `within offsets.commit.timeout.ms=${writeTimeoutMs}`,
           'retry'
         ),
       queueFull: () =>
-        refuse(
-          'COORDINATOR_NOT_AVAILABLE',
-          'too many requests are waiting for replication (max.parked.requests)',
-          'retry'
-        )
+        err('COORDINATOR_NOT_AVAILABLE', 'too many requests are waiting for replication (max.parked.requests)', 'retry')
     })
   }
 }
 
 function failedWrite(reason: Fault): ShardWrite {
-  return { isAppended: false, replication: Promise.resolve(refuseWith(reason)) }
+  return { isAppended: false, replication: Promise.resolve(errFrom(reason)) }
 }
 
 /** Maps an append error to a coordinator error, after which clients rediscover the coordinator and retry. */

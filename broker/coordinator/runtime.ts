@@ -2,7 +2,7 @@
 // Each group id or transactional id maps to one partition, and therefore to one broker.
 
 import { backoffMs, noop, sleep } from '../../src/base/async.ts'
-import { ok, refuse, refuseWith, type Result } from '../../src/base/error-code.ts'
+import { ok, err, errFrom, type Result } from '../../src/base/error-code.ts'
 import type { MetadataDelta } from '../../src/metadata/delta.ts'
 import { coordinatorTopic } from '../../src/metadata/coordinator-topic.ts'
 import type { MetadataImage } from '../../src/metadata/image.ts'
@@ -84,13 +84,13 @@ export class CoordinatorRuntime<R, S extends Shard<R>> {
     const { topic: name } = this.#deps
     const topic = coordinatorTopic(this.#deps.image(), name)
     if (topic === undefined)
-      return refuse('COORDINATOR_NOT_AVAILABLE', `internal topic ${name} does not exist yet`, 'retry')
+      return err('COORDINATOR_NOT_AVAILABLE', `internal topic ${name} does not exist yet`, 'retry')
     const index = partitionOfId(id, topic.partitions.length)
     const running = this.#slots.get(index)?.running
-    if (running !== undefined) return running.isServing ? ok(running) : refuseWith(LOADING)
+    if (running !== undefined) return running.isServing ? ok(running) : errFrom(LOADING)
     // This broker has been elected leader but is still opening the log.
-    if (topic.partitions[index]!.leader === this.#deps.brokerId) return refuseWith(LOADING)
-    return refuse(
+    if (topic.partitions[index]!.leader === this.#deps.brokerId) return errFrom(LOADING)
+    return err(
       'NOT_COORDINATOR',
       `this broker is not the leader of ${name}-${index}`,
       'rediscover the coordinator and retry'
@@ -119,9 +119,8 @@ export class CoordinatorRuntime<R, S extends Shard<R>> {
     const opening = partitions.filter(({ leader }, index) => leader === brokerId && !this.#slots.has(index)).length
     const serving = this.#servingShards()
     const missing = opening + this.#slots.size - serving.length
-    if (missing > 0)
-      return refuse('COORDINATOR_LOAD_IN_PROGRESS', `${missing} coordinator partitions are still loading`)
-    const lists = serving.map((handle) => handle.call<Result<readonly T[]>>((shard) => ok(list(shard)), refuseWith))
+    if (missing > 0) return err('COORDINATOR_LOAD_IN_PROGRESS', `${missing} coordinator partitions are still loading`)
+    const lists = serving.map((handle) => handle.call<Result<readonly T[]>>((shard) => ok(list(shard)), errFrom))
     return lists.find((one) => !one.ok) ?? ok(lists.flatMap((one) => (one.ok ? one.value : [])))
   }
 

@@ -4,7 +4,7 @@ import type { ActionName } from '../../src/access/actions.ts'
 import type { Access } from '../../src/access/authorizer.ts'
 import { mergeDenials } from '../../src/access/batch-authorization.ts'
 import { yieldToEventLoop } from '../../src/base/async.ts'
-import { ErrorCode, fault, ok, refuse, refuseWith, type Fault, type Result } from '../../src/base/error-code.ts'
+import { ErrorCode, fault, ok, err, errFrom, type Fault, type Result } from '../../src/base/error-code.ts'
 import type { Principal } from '../../src/base/principal.ts'
 import type { ProducerIdAndEpoch } from '../../src/base/producer-id-and-epoch.ts'
 import type { TopicPartition } from '../../src/base/topic-partition.ts'
@@ -100,16 +100,13 @@ export class GroupCoordinator {
     mayBeEmpty = false
   ): GroupShardLookup {
     const error = this.#access.authorize(principal, action, groupId)
-    return error === undefined ? this.#findShard(groupId, mayBeEmpty) : refuseWith(error)
+    return error === undefined ? this.#findShard(groupId, mayBeEmpty) : errFrom(error)
   }
 
   #findShard(groupId: string, mayBeEmpty = false): GroupShardLookup {
     const bytes = Buffer.byteLength(groupId)
     if ((bytes === 0 && !mayBeEmpty) || bytes > GROUP_ID_BYTES_MAX) {
-      return refuse(
-        'INVALID_GROUP_ID',
-        `invalid group id length of ${bytes} bytes: expected 1 to ${GROUP_ID_BYTES_MAX}`
-      )
+      return err('INVALID_GROUP_ID', `invalid group id length of ${bytes} bytes: expected 1 to ${GROUP_ID_BYTES_MAX}`)
     }
     return this.#runtime.find(groupId)
   }
@@ -140,7 +137,7 @@ export class GroupCoordinator {
 
   sync(request: ClassicSyncRequest, client: GroupClient): Promise<Result<ClassicSyncResponse>> {
     const shard = this.#authorizeAndFindShard(client.principal, 'joinGroup', request.groupId)
-    return callShardAsync(shard, ({ groups }) => groups.sync(request, client), refuseWith)
+    return callShardAsync(shard, ({ groups }) => groups.sync(request, client), errFrom)
   }
 
   heartbeat(request: MemberIdentity, client: GroupClient): Fault | undefined {
@@ -157,7 +154,7 @@ export class GroupCoordinator {
     const left = callShard(
       shard,
       ({ groups }): Result<readonly MemberLeaveResult[]> => ok(groups.leave(groupId, members)),
-      refuseWith
+      errFrom
     )
     if (!left.ok) return left
     for (const [index, member] of members.entries()) {
@@ -178,9 +175,9 @@ export class GroupCoordinator {
       if (index > 0 && index % TOPICS_PER_TURN === 0) await yieldToEventLoop(this.#timers)
       forbidden = this.#access.authorize(client.principal, 'describeTopic', names[index])
     }
-    if (forbidden !== undefined) return refuseWith(forbidden)
+    if (forbidden !== undefined) return errFrom(forbidden)
     return this.#whenLoaded(client.principal, 'joinGroup', groupId, (shard) =>
-      callShardAsync(shard, ({ groups }) => groups.consumerHeartbeat(request, client), refuseWith)
+      callShardAsync(shard, ({ groups }) => groups.consumerHeartbeat(request, client), errFrom)
     )
   }
 
@@ -214,7 +211,7 @@ export class GroupCoordinator {
     transaction?: CommitTransaction
   ): Promise<Result<readonly PartitionCommitResult[]>> {
     const error = transaction && this.#access.authorize(principal, 'commitInTransaction', transaction.transactionalId)
-    if (error !== undefined) return refuseWith(error)
+    if (error !== undefined) return errFrom(error)
     const faults = request.offsets.map(({ topic }) => this.#access.authorize(principal, 'fetch', topic))
     const allowed = { ...request, offsets: request.offsets.filter((_offset, index) => faults[index] === undefined) }
     const committed = await this.#whenLoaded(principal, 'commitOffsets', request.groupId, (found) =>
@@ -229,10 +226,10 @@ export class GroupCoordinator {
     transaction: CommitTransaction | undefined
   ): Promise<Result<readonly PartitionCommitResult[]>> {
     const commit = (producer?: ProducerIdAndEpoch) =>
-      callShardAsync(found, (shard) => shard.commit(request, producer), refuseWith)
+      callShardAsync(found, (shard) => shard.commit(request, producer), errFrom)
     if (transaction === undefined || !found.ok) return commit()
     const admission = this.#admission(request.groupId)
-    if (admission === undefined) return Promise.resolve(refuseWith(MOVED))
+    if (admission === undefined) return Promise.resolve(errFrom(MOVED))
     const producer = { producerId: transaction.producerId, producerEpoch: transaction.producerEpoch }
     if (!admission.mustWait(producer)) return commit(producer)
     return new Promise((resolve, reject) => {
@@ -241,7 +238,7 @@ export class GroupCoordinator {
           producer,
           () => admission.ask(transaction, producer),
           (error) => {
-            resolve(error === undefined ? commit(producer) : refuseWith(error))
+            resolve(error === undefined ? commit(producer) : errFrom(error))
           }
         )
         .catch(reject)
@@ -253,7 +250,7 @@ export class GroupCoordinator {
     const faults = partitions?.map(({ topic }) => this.#access.authorize(principal, 'describeTopic', topic)) ?? []
     const allowed = partitions?.filter((_partition, index) => faults[index] === undefined) ?? null
     const fetched = await this.#whenLoaded(principal, 'fetchOffsets', groupId, (found) =>
-      callShardAsync(found, (shard) => shard.fetch({ ...request, partitions: allowed }), refuseWith)
+      callShardAsync(found, (shard) => shard.fetch({ ...request, partitions: allowed }), errFrom)
     )
     if (!fetched.ok) return fetched
     return ok(
@@ -277,7 +274,7 @@ export class GroupCoordinator {
     if (!found.ok) return found
     const faults = partitions.map(({ topic }) => this.#access.authorize(principal, 'fetch', topic))
     const allowed = partitions.filter((_partition, index) => faults[index] === undefined)
-    const deleted = await callShardAsync(found, (shard) => shard.deleteOffsets(groupId, allowed), refuseWith)
+    const deleted = await callShardAsync(found, (shard) => shard.deleteOffsets(groupId, allowed), errFrom)
     for (const [index, { partition, topic }] of allowed.entries()) {
       if (index > 0 && index % AUDIT_LINES_PER_TURN === 0) await yieldToEventLoop(this.#timers)
       const failure = deleted.ok ? deleted.value[index]!.fault : deleted.fault
@@ -305,10 +302,10 @@ export class GroupCoordinator {
       (shard) => {
         const group = shard.describe(groupId)
         return group === undefined
-          ? refuseWith(groupNotFound(groupId))
+          ? errFrom(groupNotFound(groupId))
           : ok(visibleDescription(group, (topic) => this.#access.isAuthorized(principal, 'describeTopic', topic)))
       },
-      refuseWith
+      errFrom
     )
   }
 

@@ -3,7 +3,7 @@
 
 import type { Access } from '../../src/access/authorizer.ts'
 import { assert } from '../../src/base/assert.ts'
-import { fault, refuse, refuseWith, type Fault, type Result } from '../../src/base/error-code.ts'
+import { fault, err, errFrom, type Fault, type Result } from '../../src/base/error-code.ts'
 import { StringMap } from '../../src/base/string-map.ts'
 import type { MetadataDelta } from '../../src/metadata/delta.ts'
 import type { MetadataImage } from '../../src/metadata/image.ts'
@@ -211,7 +211,7 @@ export class GroupRegistry {
     }
     return group instanceof ClassicGroup
       ? group.sync(request, client)
-      : Promise.resolve(refuseWith(unknownMember(request.groupId)))
+      : Promise.resolve(errFrom(unknownMember(request.groupId)))
   }
 
   heartbeat(request: MemberIdentity, client: GroupClient): Fault | undefined {
@@ -237,7 +237,7 @@ export class GroupRegistry {
 
   async consumerHeartbeat(request: ConsumerHeartbeat, client: GroupClient): Promise<Result<ConsumerHeartbeatResponse>> {
     const error = checkHeartbeat(request, client.clientId)
-    if (error !== undefined) return refuseWith(error)
+    if (error !== undefined) return errFrom(error)
     const { groupId, subscribedTopicRegex: expression } = request
     const expressions = new Map<string, readonly string[]>()
     if (expression !== null && expression !== '') {
@@ -250,13 +250,13 @@ export class GroupRegistry {
     const known = this.#groups.get(groupId)
     if (known instanceof ConsumerGroup) return heartbeat(deps, known, request, client)
     if (request.memberEpoch !== JOIN_EPOCH)
-      return refuse('GROUP_ID_NOT_FOUND', `group ${groupId} does not exist`, 'join with member epoch 0')
+      return err('GROUP_ID_NOT_FOUND', `group ${groupId} does not exist`, 'join with member epoch 0')
     if (known instanceof ClassicGroup && known.state !== 'Empty') {
       const upgraded = this.#upgrade(known)
       return upgraded.ok ? heartbeat(deps, upgraded.value, request, client) : upgraded
     }
     const exceeded = known === undefined ? this.checkLimit() : undefined
-    if (exceeded !== undefined) return refuseWith(exceeded)
+    if (exceeded !== undefined) return errFrom(exceeded)
     const group = new ConsumerGroup(this.#deps, groupId)
     this.#groups.set(groupId, group)
     const response = heartbeat(deps, group, request, client, known?.tombstones())
@@ -277,7 +277,7 @@ export class GroupRegistry {
   #upgrade(classic: ClassicGroup): Result<ConsumerGroup> {
     const records = upgradeRecords(classic, this.#deps.settings, this.#context.image())
     if (!records.ok) return records
-    if (!this.#tryAppend(records.value)) return refuseWith(notWritable(classic.id))
+    if (!this.#tryAppend(records.value)) return errFrom(notWritable(classic.id))
     const group = this.#groups.get(classic.id)
     assert(group instanceof ConsumerGroup, 'the upgrade records must have created a consumer protocol group')
     classic.stop(changedProtocol(classic.id))

@@ -1,7 +1,7 @@
 // The coordinator shard for one `__consumer_offsets` partition: its groups and their committed offsets.
 
 import type { Access } from '../../src/access/authorizer.ts'
-import { fault, ok, refuse, refuseWith, type Fault, type Result } from '../../src/base/error-code.ts'
+import { fault, ok, err, errFrom, type Fault, type Result } from '../../src/base/error-code.ts'
 import type { ProducerIdAndEpoch } from '../../src/base/producer-id-and-epoch.ts'
 import { StringMap } from '../../src/base/string-map.ts'
 import type { TopicPartition } from '../../src/base/topic-partition.ts'
@@ -187,7 +187,7 @@ export class GroupShard implements Shard<GroupRecord> {
     producer?: ProducerIdAndEpoch
   ): Promise<Result<readonly PartitionCommitResult[]>> {
     const rejection = this.#checkCommit(request)
-    if (rejection !== undefined) return refuseWith(rejection)
+    if (rejection !== undefined) return errFrom(rejection)
     const image = this.#context.image()
     const commitTimestamp = this.#context.clock.wallMs()
     const { retentionTimeMs } = request
@@ -273,7 +273,7 @@ export class GroupShard implements Shard<GroupRecord> {
     requireStable = false
   }: OffsetFetchRequest): Promise<Result<readonly FetchedOffset[]>> {
     const error = this.groups.get(groupId)?.checkFetch({ groupId, memberId, memberEpoch })
-    if (error !== undefined) return refuseWith(error)
+    if (error !== undefined) return errFrom(error)
     const requested = partitions ?? this.#offsets.of(groupId).filter(({ committed }) => this.#topicExists(committed))
     const found = requested.map(({ partition, topic }): FetchedOffset => {
       const none = { topic, partition, offset: -1, leaderEpoch: -1, metadata: '' }
@@ -290,10 +290,10 @@ export class GroupShard implements Shard<GroupRecord> {
     partitions: readonly TopicPartition[]
   ): Promise<Result<readonly PartitionCommitResult[]>> {
     const group = this.groups.get(groupId)
-    if (group === undefined) return refuseWith(unknownGroup(groupId))
+    if (group === undefined) return errFrom(unknownGroup(groupId))
     const { state } = group
     if (state !== 'Empty' && group.protocolType !== 'consumer') {
-      return refuse(
+      return err(
         'NON_EMPTY_GROUP',
         `group ${groupId} has active members whose subscriptions are unknown`,
         'stop the members of the group first'

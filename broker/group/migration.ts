@@ -1,7 +1,7 @@
 // Online migration of a group between protocols. A classic group is upgraded when the first consumer protocol member
 // joins, and downgraded again when the last such member leaves.
 
-import { ok, refuse, type Result } from '../../src/base/error-code.ts'
+import { ok, err, type Result } from '../../src/base/error-code.ts'
 import {
   readConsumerAssignment,
   readConsumerSubscription,
@@ -26,7 +26,7 @@ export function upgradeRecords(
   image: MetadataImage
 ): Result<readonly GroupRecord[]> {
   const reject = (reason: string) =>
-    refuse(
+    err(
       'GROUP_ID_NOT_FOUND',
       `cannot upgrade classic group ${group.id} to the consumer protocol: ${reason}`,
       'stop its members first'

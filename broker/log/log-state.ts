@@ -4,7 +4,7 @@
 // A storage error takes a `PartitionLog` instance offline permanently. Its files are in an unknown state until a new
 // instance recovers them.
 
-import { refuse, type Refused } from '../../src/base/error-code.ts'
+import { err, type Err } from '../../src/base/error-code.ts'
 import { DiskError, type LogFields, type Logger, type Metrics } from '../../src/ports.ts'
 
 export interface LogStateDependencies {
@@ -81,14 +81,14 @@ export class LogState {
   }
 
   /** Returns the error for an append to a log that is offline or closed. */
-  rejectAppend(): Refused {
+  rejectAppend(): Err {
     const what = `the log of ${this.#deps.topic}-${this.#deps.partition}`
     return this.#isOffline
-      ? refuse(
+      ? err(
           'KAFKA_STORAGE_ERROR',
           `${what} is offline after a storage error`,
           "the broker reopens it automatically; see the broker's log for the cause"
         )
-      : refuse('KAFKA_STORAGE_ERROR', `${what} is closed`, 'refresh metadata to find the partition leader, then retry')
+      : err('KAFKA_STORAGE_ERROR', `${what} is closed`, 'refresh metadata to find the partition leader, then retry')
   }
 }

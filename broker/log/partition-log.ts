@@ -7,7 +7,7 @@
 
 import { assert } from '../../src/base/assert.ts'
 import { noop, SerialQueue } from '../../src/base/async.ts'
-import { ok, refuse, refuseWith, type Result } from '../../src/base/error-code.ts'
+import { ok, err, errFrom, type Result } from '../../src/base/error-code.ts'
 import type { Metrics } from '../../src/ports.ts'
 import {
   batchBytes,
@@ -257,7 +257,7 @@ export class PartitionLog {
     // With incomplete producer state, a retry of a corrupt batch would not be detected as a duplicate. Wait for the
     // repair, unless no replica has a valid copy to repair from.
     if (!this.hasCompleteProducerState && !this.corruptRanges.some(({ hasNoCopy }) => hasNoCopy)) {
-      return refuse(
+      return err(
         'KAFKA_STORAGE_ERROR',
         'corrupt records at the end of this partition are being repaired',
         'retry later'
@@ -275,7 +275,7 @@ export class PartitionLog {
       })
     }
     if (batch.length > this.#config.segmentBytes) {
-      return refuse(
+      return err(
         'RECORD_LIST_TOO_LARGE',
         `batch of ${batch.length} bytes is larger than segment.bytes=${this.#config.segmentBytes}`,
         'send smaller batches or raise segment.bytes'
@@ -284,7 +284,7 @@ export class PartitionLog {
     const full = this.#deps.space.lowSpaceFault()
     if (full !== undefined) {
       this.expectRetry(batch)
-      return refuseWith(full)
+      return errFrom(full)
     }
     const first = this.#logEndOffset
     setBaseOffset(batch, 0, first)

@@ -2,7 +2,7 @@
 // responds once the deletion is durable on all in-sync replicas.
 
 import { assert } from '../../src/base/assert.ts'
-import { ok, refuse, refuseWith, type Refused, type Result } from '../../src/base/error-code.ts'
+import { ok, err, errFrom, type Err, type Result } from '../../src/base/error-code.ts'
 import { awaitParked } from '../../src/base/timed-wait.ts'
 import type { Caller, Timers } from '../../src/ports.ts'
 import { internalTopicFault, isInternalTopic } from '../../src/metadata/topic-name.ts'
@@ -52,7 +52,7 @@ function deleteOnLeader(
   request: DeleteRecordsRequest,
   timeoutMs: number
 ): Promise<Result<{ readonly logStartOffset: number }>> {
-  if (isInternalTopic(partition.topic)) return Promise.resolve(refuseWith(internalTopicFault(partition.topic)))
+  if (isInternalTopic(partition.topic)) return Promise.resolve(errFrom(internalTopicFault(partition.topic)))
   const { leader, log } = partition
   assert(leader !== undefined, 'the lookup must return a leader replica')
   const offset = request.beforeOffset
@@ -61,19 +61,19 @@ function deleteOnLeader(
     woken: (code) =>
       code === 0
         ? ok({ logStartOffset: log.logStartOffset })
-        : refuseWith(leadershipFault(deps.image(), partition.topicId, request, code)),
+        : errFrom(leadershipFault(deps.image(), partition.topicId, request, code)),
     timedOut: () =>
-      refuse(
+      err(
         'REQUEST_TIMED_OUT',
         `timed out after ${timeoutMs} ms waiting for in-sync replicas to delete records before offset ${offset}`,
         'retry; `weir partition list --unhealthy` lists partitions with lagging replicas'
       ),
-    queueFull: () => refuse('THROTTLING_QUOTA_EXCEEDED', leader.describeParkedLimit(), 'retry later')
+    queueFull: () => err('THROTTLING_QUOTA_EXCEEDED', leader.describeParkedLimit(), 'retry later')
   })
 }
 
-function outOfRange({ topic, index, log }: Partition, offset: number): Refused {
-  return refuse(
+function outOfRange({ topic, index, log }: Partition, offset: number): Err {
+  return err(
     'OFFSET_OUT_OF_RANGE',
     `cannot delete records of ${topic}-${index} before offset ${offset}: the high watermark is ${log.highWatermark}`,
     'specify an offset between 0 and the high watermark'

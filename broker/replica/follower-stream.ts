@@ -1,7 +1,7 @@
 // The leader's side of a follower's replication stream. It validates the position of each subscription, limits the
 // amount of unacknowledged data, and passes acknowledgements to the partitions.
 
-import { ErrorCode, errorName, ok, refuseWith, type Fault, type Result } from '../../src/base/error-code.ts'
+import { ErrorCode, errorName, ok, errFrom, type Fault, type Result } from '../../src/base/error-code.ts'
 import { Fifo } from '../../src/base/fifo.ts'
 import type { ErrorBoundary } from '../../src/error-boundary.ts'
 import type { Partition } from './partition.ts'
@@ -76,16 +76,16 @@ export function checkPosition(
   request: FollowRequest
 ): Result<Divergence | undefined> {
   const code = partition.checkLeader(request.leaderEpoch)
-  if (code !== 0) return refuseWith(subscriptionFault(code))
+  if (code !== 0) return errFrom(subscriptionFault(code))
   // One of the two brokers has stale metadata. This error code makes the follower retry.
   if (!partition.image.replicas.includes(replicaId)) {
-    return refuseWith(subscriptionFault(ErrorCode.UNKNOWN_LEADER_EPOCH))
+    return errFrom(subscriptionFault(ErrorCode.UNKNOWN_LEADER_EPOCH))
   }
   const { log } = partition
-  if (request.fetchOffset < log.logStartOffset) return refuseWith(subscriptionFault(ErrorCode.OFFSET_OUT_OF_RANGE))
+  if (request.fetchOffset < log.logStartOffset) return errFrom(subscriptionFault(ErrorCode.OFFSET_OUT_OF_RANGE))
   if (request.lastFetchedEpoch >= 0) {
     const end = log.endOffsetFor(request.lastFetchedEpoch)
-    if (end === undefined) return refuseWith(subscriptionFault(ErrorCode.OFFSET_OUT_OF_RANGE))
+    if (end === undefined) return errFrom(subscriptionFault(ErrorCode.OFFSET_OUT_OF_RANGE))
     if (end.epoch < request.lastFetchedEpoch || end.endOffset < request.fetchOffset) {
       return ok(end)
     }
@@ -116,7 +116,7 @@ export function mustRebuild(partition: Partition, replicaId: number, request: Fo
   }
   // An ISR member can be elected at any time, so it must keep its log. It is lagging, and will have left the ISR by a
   // later attempt.
-  if (leader.otherMembers.includes(replicaId)) return refuseWith(subscriptionFault(ErrorCode.UNKNOWN_LEADER_EPOCH))
+  if (leader.otherMembers.includes(replicaId)) return errFrom(subscriptionFault(ErrorCode.UNKNOWN_LEADER_EPOCH))
   leader.forgetProgress(replicaId)
   return ok(true)
 }

@@ -1,6 +1,6 @@
 // Computes consumer lag for one partition: the number of unread records and the timestamp of the oldest one.
 
-import { ok, refuse, WeirError, type Result } from '../../src/base/error-code.ts'
+import { ok, err, WeirError, type Result } from '../../src/base/error-code.ts'
 import { walkRecordsIn } from '../../src/records/record.ts'
 import type { Partition } from './partition.ts'
 
@@ -17,7 +17,7 @@ export interface PartitionLag {
 export async function computeLag(partition: Partition, offset: number): Promise<Result<PartitionLag>> {
   const name = `${partition.topic}-${partition.index}`
   if (partition.leader?.knowsCommittedEnd !== true) {
-    return refuse(
+    return err(
       'OFFSET_NOT_AVAILABLE',
       `the high watermark of ${name} has not caught up after a leader election`,
       'retry'
@@ -34,7 +34,7 @@ export async function computeLag(partition: Partition, offset: number): Promise<
     })
   } catch (error) {
     if (error instanceof WeirError) return { ok: false, fault: error.fault() }
-    return refuse(
+    return err(
       'KAFKA_STORAGE_ERROR',
       `failed to read the log of ${name}: ${(error as Error).message}`,
       "check the broker's log output"

@@ -1,7 +1,7 @@
 // Implements Kafka's ListOffsets for both listeners: looks up the earliest offset, the latest offset or the offset for
 // a timestamp.
 
-import { ok, refuse, type Result } from '../../src/base/error-code.ts'
+import { ok, err, type Result } from '../../src/base/error-code.ts'
 import type { Isolation } from './partition-read.ts'
 import type { Partition } from './partition.ts'
 
@@ -29,7 +29,7 @@ export async function lookUpOffset(
     ok({ offset, timestamp: at, leaderEpoch })
   if (timestamp === EARLIEST) return result(log.logStartOffset)
   const knowsEnd = partition.leader?.knowsCommittedEnd === true
-  const notAvailable = refuse(
+  const notAvailable = err(
     'OFFSET_NOT_AVAILABLE',
     `the high watermark of ${partition.topic}-${partition.index} has not caught up after a leader election`,
     'retry'
@@ -37,7 +37,7 @@ export async function lookUpOffset(
   const end = () => (isolation === 'committed' ? log.lastStableOffset : log.highWatermark)
   if (timestamp === LATEST) return knowsEnd ? result(end()) : notAvailable
   if (timestamp !== MAX_TIMESTAMP && timestamp < 0) {
-    return refuse(
+    return err(
       'INVALID_REQUEST',
       `invalid timestamp ${timestamp}: expected Unix milliseconds, -1 (latest), -2 (earliest) or -3 (max timestamp)`
     )
@@ -47,7 +47,7 @@ export async function lookUpOffset(
   try {
     found = await (timestamp === MAX_TIMESTAMP ? log.offsetOfMaxTimestamp() : log.offsetForTimestamp(timestamp))
   } catch (error) {
-    return refuse(
+    return err(
       'KAFKA_STORAGE_ERROR',
       `failed to search the log of ${partition.topic}-${partition.index}: ${(error as Error).message}`,
       "check the broker's log output"

@@ -8,8 +8,8 @@ import {
   errorName,
   fault,
   ok,
-  refuse,
-  refuseWith,
+  err,
+  errFrom,
   type ErrorName,
   type Fault,
   type LeaderHint,
@@ -87,13 +87,13 @@ function authorizeAndFind<Request extends Omit<RequestedPartition, 'leaderEpoch'
 ): Result<Partition> {
   const image = deps.image()
   if (image.offset < 0)
-    return refuse('LEADER_NOT_AVAILABLE', 'this broker has not loaded the cluster metadata yet', 'retry')
+    return err('LEADER_NOT_AVAILABLE', 'this broker has not loaded the cluster metadata yet', 'retry')
   const topic = resolveTopic(image, requested)
   const denied = authorizeTopic(deps.access, principal, action, requested, topic)
-  if (denied !== undefined) return refuseWith(denied)
-  if (topic === undefined) return refuseWith(unknownTopicFault(requested))
+  if (denied !== undefined) return errFrom(denied)
+  if (topic === undefined) return errFrom(unknownTopicFault(requested))
   if (requested.partition < 0 || requested.partition >= topic.partitions.length) {
-    return refuse(
+    return err(
       'UNKNOWN_TOPIC_OR_PARTITION',
       `topic ${topic.name} has partitions 0 to ${topic.partitions.length - 1}, not ${requested.partition}`
     )
@@ -144,7 +144,7 @@ function unknownTopicFault({ topic, topicId = '' }: RequestedTopic): Fault {
 function findLeader(deps: LookupDependencies, topicId: string, requested: RequestedPartition): Result<Partition> {
   const found = findReplica(deps, topicId, requested)
   const code = found.ok ? found.value.checkLeader(requested.leaderEpoch) : 0
-  return code === 0 ? found : refuseWith(leadershipFault(deps.image(), topicId, requested, code))
+  return code === 0 ? found : errFrom(leadershipFault(deps.image(), topicId, requested, code))
 }
 
 function findOnlineReplica(
@@ -154,7 +154,7 @@ function findOnlineReplica(
 ): Result<Partition> {
   const found = findReplica(deps, topicId, requested)
   const code = found.ok ? found.value.checkReplica(requested.leaderEpoch) : 0
-  return code === 0 ? found : refuseWith(leadershipFault(deps.image(), topicId, requested, code))
+  return code === 0 ? found : errFrom(leadershipFault(deps.image(), topicId, requested, code))
 }
 
 function findReplica(
@@ -165,7 +165,7 @@ function findReplica(
   const partition = deps.replicas.partition(topicId, requested.partition)
   if (partition !== undefined) return ok(partition)
   const code = ErrorCode.NOT_LEADER_OR_FOLLOWER
-  return refuseWith(leadershipFault(deps.image(), topicId, { ...requested, leaderEpoch: -1 }, code))
+  return errFrom(leadershipFault(deps.image(), topicId, { ...requested, leaderEpoch: -1 }, code))
 }
 
 /** Builds the error for `code`, with the partition's current leader as a hint. */

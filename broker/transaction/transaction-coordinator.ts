@@ -3,7 +3,7 @@
 
 import type { ActionName } from '../../src/access/actions.ts'
 import type { Access } from '../../src/access/authorizer.ts'
-import { ErrorCode, fault, ok, refuse, refuseWith, type Fault, type Result } from '../../src/base/error-code.ts'
+import { ErrorCode, fault, ok, err, errFrom, type Fault, type Result } from '../../src/base/error-code.ts'
 import type { Principal } from '../../src/base/principal.ts'
 import type { ProducerIdAndEpoch } from '../../src/base/producer-id-and-epoch.ts'
 import type { MetadataImage } from '../../src/metadata/image.ts'
@@ -35,14 +35,14 @@ export class TransactionCoordinator {
 
   async #authorizeAndFindShard(principal: Principal, action: ActionName, id: string): Promise<TransactionShardLookup> {
     const error = this.#access.authorize(principal, action, id)
-    return error === undefined ? this.#findShard(id) : refuseWith(error)
+    return error === undefined ? this.#findShard(id) : errFrom(error)
   }
 
   #findShard(id: string): Promise<TransactionShardLookup> {
     const bytes = Buffer.byteLength(id)
     if (bytes > 0 && bytes <= ID_BYTES_MAX) return this.#runtime.findLoaded(id)
     return Promise.resolve(
-      refuse('INVALID_REQUEST', `invalid transactional id length of ${bytes} bytes: expected 1 to ${ID_BYTES_MAX}`)
+      err('INVALID_REQUEST', `invalid transactional id length of ${bytes} bytes: expected 1 to ${ID_BYTES_MAX}`)
     )
   }
 
@@ -62,7 +62,7 @@ export class TransactionCoordinator {
         () => undefined
       )
     const before = currentState()
-    const result = await callShardAsync(found, (shard) => shard.initialize(id, timeoutMs, expected), refuseWith)
+    const result = await callShardAsync(found, (shard) => shard.initialize(id, timeoutMs, expected), errFrom)
     // Kafka's admin tools abort a transaction by initializing a new instance of its producer, so audit the abort.
     if (expected === undefined && before?.status === 'Ongoing' && currentState() !== before) {
       const isAborted = result.ok || result.fault.code === ErrorCode.CONCURRENT_TRANSACTIONS
@@ -104,7 +104,7 @@ export class TransactionCoordinator {
 
   async end(id: string, end: EndTxnRequest, principal: Principal): Promise<Result<ProducerIdAndEpoch>> {
     const found = await this.#authorizeAndFindShard(principal, 'useTransaction', id)
-    return callShardAsync(found, (shard) => shard.end(id, end), refuseWith)
+    return callShardAsync(found, (shard) => shard.end(id, end), errFrom)
   }
 
   /**
@@ -149,13 +149,13 @@ export class TransactionCoordinator {
       found,
       (shard) => {
         const state = shard.describe(id)
-        if (state === undefined) return refuseWith(unknownId(id))
+        if (state === undefined) return errFrom(unknownId(id))
         const visible = [...state.partitions].filter(([topic]) =>
           this.#access.isAuthorized(principal, 'describeTopic', topic)
         )
         return ok({ ...state, partitions: new Map(visible) })
       },
-      refuseWith
+      errFrom
     )
   }
 

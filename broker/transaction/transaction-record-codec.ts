@@ -1,7 +1,7 @@
 // Encodes and decodes the records of `__transaction_state` in Kafka's format.
 
 import { ByteReader } from '../../src/base/bytes.ts'
-import { ok, refuse, type Result } from '../../src/base/error-code.ts'
+import { ok, err, type Result } from '../../src/base/error-code.ts'
 import { int16, int32, int64, int8, list, string, type Received } from '../../src/kafka/schema.ts'
 import { readFields, writeVersioned } from '../coordinator/record-bytes.ts'
 import type { RecordCodec } from '../coordinator/shard.ts'
@@ -48,7 +48,7 @@ export const transactionCodec: RecordCodec<TransactionRecord> = {
         : (readFields(VALUE, version, version >= FLEXIBLE_FROM, reader) as Received<typeof VALUE>)
     const status = STATUSES[fields?.transactionStatus ?? -1]
     if (fields === undefined || reader.fault !== undefined) return corruptRecord('value', reader)
-    if (status === undefined) return refuse('INVALID_RECORD', `unknown transaction status ${fields.transactionStatus}`)
+    if (status === undefined) return err('INVALID_RECORD', `unknown transaction status ${fields.transactionStatus}`)
     return ok({
       transactionalId,
       value: {
@@ -89,5 +89,5 @@ function fieldsOf(state: TransactionState): Readonly<Record<string, unknown>> {
 }
 
 function corruptRecord(part: string, { fault }: ByteReader): Result<never> {
-  return refuse('INVALID_RECORD', `corrupt transaction record ${part}: ${fault}`)
+  return err('INVALID_RECORD', `corrupt transaction record ${part}: ${fault}`)
 }

@@ -3,7 +3,7 @@
 // partition of the transaction.
 
 import { sleep } from '../../src/base/async.ts'
-import { fault, ok, refuse, refuseWith, type Fault, type Result } from '../../src/base/error-code.ts'
+import { fault, ok, err, errFrom, type Fault, type Result } from '../../src/base/error-code.ts'
 import type { ProducerIdAndEpoch } from '../../src/base/producer-id-and-epoch.ts'
 import { StringMap } from '../../src/base/string-map.ts'
 import type { TopicPartition } from '../../src/base/topic-partition.ts'
@@ -233,7 +233,7 @@ export class TransactionShard implements Shard<TransactionRecord> {
   ): Promise<Result<ProducerIdAndEpoch>> {
     const { timeoutMaxMs } = this.#deps.settings
     if (timeoutMs <= 0 || timeoutMs > timeoutMaxMs) {
-      return refuse(
+      return err(
         'INVALID_TRANSACTION_TIMEOUT',
         `invalid transaction timeout of ${timeoutMs} ms: expected 1 to transaction.max.timeout.ms=${timeoutMaxMs}`
       )
@@ -246,11 +246,11 @@ export class TransactionShard implements Shard<TransactionRecord> {
     }
     await this.#awaitCompletion(transaction)
     const { state } = transaction
-    if (!isExpectedProducer(transaction, expected)) return refuseWith(producerFenced(expected!, state))
+    if (!isExpectedProducer(transaction, expected)) return errFrom(producerFenced(expected!, state))
     const concurrent = checkNotCompleting(state)
-    if (concurrent !== undefined) return refuseWith(concurrent)
+    if (concurrent !== undefined) return errFrom(concurrent)
     if (state.status === 'Ongoing')
-      return refuse('CONCURRENT_TRANSACTIONS', 'another producer is concurrently using this transactional id', 'retry')
+      return err('CONCURRENT_TRANSACTIONS', 'another producer is concurrently using this transactional id', 'retry')
     // The epoch has already been bumped, either by the abort or by an earlier attempt whose response was lost.
     if (
       expected?.producerId === state.producerId &&
@@ -271,7 +271,7 @@ export class TransactionShard implements Shard<TransactionRecord> {
     const newId = isEpochExhausted(state) ? await this.#deps.newProducerId() : ok(undefined)
     if (!newId.ok) return newId
     if (transaction.state !== state)
-      return refuse('CONCURRENT_TRANSACTIONS', 'another producer is concurrently using this transactional id', 'retry')
+      return err('CONCURRENT_TRANSACTIONS', 'another producer is concurrently using this transactional id', 'retry')
     const { replication } = this.#save(
       transaction,
       prepareIncrementEpoch(state, timeoutMs, this.#context.clock.wallMs(), newId.value, expected !== undefined)
@@ -285,9 +285,9 @@ export class TransactionShard implements Shard<TransactionRecord> {
     const newId = await this.#deps.newProducerId()
     if (!newId.ok) return newId
     if (this.#transactions.has(id))
-      return refuse('CONCURRENT_TRANSACTIONS', 'another producer is concurrently using this transactional id', 'retry')
+      return err('CONCURRENT_TRANSACTIONS', 'another producer is concurrently using this transactional id', 'retry')
     const exceeded = this.#deps.checkLimit()
-    if (exceeded !== undefined) return refuseWith(exceeded)
+    if (exceeded !== undefined) return errFrom(exceeded)
     const value = initialState(newId.value, timeoutMs, this.#context.clock.wallMs())
     const written = await this.#context.write([{ transactionalId: id, value }]).replication
     return written.ok ? ok(producerOf(value)) : written
@@ -343,7 +343,7 @@ export class TransactionShard implements Shard<TransactionRecord> {
   /** Handles EndTxn. Resolves when the decision is replicated; the markers are written afterward. */
   async end(id: string, end: EndTxnRequest): Promise<Result<ProducerIdAndEpoch>> {
     const transaction = this.#transactions.get(id)
-    if (transaction === undefined) return refuseWith(unknownProducer(id))
+    if (transaction === undefined) return errFrom(unknownProducer(id))
     await this.#awaitCompletion(transaction)
     const { state } = transaction
     const nextId = end.bumpsEpoch && isEpochExhausted(state) ? await this.#deps.newProducerId() : ok(undefined)

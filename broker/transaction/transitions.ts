@@ -3,7 +3,7 @@
 // In transaction protocol version 1, a producer keeps its epoch across transactions. In version 2 (KIP-890), every
 // commit or abort bumps the epoch, so that a delayed batch cannot become part of the next transaction.
 
-import { fault, ok, refuse, refuseWith, type Fault, type Result } from '../../src/base/error-code.ts'
+import { fault, ok, err, errFrom, type Fault, type Result } from '../../src/base/error-code.ts'
 import type { ProducerIdAndEpoch } from '../../src/base/producer-id-and-epoch.ts'
 import type { TopicPartition } from '../../src/base/topic-partition.ts'
 import type { TransactionPartitions, TransactionState } from './transaction-records.ts'
@@ -99,10 +99,10 @@ export function prepareAddPartitions(
   topicPartitions: readonly TopicPartition[],
   nowMs: number
 ): Result<TransactionState> {
-  if (producer.producerId !== state.producerId) return refuseWith(unknownProducer(id))
-  if (producer.producerEpoch !== state.producerEpoch) return refuseWith(producerFenced(producer, state))
+  if (producer.producerId !== state.producerId) return errFrom(unknownProducer(id))
+  if (producer.producerEpoch !== state.producerEpoch) return errFrom(producerFenced(producer, state))
   const error = checkNotCompleting(state)
-  if (error !== undefined) return refuseWith(error)
+  if (error !== undefined) return errFrom(error)
   const isOpen = state.status === 'Ongoing'
   const missing = isOpen
     ? topicPartitions.filter((topicPartition) => !hasPartition(state, topicPartition))
@@ -164,12 +164,12 @@ export function prepareEndTxn(
 ): Result<TransactionState> {
   const { isCommitted, bumpsEpoch } = end
   const isRetry = bumpsEpoch && isPreviousProducer(state, end)
-  if (!isRetry && end.producerId !== state.producerId) return refuseWith(unknownProducer(id))
-  if (!isRetry && end.producerEpoch !== state.producerEpoch) return refuseWith(producerFenced(end, state))
+  if (!isRetry && end.producerId !== state.producerId) return errFrom(unknownProducer(id))
+  if (!isRetry && end.producerEpoch !== state.producerEpoch) return errFrom(producerFenced(end, state))
   // This is a fenced producer rather than a retry: EndTxn did not bump the epoch, or the next transaction is open.
-  if (isRetry && !state.bumpsEpoch) return refuseWith(producerFenced(end, state))
+  if (isRetry && !state.bumpsEpoch) return errFrom(producerFenced(end, state))
   const isAborted = state.status === 'PrepareAbort' || state.status === 'CompleteAbort'
-  if (isRetry && isCommitted && isAborted && end.fencesIfAborted === true) return refuseWith(producerFenced(end, state))
+  if (isRetry && isCommitted && isAborted && end.fencesIfAborted === true) return errFrom(producerFenced(end, state))
   const [prepared, complete] = isCommitted
     ? (['PrepareCommit', 'CompleteCommit'] as const)
     : (['PrepareAbort', 'CompleteAbort'] as const)
@@ -177,7 +177,7 @@ export function prepareEndTxn(
     const next = bumpsEpoch ? { producerEpoch: state.producerEpoch + 1, nextProducerId: nextId ?? -1 } : {}
     return ok({ ...state, ...next, status: prepared, bumpsEpoch, lastUpdateMs: nowMs })
   }
-  if (state.status === prepared) return refuseWith(checkNotCompleting(state)!)
+  if (state.status === prepared) return errFrom(checkNotCompleting(state)!)
   // If the coordinator aborted a transaction in the last epoch, the producer needs a new id to continue.
   const needsNewId = isRetry && state.status === 'CompleteAbort' && !hasUsableEpoch(state)
   if (state.status === complete && (isRetry || !bumpsEpoch) && !needsNewId) return ok(state)
@@ -191,7 +191,7 @@ export function prepareEndTxn(
       startMs: nowMs
     })
   }
-  return refuse(
+  return err(
     'INVALID_TXN_STATE',
     `a transaction in state ${state.status} cannot be ${isCommitted ? 'committed' : 'aborted'}`
   )

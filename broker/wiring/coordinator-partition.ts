@@ -1,7 +1,7 @@
 // Adapts a partition of an internal topic for use by its coordinator. Coordinator records use the same log, replication
 // and high watermark as client records.
 
-import { ErrorCode, fault, ok, refuse, refuseWith, WeirError, type Fault } from '../../src/base/error-code.ts'
+import { ErrorCode, fault, ok, err, errFrom, WeirError, type Fault } from '../../src/base/error-code.ts'
 import { NODE } from '../../src/base/principal.ts'
 import { methods } from '../../src/rpc/protos.ts'
 import type { BrokerCalls } from '../cluster/broker-calls.ts'
@@ -51,10 +51,10 @@ export function createCoordinatorLog(partition: Partition, deps: LeadershipCheck
     },
     append: (batch) => {
       const error = checkCanAppend()
-      if (error !== undefined) return refuseWith(error)
+      if (error !== undefined) return errFrom(error)
       const bytesMax = partition.config['max.message.bytes']
       if (batch.length > bytesMax) {
-        return refuse(
+        return err(
           'RECORD_LIST_TOO_LARGE',
           `a batch of ${batch.length} bytes for ${partition.topic}-${index} exceeds max.message.bytes=${bytesMax}`
         )

@@ -1,6 +1,6 @@
 // Creates the transaction coordinator runtime and the definition of its internal topic from the broker configuration.
 
-import { ErrorCode, ok, refuseWith, WeirError, type Result } from '../../src/base/error-code.ts'
+import { ErrorCode, ok, errFrom, WeirError, type Result } from '../../src/base/error-code.ts'
 import { NODE } from '../../src/base/principal.ts'
 import type { BrokerConfig } from '../../src/config/keys.ts'
 import { COORDINATOR_POLICY } from '../../src/metadata/coordinator-topic.ts'
@@ -69,7 +69,7 @@ async function newProducerId(producerIds: ProducerIdManager): Promise<Result<num
   } catch (error) {
     if (!(error instanceof WeirError)) throw error
     // Use an error code that clients retry.
-    return refuseWith({ ...error.fault(), code: ErrorCode.COORDINATOR_NOT_AVAILABLE })
+    return errFrom({ ...error.fault(), code: ErrorCode.COORDINATOR_NOT_AVAILABLE })
   }
 }
 

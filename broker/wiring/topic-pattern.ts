@@ -5,7 +5,7 @@ import { createRequire } from 'node:module'
 
 import type * as Re2 from 're2js'
 
-import { fault, ok, refuseWith, type Fault, type Result } from '../../src/base/error-code.ts'
+import { fault, ok, errFrom, type Fault, type Result } from '../../src/base/error-code.ts'
 import type { TopicPattern } from '../group/consumer/regex-subscriptions.ts'
 import { estimateRegexCost } from './regex-cost.ts'
 
@@ -23,15 +23,15 @@ let engine: typeof Re2 | undefined
 
 export function compileTopicPattern(text: string): Result<TopicPattern> {
   if (text.length > LENGTH_MAX)
-    return refuseWith(invalid(`it has ${text.length} characters, but the limit is ${LENGTH_MAX}`))
+    return errFrom(invalid(`it has ${text.length} characters, but the limit is ${LENGTH_MAX}`))
   const { expandedLength, unicodeSets } = estimateRegexCost(text)
   if (expandedLength > EXPANDED_LENGTH_MAX) {
-    return refuseWith(
+    return errFrom(
       invalid(`it expands to ${expandedLength} characters, but the limit is ${EXPANDED_LENGTH_MAX}`, FEWER_REPETITIONS)
     )
   }
   if (unicodeSets > UNICODE_SETS_MAX) {
-    return refuseWith(
+    return errFrom(
       invalid(
         `it has ${unicodeSets} Unicode classes and ranges, but the limit is ${UNICODE_SETS_MAX}`,
         'topic names contain only ASCII characters'
@@ -44,10 +44,10 @@ export function compileTopicPattern(text: string): Result<TopicPattern> {
     const steps = compiled.programSize()
     return steps <= STEPS_MAX
       ? ok({ steps, matches: (name) => compiled.testExact(name) })
-      : refuseWith(invalid(`it compiles to ${steps} instructions, but the limit is ${STEPS_MAX}`, FEWER_REPETITIONS))
+      : errFrom(invalid(`it compiles to ${steps} instructions, but the limit is ${STEPS_MAX}`, FEWER_REPETITIONS))
   } catch (error) {
     if (!(error instanceof engine.RE2JSException)) throw error
-    return refuseWith(invalid(error.message))
+    return errFrom(invalid(error.message))
   }
 }
 

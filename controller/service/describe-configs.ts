@@ -1,6 +1,6 @@
 // Describes the configuration of a topic or broker, listing every key with its value and its source.
 
-import { ok, refuse, type Result } from '../../src/base/error-code.ts'
+import { ok, err, type Result } from '../../src/base/error-code.ts'
 import {
   ADMIN_KEYS,
   controllerValues,
@@ -48,7 +48,7 @@ async function valuesOf(
   if (resource.scope === TOPIC_SCOPE) {
     const topic = topicByName(image, resource.name)
     if (topic === undefined) {
-      return refuse(
+      return err(
         'UNKNOWN_TOPIC_OR_PARTITION',
         `topic ${resource.name} does not exist`,
         'run `weir topic list` to list the topics'
@@ -62,7 +62,7 @@ async function valuesOf(
   if (resource.name === '') return ok(describeValues(ADMIN_KEYS.broker, [cluster, common]))
   const broker = /^\d{1,10}$/.test(resource.name) ? image.brokers.get(Number(resource.name)) : undefined
   if (broker === undefined) {
-    return refuse(
+    return err(
       'BROKER_ID_NOT_REGISTERED',
       `broker ${resource.name} is not registered`,
       'run `weir node list` to list the brokers'
@@ -83,7 +83,7 @@ async function fetchStaticConfig(network: Network, { id, address }: BrokerImage)
     return ok(new Map(configs.map(({ key, value }) => [key, value])))
   } catch (error) {
     if (!(error instanceof NetworkError)) throw error
-    return refuse(
+    return err(
       'BROKER_NOT_AVAILABLE',
       `failed to fetch the configuration of broker ${id}: ${error.message}`,
       'run `weir node list` to check that the broker is up'

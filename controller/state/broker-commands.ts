@@ -5,7 +5,7 @@
 // two entries therefore leaves the broker fenced. The new controller completes its removal from the partitions, and the
 // broker's next heartbeat unfences it.
 
-import { refuse, refuseWith, type Refused } from '../../src/base/error-code.ts'
+import { err, errFrom, type Err } from '../../src/base/error-code.ts'
 import { REGISTRATION_TOPIC_IDS_MAX } from '../../src/base/size-limits.ts'
 import type { BrokerImage, MetadataImage } from '../../src/metadata/image.ts'
 import type { MetadataRecord } from '../../src/metadata/records.ts'
@@ -54,7 +54,7 @@ export function registerBroker(
   if (before?.incarnationId === incarnationId) return accept({ brokerEpoch: before.epoch }, [])
   const diskLost = before !== undefined && before.directoryId !== directoryId
   if (diskLost && !before.fenced) {
-    return refuse(
+    return err(
       'DUPLICATE_BROKER_REGISTRATION',
       `broker ${brokerId} is already active with another data directory (${before.directoryId}, not ${directoryId})`,
       `give one of the two brokers a different node.id, or wait until broker ${brokerId} is fenced`
@@ -77,10 +77,10 @@ export function registerBroker(
   ])
 }
 
-function checkRegistration(image: MetadataImage, command: RegisterBroker): Refused | undefined {
+function checkRegistration(image: MetadataImage, command: RegisterBroker): Err | undefined {
   const { clusterId, brokerId, incarnationId, address, httpAddress, kafkaAddress, rack, directoryId } = command
   if (clusterId !== image.clusterId) {
-    return refuse(
+    return err(
       'INCONSISTENT_CLUSTER_ID',
       `broker ${brokerId} belongs to cluster ${clusterId.slice(0, ID_LENGTH_MAX)}, expected ${image.clusterId}`,
       'correct the cluster.id or controllers setting'
@@ -91,14 +91,14 @@ function checkRegistration(image: MetadataImage, command: RegisterBroker): Refus
     [address, httpAddress].some((text) => text.length > ADDRESS_LENGTH_MAX) ||
     kafkaAddress.length > KAFKA_ADDRESS_LENGTH_MAX
   if (brokerId < 0 || incarnationId === '' || address === '' || tooLong) {
-    return refuse(
+    return err(
       'INVALID_REQUEST',
       `invalid registration of broker ${brokerId}: the id must not be negative, the incarnation id and address are ` +
         `required, ids and rack may have up to ${ID_LENGTH_MAX} characters, and addresses up to ${ADDRESS_LENGTH_MAX}`
     )
   }
   if (command.topicIds.length > REGISTRATION_TOPIC_IDS_MAX) {
-    return refuse(
+    return err(
       'INVALID_REQUEST',
       `registration of broker ${brokerId} has ${command.topicIds.length} topic ids, ` +
         `the limit is ${REGISTRATION_TOPIC_IDS_MAX}`
@@ -113,11 +113,11 @@ function checkRegistration(image: MetadataImage, command: RegisterBroker): Refus
  * restart empty reuse both. Directory ids and topic ids are random, so knowing one of them does prove it. A rejection
  * stores nothing, so retries are rejected too.
  */
-function checkSameHistory(image: MetadataImage, command: RegisterBroker): Refused | undefined {
+function checkSameHistory(image: MetadataImage, command: RegisterBroker): Err | undefined {
   const { brokerId, directoryId, hasState, topicIds } = command
   if (!hasState || image.brokers.get(brokerId)?.directoryId === directoryId) return undefined
   if (topicIds.some((topicId) => image.topics.has(topicId))) return undefined
-  return refuse(
+  return err(
     'INCONSISTENT_CLUSTER_ID',
     `broker ${brokerId} has data, but the controllers know neither its data directory nor any of its topics. They ` +
       `may have lost their disks, or belong to another cluster with cluster.id ${image.clusterId}. Its replicas are ` +
@@ -182,7 +182,7 @@ function withBroker(
   records: (broker: BrokerImage) => readonly MetadataRecord[]
 ): CommandResult<undefined> {
   const stale = checkBrokerEpoch(image, command.brokerId, command.brokerEpoch)
-  if (stale !== undefined) return refuseWith(stale)
+  if (stale !== undefined) return errFrom(stale)
   return accept(undefined, records(image.brokers.get(command.brokerId)!))
 }
 
@@ -240,7 +240,7 @@ export function unregisterBroker(
   const broker = image.brokers.get(brokerId)
   if (broker === undefined) return notRegistered(brokerId)
   if (!broker.fenced) {
-    return refuse('INVALID_REQUEST', `broker ${brokerId} is still active`, 'drain and stop the broker first')
+    return err('INVALID_REQUEST', `broker ${brokerId} is still active`, 'drain and stop the broker first')
   }
   return accept(undefined, [
     ...removeFromPartitions(image, brokerId, { diskLost: false }, keepAlive),
@@ -269,7 +269,7 @@ export function allocateProducerIds(
   command: AllocateProducerIds
 ): CommandResult<ProducerIdBlock> {
   const stale = checkBrokerEpoch(image, command.brokerId, command.brokerEpoch)
-  if (stale !== undefined) return refuseWith(stale)
+  if (stale !== undefined) return errFrom(stale)
   const first = image.nextProducerId
   return accept({ first, count: PRODUCER_ID_BLOCK }, [
     { kind: 'producerIds', nextProducerId: first + PRODUCER_ID_BLOCK }

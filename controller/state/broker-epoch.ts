@@ -1,6 +1,6 @@
 // Checks that a request comes from a registered broker and carries its current broker epoch.
 
-import { fault, refuse, type Fault, type Refused } from '../../src/base/error-code.ts'
+import { fault, err, type Fault, type Err } from '../../src/base/error-code.ts'
 import type { MetadataImage } from '../../src/metadata/image.ts'
 
 export function checkBrokerEpoch(image: MetadataImage, brokerId: number, brokerEpoch: number): Fault | undefined {
@@ -19,8 +19,8 @@ export function checkBrokerEpoch(image: MetadataImage, brokerId: number, brokerE
 }
 
 /** Returns the error for an admin command that refers to an unregistered broker. */
-export function notRegistered(brokerId: number): Refused {
-  return refuse(
+export function notRegistered(brokerId: number): Err {
+  return err(
     'BROKER_ID_NOT_REGISTERED',
     `broker ${brokerId} is not registered`,
     'run `weir node list` to list the brokers'

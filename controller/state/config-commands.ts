@@ -2,7 +2,7 @@
 // replayed the record. Broker and cluster-wide settings are stored, but brokers do not read them: the only keys
 // accepted there are Kafka's fixed keys, each with its single supported value.
 
-import { fault, ok, refuse, refuseWith, type Fault, type Result } from '../../src/base/error-code.ts'
+import { fault, ok, err, errFrom, type Fault, type Result } from '../../src/base/error-code.ts'
 import { ADMIN_KEYS, checkTopicConfigs, normalizeTopicValue } from '../../src/config/admin-keys.ts'
 import { lookup, parseValue, topicSetting, unknownKey } from '../../src/config/keys.ts'
 import { NO_CONFIGS, topicByName, type ConfigEntries, type MetadataImage } from '../../src/metadata/image.ts'
@@ -40,7 +40,7 @@ export function alterConfigs(image: MetadataImage, command: AlterConfigs): Comma
     const { scope, name } = resource
     const key = `${scope}/${name}`
     const change = seen.has(key)
-      ? refuse('INVALID_REQUEST', `${scope} ${name} appears more than once in the request`)
+      ? err('INVALID_REQUEST', `${scope} ${name} appears more than once in the request`)
       : scope === 'topic'
         ? alterTopic(image, resource)
         : alterBroker(image, resource)
@@ -58,7 +58,7 @@ function alterTopic(image: MetadataImage, resource: ConfigAlteration): Result<re
   const set = resource.set.map(({ key, value }) => ({ key, value: normalizeTopicValue(key, value) }))
   const after = altered(before, { ...resource, set })
   if (topic === undefined) {
-    return refuseWith(
+    return errFrom(
       checkTopicConfigs(after) ?? fault('UNKNOWN_TOPIC_OR_PARTITION', `topic ${resource.name} does not exist`)
     )
   }
@@ -67,7 +67,7 @@ function alterTopic(image: MetadataImage, resource: ConfigAlteration): Result<re
     checkTopicConfigs(after) ??
     checkUnset(resource, checkTopicKey) ??
     (isCoordinators ? compactionFault(topic.name, after) : undefined)
-  if (invalid !== undefined) return refuseWith(invalid)
+  if (invalid !== undefined) return errFrom(invalid)
   const records: MetadataRecord[] = differences('topic', topic.id, before, after)
   // If unclean elections were just enabled, elect leaders for the leaderless partitions right away.
   const allowed = (entries: ConfigEntries) => topicSetting(entries, 'unclean.leader.election.enable')
@@ -79,14 +79,14 @@ function alterBroker(image: MetadataImage, resource: ConfigAlteration): Result<r
   const { name } = resource
   const id = Number(name)
   if (name !== '' && !image.brokers.has(id)) {
-    return refuse('BROKER_ID_NOT_REGISTERED', `broker ${name} is not registered`)
+    return err('BROKER_ID_NOT_REGISTERED', `broker ${name} is not registered`)
   }
   for (const { key, value } of resource.set) {
     const invalid = checkBrokerKey(key, value)
-    if (invalid !== undefined) return refuseWith(invalid)
+    if (invalid !== undefined) return errFrom(invalid)
   }
   const invalid = checkUnset(resource, (key) => checkBrokerKey(key, undefined))
-  if (invalid !== undefined) return refuseWith(invalid)
+  if (invalid !== undefined) return errFrom(invalid)
   const { brokers, cluster } = image.configs
   const before = name === '' ? cluster : (brokers.get(id) ?? NO_CONFIGS)
   return ok(differences('broker', name === '' ? '' : String(id), before, altered(before, resource)))

@@ -1,6 +1,6 @@
 // Permanently removes a broker from the cluster by reassigning all its replicas and then unregistering it.
 
-import { ok, refuse, type Result } from '../../src/base/error-code.ts'
+import { ok, err, type Result } from '../../src/base/error-code.ts'
 import type { BrokerImage, MetadataImage, PartitionImage, TopicImage } from '../../src/metadata/image.ts'
 import { targetReplicas } from '../../src/metadata/reassignment.ts'
 import type { MetadataRecord, PartitionChangeRecord } from '../../src/metadata/records.ts'
@@ -109,7 +109,7 @@ function moveOff(
     current = topic
     const target = placement.replace(targetReplicas(state), brokerId) ?? withoutReplacement(topic, state, brokerId)
     if (target === undefined) {
-      return refuse(
+      return err(
         'INVALID_REPLICATION_FACTOR',
         `${topic.name}-${partition} has ${targetReplicas(state).length} replicas, ` +
           'and no other active broker is available to replace this one',

@@ -1,7 +1,7 @@
 // Handles replicas whose log has failed on an otherwise healthy broker. This is the per-partition equivalent of a log
 // directory failure in Kafka.
 
-import { refuseWith } from '../../src/base/error-code.ts'
+import { errFrom } from '../../src/base/error-code.ts'
 import type { MetadataImage, PartitionImage, TopicImage } from '../../src/metadata/image.ts'
 import type { PartitionChangeRecord } from '../../src/metadata/records.ts'
 import { checkBrokerEpoch } from './broker-epoch.ts'
@@ -30,7 +30,7 @@ interface FailedReplica {
  */
 export function failReplicas(image: MetadataImage, command: FailReplicas): CommandResult<readonly number[]> {
   const stale = checkBrokerEpoch(image, command.brokerId, command.brokerEpoch)
-  if (stale !== undefined) return refuseWith(stale)
+  if (stale !== undefined) return errFrom(stale)
   const changes = new Map<string, PartitionChangeRecord>()
   const reply = command.replicas.map(({ topicId, partition, lost = false }) => {
     const topic = image.topics.get(topicId)

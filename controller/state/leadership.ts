@@ -1,7 +1,7 @@
 // Computes leader and ISR changes for brokers that join, leave or drain, for leader rebalancing, and for elections that
 // an admin requests.
 
-import { fault, ok, refuse, type Fault, type Result } from '../../src/base/error-code.ts'
+import { fault, ok, err, type Fault, type Result } from '../../src/base/error-code.ts'
 import { topicSetting } from '../../src/config/keys.ts'
 import {
   NO_CONFIGS,
@@ -235,10 +235,10 @@ export function electLeaders(
 function electPreferred(old: PartitionImage, canLead: CanLead): Result<PartitionUpdate> {
   const preferred = old.replicas[0]!
   if (old.leader === preferred) {
-    return refuse('ELECTION_NOT_NEEDED', `the preferred leader ${preferred} is already the leader`)
+    return err('ELECTION_NOT_NEEDED', `the preferred leader ${preferred} is already the leader`)
   }
   if (!old.isr.includes(preferred) || !canLead(preferred)) {
-    return refuse(
+    return err(
       'PREFERRED_LEADER_NOT_AVAILABLE',
       `the preferred leader ${preferred} is ${canLead(preferred) ? 'not in the ISR' : 'fenced or draining'}`,
       'retry once it is active and in sync'
@@ -249,11 +249,11 @@ function electPreferred(old: PartitionImage, canLead: CanLead): Result<Partition
 
 function electAnyReplica(old: PartitionImage, canLead: CanLead): Result<PartitionUpdate> {
   if (old.leader !== -1) {
-    return refuse('ELECTION_NOT_NEEDED', `the partition already has a leader, broker ${old.leader}`)
+    return err('ELECTION_NOT_NEEDED', `the partition already has a leader, broker ${old.leader}`)
   }
   const elected = electLeader(old, canLead, true)
   if (elected.leader === -1) {
-    return refuse(
+    return err(
       'ELIGIBLE_LEADERS_NOT_AVAILABLE',
       `none of the replicas ${old.replicas.join(', ')} is active`,
       'start one of these brokers'

@@ -2,7 +2,7 @@
 // ISR, the old replicas are removed in one step. A reassignment is stored entirely in the partition's state, so it
 // continues after a controller failover.
 
-import { ok, refuse, type Fault, type Result } from '../../src/base/error-code.ts'
+import { ok, err, type Fault, type Result } from '../../src/base/error-code.ts'
 import { topicByName, type MetadataImage, type PartitionImage } from '../../src/metadata/image.ts'
 import { isReassigning, targetReplicas, originalReplicas } from '../../src/metadata/reassignment.ts'
 import type { PartitionChangeRecord } from '../../src/metadata/records.ts'
@@ -38,9 +38,9 @@ export function movePartitions(image: MetadataImage, command: MovePartitions): C
     const key = `${name}/${partition}`
     const change =
       topic === undefined || old === undefined
-        ? refuse('UNKNOWN_TOPIC_OR_PARTITION', `partition ${partition} of topic ${name} does not exist`)
+        ? err('UNKNOWN_TOPIC_OR_PARTITION', `partition ${partition} of topic ${name} does not exist`)
         : seen.has(key)
-          ? refuse('INVALID_REQUEST', `partition ${partition} of ${name} appears more than once in the request`)
+          ? err('INVALID_REQUEST', `partition ${partition} of ${name} appears more than once in the request`)
           : replicas.length === 0
             ? cancelReassignment(image, old)
             : startReassignment(image, old, replicas)
@@ -59,13 +59,13 @@ export function startReassignment(
   target: readonly number[]
 ): Result<PartitionUpdate> {
   const reason = replicasFault(image, target)
-  if (reason !== undefined) return refuse('INVALID_REPLICA_ASSIGNMENT', `the target assignment ${reason}`)
+  if (reason !== undefined) return err('INVALID_REPLICA_ASSIGNMENT', `the target assignment ${reason}`)
   if (target.join() === targetReplicas(old).join()) return ok({})
   const isUnfenced = unfencedIn(image)
   // This move would complete immediately and delete the only available copies in favor of brokers that may never
   // return.
   if (target.every((id) => old.isr.includes(id) && !isUnfenced(id)) && old.isr.some(isUnfenced)) {
-    return refuse(
+    return err(
       'INVALID_REPLICA_ASSIGNMENT',
       `all of the target replicas ${target.join(', ')} are fenced: acknowledged records could be lost`,
       'start one of these brokers'
@@ -82,13 +82,13 @@ export function startReassignment(
 }
 
 function cancelReassignment(image: MetadataImage, old: PartitionImage): Result<PartitionUpdate> {
-  if (!isReassigning(old)) return refuse('NO_REASSIGNMENT_IN_PROGRESS', 'the partition is not being reassigned')
+  if (!isReassigning(old)) return err('NO_REASSIGNMENT_IN_PROGRESS', 'the partition is not being reassigned')
   const replicas = originalReplicas(old)
   const inSync = replicas.filter((id) => old.isr.includes(id))
   // A fenced ISR member may never return, so do not remove other ISR members if only fenced ones would remain.
   const isSafe = inSync.some(unfencedIn(image)) || (inSync.length > 0 && inSync.length === old.isr.length)
   if (isSafe) return ok(withReplicas(image, old, replicas))
-  return refuse(
+  return err(
     'INVALID_REPLICA_ASSIGNMENT',
     `none of the original replicas ${replicas.join(', ')} is in sync: acknowledged records would be lost`,
     'let the reassignment finish, or start one of these brokers'

@@ -1,6 +1,6 @@
 // Commands that create and delete topics and add partitions.
 
-import { fault, ok, refuse, refuseWith, type Fault, type Result } from '../../src/base/error-code.ts'
+import { fault, ok, err, errFrom, type Fault, type Result } from '../../src/base/error-code.ts'
 import { checkTopicConfigs } from '../../src/config/admin-keys.ts'
 import { mayHaveExisted } from '../../src/metadata/deleted-topic-names.ts'
 import { topicByName, type MetadataImage, type TopicImage } from '../../src/metadata/image.ts'
@@ -119,12 +119,12 @@ function createTopic(batch: CreationBatch, topic: NewTopic, defaults: CreateTopi
   const replaced = replacedTopic(batch.image, topic.name)
   const invalid =
     checkName(batch, topic.name, replaced) ?? checkTopicConfigs(configs) ?? compactionFault(topic.name, configs)
-  if (invalid !== undefined) return refuseWith(invalid)
+  if (invalid !== undefined) return errFrom(invalid)
   const chosen = topic.assignment.length > 0 ? checkAssignment(batch, topic) : assign(batch, topic, defaults)
   if (!chosen.ok) return chosen
   const assignment = chosen.value
   const full = batch.capacity.reserve(assignment)
-  if (full !== undefined) return refuseWith(full)
+  if (full !== undefined) return errFrom(full)
   batch.takenNames.add(topic.name)
   if (replaced === undefined) batch.collisions.add(topic.name)
   const start = { topicId: topic.topicId, leaderEpoch: firstLeaderEpoch(batch.image, topic.name, replaced) }
@@ -195,23 +195,23 @@ function assign(batch: CreationBatch, topic: NewTopic, defaults: CreateTopics['d
   const mayHaveFewer = topic.replicationFactor === 0 || isInternalTopic(topic.name)
   const factor = mayHaveFewer ? Math.min(requestedFactor, placement.brokers) : requestedFactor
   if (partitions < 1 || partitions > PARTITIONS_MAX) {
-    return refuse('INVALID_PARTITIONS', `invalid partition count ${partitions}: expected 1 to ${PARTITIONS_MAX}`)
+    return err('INVALID_PARTITIONS', `invalid partition count ${partitions}: expected 1 to ${PARTITIONS_MAX}`)
   }
   if (placement.activeBrokers === 0) {
-    return refuse(
+    return err(
       'INVALID_REPLICATION_FACTOR',
       'no broker is active',
       'start a broker, and check its state with `weir node list`'
     )
   }
   if (factor < 1 || factor > placement.brokers) {
-    return refuse(
+    return err(
       'INVALID_REPLICATION_FACTOR',
       `invalid replication factor ${factor}: expected 1 to ${placement.brokers}, the number of brokers`
     )
   }
   const full = reservePartitions(batch, partitions)
-  if (full !== undefined) return refuseWith(full)
+  if (full !== undefined) return errFrom(full)
   placement.startTopic([])
   return ok(Array.from({ length: partitions }, () => placement.next(factor)))
 }
@@ -220,14 +220,14 @@ function checkAssignment(batch: CreationBatch, topic: NewTopic): Result<ReplicaA
   const { assignment } = topic
   const factor = assignment[0]!.length
   if (topic.partitions !== 0 && topic.partitions !== assignment.length) {
-    return refuse(
+    return err(
       'INVALID_REQUEST',
       `the partition count is ${topic.partitions}, but the assignment has ${assignment.length} partitions`,
       'specify either the partition count or the assignment'
     )
   }
   if (topic.replicationFactor !== 0 && topic.replicationFactor !== factor) {
-    return refuse(
+    return err(
       'INVALID_REQUEST',
       `the replication factor is ${topic.replicationFactor}, but the assignment has ${factor} replicas`,
       'specify either the replication factor or the assignment'
@@ -235,13 +235,13 @@ function checkAssignment(batch: CreationBatch, topic: NewTopic): Result<ReplicaA
   }
   for (const [partition, replicas] of assignment.entries()) {
     const reason = assignmentFault(batch, replicas, factor)
-    if (reason !== undefined) return refuse('INVALID_REPLICA_ASSIGNMENT', `partition ${partition} ${reason}`)
+    if (reason !== undefined) return err('INVALID_REPLICA_ASSIGNMENT', `partition ${partition} ${reason}`)
   }
   if (assignment.length > PARTITIONS_MAX) {
-    return refuse('INVALID_PARTITIONS', `invalid partition count ${assignment.length}: expected 1 to ${PARTITIONS_MAX}`)
+    return err('INVALID_PARTITIONS', `invalid partition count ${assignment.length}: expected 1 to ${PARTITIONS_MAX}`)
   }
   const full = reservePartitions(batch, assignment.length)
-  return full === undefined ? ok(assignment) : refuseWith(full)
+  return full === undefined ? ok(assignment) : errFrom(full)
 }
 
 function assignmentFault(

@@ -1,7 +1,7 @@
 // Loads and validates a Raft store. It verifies every checksum, that the log is contiguous and ends where the state
 // record says, that the snapshot matches the log, and that the store is not older than the rollback guard's record.
 
-import { ok, refuse, type Result } from '../../src/base/error-code.ts'
+import { ok, err, type Result } from '../../src/base/error-code.ts'
 import type { KeyValueStore, Logger } from '../../src/ports.ts'
 import type { LogEntry, HardState, Snapshot, VoterState } from '../raft/types.ts'
 import { END_KEY, STATE_KEY, decodeEntry, decodeState, entryKey, indexOfKey, type StoreState } from './log-codec.ts'
@@ -46,7 +46,7 @@ export async function loadState(kv: KeyValueStore, guard: GuardRecord): Promise<
   const decoded = value === undefined ? ok(EMPTY_STATE) : decodeState(value)
   if (!decoded.ok) return decoded
   const problem = guardFault(guardRecordOf(decoded.value), guard)
-  return problem === undefined ? decoded : refuse('KAFKA_STORAGE_ERROR', problem)
+  return problem === undefined ? decoded : err('KAFKA_STORAGE_ERROR', problem)
 }
 
 /**
@@ -156,5 +156,5 @@ export async function loadSnapshot(
 }
 
 function corruptionError(reason: string) {
-  return refuse('KAFKA_STORAGE_ERROR', reason)
+  return err('KAFKA_STORAGE_ERROR', reason)
 }

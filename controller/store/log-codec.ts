@@ -1,7 +1,7 @@
 // Encodes the LevelDB keys and values of the Raft store. Every value includes a CRC-32C, and every entry includes its
 // index and term, because LevelDB can return a corrupt value, or the value of another key, without reporting an error.
 
-import { refuse, ok, type Result } from '../../src/base/error-code.ts'
+import { err, ok, type Result } from '../../src/base/error-code.ts'
 import { readInt64, readUint32, writeInt32, writeInt64 } from '../../src/base/int64.ts'
 import { crc32c } from '../../src/records/crc32c.ts'
 import type { LogEntry, InitialVoter, HardState, SnapshotMeta, VoterState } from '../raft/types.ts'
@@ -70,9 +70,9 @@ export function encodeEntry({ entry, previousTerm }: StoredEntry): Uint8Array {
 /** Decodes the entry stored under `index`. Its data is a view of `value`. */
 export function decodeEntry(index: number, value: Uint8Array): Result<StoredEntry> {
   const problem = valueFault(value, ENTRY_OVERHEAD_BYTES)
-  if (problem !== undefined) return refuse('KAFKA_STORAGE_ERROR', `entry ${index} ${problem}`)
+  if (problem !== undefined) return err('KAFKA_STORAGE_ERROR', `entry ${index} ${problem}`)
   const found = readInt64(value, HEADER_BYTES)
-  if (found !== index) return refuse('KAFKA_STORAGE_ERROR', `the key of entry ${index} contains entry ${found}`)
+  if (found !== index) return err('KAFKA_STORAGE_ERROR', `the key of entry ${index} contains entry ${found}`)
   return ok({
     entry: { index, term: readInt64(value, HEADER_BYTES + 8), data: value.subarray(ENTRY_OVERHEAD_BYTES) },
     previousTerm: readInt64(value, HEADER_BYTES + 16)
@@ -109,14 +109,14 @@ export function encodeState(state: StoreState): Uint8Array {
 
 export function decodeState(value: Uint8Array): Result<StoreState> {
   const problem = valueFault(value, STATE_BYTES)
-  if (problem !== undefined) return refuse('KAFKA_STORAGE_ERROR', `the hard state ${problem}`)
+  if (problem !== undefined) return err('KAFKA_STORAGE_ERROR', `the hard state ${problem}`)
   const field = (at: number): number => readInt64(value, HEADER_BYTES + at * 8)
   const initialVoters = Array.from(
     { length: (value.length - STATE_BYTES) / 16 },
     (_unset, at): InitialVoter => ({ id: field(STATE_FIELDS + at * 2), storeId: field(STATE_FIELDS + at * 2 + 1) })
   )
   if (initialVoters.length !== field(10)) {
-    return refuse('KAFKA_STORAGE_ERROR', `the hard state has ${initialVoters.length} of ${field(10)} initial voters`)
+    return err('KAFKA_STORAGE_ERROR', `the hard state has ${initialVoters.length} of ${field(10)} initial voters`)
   }
   return ok({
     sequence: field(0),

@@ -1,7 +1,7 @@
 // Stores snapshots of the metadata image as files named snapshots/<index>-<term>.snapshot. A snapshot is written under
 // a temporary name and then renamed, so a file with the final name is always complete and durable.
 
-import { refuse, ok, type Result } from '../../src/base/error-code.ts'
+import { err, ok, type Result } from '../../src/base/error-code.ts'
 import { DiskError, type Disk } from '../../src/ports.ts'
 import { TEMPORARY_SUFFIX } from '../../src/storage/file-names.ts'
 import { decodeSnapshot, encodeSnapshotHeader } from '../../src/storage/metadata-snapshot.ts'
@@ -48,11 +48,11 @@ export class SnapshotFiles {
   async read(meta: SnapshotMeta): Promise<Result<Snapshot>> {
     const path = this.pathOf(meta)
     const bytes = await readSmallBytes(this.#disk, path, FILE_BYTES_MAX)
-    if (bytes === undefined) return refuse('KAFKA_STORAGE_ERROR', `snapshot ${path} is missing`)
+    if (bytes === undefined) return err('KAFKA_STORAGE_ERROR', `snapshot ${path} is missing`)
     const { index, term, data, problem } = decodeSnapshot(bytes)
     const wrong =
       problem ?? (index === meta.index && term === meta.term ? undefined : `contains snapshot ${index}-${term}`)
-    return wrong === undefined ? ok({ index, term, data }) : refuse('KAFKA_STORAGE_ERROR', `snapshot ${path} ${wrong}`)
+    return wrong === undefined ? ok({ index, term, data }) : err('KAFKA_STORAGE_ERROR', `snapshot ${path} ${wrong}`)
   }
 
   /** Lists the stored snapshots, newest first. */

@@ -1,6 +1,6 @@
 // Topic listing and lookup that hide the topics a principal is not authorized to describe. Used by all listeners.
 
-import { fault, refuse, refuseWith, type Fault, type Result } from '../base/error-code.ts'
+import { fault, err, errFrom, type Fault, type Result } from '../base/error-code.ts'
 import type { Principal } from '../base/principal.ts'
 import { topicByName, type MetadataImage, type TopicImage } from '../metadata/image.ts'
 import { topicNameFault } from '../metadata/topic-name.ts'
@@ -27,11 +27,11 @@ export function findTopic(
 ): Result<TopicImage> {
   // Invalid names skip authorization, because clients that only need the broker list request an invalid topic name.
   const denial = topicNameFault(name) === undefined ? access.authorize(principal, 'describeTopic', name) : undefined
-  if (denial !== undefined) return refuseWith(denial)
+  if (denial !== undefined) return errFrom(denial)
   const topic = topicByName(image, name)
   if (topic !== undefined) return { ok: true, value: topic }
   const shown = JSON.stringify(name.length > NAME_CHARS_MAX ? `${name.slice(0, NAME_CHARS_MAX)}…` : name)
-  return refuse(
+  return err(
     'UNKNOWN_TOPIC_OR_PARTITION',
     `topic ${shown} does not exist`,
     'list topics with `weir topic list`, or create the topic with `weir topic create`'

@@ -3,7 +3,7 @@
 
 import { NO_METADATA } from '../access/authorizer.ts'
 import { SerialQueue } from '../base/async.ts'
-import { refuse, weirError, WeirError, type Result } from '../base/error-code.ts'
+import { err, weirError, WeirError, type Result } from '../base/error-code.ts'
 import type { MetadataImage } from '../metadata/image.ts'
 import type { ScramCredential, ScramMechanism } from '../metadata/records.ts'
 import { decoyCredential, fingerprint, isSameKey, keysOf, saltedPassword } from '../os/scram.ts'
@@ -131,7 +131,7 @@ export class Authenticator {
       rejected: 'OAUTHBEARER is not in sasl.enabled.mechanisms'
     }
     if ('unavailable' in checked) throw unavailable(checked.unavailable)
-    if ('rejected' in checked) return refuse('SASL_AUTHENTICATION_FAILED', `token rejected: ${checked.rejected}`)
+    if ('rejected' in checked) return err('SASL_AUTHENTICATION_FAILED', `token rejected: ${checked.rejected}`)
     return { ok: true, value: { user: checked.user, expiresMs: this.#expiryMs(checked.expiresMs) } }
   }
 

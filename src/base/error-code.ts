@@ -153,7 +153,8 @@ export interface Fault {
   readonly records?: readonly RecordFault[]
 }
 
-export interface Refused {
+/** The failed variant of `Result`. */
+export interface Err {
   readonly ok: false
   readonly fault: Fault
 }
@@ -167,18 +168,19 @@ export interface Refused {
  * Code that runs once per batch may avoid the wrapper object by returning `T | Fault`, or a Kafka error code with 0 for
  * success.
  */
-export type Result<T> = { readonly ok: true; readonly value: T } | Refused
+export type Result<T> = { readonly ok: true; readonly value: T } | Err
 
 export function ok<T>(value: T): Result<T> {
   return { ok: true, value }
 }
 
-export function refuse(name: ErrorName, message: string, hint?: string): Refused {
+/** Returns a failed `Result` with a new error. */
+export function err(name: ErrorName, message: string, hint?: string): Err {
   return { ok: false, fault: fault(name, message, hint) }
 }
 
 /** Wraps an existing error in a failed `Result`. */
-export function refuseWith(reason: Fault): Refused {
+export function errFrom(reason: Fault): Err {
   return { ok: false, fault: reason }
 }
 

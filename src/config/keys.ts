@@ -4,7 +4,7 @@
 //
 // Topic settings have Kafka's names and defaults. `flush.mode` is specific to Weir.
 
-import { fault, ok, refuse, type Fault, type Result } from '../base/error-code.ts'
+import { fault, ok, err, type Fault, type Result } from '../base/error-code.ts'
 import { nearest } from '../base/spelling.ts'
 
 export interface NodeAddress {
@@ -1156,7 +1156,7 @@ export type ControllerConfig = ConfigOf<typeof CONTROLLER_KEYS>
 
 /** Parses and validates one value. Long.MAX_VALUE, which Kafka's tools use for "no limit", is read as 2^53−1. */
 export function parseValue(name: string, key: Key, text: string): Result<ValueOf<Key>> {
-  const bad = (expected: string) => refuse('INVALID_CONFIG', `${name}=${show(text)}: expected ${expected}`, key.doc)
+  const bad = (expected: string) => err('INVALID_CONFIG', `${name}=${show(text)}: expected ${expected}`, key.doc)
   switch (key.type) {
     case 'fixed': {
       const isSupported = text === key.default || (text === KAFKA_FOREVER && key.default === String(FOREVER))

@@ -3,7 +3,7 @@
 // topics.
 
 import { ByteReader } from '../base/bytes.ts'
-import { ok, refuse, type Result } from '../base/error-code.ts'
+import { ok, err, type Result } from '../base/error-code.ts'
 import { codecFor, startDecoding } from './message-codec.ts'
 import { PartsWriter } from './parts-writer.ts'
 import { bytes, int32, list, string, type Received, type Sent, type Shape } from './schema.ts'
@@ -62,7 +62,7 @@ function read<S extends Shape>(shape: S, from: Uint8Array, latest = LATEST): Res
       : undefined
   return reader.fault === undefined
     ? ok(value as Received<S>)
-    : refuse('INVALID_REQUEST', `malformed consumer subscription or assignment: ${reader.fault}`)
+    : err('INVALID_REQUEST', `malformed consumer subscription or assignment: ${reader.fault}`)
 }
 
 function write(shape: Shape, value: unknown, version: number): Uint8Array {

@@ -1,6 +1,6 @@
 // Kafka-compatible access control lists (ACLs): their types, validation and filter matching.
 
-import { refuse, type Result } from '../base/error-code.ts'
+import { err, type Result } from '../base/error-code.ts'
 
 /** The codes that the Kafka protocol uses for resource types. Each is encoded as one byte. */
 export const RESOURCE_TYPES = { TOPIC: 2, GROUP: 3, CLUSTER: 4, TRANSACTIONAL_ID: 5, DELEGATION_TOKEN: 6, USER: 7 }
@@ -82,7 +82,7 @@ export function aclOf(given: AclStrings): Result<Acl> {
       ? undefined
       : `invalid principal ${JSON.stringify(principal.slice(0, 100))}: expected TYPE:NAME, such as User:alice`) ??
     [resourceName, principal, host].map(lengthFault).find((one) => one !== undefined)
-  return problem === undefined ? { ok: true, value: { ...given } as Acl } : refuse('INVALID_REQUEST', problem)
+  return problem === undefined ? { ok: true, value: { ...given } as Acl } : err('INVALID_REQUEST', problem)
 }
 
 /** Parses and validates an ACL filter. An empty field matches any value. */
@@ -93,7 +93,7 @@ export function aclFilterOf(given: AclStrings): Result<AclFilter> {
     nameFault(set, { ...PATTERN_TYPES, MATCH: 2 }, 'patternType') ??
     nameFault(set, OPERATIONS, 'operation') ??
     nameFault(set, PERMISSIONS, 'permission')
-  return problem === undefined ? { ok: true, value: set as AclFilter } : refuse('INVALID_REQUEST', problem)
+  return problem === undefined ? { ok: true, value: set as AclFilter } : err('INVALID_REQUEST', problem)
 }
 
 function nameFault(

@@ -1,6 +1,6 @@
 // Kafka-compatible quota entities. A quota applies to a user, a client id, a combination of both, or an IP address.
 
-import { refuse, type Result } from '../base/error-code.ts'
+import { err, type Result } from '../base/error-code.ts'
 
 /** The subject of a quota. Each field is a name, null for the default entity, or absent if it does not apply. */
 export interface QuotaEntity {
@@ -48,19 +48,19 @@ export function quotaEntityOf(parts: readonly QuotaPart[]): Result<QuotaEntity> 
   for (const { name = null, type } of parts) {
     const part = Object.hasOwn(PARTS, type) ? PARTS[type as keyof typeof PARTS] : undefined
     if (part === undefined || part in entity) {
-      return refuse(
+      return err(
         'INVALID_REQUEST',
         `a quota entity may have each of the types ${Object.keys(PARTS).join(', ')} at most once, got ` +
           JSON.stringify(type.slice(0, 100))
       )
     }
     if (name !== null && (name === '' || Buffer.byteLength(name) > NAME_BYTES_MAX)) {
-      return refuse('INVALID_REQUEST', `a quota entity name must be 1 to ${NAME_BYTES_MAX} bytes long`)
+      return err('INVALID_REQUEST', `a quota entity name must be 1 to ${NAME_BYTES_MAX} bytes long`)
     }
     entity[part] = name
   }
   if (parts.length === 0 || (parts.length > 1 && 'ip' in entity)) {
-    return refuse(
+    return err(
       'INVALID_REQUEST',
       'a quota entity must be a user, a client id, a user and a client id, or an IP address'
     )

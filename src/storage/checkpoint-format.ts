@@ -1,7 +1,7 @@
 // The text format of Kafka's checkpoint files: a version line, a count line, and one line per entry. It is used for the
 // offset checkpoints of a data directory (such as recovery-point-offset-checkpoint) and for the leader epochs of a log.
 
-import { refuse, ok, type Refused, type Result } from '../base/error-code.ts'
+import { err, ok, type Err, type Result } from '../base/error-code.ts'
 
 const VERSION = '0'
 
@@ -19,15 +19,15 @@ function decodeLines(text: string, fields: number): Result<readonly (readonly st
   if (count === undefined || !/^\d{1,9}$/.test(count)) return invalidLine(2, count ?? '', 'the number of entries')
   const lines = rest.at(-1) === '' ? rest.slice(0, -1) : rest
   if (lines.length !== Number(count)) {
-    return refuse('KAFKA_STORAGE_ERROR', `line 2 declares ${count} entries, but ${lines.length} follow`)
+    return err('KAFKA_STORAGE_ERROR', `line 2 declares ${count} entries, but ${lines.length} follow`)
   }
   const entries = lines.map((line) => line.split(' '))
   const wrong = entries.findIndex((parts) => parts.length !== fields)
   return wrong < 0 ? ok(entries) : invalidLine(wrong + 3, lines[wrong]!, `${fields} fields`)
 }
 
-function invalidLine(line: number, found: string, expected: string): Refused {
-  return refuse('KAFKA_STORAGE_ERROR', `line ${line} is ${JSON.stringify(found.slice(0, 100))}, expected ${expected}`)
+function invalidLine(line: number, found: string, expected: string): Err {
+  return err('KAFKA_STORAGE_ERROR', `line ${line} is ${JSON.stringify(found.slice(0, 100))}, expected ${expected}`)
 }
 
 /** Parses a decimal integer from 0 to `max` without sign or leading zeros. Returns undefined for any other text. */

@@ -8,7 +8,7 @@ import {
   fault,
   isRetriable,
   ok,
-  refuse,
+  err,
   weirError,
   WeirError,
   type ErrorName
@@ -89,7 +89,7 @@ describe('Fault', () => {
   it('has a hint only when one is given', () => {
     expect(fault('NOT_CONTROLLER', 'no')).to.deep.equal({ code: 41, message: 'no' })
     expect(fault('NOT_CONTROLLER', 'no', 'ask 2')).to.deep.equal({ code: 41, message: 'no', hint: 'ask 2' })
-    expect(refuse('NOT_CONTROLLER', 'no')).to.deep.equal({ ok: false, fault: { code: 41, message: 'no' } })
+    expect(err('NOT_CONTROLLER', 'no')).to.deep.equal({ ok: false, fault: { code: 41, message: 'no' } })
     expect(ok(3)).to.deep.equal({ ok: true, value: 3 })
   })
 

@@ -5,7 +5,7 @@ import { expect } from 'chai'
 import type { CoordinatorLog, RecordCodec, Shard, ShardContext } from '../../broker/coordinator/shard.ts'
 import { CoordinatorRuntime } from '../../broker/coordinator/runtime.ts'
 import { callShard, callShardAsync } from '../../broker/coordinator/shard-calls.ts'
-import { ErrorCode, errorName, ok, refuse, type Fault, type Result } from '../../src/base/error-code.ts'
+import { ErrorCode, errorName, ok, err, type Fault, type Result } from '../../src/base/error-code.ts'
 import { seededRandom } from '../../src/base/seeded-random.ts'
 import { MetadataDelta } from '../../src/metadata/delta.ts'
 import { EMPTY_IMAGE } from '../../src/metadata/image.ts'
@@ -21,7 +21,7 @@ const codec: RecordCodec<string> = {
   encode: (record) => ({ key: Buffer.from(record), value: null }),
   decode: (key) => {
     const record = Buffer.from(key).toString()
-    return record === 'corrupt' ? refuse('INVALID_RECORD', 'corrupt') : ok(record === 'unknown' ? undefined : record)
+    return record === 'corrupt' ? err('INVALID_RECORD', 'corrupt') : ok(record === 'unknown' ? undefined : record)
   }
 }
 
@@ -269,7 +269,7 @@ describe('coordinator runtime', () => {
         ['NOT_LEADER_OR_FOLLOWER', 'NOT_COORDINATOR'],
         ['RECORD_LIST_TOO_LARGE', 'RECORD_LIST_TOO_LARGE']
       ] as const) {
-        partition.appendFailure = refuse(appendError, 'no')
+        partition.appendFailure = err(appendError, 'no')
         const { isAppended, replication } = shard.context.write(['a'])
         expect([isAppended, await stateOf(replication)]).to.deep.equal([false, expected])
       }

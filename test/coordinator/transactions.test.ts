@@ -9,7 +9,7 @@ import { TransactionCoordinator } from '../../broker/transaction/transaction-coo
 import { TransactionShard } from '../../broker/transaction/transaction-shard.ts'
 import { initialState } from '../../broker/transaction/transitions.ts'
 import { OPEN_ACCESS } from '../../src/access/authorizer.ts'
-import { errorName, ok, refuseWith, valueOf, type Result } from '../../src/base/error-code.ts'
+import { errorName, ok, errFrom, valueOf, type Result } from '../../src/base/error-code.ts'
 import { NODE } from '../../src/base/principal.ts'
 import type { ProducerIdAndEpoch } from '../../src/base/producer-id-and-epoch.ts'
 import { seededRandom } from '../../src/base/seeded-random.ts'
@@ -72,7 +72,7 @@ function elected() {
         return () => undefined
       }
     })
-    return valueOf(valueOf(runtime.find(ID)).call<Result<TransactionShard>>(ok, refuseWith))
+    return valueOf(valueOf(runtime.find(ID)).call<Result<TransactionShard>>(ok, errFrom))
   }
   return { time, openLog, coordinator: new TransactionCoordinator(runtime, OPEN_ACCESS, () => image) }
 }

@@ -5,7 +5,7 @@ import { OPEN_ACCESS, type Access } from '../../src/access/authorizer.ts'
 import { NODE, type Principal } from '../../src/base/principal.ts'
 import { expect } from 'chai'
 
-import { ok, refuse, type Result } from '../../src/base/error-code.ts'
+import { ok, err, type Result } from '../../src/base/error-code.ts'
 import { seededRandom } from '../../src/base/seeded-random.ts'
 import { COORDINATOR_POLICY } from '../../src/metadata/coordinator-topic.ts'
 import { MetadataDelta } from '../../src/metadata/delta.ts'
@@ -191,7 +191,7 @@ export class CoordinatorFixture {
           nextOffset: Math.min(offset + READ_BATCHES, batches.length)
         }),
       append: (batch): Result<number> => {
-        if (this.rejectsWrites) return refuse('NOT_ENOUGH_REPLICAS', 'too few in-sync replicas')
+        if (this.rejectsWrites) return err('NOT_ENOUGH_REPLICAS', 'too few in-sync replicas')
         return ok(batches.push(batch))
       },
       awaitReplicas: (_endOffset, wake) => {

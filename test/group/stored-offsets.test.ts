@@ -7,7 +7,7 @@ import { GroupShard } from '../../broker/group/group-shard.ts'
 import { recordCodec } from '../../broker/group/group-record-codec.ts'
 import type { GroupRecord } from '../../broker/group/group-records.ts'
 import { compileTopicPattern } from '../../broker/wiring/topic-pattern.ts'
-import { errorName, ok, refuse, valueOf } from '../../src/base/error-code.ts'
+import { errorName, ok, err, valueOf } from '../../src/base/error-code.ts'
 import { NODE } from '../../src/base/principal.ts'
 import { seededRandom } from '../../src/base/seeded-random.ts'
 import { MetadataDelta } from '../../src/metadata/delta.ts'
@@ -61,7 +61,7 @@ class Coordinator {
           if (this.rejectsWrites) {
             return {
               isAppended: false,
-              replication: Promise.resolve(refuse('COORDINATOR_NOT_AVAILABLE', 'too few replicas'))
+              replication: Promise.resolve(err('COORDINATOR_NOT_AVAILABLE', 'too few replicas'))
             }
           }
           for (const record of records) this.append(record, producer?.producerId)

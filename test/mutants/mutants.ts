@@ -475,7 +475,7 @@ const SIMULATOR_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'broker/transaction/transitions.ts',
-        find: 'if (isRetry && !state.bumpsEpoch) return refuseWith(producerFenced(end, state))',
+        find: 'if (isRetry && !state.bumpsEpoch) return errFrom(producerFenced(end, state))',
         replace: ''
       }
     ]

@@ -6,7 +6,7 @@
 // requests wait for the leader's assignment, which is replicated before any member receives it. Each rebalance starts a
 // new generation, and requests from older generations are rejected.
 
-import { ErrorCode, fault, ok, refuse, refuseWith, type Fault, type Result } from '../../../src/base/error-code.ts'
+import { ErrorCode, fault, ok, err, errFrom, type Fault, type Result } from '../../../src/base/error-code.ts'
 import { StringMap } from '../../../src/base/string-map.ts'
 import type { Timer } from '../../../src/ports.ts'
 import type { ShardContext } from '../../coordinator/shard.ts'
@@ -274,7 +274,7 @@ export class ClassicGroup implements Group, ClassicGroupView {
           member.clearedAssignment ??= member.assignment
           member.assignment = NO_BYTES
         }
-        this.#respondToSyncs(refuse('REBALANCE_IN_PROGRESS', `group ${this.id} has started another rebalance`))
+        this.#respondToSyncs(err('REBALANCE_IN_PROGRESS', `group ${this.id} has started another rebalance`))
       }
       const isFirst = this.#state === 'Empty'
       this.#transitionTo('PreparingRebalance')
@@ -389,17 +389,17 @@ export class ClassicGroup implements Group, ClassicGroupView {
     const found = this.#findInGeneration(request)
     if (!found.ok) return Promise.resolve(found)
     const error = this.#checkProtocol(request)
-    if (error !== undefined) return Promise.resolve(refuseWith(error))
+    if (error !== undefined) return Promise.resolve(errFrom(error))
     const member = found.value
     this.#sessions.onRequest(member, client)
     if (this.#state === 'PreparingRebalance')
-      return Promise.resolve(refuse('REBALANCE_IN_PROGRESS', 'the group is rebalancing and the member must rejoin'))
+      return Promise.resolve(err('REBALANCE_IN_PROGRESS', 'the group is rebalancing and the member must rejoin'))
     this.#unsynced.delete(member.id)
     if (this.#state === 'Stable') {
       if (this.#unsynced.size === 0) this.#cancelDeadline()
       return Promise.resolve(ok(this.#syncResponseFor(member)))
     }
-    member.sync?.(refuse('REBALANCE_IN_PROGRESS', 'superseded by a newer SyncGroup request from the same member'))
+    member.sync?.(err('REBALANCE_IN_PROGRESS', 'superseded by a newer SyncGroup request from the same member'))
     const response = new Promise<Result<ClassicSyncResponse>>((resolve) => {
       member.sync = resolve
     })
@@ -514,13 +514,13 @@ export class ClassicGroup implements Group, ClassicGroupView {
     this.#unsynced.delete(member.id)
     if (this.#leader === member.id) this.#leader = this.members.first?.id ?? null
     member.join?.(joinErrorResponse(reason, reason.code === ErrorCode.UNKNOWN_MEMBER_ID ? '' : member.id))
-    member.sync?.(refuseWith(reason))
+    member.sync?.(errFrom(reason))
   }
 
   #findInGeneration(request: MemberIdentity): Result<ClassicMember> {
     const found = this.members.find(request)
     if (!found.ok || request.generationId === this.#generation) return found
-    return refuse(
+    return err(
       'ILLEGAL_GENERATION',
       `invalid generation ${request.generationId}: group ${this.id} is in generation ${this.#generation}`
     )

@@ -1,7 +1,7 @@
 // The members of a classic group, indexed by member id and by instance id. Also tracks pending member ids, which were
 // issued to new members that have not joined with them yet.
 
-import { ok, refuse, type Result } from '../../../src/base/error-code.ts'
+import { ok, err, type Result } from '../../../src/base/error-code.ts'
 import { StringMap } from '../../../src/base/string-map.ts'
 import type { Timer, Timers } from '../../../src/ports.ts'
 import type { ClassicMember } from './classic-member.ts'
@@ -60,14 +60,14 @@ export class ClassicMemberRegistry {
   find({ groupInstanceId, memberId }: ClassicMemberKey): Result<ClassicMember> {
     const holder = groupInstanceId === null ? undefined : this.#byInstance.get(groupInstanceId)
     if (holder !== undefined && holder.id !== memberId) {
-      return refuse(
+      return err(
         'FENCED_INSTANCE_ID',
         `instance id ${groupInstanceId} now belongs to member ${holder.id}, not ${memberId.slice(0, 100)}`
       )
     }
     const found = groupInstanceId === null ? this.#members.get(memberId) : holder
     return found === undefined
-      ? refuse('UNKNOWN_MEMBER_ID', `unknown member ${memberId.slice(0, 100)} in this group`, 'rejoin the group')
+      ? err('UNKNOWN_MEMBER_ID', `unknown member ${memberId.slice(0, 100)} in this group`, 'rejoin the group')
       : ok(found)
   }
 

@@ -2,7 +2,7 @@
 // sees a classic group in which it is never the leader. It joins, syncs to receive its partitions, and is told to
 // rejoin for every reconciliation step.
 
-import { fault, ok, refuse, refuseWith, type Fault, type Result } from '../../../src/base/error-code.ts'
+import { fault, ok, err, errFrom, type Fault, type Result } from '../../../src/base/error-code.ts'
 import {
   readConsumerSubscription,
   writeConsumerAssignment,
@@ -108,7 +108,7 @@ function findJoining(
   const { membersMax } = settings
   return group.members.size < membersMax
     ? ok({ member: blankMember(memberId === '' ? random.id() : memberId) })
-    : refuse('GROUP_MAX_SIZE_REACHED', `group ${group.id} has reached its maximum size (group.max.size=${membersMax})`)
+    : err('GROUP_MAX_SIZE_REACHED', `group ${group.id} has reached its maximum size (group.max.size=${membersMax})`)
 }
 
 function readSubscription(
@@ -118,7 +118,7 @@ function readSubscription(
   const [first] = protocols
   const read = protocolType === CONSUMER && first !== undefined ? readConsumerSubscription(first.metadata) : undefined
   if (read?.ok === true && sharesProtocol(group, protocols)) return read
-  return refuse(
+  return err(
     'INCONSISTENT_GROUP_PROTOCOL',
     `group ${group.id} uses the consumer protocol: a classic member must be a consumer ` +
       'that shares an assignor with the other classic members'
@@ -165,14 +165,11 @@ export function syncWithConsumerGroup(
   const { assignedPartitions, memberEpoch, state } = member.current
   const [protocol] = member.metadata.classicMemberMetadata!.supportedProtocols
   if ((request.protocolType ?? CONSUMER) !== CONSUMER || (request.protocolName ?? protocol!.name) !== protocol!.name) {
-    return refuse(
-      'INCONSISTENT_GROUP_PROTOCOL',
-      `protocol mismatch: the member joined with ${CONSUMER}/${protocol!.name}`
-    )
+    return err('INCONSISTENT_GROUP_PROTOCOL', `protocol mismatch: the member joined with ${CONSUMER}/${protocol!.name}`)
   }
   group.renewSession(member, client)
   const isRevoking = state === MemberState.unrevokedPartitions
-  if (group.epoch > memberEpoch && !isRevoking) return refuseWith(requestRejoin(group, member))
+  if (group.epoch > memberEpoch && !isRevoking) return errFrom(requestRejoin(group, member))
   if (!isRevoking) group.cancelRebalanceTimeout(member)
   const named = { assignedPartitions: toTopicNames(assignedPartitions, deps.image()), userData: null }
   const assignment = writeConsumerAssignment(named, versionOf(protocol!.metadata))
@@ -231,11 +228,11 @@ function findClassic(
     metadata
   } = found.value
   if (metadata.classicMemberMetadata === null) {
-    return refuse('UNKNOWN_MEMBER_ID', `member ${memberId} does not use the classic protocol`, 'rejoin the group')
+    return err('UNKNOWN_MEMBER_ID', `member ${memberId} does not use the classic protocol`, 'rejoin the group')
   }
   return generationId === memberEpoch
     ? found
-    : refuse('ILLEGAL_GENERATION', `invalid generation ${generationId}: the member is in generation ${memberEpoch}`)
+    : err('ILLEGAL_GENERATION', `invalid generation ${generationId}: the member is in generation ${memberEpoch}`)
 }
 
 /** Returns the version of the subscription format in which the client encoded `metadata`, capped at 3. */

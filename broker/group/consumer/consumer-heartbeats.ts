@@ -1,6 +1,6 @@
 // Handles ConsumerGroupHeartbeat, the one request with which consumer protocol members join, stay in and leave a group.
 
-import { fault, ok, refuse, refuseWith, type Fault, type Result } from '../../../src/base/error-code.ts'
+import { fault, ok, err, errFrom, type Fault, type Result } from '../../../src/base/error-code.ts'
 import type { Principal } from '../../../src/base/principal.ts'
 import type { Random } from '../../../src/ports.ts'
 import { JOIN_EPOCH, STATIC_LEAVE_EPOCH, checkEpoch } from './consumer-checks.ts'
@@ -85,7 +85,7 @@ function findJoiningMember(
   if (holder === undefined) {
     const { membersMax } = settings
     if (group.members.size < membersMax) return ok({ member: blankMember(memberId) })
-    return refuse(
+    return err(
       'GROUP_MAX_SIZE_REACHED',
       `group ${group.id} has reached its maximum size (group.max.size=${membersMax})`
     )
@@ -96,7 +96,7 @@ function findJoiningMember(
   // A client that has crashed or switched to the consumer protocol replaces its previous incarnation.
   const isReleased = hasLeft || group.isDisconnected(holder)
   if (!isReleased && holder.metadata.classicMemberMetadata === null) {
-    return refuse(
+    return err(
       'UNRELEASED_INSTANCE_ID',
       `instance id ${instanceId} is still in use by member ${holder.id}`,
       'stop that member first'
@@ -109,7 +109,7 @@ function findExistingMember(group: ConsumerGroup, request: ConsumerHeartbeat): M
   const found = findMember(group, request)
   if (!found.ok) return found
   const error = checkEpoch(found.value, request)
-  return error === undefined ? ok({ member: found.value }) : refuseWith(error)
+  return error === undefined ? ok({ member: found.value }) : errFrom(error)
 }
 
 /** Returns true if the heartbeat has all fields set, which clients do when they join and after an error. */
@@ -147,7 +147,7 @@ export function findMember(
             'FENCED_INSTANCE_ID',
             `instance id ${instanceId} now belongs to member ${holder.id}, not ${memberId.slice(0, 100)}`
           )
-  return error === undefined ? ok(holder!) : refuseWith(error)
+  return error === undefined ? ok(holder!) : errFrom(error)
 }
 
 function unknownMemberFault(group: ConsumerGroup, memberId: string): Fault {

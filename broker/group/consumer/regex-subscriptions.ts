@@ -1,7 +1,7 @@
 // Resolves regex subscriptions to topic names. Topics are matched in slices, so that a large cluster does not block the
 // event loop.
 
-import { ok, refuse, type Result } from '../../../src/base/error-code.ts'
+import { ok, err, type Result } from '../../../src/base/error-code.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
 import { isInternalTopic } from '../../../src/metadata/topic-name.ts'
 import type { Timers } from '../../../src/ports.ts'
@@ -45,7 +45,7 @@ export class TopicExpressions {
     if (!found.ok) return found
     const expression = found.value
     while (expression.known !== this.#image().topicIdByName) {
-      if (this.#isClosed) return refuse('NOT_COORDINATOR', 'this broker is no longer the coordinator of the group')
+      if (this.#isClosed) return err('NOT_COORDINATOR', 'this broker is no longer the coordinator of the group')
       await this.#match(expression)
     }
     return ok([...expression.matching].sort())

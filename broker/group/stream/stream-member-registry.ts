@@ -1,6 +1,6 @@
 // Tracks the stream members that are connected to this broker, which is the coordinator of their groups.
 
-import { refuse, refuseWith, type Result } from '../../../src/base/error-code.ts'
+import { err, errFrom, type Result } from '../../../src/base/error-code.ts'
 import type { Principal } from '../../../src/base/principal.ts'
 import type { ErrorBoundary } from '../../../src/error-boundary.ts'
 import type { Random } from '../../../src/ports.ts'
@@ -54,14 +54,10 @@ export class StreamMemberRegistry {
     principal: Principal
   ): Promise<Result<readonly PartitionCommitResult[]>> {
     const error = this.#deps.access.authorize(principal, 'commitOffsets', groupId)
-    if (error !== undefined) return refuseWith(error)
+    if (error !== undefined) return errFrom(error)
     return (
       this.#members.get(keyOf(groupId, memberId))?.commit(request, principal) ??
-      refuse(
-        'UNKNOWN_MEMBER_ID',
-        `no client is connected as member ${memberId} of group ${groupId}`,
-        'rejoin the group'
-      )
+      err('UNKNOWN_MEMBER_ID', `no client is connected as member ${memberId} of group ${groupId}`, 'rejoin the group')
     )
   }
 }

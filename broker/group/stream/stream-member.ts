@@ -8,8 +8,8 @@ import {
   fault,
   isRetriable,
   ok,
-  refuse,
-  refuseWith,
+  err,
+  errFrom,
   type Fault,
   type Result
 } from '../../../src/base/error-code.ts'
@@ -221,7 +221,7 @@ export class StreamMember {
     // A heartbeat in progress may change the member epoch, which the commit must include.
     while (this.#heartbeat !== undefined) await this.#heartbeat
     if (sequence !== undefined && sequence < this.#commitSequence) {
-      return refuse(
+      return err(
         'REQUEST_TIMED_OUT',
         `commit ${sequence} arrived too late: expected a sequence of at least ${this.#commitSequence}`,
         'commit the current offsets with a new sequence'
@@ -339,7 +339,7 @@ export class StreamMember {
       const known = group.ok ? group.value.members.find((member) => member.memberId === memberId) : undefined
       this.#memberEpoch = Math.max(known?.memberEpoch ?? JOIN_EPOCH, JOIN_EPOCH)
       if (this.#memberEpoch === JOIN_EPOCH) this.#handover.loseAll()
-      if (this.#handover.hasLost) return Promise.resolve(refuseWith(LOST))
+      if (this.#handover.hasLost) return Promise.resolve(errFrom(LOST))
       return this.#deps.groups.consumerHeartbeat(
         {
           ...this.#regularHeartbeat(),
@@ -439,7 +439,7 @@ export class StreamMember {
       await sleep(timers, UNSTABLE_RETRY_MS)
       if (clock.monotonicMs() - heartbeatMs < this.#heartbeatIntervalMs) continue
       const failure = await this.#sendHeartbeat(() => this.#regularHeartbeat())
-      if (failure !== undefined) return refuseWith(failure)
+      if (failure !== undefined) return errFrom(failure)
       heartbeatMs = clock.monotonicMs()
     }
   }
@@ -450,8 +450,7 @@ export class StreamMember {
     const deadlineMs = clock.monotonicMs() + COORDINATOR_TIMEOUT_MS
     for (;;) {
       const coordinator = await this.#deps.coordinatorOf(this.#options.join.group)
-      if (coordinator.ok && coordinator.value !== brokerId)
-        return refuseWith(this.#notCoordinatorFault(coordinator.value))
+      if (coordinator.ok && coordinator.value !== brokerId) return errFrom(this.#notCoordinatorFault(coordinator.value))
       const response = coordinator.ok ? await send() : coordinator
       if (response.ok || !isRetriable(response.fault.code) || clock.monotonicMs() > deadlineMs) return response
       await sleep(timers, RETRY_MS)

@@ -1,7 +1,7 @@
 // Routes a group or transaction request to its coordinator, so that a client can send the request to any broker.
 
 import { backoffMs, sleep } from '../../../src/base/async.ts'
-import { ErrorCode, fault, ok, refuseWith, WeirError, weirError, type Result } from '../../../src/base/error-code.ts'
+import { ErrorCode, fault, ok, errFrom, WeirError, weirError, type Result } from '../../../src/base/error-code.ts'
 import { coordinatorTopic } from '../../../src/metadata/coordinator-topic.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
 import type { Caller, Clock, Method, Random, Timers } from '../../../src/ports.ts'
@@ -51,7 +51,7 @@ export class CoordinatorRouting {
     await this.#deps.internalTopics.ensure(this.#topic)
     const leader = coordinatorPartition(this.#deps.image(), this.#topic, id)?.leader ?? -1
     if (leader >= 0) return ok(leader)
-    return refuseWith(
+    return errFrom(
       fault(
         'COORDINATOR_NOT_AVAILABLE',
         `no coordinator is available for ${id}: its partition of ${this.#topic} has no leader`,

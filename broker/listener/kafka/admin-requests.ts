@@ -1,7 +1,7 @@
 // Helpers shared by the admin request handlers, for controller timeouts and for the error fields of Kafka responses.
 
 import type { Access } from '../../../src/access/authorizer.ts'
-import { ok, refuseWith, WeirError, type Fault, type Result } from '../../../src/base/error-code.ts'
+import { ok, errFrom, WeirError, type Fault, type Result } from '../../../src/base/error-code.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
 import type { Random } from '../../../src/ports.ts'
 import type { AdminCaller, AdminCalls } from '../../cluster/admin-calls.ts'
@@ -33,7 +33,7 @@ export async function resultOf<T>(call: Promise<T>): Promise<Result<T>> {
     return ok(await call)
   } catch (error) {
     if (!(error instanceof WeirError)) throw error
-    return refuseWith(error.fault())
+    return errFrom(error.fault())
   }
 }
 

@@ -3,7 +3,7 @@
 
 import { sortedNames } from '../../../src/base/pacer.ts'
 import type { Access } from '../../../src/access/authorizer.ts'
-import { fault, refuseWith, type Result } from '../../../src/base/error-code.ts'
+import { fault, errFrom, type Result } from '../../../src/base/error-code.ts'
 import { consumerGroupDescribe, consumerGroupHeartbeat } from '../../../src/kafka/messages/group-messages.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
 import type { GroupCoordinator } from '../../group/group-coordinator.ts'
@@ -35,7 +35,7 @@ export function consumerGroupHandlers(deps: ConsumerGroupDependencies): readonly
           : { ...received, subscribedTopicNames: await sortedNames(received.subscribedTopicNames, mapPaced) }
       const result =
         request.memberId === '' && call.version >= CLIENT_MEMBER_IDS_FROM
-          ? refuseWith(fault('INVALID_REQUEST', 'memberId must not be empty in version 1 and later'))
+          ? errFrom(fault('INVALID_REQUEST', 'memberId must not be empty in version 1 and later'))
           : await groups.consumerHeartbeat(request, groupClient(call))
       if (!result.ok) {
         return {

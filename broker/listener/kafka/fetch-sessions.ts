@@ -1,7 +1,7 @@
 // Incremental fetch sessions (KIP-227). A consumer sends its full partition list once and then sends only changes.
 // Responses omit the partitions that have not changed.
 
-import { ok, refuse, type Result } from '../../../src/base/error-code.ts'
+import { ok, err, type Result } from '../../../src/base/error-code.ts'
 import type { Clock, Random } from '../../../src/ports.ts'
 import type { MapPaced } from './paced-handler.ts'
 
@@ -173,15 +173,15 @@ export class FetchSessions {
       return ok(sessionEpoch === FIRST_EPOCH ? this.#create(request) : undefined)
     }
     const session = this.#sessions.get(sessionId)
-    if (session === undefined) return refuse('FETCH_SESSION_ID_NOT_FOUND', `fetch session ${sessionId} not found`)
+    if (session === undefined) return err('FETCH_SESSION_ID_NOT_FOUND', `fetch session ${sessionId} not found`)
     if (session.epoch !== sessionEpoch) {
-      return refuse(
+      return err(
         'INVALID_FETCH_SESSION_EPOCH',
         `invalid fetch session epoch ${sessionEpoch}: expected ${session.epoch}`
       )
     }
     if (session.byId !== byId) {
-      return refuse('FETCH_SESSION_TOPIC_ID_ERROR', 'a fetch session cannot mix topic ids and topic names')
+      return err('FETCH_SESSION_TOPIC_ID_ERROR', 'a fetch session cannot mix topic ids and topic names')
     }
     session.epoch = sessionEpoch === EPOCH_MAX ? 1 : sessionEpoch + 1
     session.lastUsedMs = this.#clock.monotonicMs()
@@ -203,7 +203,7 @@ export class FetchSessions {
     this.#sessions.delete(sessionId)
     if (isNew) return ok(undefined)
     // Clients react to this error by sending a full fetch request, which works without a session.
-    return refuse(
+    return err(
       'FETCH_SESSION_ID_NOT_FOUND',
       `fetch session ${sessionId} with ${session.size} partitions was closed ` +
         `(limits: ${PARTITIONS_MAX} partitions per session, ${ALL_PARTITIONS_MAX} in total)`

@@ -1,6 +1,6 @@
 // The ListOffsets handler, which looks up offsets by timestamp on the partition leader.
 
-import { ok, refuse, refuseWith, type Result } from '../../../src/base/error-code.ts'
+import { ok, err, errFrom, type Result } from '../../../src/base/error-code.ts'
 import { getOrCreate } from '../../../src/base/maps.ts'
 import type { Principal } from '../../../src/base/principal.ts'
 import { listOffsets } from '../../../src/kafka/messages/record-messages.ts'
@@ -29,9 +29,9 @@ export function listOffsetsHandler(deps: LookupDependencies): ApiHandler {
         const denied = deps.access.authorize(client.principal, 'findOffsets', name)
         const found =
           denied !== undefined
-            ? refuseWith(denied)
+            ? errFrom(denied)
             : requested === undefined
-              ? refuse('INVALID_REQUEST', `duplicate partition ${name}-${partitionIndex} in request`)
+              ? err('INVALID_REQUEST', `duplicate partition ${name}-${partitionIndex} in request`)
               : await find(
                   deps,
                   client.principal,
@@ -73,7 +73,7 @@ async function find(
   requested: RequestedPartition
 ): Promise<Result<OffsetLookup | undefined>> {
   if (timestamp < 0 && (FIRST_VERSION_OF.get(timestamp) ?? Infinity) > version) {
-    return refuse('UNSUPPORTED_VERSION', `timestamp ${timestamp} is not supported in ListOffsets v${version}`)
+    return err('UNSUPPORTED_VERSION', `timestamp ${timestamp} is not supported in ListOffsets v${version}`)
   }
   const found = authorizeAndFindLeader(deps, principal, 'findOffsets', requested)
   if (!found.ok) return found

@@ -1,7 +1,7 @@
 // Handlers for CreateTopics, DeleteTopics and CreatePartitions, which are forwarded to the active controller.
 
 import { hiddenTopicIdFault } from '../../../src/access/visible-topics.ts'
-import { ErrorCode, fault, ok, refuse, refuseWith, type Result } from '../../../src/base/error-code.ts'
+import { ErrorCode, fault, ok, err, errFrom, type Result } from '../../../src/base/error-code.ts'
 import { ADMIN_KEYS, checkTopicConfigs, describeValues, normalizeTopicValue } from '../../../src/config/admin-keys.ts'
 import { createPartitions, createTopics, deleteTopics } from '../../../src/kafka/messages/topic-messages.ts'
 import { NO_UUID, type Received, type Sent } from '../../../src/kafka/schema.ts'
@@ -64,7 +64,7 @@ async function create(
       byName.set(
         topic.name,
         byName.has(topic.name)
-          ? refuse('INVALID_REQUEST', `duplicate topic ${topic.name} in request`)
+          ? err('INVALID_REQUEST', `duplicate topic ${topic.name} in request`)
           : validateTopic(deps, caller, topic, existing)
       )
     },
@@ -123,7 +123,7 @@ function validateTopic(
   const converted = toNewTopic(topic)
   if (converted.ok) return converted
   const { name, configs } = topic
-  return refuseWith(
+  return errFrom(
     access.authorize(principal, 'createTopic', name) ??
       topicNameFault(name) ??
       (image().topicIdByName.has(name) ? fault('TOPIC_ALREADY_EXISTS', `topic ${name} already exists`) : undefined) ??
@@ -146,7 +146,7 @@ function toNewTopic({
 }: NewTopic): Result<ControllerNewTopic> {
   const unset = configs.find(({ value }) => value === null)
   if (unset !== undefined)
-    return refuse('INVALID_CONFIG', `${unset.name} must not be null: omit the setting to use its default`)
+    return err('INVALID_CONFIG', `${unset.name} must not be null: omit the setting to use its default`)
   if (
     assignments.some(
       ({ brokerIds }) =>
@@ -154,30 +154,27 @@ function toNewTopic({
         ![USE_DEFAULT, brokerIds.length].includes(replicationFactor)
     )
   ) {
-    return refuse(
+    return err(
       'INVALID_REQUEST',
       `partition count ${numPartitions} and replication factor ${replicationFactor} do not match the assignment`,
       'set both to -1 when specifying an assignment'
     )
   }
   if (replicationFactor === 0 || replicationFactor < USE_DEFAULT) {
-    return refuse(
+    return err(
       'INVALID_REPLICATION_FACTOR',
       `invalid replication factor ${replicationFactor}: must be at least 1, or -1 for the default`
     )
   }
   if (numPartitions === 0 || numPartitions < USE_DEFAULT) {
-    return refuse(
+    return err(
       'INVALID_PARTITIONS',
       `invalid partition count ${numPartitions}: must be at least 1, or -1 for the default`
     )
   }
   const inOrder = [...assignments].sort((a, b) => a.partitionIndex - b.partitionIndex)
   if (inOrder.some(({ partitionIndex }, index) => partitionIndex !== index)) {
-    return refuse(
-      'INVALID_REPLICA_ASSIGNMENT',
-      'partitions in a replica assignment must be numbered consecutively from 0'
-    )
+    return err('INVALID_REPLICA_ASSIGNMENT', 'partitions in a replica assignment must be numbered consecutively from 0')
   }
   return ok({
     name,

@@ -1,7 +1,7 @@
 // Handlers for the transactional producer APIs: AddPartitionsToTxn, AddOffsetsToTxn, EndTxn and TxnOffsetCommit.
 
 import type { Access } from '../../../src/access/authorizer.ts'
-import { fault, refuse, type Fault } from '../../../src/base/error-code.ts'
+import { fault, err, type Fault } from '../../../src/base/error-code.ts'
 import {
   addOffsetsToTxn,
   addPartitionsToTxn,
@@ -146,7 +146,7 @@ function txnOffsetCommitHandler(deps: TransactionApiDependencies): ApiHandler {
               principal,
               commit.offsets,
               request.groupId === ''
-                ? refuse('INVALID_GROUP_ID', 'the group id is empty')
+                ? err('INVALID_GROUP_ID', 'the group id is empty')
                 : await deps.groups.commit(commit, principal, transaction)
             )
     let next = 0

@@ -2,7 +2,7 @@
 // to detect retries, and the open transactions. The state is derived from the log by calling `update` for every
 // appended or replayed batch in offset order.
 
-import { ok, refuse, type Refused, type Result } from '../../../src/base/error-code.ts'
+import { ok, err, type Err, type Result } from '../../../src/base/error-code.ts'
 import {
   baseOffset,
   baseSequence,
@@ -190,14 +190,14 @@ export class ProducerState {
       return followsAwaited && nowMs <= awaited.untilMs ? outOfOrder(id, first, awaited.sequence) : APPEND
     }
     if (epoch < known.epoch) {
-      return refuse(
+      return err(
         'INVALID_PRODUCER_EPOCH',
         `producer ${id} is fenced: epoch ${epoch} is older than the current epoch ${known.epoch}`,
         'a newer instance of this producer is running; stop this instance'
       )
     }
     if (this.transactions.has(id) && !isTransactional(bytes, at)) {
-      return refuse(
+      return err(
         'INVALID_TXN_STATE',
         `producer ${id} sent a non-transactional batch while it has an open transaction in this partition`,
         'commit or abort the transaction first'
@@ -206,7 +206,7 @@ export class ProducerState {
     // The coordinator starts a new transaction only after all markers of the previous one are written. The missing
     // marker must therefore have gone to another leader, and this broker's leadership is stale.
     if (this.transactions.has(id) && epoch > known.epoch) {
-      return refuse(
+      return err(
         'NOT_LEADER_OR_FOLLOWER',
         `producer ${id} has epoch ${epoch}, but this log has no marker for its transaction of epoch ${known.epoch}`,
         'refresh metadata to find the partition leader, then retry'
@@ -397,8 +397,8 @@ function firstSequence({ lastSequence, offsetDelta }: StoredBatch): number {
   return sequenceAfter(lastSequence, -offsetDelta)
 }
 
-function outOfOrder(id: number, sequence: number, expected: number): Refused {
-  return refuse(
+function outOfOrder(id: number, sequence: number, expected: number): Err {
+  return err(
     'OUT_OF_ORDER_SEQUENCE_NUMBER',
     `producer ${id} sent sequence number ${sequence}, expected ${expected}`,
     'send the missing batches first, or restart with a new producer id or epoch'
