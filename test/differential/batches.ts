@@ -1,11 +1,11 @@
-// Record batches in requests and responses, in a form that can be compared and printed.
+// Decodes and rewrites the record batches in requests and responses, so that they can be compared and printed.
 
 import * as batch from '../../src/records/batch.ts'
 import { codecById } from '../../src/records/compression.ts'
 import { recordsOf } from '../../src/records/record.ts'
 import type { Struct } from './script.ts'
 
-/** The fields of each whole batch. A fetch may end with a part of a batch, which clients ignore. */
+/** Decodes every complete batch. A fetch response may end with a partial batch, which clients ignore. */
 export function decodeBatches(bytes: Uint8Array): Struct[] {
   return wholeBatches(bytes).map((at) => {
     const { baseOffset, lastOffsetDelta, leaderEpoch, producerId, producerEpoch, baseSequence, maxTimestamp } =
@@ -30,7 +30,7 @@ export function decodeBatches(bytes: Uint8Array): Struct[] {
   })
 }
 
-/** A copy with other producer ids. A wrong checksum stays wrong. */
+/** Returns a copy of the batches with their producer ids replaced. An invalid checksum stays invalid. */
 export function withProducerIds(bytes: Uint8Array, replace: (producerId: number) => number): Uint8Array {
   const copy = Uint8Array.from(bytes)
   for (const at of wholeBatches(bytes)) {
@@ -45,7 +45,7 @@ export function withProducerIds(bytes: Uint8Array, replace: (producerId: number)
   return copy
 }
 
-/** Size of the batch header up to the end of the checksum, bytes. */
+/** The size of the batch header up to the end of the checksum, in bytes. */
 const CRC_END = 21
 
 function wholeBatches(bytes: Uint8Array): number[] {

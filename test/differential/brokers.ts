@@ -32,7 +32,9 @@ const SHARED = {
   'log.cleaner.backoff.ms': '86400000'
 }
 
-/** Listens on `port`, and for itself on the ports 10 and 20 above. Throws without Java or Maven. */
+/**
+ * Starts Kafka on `port`, with internal listeners on `port + 10` and `port + 20`. Throws if Java or Maven is missing.
+ */
 export async function startKafka(port: number): Promise<Broker> {
   const found = await findJars('test/bench/peers/kafka/pom.xml')
   if ('missing' in found) throw new Error(`cannot start Kafka: ${found.missing}`)
@@ -51,7 +53,7 @@ export async function startKafka(port: number): Promise<Broker> {
       ...SHARED,
       listeners,
       'advertised.listeners': listeners,
-      // The node talks to itself as ANONYMOUS.
+      // The node's internal connections use the ANONYMOUS principal.
       'super.users': 'User:admin;User:ANONYMOUS',
       'listener.security.protocol.map': 'CLIENT:SASL_PLAINTEXT,CONTROLLER:PLAINTEXT,BROKER:PLAINTEXT',
       'inter.broker.listener.name': 'BROKER',
@@ -63,7 +65,7 @@ export async function startKafka(port: number): Promise<Broker> {
       'controller.quorum.append.linger.ms': '0',
       'group.coordinator.append.linger.ms': '0',
       'connection.failed.authentication.delay.ms': '0',
-      // A loaded machine must not fence the only broker.
+      // A long session timeout keeps the only broker from being fenced on a busy machine.
       'broker.session.timeout.ms': '120000'
     }
   })
@@ -78,7 +80,7 @@ export async function startKafka(port: number): Promise<Broker> {
   })
 }
 
-/** Runs in this process, with its data in memory. */
+/** Starts a Weir cluster in this process, with its data in memory. */
 export async function startWeir(): Promise<Broker> {
   // ACLs need TLS between the nodes.
   const dir = mkdtempSync(join(tmpdir(), 'weir-differential-'))
@@ -141,7 +143,7 @@ async function grantClusterRights(client: KafkaClient): Promise<void> {
 }
 
 async function loadCoordinators(client: KafkaClient): Promise<void> {
-  // Enough names to reach every partition of both coordinators.
+  // 50 names are enough to reach every partition of both coordinators.
   const names = Array.from({ length: 50 }, (_, index) => `any-${index}`)
   await until(async () => {
     for (const keyType of [0, 1]) await client.send(findCoordinator, 4, { keyType, coordinatorKeys: names })

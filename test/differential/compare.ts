@@ -1,15 +1,15 @@
-// Finds the places in which two normalised outcomes differ.
+// Finds the fields in which two normalized outcomes differ.
 
 import { identityOf, ORDERED } from './fields.ts'
 import { isStruct, toJson, type Exchange, type Outcome, type RequestStep, type Struct } from './script.ts'
 
 export interface Mismatch {
-  /** Such as `topics.partitions.errorCode`; empty for the whole outcome. */
+  /** The field path, such as `topics.partitions.errorCode`. Empty if the outcomes differ as a whole. */
   readonly path: string
-  /** Undefined for an element that only the other broker lists. */
+  /** Kafka's value, or undefined for a list element that only Weir returned. The reverse applies to `weir`. */
   readonly kafka: unknown
   readonly weir: unknown
-  /** The structs around the place, innermost first. */
+  /** The structs that enclose the field, innermost first. */
   readonly kafkaParents: readonly Struct[]
   readonly weirParents: readonly Struct[]
 }
@@ -24,10 +24,10 @@ export interface Difference extends Mismatch {
 }
 
 export interface Divergence {
-  /** Kafka's side, up to and including the step that differs. */
+  /** Kafka's side of the conversation, up to and including the step that differs. */
   readonly exchanges: readonly Exchange[]
   readonly weir: Outcome
-  /** Not empty. */
+  /** The differences in the last step. Never empty. */
   readonly differences: readonly Difference[]
 }
 

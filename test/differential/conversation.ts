@@ -1,7 +1,9 @@
-// What a generator uses to talk to Kafka. Every call becomes a step of a script, which is later replayed with Weir.
+// The API that generators use to send requests to Kafka. Every call becomes a step of a script, which is later replayed
+// against Weir.
 //
-// Responses are normalised: lists are sorted, error messages are missing, and generated ids, generations and member
-// epochs are symbols. Pass a symbol back as it is; arithmetic on it yields a value that no broker knows.
+// Responses are normalized: lists are sorted, error messages are removed, and generated ids, generations and member
+// epochs are replaced by symbols. Send a symbol back unchanged, because arithmetic on it yields a value that no broker
+// has issued.
 
 import type { Api } from '../../src/kafka/api.ts'
 import type { Received, Sent, Shape } from '../../src/kafka/schema.ts'
@@ -12,26 +14,26 @@ import type { NOBODY, User } from './users.ts'
 
 export interface Generator {
   readonly name: string
-  /** Its share of the seeds, relative to the other generators. */
+  /** The generator's share of the seeds, relative to the other generators. */
   readonly weight: number
   readonly run: (conversation: Conversation) => Promise<void>
 }
 
-/** A request without a response so far. Its connection must not be used until `response` has resolved. */
+/** A request that is awaiting its response. Its connection must not be used until `response` has resolved. */
 export interface PendingRequest<Response> {
-  /** Whether Kafka has responded. It depends on timing, so use it only after `poll`. */
+  /** True if Kafka has responded. The value depends on timing, so read it only after `poll`. */
   readonly isAnswered: boolean
   response(): Promise<Response>
 }
 
-/** Ends a conversation in which Kafka closed a connection or did not respond. Weir must do the same. */
+/** Thrown to stop a conversation when Kafka closes a connection or does not respond. Weir must behave the same way. */
 class NoResponse extends Error {}
 
 type StepWithoutId = Step extends infer One ? (One extends Step ? Omit<One, 'id'> : never) : never
 
 export class Conversation {
   readonly dice: Dice
-  /** A connection of the super user. */
+  /** A connection that is authenticated as the super user. */
   readonly admin: Connection
   readonly exchanges: Exchange[] = []
   readonly player: Player
@@ -43,7 +45,7 @@ export class Conversation {
     this.admin = this.connect('admin')
   }
 
-  /** A name that no other conversation uses. It may be part of any string or bytes, except records. */
+  /** Returns a name that no other conversation uses. It may be embedded in any string or bytes field except records. */
   name(suffix: string): string {
     return OWN + suffix
   }
@@ -52,7 +54,9 @@ export class Conversation {
     return new Connection(this, `${user}#${++this.#connections}`)
   }
 
-  /** A random version that Weir advertises, within the limits. The newest is the most likely. */
+  /**
+   * Returns a random API version from `min` to `max`, by default any that Weir advertises. `max` is the most likely.
+   */
   version(api: Pick<Api, 'first' | 'last'>, min = api.first, max = api.last): number {
     return this.dice.chance(0.2) ? max : this.dice.int(min, max)
   }
@@ -75,7 +79,10 @@ export class Conversation {
   }
 }
 
-/** In each method the version is random unless given. Fields that a version lacks are not sent. */
+/**
+ * A client connection. Each method picks a random API version unless one is given, and omits the fields that the
+ * version lacks.
+ */
 export class Connection {
   readonly #conversation: Conversation
   readonly #name: string
@@ -85,7 +92,10 @@ export class Connection {
     this.#name = name
   }
 
-  /** After a change of topics, settings or ACLs it also waits until the broker has applied it. */
+  /**
+   * Sends a request and returns its response. If the request changes topics, configuration or ACLs, also waits until
+   * the broker has applied the change.
+   */
   async send<Req extends Shape, Res extends Shape>(
     api: Api<Req, Res>,
     request: Sent<Req>,
@@ -94,7 +104,7 @@ export class Connection {
     return responseOf((await this.#play('send', api, request, version)).outcome)
   }
 
-  /** As `send`, but the conversation continues if the broker closes the connection. */
+  /** Like `send`, but returns undefined instead of stopping the conversation if there is no response. */
   async trySend<Req extends Shape, Res extends Shape>(
     api: Api<Req, Res>,
     request: Sent<Req>,
@@ -128,8 +138,8 @@ export class Connection {
   }
 
   /**
-   * Repeats a request without side effects until `isSettled`, or by default until two responses agree. Weir is then
-   * polled until it gives the same response. When the time is up, the last response counts.
+   * Repeats a side-effect-free request until `isSettled` returns true or, by default, until two consecutive responses
+   * are equal. On replay, Weir is polled until it returns the same response. On timeout, the last response is used.
    */
   async poll<Req extends Shape, Res extends Shape>(
     api: Api<Req, Res>,
@@ -140,12 +150,12 @@ export class Connection {
     return responseOf((await this.#play('poll', api, request, version, isSettled as Condition)).outcome)
   }
 
-  /** As `send`, but repeats the request while the coordinator is ending a transaction. */
+  /** Like `send`, but retries the request while the coordinator is completing a transaction. */
   async retry<Req extends Shape, Res extends Shape>(api: Api<Req, Res>, request: Sent<Req>): Promise<Received<Res>> {
     return responseOf((await this.#play('retry', api, request)).outcome)
   }
 
-  /** The next request opens it again. */
+  /** Closes the connection. The next request reopens it. */
   async close(): Promise<void> {
     await this.#conversation.play({ kind: 'close', connection: this.#name })
   }

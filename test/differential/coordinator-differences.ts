@@ -1,5 +1,5 @@
-// The intended differences of the group and transaction coordinators that conversations can show. They are part of the
-// list in intended-differences.ts.
+// The intended differences from Kafka in the group and transaction coordinators. They are included in the list in
+// intended-differences.ts.
 
 import {
   classicStates,
@@ -40,13 +40,13 @@ const COORDINATOR_ERRORS: ReadonlySet<string | undefined> = new Set([
 export const COORDINATOR_DIFFERENCES: readonly IntendedDifference[] = [
   {
     here:
-      'A producer that commits a transaction which has timed out, or which it has aborted, gets ' +
-      '`PRODUCER_FENCED` in version 5 of EndTxn too',
-    kafka: '`INVALID_TXN_STATE` from version 5 on',
+      'Committing a transaction that has timed out or was already aborted returns `PRODUCER_FENCED` in every ' +
+      'version of EndTxn',
+    kafka: 'Returns `INVALID_TXN_STATE` from version 5 on',
     why: 'Kafka Streams recovers only from `PRODUCER_FENCED`',
     cost:
-      'the error does not tell a timeout from a newer instance. Java and franz-go treat both codes as fatal for ' +
-      'the producer',
+      'The error does not distinguish a timeout from fencing by a newer instance. Java and franz-go treat both ' +
+      'codes as fatal for the producer',
     allows: (one) =>
       one.api === 'EndTxn' &&
       one.version >= 5 &&
@@ -56,43 +56,49 @@ export const COORDINATOR_DIFFERENCES: readonly IntendedDifference[] = [
   },
   {
     here:
-      'A static member of the new group protocol can join again at once: under its own member id, or under a new ' +
-      "one when the old member's connection is closed",
-    kafka: 'it fails with `UNRELEASED_INSTANCE_ID` until the old session has expired',
-    why: 'that error is fatal for Java and librdkafka',
+      'A static member of a consumer protocol (KIP-848) group can rejoin immediately, either with its own member id ' +
+      "or, once the previous member's connection is closed, with a new one",
+    kafka: 'The join fails with `UNRELEASED_INSTANCE_ID` until the previous session expires',
+    why: 'That error is fatal for Java and librdkafka',
     cost:
-      'if two live processes share an instance id and the older one has no connection, that one is fenced instead ' +
-      'of the newer; both read until its next heartbeat. A coordinator that has not yet heard from the old member ' +
-      'behaves as Kafka does',
+      'If two live processes share an instance id and the older process is disconnected, the older process is ' +
+      'fenced instead of the newer one, and both consume until its next heartbeat. A coordinator that has not yet ' +
+      'received a request from the previous member behaves like Kafka',
     allows: (one) => one.api === HEARTBEAT && hasErrors(one, 'UNRELEASED_INSTANCE_ID', 'NONE') && isStaticRejoin(one),
     changesState: true
   },
   {
     here:
-      'An assignment of the new group protocol is repeated until the member has acknowledged it, and is not ' +
-      'revoked before that',
-    kafka: 'it is sent once',
-    why: 'librdkafka does not ask again after a heartbeat timed out, and its partitions would stay unread',
-    cost: 'larger responses during a rebalance; a revocation can wait for one more heartbeat',
+      'In the consumer protocol, an assignment is resent until the member acknowledges it, and is not revoked ' +
+      'before then',
+    kafka: 'The assignment is sent once',
+    why:
+      'librdkafka does not request the assignment again after a heartbeat times out, so its partitions would not be ' +
+      'consumed',
+    cost: 'Responses are larger during a rebalance, and a revocation can be delayed by one heartbeat',
     allows: (one) =>
       one.api === HEARTBEAT && one.path === 'assignment' && one.kafka === null && isUnacknowledgedAssignment(one)
   },
   {
-    here: "A heartbeat of the new group protocol may have the member's previous epoch until the epoch changes again",
-    kafka: "only until the member's next step of reconciliation, then `FENCED_MEMBER_EPOCH`",
-    why: 'a member that has lost several responses keeps its partitions',
-    cost: 'none: as in Kafka, the heartbeat must report only partitions that the member is assigned',
+    here:
+      "In the consumer protocol, a heartbeat with the member's previous epoch is accepted until the epoch changes " +
+      'again',
+    kafka:
+      "The previous epoch is accepted only until the member's next reconciliation step, and then gets " +
+      '`FENCED_MEMBER_EPOCH`',
+    why: 'A member that has missed several responses keeps its partitions',
+    cost: 'None: as in Kafka, the heartbeat must report only partitions that are assigned to the member',
     allows: (one) => one.api === HEARTBEAT && hasErrors(one, 'FENCED_MEMBER_EPOCH', 'NONE') && isPreviousEpoch(one),
     changesState: true
   },
   {
     here:
-      'A group of the new protocol gets its next assignment as soon as a member leaves or a topic changes, and its ' +
+      'A consumer protocol group computes a new assignment as soon as a member leaves or a topic changes. Group ' +
       'epochs start at 1',
-    kafka: 'at the next heartbeat of a member; they start at 2',
-    why: 'gRPC members are told of a change without a heartbeat',
-    cost: 'tools seldom show the state `Assigning`, and classic members of such a group rejoin sooner',
-    // An epoch may equal one of a former classic or deleted group on one broker and not on the other.
+    kafka: 'The assignment is computed at the next heartbeat of any member. Group epochs start at 2',
+    why: 'gRPC members are notified of changes without sending a heartbeat',
+    cost: 'Tools rarely show the `Assigning` state, and classic members of such a group rejoin sooner',
+    // An epoch may equal an epoch of an earlier classic or deleted group on one broker but not on the other.
     allows: (one) =>
       one.path === 'groups.groupState'
         ? one.kafka === 'Assigning' && (one.weir === 'Reconciling' || one.weir === 'Stable')
@@ -103,28 +109,30 @@ export const COORDINATOR_DIFFERENCES: readonly IntendedDifference[] = [
     changesState: true
   },
   {
-    here: 'An assignment that the broker computes for a classic member may list its topics in another order',
-    kafka: 'in the order of the hashes of their ids',
-    why: 'the order has no meaning',
-    cost: 'none',
+    here:
+      'An assignment that the broker computes for a classic member may list its topics in a different order than in ' +
+      'Kafka',
+    kafka: 'Topics are ordered by the hash of the topic id',
+    why: 'The order is not significant',
+    cost: 'None',
     allows: ({ path, kafka, weir }) =>
       /^assignment$|\.memberAssignment$/.test(path) &&
       sortedAssignment(kafka) !== undefined &&
       sortedAssignment(kafka) === sortedAssignment(weir)
   },
   {
-    here: 'A classic group that needs a new leader takes its first member',
-    kafka: 'any member, by the hashes of their random ids',
-    why: 'the choice has no meaning',
-    cost: 'none: clients read the leader from each JoinGroup response',
+    here: 'A classic group that needs a new leader selects its first member',
+    kafka: 'Selects an arbitrary member, depending on the hashes of the random member ids',
+    why: 'The choice is not significant',
+    cost: 'None: clients read the leader from each JoinGroup response',
     allows: (one) => one.api === 'JoinGroup' && one.path === 'leader' && isSuccessorOfLeader(one),
     changesState: true
   },
   {
-    here: 'A JoinGroup with an unknown member id leaves an empty group of the new protocol as it is',
-    kafka: 'the coordinator forgets the group, though its records stay in the log',
-    why: 'a rejected request must not hide a group and its offsets',
-    cost: 'none: the sender gets `UNKNOWN_MEMBER_ID` from both, and joins again without an id',
+    here: 'A JoinGroup request with an unknown member id leaves an empty consumer protocol group unchanged',
+    kafka: 'The coordinator drops the group from memory, although its records remain in the log',
+    why: 'A rejected request must not make a group and its offsets disappear',
+    cost: 'None: both brokers return `UNKNOWN_MEMBER_ID`, and the client rejoins without a member id',
     allows: (one) =>
       followsStaleJoin(one) &&
       (hasErrors(one, 'GROUP_ID_NOT_FOUND', 'NONE', 'UNKNOWN_MEMBER_ID') ||
@@ -136,11 +144,11 @@ export const COORDINATOR_DIFFERENCES: readonly IntendedDifference[] = [
   },
   {
     here:
-      'A static member that has replaced another in a group of the new protocol cannot commit with an epoch from ' +
-      'before it joined',
-    kafka: 'it can, for the partitions that it has inherited',
-    why: 'its partitions count as assigned when it joins',
-    cost: 'none: a restarted client knows only the epochs that it was given',
+      'A static member that has replaced another member of a consumer protocol group cannot commit offsets with an ' +
+      'epoch from before it joined',
+    kafka: 'The commit is accepted for the partitions that the member inherited',
+    why: 'The partitions are treated as newly assigned when the member joins',
+    cost: 'None: a restarted client knows only the epochs that it has received since the restart',
     allows: (one) =>
       one.api.endsWith('OffsetCommit') &&
       hasErrors(one, 'NONE', 'ILLEGAL_GENERATION', 'STALE_MEMBER_EPOCH') &&
@@ -148,10 +156,10 @@ export const COORDINATOR_DIFFERENCES: readonly IntendedDifference[] = [
     changesState: true
   },
   {
-    here: 'A commit whose offsets all get `OFFSET_METADATA_TOO_LARGE` creates no group',
-    kafka: 'the coordinator keeps an empty group in memory',
-    why: 'nothing was stored',
-    cost: 'tools do not list that group, and a commit with a generation gets the error for an unknown group',
+    here: 'An offset commit in which every offset fails with `OFFSET_METADATA_TOO_LARGE` does not create the group',
+    kafka: 'The coordinator keeps an empty group in memory',
+    why: 'Nothing was stored',
+    cost: 'Tools do not list the group, and a later commit with a generation gets the error for an unknown group',
     allows: (one) =>
       followsOversizedCommit(one) &&
       (hasErrors(one, 'UNKNOWN_MEMBER_ID', 'ILLEGAL_GENERATION', 'GROUP_ID_NOT_FOUND') ||
@@ -161,26 +169,28 @@ export const COORDINATOR_DIFFERENCES: readonly IntendedDifference[] = [
     changesState: true
   },
   {
-    here: 'OffsetFetch with `RequireStable` returns an offset that was committed after the one of an open transaction',
-    kafka: '`UNSTABLE_OFFSET_COMMIT` until that transaction ends',
-    why: 'the later commit counts whether the transaction commits or aborts',
-    cost: 'none: the client gets at once what its retries would get',
+    here:
+      'OffsetFetch with `RequireStable` returns an offset that was committed after the pending offset of an open ' +
+      'transaction',
+    kafka: 'Returns `UNSTABLE_OFFSET_COMMIT` until the transaction completes',
+    why: 'The later commit takes precedence whether the transaction commits or aborts',
+    cost: 'None: the client immediately gets the result that its retries would get',
     allows: (one) => one.api === 'OffsetFetch' && hasErrors(one, 'UNSTABLE_OFFSET_COMMIT', 'NONE') && isSuperseded(one)
   },
   {
-    here: 'ConsumerGroupDescribe leaves out subscribed topics that the caller may not describe',
-    kafka: 'it checks only the assigned topics',
-    why: 'a subscription reveals the name too',
-    cost: 'such a caller sees a shorter subscription',
+    here: 'ConsumerGroupDescribe omits subscribed topics that the caller is not authorized to describe',
+    kafka: 'Only the assigned topics are checked for authorization',
+    why: 'A subscription also reveals the topic name',
+    cost: 'Such a caller sees an incomplete subscription',
     allows: (one) => one.path.endsWith('subscribedTopicNames') && one.user !== 'admin' && listsGrantedTopics(one)
   },
   {
     here:
-      'A member of the new protocol that drops a topic from its subscription during a revocation loses the ' +
-      "topic's partitions after that revocation",
-    kafka: 'at once',
-    why: 'a member has one revocation at a time',
-    cost: 'those partitions reach their next owner one heartbeat later',
+      "If a consumer protocol member unsubscribes from a topic during a revocation, the topic's partitions are " +
+      'revoked after that revocation completes',
+    kafka: 'The partitions are revoked immediately',
+    why: 'A member has at most one revocation in progress',
+    cost: 'The partitions reach their next owner one heartbeat later',
     allows: (one) =>
       one.api === HEARTBEAT &&
       one.path.startsWith('assignment') &&
@@ -189,10 +199,10 @@ export const COORDINATOR_DIFFERENCES: readonly IntendedDifference[] = [
     changesState: true
   },
   {
-    here: 'While a classic group rebalances, OffsetDelete protects the topics that its members subscribe to now',
-    kafka: 'those of the last completed generation',
-    why: 'a member that is joining is about to read the offsets',
-    cost: 'during a rebalance `GROUP_SUBSCRIBED_TO_TOPIC` begins and ends sooner',
+    here: 'While a classic group rebalances, OffsetDelete protects the topics that its members currently subscribe to',
+    kafka: 'Protects the topics of the last completed generation',
+    why: 'A joining member is about to read the offsets',
+    cost: 'During a rebalance, `GROUP_SUBSCRIBED_TO_TOPIC` reflects subscription changes sooner',
     allows: (one) =>
       one.api === 'OffsetDelete' &&
       classicStates(one).at(-1) === 'PreparingRebalance' &&
@@ -200,41 +210,45 @@ export const COORDINATOR_DIFFERENCES: readonly IntendedDifference[] = [
     changesState: true
   },
   {
-    here: 'An InitProducerId that gets `PRODUCER_FENCED` leaves the open transaction of the current producer alone',
-    kafka: 'it aborts that transaction first, and fences the current producer too',
-    why: 'a replaced instance must not stop its successor',
-    cost: 'none: the sender gets the same error',
+    here:
+      "An InitProducerId request that fails with `PRODUCER_FENCED` does not affect the current producer's open " +
+      'transaction',
+    kafka: 'Aborts that transaction first, and also fences the current producer',
+    why: 'A replaced instance must not be able to stop its successor',
+    cost: 'None: the sender gets the same error',
     allows: (one) =>
       one.path === 'transactionStates.transactionState' && one.weir === 'Ongoing' && followsFencedInit(one),
     changesState: true
   },
   {
-    here: 'A group that returns to the classic protocol keeps the partitions that its members hold, until they rejoin',
-    kafka: 'it takes their target assignments',
-    why: 'members may not have reached their targets',
+    here:
+      'When a group is downgraded to the classic protocol, its members keep the partitions that they own until they ' +
+      'rejoin',
+    kafka: 'The members get their target assignments',
+    why: 'Members may not have reached their target assignments yet',
     cost:
-      'DescribeGroups shows other partitions during that rebalance, and a member of the new protocol that joins ' +
-      'during it waits for other partitions',
+      'DescribeGroups shows different partitions during that rebalance, and a consumer protocol member that joins ' +
+      'at that time waits for different partitions',
     allows: (one) => ASSIGNMENT.test(one.path) && isAfterDowngrade(one),
     changesState: true
   },
   {
     here:
-      'A classic group that changes to the new protocol after an interrupted rebalance keeps the last assignments ' +
-      'of its members',
-    kafka: 'it treats their partitions as free',
-    why: 'cooperative members still read them',
-    cost: 'the new member waits until they have rejoined',
+      'When a classic group is upgraded to the consumer protocol after an interrupted rebalance, its members keep ' +
+      'their last assignments',
+    kafka: 'Their partitions are treated as unassigned',
+    why: 'Members that use cooperative rebalancing are still consuming those partitions',
+    cost: 'The new member waits until the classic members have rejoined',
     allows: (one) => ASSIGNMENT.test(one.path) && isUpgradeAfterInterruption(one),
     changesState: true
   },
   {
     here:
-      'A write outside its transaction always gets `TRANSACTION_ABORTABLE` in Produce v11 and TxnOffsetCommit v4, ' +
-      'and `INVALID_TXN_STATE` in earlier versions',
-    kafka: 'usually, but requests that it verifies together all get the code of the first',
-    why: 'the error must not depend on other clients',
-    cost: 'none',
+      'A transactional write to a partition that was not added to the transaction always gets ' +
+      '`TRANSACTION_ABORTABLE` in Produce v11 and TxnOffsetCommit v4, and `INVALID_TXN_STATE` in earlier versions',
+    kafka: 'Usually the same, but requests that are verified together all get the error code of the first request',
+    why: 'The error must not depend on other clients',
+    cost: 'None',
     allows: (one) =>
       one.version === ABORTABLE_FROM[one.api]
         ? hasErrors(one, 'INVALID_TXN_STATE', 'TRANSACTION_ABORTABLE')
@@ -242,13 +256,13 @@ export const COORDINATOR_DIFFERENCES: readonly IntendedDifference[] = [
   },
   {
     here:
-      'A transactional batch that is not stored has no effect on later batches, if it has an epoch that was never ' +
-      'issued or repeats a batch of an earlier transaction',
+      'A transactional batch that is not stored, because its epoch was never issued or because it duplicates a ' +
+      'batch of an earlier transaction, has no effect on later batches',
     kafka:
-      'the partition remembers its sequence number, and rejects higher ones of the current epoch with ' +
-      '`OUT_OF_ORDER_SEQUENCE_NUMBER`',
-    why: 'such a batch must not stop the producer',
-    cost: 'none: the batch that is accepted has the next sequence number',
+      "The partition remembers the batch's sequence number, and rejects higher sequence numbers of the current " +
+      'epoch with `OUT_OF_ORDER_SEQUENCE_NUMBER`',
+    why: 'Such a batch must not stop the producer',
+    cost: 'None: the accepted batch has the next expected sequence number',
     allows: (one) =>
       one.api === 'Produce' &&
       typeof one.request['transactionalId'] === 'string' &&
@@ -257,12 +271,12 @@ export const COORDINATOR_DIFFERENCES: readonly IntendedDifference[] = [
     changesState: true
   },
   {
-    here: 'A transactional batch that the coordinator rejects gets the log start offset in its response',
-    kafka: '-1',
-    why: 'the leader reports it with every error of a partition that it leads',
+    here: 'The response to a transactional batch that the coordinator rejects includes the log start offset',
+    kafka: 'The log start offset is -1',
+    why: 'The leader includes it with every error for a partition that it leads',
     cost:
-      'none: Java reads it only after `UNKNOWN_PRODUCER_ID`, and franz-go only outside transactions; librdkafka, ' +
-      'kafkajs and Sarama ignore it',
+      'None: Java reads the field only after `UNKNOWN_PRODUCER_ID`, and franz-go only outside transactions. ' +
+      'librdkafka, kafkajs and Sarama ignore it',
     allows: ({ api, path, kafka, weir, kafkaParents, request }) =>
       api === 'Produce' &&
       path.endsWith('logStartOffset') &&
@@ -272,12 +286,12 @@ export const COORDINATOR_DIFFERENCES: readonly IntendedDifference[] = [
       COORDINATOR_ERRORS.has(errorAt(kafkaParents))
   },
   {
-    here: "DescribeProducers reports the timestamp of a producer's last batch, also after its transaction has ended",
-    kafka: 'that of the transaction marker',
-    why: 'the leader keeps only the timestamps of batches',
+    here: "DescribeProducers reports the timestamp of a producer's last batch, even after its transaction has completed",
+    kafka: 'Reports the timestamp of the transaction marker',
+    why: 'The leader tracks only batch timestamps',
     cost:
-      '`kafka-transactions describe-producers` shows an earlier time; `find-hanging` reads it only for open ' +
-      'transactions',
+      '`kafka-transactions describe-producers` shows an earlier time. `find-hanging` uses the timestamp only for ' +
+      'open transactions',
     allows: ({ api, path, kafka, weir, kafkaParents: [producer] }) =>
       api === 'DescribeProducers' &&
       path.endsWith('lastTimestamp') &&
@@ -287,11 +301,12 @@ export const COORDINATOR_DIFFERENCES: readonly IntendedDifference[] = [
       weir === RECORD_TIME
   },
   {
-    here: 'A LeaveGroup that names more than 500 members is served like several requests of 500',
-    kafka: 'all members leave together',
-    why: 'other requests get a turn in between',
+    here: 'A LeaveGroup request with more than 500 members is processed in chunks of 500',
+    kafka: 'All members leave together',
+    why: 'Other requests can be served between the chunks',
     cost:
-      'a member of a consumer-protocol group that is repeated in a later part gets `UNKNOWN_MEMBER_ID` there, ' +
-      'although it has left; Java keeps the members in a set. The group may rebalance more than once'
+      'The group may rebalance more than once. A member of a consumer protocol group that is listed again in a ' +
+      'later chunk gets `UNKNOWN_MEMBER_ID` for that entry, although it has left. Java keeps the members in a set ' +
+      'and sends no duplicates'
   }
 ]

@@ -1,4 +1,4 @@
-// Reads from Kafka's side of a conversation whether the situation of an intended difference has arisen.
+// Predicates that inspect Kafka's side of a conversation to decide whether an intended difference applies.
 
 import type { ErrorName } from '../../src/base/error-code.ts'
 import { readConsumerAssignment } from '../../src/kafka/consumer-protocol.ts'
@@ -9,9 +9,9 @@ import { isStruct, toJson, type Struct } from './script.ts'
 
 const EPOCH_FIELDS = ['memberEpoch', 'groupEpoch', 'assignmentEpoch', 'generationId']
 
-// ---- members of the new protocol --------------------------------------------------------------------------
+// ---- consumer protocol members ----------------------------------------------------------------------------
 
-/** The earlier successful heartbeats of the member that sends `request`. */
+/** Returns the earlier successful heartbeats of the member that sent `request`. */
 function heartbeats({ history, request }: Difference): Call[] {
   return callsOf(history, 'ConsumerGroupHeartbeat').filter(
     ({ response }) => response['errorCode'] === 0 && response['memberId'] === request['memberId']
@@ -38,7 +38,10 @@ export function isStaticRejoin(one: Difference): boolean {
   )
 }
 
-/** Whether Weir sends Kafka's last assignment again, to a member whose latest report since then is not of it. */
+/**
+ * True if Weir resent Kafka's last assignment, and the member's latest report of its partitions does not acknowledge
+ * that assignment.
+ */
 export function isUnacknowledgedAssignment(one: Difference): boolean {
   const earlier = heartbeats(one)
   const assigned = lastAssignment(one).join()
@@ -49,7 +52,9 @@ export function isUnacknowledgedAssignment(one: Difference): boolean {
   )
 }
 
-/** Whether the heartbeat has the member's previous epoch, and reports only partitions that it is assigned. */
+/**
+ * True if the heartbeat has the member's previous epoch and reports only partitions that are assigned to the member.
+ */
 export function isPreviousEpoch(one: Difference): boolean {
   const { memberEpoch, topicPartitions } = one.request
   const epochs = [...new Set(heartbeats(one).map(({ response }) => response['memberEpoch']))]
@@ -60,7 +65,7 @@ export function isPreviousEpoch(one: Difference): boolean {
   )
 }
 
-/** Whether the heartbeat drops a topic, while the member has not yet reported Kafka's last assignment. */
+/** True if the heartbeat unsubscribes from a topic while the member still owns partitions that Kafka has revoked. */
 export function dropsTopicWhileRevoking(one: Difference): boolean {
   const { subscribedTopicNames: topics, topicPartitions } = one.request
   const before =
@@ -74,7 +79,7 @@ export function dropsTopicWhileRevoking(one: Difference): boolean {
   )
 }
 
-/** Whether one of the two epochs first appeared before the group was deleted. */
+/** True if either broker's epoch first appeared before the group was deleted. */
 export function isEpochOfDeletedGroup({ history, path, kafka, weir }: Difference): boolean {
   const deleted = history.findLastIndex((one) =>
     callsOf([one], 'DeleteGroups').some(({ response }) => errorAt(structsIn(response)) === 'NONE')
@@ -89,7 +94,7 @@ export function isEpochOfDeletedGroup({ history, path, kafka, weir }: Difference
 
 // ---- classic groups ---------------------------------------------------------------------------------------
 
-/** The states of the classic group, as polled after each request that could change it. */
+/** Returns the states of the classic group, as polled after each request that could change the state. */
 export function classicStates({ history }: Difference): unknown[] {
   return callsOf(
     history.filter(({ step }) => step.kind === 'poll'),
@@ -97,7 +102,10 @@ export function classicStates({ history }: Difference): unknown[] {
   ).map(({ response }) => structsIn(response).find((one) => 'groupState' in one)?.['groupState'])
 }
 
-/** Whether a member of the new protocol joins, or has joined, after a rebalance that ended before its SyncGroup. */
+/**
+ * True if a consumer protocol member is joining, or has joined, after a rebalance that was interrupted before
+ * SyncGroup.
+ */
 export function isUpgradeAfterInterruption(one: Difference): boolean {
   const states = classicStates(one).filter((state) => state !== 'Dead' && state !== '')
   const isInterrupted =
@@ -111,7 +119,7 @@ export function isUpgradeAfterInterruption(one: Difference): boolean {
   )
 }
 
-/** Whether the last member of the new protocol has left, and the classic members have not been assigned anew since. */
+/** True if the last consumer protocol member has left and the classic members have not completed a rebalance since. */
 export function isAfterDowngrade({ history }: Difference): boolean {
   const members = new Set<unknown>()
   let [hasClassic, isAfter] = [false, false]
@@ -127,7 +135,7 @@ export function isAfterDowngrade({ history }: Difference): boolean {
   return isAfter
 }
 
-/** Whether the brokers have chosen different members as the leader, after it left or the group changed its protocol. */
+/** True if the brokers chose different leaders after the previous leader left or the group changed its protocol. */
 export function isSuccessorOfLeader({ history, kafka, weir }: Difference): boolean {
   const last = history.findLastIndex(({ outcome }) => isStruct(outcome) && Boolean(outcome['leader']))
   const since = history.slice(last + 1)
@@ -141,14 +149,18 @@ export function isSuccessorOfLeader({ history, kafka, weir }: Difference): boole
   )
 }
 
-/** Whether a JoinGroup with a member id found the group empty and of the new protocol, and nobody has joined since. */
+/**
+ * True if a JoinGroup request with a member id was sent to an empty consumer protocol group, and no member has joined
+ * since.
+ */
 export function followsStaleJoin({ history }: Difference): boolean {
   const members = new Set<unknown>()
   let [isEmpty, isForgotten] = [false, false]
   for (const { api, request, response } of callsOf(history, 'ConsumerGroupHeartbeat', 'DescribeGroups', 'JoinGroup')) {
     const { errorCode, memberEpoch, memberId } = response
     if (api === 'DescribeGroups') {
-      // It shows only classic groups, such as one that was downgraded when the last other member left.
+      // DescribeGroups shows only classic groups, including a group that was downgraded when its last consumer protocol
+      // member left.
       if (structsIn(response).some(({ groupState }) => Boolean(groupState) && groupState !== 'Dead')) isEmpty = false
     } else if (api === 'JoinGroup' && errorAt([response]) === 'UNKNOWN_MEMBER_ID') {
       isForgotten ||= isEmpty && request['memberId'] !== ''
@@ -174,7 +186,7 @@ export function sortedAssignment(bytes: unknown): string | undefined {
 
 // ---- offsets and transactions -----------------------------------------------------------------------------
 
-/** Whether Weir returns the last successful commit for the partition, and that was outside a transaction. */
+/** True if Weir returned the partition's last committed offset, and that commit was not transactional. */
 export function isSuperseded({ history, weirParents: [partition, topic] }: Difference): boolean {
   const find = (message: Struct, { name, topicId }: Struct) =>
     structsIn(
@@ -195,7 +207,10 @@ export function isSuperseded({ history, weirParents: [partition, topic] }: Diffe
   )
 }
 
-/** Whether a group had a commit with oversized metadata, and since it was last deleted no other commit or member. */
+/**
+ * True if a group received a commit with oversized metadata, and has had no successful commit or member since it was
+ * last deleted.
+ */
 export function followsOversizedCommit({ history }: Difference): boolean {
   const isUnstored = new Map<unknown, boolean>()
   const apis = ['OffsetCommit', 'TxnOffsetCommit', 'JoinGroup', 'ConsumerGroupHeartbeat', 'DeleteGroups']
@@ -214,14 +229,14 @@ export function followsOversizedCommit({ history }: Difference): boolean {
   return [...isUnstored.values()].includes(true)
 }
 
-/** Whether a static member that has replaced another commits with an epoch from before it joined. */
+/** True if a static member that replaced another member is committing with an epoch from before it joined. */
 export function isEpochOfPredecessor({ history, request }: Difference): boolean {
   const joins = callsOf(history, 'JoinGroup', 'ConsumerGroupHeartbeat')
   const instanceOf = (call: Call) => call.request['groupInstanceId'] ?? call.request['instanceId']
   const join = joins.find(({ response }) => response['errorCode'] === 0 && response['memberId'] === request['memberId'])
   if (join === undefined || typeof instanceOf(join) !== 'string') return false
   const epoch = Number(request['generationIdOrMemberEpoch'])
-  // Symbols grow in the order of their first appearance.
+  // Symbols are numbered in order of first appearance, so a smaller symbol is an earlier epoch.
   return (
     joins.find((call) => instanceOf(call) === instanceOf(join)) !== join &&
     epoch > 0 &&
@@ -229,7 +244,7 @@ export function isEpochOfPredecessor({ history, request }: Difference): boolean 
   )
 }
 
-/** Whether the request has the epoch of a transaction that has been aborted, and no other has begun. */
+/** True if the request has the epoch of an aborted transaction, and no new transaction has begun. */
 export function isOfAbortedTransaction({ history, request }: Difference): boolean {
   const state = callsOf(history, 'DescribeTransactions')
     .flatMap(({ response }) => structsIn(response))
@@ -239,14 +254,14 @@ export function isOfAbortedTransaction({ history, request }: Difference): boolea
   )
 }
 
-/** The header of the only batch of a Produce request, and its partition. */
+/** Returns the header and partition of the only batch in a Produce request. */
 function batchIn(request: Struct): Struct {
   const [, topic, partition] = structsIn(request)
   const place = toJson([topic!['name'], partition!['index']])
   return { ...decodeBatches(partition!['records'] as Uint8Array)[0], place }
 }
 
-/** The earlier batches of the producer for the same partition that got `error`. */
+/** Returns the producer's earlier batches for the same partition whose response had the error code `error`. */
 function earlierBatches({ history, request }: Difference, error: ErrorName): Struct[] {
   const now = batchIn(request)
   return callsOf(history, 'Produce')
@@ -255,7 +270,10 @@ function earlierBatches({ history, request }: Difference, error: ErrorName): Str
     .filter(({ place, producerId }) => place === now['place'] && producerId === now['producerId'])
 }
 
-/** Those of the same epoch. The batches of transactions have one record each. */
+/**
+ * Returns the sequence numbers that the partition accepted in the batch's epoch. Transactional batches have one record
+ * each.
+ */
 function acceptedSequences(one: Difference): number[] {
   const { producerEpoch } = batchIn(one.request)
   return earlierBatches(one, 'NONE')
@@ -263,7 +281,7 @@ function acceptedSequences(one: Difference): number[] {
     .map(({ baseSequence }) => Number(baseSequence))
 }
 
-/** Whether the partition has rejected a batch of this producer with a higher epoch than the one that it sends now. */
+/** True if the partition has rejected a batch from this producer with a higher epoch than that of the current batch. */
 export function followsRejectedEpoch(one: Difference): boolean {
   const now = batchIn(one.request)
   const sequences = acceptedSequences(one)
@@ -276,7 +294,7 @@ export function followsRejectedEpoch(one: Difference): boolean {
   )
 }
 
-/** Whether the batch has the next sequence number, and the last one that the partition accepted was a duplicate. */
+/** True if the batch has the next sequence number, and the last batch that the partition accepted was a duplicate. */
 export function followsDuplicate(one: Difference): boolean {
   const sequences = acceptedSequences(one)
   return (
@@ -285,7 +303,7 @@ export function followsDuplicate(one: Difference): boolean {
   )
 }
 
-/** Whether Kafka takes the batch for an earlier one, after which a transaction was aborted. */
+/** True if Kafka treated the batch as a duplicate of an earlier batch, and a transaction was aborted in between. */
 export function repeatsAbortedBatch({ history, kafkaParents: [partition, topic] }: Difference): boolean {
   const calls = callsOf(history, 'Produce', 'EndTxn', 'WriteTxnMarkers')
   const first = calls.findIndex(
@@ -310,7 +328,7 @@ export function followsFencedInit({ history }: Difference): boolean {
   return callsOf(history.slice(-1), 'InitProducerId').some(({ response }) => errorAt([response]) === 'PRODUCER_FENCED')
 }
 
-/** Whether Weir lists exactly those of Kafka's topics on which the conversation has granted a right. */
+/** True if Weir's topic list equals Kafka's, restricted to the topics for which the conversation created an ACL. */
 export function listsGrantedTopics({ history, kafka, weir }: Difference): boolean {
   const granted = new Set(
     callsOf(history, 'CreateAcls')

@@ -1,4 +1,4 @@
-// Weir responds as Kafka did in the recorded conversations, apart from the intended differences.
+// Tests that Weir's responses match Kafka's recorded responses, apart from the intended differences.
 
 import { expect } from 'chai'
 
@@ -39,7 +39,7 @@ describe('recorded conversations with Kafka', () => {
 
   it('get the same responses from Weir', () => expectNoDifference(random))
 
-  it('get the same responses where Weir once differed', () => expectNoDifference(readCorpus('regressions')))
+  it('get the same responses from Weir in the regression corpus', () => expectNoDifference(readCorpus('regressions')))
 
   it('show a difference when a recorded response is changed', async () => {
     const first = random.map(({ exchanges }) => exchanges[0]!).find((one) => toJson(one).includes('"CreateTopics"'))!

@@ -8,7 +8,10 @@ import { cellsOf } from './coverage.ts'
 import { structsIn } from './difference-patterns.ts'
 import { fromJson, toJson, type Exchange } from './script.ts'
 
-/** `random`: generated conversations, chosen for their coverage. `regressions`: those that once showed a difference. */
+/**
+ * `random` holds generated conversations that were selected for coverage. `regressions` holds conversations that
+ * exposed a bug.
+ */
 export type CorpusName = 'random' | 'regressions'
 
 export interface Stored {
@@ -26,7 +29,10 @@ export function writeCorpus(name: CorpusName, conversations: readonly Stored[]):
   writeFileSync(pathOf(name), brotliCompressSync(toJson(conversations)))
 }
 
-/** Each error of each API, each version that succeeded, and each topic setting that was accepted. */
+/**
+ * Returns the coverage goals that a conversation reaches: each API and error code, each API version that succeeded, and
+ * each topic setting that was accepted.
+ */
 function goalsOf({ exchanges }: Stored): Set<string> {
   const settings = structsIn(exchanges.map(({ outcome }) => outcome)).filter((one) => one['configSource'] === 1)
   return new Set([
@@ -35,7 +41,7 @@ function goalsOf({ exchanges }: Stored): Set<string> {
   ])
 }
 
-/** A few of `all` that between them reach the same goals. */
+/** Greedily selects a small subset of `all` that reaches the same coverage goals. */
 export function covering(all: readonly Stored[]): Stored[] {
   const candidates = all.map((stored) => ({ stored, goals: goalsOf(stored) }))
   const chosen: Stored[] = []

@@ -10,7 +10,9 @@ export interface Cell {
   readonly error: string
 }
 
-/** Each distinct error code of each response; NONE for a response that has no other. */
+/**
+ * Returns a cell for each distinct error code in each response. NONE is included only for a response without errors.
+ */
 export function cellsOf(exchanges: readonly Exchange[]): Cell[] {
   const steps = exchanges.map(({ step }) => step)
   return exchanges.flatMap(({ step, outcome }) => {
@@ -50,7 +52,7 @@ export class Coverage {
       .reduce((sum, byVersion) => sum + Object.keys(byVersion).length, 0)
   }
 
-  /** The advertised versions without any response, such as `Fetch v4`. */
+  /** The advertised API versions for which no response was compared, such as `Fetch v4`. */
   get missing(): string[] {
     return APIS.flatMap(({ name, first, last }) =>
       range(first, last).flatMap((version) =>
@@ -59,7 +61,7 @@ export class Coverage {
     )
   }
 
-  /** A block for each API, with a column for each version and a row for each error code. */
+  /** Formats a table for each API, with a column for each version and a row for each error code. */
   toString(): string {
     const row = (title: string, cells: readonly (string | number)[]) =>
       title.padEnd(42) + cells.map((cell) => String(cell).padStart(5)).join('')

@@ -9,7 +9,7 @@ export class Dice {
     this.#random = seededRandom(seed)
   }
 
-  /** An integer from `min` to `max`, both inclusive. */
+  /** Returns an integer from `min` to `max`, inclusive. */
   int(min: number, max: number): number {
     return min + this.#random.below(max - min + 1)
   }
@@ -22,7 +22,7 @@ export class Dice {
     return values[this.#random.below(values.length)]!
   }
 
-  /** `usual`, or with `probability` one of `unusual`. */
+  /** Returns an element of `unusual` with the given probability, and `usual` otherwise. */
   mostly<T>(usual: T, unusual: readonly T[], probability = 0.15): T {
     return this.chance(probability) ? this.pick(unusual) : usual
   }
@@ -32,7 +32,7 @@ export class Dice {
     return (choices.find(([weight]) => (left -= weight) < 0) ?? choices.at(-1)!)[1]
   }
 
-  /** From `min` to `max` distinct elements, in random order. */
+  /** Returns between `min` and `max` distinct elements of `values`, in random order. */
   some<const T>(values: readonly T[], min = 1, max = values.length): T[] {
     const left = [...values]
     return this.times(
@@ -42,7 +42,7 @@ export class Dice {
     )
   }
 
-  /** From `min` to `max` results of `make`. */
+  /** Calls `make` between `min` and `max` times and returns the results. */
   times<T>(min: number, max: number, make: (index: number) => T): T[] {
     return Array.from({ length: this.int(min, max) }, (_, index) => make(index))
   }

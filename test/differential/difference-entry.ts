@@ -3,13 +3,18 @@
 import type { Difference } from './compare.ts'
 
 export interface IntendedDifference {
-  /** These four are the columns of the table, in Markdown. */
+  /** Weir's behavior. This field and the next three are the Markdown cells of a row in the table in docs/kafka.md. */
   readonly here: string
   readonly kafka: string
   readonly why: string
   readonly cost: string
-  /** Recognises it in a response, as narrowly as possible. Absent if no conversation can show it. */
+  /**
+   * Returns true for the response differences that this entry explains. It should match as narrowly as possible. Absent
+   * if no conversation can trigger the difference.
+   */
   readonly allows?: (difference: Difference) => boolean
-  /** The brokers are in different states afterwards, so the rest of the conversation is not compared. */
+  /**
+   * True if the brokers are in different states afterward, in which case the rest of the conversation is not compared.
+   */
   readonly changesState?: true
 }

@@ -1,4 +1,4 @@
-// Predicates with which the intended differences recognise themselves.
+// Helpers for the `allows` predicates of the intended differences.
 
 import { errorName, type ErrorName } from '../../src/base/error-code.ts'
 import type { Difference } from './compare.ts'
@@ -9,31 +9,34 @@ export function nameOf(element: unknown): unknown {
   return isStruct(element) ? element['name'] : undefined
 }
 
-/** The error of the innermost of `parents` that has one. */
+/** Returns the error of the innermost struct in `parents` that has an error code. */
 export function errorAt(parents: readonly Struct[]): ErrorName | undefined {
   const code = parents.find((parent) => 'errorCode' in parent)?.['errorCode']
   return code === undefined ? undefined : errorName(code as number)
 }
 
-/** Whether the difference lies in an item for which the brokers report these errors; Weir any of them. */
+/**
+ * True if the difference is in a response item for which Kafka returned the error `kafka` and Weir returned any of
+ * `weir`.
+ */
 export function hasErrors({ kafkaParents, weirParents }: Difference, kafka: ErrorName, ...weir: ErrorName[]): boolean {
   return errorAt(kafkaParents) === kafka && weir.some((error) => errorAt(weirParents) === error)
 }
 
-/** Every struct in `value`, at any depth. */
+/** Returns every struct in `value`, at any depth. */
 export function structsIn(value: unknown): Struct[] {
   if (Array.isArray(value)) return value.flatMap(structsIn)
   return isStruct(value) ? [value, ...Object.values(value).flatMap(structsIn)] : []
 }
 
-/** Every struct in the entries of the request that have the name of the item with the difference. */
+/** Returns every struct in the request entries that have the same name as the response item that differs. */
 export function sentFor({ request, kafkaParents }: Difference): Struct[] {
   const item = kafkaParents.find((parent) => 'errorCode' in parent) ?? {}
   const field = ['name', 'resourceName'].find((one) => one in item)
   return field === undefined ? [] : structsIn(structsIn(request).filter((one) => one[field] === item[field]))
 }
 
-/** Whether one broker lists an element more often than the other, or elsewhere, after a repeat in the request. */
+/** True if the request lists an item twice, and the brokers differ only in how often or where the response lists it. */
 export function isOfRepeated({ request, kafka, weir, kafkaParents, weirParents }: Difference): boolean {
   const element = kafka ?? weir
   if ((kafka !== undefined && weir !== undefined) || !isStruct(element)) return false

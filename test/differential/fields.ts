@@ -1,23 +1,23 @@
-// Says which fields of Kafka's messages depend on the broker or the run, and how they are made comparable.
+// Lists the fields of Kafka messages that depend on the broker or the run, and how each is normalized.
 
 import { NO_UUID } from '../../src/kafka/schema.ts'
 import type { Struct } from './script.ts'
 
-/** What a field is about, from the enclosing structs and from the request. */
+/** The topic, partition and group that a field refers to, taken from the enclosing structs and the request. */
 export interface Scope {
   readonly topic: string
   readonly partition: string
   readonly group: string
 }
 
-/** Values that a broker generates. A script has a symbol of the same type in their place. */
+/** A kind of broker-generated value. In a script, each such value is replaced by a symbol of the same type. */
 export interface SymbolKind {
   readonly fields: readonly string[]
-  /** False for values with a fixed meaning, such as -1. */
+  /** Returns false for values with a fixed meaning, such as -1. */
   readonly isGenerated: (value: unknown) => boolean
-  /** `number` is 100 × the id of the step that first returned the value, plus a counter. */
+  /** Creates a symbol. `number` is 100 × the id of the step that first returned the value, plus a counter. */
   readonly symbol: (number: number) => string | number
-  /** Equal values in different scopes are unrelated. Default: one scope. */
+  /** The scope in which values are unique. Equal values in different scopes are unrelated. Default: global. */
   readonly scope?: keyof Scope
 }
 
@@ -61,7 +61,7 @@ export const MASKED: Struct = {
   finalizedFeaturesEpoch: 0
 }
 
-/** Fields of one API that are always replaced. The two metadata logs have nothing in common. */
+/** Fields that are always replaced, by API. The metadata logs of Kafka and Weir are not comparable. */
 export const MASKED_IN: Readonly<Record<string, Struct>> = {
   DescribeQuorum: {
     leaderEpoch: 0,
@@ -74,10 +74,12 @@ export const MASKED_IN: Readonly<Record<string, Struct>> = {
   }
 }
 
-/** Texts for people. */
+/** Human-readable text fields, which are removed from responses. */
 export const REMOVED: ReadonlySet<string> = new Set(['errorMessage', 'batchIndexErrorMessage', 'documentation'])
 
-/** A time from the broker's clock reads as `NOW`. Generators use times that are years away from it. */
+/**
+ * Timestamp fields. A value near the current time is replaced by `NOW`. Generators use timestamps that are years away.
+ */
 export const TIMES: ReadonlySet<string> = new Set([
   'timestamp',
   'maxTimestamp',
@@ -87,7 +89,7 @@ export const TIMES: ReadonlySet<string> = new Set([
 ])
 export const NOW = 1_777_777_777_777
 
-/** These count from the first epoch of a re-created topic. */
+/** Leader epoch fields. For a re-created topic, they are made relative to the topic's first epoch. */
 export const LEADER_EPOCHS: ReadonlySet<string> = new Set([
   'leaderEpoch',
   'currentLeaderEpoch',
@@ -95,10 +97,10 @@ export const LEADER_EPOCHS: ReadonlySet<string> = new Set([
   'epoch'
 ])
 
-/** Lists whose order has a meaning. All others are sorted. */
+/** Lists whose order is significant. All other lists are sorted. */
 export const ORDERED: ReadonlySet<string> = new Set(['records', 'contents', 'headers', 'filterResults', 'synonyms'])
 
-/** Fields that tell the elements of a list apart. Elements without any keep their order. */
+/** Fields that identify the elements of a list. Elements without any of these fields keep their order. */
 const IDENTITY = [
   'name',
   'topic',

@@ -1,5 +1,5 @@
-// The requests of a play that are not part of its script: it waits until a change has reached the broker, and removes
-// what it has created.
+// The requests that a player sends in addition to its script, to wait until a change has reached the broker and to
+// delete the resources that the script created.
 
 import { ErrorCode } from '../../src/base/error-code.ts'
 import { createAcls, deleteAcls } from '../../src/kafka/messages/access-messages.ts'
@@ -17,7 +17,7 @@ import type { User } from './users.ts'
 const SETTLE_MS = 60_000
 const ANY = 1
 const WITNESS: User = 'bob'
-/** The controller responds to these before the broker has applied the change. */
+/** The APIs to which the controller responds before the broker has applied the change. */
 const METADATA_CHANGES = new Set([
   'CreateTopics',
   'DeleteTopics',
@@ -34,9 +34,9 @@ const METADATA_CHANGES = new Set([
 export class Housekeeping {
   readonly #clientOf: (user: User) => Promise<KafkaClient>
   readonly #normalizer: Normalizer
-  /** Names of this play by the field in which they were sent. */
+  /** The resource names that this player has sent, by API and field. */
   readonly #names = new Map<string, Set<string>>()
-  /** The id that each topic name had first. */
+  /** The first topic id seen for each topic name. */
   readonly #firstIds = new Map<string, string>()
   readonly #markers: string[] = []
 
@@ -45,12 +45,12 @@ export class Housekeeping {
     this.#normalizer = normalizer
   }
 
-  /** Resolves when the broker has applied what `request` changed. */
+  /** Resolves when the broker has applied the changes made by `request`. */
   async settle(api: string, request: Struct, response: Struct): Promise<void> {
     this.#collectNames(request, api)
     if (!METADATA_CHANGES.has(api) || request['validateOnly'] === true) return
     if (api === 'CreateTopics') {
-      // The new topics show by themselves that they are applied, which saves the write of a marker.
+      // The new topics appear in Metadata once the change is applied, so no marker ACL is needed.
       const created = (response['topics'] as Struct[]).filter(({ errorCode }) => errorCode === ErrorCode.NONE)
       return this.#awaitLeaders(created.map(({ name }) => name))
     }
@@ -58,7 +58,7 @@ export class Housekeeping {
     if (api === 'CreatePartitions') await this.#awaitLeaders([])
   }
 
-  /** Keeps responses that list everything short. */
+  /** Deletes the script's groups, topics and ACLs, so that responses that list all resources stay small. */
   async cleanUp(): Promise<void> {
     const admin = await this.#admin()
     const filters = [...this.#named('CreateAcls.resourceName'), ...this.#markers]
@@ -74,12 +74,13 @@ export class Housekeeping {
   }
 
   /**
-   * Brokers apply metadata in order, and Kafka applies ACLs last: a new ACL shows that all before it is applied. It is
-   * tested by its effect, because Weir forwards DescribeAcls to the controller.
+   * Creates a marker ACL and waits until it takes effect. Brokers apply metadata in order, and Kafka applies ACLs last,
+   * so all earlier changes are then applied too. The ACL is checked with a request that it authorizes, because Weir
+   * forwards DescribeAcls to the controller.
    */
   async #awaitMetadata(): Promise<void> {
     const [admin, witness] = [await this.#admin(), await this.#clientOf(WITNESS)]
-    // A name of no play, so that every play ignores it.
+    // The name does not start with any player's prefix, so every player ignores it.
     const key = `qzmarker-${this.#normalizer.prefix}${this.#markers.length}`
     this.#markers.push(key)
     await admin.send(createAcls, 3, {

@@ -1,4 +1,4 @@
-// Runs asynchronous work on many items, a few at a time.
+// Runs an asynchronous function on a list of items with limited concurrency.
 
 export async function inParallel<T>(
   items: readonly T[],

@@ -1,4 +1,4 @@
-// The list of intended differences does not hide other differences.
+// Tests that the list of intended differences does not hide unrelated differences.
 
 import { expect } from 'chai'
 
@@ -21,7 +21,7 @@ function changed(value: unknown, change: Change, field = ''): unknown {
   return Object.fromEntries(Object.entries(value).map(([name, one]) => [name, changed(one, change, name)]))
 }
 
-/** The fields of the recorded responses in which an entry allows `change`. */
+/** Applies `change` to every recorded response, and returns the changed fields that an intended difference allows. */
 function allowed(change: Change): string[] {
   const found = new Set<string>()
   for (const { exchanges } of corpus) {
@@ -42,12 +42,13 @@ function allowed(change: Change): string[] {
 describe('intended differences from Kafka', function () {
   this.timeout(120_000)
 
-  it('allow no internal error in any recorded response', () => {
+  it('do not allow UNKNOWN_SERVER_ERROR in any recorded response', () => {
     expect(allowed((value, field) => (/errorCode$/i.test(field) ? UNKNOWN_SERVER_ERROR : value))).to.deep.equal([])
   })
 
-  it('allow no arbitrary number in any recorded response', () => {
-    // An element with another identity would only count as missing, and its fields would not be compared.
+  it('do not allow an arbitrary number in any recorded response', () => {
+    // Identity fields are left unchanged. Otherwise the element would be reported as missing, and its fields would not
+    // be compared.
     expect(
       allowed((value, field) =>
         typeof value === 'number' && !/errorCode$/i.test(field) && identityOf({ [field]: value }).length === 0
@@ -57,7 +58,7 @@ describe('intended differences from Kafka', function () {
     ).to.deep.equal([])
   })
 
-  it('excuse the other fields of the item that changes the state, but not the other items', () => {
+  it('allow other differences in the item that changes broker state, but not in other items', () => {
     const configs = [{ name: 'segment.bytes', value: '60000' }]
     const step = {
       id: 1,

@@ -1,5 +1,5 @@
-// Every intended difference from Kafka's broker. This list is the allow-list of `make differential`, and `make docs`
-// writes it into docs/kafka.md. Add an entry only after reading in the clients' sources that it is harmless.
+// Every intended difference from Kafka's broker. This list is the allowlist of `make differential`, and `make docs`
+// writes it into docs/kafka.md. Add an entry only after confirming in the clients' source code that it is harmless.
 
 import { MAX_TIMESTAMP } from '../../broker/replica/list-offsets.ts'
 import { APIS } from '../kafka/apis.ts'
@@ -35,7 +35,10 @@ const folded = (name: unknown) => String(name).replaceAll('.', '_')
 
 const [DYNAMIC_DEFAULT, STATIC] = [3, 4]
 
-/** Whether Weir lists Kafka's synonyms of `min.insync.replicas`, except the dynamic default and its origin. */
+/**
+ * True if Weir lists the same synonyms of `min.insync.replicas` as Kafka, except for the dynamic default and the static
+ * value that it comes from.
+ */
 function lacksDynamicDefault({ kafkaParents, weirParents }: Difference): boolean {
   const [kafka, weir] = [kafkaParents, weirParents].map((parents) => parents.find((one) => 'synonyms' in one))
   return (
@@ -45,7 +48,10 @@ function lacksDynamicDefault({ kafkaParents, weirParents }: Difference): boolean
   )
 }
 
-/** Whether Kafka finds the largest timestamp in a deleted record, and Weir none, or at most that in a remaining one. */
+/**
+ * True if Kafka found the largest timestamp in a deleted record, and Weir found either no record or a remaining record
+ * whose timestamp is not larger.
+ */
 function findsDeletedRecord({ request, history, kafkaParents: [kafka, topic], weirParents: [weir] }: Difference) {
   const entriesIn = (message: unknown) =>
     structsIn(structsIn(message).filter((one) => nameOf(one) === nameOf(topic))).filter(
@@ -67,7 +73,10 @@ function findsDeletedRecord({ request, history, kafkaParents: [kafka, topic], we
   )
 }
 
-/** Whether Weir fences a partition that a fetch session has kept since before its topic was re-created. */
+/**
+ * True if Weir returned FENCED_LEADER_EPOCH for a partition that has been in the fetch session since before its topic
+ * was re-created.
+ */
 function hasEpochOfDeletedTopic({ api, request, history, weir, weirParents }: Difference): boolean {
   const isFenced = (one: Struct) => errorAt([one]) === 'FENCED_LEADER_EPOCH'
   if (api !== 'Fetch' || Number(request['sessionEpoch']) <= 0) return false
@@ -95,70 +104,75 @@ function hasEpochOfDeletedTopic({ api, request, history, weir, weirParents }: Di
 
 export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
   {
-    here: 'A record acknowledged with `acks=all` is on the disk of every in-sync replica',
-    kafka: 'in their page caches',
-    why: "a power cut of all machines loses none of them; `flush.mode=replicated` on a topic gives Kafka's behavior",
-    cost: 'a flush before each such acknowledgement, and before consumers see any record: more latency on slow disks',
+    here: 'A record acknowledged with `acks=all` has been flushed to disk (fsync) on every in-sync replica',
+    kafka: "The record may be only in the replicas' page caches",
+    why:
+      'No acknowledged record is lost if all machines lose power. Set `flush.mode=replicated` on a topic for ' +
+      "Kafka's behavior",
+    cost:
+      'Latency is higher on slow disks, because a flush precedes each such acknowledgment, and consumers see ' +
+      'records only after they are flushed',
     allows: ({ path, kafka, weir }) => path.endsWith('configs') && kafka === undefined && nameOf(weir) === 'flush.mode'
   },
   {
     here:
-      'A topic whose name is among the last 10,000 deleted starts at a high leader epoch; so does every new topic ' +
-      'after a [recovery of the quorum](recovery.md#recovering-the-quorum), until 10,000 more are deleted. Other ' +
-      'topics start at 0, as may one whose name an earlier release deleted',
-    kafka: 'always at 0',
-    why: "clients that remember an epoch for the name would ignore the new topic's leaders",
+      'A topic that reuses one of the last 10,000 deleted topic names starts at a high leader epoch. So does every ' +
+      'new topic after a [quorum recovery](recovery.md#recovering-the-quorum), until 10,000 more topics are ' +
+      'deleted. Other topics start at epoch 0, as may a topic whose name was deleted by an earlier release',
+    kafka: 'Every topic starts at leader epoch 0',
+    why: "Clients that have cached an epoch for the topic name would ignore the new topic's leaders",
     cost:
-      'on such a topic, and on one created by an earlier release, a franz-go program that commits `EpochOffset` ' +
-      'with `Epoch` left at 0 gets `ErrDataLoss` and rereads from the start. On any topic, also on Kafka, such a ' +
-      "program rereads everything written since the first leader change. Commit the record's epoch, or -1",
+      'On such a topic, or on a topic created by an earlier release, a franz-go program that commits an ' +
+      '`EpochOffset` with `Epoch` left at 0 gets `ErrDataLoss` and consumes again from the start. On any topic, ' +
+      'including on Kafka, such a program re-reads everything written since the first leader change. Commit the ' +
+      "record's leader epoch, or -1",
     allows: hasEpochOfDeletedTopic,
     changesState: true
   },
   {
     here:
-      'Without `ssl.principal.mapping.rules` the user of a certificate is its most specific common name, and a ' +
-      'certificate without one is not accepted',
-    kafka: 'the whole distinguished name',
-    why: 'users of `weir secure` have plain names',
+      'Without `ssl.principal.mapping.rules`, the principal of a client certificate is its most specific common ' +
+      'name (CN), and a certificate without a CN is rejected',
+    kafka: 'The principal is the full distinguished name',
+    why: 'Users created by `weir secure` have plain names',
     cost:
-      "ACLs copied from Kafka need `ssl.principal.mapping.rules: DEFAULT`. Patterns are JavaScript's: syntax " +
-      'that only Java has stops the start'
+      'ACLs copied from Kafka need `ssl.principal.mapping.rules: DEFAULT`. The rules use JavaScript regular ' +
+      'expressions, and a node fails to start if a rule uses Java-only syntax',
   },
   {
     here:
-      'A connection is closed during SASL when its token or password [cannot be checked ' +
-      'now](security.md#temporary-authentication-failures)',
-    kafka: 'a token whose key cannot be loaded gets `SASL_AUTHENTICATION_FAILED`',
-    why: 'clients treat that error as final',
+      'During SASL authentication, the connection is closed if the token or password [temporarily cannot be ' +
+      'verified](security.md#temporary-authentication-failures)',
+    kafka: 'A token whose key cannot be loaded gets `SASL_AUTHENTICATION_FAILED`',
+    why: 'Clients treat that error as fatal',
     cost:
-      "only the broker's log has the reason. Java, librdkafka and kafka-python connect again; kafkajs reports " +
-      'any failure during SASL as `KafkaJSSASLAuthenticationError`, so the program has to call `connect` again'
+      "The reason appears only in the broker's log. Java, librdkafka and kafka-python reconnect. kafkajs reports " +
+      'any failure during SASL as `KafkaJSSASLAuthenticationError`, so the application must call `connect` again',
   },
   {
     here: 'Every broker reports itself as the controller',
-    kafka: 'with KRaft, it reports a random live broker',
-    why: "it forwards administrative requests, as Kafka's brokers do, so clients need not reach the controllers",
+    kafka: 'With KRaft, a broker reports a random live broker',
+    why: 'Brokers forward administrative requests, as in Kafka, so clients do not need access to the controllers',
     cost:
-      'a tool that asks several brokers shows a different controller for each; `kafka-metadata-quorum` shows the ' +
-      'real one'
+      'A tool that queries several brokers shows a different controller for each. `kafka-metadata-quorum` shows the ' +
+      'active controller',
   },
   {
     here: 'A Metadata request that auto-creates topics waits up to 2 s for them, and creates at most 100',
-    kafka: 'it answers `UNKNOWN_TOPIC_OR_PARTITION` at once, and the topics exist at a later attempt',
-    why: 'some clients report that error to the application',
+    kafka: 'Returns `UNKNOWN_TOPIC_OR_PARTITION` immediately, and the topics appear in a later response',
+    why: 'Some clients report that error to the application',
     cost:
-      'that request, and those behind it on the connection, can take up to 2 s longer; further topics need ' +
-      'another request'
+      'The request, and later requests on the same connection, can take up to 2 s longer. Creating more than 100 ' +
+      'topics takes another request',
   },
   {
-    here: 'A sequence number that is used again after an abort belongs to a new record',
-    kafka: 'with clients before 4.0 the record may be taken for the aborted one, and lost',
-    why: 'kafkajs reuses the numbers of a request that failed, even if its records were stored',
+    here: 'A batch that reuses a sequence number after an aborted transaction is stored as new data',
+    kafka: 'With clients before 4.0, the batch may be treated as a duplicate of the aborted batch, and lost',
+    why: 'kafkajs reuses the sequence numbers of a failed request, even if its records were stored',
     cost:
-      "a copy of an aborted batch that the network delays until the producer's next transaction has added the " +
-      'partition counts with that transaction, where Kafka drops it as a duplicate. Producers with an epoch for each ' +
-      'transaction (KIP-890) are not affected',
+      "If the network delays a copy of an aborted batch until the producer's next transaction has added the " +
+      'partition, the copy becomes part of that transaction, whereas Kafka drops it as a duplicate. Producers that ' +
+      'bump their epoch for each transaction (KIP-890) are not affected',
     allows: (one) =>
       one.api === 'Produce' &&
       one.path.endsWith('baseOffset') &&
@@ -173,159 +187,170 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
   ...COORDINATOR_DIFFERENCES,
   {
     here:
-      'A broker rejects new groups beyond `max.groups` with `GROUP_MAX_SIZE_REACHED`, new transactional ids ' +
-      'beyond `max.transactional.ids` with `POLICY_VIOLATION`, and a JoinGroup with more than 32 protocols with ' +
+      'A broker rejects new groups beyond `max.groups` with `GROUP_MAX_SIZE_REACHED`, new transactional ids beyond ' +
+      '`max.transactional.ids` with `POLICY_VIOLATION`, and a JoinGroup request with more than 32 protocols with ' +
       '`INCONSISTENT_GROUP_PROTOCOL`',
-    kafka: 'no such limits',
-    why: 'they bound the memory and time that clients can take',
-    cost: "the client's error does not name the setting; the broker's log does"
+    kafka: 'No such limits',
+    why: 'The limits bound the memory and time that clients can consume',
+    cost: "The setting is named in the broker's log, but not in the client's error",
   },
   {
     here:
-      'DescribeGroups, ConsumerGroupDescribe, DescribeTransactions, DescribeProducers, ElectLeaders, ' +
-      'OffsetFetch and ' +
-      'ListOffsets answer once for what a request names several times; OffsetFetch at most twice for a partition',
-    kafka: 'they may repeat the entry',
-    why: 'a small request could ask for a response of gigabytes',
+      'DescribeGroups, ConsumerGroupDescribe, DescribeTransactions, DescribeProducers, ElectLeaders, OffsetFetch ' +
+      'and ListOffsets return a single entry for an item that is listed several times in the request. OffsetFetch ' +
+      'returns at most two entries for a partition',
+    kafka: 'The response may repeat the entry',
+    why: 'A small request could otherwise produce a response of several gigabytes',
     cost:
-      'a program that repeats a name gets a shorter list from clients that pass the response on, such as ' +
-      '`describeGroups` and `fetchOffsets` of kafkajs. The admin clients of Java and librdkafka never send a group ' +
-      'twice, and Sarama finds groups by name',
+      'An application that repeats a name gets a shorter list from client methods that return the response ' +
+      'unchanged, such as `describeGroups` and `fetchOffsets` in kafkajs. The Java and librdkafka admin clients ' +
+      'never send a group twice, and Sarama looks groups up by name',
     allows: (one) => ANSWERED_ONCE.has(one.api) && isOfRepeated(one)
   },
   {
-    here: 'A commit of more than 1,000 offsets stores only the last one of a repeated partition',
-    kafka: 'it stores each, and fails when they exceed one batch',
-    why: 'encoding them all would stall the broker for seconds',
-    cost: 'none: the last offset counts in both'
+    here: 'A commit of more than 1,000 offsets stores only the last offset of a partition that is listed several times',
+    kafka: 'Stores every offset, and fails if they do not fit in one batch',
+    why: 'Encoding every offset would block the broker for seconds',
+    cost: 'None: the last offset takes effect in both',
   },
   {
-    here: '`__consumer_offsets` cannot be deleted, get more partitions, or another `cleanup.policy` than `compact`',
-    kafka: 'it can, and groups lose their offsets',
-    why: 'nobody wants that',
-    cost: 'a script that does so gets an error'
+    here:
+      '`__consumer_offsets` cannot be deleted, its partition count cannot be increased, and its `cleanup.policy` ' +
+      'must be `compact`',
+    kafka: 'These changes are allowed, and groups lose their offsets',
+    why: 'Prevents accidental loss of committed offsets',
+    cost: 'A script that attempts such a change gets an error',
   },
   {
-    here: '`__consumer_offsets` gets its missing replicas by itself when there are more brokers',
-    kafka: 'by hand',
-    why: '[Operations](operations.md#the-offsets-topic)',
-    cost: 'the topic is copied once to each new replica'
+    here: 'Missing replicas of `__consumer_offsets` are added automatically when more brokers join',
+    kafka: 'Replicas must be added manually',
+    why: 'See [the offsets topic](operations.md#the-offsets-topic)',
+    cost: 'The topic is copied once to each new replica',
   },
   {
-    here: 'A transaction is aborted as soon as its timeout has passed',
-    kafka: 'at the next check for expired transactions, up to 10 s later',
+    here: 'A transaction is aborted as soon as its timeout expires',
+    kafka: 'The transaction is aborted at the next check for expired transactions, up to 10 s later',
     why: '`read_committed` consumers wait no longer than the timeout',
     cost:
-      'a producer that exceeds its timeout is always fenced, while Kafka often lets it commit. ' +
-      '@platformatic/kafka uses its `timeout` option, only 5 s by default: raise it'
+      'A producer that exceeds its timeout is always fenced, whereas Kafka often lets it commit. ' +
+      '`@platformatic/kafka` uses its `timeout` option as the transaction timeout, so increase it from the default ' +
+      'of 5 s',
   },
   {
-    here: 'A rebalance waits 0.5 s for a new member that was given an id and has not joined with it',
-    kafka: "until that member's session timeout",
-    why: 'a consumer that crashes in a loop does not stall the group',
-    cost: 'a member that takes longer between its two JoinGroup requests causes a second rebalance; its id stays valid'
+    here:
+      'A rebalance waits 0.5 s for a pending member (a member that has been given an id but has not yet joined with ' +
+      'it)',
+    kafka: "Waits until that member's session timeout",
+    why: 'A consumer in a crash loop does not stall the group',
+    cost:
+      'A member that takes longer between its two JoinGroup requests causes a second rebalance. Its member id ' +
+      'remains valid',
   },
   {
     here:
       'A group has at most 10,000 members (`group.max.size`), and a classic group at most 16 MiB of member ' +
-      'metadata. A new member never displaces an old one',
-    kafka: 'no limit by default; with one, a new member can displace an old one during a classic rebalance',
-    why: 'memory is bounded',
+      'metadata. A new member never displaces an existing member',
+    kafka: 'No limit by default. With a limit, a new member can displace an existing member during a classic rebalance',
+    why: 'Bounds memory use',
     cost:
-      '`GROUP_MAX_SIZE_REACHED` for a new member, and for an existing one that rejoins with metadata that no ' +
-      'longer fits. Java and kafkajs do not retry it, nor does librdkafka in the new protocol'
+      'A new member gets `GROUP_MAX_SIZE_REACHED`, as does an existing member that rejoins with metadata that no ' +
+      'longer fits. Java and kafkajs do not retry this error, nor does librdkafka with the consumer protocol',
+  },
+  {
+    here: 'The heartbeat interval of the consumer protocol is capped at a third of `group.consumer.session.timeout.ms`',
+    kafka: 'The interval is used as configured, and must be below the session timeout',
+    why: 'Shortening only the session timeout must not evict live members',
+    cost:
+      'With a session timeout below 15 s, members send more heartbeats. librdkafka also times its heartbeats out ' +
+      'sooner, and may then lose its partitions and rejoin',
   },
   {
     here:
-      'The heartbeat interval of the new group protocol is capped at a third of ' +
-      '`group.consumer.session.timeout.ms`',
-    kafka: 'the interval is used as set, and must be below the session timeout',
-    why: 'shortening only the session timeout must not evict live members',
+      "In the consumer protocol, a regex subscription is filtered by the ACLs of each member's own principal, and " +
+      'ACL changes apply immediately',
+    kafka:
+      'The subscription is filtered by the ACLs of the member whose heartbeat last refreshed the regex, and ACL ' +
+      'changes apply at the next refresh',
+    why: "Members with different principals must not be assigned each other's topics",
     cost:
-      'with a session under 15 s, more heartbeats; librdkafka times them out sooner, and may then lose its ' +
-      'partitions and rejoin'
+      'The group rebalances once when an ACL change affects a member, or when a member connects from a different ' +
+      'address',
   },
   {
-    here:
-      "A regex subscription of the new group protocol is limited by the ACLs of each member's own user, and " +
-      'follows ACL changes at once',
-    kafka: 'by the ACLs of the member whose heartbeat last refreshed the regex, and only at the next refresh',
-    why: "members of different users must not get each other's topics",
-    cost: 'one rebalance when an ACL change affects a member, or when a member connects from another address'
-  },
-  {
-    here: 'Metadata returns `UNKNOWN_TOPIC_ID` for the id of a topic that the caller may not describe',
-    kafka: '`TOPIC_AUTHORIZATION_FAILED`',
-    why: 'the response does not confirm that the topic exists',
-    cost: 'a missing permission looks like a deleted topic',
+    here: 'Metadata returns `UNKNOWN_TOPIC_ID` for the id of a topic that the caller is not authorized to describe',
+    kafka: 'Returns `TOPIC_AUTHORIZATION_FAILED`',
+    why: 'The response does not reveal that the topic exists',
+    cost: 'A missing permission looks like a deleted topic',
     allows: (one) => one.api === 'Metadata' && hasErrors(one, 'TOPIC_AUTHORIZATION_FAILED', 'UNKNOWN_TOPIC_ID')
   },
   {
-    here: 'A static member of a classic group that restarts with other topics starts a rebalance',
-    kafka: 'it gets its old assignment',
-    why: 'otherwise nobody reads the added topic',
-    cost: 'one rebalance for each member of such a deployment'
+    here: 'A static member of a classic group that restarts with a different subscription triggers a rebalance',
+    kafka: 'The member gets its previous assignment',
+    why: 'Otherwise an added topic would not be consumed',
+    cost: 'A deployment that changes the subscription causes one rebalance per member',
   },
   {
-    here: 'A consumer with `client.rack` is sent to an in-sync replica in its rack',
-    kafka: 'when `replica.selector.class` says so',
-    why: 'nothing to set up',
-    cost: 'a follower learns the high watermark after its leader, so records arrive slightly later'
+    here: 'A consumer that sets `client.rack` is directed to an in-sync replica in its rack',
+    kafka: 'Only if `replica.selector.class` is configured',
+    why: 'Fetching from followers needs no broker configuration',
+    cost: 'Records arrive slightly later, because a follower learns the high watermark after its leader',
   },
   {
-    here: "A byte quota allows a burst of one second, and a fetch returns at most one second's worth, or one batch",
+    here:
+      "A byte rate quota allows a burst of one second. A fetch returns at most one second's worth of data, or one " +
+      'batch',
     kafka:
-      'a burst of about ten seconds. A fetch that would exceed it is dropped, every time if one batch is that ' +
-      'large',
-    why: 'a consumer gets its quota whatever its fetch size, and a large record gets through',
+      'Allows a burst of about ten seconds. A fetch that would exceed the burst is dropped, so a single batch of ' +
+      'that size is never delivered',
+    why: 'A consumer gets its full quota regardless of its fetch size, and large records are still delivered',
     cost:
-      'shorter bursts are throttled, and a consumer with large fetches gets more than from Kafka, which stays ' +
-      'below the quota: at 100 kB/s, kcat reads 3.4 MB in 35 s, and 1.8 MB from Kafka'
+      'Shorter bursts are throttled. A consumer with large fetches gets more data than from Kafka, which stays ' +
+      'below the quota: at 100 kB/s, kcat reads 3.4 MB from Weir in 35 s, and 1.8 MB from Kafka',
   },
   {
-    here: 'A Produce request of a client above its quota waits, also on a new connection',
-    kafka: 'only the connection that exceeded the quota is muted',
-    why: 'reconnecting must not escape the quota',
+    here: 'A Produce request from a client that has exceeded its quota is delayed, even on a new connection',
+    kafka: 'Only the connection that exceeded the quota is muted',
+    why: 'Reconnecting must not bypass the quota',
     cost:
-      'such a request can time out and be retried, which can duplicate its records without idempotence; held ' +
-      'requests with `acks=0` are dropped when the broker stops'
-  },
-  {
-    here:
-      'A request is limited to 16 MiB by default and 64 MiB at most (`max.request.bytes`), whatever ' +
-      '`max.message.bytes` allows',
-    kafka: '100 MiB by default, 2 GiB at most',
-    why: 'a request is held in memory as a whole',
-    cost:
-      'the connection of a larger request is closed without an error code, so the client retries in vain; raise ' +
-      'the setting for records above 16 MiB'
+      'A delayed request can time out and be retried, which can duplicate its records unless the producer is ' +
+      'idempotent. Delayed requests with `acks=0` are dropped when the broker shuts down',
   },
   {
     here:
-      'A batch may decompress to 64 MiB. Of batches that expand over a hundredfold and beyond 1 MiB, a broker ' +
-      'decompresses about 64 MiB in one turn of its event loop. The rest wait for later turns, and later batches of ' +
-      'their partitions wait behind them: at most 10,000 batches or 128 MiB as sent',
-    kafka: 'no limit',
-    why: 'decompression blocks the event loop',
+      'The request size limit (`max.request.bytes`) is 16 MiB by default and 64 MiB at most, regardless of ' +
+      '`max.message.bytes`',
+    kafka: 'The limit is 100 MiB by default and 2 GiB at most',
+    why: 'Each request is held in memory in full',
     cost:
-      'a larger batch gets `MESSAGE_TOO_LARGE`. A batch that finds the queue full gets the retriable ' +
-      "`NOT_ENOUGH_REPLICAS`, and one that is still queued at its request's timeout is dropped with " +
-      '`REQUEST_TIMED_OUT`. After either, kafkajs resends its whole request and, without idempotence, duplicates the ' +
-      'batches that were accepted'
+      'A larger request closes the connection without an error code, so the client keeps retrying. Increase the ' +
+      'setting for records above 16 MiB',
+  },
+  {
+    here:
+      'A batch may decompress to at most 64 MiB. For batches that expand more than 100 times and to more than 1 ' +
+      'MiB, a broker decompresses about 64 MiB per event loop iteration. The remaining batches are queued, along ' +
+      'with later batches for the same partitions. The queue holds at most 10,000 batches or 128 MiB, as sent',
+    kafka: 'No limit',
+    why: 'Decompression blocks the event loop',
+    cost:
+      'A larger batch gets `MESSAGE_TOO_LARGE`. When the queue is full, a batch gets the retriable error ' +
+      '`NOT_ENOUGH_REPLICAS`. A batch that is still queued when its request times out is dropped with ' +
+      '`REQUEST_TIMED_OUT`. After either of these two errors, kafkajs resends the whole request and, without ' +
+      'idempotence, duplicates the batches that were accepted',
   },
   {
     here: 'DeleteRecords (`weir topic trim`) works on a topic with `cleanup.policy=compact`',
-    kafka: '`POLICY_VIOLATION`',
-    why: 'it frees a full disk, or gives up corrupt records, without a change of policy',
-    cost: 'nothing stops a mistaken call: keys whose last value lies before the offset are lost',
+    kafka: 'Returns `POLICY_VIOLATION`',
+    why: 'An operator can free a full disk or discard corrupt records without changing the cleanup policy',
+    cost: 'There is no protection against a mistaken call: keys whose latest value is before the offset are lost',
     allows: (one) => one.api === 'DeleteRecords' && hasErrors(one, 'POLICY_VIOLATION', 'NONE', 'OFFSET_OUT_OF_RANGE'),
     changesState: true
   },
   {
     here: 'ListOffsets for the largest timestamp ignores records that DeleteRecords has removed',
-    kafka: 'it can return the offset of such a record, until its segment is deleted',
-    why: 'a consumer that seeks to that offset gets `OFFSET_OUT_OF_RANGE`',
-    cost: 'none: clients pass the result on, and an empty partition gets -1 from Kafka too',
+    kafka: 'Can return the offset of a deleted record until its segment is deleted',
+    why: 'A consumer that seeks to that offset gets `OFFSET_OUT_OF_RANGE`',
+    cost: 'None: clients return the result unchanged, and Kafka also returns -1 for an empty partition',
     allows: (one) =>
       one.api === 'ListOffsets' &&
       /\.(timestamp|offset|leaderEpoch)$/.test(one.path) &&
@@ -333,78 +358,84 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
       findsDeletedRecord(one)
   },
   {
-    here: '`compression.lz4.level` and `preallocate` are accepted and have no effect',
-    kafka: 'they choose the LZ4 compressor, and allocate whole segments',
-    why: 'the LZ4 library has one level; files grow in small steps',
-    cost: 'batches that the leader recompresses with LZ4 may be larger; disk space is not reserved'
+    here: '`compression.lz4.level` and `preallocate` are accepted but have no effect',
+    kafka: 'The settings select the LZ4 compressor and preallocate segment files',
+    why: 'The LZ4 library has only one level, and segment files grow in small increments',
+    cost: 'Batches that the leader recompresses with LZ4 may be larger, and disk space is not reserved',
   },
   {
-    here: '`compression.zstd.level` 20 to 22 acts as 19 for a batch of more than 4 MiB before compression',
-    kafka: 'the level applies to every batch',
-    why: 'these levels need up to 700 MB, which the broker could not release',
-    cost: 'such batches may be slightly larger'
+    here: '`compression.zstd.level` values 20 to 22 are treated as 19 for batches larger than 4 MiB before compression',
+    kafka: 'The level applies to every batch',
+    why: 'These levels need up to 700 MB of memory, which the broker could not release afterward',
+    cost: 'Such batches may be slightly larger',
   },
   {
     here:
-      'A `read_committed` fetch lists only the aborted transactions that have a record or their marker in the ' +
-      'response, in order of appearance',
-    kafka: "all that overlap the segment's range, in the order of their markers",
-    why: 'kafkajs returns aborted records when two transactions overlap and the list is not in this order',
-    cost: 'none: Java and librdkafka sort the list'
+      'A `read_committed` fetch lists only the aborted transactions that have a record or a marker in the response, ' +
+      'in order of appearance',
+    kafka: "Lists all aborted transactions that overlap the segment's range, in the order of their markers",
+    why: 'With any other order, kafkajs returns aborted records when two transactions overlap',
+    cost: 'None: Java and librdkafka sort the list',
   },
   {
     here: 'A replica that missed tombstones or transaction markers is [rebuilt](operations.md#log-compaction-and-tombstones)',
-    kafka: 'it keeps deleted keys and open transactions',
-    why: 'it may become the leader',
-    cost: 'the partition is copied again; a dead follower delays the removal of tombstones on its leader'
+    kafka: 'The replica keeps the deleted keys and open transactions',
+    why: 'The replica may become the leader',
+    cost: 'The partition is copied again, and an offline follower delays tombstone removal on its leader',
   },
   {
     here: 'Offsets and timestamps are integers within ±(2^53−1)',
-    kafka: '64-bit integers',
-    why: "JavaScript's exact integers",
+    kafka: 'Offsets and timestamps are 64-bit integers',
+    why: "This is the range of JavaScript's safe integers",
     cost:
-      'a batch with a timestamp beyond that gets `INVALID_TIMESTAMP`; in other requests, such as an offset ' +
-      'commit, a larger value is silently replaced by 2^53−1'
+      'A batch with a timestamp outside the range gets `INVALID_TIMESTAMP`. In other requests, such as an offset ' +
+      'commit, a larger value is silently replaced by 2^53−1',
   },
   {
     here:
-      'A broker accepts 1,000 connections, 500 from one address, unless [configured](configuration.md#brokers) ' +
-      'otherwise; fewer with a low [limit on open files](troubleshooting.md#too-many-open-files)',
-    kafka: 'no limit',
-    why: 'a broker bounds everything that it holds',
-    cost: 'further connections are closed at once; all clients behind one proxy or NAT share the 500'
+      'By default, a broker accepts 1,000 connections, and 500 per IP address. The limits are ' +
+      '[configurable](configuration.md#brokers), and are reduced if the [open file ' +
+      'limit](troubleshooting.md#too-many-open-files) is low',
+    kafka: 'No limit by default',
+    why: 'A broker bounds all of its resource use',
+    cost:
+      'Additional connections are closed immediately. All clients behind the same proxy or NAT share the limit of ' +
+      '500',
   },
   {
     here:
-      'A connection is closed if a TLS handshake or a required login is still outstanding after 10 s. On a port ' +
-      'that accepts both TLS and plaintext, the first byte must arrive in that time',
-    kafka: 'it stays until `connections.max.idle.ms`, 10 minutes by default',
-    why: 'unauthenticated connections would use up the limit above',
+      'A connection is closed if the TLS handshake or required authentication has not completed within 10 s. On a ' +
+      'port that accepts both TLS and plaintext, the first byte must arrive within that time',
+    kafka: 'The connection stays open for `connections.max.idle.ms`, 10 minutes by default',
+    why: 'Unauthenticated connections would exhaust the connection limit',
     cost:
-      "kafka-go's `Dial` and `DialLeader` send nothing without TLS or SASL, so on a port that accepts both, a " +
-      'plaintext `Conn` that is first used later than that fails. Call its `ApiVersions` right after dialing'
+      "kafka-go's `Dial` and `DialLeader` send nothing without TLS or SASL. On a port that accepts both TLS and " +
+      'plaintext, a plaintext `Conn` therefore fails if it is first used after 10 s. Call its `ApiVersions` method ' +
+      'right after dialing',
   },
   {
-    here: 'Removing a user or setting their password, even to the same value, closes their connections',
-    kafka: 'open connections stay until they have to re-authenticate',
-    why: 'a leaked password stops working at once',
+    here: 'Deleting a user or setting their password, even to the same value, closes their connections',
+    kafka: 'Existing connections stay open until they have to re-authenticate',
+    why: 'A leaked password stops working immediately',
     cost:
-      'requests in flight fail, and a producer without idempotence may duplicate them. Group members that can ' +
-      'authenticate again keep their partitions'
+      'In-flight requests fail, and a producer without idempotence may duplicate records when it retries. Group ' +
+      'members that can authenticate again keep their partitions',
   },
   {
-    here: 'A broker whose volume is nearly full rejects records and serves everything else',
-    kafka: 'the log directory goes offline when it is full, and the broker stops with its last one',
-    why: 'see [full disks](troubleshooting.md#disk-full)',
+    here: 'A broker whose disk is nearly full rejects produced records but serves all other requests',
+    kafka: 'A full log directory goes offline, and the broker shuts down when all of its log directories are offline',
+    why: 'See [disk full](troubleshooting.md#disk-full)',
     cost:
-      'the last 5 % of the volume, at most 256 MiB, stays unused; producers get a retriable error unless another ' +
-      'replica has room'
+      'The last 5% of the volume, up to 256 MiB, stays unused. Producers get a retriable error unless another ' +
+      'replica has free space',
   },
   {
-    here: 'A topic that does not set `min.insync.replicas` reports it as a default',
-    kafka: 'as a dynamic setting of the cluster',
-    why: 'Kafka stores it there for its eligible leader replicas (KIP-966), which Weir does not have',
-    cost: 'tools show another source for the same value',
+    here:
+      'For a topic that does not set `min.insync.replicas`, the source of the value is reported as the default ' +
+      'configuration',
+    kafka: 'The source is reported as a dynamic cluster-wide default',
+    why: 'Kafka stores the value there for eligible leader replicas (KIP-966), which Weir does not implement',
+    cost: 'Tools show a different source for the same value',
     allows: (one) =>
       one.path.includes('synonyms')
         ? lacksDynamicDefault(one)
@@ -417,9 +448,9 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
     here:
       'ApiVersions lists [fewer APIs and versions](#apis-and-versions), and `transaction.version` as its only ' +
       'feature',
-    kafka: 'it also has share groups, streams groups, delegation tokens, and the features of KRaft',
-    why: 'a broker lists what it serves',
-    cost: 'clients use the newest version that both sides know; `kafka-features` shows one feature',
+    kafka: 'Also lists share groups, streams groups, delegation tokens and the KRaft features',
+    why: 'A broker advertises only what it supports',
+    cost: 'Clients use the newest version that both sides support. `kafka-features` shows one feature',
     allows: ({ api, path, kafka, weir }) =>
       api === 'ApiVersions' &&
       (path === 'apiKeys.maxVersion'
@@ -430,10 +461,10 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
           APIS.every(({ key }) => key !== kafka['apiKey']))
   },
   {
-    here: 'ApiVersions accepts any name and version of the client software',
-    kafka: '`INVALID_REQUEST` unless both consist of letters, digits, `.` and `-`',
-    why: 'Kafka uses them in the names of metrics; Weir does not read them',
-    cost: 'a client with such a name works here and fails with Kafka',
+    here: 'ApiVersions accepts any client software name and version',
+    kafka: 'Returns `INVALID_REQUEST` unless both consist of letters, digits, `.` and `-`',
+    why: 'Kafka uses the values in metric names, and Weir does not use them',
+    cost: 'A client with such a name works with Weir but fails with Kafka',
     allows: (one) =>
       one.api === 'ApiVersions' &&
       hasErrors(one, 'INVALID_REQUEST', 'NONE') &&
@@ -442,11 +473,11 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
   },
   {
     here:
-      'The response to a repeated batch of an idempotent producer has no append time, unless the topic uses ' +
+      'The response to a duplicate batch from an idempotent producer has no log append time, unless the topic uses ' +
       '`LogAppendTime`',
-    kafka: 'it has the largest timestamp of the batch',
-    why: 'the repeat gets the same response as the first attempt',
-    cost: 'none: the producer reports the timestamp of each record, as it does without a retry',
+    kafka: 'The log append time is the largest timestamp in the batch',
+    why: 'A retry gets the same response as the first attempt',
+    cost: "None: the producer reports each record's own timestamp, as it does without a retry",
     allows: ({ api, path, kafka, weir, history, kafkaParents: [partition] }) =>
       api === 'Produce' &&
       path.endsWith('logAppendTimeMs') &&
@@ -458,17 +489,17 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
   },
   {
     here: 'Fetch ignores `LastFetchedEpoch`',
-    kafka: 'it reports where the log of the caller diverges',
-    why: 'it is for followers, and those of Weir replicate over gRPC',
+    kafka: "Reports the offset at which the caller's log diverges",
+    why: "The field is meant for followers, and Weir's followers replicate over gRPC",
     cost:
-      'none for Java, librdkafka and franz-go, which send -1 and detect truncation with OffsetForLeaderEpoch. ' +
-      'kafka-python 3 sends an epoch, but also checks its position when it sees a new leader epoch. ' +
-      '`@platformatic/kafka` sends one and ignores the reported divergence',
+      'None for Java, librdkafka and franz-go, which send -1 and detect truncation with OffsetForLeaderEpoch. ' +
+      'kafka-python 3 sends an epoch, but also validates its position when it sees a new leader epoch. ' +
+      '`@platformatic/kafka` sends an epoch and ignores the reported divergence',
     allows: ({ api, version, request, kafka, kafkaParents, weirParents }) =>
       api === 'Fetch' &&
       version >= 12 &&
       ['NONE', 'OFFSET_OUT_OF_RANGE'].includes(errorAt(weirParents) ?? '') &&
-      // In a session Weir leaves out a partition without news.
+      // In a fetch session, Weir omits partitions that have not changed.
       [...(Number(request['sessionEpoch']) > 0 ? structsIn(kafka) : []), ...kafkaParents].some(
         (one) =>
           (isStruct(one['divergingEpoch']) ||
@@ -480,10 +511,12 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
     changesState: true
   },
   {
-    here: '`CLUSTER_ACTION` on the cluster does not replace `DESCRIBE` on a topic in OffsetForLeaderEpoch',
-    kafka: 'it does, for followers',
-    why: 'nodes are recognised by their certificates, not by ACLs',
-    cost: 'a user with only that right gets `TOPIC_AUTHORIZATION_FAILED`',
+    here:
+      'OffsetForLeaderEpoch requires `DESCRIBE` on the topic, even from a caller with `CLUSTER_ACTION` on the ' +
+      'cluster',
+    kafka: '`CLUSTER_ACTION` is sufficient, because followers use this API',
+    why: 'Nodes are identified by their certificates, not by ACLs',
+    cost: 'A user with only `CLUSTER_ACTION` gets `TOPIC_AUTHORIZATION_FAILED`',
     allows: ({ api, user, kafkaParents, weirParents }) =>
       api === 'OffsetForLeaderEpoch' &&
       user === 'operator' &&
@@ -491,10 +524,10 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
       errorAt(kafkaParents) !== errorAt(weirParents)
   },
   {
-    here: 'One request may change both SCRAM mechanisms of a user',
-    kafka: '`DUPLICATE_RESOURCE`',
-    why: 'both credentials of a new password take effect together',
-    cost: 'a script that relies on it fails with Kafka',
+    here: "One request may change a user's credentials for both SCRAM mechanisms",
+    kafka: 'Returns `DUPLICATE_RESOURCE`',
+    why: 'A new password takes effect for both mechanisms together',
+    cost: 'A script that relies on this fails with Kafka',
     allows: (one) =>
       one.api === 'AlterUserScramCredentials' &&
       hasErrors(
@@ -513,10 +546,10 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
     changesState: true
   },
   {
-    here: 'A byte rate or connection rate in a quota may be a fraction',
-    kafka: '`INVALID_REQUEST`',
-    why: 'all quotas are stored and applied as floating-point numbers',
-    cost: 'such a quota cannot be copied to Kafka',
+    here: 'A byte rate or connection rate quota may have a fractional value',
+    kafka: 'Returns `INVALID_REQUEST`',
+    why: 'All quotas are stored and applied as floating-point numbers',
+    cost: 'Such a quota cannot be copied to Kafka',
     allows: (one) =>
       one.api === 'AlterClientQuotas' &&
       hasErrors(one, 'INVALID_REQUEST', 'NONE') &&
@@ -527,12 +560,12 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
     changesState: true
   },
   {
-    here: 'In a fetch session, a partition of a deleted topic that is named by its id gets `UNKNOWN_TOPIC_ID`',
-    kafka: 'the session remembers the name, and the error is the one for that name',
-    why: 'sessions hold only what the client sent',
+    here: 'In a fetch session that identifies topics by id, a partition of a deleted topic gets `UNKNOWN_TOPIC_ID`',
+    kafka: 'The session remembers the topic name, and returns the error that applies to that name',
+    why: 'Sessions store only what the client sent',
     cost:
-      'none for Java and librdkafka, which refresh their metadata after each of these errors. franz-go reports ' +
-      '`UNKNOWN_TOPIC_ID` to the program from the sixth in a row, as it does outside a session',
+      'None for Java and librdkafka, which refresh their metadata after any of these errors. franz-go reports ' +
+      '`UNKNOWN_TOPIC_ID` to the application from the sixth consecutive occurrence, as it does outside a session',
     allows: ({ api, path, request, history, weirParents, kafkaParents }) =>
       api === 'Fetch' &&
       callsOf(history, 'DeleteTopics').length > 0 &&
@@ -543,13 +576,13 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
   },
   {
     here:
-      'During SASL, ApiVersions is served at any time. Any other request out of order closes the connection, with ' +
-      '`ILLEGAL_SASL_STATE` for the SASL requests',
+      'During SASL authentication, ApiVersions is accepted at any time. Any other out-of-order request closes the ' +
+      'connection, and an out-of-order SASL request first gets `ILLEGAL_SASL_STATE`',
     kafka:
-      'ApiVersions only once and first; `ILLEGAL_SASL_STATE` for every request after the handshake, and for none ' +
-      'before it',
-    why: 'ApiVersions reveals nothing more the second time',
-    cost: 'none: clients send these requests in order',
+      'ApiVersions is accepted only once, as the first request. Out-of-order requests get `ILLEGAL_SASL_STATE` ' +
+      'after the handshake, but not before it',
+    why: 'Repeating ApiVersions reveals no additional information',
+    cost: 'None: clients send these requests in order',
     allows: ({ api, path, user, kafka, weir, kafkaParents, history }) =>
       user === NOBODY &&
       (api === 'ApiVersions'
@@ -562,9 +595,9 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
   },
   {
     here: 'ElectLeaders for all partitions lists only the topics that had an election',
-    kafka: 'it lists the others too, without partitions',
-    why: 'the caller may not be allowed to see their names',
-    cost: 'none: clients report partitions',
+    kafka: 'Also lists the other topics, without partitions',
+    why: 'The caller may not be authorized to see the other topic names',
+    cost: 'None: clients report results by partition',
     allows: ({ api, kafka, request, weir }) =>
       api === 'ElectLeaders' &&
       request['topicPartitions'] === null &&
@@ -574,9 +607,9 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
   },
   {
     here: '`segment.bytes` may be below 1 MiB',
-    kafka: '`INVALID_CONFIG`, since Kafka 4.0',
-    why: 'small segments let tests see retention and compaction, and topics of Kafka 3 can be mirrored',
-    cost: 'such a topic cannot be copied to Kafka 4, and has many files',
+    kafka: 'Returns `INVALID_CONFIG`, since Kafka 4.0',
+    why: 'Small segments let tests exercise retention and compaction, and Kafka 3 topics can be mirrored',
+    cost: 'Such a topic has many files, and cannot be copied to Kafka 4',
     allows: (one) =>
       hasErrors(one, 'INVALID_CONFIG', 'NONE') &&
       sentFor(one).some(
@@ -585,18 +618,20 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
     changesState: true
   },
   {
-    here: 'A Fetch request of at most 10,000 partitions that names one twice gets it twice',
-    kafka: 'once',
-    why: 'searching every fetch for repeats would slow down consumers',
-    cost: 'none: clients keep their partitions in a map',
+    here: 'If a Fetch request with at most 10,000 partitions lists a partition twice, the partition is returned twice',
+    kafka: 'The partition is returned once',
+    why: 'Checking every fetch for duplicates would slow down consumers',
+    cost: 'None: clients keep their partitions in a map',
     allows: (one) => one.api === 'Fetch' && one.kafka === undefined && isOfRepeated(one),
     changesState: true
   },
   {
-    here: 'A fetch that names a topic of more than 249 characters gets no session, or loses it',
-    kafka: 'the session keeps the name',
-    why: 'the memory of sessions is bounded, and no topic has such a name',
-    cost: 'that consumer sends full requests',
+    here:
+      'A fetch with a topic name longer than 249 characters does not get a fetch session, and closes its existing ' +
+      'session',
+    kafka: 'The session stores the name',
+    why: 'Session memory is bounded, and no topic can have such a name',
+    cost: 'That consumer sends full fetch requests',
     allows: ({ api, path, request, version, weir, weirParents }) =>
       api === 'Fetch' &&
       version < 13 &&
@@ -605,10 +640,10 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
     changesState: true
   },
   {
-    here: 'CreateTopics accepts a number of partitions and a replication factor that agree with its assignment',
-    kafka: '`INVALID_REQUEST` unless both are -1',
-    why: 'the meaning is clear, and programs written for earlier releases must keep working',
-    cost: 'such a program fails with Kafka',
+    here: 'CreateTopics accepts a partition count and replication factor together with a matching replica assignment',
+    kafka: 'Returns `INVALID_REQUEST` unless both are -1',
+    why: 'The request is unambiguous, and applications written for earlier Weir releases must keep working',
+    cost: 'Such an application fails with Kafka',
     allows: (one) =>
       one.api === 'CreateTopics' &&
       hasErrors(one, 'INVALID_REQUEST', 'NONE', 'INVALID_REPLICA_ASSIGNMENT') &&
@@ -623,11 +658,13 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
   },
   {
     here:
-      'Of two topics in one CreateTopics request whose names differ only in `.` and `_`, the second gets ' +
+      'If two topic names in one CreateTopics request differ only in `.` and `_`, the second topic gets ' +
       '`INVALID_TOPIC_EXCEPTION`',
-    kafka: 'it creates both; it checks only against existing topics',
-    why: 'their metrics would have the same name',
-    cost: 'such a pair cannot be created; Kafka rejects it too when they come in separate requests',
+    kafka: 'Creates both, because it checks for collisions only with existing topics',
+    why: 'The metric names of the two topics would collide',
+    cost:
+      'Such a pair of topics cannot be created. Kafka also rejects the second topic if it is sent in a separate ' +
+      'request',
     allows: ({ api, weirParents }) =>
       api === 'CreateTopics' &&
       errorAt(weirParents) === 'INVALID_TOPIC_EXCEPTION' &&
@@ -638,10 +675,10 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
     changesState: true
   },
   {
-    here: 'AlterConfigs that names a resource twice always gets `INVALID_REQUEST` for it',
-    kafka: 'some such requests get no response',
-    why: 'the client need not wait for its timeout',
-    cost: 'none',
+    here: 'An AlterConfigs request that lists a resource twice always gets `INVALID_REQUEST` for that resource',
+    kafka: 'Some such requests get no response',
+    why: 'The client does not have to wait for a timeout',
+    cost: 'None',
     allows: ({ api, request, kafka, weir }) => {
       if (api !== 'AlterConfigs' || kafka !== 'no response') return false
       const namesOf = (structs: readonly Struct[]) => structs.flatMap(({ resourceName }) => resourceName ?? [])
@@ -652,12 +689,14 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
     changesState: true
   },
   {
-    here: 'AlterPartitionReassignments lists a repeated topic once, and a repeat of a partition gets `INVALID_REQUEST`',
-    kafka: 'it handles each entry by itself',
-    why: 'two targets for one partition contradict each other',
+    here:
+      'AlterPartitionReassignments returns one entry for a topic that is listed twice, and `INVALID_REQUEST` for a ' +
+      'duplicate partition',
+    kafka: 'Processes each entry independently',
+    why: 'Two target assignments for one partition conflict',
     cost:
-      'the first entry counts. Java keeps reassignments in a map, and so sends no repeat. kafkajs rejects a ' +
-      'repeated topic itself, and throws the error for a repeated partition',
+      'The first entry takes effect. Java keeps reassignments in a map and sends no duplicates. kafkajs rejects a ' +
+      "duplicate topic on the client, and throws the broker's error for a duplicate partition",
     allows: (one) =>
       one.api === 'AlterPartitionReassignments' &&
       (isOfRepeated(one) ||
@@ -666,10 +705,10 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
           isOfRepeated({ ...one, kafka: undefined, weir: one.weirParents[0] })))
   },
   {
-    here: 'CreatePartitions reads an empty list of assignments as none',
-    kafka: '`INVALID_REPLICA_ASSIGNMENT`',
-    why: 'the meaning is clear, and programs written for earlier releases must keep working',
-    cost: 'such a program fails with Kafka',
+    here: 'CreatePartitions treats an empty assignment list as null',
+    kafka: 'Returns `INVALID_REPLICA_ASSIGNMENT`',
+    why: 'The request is unambiguous, and applications written for earlier Weir releases must keep working',
+    cost: 'Such an application fails with Kafka',
     allows: (one) =>
       one.api === 'CreatePartitions' &&
       hasErrors(one, 'INVALID_REPLICA_ASSIGNMENT', 'NONE') &&
@@ -679,10 +718,10 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
     changesState: true
   },
   {
-    here: 'AlterConfigs and IncrementalAlterConfigs read null as an empty list of throttled replicas',
-    kafka: '`INVALID_REQUEST`',
-    why: 'kafka-go sends an empty value as null, and programs written for earlier releases must keep working',
-    cost: 'such a program fails with Kafka',
+    here: 'AlterConfigs and IncrementalAlterConfigs treat a null list of throttled replicas as an empty list',
+    kafka: 'Returns `INVALID_REQUEST`',
+    why: 'kafka-go sends an empty value as null, and applications written for earlier Weir releases must keep working',
+    cost: 'Such an application fails with Kafka',
     allows: (one) =>
       one.api.endsWith('AlterConfigs') &&
       hasErrors(
@@ -701,10 +740,10 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
     changesState: true
   },
   {
-    here: 'IncrementalAlterConfigs that appends an empty value to a list leaves the list as it is',
-    kafka: '`INVALID_CONFIG`, since the list would have an empty item',
-    why: 'the meaning is clear, and programs written for earlier releases must keep working',
-    cost: 'such a program fails with Kafka',
+    here: 'Appending an empty value to a list with IncrementalAlterConfigs leaves the list unchanged',
+    kafka: 'Returns `INVALID_CONFIG`, because the list would contain an empty item',
+    why: 'The request is unambiguous, and applications written for earlier Weir releases must keep working',
+    cost: 'Such an application fails with Kafka',
     allows: (one) =>
       one.api === 'IncrementalAlterConfigs' &&
       hasErrors(one, 'INVALID_CONFIG', 'NONE') &&
@@ -716,9 +755,9 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
   },
   {
     here: 'DeleteAcls reports an ACL only under the first filter that matches it',
-    kafka: 'under each',
-    why: 'a small request could ask for a response of gigabytes',
-    cost: 'a later filter appears to have matched less; the same ACLs are deleted',
+    kafka: 'Reports the ACL under every matching filter',
+    why: 'A small request could otherwise produce a response of several gigabytes',
+    cost: 'Later filters appear to match fewer ACLs, but the same ACLs are deleted',
     allows: ({ api, kafka, weir, weirParents }) =>
       api === 'DeleteAcls' &&
       weir === undefined &&

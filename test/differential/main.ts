@@ -1,5 +1,5 @@
-// `make differential`: plays the same random conversations with a real Kafka and with Weir, and prints how their
-// responses differ. See test/differential/README.md for the variables.
+// The entry point of `make differential`, which runs the same random conversations against a real Kafka and against
+// Weir, and prints the differences between their responses. See test/differential/README.md for the variables.
 
 import { once } from 'node:events'
 
@@ -34,7 +34,7 @@ if (generators.length < (only?.length ?? 0)) {
   throw new Error(`invalid ONLY=${only?.join()}: the generators are ${GENERATORS.map(({ name }) => name).join()}`)
 }
 
-/** The seeds that had the same kind of difference, and its shortest example. */
+/** One kind of difference: the seeds that triggered it, and the shortest example. */
 interface Finding {
   readonly seeds: string[]
   example: Divergence
@@ -131,7 +131,7 @@ function report(results: readonly SeedResult[], findings: readonly Finding[], se
     console.log(`${coverage.toString()}\n\nNot covered: ${coverage.missing.join(', ') || 'nothing'}\n`)
   }
   for (const [here, count] of Object.entries(intended)) console.log(`Intended, ${count} times: ${here.slice(0, 90)}`)
-  for (const { seed, kind } of unconfirmed) console.log(`Not reproduced with more time: seed ${seed}, ${kind}`)
+  for (const { seed, kind } of unconfirmed) console.log(`Not reproduced with longer timeouts: seed ${seed}, ${kind}`)
   for (const { seeds, conversation } of differences) {
     console.log(`\nDIFFERENCE in ${seeds.length} conversations, seeds ${seeds.slice(0, 4).join(', ')}\n${conversation}`)
   }
@@ -181,7 +181,7 @@ async function compareWith(kafka: string): Promise<void> {
   }
 }
 
-// The exit handler of the Kafka cluster ends its process.
+// Exit explicitly on a signal, so that the Kafka cluster's exit handler stops the Kafka process.
 for (const signal of ['SIGINT', 'SIGTERM'])
   process.once(signal, () => {
     process.exit(130)
@@ -192,7 +192,7 @@ if (running === undefined || running === 'serve') {
   try {
     if (running === undefined) await compareWith(kafka.address)
     else {
-      console.log(`Kafka is ready until Ctrl-C: make differential KAFKA=${kafka.address}`)
+      console.log(`Kafka is running (press Ctrl-C to stop it). To use it, run: make differential KAFKA=${kafka.address}`)
       await once(process, 'exit')
     }
   } finally {

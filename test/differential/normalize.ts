@@ -1,4 +1,5 @@
-// Translates between a script and one play of it with one broker: names, generated ids, times, and the order of lists.
+// Translates between a broker-independent script and the actual requests and responses of one run. It normalizes names,
+// generated ids, timestamps and list order.
 
 import { randomInt } from 'node:crypto'
 
@@ -32,22 +33,26 @@ interface Binding {
 }
 
 export class Normalizer {
-  /** Begins the names of this play. */
+  /** The unique prefix of all resource names in this run of the script. */
   readonly prefix = `qz${randomInt(36 ** 6)
     .toString(36)
     .padStart(6, '0')}-`
-  /** The first leader epochs of re-created topics, by their name in the script or their id, and the partition. */
+  /**
+   * The first leader epoch of each partition of a re-created topic, keyed by topic (script name or id) and partition.
+   */
   readonly #firstEpochs = new Map<string, number>()
   #bindings: Binding[] = []
 
-  /** `name` and `topicId` as the broker has them. */
+  /**
+   * Records the first leader epoch of a partition. `name` and `topicId` are the broker's actual values, not symbols.
+   */
   setFirstEpoch(name: string, topicId: string, partition: number, epoch: number): void {
     for (const topic of [name.replace(this.prefix, OWN), topicId]) this.#firstEpochs.set(`${topic} ${partition}`, epoch)
   }
 
-  /** The request to send for `step`. A symbol that no response has defined is sent as it is. */
+  /** Returns the request to send for `step`. A symbol that no response has defined is sent unchanged. */
   request({ api, request, version }: RequestStep): Struct {
-    // A topic id that is not sent must not decide from which leader epoch the request counts.
+    // Drop the fields that this version lacks first, so that a topic id that is not sent does not affect leader epochs.
     return walk(inVersion(request, apiNamed(api).request, version), '', scopeOf(request), (value, field, scope) => {
       if (value instanceof Uint8Array) {
         return field === 'records'
@@ -60,7 +65,7 @@ export class Normalizer {
     }) as Struct
   }
 
-  /** Values that appear for the first time become symbols of the step `id`. */
+  /** Normalizes a response. Generated values that appear for the first time are bound to new symbols of step `id`. */
   response(id: number, { api, request }: RequestStep, response: Struct): Struct {
     const scope = scopeOf(request)
     const comparable = api === 'Fetch' ? withMergedTopics(response) : masked(response, MASKED_IN[api])
@@ -80,7 +85,7 @@ export class Normalizer {
     }) as Struct
   }
 
-  /** As `response`, but defines no symbols. */
+  /** Like `response`, but does not keep the new symbols. */
   preview(id: number, step: RequestStep, response: Struct): Struct {
     const before = [...this.#bindings]
     const normalized = this.response(id, step, response)
@@ -88,9 +93,9 @@ export class Normalizer {
     return normalized
   }
 
-  /** Removes what belongs to other plays, or cannot be compared. */
+  /** Removes the items that belong to other conversations, and masks the values that cannot be compared. */
   #own(value: unknown, field: string, request: string): unknown {
-    // Null stays null: librdkafka cannot parse it.
+    // Null records stay distinct from empty records, because librdkafka cannot parse null.
     if (field === 'records' && value instanceof Uint8Array) return this.#own(decodeBatches(value), '', request)
     // Clients treat null like an empty list here, and Kafka sends either.
     if (field === 'abortedTransactions' && value === null) return []
@@ -106,14 +111,17 @@ export class Normalizer {
       )
     }
     if (field in MASKED && value !== null && value !== '' && !(typeof value === 'number' && value < 0)) {
-      // The host of an ACL is no broker's address.
+      // Only the broker's address is masked. The `host` of an ACL is compared.
       return field === 'host' && value !== '127.0.0.1' ? value : MASKED[field]
     }
     if (TIMES.has(field) && Math.abs((value as number) - Date.now()) < DAY_MS) return NOW
     return typeof value === 'string' ? value.replaceAll(this.prefix, OWN) : value
   }
 
-  /** Internal topics count as foreign unless the request names them: all plays write to them. */
+  /**
+   * True if the element belongs to another conversation. Internal topics are shared by all conversations, so they are
+   * foreign unless the request names them.
+   */
   #isForeign(element: unknown, request: string): boolean {
     if (!isStruct(element)) return false
     const identity = identityOf(element)
@@ -158,7 +166,7 @@ function scopeOf(struct: Struct, outer: Scope = { topic: '', partition: '', grou
   }
 }
 
-/** A copy with `leaf` applied to everything that is neither a list nor a struct. */
+/** Returns a copy of `value` with `leaf` applied to every value that is neither a list nor a struct. */
 function walk(value: unknown, field: string, scope: Scope, leaf: Leaf): unknown {
   if (Array.isArray(value)) return value.map((one) => walk(one, field, scope, leaf))
   if (!isStruct(value)) return value === undefined ? value : leaf(value, field, scope)
@@ -184,7 +192,7 @@ function masked(value: unknown, masks: Struct | undefined): unknown {
     : Object.fromEntries(Object.entries(value).map(([name, one]) => [name, masks[name] ?? masked(one, masks)]))
 }
 
-/** A copy in which lists are sorted by the `view` of their elements. */
+/** Returns a copy of `value` in which lists are sorted by the `view` of their elements. */
 function sorted(value: unknown, field: string, view: (element: unknown, field: string) => unknown): unknown {
   if (isStruct(value)) {
     return Object.fromEntries(Object.entries(value).map(([name, one]) => [name, sorted(one, name, view)]))

@@ -1,4 +1,4 @@
-// Plays the steps of a script with one broker, under names of its own, and returns their normalised outcomes.
+// Runs the steps of a script against one broker, using a unique name prefix, and returns their normalized outcomes.
 
 import { deferred } from '../../src/base/async.ts'
 import { ErrorCode } from '../../src/base/error-code.ts'
@@ -10,19 +10,19 @@ import { apiNamed, isStruct, toJson, type Outcome, type RequestStep, type Step, 
 import { connectAs } from './users.ts'
 
 export interface Patience {
-  /** How long to wait for a response, ms. */
+  /** How long to wait for a response. */
   readonly responseMs: number
-  /** How long a `poll` step waits for its condition, ms. */
+  /** How long a `poll` step waits for its condition. */
   readonly pollMs: number
-  /** The pause after a request that stays pending, and between the polls that must agree, ms. */
+  /** The pause after a request that stays pending, and the initial pause between polls. */
   readonly quietMs: number
 }
 
 export const BRISK: Patience = { responseMs: 20_000, pollMs: 3_000, quietMs: 20 }
-/** For a second look at a difference, which timing may have caused. */
+/** Longer timeouts and pauses, for confirming a difference that timing may have caused. */
 export const PATIENT: Patience = { responseMs: 30_000, pollMs: 10_000, quietMs: 200 }
 
-/** Says whether a broker has settled. Undefined: when two polls in a row agree. */
+/** Returns true when polling can stop. If undefined, polling stops when two consecutive responses are equal. */
 export type Condition = ((response: Struct) => boolean) | undefined
 
 type Raw = Struct | 'connection closed'
@@ -73,7 +73,7 @@ export class Player {
     return null
   }
 
-  /** Whether the response to the `start` step `id` has arrived. */
+  /** True if the response to the `start` step with this id has arrived. */
   isAnswered(id: number): boolean {
     return this.#pending.get(id)?.isAnswered ?? false
   }
@@ -128,7 +128,7 @@ export class Player {
   async #poll(step: RequestStep, isSettled: Condition): Promise<Outcome> {
     const { pollMs, quietMs } = this.#patience
     const endMs = performance.now() + pollMs
-    // The pauses grow, since a condition that is never met would cost hundreds of requests.
+    // Back off exponentially, because a condition that is never met would otherwise cost hundreds of requests.
     for (let previous = '', pauseMs = quietMs; ; await pause(pauseMs), pauseMs *= 1.5) {
       const isLast = performance.now() > endMs
       const raw = await this.#await(await this.#start(step))

@@ -1,4 +1,4 @@
-// Prints conversations and differences for people.
+// Formats conversations and differences as readable text.
 
 import { ErrorCode } from '../../src/base/error-code.ts'
 import { decodeBatches } from './batches.ts'

@@ -1,4 +1,4 @@
-// Replays what Kafka said with Weir, up to the first difference that is not intended.
+// Replays a recorded Kafka conversation against Weir, up to the first unintended difference.
 
 import { classify } from './classify.ts'
 import { differencesOf, type Divergence } from './compare.ts'
@@ -38,13 +38,13 @@ export async function replay(address: string, exchanges: readonly Exchange[], pa
   }
 }
 
-/** For a recording that cannot be made again: a difference counts only if it stays when Weir has more time. */
+/** Replays a conversation from the corpus. A difference is reported only if it recurs with longer timeouts. */
 export async function replayStored(address: string, exchanges: readonly Exchange[]): Promise<Replay> {
   const first = await replay(address, exchanges, BRISK)
   return first.divergence === undefined ? first : replay(address, exchanges, PATIENT)
 }
 
-/** Plays some steps of a recording with Kafka again. A poll ends early when it gets its earlier response twice. */
+/** Runs recorded steps against Kafka again. A poll stops early once it gets the recorded response twice in a row. */
 export async function rerecord(address: string, exchanges: readonly Exchange[], patience: Patience) {
   const player = new Player(address, patience)
   const played: { step: Step; outcome: Outcome }[] = []
@@ -60,7 +60,7 @@ export async function rerecord(address: string, exchanges: readonly Exchange[], 
   }
 }
 
-/** Equal for divergences that probably have the same cause. */
+/** Returns a string that is equal for divergences that probably have the same cause. */
 export function signatureOf({ differences }: Divergence): string {
   const { api, path, kafka, weir } = differences.find((one) => /errorCode$/i.test(one.path)) ?? differences[0]!
   const kind = (value: unknown) =>

@@ -1,4 +1,4 @@
-// Runs one seed: generates a conversation with Kafka, replays it with Weir, and confirms a difference.
+// Runs one seed: records a conversation with Kafka, replays it against Weir, and confirms any difference.
 
 import { record, type Generator } from './conversation.ts'
 import { Dice } from './dice.ts'
@@ -11,11 +11,14 @@ import type { Addresses } from './shrink.ts'
 
 export interface SeedResult extends Replay {
   readonly recording: Recording
-  /** A difference that did not appear again when both brokers had more time. */
+  /** A difference that did not recur with longer timeouts. */
   readonly unconfirmed: Replay['divergence']
 }
 
-/** Weir gives its internal calls about 2 s, which concurrent conversations can use up on a loaded machine. */
+/**
+ * Errors that overload can cause. Weir's internal calls time out after about 2 s, which concurrent conversations can
+ * exceed on a busy machine.
+ */
 const DEADLINE_ERRORS: ReadonlySet<unknown> = new Set([
   'BROKER_NOT_AVAILABLE',
   'COORDINATOR_NOT_AVAILABLE',
@@ -31,7 +34,10 @@ export function mayBeOverload(replayed: Replay): boolean {
   return errorsOfWeir(replayed).some((error) => DEADLINE_ERRORS.has(error))
 }
 
-/** `known` says whether a difference has been confirmed for another seed, which saves confirming it again. */
+/**
+ * Runs one seed. `known` returns true for a difference that another seed has already confirmed, which skips
+ * confirmation.
+ */
 export async function runSeed(
   addresses: Addresses,
   seed: number,
@@ -41,7 +47,7 @@ export async function runSeed(
   const generator = new Dice(-seed).weighted(generators.map((one) => [one.weight, one] as const))
   const recording = await record(addresses.kafka, generator, seed)
   const first = await replay(addresses.weir, recording.exchanges, BRISK)
-  // An internal error is a fault even if it depends on timing.
+  // An internal error is a bug even if it depends on timing.
   if (first.divergence === undefined || known(first) || errorsOfWeir(first).includes('UNKNOWN_SERVER_ERROR')) {
     return { ...first, recording, unconfirmed: undefined }
   }

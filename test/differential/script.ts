@@ -1,13 +1,13 @@
-// A conversation as data: steps that can be played with any broker, and the outcome that each step had.
+// The data format of a conversation: steps that can be run against any broker, and the outcome of each step.
 //
-// A script does not depend on the broker or the run. Its names begin with `OWN`, and ids that a broker generates are
-// symbols (normalize.ts). So it can be stored, replayed, and shortened by leaving steps out.
+// A script does not depend on the broker or the run, because its names begin with `OWN` and broker-generated ids are
+// replaced by symbols (normalize.ts). It can therefore be stored, replayed, and shortened by removing steps.
 
 import type { Api } from '../../src/kafka/api.ts'
 import type { Shape, FieldType } from '../../src/kafka/schema.ts'
 import { APIS } from '../kafka/apis.ts'
 
-/** Begins every name in a script. Each play replaces it with a unique prefix of the same length. */
+/** The prefix of every name in a script. Each run replaces it with a unique prefix of the same length. */
 export const OWN = 'own-name-'
 
 export type Struct = Readonly<Record<string, unknown>>
@@ -24,7 +24,7 @@ export type RequestKind = 'send' | 'start' | 'tell' | 'poll' | 'retry'
 export interface RequestStep {
   readonly id: number
   readonly kind: RequestKind
-  /** `user#number`. It is opened on first use, and again after it was closed. */
+  /** The connection name, as `user#number`. The connection is opened on first use, and reopened after it is closed. */
   readonly connection: string
   readonly api: string
   readonly version: number
@@ -37,7 +37,7 @@ export type Step =
   | { readonly id: number; readonly kind: 'close'; readonly connection: string }
   | { readonly id: number; readonly kind: 'sleep'; readonly ms: number }
 
-/** A normalised response, or why there is none. Null for a step that expects none. */
+/** A normalized response, or the reason why there was no response. Null for a step that expects no response. */
 export type Outcome = Struct | 'connection closed' | 'no response' | null
 
 export interface Exchange {
@@ -58,7 +58,7 @@ export function apiNamed(name: string): Api {
   return found
 }
 
-/** The request that `step` sends or whose response it receives. */
+/** Returns the request that `step` sends, or whose response it receives. */
 export function requestOf(step: Step, steps: readonly Step[]): RequestStep | undefined {
   const found = step.kind === 'receive' ? steps.find(({ id }) => id === step.of) : step
   return found !== undefined && 'request' in found ? found : undefined
@@ -68,7 +68,7 @@ export function isStruct(value: unknown): value is Struct {
   return typeof value === 'object' && value !== null && !Array.isArray(value) && !(value instanceof Uint8Array)
 }
 
-/** Without the fields that `version` lacks. */
+/** Returns a copy of `value` without the fields that `version` lacks. */
 export function inVersion(value: unknown, shape: Shape, version: number): unknown {
   if (Array.isArray(value)) return value.map((one) => inVersion(one, shape, version))
   if (!isStruct(value)) return value
@@ -90,7 +90,7 @@ export function inVersion(value: unknown, shape: Shape, version: number): unknow
   )
 }
 
-/** JSON that keeps bytes. */
+/** Serializes a value as JSON, preserving byte arrays. */
 export function toJson(value: unknown): string {
   return JSON.stringify(value, function (this: Struct, key, converted: unknown) {
     const original = this[key]

@@ -1,4 +1,4 @@
-// Reduces a conversation with a difference to the few requests that the difference needs.
+// Shrinks a conversation to the few requests that are needed to reproduce its difference.
 
 import type { Divergence } from './compare.ts'
 import { BRISK } from './player.ts'
@@ -10,10 +10,10 @@ export interface Addresses {
   readonly weir: string
 }
 
-/** Without some steps, others wait for what never happens. */
+/** Short timeouts, because removing a step can leave later steps waiting for an event that never happens. */
 const HASTY = { ...BRISK, responseMs: 3_000, pollMs: 500 }
 
-/** Leaves out steps, then elements of the lists in requests. Returns the best so far after `limitMs`. */
+/** Removes steps, and then list elements within requests. After `limitMs`, returns the smallest result so far. */
 export async function shrink(addresses: Addresses, found: Divergence, limitMs: number): Promise<Divergence> {
   const endMs = performance.now() + limitMs
   let best = found
@@ -25,7 +25,7 @@ export async function shrink(addresses: Addresses, found: Divergence, limitMs: n
     return true
   }
   for (let size = best.exchanges.length - 1; size >= 1; size = size === 1 ? 0 : Math.ceil(size / 2)) {
-    // From the end, since later steps depend on earlier ones. The last step is the one that differs.
+    // Work backward, because later steps depend on earlier ones. The last step has the difference and is kept.
     for (let end = best.exchanges.length - 1; end > 0; end = Math.min(end - size, best.exchanges.length - 1)) {
       const start = Math.max(0, end - size)
       await isKept(best.exchanges.toSpliced(start, end - start))
@@ -43,7 +43,7 @@ export async function shrink(addresses: Addresses, found: Divergence, limitMs: n
   return best
 }
 
-/** Every copy of `value` in which one list of several elements lacks one. */
+/** Returns every copy of `value` that results from removing one element from a list with at least two elements. */
 function withoutOneElement(value: unknown): unknown[] {
   if (isStruct(value)) {
     return Object.entries(value).flatMap(([name, one]) =>

@@ -1,5 +1,5 @@
-// The users of both brokers. Rights on the cluster are fixed, because concurrent conversations share it; each
-// conversation grants rights on its own topics, groups and transactional ids.
+// The users of both brokers. Cluster permissions are fixed, because concurrent conversations share the cluster. Each
+// conversation grants permissions on its own topics, groups and transactional ids.
 
 import { saltedPassword } from '../../src/os/scram.ts'
 import { alterUserScramCredentials } from '../../src/kafka/messages/access-messages.ts'
@@ -7,7 +7,7 @@ import { saslAuthenticate, saslHandshake } from '../../src/kafka/messages/cluste
 import type { Operation } from '../../src/metadata/acl.ts'
 import { KafkaClient } from '../support/kafka-client.ts'
 
-/** `admin` is a super user. */
+/** The cluster operations that each user is allowed. `admin` is a super user and needs no ACLs. */
 export const CLUSTER_RIGHTS = {
   admin: [],
   alice: [],
@@ -18,7 +18,7 @@ export const CLUSTER_RIGHTS = {
 
 export type User = keyof typeof CLUSTER_RIGHTS
 export const USERS = Object.keys(CLUSTER_RIGHTS) as readonly User[]
-/** In place of a user: the connection does not authenticate. */
+/** The user name for a connection that does not authenticate. */
 export const NOBODY = 'nobody'
 
 export function passwordOf(user: string): string {

@@ -1,5 +1,5 @@
-// Generates conversations with fast-check. A step is a valid request plus a few edits, so it stays small, prints
-// readably and shrinks well, however large the request is that request-builder.ts makes of it.
+// Generates conversations with fast-check. A step is a valid request plus a few edits, so it is small, prints readably
+// and shrinks well, even if request-builder.ts expands it into a very large request.
 
 import * as fc from 'fast-check'
 
@@ -15,7 +15,7 @@ export interface Conversation {
   readonly steps: readonly Step[]
 }
 
-/** `small` leaves out the requests that take a large part of a second to generate, send and answer. */
+/** `small` excludes the requests that take a large fraction of a second to generate, send and process. */
 export type Sizes = 'small' | 'all'
 
 const MIB = 1024 * 1024
@@ -23,7 +23,10 @@ const STEPS_MAX = 10
 const around = (...limits: readonly number[]) => limits.flatMap((limit) => [limit, limit + 1])
 
 const SHORT_LENGTHS = [0, 1, ...around(64, 127, 249, 255, 1024, 4096, 16_383)]
-/** Around the limit of stored strings. 10,922 invalid bytes become 32,766 when each is replaced by U+FFFD. */
+/**
+ * Lengths around the size limit of stored strings. 10,922 invalid UTF-8 bytes grow to 32,766 bytes when each is
+ * replaced by U+FFFD.
+ */
 const INT16_LENGTHS = [...around(10_922, 32_767, 65_535), 32_700, 33_000]
 const LARGE_LENGTHS = [500_000, ...around(512 * 1024, MIB), 4 * MIB, 15 * MIB, 16 * MIB + 1]
 const COUNTS = [0, 2, 3, ...around(32, 127)]
@@ -46,7 +49,9 @@ const PATCHES = [
   '8080808080808080808080'
 ]
 
-/** Ignores fast-check's bias towards the first and last choices, and still shrinks towards the first. */
+/**
+ * Picks one of `values` uniformly, without fast-check's bias toward the first and last. Still shrinks toward the first.
+ */
 function oneOf<T>(values: readonly T[]): fc.Arbitrary<T> {
   return fc.noBias(fc.constantFrom(...values))
 }
@@ -80,7 +85,7 @@ function integers(bits: number): fc.Arbitrary<string> {
   ).map(String)
 }
 
-/** The changes that apply to each kind of field. */
+/** Generates the changes that apply to each kind of field. */
 class Changes {
   readonly #lengths: fc.Arbitrary<number>
   readonly #counts: fc.Arbitrary<number>
@@ -163,7 +168,10 @@ function steps({ name, versions }: Message, changes: Changes): fc.Arbitrary<Step
   )
 }
 
-/** Messages that name the same kind of thing act on the same state, so a conversation often stays among them. */
+/**
+ * Field name patterns that group related messages. Related messages act on the same state, so a conversation often
+ * draws from a single group.
+ */
 const SUBJECTS = [/group/i, /transactional|producerId/i, /partition/i, /topic|config/i, /broker|replica/i]
 
 export function conversations(
@@ -176,7 +184,7 @@ export function conversations(
     const paths = fieldsByPath(message.versions.at(-1)!)
       .filter(([, field]) => field.isShared !== true)
       .map(([path]) => path)
-    // A message with more fields has more to explore, and one that creates state affects later ones.
+    // Give more weight to messages with more fields, and to messages that create state for later requests.
     const weight = (3 + paths.length) * (protocol.openings.flat().includes(message.name) ? 3 : 1)
     return { name: message.name, paths, choice: [weight, steps(message, changes)] as const }
   })
@@ -198,7 +206,7 @@ export function conversations(
   return fc.noBias(afterOpening.length === 0 ? among(all, []) : fc.oneof(among(all, []), fc.oneof(...afterOpening)))
 }
 
-/** One line for each request. */
+/** Formats a conversation as a header line and one line per request. */
 export function describeConversation({ identity, opening, steps: all }: Conversation): string[] {
   return [
     `as ${identity}${opening.length === 0 ? '' : `, after ${opening.join(', ')}`}:`,

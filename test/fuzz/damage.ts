@@ -1,4 +1,4 @@
-// Changes encoded bytes without regard to their structure.
+// Corrupts encoded bytes without regard to their structure, and frames messages for sending.
 
 import type { Damage, Step } from './step.ts'
 
@@ -17,17 +17,17 @@ export function damaged(original: Uint8Array, damage: readonly Damage[]): Buffer
   )
 }
 
-/** The bytes to send for a step. `frame` adds the protocol's framing to a message. */
+/** Returns the bytes to send for a step. `frame` adds the protocol's framing to a message. */
 export function framed(step: Step, message: Uint8Array, frame: (message: Uint8Array) => Uint8Array): Buffer {
   const bytes = step.isFrameDamaged
     ? damaged(frame(message), step.damage)
     : damaged(frame(damaged(message, step.damage)), [])
-  // The limit on CPU time applies to one request, so only small ones are repeated.
+  // Only small requests are pipelined, because the CPU time limit is meant for a single request.
   const isRepeated = step.delivery === 'pipelined' && bytes.length <= PIPELINED_BYTES_MAX
   return isRepeated ? Buffer.concat(new Array<Buffer>(PIPELINED_COPIES).fill(bytes)) : bytes
 }
 
-/** A big-endian length of four bytes, then the message. */
+/** Returns `prefix`, followed by the message length as a 4-byte big-endian integer, followed by the message. */
 export function withLength(message: Uint8Array, prefix: readonly number[] = []): Buffer {
   const length = Buffer.alloc(4)
   length.writeUInt32BE(message.length)

@@ -1,4 +1,4 @@
-// The content of byte fields that a node parses further: record batches, subscriptions and assignments.
+// Generates the content of bytes fields that a node parses further: record batches, subscriptions and assignments.
 
 import type { SeededRandom } from '../../src/base/seeded-random.ts'
 import { writeConsumerAssignment, writeConsumerSubscription } from '../../src/kafka/consumer-protocol.ts'
@@ -9,7 +9,7 @@ import type { Damage } from './step.ts'
 import { damaged } from './damage.ts'
 import type { IssuedValues } from './vocabulary.ts'
 
-/** Slightly more than a node decompresses of one batch. */
+/** Slightly more than a node's limit on the decompressed size of a batch. */
 const RECORD_BYTES_MAX = 65 * 1024 * 1024
 const SUBSCRIPTION_BYTES_MAX = 15 * 1024 * 1024
 const STRING_BYTES_MAX = 32_767
@@ -21,7 +21,7 @@ export interface Content {
   readonly topic: string
   readonly issued: IssuedValues
   readonly random: SeededRandom
-  /** Number of records or topics, and the size of each. */
+  /** The number of records or topics. `bytes` is the size of each. */
   readonly count: number
   readonly bytes: number
   readonly damage: readonly Damage[]
@@ -46,7 +46,10 @@ export function embeddedContent(fieldName: string, content: Content): Buffer {
   return damaged(Buffer.alloc(count === 1 ? KEY_BYTES : bytes, 1), damage)
 }
 
-/** Damage hits the batch before or after compression. Length and checksum are then corrected, as they would hide it. */
+/**
+ * Builds a batch and corrupts it before or after compression. The length and checksum are then recomputed, because
+ * otherwise the node would reject the batch before parsing it.
+ */
 function batch({ bytes, count, damage, issued, random }: Content): Buffer {
   const codec = CODECS[random.below(CODECS.length)]!
   const producerId = Number(issued.get('producerId') ?? -1)

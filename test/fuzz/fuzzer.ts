@@ -1,4 +1,4 @@
-// Plays generated conversations against the clusters, checks the properties after every request, and shrinks failures.
+// Runs generated conversations against the clusters, checks the properties after every request, and shrinks failures.
 
 import * as fc from 'fast-check'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -15,13 +15,16 @@ import { IssuedValues } from './vocabulary.ts'
 import type { Violation } from './watched-node.ts'
 
 const POLL_MS = 10
-/** Nodes that use less CPU than this between two polls are idle, ms. */
+/** The nodes are considered idle if they use less CPU time than this between two polls. */
 const IDLE_CPU_MS = 4
-/** Idle polls after which the fuzzer stops waiting for a response. Later steps depend on those of the opening. */
+/**
+ * The number of idle polls after which the fuzzer stops waiting for a response. Opening steps wait longer than other
+ * steps, because later steps depend on them.
+ */
 const IDLE_POLLS = { sending: 50, large: 50, opening: 12, step: 4 }
-/** CPU time after which a request counts as never ending, ms. */
+/** The CPU time after which a request is reported as hung. */
 const REQUEST_CPU_MS_MAX = 60_000
-/** Conversations after which a cluster is restored and its retained memory is checked. */
+/** The number of conversations after which a cluster is restored and its retained memory is checked. */
 const RESTORE_EVERY = 40
 const DETAIL_CHARS_MAX = 1_500
 
@@ -30,7 +33,7 @@ export interface Finding extends Violation {
   readonly seed: number
   readonly cause: string
   conversation: readonly string[]
-  /** Violations with the same property and cause. */
+  /** The number of violations with the same property and cause. */
   count: number
 }
 
@@ -39,7 +42,7 @@ export type Outcomes = Record<Reply['outcome'] | 'unanswered', number>
 export interface ListenerReport {
   conversations: number
   requests: number
-  /** By the name of the message. */
+  /** The outcome counts, by message name. */
   readonly outcomes: Record<string, Outcomes>
   longestTurnMs: number
   peakRssMib: number
@@ -48,14 +51,14 @@ export interface ListenerReport {
 
 export interface FuzzerOptions {
   readonly sizes: Sizes
-  /** Time for shrinking each new finding; 0 = none. */
+  /** The time to spend shrinking each new finding. 0 disables shrinking. */
   readonly shrinkMs: number
 }
 
 export class Fuzzer {
   readonly reports = new Map<string, ListenerReport>()
   readonly #options: FuzzerOptions
-  /** By whether they are secure. */
+  /** The running clusters, keyed by whether security is enabled. */
   readonly #clusters = new Map<boolean, { readonly cluster: TargetCluster; played: number }>()
   readonly #arbitraries = new Map<Listener, fc.Arbitrary<Conversation>>()
 
@@ -63,7 +66,7 @@ export class Fuzzer {
     this.#options = options
   }
 
-  /** Plays the conversation of a seed. Resolves with the findings that are new. */
+  /** Runs the conversation for a seed, and returns the new findings. */
   async run(listener: Listener, seed: number): Promise<Finding[]> {
     const arbitrary =
       this.#arbitraries.get(listener) ?? conversations(listener.protocol, listener.identities, this.#options.sizes)
@@ -77,7 +80,7 @@ export class Fuzzer {
     return found
   }
 
-  /** Checks that the clusters still serve and have not retained too much. Resolves with the findings that are new. */
+  /** Checks that the clusters still serve clients and have not retained too much memory. Returns the new findings. */
   async finish(listener: Listener): Promise<Finding[]> {
     const violations: Violation[] = []
     for (const [isSecure, { cluster }] of this.#clusters) violations.push(...(await this.#restore(isSecure, cluster)))
@@ -130,11 +133,11 @@ export class Fuzzer {
     )
     finding.conversation =
       counterexample === null
-        ? ['not reproduced by itself', ...finding.conversation]
+        ? ['not reproduced when run in isolation', ...finding.conversation]
         : describeConversation(counterexample[0])
   }
 
-  /** Plays any conversation, and counts it in `report`. `seed` chooses its topic. */
+  /** Runs a conversation and adds its statistics to `report`. `seed` selects the topic. */
   async play(
     listener: Listener,
     seed: number,
@@ -189,7 +192,10 @@ export class Fuzzer {
   }
 }
 
-/** Waits for the reply, and then for the work that the request left behind. Gives up once the nodes are idle. */
+/**
+ * Waits for the response, and then for any background work that the request started. Stops waiting once the nodes are
+ * idle.
+ */
 async function awaitReply(cluster: TargetCluster, sent: Promise<Reply>, idlePollsMax: number, report: ListenerReport) {
   const violations: Violation[] = []
   const state: { reply?: Reply } = {}
@@ -219,7 +225,7 @@ async function awaitReply(cluster: TargetCluster, sent: Promise<Reply>, idlePoll
       violations.push({ property: 'service', detail: `still busy after ${REQUEST_CPU_MS_MAX} ms of CPU` })
     }
     if (violations.some(needsNewCluster)) break
-    // On a busy machine a node that has work may get little CPU.
+    // Low CPU use alone does not prove that a node is idle, because a busy machine may starve it of CPU.
     const isQuiet = chunks === outgoing.chunks && cluster.nodes.every(({ hasIdled }) => hasIdled)
     const isIdle = cpuMs() - beforeMs < IDLE_CPU_MS && (isAnswered || isQuiet)
     idlePolls = isIdle ? idlePolls + 1 : 0
@@ -228,7 +234,10 @@ async function awaitReply(cluster: TargetCluster, sent: Promise<Reply>, idlePoll
   return { reply: state.reply, violations }
 }
 
-/** On a busy machine, nodes that pass such a request or its response between them look idle for a while. */
+/**
+ * True if the step builds a large request. On a busy machine, nodes can appear idle while they transfer such a request
+ * or its response.
+ */
 function isLarge({ edits }: Step): boolean {
   return edits.some(
     ({ change }) => ('count' in change && change.count >= 1_000) || ('bytes' in change && change.bytes >= 500_000)
@@ -250,7 +259,10 @@ function isSame(one: Violation, other: Violation): boolean {
   return one.property === other.property && one.cause === other.cause
 }
 
-/** Peak memory never goes down again, so that property needs a new process, too. */
+/**
+ * True if the cluster must be replaced after this violation. That includes memory violations, because peak RSS never
+ * decreases.
+ */
 function needsNewCluster({ property }: Violation): boolean {
   return property === 'exit' || property === 'memory' || property === 'service'
 }

@@ -1,4 +1,4 @@
-// The listeners that `make fuzz` covers, by the names that LISTENER selects.
+// The listeners that `make fuzz` covers. The LISTENER variable selects them by name.
 
 import type { Identity, Protocol } from './protocol.ts'
 import { directProtocol } from './protocols/direct.ts'
@@ -12,7 +12,7 @@ export interface Listener {
   readonly node: 'broker' | 'controller'
   readonly port: 'kafka' | 'grpc' | 'http'
   readonly protocol: Protocol
-  /** Drawn with equal probability, so a repeated one is drawn more often. */
+  /** The client identities to use. Entries are drawn uniformly, so repeating an identity makes it more likely. */
   readonly identities: readonly Identity[]
 }
 

@@ -1,6 +1,8 @@
-// `make fuzz`: sends generated requests to each listener of a cluster that it starts. See docs/contributing.md.
-// LISTENER=a,b (all), DURATION=seconds for each (60) or RUNS=conversations, SEED=first seed (1), SIZES=small,
-// SHRINK=seconds for each finding (20), FORMAT=json.
+// The entry point of `make fuzz`, which starts a cluster and sends generated requests to each of its listeners. See
+// docs/contributing.md.
+//
+// Variables, with defaults in parentheses: LISTENER=a,b (all), DURATION=seconds per listener (60) or
+// RUNS=conversations, SEED=first seed (1), SIZES=small, SHRINK=seconds per finding (20), FORMAT=json.
 
 import { startProgress } from '../../src/cli/output/progress-bar.ts'
 import { Fuzzer, type Finding, type ListenerReport } from './fuzzer.ts'
@@ -10,7 +12,7 @@ function setting(name: string, byDefault: number): number {
   if (process.env[name] === undefined) return byDefault
   const value = Number(process.env[name])
   if (Number.isInteger(value) && value >= 0 && value <= 1e9) return value
-  throw new Error(`${name}=${process.env[name]} is not an integer from 0 to 10^9`)
+  throw new Error(`invalid ${name}=${process.env[name]}: expected an integer from 0 to 10^9`)
 }
 
 function selectedListeners(): readonly Listener[] {
@@ -18,7 +20,7 @@ function selectedListeners(): readonly Listener[] {
     process.env.LISTENER?.split(',').map((name) => {
       const listener = LISTENERS.find((one) => one.name === name)
       if (listener !== undefined) return listener
-      throw new Error(`LISTENER=${name} is unknown: expected ${LISTENERS.map((one) => one.name).join(', ')}`)
+      throw new Error(`invalid LISTENER=${name}: expected one of ${LISTENERS.map((one) => one.name).join(', ')}`)
     }) ?? LISTENERS
   )
 }
@@ -63,7 +65,7 @@ function summary(
   const neverAccepted = Object.keys(outcomes).filter((message) => outcomes[message]!.accepted === 0)
   return [
     `${name}: ${conversations} conversations, ${requests} requests (${totals.join(', ')}); ` +
-      `longest turn ${longestTurnMs.toFixed(0)} ms, peak RSS ${peakRssMib.toFixed(0)} MiB, ` +
+      `longest event loop iteration ${longestTurnMs.toFixed(0)} ms, peak RSS ${peakRssMib.toFixed(0)} MiB, ` +
       `${findings.length} findings`,
     ...(neverAccepted.length === 0 ? [] : [`never accepted: ${neverAccepted.join(', ')}`]),
     ...findings.map(({ cause, count, property, seed }) => `${property}: ${cause} (seed ${seed}, ${count} times)`)

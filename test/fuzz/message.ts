@@ -1,37 +1,37 @@
-// Describes the requests of every protocol in one form, so that one generator serves them all.
+// A protocol-independent description of requests, so that one generator works for every protocol.
 
 export interface Field {
   readonly name: string
   readonly kind: 'integer' | 'float' | 'bool' | 'uuid' | 'string' | 'bytes' | 'struct'
-  /** Width of an integer. */
+  /** The width of an integer field. */
   readonly bits?: number
   readonly repeated?: boolean
-  /** Most items that the fuzzer puts into this list. Default: as many as a request may have. */
+  /** The maximum number of items that the fuzzer puts in this list. Default: the protocol's limit for a request. */
   readonly itemsMax?: number
-  /** The field may be null or absent. */
+  /** True if the field may be null or absent. */
   readonly optional?: boolean
-  /** Of all fields with the same `oneof`, a valid message has one. */
+  /** The name of the field's oneof group. A valid message sets exactly one field of each group. */
   readonly oneof?: string | undefined
   /** The protobuf field number, or the tag of a tagged Kafka field. */
   readonly id?: number | undefined
   /** The members of a struct. */
   readonly fields?: readonly Field[]
-  /** Valid values, the most usual first. Default: those in vocabulary.ts. */
+  /** Valid values, the most common first. Default: the values in vocabulary.ts. */
   readonly samples?: readonly Sample[] | undefined
-  /** The field is the same in many messages, such as a header, so it is edited less often in each. */
+  /** True if many messages share the field, as with a header. Shared fields are edited less often. */
   readonly isShared?: boolean
 }
 
 export type Sample = string | number | null
 
 export interface Message {
-  /** `Produce`, `Data/Produce`, `PLAIN`. */
+  /** The message name, such as `Produce`, `Data/Produce` or `PLAIN`. */
   readonly name: string
   /** The fields in each version, oldest first. */
   readonly versions: readonly (readonly Field[])[]
 }
 
-/** Strings are buffers, so that they need not be valid UTF-8. */
+/** A field value. Strings are stored as buffers, so that they can contain invalid UTF-8. */
 export type Value = null | bigint | number | Buffer | Value[] | Struct | WrongLength
 export interface Struct {
   [name: string]: Value
@@ -48,7 +48,7 @@ export class WrongLength {
   }
 }
 
-/** Every field at any depth, by its path such as `topics.partitions.index`. */
+/** Returns every field at any depth, with its path, such as `topics.partitions.index`. */
 export function fieldsByPath(fields: readonly Field[], prefix = ''): (readonly [path: string, Field])[] {
   return fields.flatMap((field) => [
     [prefix + field.name, field] as const,
@@ -57,19 +57,19 @@ export function fieldsByPath(fields: readonly Field[], prefix = ''): (readonly [
 }
 
 /**
- * Whether a node may connect to what the field says. Such a field always has the address of the cluster's own broker:
- * it is never edited, and the bytes of its message are never damaged.
+ * True if the field holds an address that a node may connect to. Such a field always has the address of the cluster's
+ * own broker. It is never edited, and the bytes of its message are never corrupted.
  */
 export function isAddress({ name }: Field): boolean {
   return /address$/i.test(name)
 }
 
-/** A string field with its valid values. */
+/** Returns a string field with the given valid values. */
 export function text(name: string, ...samples: readonly Sample[]): Field {
   return { name, kind: 'string', samples }
 }
 
-/** The bytes of a string field, for protocols without length prefixes. */
+/** Returns the bytes of a string field, ignoring any declared length. */
 export function bytesOf(value: Value | undefined): Buffer {
   if (value instanceof WrongLength) return bytesOf(value.value)
   return Buffer.isBuffer(value) ? value : Buffer.alloc(0)

@@ -1,4 +1,5 @@
-// Each property that the fuzzer checks on a node can fail, and a busy machine does not make a turn look long.
+// Tests that the fuzzer detects a violation of each node property, and that a busy machine does not cause false reports
+// of a blocked event loop.
 
 import { fork, type ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
@@ -12,7 +13,7 @@ import { builtPath, makeTempDir } from '../support/paths.ts'
 import type { PlantedFault } from './faulty-node/main.ts'
 import { WatchedNode } from './watched-node.ts'
 
-describe('the properties of the fuzzer', () => {
+describe('fuzzer properties', () => {
   let directory: ReturnType<typeof makeTempDir>
   let child: ChildProcess
   let exited: Promise<number>
@@ -44,25 +45,25 @@ describe('the properties of the fuzzer', () => {
     return (await watched.check(command)).map(({ property }) => property)
   }
 
-  it('reports a turn that computes for too long', async () => {
+  it('reports an event loop iteration that uses too much CPU time', async () => {
     expect(await violatedBy('compute')).to.deep.equal(['event loop'])
   })
 
-  it('counts neither time without CPU nor the CPU time of other threads', async () => {
+  it('ignores time spent blocked and the CPU time of other threads', async () => {
     expect(await violatedBy('stall without CPU')).to.deep.equal([])
     if (process.platform === 'linux') expect(await violatedBy('compute in another thread')).to.deep.equal([])
   })
 
-  it('reports a contained error', async () => {
+  it('reports an internal error that the node caught and logged', async () => {
     expect(await violatedBy('contain an error')).to.deep.equal(['internal error'])
   })
 
-  it('reports retained memory, and a peak', async () => {
+  it('reports excessive retained memory and peak memory', async () => {
     expect(await violatedBy('retain 16 MiB', 'collect')).to.deep.equal(['memory'])
     expect(await violatedBy('use 128 MiB')).to.include('memory')
   })
 
-  it('reports an exit', async () => {
+  it('reports a process exit', async () => {
     expect(await violatedBy('exit')).to.deep.equal(['exit'])
   })
 })

@@ -1,4 +1,4 @@
-// What the fuzzer needs to know about a protocol: its messages, and how to send them.
+// The interface between the fuzzer and a protocol: the protocol's messages, and how to send them.
 
 import type { KeyObject } from 'node:crypto'
 import type { SecureContext } from 'node:tls'
@@ -7,23 +7,26 @@ import type { Step } from './step.ts'
 import type { Message, Struct } from './message.ts'
 
 /**
- * `open`: a client of a cluster without security. The others are clients of a secure cluster: `anonymous` has not
- * logged in, `user` has a password and some ACLs, `admin` and `node` have certificates.
+ * The kind of client. `open` is a client of a cluster without security. The others are clients of a secure cluster:
+ * `anonymous` is unauthenticated, `user` has a password and some ACLs, and `admin` and `node` have certificates.
  */
 export type Identity = 'open' | 'anonymous' | 'user' | 'admin' | 'node'
 
-/** One listener of the fuzzer's own cluster, as one client sees it. */
+/** The connection parameters for one listener of the fuzzer's own cluster and one client identity. */
 export interface Endpoint {
-  /** On 127.0.0.1. */
+  /** The port on 127.0.0.1. */
   readonly port: number
   readonly identity: Identity
   readonly secureContext: SecureContext | undefined
-  /** Signs the tokens that the cluster accepts. */
+  /** The private key for signing tokens that the cluster accepts. */
   readonly tokenKey: KeyObject
 }
 
 export interface Reply {
-  /** `accepted`: the response has no error. `closed`: the node closed the connection or the stream instead. */
+  /**
+   * `accepted` means that the response has no error. `closed` means that the node closed the connection or stream
+   * without responding.
+   */
   readonly outcome: 'accepted' | 'rejected' | 'closed'
   /** The decoded response, from which later requests take ids and epochs. */
   readonly response?: unknown
@@ -31,7 +34,7 @@ export interface Reply {
 
 /** The connections of one conversation. */
 export interface Session {
-  /** May never resolve: not every request has a response. */
+  /** Sends a request. The promise may never resolve, because some requests have no response. */
   send(step: Step, request: Struct): Promise<Reply>
   /** Closes all connections. The next `send` opens new ones. */
   disconnect(): void
@@ -39,9 +42,9 @@ export interface Session {
 
 export interface Protocol {
   readonly messages: readonly Message[]
-  /** Sequences of valid messages that reach a state which random ones seldom do. */
+  /** Sequences of valid messages that set up state that random messages rarely reach. */
   readonly openings: readonly (readonly string[])[]
-  /** The product's limit of list elements in one request. */
+  /** Weir's limit on the number of list elements in one request. */
   readonly elementsMax: number
   connect(endpoint: Endpoint): Session
 }

@@ -1,4 +1,5 @@
-// Builds the request of a step: valid values from the vocabulary and from earlier responses, then the step's edits.
+// Builds the request for a step. It takes valid values from vocabulary.ts and from earlier responses, and then applies
+// the step's edits.
 
 import { seededRandom, type SeededRandom } from '../../src/base/seeded-random.ts'
 import type { Change, Step } from './step.ts'
@@ -7,11 +8,11 @@ import { embeddedContent } from './embedded-content.ts'
 import { WrongLength, type Field, type Sample, type Struct, type Value } from './message.ts'
 import { samplesOf, type IssuedValues, type Subject } from './vocabulary.ts'
 
-/** A list stops growing a little below the default of max.request.bytes. */
+/** The maximum encoded size of a list, slightly below the default of max.request.bytes. */
 const LIST_BYTES_MAX = 15 * 1024 * 1024
-/** Elements left for the other lists of a request when one list is filled up to the limit. */
+/** The number of elements reserved for a request's other lists when one list is filled to the limit. */
 const SPARE_ELEMENTS = 10
-/** Lists that exclude other fields, so that a valid request usually leaves them empty. */
+/** Lists that conflict with other fields, and are therefore usually empty in a valid request. */
 const USUALLY_EMPTY =
   /(topics\.assignments?|join\.partitions|topicPartitions|forgottenTopicsData|unset|remove|deletions)$/
 
@@ -47,7 +48,7 @@ class RequestBuilder {
     )
   }
 
-  /** An index below `count`: a random one once in `oneIn` times, otherwise the first. */
+  /** Returns a random index below `count` with a probability of 1 in `oneIn`, and 0 otherwise. */
   #choose(count: number, oneIn: number): number {
     return this.#step.variant === 0 || count === 0 || this.#random.below(oneIn) > 0 ? 0 : this.#random.below(count)
   }
@@ -118,7 +119,7 @@ class RequestBuilder {
   }
 }
 
-/** The value for item `index` of a list whose items differ. */
+/** Returns a distinct variation of `value` for item `index` of a list. */
 function varied(value: Value, index: number): Value {
   if (index === 0) return value
   if (typeof value === 'bigint') return value + BigInt(index)
@@ -130,7 +131,7 @@ function varied(value: Value, index: number): Value {
   return result
 }
 
-/** An upper estimate of the encoded size, and the number of list elements within. */
+/** Returns an upper estimate of the encoded size of `value`, and the number of list elements that it contains. */
 function sizeOf(value: Value): { bytes: number; elements: number } {
   if (value === null || typeof value !== 'object') return { bytes: 6, elements: 0 }
   if (Buffer.isBuffer(value)) return { bytes: value.length + 4, elements: 0 }

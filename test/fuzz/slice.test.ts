@@ -1,4 +1,5 @@
-// A seeded slice of `make fuzz`. It leaves out the largest requests, which some APIs still serve in one long turn.
+// Runs a short, seeded subset of `make fuzz`. It excludes the largest requests, which still block the event loop in
+// some APIs.
 
 import { expect } from 'chai'
 import * as fc from 'fast-check'
@@ -10,7 +11,7 @@ import { fieldsByPath, isAddress } from './message.ts'
 import { runSlice } from './slice.ts'
 
 describe('fuzzer', () => {
-  it('finds no violation on any listener, with requests that are accepted and others that are not', async () => {
+  it('finds no violation on any listener, and exercises both valid and malformed requests', async () => {
     const fuzzer = new Fuzzer({ sizes: 'small', shrinkMs: 0 })
     try {
       expect([...(await runSlice(fuzzer, 1)), ...(await fuzzer.finish(LISTENERS[0]!))]).to.deep.equal([])
@@ -21,11 +22,11 @@ describe('fuzzer', () => {
       const outcomes = Object.values(fuzzer.reports.get(name)!.outcomes)
       expect(
         outcomes.filter(({ accepted }) => accepted > 0),
-        `${name} accepts`
+        `${name}: message types that were accepted`
       ).to.have.length.above(5)
       expect(
         outcomes.filter(({ closed }) => closed > 0),
-        `${name} closes`
+        `${name}: message types that closed the connection`
       ).to.have.length.above(5)
     }
   })

@@ -1,12 +1,15 @@
-// One step of a conversation: a valid request, and what is changed in it.
+// The types that describe one step of a conversation: a valid request and the changes to apply to it.
 
 export type Change =
   | { readonly to: 'null' }
   | { readonly to: 'number'; readonly value: string }
   | { readonly to: 'word'; readonly word: string }
-  /** `unit` has one character for each byte. */
+  /** `unit` repeated to a length of `bytes`. Each character of `unit` stands for one byte. */
   | { readonly to: 'text'; readonly unit: string; readonly bytes: number }
-  /** At most `count` items, or as many as fit in a request. Member number `vary` differs between them; -1: none. */
+  /**
+   * A list of `count` items, or as many as fit in a request. `vary` is the index of the field that differs between
+   * items, or -1 for identical items.
+   */
   | { readonly to: 'list'; readonly count: number; readonly vary: number }
   /** A record batch or another embedded message with `count` items of `bytes` each. */
   | { readonly to: 'content'; readonly count: number; readonly bytes: number }
@@ -18,7 +21,7 @@ export interface Edit {
   readonly change: Change
 }
 
-/** `at` is taken modulo the length. */
+/** A byte-level corruption. The position `at` is taken modulo the length of the data. */
 export interface Damage {
   readonly how: 'overwrite' | 'insert' | 'remove' | 'truncate'
   readonly at: number
@@ -27,14 +30,17 @@ export interface Damage {
 
 export interface Step {
   readonly message: string
-  /** Counted back from the latest version. */
+  /** The message version, counted back from the latest version (0). */
   readonly age: number
-  /** Chooses among the valid values of the fields; 0 chooses the most usual ones. */
+  /** The seed for choosing among valid field values. 0 chooses the most common values. */
   readonly variant: number
   readonly edits: readonly Edit[]
-  /** Applied to the encoded message; with `isFrameDamaged` also to the framing around it. */
+  /** The corruptions to apply to the encoded message or, if `isFrameDamaged` is true, to the whole frame. */
   readonly damage: readonly Damage[]
   readonly isFrameDamaged: boolean
-  /** `split`: in several writes. `pipelined`: several times at once. `last`: then the client ends its side. */
+  /**
+   * How the request is sent. `split` uses several writes, `pipelined` sends several copies at once, and `last`
+   * half-closes the connection afterward.
+   */
   readonly delivery: 'whole' | 'split' | 'pipelined' | 'last'
 }

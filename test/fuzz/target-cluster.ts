@@ -22,10 +22,13 @@ import { IssuedValues, type Subject } from './vocabulary.ts'
 import { WatchedNode, type Violation } from './watched-node.ts'
 
 const TOPICS = [{ name: 'topic' }, { name: 'topic-compacted', configs: { 'cleanup.policy': 'compact' } }]
-/** A cluster with more is replaced, which is faster than deleting them. */
+/** A cluster with more partitions than this is replaced, which is faster than deleting them. */
 const PARTITIONS_MAX = 300
 const CALL_TIMEOUT_MS = 20_000
-/** Long turns are measured directly. On a busy machine the default would fence the broker for no fault of its own. */
+/**
+ * A long session timeout, because the default could fence a healthy broker on a busy machine. Event loop stalls are
+ * measured separately.
+ */
 const CONTROLLER_CONFIG = { 'broker.session.timeout.ms': '30000' }
 const TOKEN_KEYS = generateKeyPairSync('ed25519')
 
@@ -125,8 +128,8 @@ export class TargetCluster {
   }
 
   /**
-   * Undoes what valid requests of an administrator have done, then shows that a client is still served. Rejects if it
-   * is not. Resolves with false if the cluster should be replaced instead.
+   * Reverts the changes made by valid administrative requests, and then verifies that the cluster still serves a
+   * client. Rejects if it does not. Resolves with false if the cluster should be replaced instead.
    */
   async restore(): Promise<boolean> {
     const { admin } = this.#weir!
@@ -205,7 +208,10 @@ function loginSettings(directory: string): Record<string, string> {
   }
 }
 
-/** Nodes inherit the environment. They contain internal errors as in production, and the fuzzer reads their logs. */
+/**
+ * Runs `start` with an environment that makes the nodes preload the monitor. Fail-fast is disabled, so nodes log
+ * internal errors as in production, and the fuzzer finds them in the logs.
+ */
 async function withMonitor<T>(start: () => Promise<T>): Promise<T> {
   const original = process.env
   const monitor = pathToFileURL(builtPath('test/fuzz/monitor/main.ts')).href

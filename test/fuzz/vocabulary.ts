@@ -1,5 +1,5 @@
-// Valid values of fields, by their names, so that requests get past validation. A field that is not listed gets a small
-// number or a free text.
+// Valid field values by field name, so that generated requests pass validation. A field that is not listed gets a small
+// number or arbitrary text.
 
 import { MESSAGE_KINDS } from '../../controller/raft/types.ts'
 import { TOPIC_KEYS } from '../../src/config/keys.ts'
@@ -7,7 +7,10 @@ import { OPERATIONS, PATTERN_TYPES, PERMISSIONS, RESOURCE_TYPES } from '../../sr
 import { IP_QUOTA_KEY, QUOTA_KEYS } from '../../src/metadata/quota.ts'
 import type { Field, Sample } from './message.ts'
 
-/** What a conversation is about. Each has its own group and transactional id, so it can be replayed. */
+/**
+ * The resources that a conversation uses. Each conversation has its own group and transactional id, so it can be
+ * replayed.
+ */
 export interface Subject {
   readonly topic: string
   readonly topicId: string
@@ -16,11 +19,16 @@ export interface Subject {
   readonly fresh: string
   readonly clusterId: string
   readonly brokerAddress: string
-  /** The epoch of broker 2, which is registered but has no process, so that the fuzzer can play it. */
+  /**
+   * The epoch of broker 2, which is registered but has no process, so that the fuzzer can send requests in its role.
+   */
   readonly brokerEpoch: number
 }
 
-/** Repeated to make long strings: plain, multi-byte, invalid UTF-8, and what is special to some parser. */
+/**
+ * The units that are repeated to build long strings: ASCII, multi-byte characters, invalid UTF-8, and characters that
+ * are special to parsers.
+ */
 export const TEXT_UNITS = [
   'a',
   'a',
@@ -75,7 +83,10 @@ export const ODD_WORDS = [
   'null'
 ]
 
-/** A field without a row usually takes any text, so its length is all that a node checks. */
+/**
+ * Values for string fields without a matching row. Such fields usually accept any text, so a node checks only the
+ * length.
+ */
 const FREE_TEXTS = ['word', 'other', 'word', '', 'x'.repeat(32_767), 'x'.repeat(32_768)]
 const CONFIG_VALUES = ['1', '0', '1024', '-1', 'true', 'compact', 'gzip', 'LogAppendTime', '0.5', '2147483647']
 
@@ -155,7 +166,7 @@ export function samplesOf(field: Field, path: string, subject: Subject): readonl
   return typeof samples === 'function' ? samples(subject) : samples
 }
 
-/** Ids and epochs that responses have given out in one conversation. */
+/** The ids and epochs that responses have returned during one conversation. */
 export class IssuedValues {
   readonly #values = new Map<string, string | number>()
 

@@ -1,4 +1,5 @@
-// Checks the fuzzer's properties on one node: no exit, no internal error, bounded memory, no long event loop turn.
+// Checks the fuzzer's properties on one node: the node does not exit, log an internal error, exceed its memory limits
+// or block its event loop.
 
 import { once } from 'node:events'
 import { readFileSync, statSync } from 'node:fs'
@@ -15,7 +16,7 @@ const ANSWER_TIMEOUT_MS = 60_000
 
 export interface MemoryLimits {
   readonly peakRssMib: number
-  /** Growth of the memory in use after a garbage collection, over the life of a node. */
+  /** The limit on memory growth over the node's lifetime, measured after garbage collection. */
   readonly retainedMib: number
 }
 
@@ -25,17 +26,17 @@ type NodeProcess = Pick<LocalNode, 'name' | 'dir' | 'logFile' | 'exited'>
 
 export interface Violation {
   readonly property: 'exit' | 'internal error' | 'memory' | 'event loop' | 'service' | 'response'
-  /** Equal for violations that probably have the same cause. Undefined: only the request tells. */
+  /** A key that is equal for violations that probably have the same cause. If undefined, the request name is used. */
   readonly cause?: string
   readonly detail: string
 }
 
 export class WatchedNode {
-  /** As last measured; of all threads. */
+  /** The CPU time of all threads at the last measurement. */
   cpuMs = 0
   longestTurnMs = 0
   peakRssMib = 0
-  /** False if the event loop had work during all the time between the last two measurements. */
+  /** False if the event loop was continuously busy between the last two measurements. */
   hasIdled = true
   #idleMs = 0
   readonly #node: NodeProcess
@@ -58,18 +59,21 @@ export class WatchedNode {
       })
   }
 
-  /** What the node did before, while it started, does not count. */
+  /** Starts watching a node. Resource use during the node's startup is ignored. */
   static async watch(node: NodeProcess, limits = MEMORY_LIMITS): Promise<WatchedNode> {
     const watched = new WatchedNode(node, limits)
     await once(watched.#monitor, 'connect')
     const first = await watched.#measure('collect')
-    // Some kernels report zeros, and no turn would ever be too long.
+    // Some kernels always report zero CPU time, which would make the event loop check pass vacuously.
     if (first?.cpuMs === 0) throw new Error(`cannot measure the CPU time of the main thread of ${node.name}`)
     watched.#baselineBytes = first?.usedBytes ?? 0
     return watched
   }
 
-  /** The violations since the previous check. `collect` first collects garbage, to see what the node retains. */
+  /**
+   * Returns the violations since the previous check. `collect` runs garbage collection first, to measure retained
+   * memory.
+   */
   async check(command: 'measure' | 'collect'): Promise<Violation[]> {
     const { name } = this.#node
     const measured = await this.#measure(command)
@@ -82,7 +86,7 @@ export class WatchedNode {
     if (longestTurnMs > TURN_MS_MAX) {
       violations.push({
         property: 'event loop',
-        detail: `${name}: one turn took ${longestTurnMs.toFixed(0)} ms of CPU`
+        detail: `${name}: an event loop iteration took ${longestTurnMs.toFixed(0)} ms of CPU`
       })
     }
     if (peakRssMib > this.#limits.peakRssMib) {
@@ -100,7 +104,7 @@ export class WatchedNode {
     this.#monitor.destroy()
   }
 
-  /** Undefined when the node has exited or does not answer. */
+  /** Returns a measurement, or undefined if the node has exited or does not respond. */
   #measure(command: 'measure' | 'collect'): Promise<Measurement | undefined> {
     if (this.#monitor.destroyed) return Promise.resolve(undefined)
     return new Promise((resolve) => {
@@ -127,7 +131,7 @@ export class WatchedNode {
     const { logFile } = this.#node
     if (statSync(logFile).size === this.#logBytes) return []
     const log = readFileSync(logFile)
-    // A log that has become shorter was rotated.
+    // If the log file has shrunk, it was rotated, so read it from the start.
     const start = log.length < this.#logBytes ? 0 : this.#logBytes
     // A line that is still being written is left for the next check.
     this.#logBytes = log.lastIndexOf('\n') + 1
@@ -135,7 +139,7 @@ export class WatchedNode {
   }
 }
 
-/** The first functions of a stack trace, or else the last message. */
+/** Returns the top functions of a stack trace in `log`, or the last log message if there is no stack trace. */
 function causeIn(log: string): string {
   const functions = [...log.matchAll(/ at (?:async |new )?([^\s/]+) \(/g)].slice(0, 3).map(([, name]) => name)
   return functions.length > 0 ? functions.join(' < ') : ([...log.matchAll(/"msg":"([^"]*)"/g)].at(-1)?.[1] ?? '')

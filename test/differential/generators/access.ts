@@ -1,4 +1,4 @@
-// Conversations that change and list ACLs, passwords and quotas, and look at the effect of ACLs.
+// Conversations that change and list ACLs, passwords and quotas, and check that ACLs are enforced.
 
 import {
   alterClientQuotas,
@@ -44,7 +44,7 @@ export const ACLS: Generator = {
   }
 }
 
-/** It names only resources of this conversation, or it is invalid. */
+/** Returns an ACL that either refers to a resource of this conversation or is invalid. */
 function randomAcl(c: Conversation) {
   const { dice } = c
   const { TOPIC, GROUP, TRANSACTIONAL_ID, CLUSTER } = RESOURCE_TYPES
@@ -107,7 +107,7 @@ export const CREDENTIALS: Generator = {
             users: dice.times(0, 3, () => ({ name: name() }))
           })
       ],
-      // Kafka does not respond to this when it rejects the caller.
+      // Kafka sends no response to this request if the caller is unauthorized, so it is sent as the super user.
       [0.2, () => c.admin.send(describeUserScramCredentials, { users: null })]
     ])
   }
@@ -122,7 +122,8 @@ export const QUOTAS: Generator = {
     const name = () => c.name(dice.pick(['u', 'v']))
     const types = () =>
       dice.mostly(dice.some(['user', 'client-id']), [['user', 'user'], ['group'], ['user', 'ip']], 0.1)
-    // One part of an entity has a name of this conversation, so that no quota applies to a real connection.
+    // At least one component of each entity has a name from this conversation, so no quota applies to a real
+    // connection.
     const entity = () =>
       types().map((entityType, _, [first]) => ({
         entityType,

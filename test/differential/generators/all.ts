@@ -1,4 +1,4 @@
-// Every generator of conversations. A seed picks one by its weight.
+// The list of conversation generators. Each seed picks one generator at random, by weight.
 
 import type { Generator } from '../conversation.ts'
 import { ACLS, CREDENTIALS, QUOTAS } from './access.ts'

@@ -13,10 +13,10 @@ import type { Received } from '../../../src/kafka/schema.ts'
 import type { Connection } from '../conversation.ts'
 import { LONG_TIMEOUT_MS, NO_MEMBER, type Action, type GroupScene, type Identity } from './group-scene.ts'
 
-/** The first versions with instance ids. */
+/** The first API versions that support instance ids (static membership). */
 const STATIC_FROM = { join: 5, others: 3 }
 const KNOWN_IDS_FROM = 4
-/** All in the same order of preference: Kafka breaks a tied vote by the hashes of the names. */
+/** Protocol lists, all in the same order of preference, because Kafka breaks a tied vote by the hashes of the names. */
 const PROTOCOLS = [['range', 'sticky'], ['sticky'], ['other'], []]
 
 interface Member {
@@ -26,7 +26,7 @@ interface Member {
   generationId: number
   protocolName: string
   topics: readonly string[]
-  /** The members that its last JoinGroup response listed. */
+  /** The member ids in this member's last JoinGroup response. */
   followers: readonly string[]
   needsSync: boolean
   pending: { readonly isAnswered: () => boolean; readonly receive: () => Promise<void> } | undefined
@@ -38,7 +38,7 @@ export class ClassicMembers {
   readonly #generations: number[] = []
   #state = 'Dead'
 
-  /** One member for each instance id; null for a dynamic one. */
+  /** Creates one member for each instance id. A null id creates a dynamic member. */
   constructor(scene: GroupScene, instanceIds: readonly (string | null)[]) {
     const { conversation } = scene
     this.#scene = scene
@@ -75,7 +75,7 @@ export class ClassicMembers {
     ]
   }
 
-  /** Every member does what a correct client would do next. */
+  /** Makes every member send the JoinGroup or SyncGroup request that a correct client would send next. */
   async rebalance(): Promise<void> {
     const { dice } = this.#scene.conversation
     for (const member of dice.some(this.#members, this.#members.length)) {
@@ -92,7 +92,8 @@ export class ClassicMembers {
     const vary = <T>(usual: T, unusual: readonly T[], probability: number) =>
       dice.mostly(usual, unusual, mayVary ? probability : 0)
     const { groupInstanceId } = member
-    // A static member restarts without its member id. With other topics that would be an intended difference.
+    // A static member restarts without its member id. It keeps its topics, because changing them would trigger an
+    // intended difference.
     if (groupInstanceId !== null) member.memberId = vary(member.memberId, [''], 0.4)
     else member.topics = vary(member.topics, [this.#someTopics()], 0.2)
     const metadata = writeConsumerSubscription({ topics: member.topics, userData: null }, 1)
@@ -135,7 +136,7 @@ export class ClassicMembers {
     if (!this.#generations.includes(generationId)) this.#generations.push(generationId)
   }
 
-  /** The leader gives each partition to one of the first two members. */
+  /** Sends SyncGroup. The leader assigns one partition to each of the first two members. */
   async #sync(member: Member, identity: Identity): Promise<void> {
     const { conversation, groupId, topics } = this.#scene
     const { dice } = conversation

@@ -1,4 +1,5 @@
-// Conversations that read and change the settings of topics. Brokers are shared, so theirs are only validated.
+// Conversations that read and change topic configuration. Broker configuration changes are only validated, because all
+// conversations share the broker.
 
 import { alterConfigs, describeConfigs, incrementalAlterConfigs } from '../../../src/kafka/messages/config-messages.ts'
 import { createTopics } from '../../../src/kafka/messages/topic-messages.ts'
@@ -78,7 +79,7 @@ function validate({ c }: Scene) {
   })
 }
 
-/** Most settings of a broker describe its implementation; these are the ones that clients and tools read. */
+/** Describes the broker settings that clients and tools read. Most other settings are implementation-specific. */
 function describeBroker(scene: Scene) {
   const { dice } = scene.c
   const configurationKeys = dice.some(['message.max.bytes', 'log.cleanup.policy', 'log.segment.bytes', 'unknown'])

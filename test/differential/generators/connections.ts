@@ -60,7 +60,10 @@ function askVersions({ dice }: Conversation, connection: Connection) {
   })
 }
 
-/** The steps of a login, of which some are left out, repeated or wrong. It ends when the connection does. */
+/**
+ * Runs the SASL authentication steps, randomly omitting, repeating or corrupting some. Stops when the connection
+ * closes.
+ */
 async function authenticate(c: Conversation): Promise<void> {
   const { dice } = c
   const connection = c.connect(NOBODY)
@@ -84,7 +87,7 @@ async function authenticate(c: Conversation): Promise<void> {
     token: () => connection.trySend(saslAuthenticate, { authBytes: Buffer.from(token()) }),
     use: () => connection.trySend(metadata, { topics: [] }, c.version(metadata, 1))
   }
-  // After version 0 tokens have no header, so no request can follow.
+  // After SaslHandshake v0, tokens are sent without a request header, so no Kafka request can follow.
   if (dice.chance(0.15)) {
     await connection.trySend(saslHandshake, { mechanism: dice.pick(['PLAIN', 'SCRAM-SHA-512', 'GSSAPI']) }, 0)
     return

@@ -1,7 +1,8 @@
 // Members of the consumer group protocol (KIP-848).
 //
-// Kafka's uniform assignor depends on the hashes of random ids. So several members use the range assignor and choose
-// their own member ids, and only a single member may use the default assignor or let the broker choose its id.
+// Kafka's uniform assignor depends on the hashes of random ids. Groups with several members therefore use the range
+// assignor and client-chosen member ids. Only a group with a single member may use the default assignor or a
+// broker-generated id.
 
 import { ErrorCode } from '../../../src/base/error-code.ts'
 import { consumerGroupHeartbeat } from '../../../src/kafka/messages/group-messages.ts'
@@ -14,11 +15,11 @@ type Partitions = NonNullable<Request['topicPartitions']>
 interface Member {
   readonly instanceId: string | null
   memberId: string
-  /** 0 while it is not in the group. */
+  /** 0 while the member is not in the group. */
   memberEpoch: number
   readonly epochs: number[]
   assigned: Partitions
-  /** What it last reported to own. */
+  /** The partitions that the member last reported as owned. */
   reported: Partitions
 }
 
@@ -49,7 +50,7 @@ export class ConsumerMembers {
   readonly #serverAssignor: string | null
   #lastId = 0
 
-  /** One member for each instance id; null for a dynamic one. */
+  /** Creates one member for each instance id. A null id creates a dynamic member. */
   constructor(scene: GroupScene, instanceIds: readonly (string | null)[], isAlone = instanceIds.length === 1) {
     const { dice } = scene.conversation
     this.#scene = scene
@@ -87,7 +88,10 @@ export class ConsumerMembers {
     ]
   }
 
-  /** Kafka assigns partitions only during a heartbeat, so one follows each change from outside. */
+  /**
+   * Sends a heartbeat from an active member. Call this after every external change to the group, because Kafka computes
+   * assignments only during a heartbeat.
+   */
   async notice(): Promise<void> {
     const member = this.#members.find(({ memberEpoch }) => memberEpoch !== 0)
     if (member !== undefined) await this.#heartbeat(member)
@@ -105,7 +109,7 @@ export class ConsumerMembers {
     })
   }
 
-  /** As after a lost response, or from a member that fell further behind. */
+  /** Sends a heartbeat with an earlier epoch, as a member does after missing one or more responses. */
   #repeatEarlier(member: Member): Promise<void> {
     const memberEpoch = this.#scene.conversation.dice.pick([0, ...member.epochs.slice(-3)])
     return this.#send(
@@ -128,7 +132,7 @@ export class ConsumerMembers {
     const isJoin = request.memberEpoch === 0
     const caller = isJoin ? this.#scene.caller() : conversation.admin
     const response = await caller.send(consumerGroupHeartbeat, request, version)
-    // Members that were drawn for an invalid request may differ from the one that it names.
+    // An invalid request may carry a member id other than that of `member`.
     const sender = this.#members.find(({ memberId }) => memberId === request.memberId)
     if (sender === undefined) return
     if (response.errorCode === ErrorCode.UNKNOWN_MEMBER_ID && request.instanceId === sender.instanceId) {
@@ -173,7 +177,7 @@ export class ConsumerMembers {
     }
   }
 
-  /** Sorts before every id that a broker generates. */
+  /** Returns a new member id that sorts before every broker-generated id. */
   #newId(): string {
     return `!${++this.#lastId}`
   }

@@ -1,4 +1,4 @@
-// Conversations with the coordinators of groups and transactions.
+// Conversations with the group and transaction coordinators.
 
 import type { Conversation, Generator } from '../conversation.ts'
 import { ClassicMembers } from './classic-members.ts'
@@ -6,7 +6,9 @@ import { ConsumerMembers } from './consumer-members.ts'
 import { GroupScene, NO_MEMBER, type Action, type Identity } from './group-scene.ts'
 import { TransactionalProducer } from './transactional-producer.ts'
 
-/** Requests for offsets, in half of the conversations also within transactions, and for administration. */
+/**
+ * Returns the offset and group administration actions. Half of the conversations also commit offsets in transactions.
+ */
 async function groupActions(scene: GroupScene, sender: () => Identity): Promise<Action[]> {
   const actions = [...scene.offsetActions(sender), ...scene.adminActions()]
   if (scene.conversation.dice.chance(0.5)) return actions

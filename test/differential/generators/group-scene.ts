@@ -1,5 +1,5 @@
-// What conversations with coordinators share: topics, a group, a transactional id, and a user who may lack some rights.
-// It also sends the requests that are the same for both group protocols: those for offsets and for administration.
+// The shared fixture of coordinator conversations: topics, a group, a transactional id, and a user who may lack some
+// permissions. It also sends the offset and administration requests, which are the same for both group protocols.
 
 import {
   consumerGroupDescribe,
@@ -15,7 +15,7 @@ import { createPartitions, deleteTopics } from '../../../src/kafka/messages/topi
 import type { Connection, Conversation } from '../conversation.ts'
 import { createTopic, grant, ONE_SEGMENT, UNKNOWN_TOPIC_ID, type Right, type Topic } from './setup.ts'
 
-/** How a request names its sender. */
+/** The fields that identify the sender of a group request. */
 export interface Identity {
   readonly memberId: string
   readonly groupInstanceId: string | null
@@ -27,7 +27,7 @@ export type Action = readonly [weight: number, run: () => Promise<unknown>]
 export const NO_MEMBER: Identity = { memberId: '', groupInstanceId: null, generationIdOrMemberEpoch: -1 }
 /** A generation or member epoch that no group reaches. */
 export const FUTURE_EPOCH = 1_000_000
-/** Longer than any conversation, ms. */
+/** A timeout that is longer than any conversation. */
 export const LONG_TIMEOUT_MS = 600_000
 
 export class GroupScene {
@@ -72,7 +72,7 @@ export class GroupScene {
     return scene
   }
 
-  /** The connection for a request that does not stay pending. */
+  /** Returns a random connection. Use it only for requests that do not stay pending. */
   caller(): Connection {
     return this.conversation.dice.chance(0.4) ? this.#user : this.conversation.admin
   }
@@ -81,7 +81,7 @@ export class GroupScene {
     return this.conversation.dice.mostly(this.groupId, this.#otherGroupIds, 0.06)
   }
 
-  /** Distinct topics and partitions, of which a few do not exist. */
+  /** Returns distinct random topics and partitions, a few of which do not exist. */
   somePartitions(): (Topic & { readonly indexes: readonly number[] })[] {
     const { dice } = this.conversation
     return dice
@@ -111,7 +111,7 @@ export class GroupScene {
     }))
   }
 
-  /** `identity`, or now and then with one mistake. `epochs` are earlier ones of the group. */
+  /** Returns `identity`, occasionally with one wrong field. `epochs` lists the group's earlier epochs. */
   mistaken(identity: Identity, epochs: readonly number[]): Identity {
     const { dice } = this.conversation
     if (dice.chance(0.2)) {

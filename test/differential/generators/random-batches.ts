@@ -6,7 +6,7 @@ import { CODECS } from '../../../src/records/compression.ts'
 import type { Dice } from '../dice.ts'
 import { RECORD_TIME } from './setup.ts'
 
-/** In the year 2100. */
+/** A timestamp in the year 2100. */
 const FUTURE = 4_102_444_800_000
 
 export function someRecords(dice: Dice): NewRecord[] {
@@ -23,7 +23,7 @@ export function validBatch(dice: Dice, records: readonly NewRecord[], options: B
   return buildBatch(records, { codec: dice.mostly(CODECS[0], CODECS, 0.4), ...options })
 }
 
-/** Never null, to which Kafka does not respond. */
+/** Returns a batch with a random defect. Never returns null, because Kafka does not respond to null records. */
 export function defectiveBatch(dice: Dice): Uint8Array {
   const batch = validBatch(dice, someRecords(dice))
   const header = headerOf(batch, 0)

@@ -109,7 +109,7 @@ export const FETCH_SESSIONS: Generator = {
       [1, () => trim(scene)],
       [0.5, () => scene.recreate()]
     ])
-    // Brokers keep a limited number of sessions.
+    // Close the session, because brokers keep a limited number of fetch sessions.
     await reader.send(fetch, { maxWaitMs: 0, minBytes: 0, sessionId: id, sessionEpoch: -1, topics: [] }, version)
   }
 }
@@ -147,7 +147,9 @@ async function write(scene: Scene): Promise<void> {
   if (acks === 1) await awaitHighWatermarks(scene)
 }
 
-/** After acks=0 or acks=1 a record becomes visible a moment later. */
+/**
+ * Waits for the high watermarks to settle. With acks=0 or acks=1, a record becomes visible shortly after the request.
+ */
 function awaitHighWatermarks({ c, names }: Scene) {
   return c.admin.poll(listOffsets, {
     replicaId: -1,
@@ -162,7 +164,7 @@ function produceRequest(name: string, index: number, records: Uint8Array, acks =
   return { acks, timeoutMs: TIMEOUT_MS, topicData: [{ name, partitionData: [{ index, records }] }] }
 }
 
-/** An error closes the connection, which the next request shows. */
+/** Produces with acks=0. On an error the broker closes the connection, which the next request detects. */
 async function writeUnacknowledged(scene: Scene): Promise<void> {
   const { c } = scene
   const writer = c.connect('admin')
@@ -195,7 +197,7 @@ function trim(scene: Scene) {
 interface Producer {
   readonly producerId: number
   epoch: number
-  /** By topic and partition. */
+  /** The next sequence number, by topic and partition. */
   readonly sequences: Map<string, number>
   readonly sent: ReturnType<typeof produceRequest>[]
 }
@@ -208,7 +210,8 @@ async function newProducer({ c }: Scene): Promise<Producer> {
 function initAgain(scene: Scene, { producerId, epoch }: Producer) {
   const { c } = scene
   const former = c.dice.pick([{}, { producerId, producerEpoch: epoch }, { producerId }, { producerEpoch: epoch }])
-  // Any right to write any topic is enough, and other conversations give alice such rights.
+  // WRITE permission on any topic authorizes this request, and other conversations grant that to alice, so she is not
+  // used.
   const caller = c.dice.pick([c.admin, c.connect('operator'), c.connect('auditor')])
   return caller.send(initProducerId, { transactionTimeoutMs: c.dice.pick([60_000, 0, -1]), ...former })
 }
@@ -268,7 +271,10 @@ function fetchTopics(scene: Scene) {
   }))
 }
 
-/** Limits lie below or above every batch, since compressors differ in their output. */
+/**
+ * Sends a fetch. Size limits are either smaller or larger than every batch, because compressed sizes differ between
+ * brokers.
+ */
 function read(scene: Scene) {
   const { dice } = scene.c
   return scene.caller().trySend(fetch, {
@@ -281,7 +287,7 @@ function read(scene: Scene) {
   })
 }
 
-/** A fetch at the end of a log waits for the next record. */
+/** Fetches at the log end offset, and then produces a record to complete the pending fetch. */
 async function awaitRecords(scene: Scene): Promise<void> {
   const { c } = scene
   const { name, topicId } = scene.topics.at(-1)!

@@ -1,7 +1,7 @@
 // Members of the consumer group protocol that subscribe with a regular expression.
 //
-// Kafka resolves an expression in the background, and again at most every 10 s. So each has a group of its own, whose
-// member joins repeatedly until it has the matching topics.
+// Kafka resolves a regular expression in the background, and refreshes it at most every 10 s. Each expression therefore
+// gets its own group, whose member rejoins until it is assigned the matching topics.
 
 import {
   consumerGroupDescribe,
@@ -12,9 +12,12 @@ import type { Conversation, Generator } from '../conversation.ts'
 import { LONG_TIMEOUT_MS } from './group-scene.ts'
 import { createTopic, grant } from './setup.ts'
 
-/** Alice may describe only the first two. */
+/** Alice is authorized to describe only the first two topics. */
 const TOPICS = ['named', 'a.1', 'A-22']
-/** What follows the conversation's prefix, and the topics that it matches. The last ones are invalid in RE2. */
+/**
+ * Each regular expression (without the conversation's prefix) and the topics that it matches. The last five are invalid
+ * in RE2.
+ */
 const EXPRESSIONS: readonly (readonly [string, readonly string[]])[] = [
   ['a.*', ['a.1']],
   ['(?i)a.*', ['a.1', 'A-22']],
@@ -68,7 +71,7 @@ async function subscribe(c: Conversation, groupId: string): Promise<void> {
     1
   )
   if (errorCode !== 0) return
-  // Otherwise nothing shows whether Kafka has resolved the expression.
+  // Without a matching topic, there is no way to tell whether Kafka has resolved the expression.
   if (matched > 0) {
     await admin.send(consumerGroupDescribe, { groupIds: [groupId], includeAuthorizedOperations: false })
     await admin.send(offsetDelete, {

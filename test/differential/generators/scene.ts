@@ -1,4 +1,5 @@
-// The topics and callers of one conversation, and random references to them that are sometimes wrong.
+// The fixture of one conversation: its topics and users, with helpers that pick random, sometimes invalid, references
+// to them.
 
 import { deleteTopics } from '../../../src/kafka/messages/topic-messages.ts'
 import type { Operation } from '../../../src/metadata/acl.ts'
@@ -20,7 +21,7 @@ const TOPIC_OPERATIONS: readonly Operation[] = [
 
 export class Scene {
   readonly c: Conversation
-  /** Valid names, of which some exist. */
+  /** Valid topic names. Only some of these topics exist. */
   readonly names: readonly string[]
   /** Every topic that has existed, oldest first. */
   readonly topics: Topic[] = []
@@ -32,7 +33,7 @@ export class Scene {
     this.#restricted = (['alice', 'alice', 'auditor', 'operator'] as const).map((user) => c.connect(user))
   }
 
-  /** Creates the first two topics, and gives alice random rights. */
+  /** Creates the first two topics, and grants alice random permissions. */
   static async create(c: Conversation, configs: () => Record<string, string> = () => ({})): Promise<Scene> {
     const scene = new Scene(c)
     for (const name of scene.names.slice(0, 2)) {
@@ -62,12 +63,12 @@ export class Scene {
     ])
   }
 
-  /** From 1 to `max` names, seldom with a repeat. */
+  /** Returns between 1 and `max` topic names, occasionally with a duplicate. */
   someNames(max = 3): string[] {
     return this.seldomRepeated(this.c.dice.times(1, max, () => this.name()))
   }
 
-  /** Mostly the id of the latest topic called `name`. */
+  /** Usually returns the id of the latest topic called `name`, and occasionally a stale or unknown id. */
   idOf(name: string): string {
     const ids = this.topics.filter((topic) => topic.name === name).map(({ topicId }) => topicId)
     return this.c.dice.mostly(ids.at(-1) ?? UNKNOWN_TOPIC_ID, [...ids, UNKNOWN_TOPIC_ID])
@@ -91,7 +92,7 @@ export class Scene {
     return [...(this.c.dice.chance(0.1) ? values : new Set(values))]
   }
 
-  /** Deletes a topic, and mostly creates it again. */
+  /** Deletes a topic, and usually re-creates it. */
   async recreate(): Promise<void> {
     const { c } = this
     const name = c.dice.pick(this.names)

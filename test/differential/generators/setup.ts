@@ -1,4 +1,4 @@
-// Steps that many generators need: topics, rights, and record batches.
+// Shared setup steps for generators: creating topics, granting permissions and building record batches.
 
 import { createAcls } from '../../../src/kafka/messages/access-messages.ts'
 import { createTopics } from '../../../src/kafka/messages/topic-messages.ts'
@@ -20,14 +20,17 @@ export interface Topic {
   readonly partitions: number
 }
 
-/** The time of generated records, years before any run. */
+/** The timestamp of generated records, which is years in the past. */
 export const RECORD_TIME = 1_600_000_000_000
-/** Timestamps of batches lie years apart. Kafka would roll a segment between them, and end each fetch there. */
+/**
+ * Disables time-based segment rolling. Batch timestamps are years apart, so Kafka would otherwise roll a segment
+ * between them and end each fetch there.
+ */
 export const ONE_SEGMENT = { 'segment.ms': '9000000000000' }
-/** The id of no topic. */
+/** A topic id that does not exist. */
 export const UNKNOWN_TOPIC_ID = 'e'.repeat(32)
 
-/** `name` comes from `conversation.name`. */
+/** Creates a topic. `name` must come from `conversation.name`. */
 export async function createTopic(
   { admin }: Conversation,
   name: string,
@@ -71,7 +74,7 @@ export async function grant({ admin }: Conversation, user: User, rights: readonl
   })
 }
 
-/** One record for each value. `options.producerId` may be a symbol. */
+/** Builds a batch with one record for each value. `options.producerId` may be a symbol. */
 export function batchOf(values: readonly string[], options: BatchOptions = {}): Uint8Array {
   return buildBatch(
     values.map((value, index) => ({

@@ -1,4 +1,4 @@
-// Random topic settings: valid values, the ends of their ranges, and common mistakes.
+// Random topic settings: valid values, boundary values and common mistakes.
 
 import type { Dice } from '../dice.ts'
 
@@ -8,7 +8,7 @@ const NUMBERS = ['-2', '-1', '0', '1', '1000', '60000', '1048576', '10485760', I
 const BOOLEANS = ['true', 'false', 'TRUE', 'yes']
 const THROTTLED = ['', '*', '0:1', '0:1,1:1', '0', '*,0:1']
 
-/** Kafka 4.4's settings, and two that it does not know. */
+/** The values to try for each topic setting of Kafka 4.4, and for two unknown settings. */
 const VALUES: Readonly<Record<string, readonly string[]>> = {
   'cleanup.policy': ['delete', 'compact', 'compact,delete', 'delete, compact', 'delete,delete', '', 'Compact'],
   'compression.type': ['producer', 'uncompressed', 'gzip', 'snappy', 'lz4', 'zstd', 'none', 'GZIP'],

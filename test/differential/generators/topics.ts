@@ -34,7 +34,7 @@ export const TOPICS: Generator = {
   }
 }
 
-/** The only broker has id 1. */
+/** Returns a replica list, which is sometimes invalid. The only broker has id 1. */
 function replicas({ c }: Scene): number[] {
   return c.dice.mostly([1], [[], [2], [1, 1], [1, 2], [-1]], 0.25)
 }
@@ -122,7 +122,7 @@ function describe(scene: Scene) {
 
 function describePartitions(scene: Scene) {
   const { dice } = scene.c
-  // A page of all topics would depend on those of other conversations.
+  // Do not paginate a listing of all topics, because the pages would depend on other conversations' topics.
   if (dice.chance(0.1)) return scene.caller().send(describeTopicPartitions, { topics: [] })
   // Kafka fails with an internal error on an empty name.
   const names = scene.someNames().map((name) => (name === '' ? '.' : name))

@@ -1,4 +1,5 @@
-// A producer of either transaction protocol, with its former instances, and the readers of what it writes.
+// A transactional producer that uses either transaction protocol. It also sends requests as its fenced instances, and
+// reads back its records.
 
 import {
   describeProducers,
@@ -26,15 +27,15 @@ interface Producer {
 }
 
 const UNKNOWN_PRODUCER_ID = 8_000_000_000
-/** The first versions of the protocol with an epoch for each transaction (KIP-890). */
+/** The first API versions that bump the producer epoch for each transaction (KIP-890). */
 const NEW_PROTOCOL_FROM: Readonly<Record<string, number>> = { Produce: 12, TxnOffsetCommit: 5, EndTxn: 5 }
 
 export class TransactionalProducer {
   readonly #scene: GroupScene
   readonly #isNewProtocol: boolean
-  /** Its ids and epochs so far; the last is the current one. */
+  /** Every producer id and epoch issued so far. The last entry is the current one. */
   readonly #history: Producer[] = [{ producerId: UNKNOWN_PRODUCER_ID, producerEpoch: 0 }]
-  /** By topic id, partition, producer id and epoch. */
+  /** The next sequence number, by topic id, partition, producer id and epoch. */
   readonly #sequences = new Map<string, number>()
 
   constructor(scene: GroupScene) {
@@ -62,7 +63,7 @@ export class TransactionalProducer {
     ]
   }
 
-  /** Retries as clients do, while the broker aborts the transaction of the former instance. */
+  /** Sends InitProducerId. Like a real client, retries while the broker aborts the previous instance's transaction. */
   async initialize(former?: Producer, transactionTimeoutMs = LONG_TIMEOUT_MS): Promise<void> {
     const { conversation, transactionalId } = this.#scene
     const { errorCode, producerEpoch, producerId } = await conversation.admin.retry(initProducerId, {
@@ -183,7 +184,10 @@ export class TransactionalProducer {
     )
   }
 
-  /** As Kafka's tool aborts a hanging transaction. After a marker of a future epoch Kafka could end none again. */
+  /**
+   * Writes an abort marker, as Kafka's tool does for a hanging transaction. Uses the current epoch, because after a
+   * marker with a future epoch Kafka could not complete any further transaction.
+   */
   #writeMarker(): Promise<unknown> {
     const { indexes, name } = this.#scene.somePartitions()[0]!
     return this.#scene.caller().send(writeTxnMarkers, {
@@ -257,7 +261,7 @@ export class TransactionalProducer {
     return { transactionalId: dice.mostly(transactionalId, [`${transactionalId}-none`], 0.02), ...this.#producer() }
   }
 
-  /** The current id and epoch, or with `probability` others. */
+  /** Returns the current producer id and epoch or, with the given probability, an earlier or future pair. */
   #producer(probability = 0.1): Producer {
     const current = this.#history.at(-1)!
     return this.#scene.conversation.dice.mostly(

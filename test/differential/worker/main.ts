@@ -1,5 +1,5 @@
-// The worker of `make mutants` for the differential tester. Seed n replays the nth random conversation of the corpus,
-// so it needs no Java. The regressions of the corpus are not used.
+// The `make mutants` worker for differential testing. Seed n replays the nth random conversation of the corpus, so Java
+// is not needed. The regression corpus is not used.
 
 import type { MutantOutcome, MutantTask } from '../../mutants/run-mutant.ts'
 import { serve } from '../../support/worker-pool.ts'
@@ -10,7 +10,7 @@ import { replayStored, signatureOf } from '../replay.ts'
 
 const corpus = readCorpus('random')
 let weir: Broker | undefined
-// The cluster would keep this process alive after the runner has ended.
+// The cluster would otherwise keep this process alive after the mutant runner has exited.
 process.once('disconnect', () => {
   process.exit()
 })

@@ -1,4 +1,4 @@
-// Stands in for a node in the test of the fuzzer's properties. Does what each message from its parent says.
+// A fake node for properties.test.ts. Each message from the parent process names a fault to inject.
 
 import { pbkdf2 } from 'node:crypto'
 import { appendFileSync } from 'node:fs'

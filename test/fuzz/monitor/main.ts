@@ -1,5 +1,5 @@
-// Preloaded into each node of the fuzzer's cluster. Measures the CPU time of the turns of its event loop and its
-// memory, and reports both on a Unix socket beside the node's directory.
+// Preloaded into each node of the fuzzer's cluster. Measures the node's memory and the CPU time of its event loop
+// iterations, and reports both on a Unix socket next to the node's directory.
 
 import { openSync, readFileSync, readSync } from 'node:fs'
 import { createServer } from 'node:net'
@@ -8,20 +8,23 @@ import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import { isMainThread } from 'node:worker_threads'
 
-/** A turn is measured between two timer callbacks, so it is overestimated by at most this much, ms. */
+/**
+ * The sampling interval. An event loop iteration is measured between two timer callbacks, so its duration is
+ * overestimated by at most this much.
+ */
 const SAMPLE_MS = 5
 
 export interface Measurement {
-  /** CPU time of the main thread since the start. */
+  /** The CPU time of the main thread since startup. */
   readonly cpuMs: number
-  /** The same for all threads. */
+  /** The CPU time of all threads since startup. */
   readonly processCpuMs: number
-  /** The most CPU time that one turn took since the previous measurement. */
+  /** The CPU time of the longest event loop iteration since the previous measurement. */
   readonly longestTurnMs: number
-  /** Time for which the event loop has had nothing to do since the start. */
+  /** The total idle time of the event loop since startup. */
   readonly idleMs: number
   readonly peakRssBytes: number
-  /** Heap and buffers in use. */
+  /** The heap and buffer memory in use. */
   readonly usedBytes: number
 }
 
@@ -30,7 +33,10 @@ function processCpuMs(): number {
   return (user + system) / 1e3
 }
 
-/** Other systems than Linux report only the CPU time of all threads together. */
+/**
+ * Returns a function that reads the main thread's CPU time. On platforms other than Linux, it reads the CPU time of all
+ * threads.
+ */
 function cpuClock(): () => number {
   if (process.platform !== 'linux') return processCpuMs
   const [file, buffer] = [openSync('/proc/thread-self/schedstat', 'r'), Buffer.alloc(64)]
@@ -85,7 +91,7 @@ function collectGarbage(): void {
 
 if (isMainThread) monitor(dirname(process.argv.at(-1)!))
 
-/** On Linux `maxRSS` starts at the size of the parent process. */
+/** Returns the peak RSS. On Linux, reads /proc, because `maxRSS` starts at the size of the parent process. */
 function peakRssKib(): number {
   if (process.platform !== 'linux') return process.resourceUsage().maxRSS
   const peak = /^VmHWM:\s*(\d+)/m.exec(readFileSync('/proc/self/status', 'utf8'))

@@ -1,4 +1,4 @@
-// A TCP or TLS connection to a listener of the fuzzer's cluster, which sends any bytes.
+// A raw TCP or TLS connection to a listener of the fuzzer's cluster.
 
 import { connect, type Socket } from 'node:net'
 import type { Writable } from 'node:stream'
@@ -10,10 +10,12 @@ import type { Step } from '../step.ts'
 import type { Endpoint } from '../protocol.ts'
 
 const HOST = '127.0.0.1'
-/** Where a split message is cut: inside and right after the usual length prefixes. */
+/**
+ * The byte positions at which a message is split into separate writes: inside and just after the usual length prefixes.
+ */
 const CUTS = [1, 3, 5, 9]
 const CHUNK_BYTES = 128 * 1024
-/** Longer responses are read and dropped. */
+/** Responses longer than this are read and discarded. */
 const KEPT_BYTES_MAX = 256 * 1024
 
 export function dial({ port, secureContext }: Endpoint, alpn?: string): Socket {
@@ -25,7 +27,9 @@ export function dial({ port, secureContext }: Endpoint, alpn?: string): Socket {
   return socket.setNoDelay().on('error', noop)
 }
 
-/** The writes of all connections, from which the fuzzer tells a slow transfer from a node that does not answer. */
+/**
+ * Write counters for all connections. The fuzzer uses them to distinguish a slow transfer from an unresponsive node.
+ */
 export const outgoing = { chunks: 0, pending: 0 }
 const closings = new WeakMap<Writable, Promise<void>>()
 
@@ -58,12 +62,12 @@ export async function deliver(to: Writable, bytes: Buffer, delivery: Step['deliv
   } while (at < bytes.length && to.writable)
 }
 
-/** Splits what a node sends into frames whose header ends with a length of four bytes. */
+/** Splits the bytes received from a node into frames. Each frame header ends with a 4-byte payload length. */
 export class FrameQueue {
   readonly #headerBytes: number
   readonly #frames: Buffer[] = []
   #current: Buffer = Buffer.alloc(0)
-  /** Bytes of the current frame's payload that have not arrived; undefined while its header is incomplete. */
+  /** The number of payload bytes still expected for the current frame, or undefined while its header is incomplete. */
   #missing: number | undefined
   #isClosed = false
   #wake = noop
@@ -97,12 +101,15 @@ export class FrameQueue {
     this.#wake()
   }
 
-  /** Drops the frames that nobody has taken. */
+  /** Discards the unread frames. */
   clear(): void {
     this.#frames.length = 0
   }
 
-  /** Undefined once the peer has closed. The payload is undefined if it was too long to keep. */
+  /**
+   * Returns the next frame, or undefined once the peer has closed the connection. The payload is undefined if it was
+   * too long to keep.
+   */
   async next(): Promise<{ readonly kind: number; readonly payload: Buffer | undefined } | undefined> {
     while (this.#frames.length === 0 && !this.#isClosed)
       await new Promise<void>((resolve) => {
@@ -140,7 +147,7 @@ export class FramedConnection {
   }
 }
 
-/** Whether a decoded response has an error code at any depth. */
+/** True if a decoded response has a nonzero error code at any depth. */
 export function hasError(value: unknown): boolean {
   if (typeof value !== 'object' || value === null || value instanceof Uint8Array) return false
   return Object.entries(value).some(([name, member]) =>

@@ -1,4 +1,4 @@
-// Passwords and tokens as fields, for SASL and for the `authorization` header.
+// Describes passwords and tokens as fuzzable fields, for SASL and the `authorization` header.
 
 import { sign, type KeyObject } from 'node:crypto'
 
@@ -11,7 +11,7 @@ export const ISSUER = 'fuzz-issuer'
 export const AUDIENCE = 'fuzz-audience'
 const YEAR_2100_SECONDS = '4102444800'
 
-/** The parts of a JWT. They are edited before it is signed, so that the node reads them. */
+/** The fields of a JWT. They are edited before signing, so that the signature is valid and the node parses them. */
 export const TOKEN_FIELDS: readonly Field[] = [
   text('algorithm', 'EdDSA', 'none', 'HS256', 'RS256'),
   text('keyId', 'key'),
@@ -45,7 +45,7 @@ export const AUTHORIZATION: Field = {
   ].map((field) => ({ ...field, isShared: true }))
 }
 
-/** The value of the header; undefined when the client sends none. */
+/** Returns the value of the `authorization` header, or undefined if the client does not send the header. */
 export function authorization(value: Value | undefined, { identity, tokenKey }: Endpoint): Buffer | undefined {
   if (identity !== 'user' || value === null) return undefined
   const fields = value as Struct

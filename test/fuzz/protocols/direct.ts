@@ -1,4 +1,5 @@
-// Direct connections: the streams of src/rpc/direct-methods.ts in Weir's own frames, on the gRPC port.
+// Fuzzes direct connections, which carry the streams of src/rpc/direct-methods.ts in Weir's own framing on the gRPC
+// port.
 
 import { frameKind } from '../../../src/rpc/direct-frames.ts'
 import { directMethods } from '../../../src/rpc/direct-methods.ts'

@@ -1,4 +1,4 @@
-// Calls gRPC methods over plain HTTP/2, so that headers and framing can be as wrong as the messages.
+// Calls gRPC methods over raw HTTP/2, so that headers and framing can be fuzzed as well as messages.
 
 import { connect, type ClientHttp2Session, type ClientHttp2Stream, type OutgoingHttpHeaders } from 'node:http2'
 import type { Socket } from 'node:net'
@@ -14,7 +14,7 @@ import { deliver, dial, FrameQueue } from './connection.ts'
 import { authorization, AUTHORIZATION } from './credentials.ts'
 import { encodeProtobuf, openingsOf, rpcsOf, type Rpc } from './protobuf.ts'
 
-/** HTTP/2 in Node.js does not send larger headers. */
+/** The maximum length of a header value. Node's HTTP/2 client does not send larger headers. */
 const HEADER_BYTES_MAX = 12 * 1024
 const HEADERS: readonly Field[] = [
   text('content-type', 'application/grpc', 'application/grpc+proto'),
@@ -40,7 +40,7 @@ interface Call {
   readonly isCompressed: boolean
 }
 
-/** A step for a streaming method continues the stream of the previous one, while that is open. */
+/** A gRPC session. Consecutive steps for the same streaming method reuse the stream while it is open. */
 class GrpcSession implements Session {
   readonly #endpoint: Endpoint
   readonly #rpcs: readonly Rpc[]

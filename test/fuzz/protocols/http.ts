@@ -1,4 +1,4 @@
-// The HTTP endpoint for metrics and health.
+// Fuzzes the HTTP endpoint for metrics and health checks.
 
 import type { Socket } from 'node:net'
 

@@ -1,4 +1,5 @@
-// Turns the descriptions of Kafka's messages into fields, and encodes values that the product's writer would reject.
+// Converts Kafka message schemas into fuzzer fields, and encodes requests, including values that Weir's own encoder
+// rejects.
 
 import { ByteWriter } from '../../../src/base/bytes.ts'
 import type { Shape, FieldType } from '../../../src/kafka/schema.ts'

@@ -1,4 +1,4 @@
-// Kafka's protocol: every version of every API in src/kafka/messages.
+// Fuzzes the Kafka protocol: every version of every API in src/kafka/messages.
 
 import { readResponse, writeRequest, type Api } from '../../../src/kafka/api.ts'
 import { ELEMENTS_MAX } from '../../../src/kafka/message-codec.ts'
@@ -42,7 +42,7 @@ function body(api: Api, version: number): Field[] {
   return [...kafkaFields(api.request, version), UNKNOWN_TAG]
 }
 
-/** A valid request without its length prefix. */
+/** Encodes a valid request without its length prefix. */
 export function validRequest<Req extends Shape>(api: Api<Req>, version: number, request: Sent<Req>): Buffer {
   return Buffer.concat(writeRequest(api, { version, correlationId: 1, clientId: 'fuzz' }, request)).subarray(4)
 }
@@ -70,7 +70,7 @@ export class KafkaSession implements Session {
     encoder.out.bytes(header.out.finish())
     encoder.struct(body(api, version), request)
     const frame = await this.exchange(step, encoder.out.finish())
-    // Damage may have changed the API or version, and with it the layout of the response.
+    // Corruption may have changed the API key or version, and therefore the layout of the response.
     if (frame === undefined || step.damage.length > 0) return { outcome: frame === undefined ? 'closed' : 'rejected' }
     if (frame.payload === undefined) return { outcome: 'accepted' }
     const { response } = readResponse(api, version, frame.payload)
@@ -79,7 +79,7 @@ export class KafkaSession implements Session {
     return { outcome: hasError(response) ? 'rejected' : 'accepted', response }
   }
 
-  /** Sends a message in a frame, and resolves with the next frame from the broker; undefined if it closes instead. */
+  /** Sends a framed message. Returns the broker's next frame, or undefined if the broker closes the connection. */
   async exchange(step: Step, message: Uint8Array): Promise<{ readonly payload: Buffer | undefined } | undefined> {
     const isUsable = this.#isInStep && this.#connection?.frames.isClosed === false
     this.#isInStep = false

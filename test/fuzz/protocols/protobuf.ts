@@ -1,4 +1,5 @@
-// The gRPC methods of proto/, health and reflection as messages, and an encoder for values that protobufjs rejects.
+// Describes the gRPC methods (proto/, health and reflection) as fuzzer messages, and encodes requests, including values
+// that protobufjs rejects.
 
 import { createRequire } from 'node:module'
 import { dirname, join as joinPath } from 'node:path'
@@ -31,10 +32,13 @@ const UNKNOWN_FIELD: Field = {
   isShared: true
 }
 
-/** Controllers trust each other, and process an envelope in one turn however long its lists are. */
+/**
+ * The maximum list length in Raft messages. Controllers trust each other, and process a whole envelope in one event
+ * loop iteration regardless of its size.
+ */
 const RAFT_ITEMS_MAX = 100
 
-/** Services that only one kind of node has. All others are sent to both. */
+/** The services that only one kind of node provides. All other services are fuzzed on both kinds. */
 const SERVED_BY: Readonly<Record<string, 'broker' | 'controller'>> = {
   Data: 'broker',
   Groups: 'broker',
@@ -45,7 +49,7 @@ const SERVED_BY: Readonly<Record<string, 'broker' | 'controller'>> = {
 }
 
 export interface Rpc {
-  /** `Data/Produce`, or `grpc.health.v1.Health/Check`. */
+  /** The method name, such as `Data/Produce` or `grpc.health.v1.Health/Check`. */
   readonly name: string
   readonly path: string
   readonly streamsRequests: boolean
@@ -85,7 +89,7 @@ function rpcOf(method: protobuf.Method): Rpc {
   }
 }
 
-/** Throws RangeError, which the fuzzer reports as a finding. protobufjs also throws other errors for bad bytes. */
+/** Decodes a response. Converts any protobufjs error into a RangeError, which the fuzzer reports as a finding. */
 function decodeResponse(type: protobuf.Type, bytes: Buffer): unknown {
   try {
     return type.toObject(type.decode(bytes), { longs: Number })
@@ -171,7 +175,7 @@ const OPENINGS = [
   ['grpc.health.v1.Health/Watch']
 ]
 
-/** The openings that consist only of `rpcs`. */
+/** Returns the opening sequences that use only methods in `rpcs`. */
 export function openingsOf(rpcs: readonly Rpc[]): string[][] {
   return OPENINGS.filter((opening) => opening.every((name) => rpcs.some((rpc) => rpc.name === name)))
 }

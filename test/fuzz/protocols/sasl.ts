@@ -1,4 +1,5 @@
-// SASL on the Kafka listener: the tokens of each mechanism, in SaslAuthenticate requests or bare after handshake v0.
+// Fuzzes SASL on the Kafka listener. The tokens of each mechanism are sent in SaslAuthenticate requests, or without a
+// request header after SaslHandshake v0.
 
 import { createHash, createHmac, pbkdf2Sync } from 'node:crypto'
 
@@ -12,7 +13,7 @@ import type { Endpoint, Protocol, Reply, Session } from '../protocol.ts'
 import { PASSWORD, token, TOKEN_FIELDS, USER } from './credentials.ts'
 import { KafkaSession, validRequest } from './kafka.ts'
 
-/** -1: the token is sent without a handshake. */
+/** The SaslHandshake version. -1 sends the token without a handshake. */
 const HANDSHAKE: Field = { name: 'handshake', kind: 'integer', bits: 8, samples: [1, 1, 0, 0, -1] }
 const CLIENT_FIRST = [
   text('binding', 'n', 'y', 'p=tls-unique'),
@@ -50,7 +51,10 @@ export const SASL: Protocol = {
   connect: (endpoint) => new SaslSession(endpoint)
 }
 
-/** A step is a whole login. The next step on the same connection re-authenticates. */
+/**
+ * A SASL session. Each step is a complete authentication exchange, so the next step on the same connection
+ * re-authenticates.
+ */
 class SaslSession implements Session {
   readonly #endpoint: Endpoint
   readonly #kafka: KafkaSession
@@ -93,7 +97,10 @@ class SaslSession implements Session {
     return typeof answer === 'string' ? answer : 'accepted'
   }
 
-  /** Resolves with the broker's token, or with what it did instead. */
+  /**
+   * Sends a SASL token. Returns the broker's token, or the outcome if the broker rejected the token or closed the
+   * connection.
+   */
   async #sendToken(step: Step, bytes: Buffer, isBare: boolean): Promise<Buffer | Reply['outcome']> {
     const authBytes = step.isFrameDamaged ? bytes : damaged(bytes, step.damage)
     const rest = step.isFrameDamaged ? step : { ...step, damage: [] }
@@ -113,7 +120,7 @@ class SaslSession implements Session {
   }
 }
 
-/** The client's second message (RFC 5802), with a proof that is correct for the edited fields. */
+/** Builds the SCRAM client-final message (RFC 5802), with a proof that is correct for the edited fields. */
 function scramFinal(mechanism: string, fields: Struct, header: Buffer, first: Buffer, challenge: Buffer): Buffer {
   const [, nonce = '', salt = '', iterations = '1'] = /^r=(.*),s=([^,]*),i=(\d+)$/s.exec(challenge.toString()) ?? []
   const [hash, bytes] = mechanism === 'SCRAM-SHA-256' ? ['sha256', 32] : ['sha512', 64]

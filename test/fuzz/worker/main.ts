@@ -1,4 +1,4 @@
-// The worker process of `make mutants` for the fuzzer. Its clusters stay up from one seed to the next.
+// The `make mutants` worker for the fuzzer. Its clusters keep running between seeds.
 
 import type { MutantOutcome, MutantTask } from '../../mutants/run-mutant.ts'
 import { serve } from '../../support/worker-pool.ts'
