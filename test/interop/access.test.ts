@@ -1,4 +1,5 @@
-// Real clients under ACLs: a regex subscription of librdkafka, and the audit lines of Kafka's own tools.
+// Tests real clients with ACLs enabled: a librdkafka regex subscription, and the audit log entries caused by Kafka's
+// tools.
 
 import { readFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
@@ -37,7 +38,7 @@ describe('interop: ACLs and the audit log', function () {
     await cluster?.close()
   })
 
-  it('a regex subscription of librdkafka gets a topic once its user may describe it', async function () {
+  it('adds a topic to a librdkafka regex subscription once the user is authorized to describe it', async function () {
     const python = await installPython('test/interop/clients/confluent-kafka/requirements.txt')
     if ('missing' in python) return skip(this, python.missing)
     const member = new LineProcess(join(python.directory, 'bin', 'python'), [
@@ -64,7 +65,7 @@ describe('interop: ACLs and the audit log', function () {
     }
   })
 
-  it('kafka-consumer-groups leaves one line for a reset and one for a deletion', async function () {
+  it('writes one audit log entry for an offset reset and one for a group deletion by kafka-consumer-groups', async function () {
     const kafka = await findKafka()
     if ('missing' in kafka) return skip(this, kafka.missing)
     const tools = new KafkaTools(kafka.classpath)

@@ -1,4 +1,4 @@
-// Runs an application of others until the test ends it.
+// Runs a third-party application until the test stops it.
 
 import type { ChildProcess } from 'node:child_process'
 
@@ -40,18 +40,21 @@ export class Application {
     ])
   }
 
-  /** The end of what it printed, and whether it still runs: for the message of a failed test. */
+  /** The process status and the tail of its output, for use in failure messages. */
   get state(): string {
-    return `${isRunning(this.#child) ? 'running' : 'ended'}: ${this.#said.trim()}`
+    return `${isRunning(this.#child) ? 'running' : 'exited'}: ${this.#said.trim()}`
   }
 
-  /** Resolves when it has printed this lately; fails when it ends without. */
+  /**
+   * Resolves when the application's recent output contains `text`. Rejects if the application exits first, or on
+   * timeout.
+   */
   async says(text: string, timeoutMs: number): Promise<void> {
     await within(timeoutMs, async () => {
       const isOver = !isRunning(this.#child)
       if (isOver) await this.#closed
       if (this.#said.includes(text)) return undefined
-      const missing = `it has not printed "${text}"; ${this.state}`
+      const missing = `the application has not printed "${text}"; ${this.state}`
       if (isOver) throw new Error(missing)
       return missing
     })
@@ -62,7 +65,7 @@ export class Application {
     await this.#closed
   }
 
-  /** Asks it to end, and kills it if it does not. */
+  /** Sends SIGTERM, and kills the process if it does not exit in time. */
   async end(): Promise<void> {
     if (isRunning(this.#child)) this.#child.kill('SIGTERM')
     const timer = setTimeout(() => {

@@ -1,5 +1,5 @@
-// Every Kafka client copies a topic through a faulty network, against Weir and against a real Kafka under the same
-// script. Weir must not cause more lost records, duplicates, rebalances or restarts.
+// Each Kafka client copies a topic through a faulty network, once with Weir and once with a real Kafka, under the same
+// fault script. Weir must not cause more lost records, duplicates, rebalances or restarts than Kafka.
 
 import { expect } from 'chai'
 
@@ -14,7 +14,7 @@ describe('interop: clients on a bad network', function () {
   if (!isSelected('bad-network')) return
   this.timeout(1_200_000)
 
-  describe('the verdict', () => {
+  describe('verdict', () => {
     const runs = (count: string, ...values: readonly number[]) =>
       values.map((value) => ({ lost: 0, duplicates: 0, rebalances: 1, restarts: 0, [count]: value }))
 
@@ -25,12 +25,12 @@ describe('interop: clients on a bad network', function () {
       }
     })
 
-    it('does not let a later run excuse a broken guarantee that Kafka kept', () => {
+    it('reports a transactional duplicate in any Weir run unless a Kafka run also had one', () => {
       expect(worseCounts(runs('duplicates', 1, 0), runs('duplicates', 0, 0), true)).to.deep.equal(['duplicates'])
       expect(worseCounts(runs('duplicates', 1, 0), runs('duplicates', 0, 1), true)).to.deep.equal([])
     })
 
-    it('does not pass a client that is stuck with both brokers', () => {
+    it('reports lost records even if the client is stuck with both brokers', () => {
       expect(worseCounts(runs('lost', 180), runs('lost', 180), false)).to.deep.equal(['lost'])
     })
   })

@@ -1,4 +1,4 @@
-// Starts the programs that the interop suite needs. None outlives the test run, however that ends.
+// Starts the child processes of the interop suite, and kills any that are still running when the test process exits.
 
 import { spawn, type ChildProcess, type SpawnOptions } from 'node:child_process'
 
@@ -6,7 +6,7 @@ const running = new Set<ChildProcess>()
 process.once('exit', () => {
   for (const child of running) killChild(child)
 })
-// By default Node ends at this signal without `exit`.
+// By default, SIGTERM terminates Node without emitting `exit`.
 process.once('SIGTERM', () => {
   process.exit(143)
 })
@@ -22,7 +22,7 @@ export function startChild(
     readonly stdio?: SpawnOptions['stdio']
   } = {}
 ): ChildProcess {
-  // In a process group of its own, so that `killChild` reaches the processes that it starts, too.
+  // Start the child in its own process group, so that `killChild` also kills its descendants.
   const child = spawn(command, args, { detached: true, stdio, env: { ...process.env, ...env } })
   running.add(child)
   return child.once('close', () => {
@@ -34,7 +34,7 @@ export function isRunning(child: ChildProcess): boolean {
   return child.pid !== undefined && child.exitCode === null && child.signalCode === null
 }
 
-/** Ends it at once, with all that it started. */
+/** Kills the child and all of its descendants with SIGKILL. */
 export function killChild(child: ChildProcess): void {
   if (isRunning(child)) process.kill(-child.pid!, 'SIGKILL')
 }

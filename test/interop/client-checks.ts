@@ -1,4 +1,4 @@
-// The checks that each Kafka client must pass. A check is skipped when the client lacks an ability that it needs.
+// The checks that every Kafka client must pass. A check is skipped if the client lacks a capability that it requires.
 
 import { expect } from 'chai'
 import { randomBytes } from 'node:crypto'
@@ -15,7 +15,7 @@ export interface CheckContext {
   readonly program: Program
   /** Starts another instance of the same client. */
   readonly second: () => Program
-  /** A topic name for this check alone. */
+  /** A topic name that is unique to this check. */
   readonly topic: string
   readonly lacks: readonly Ability[]
 }
@@ -27,7 +27,7 @@ export interface Check {
 }
 
 export const CODECS: readonly Codec[] = ['none', 'gzip', 'snappy', 'lz4', 'zstd']
-/** Clients leave a batch as it is when that is shorter than the compressed one. */
+/** Compressible text. Clients send a batch uncompressed if compression would not make it smaller. */
 const REPEATED = 'text'.repeat(25)
 const TIME = 1_700_000_000_000
 const KILOBYTE = 1_000
@@ -35,7 +35,7 @@ const EVERY_BYTE = Uint8Array.from({ length: 256 }, (_, byte) => byte)
 
 const base64 = (content: string | Uint8Array) => Buffer.from(content).toString('base64')
 
-/** Records with text keys and values, a second apart. */
+/** Returns records with text keys and values, and timestamps one second apart. */
 export function plain(count: number, label = 'v'): Rec[] {
   return Array.from({ length: count }, (_, number) => ({
     key: base64(`k${number}`),
@@ -45,7 +45,7 @@ export function plain(count: number, label = 'v'): Rec[] {
   }))
 }
 
-/** One record for each thing that could get lost on the way: null, empty, every byte, headers of one name. */
+/** Edge-case records: null and empty keys and values, every byte value, and duplicate header names. */
 export const ODD: readonly Rec[] = [
   { key: null, value: base64('no key'), headers: [], time: TIME },
   { key: base64(''), value: base64('an empty key'), headers: [], time: TIME + 1 },
@@ -66,7 +66,7 @@ export const ODD: readonly Rec[] = [
 
 /** Compares records, except for fields that the client cannot set or distinguish. */
 export function expectSame(got: readonly Rec[], sent: readonly Rec[], lacks: readonly Ability[]): void {
-  const content = (text: string | null) => (text === '' && lacks.includes('tell null from empty') ? null : text)
+  const content = (text: string | null) => (text === '' && lacks.includes('distinguish null from empty') ? null : text)
   const bare = ({ key, value, headers, time }: Rec) => ({
     key: content(key),
     value: content(value),
@@ -76,7 +76,7 @@ export function expectSame(got: readonly Rec[], sent: readonly Rec[], lacks: rea
   expect(got.map(bare)).to.deep.equal(sent.map(bare))
 }
 
-/** Writes, reads from the start, compares; offsets must begin at 0. */
+/** Produces records to a new topic, consumes them from the start, and checks their contents and offsets. */
 async function roundTrip(
   { cluster, program, topic, lacks }: CheckContext,
   sent: readonly Rec[],
@@ -92,7 +92,8 @@ async function roundTrip(
   const got = await program.read({ topic, from: Place.START, count: sent.length })
   expect(got.map(({ offset }) => offset)).to.deep.equal(sent.map((_, index) => index))
   expectSame(got, sent, lacks)
-  // librdkafka compresses only when the versions of the broker's APIs look right to it.
+  // Check the stored codec, because librdkafka silently skips compression unless the broker advertises the API versions
+  // that it expects.
   if (how.codec !== undefined) expect(CODECS[await cluster.codecOf(topic)]).to.equal(how.codec)
 }
 
@@ -105,17 +106,17 @@ async function expectError(call: Promise<unknown>, code: ErrorName): Promise<voi
 async function administer({ cluster, program, topic }: CheckContext): Promise<void> {
   await program.create(topic, 2, cluster.replicas, { 'retention.ms': '86400000' })
   await until(async () =>
-    (await program.metadata()).topics[topic] === 2 ? undefined : 'it does not have 2 partitions'
+    (await program.metadata()).topics[topic] === 2 ? undefined : 'the topic does not have 2 partitions'
   )
   expect(await program.configs(topic)).to.include({ 'retention.ms': '86400000', 'cleanup.policy': 'delete' })
   await program.alter(topic, { 'retention.ms': '90000000' })
-  await until(async () => ((await program.configs(topic))['retention.ms'] === '90000000' ? undefined : 'not altered'))
+  await until(async () => ((await program.configs(topic))['retention.ms'] === '90000000' ? undefined : 'retention.ms has not changed'))
   await program.grow(topic, 5)
   await until(async () =>
-    (await program.metadata()).topics[topic] === 5 ? undefined : 'it does not have 5 partitions'
+    (await program.metadata()).topics[topic] === 5 ? undefined : 'the topic does not have 5 partitions'
   )
   await program.delete(topic)
-  await until(async () => (topic in (await program.metadata()).topics ? 'it is still there' : undefined))
+  await until(async () => (topic in (await program.metadata()).topics ? 'the topic still exists' : undefined))
 }
 
 async function refusals({ cluster: { replicas }, program, topic }: CheckContext): Promise<void> {
@@ -136,11 +137,11 @@ async function byTime({ cluster, program, topic }: CheckContext): Promise<void> 
     offsets.push(await program.offset(topic, at))
   }
   expect(offsets).to.deep.equal([0, 3, 0, 0, 1, 2])
-  // Some clients make "none" of it, some the end.
+  // For a timestamp after the last record, some clients return null and others return the log end offset.
   expect(await program.offset(topic, TIME + 2_001)).to.be.oneOf([null, 3])
 }
 
-/** Reads from where only what is written meanwhile can come, while another instance keeps writing. */
+/** Checks that a consumer starting at `from` receives only new records, while another instance keeps producing. */
 async function readNew({ program, second, topic }: CheckContext, from: number): Promise<void> {
   const writer = second()
   try {
@@ -202,7 +203,7 @@ async function sequences({ cluster, program, topic, lacks }: CheckContext): Prom
   expectSame(await program.read({ topic, from: Place.START, count: 1_000 }), [...sent, ...sent], lacks)
 }
 
-/** Each transaction has a producer of its own, which takes the name over from the one before. */
+/** Commits, aborts and commits a transaction. Each uses a new producer with the same transactional id. */
 async function transactions({ cluster, program, topic }: CheckContext): Promise<void> {
   await cluster.createTopic(topic)
   const records = plain(8)
@@ -230,7 +231,7 @@ export const CHECKS: readonly Check[] = [
     }
   },
   { name: 'admin', needs: ['administer'], run: administer },
-  { name: 'refusals', needs: ['administer'], run: refusals },
+  { name: 'admin errors', needs: ['administer'], run: refusals },
   ...CODECS.map((codec) => ({
     name: codec,
     needs: [],
@@ -253,7 +254,7 @@ export const CHECKS: readonly Check[] = [
   },
   { name: 'too large', needs: [], run: tooLarge },
   { name: 'by time', needs: ['set timestamps'], run: byTime },
-  { name: 'places', needs: [], run: places },
+  { name: 'start offsets', needs: [], run: places },
   { name: 'reset', needs: ['reset'], run: resets },
   { name: 'out of range', needs: [], run: outOfRange }
 ]

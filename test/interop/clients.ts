@@ -1,4 +1,4 @@
-// The clients that the interop suite tests: how each is installed and started, and which abilities it lacks.
+// The clients that the interop suite tests: how each is installed and started, and which capabilities it lacks.
 
 import { delimiter, join } from 'node:path'
 
@@ -11,30 +11,30 @@ import { installPythonStubs } from './python-stubs.ts'
 
 const COMPILE_MS = 60_000
 
-/** Abilities that some clients lack with any broker. */
+/** Capabilities that some clients lack, regardless of the broker. */
 export type Ability =
   | 'administer'
   | 'set timestamps'
   | 'write null headers'
   | 'write idempotently'
   | 'reset'
-  | 'tell null from empty'
-  /** The form of snappy that Java and others write. */
+  | 'distinguish null from empty'
+  /** Reading the framed snappy format that Java and some other clients write. */
   | 'read framed snappy'
-  /** With offsets of a group, and with aborts. */
+  /** Transactions, including offset commits and aborts. */
   | 'transactions'
   /** A consume-transform-produce loop in a group. */
   | 'copy'
-  /** KIP-848, in which the coordinator assigns partitions. */
-  | 'new group protocol'
-  /** It must send its member epoch with the offsets of a transaction. */
-  | 'transactions in the new protocol'
+  /** The KIP-848 group protocol, in which the coordinator assigns partitions. */
+  | 'consumer protocol'
+  /** Transactions in a KIP-848 group, which require the client to send its member epoch with transactional offsets. */
+  | 'transactions in the consumer protocol'
   | 'static members'
   | 'cooperative rebalances'
-  | 'commit by hand'
+  | 'manual commits'
   | 'commit metadata'
 
-/** `env` has what a client needs for a secure cluster: see test/interop/clients/README.md. */
+/** Starts a client program. `env` holds the settings for a secure cluster (see test/interop/clients/README.md). */
 type Start = (bootstrap: string, env?: Environment) => Program
 type Environment = Readonly<Record<string, string>>
 export type Found = { readonly start: Start } | { readonly missing: string }
@@ -42,9 +42,9 @@ export type Found = { readonly start: Start } | { readonly missing: string }
 export interface Client {
   readonly name: string
   readonly lacks: readonly Ability[]
-  /** The protocol that it uses. */
+  /** The protocol that the client uses to connect. */
   readonly protocol: 'kafka' | 'grpc'
-  /** Fetches and builds what it needs; slow the first time. */
+  /** Downloads and builds the client. The first call is slow, and later calls use the cache. */
   readonly find: () => Promise<Found>
 }
 
@@ -57,7 +57,7 @@ function found(
   return 'missing' in installed ? installed : { start: (bootstrap, env) => start(installed.directory, bootstrap, env) }
 }
 
-/** One source for all versions, compiled against each. */
+/** Returns a Java client. The same source files are compiled against each client version. */
 export function java(name: string, ...lacks: readonly Ability[]): Client {
   const pom = `${folder(name)}/pom.xml`
   const sources = ['Client', 'Copier'].map((file) => `${folder('java')}/${file}.java`)
@@ -123,7 +123,10 @@ function go(name: string, ...lacks: readonly Ability[]): Client {
   }
 }
 
-/** `runtime`: the Node among its packages, for a client that needs a newer one than we do. */
+/**
+ * Returns a Node.js client. `runtime` names an npm package with a Node binary, for a client that needs a newer Node
+ * than Weir.
+ */
 function node(name: string, options: { readonly runtime?: string; readonly lacks?: readonly Ability[] } = {}): Client {
   return {
     name,
@@ -142,11 +145,11 @@ function node(name: string, options: { readonly runtime?: string; readonly lacks
 const kcat: Client = {
   name: 'kcat',
   protocol: 'kafka',
-  lacks: ['administer', 'set timestamps', 'transactions', 'new group protocol', 'commit by hand', 'copy'],
+  lacks: ['administer', 'set timestamps', 'transactions', 'consumer protocol', 'manual commits', 'copy'],
   find: () =>
     Promise.resolve(
       versionOf('kcat', '-V') === undefined
-        ? { missing: 'no kcat on the PATH: it is a package of most systems' }
+        ? { missing: 'kcat not found on the PATH: install it with your system package manager' }
         : {
             start: (bootstrap, env) =>
               new Program(process.execPath, [repoPath(folder('kcat'), 'client.cjs'), bootstrap], env)
@@ -154,7 +157,7 @@ const kcat: Client = {
     )
 }
 
-/** A gRPC client generated from proto/. It reads what Kafka clients wrote, and the reverse. */
+/** A gRPC client generated from proto/. It reads records written by Kafka clients, and vice versa. */
 const grpc: Client = {
   name: 'weir-grpc',
   protocol: 'grpc',
@@ -170,44 +173,44 @@ const grpc: Client = {
 
 export const CLIENTS: readonly Client[] = [
   java('java'),
-  ...['3.9', '3.7', '3.4', '2.8'].map((version) => java(`java-${version}`, 'new group protocol')),
+  ...['3.9', '3.7', '3.4', '2.8'].map((version) => java(`java-${version}`, 'consumer protocol')),
   python('confluent-kafka'),
   kcat,
-  python('kafka-python', 'write null headers', 'new group protocol'),
+  python('kafka-python', 'write null headers', 'consumer protocol'),
   python(
     'kafka-python-2.0',
     'write null headers',
     'write idempotently',
     'transactions',
-    'new group protocol',
+    'consumer protocol',
     'static members',
     'cooperative rebalances'
   ),
-  python('aiokafka', 'new group protocol', 'cooperative rebalances'),
+  python('aiokafka', 'consumer protocol', 'cooperative rebalances'),
   go('franz-go'),
-  go('sarama', 'reset', 'new group protocol', 'cooperative rebalances'),
+  go('sarama', 'reset', 'consumer protocol', 'cooperative rebalances'),
   go(
     'kafka-go',
     'write idempotently',
     'transactions',
     'reset',
-    'tell null from empty',
-    'new group protocol',
+    'distinguish null from empty',
+    'consumer protocol',
     'static members',
     'cooperative rebalances',
     'commit metadata'
   ),
-  node('kafkajs', { lacks: ['write null headers', 'new group protocol', 'static members', 'cooperative rebalances'] }),
+  node('kafkajs', { lacks: ['write null headers', 'consumer protocol', 'static members', 'cooperative rebalances'] }),
   node('platformatic', {
     runtime: `node-${process.platform}-${process.arch}`,
-    lacks: ['read framed snappy', 'cooperative rebalances', 'commit metadata', 'transactions in the new protocol']
+    lacks: ['read framed snappy', 'cooperative rebalances', 'commit metadata', 'transactions in the consumer protocol']
   }),
   grpc
 ]
 
 const asked = process.env['CLIENTS'] ?? ''
 
-/** Whether CLIENTS has this name, or is not set. */
+/** True if the CLIENTS variable includes `name` or is not set. */
 export function isSelected(name: string): boolean {
   return asked === '' || asked.split(',').includes(name)
 }

@@ -1,5 +1,5 @@
-// The cluster that the clients connect to: one of ours, started here, or the one in BOOTSTRAP=host:port, such as a real
-// Kafka.
+// The cluster that the clients connect to. By default a Weir cluster is started. BOOTSTRAP=host:port selects an
+// existing cluster instead, such as a real Kafka.
 
 import { Kafka, logLevel, Partitioners, type Admin, type Message, type PartitionOffset, type Producer } from 'kafkajs'
 
@@ -17,18 +17,21 @@ import { within } from './within.ts'
 const REPLICAS = 3
 const CREATE_MS = 10_000
 const COORDINATOR_MS = 60_000
-/** Longer than the clients' default transaction timeout. */
+/** How long to wait for an open transaction to complete. Longer than the clients' default transaction timeout. */
 const OPEN_TRANSACTION_MS = 90_000
-/** Checks that kill a member of the new group protocol wait for its session, whose length only the broker sets. */
+/**
+ * A short session timeout, which the broker controls in the consumer protocol. Checks that kill a member wait for it to
+ * expire.
+ */
 const BROKER_CONFIG = { 'group.consumer.session.timeout.ms': '20000' }
-/** The lower byte of a batch's attributes, and what it has of the codec. */
+/** The position of the low byte of a batch's attributes. `CODEC_BITS` masks the codec in that byte. */
 const ATTRIBUTES_AT = 22
 const CODEC_BITS = 0b111
 
 export class ClusterUnderTest implements AsyncDisposable {
-  /** For Kafka clients. */
+  /** The bootstrap addresses for Kafka clients. */
   readonly bootstrap: string
-  /** As many as there are brokers, but no more than 3. */
+  /** The replication factor for new topics: the number of brokers, up to 3. */
   readonly replicas: number
   readonly #ours: Cluster | undefined
   readonly #admin: KafkaClient
@@ -64,12 +67,14 @@ export class ClusterUnderTest implements AsyncDisposable {
     }
   }
 
-  /** Bootstrap addresses for this protocol; undefined when the cluster does not support it. */
+  /** Returns the bootstrap addresses for a protocol, or undefined if the cluster does not support it. */
   addressesFor(protocol: 'kafka' | 'grpc'): string | undefined {
     return protocol === 'kafka' ? this.bootstrap : this.#ours?.bootstrap.join(',')
   }
 
-  /** Resolves when its leaders serve; Kafka itself answers earlier than that. */
+  /**
+   * Creates a topic and waits until its leaders serve requests, because Kafka responds to CreateTopics before they do.
+   */
   async createTopic(name: string, partitions = 1): Promise<void> {
     const made = await this.#admin.send(createTopics, 4, {
       timeoutMs: CREATE_MS,
@@ -96,12 +101,12 @@ export class ClusterUnderTest implements AsyncDisposable {
     await this.#producer.send({ topic, messages: values.map((value) => ({ partition, value })) })
   }
 
-  /** What a group has committed for partition 0; -1 is nothing. */
+  /** Returns a group's committed offset for partition 0, or -1 if there is none. */
   async committed(groupId: string, topic: string): Promise<number> {
     return (await this.committedOffsets(groupId, topic))[0] ?? -1
   }
 
-  /** The same for all partitions, by their number. */
+  /** Returns a group's committed offsets, by partition number. */
   async committedOffsets(groupId: string, topic: string): Promise<Readonly<Record<number, number>>> {
     let partitions: readonly PartitionOffset[] = []
     // kafkajs does not retry while the coordinator moves or loads.
@@ -114,7 +119,7 @@ export class ClusterUnderTest implements AsyncDisposable {
     return Object.fromEntries(partitions.map(({ partition, offset }) => [partition, Number(offset)]))
   }
 
-  /** What a reader of committed records gets from partition 0, once no transaction is open there. Values are base64. */
+  /** Reads partition 0 with `read_committed` isolation until it has no open transaction. Values are base64-encoded. */
   async committedRecords(topic: string): Promise<readonly { readonly value: string }[]> {
     const client = (await this.#connectToLeader(topic, 0))!
     const found: { readonly value: string }[] = []
@@ -129,7 +134,7 @@ export class ClusterUnderTest implements AsyncDisposable {
         })
         const { abortedTransactions, highWatermark, lastStableOffset, records } = responses[0]!.partitions[0]!
         const aborted = [...(abortedTransactions ?? [])].sort((a, b) => a.firstOffset - b.firstOffset)
-        /** Producers whose records do not count until their next marker. */
+        /** The producers with an aborted transaction in progress. Their records are skipped until their next marker. */
         const aborting = new Set<number>()
         const bytes = Buffer.from(records ?? [])
         for (const at of batchesIn(bytes)) {
@@ -154,7 +159,7 @@ export class ClusterUnderTest implements AsyncDisposable {
     }
   }
 
-  /** The number of producer ids that have written to partition 0. */
+  /** Returns the number of producer ids that have written to partition 0. */
   async producersOf(name: string): Promise<number> {
     const client = (await this.#connectToLeader(name, 0))!
     try {
@@ -165,7 +170,7 @@ export class ClusterUnderTest implements AsyncDisposable {
     }
   }
 
-  /** Number of the codec of the first batch in partition 0, as stored. */
+  /** Returns the codec id of the first stored batch in partition 0. */
   async codecOf(topic: string): Promise<number> {
     const client = await this.#connectToLeader(topic, 0)
     try {
@@ -196,7 +201,7 @@ export class ClusterUnderTest implements AsyncDisposable {
         topics: [{ name, partitions: [{ partitionIndex: partition, timestamp: -1 }] }]
       })
       const code = listed.topics[0]?.partitions[0]?.errorCode
-      return code === ErrorCode.NONE ? undefined : `the leader of ${name}-${partition} answers ${code}`
+      return code === ErrorCode.NONE ? undefined : `the leader of ${name}-${partition} returned error ${code}`
     } finally {
       client.close()
     }

@@ -1,5 +1,5 @@
-// Kafka's own tool reads compacted segments: batches that lost records, batches without any, deletions with a delete
-// horizon, and the indexes that were written anew.
+// Tests that Kafka's DumpLogSegments can read compacted segments, including partly compacted batches, empty batches,
+// tombstones with a delete horizon, and rebuilt indexes.
 
 import { expect } from 'chai'
 import { readdirSync } from 'node:fs'
@@ -22,7 +22,7 @@ describe("interop: Kafka's DumpLogSegments on a compacted log", function () {
   if (!isSelected('dump')) return
   this.timeout(200_000)
   const newDir = scratch('compacted-dump')
-  /** Last value of each key; null = deleted. */
+  /** The latest value of each key, or null for a tombstone. */
   const last = new Map<string, string | null>()
   let tools: KafkaTools | undefined
   let files: readonly string[] = []
@@ -81,7 +81,7 @@ describe("interop: Kafka's DumpLogSegments on a compacted log", function () {
 
   const ending = (...endings: readonly string[]) => files.filter((file) => endings.some((one) => file.endsWith(one)))
 
-  /** The tool lists the gaps of compacted logs, in the files of Kafka's own brokers, too. */
+  /** Removes the warnings about offset gaps, which the tool prints for any compacted log, including Kafka's own. */
   const withoutGaps = (lines: readonly string[]) => lines.filter((line) => !/^ {2}-?\d+ is followed by \d+$/.test(line))
 
   it('reads every batch, and finds the last value of each key', async () => {
@@ -100,7 +100,7 @@ describe("interop: Kafka's DumpLogSegments on a compacted log", function () {
     expect(Object.fromEntries(found)).to.deep.equal(Object.fromEntries(last))
   })
 
-  it('finds no fault with the indexes', async () => {
+  it('reports no errors in the indexes', async () => {
     const verified = await dumpLogSegments(tools!, ending('.index', '.timeindex'), '--verify-index-only')
     expect(stderrTail(verified)).to.deep.equal([])
     const remarks = [...parseDump(verified.out).values()].flatMap(({ lines }) => lines)

@@ -1,5 +1,5 @@
-// Java and librdkafka read a compacted topic with `read_committed`, from a replica that missed its markers and
-// tombstones.
+// Tests that Java and librdkafka read a compacted topic correctly with `read_committed`, from a replica that was
+// offline when transaction markers and tombstones were written.
 
 import { expect } from 'chai'
 import { writeFileSync } from 'node:fs'
@@ -48,7 +48,7 @@ describe('interop: committed records of a compacted topic', function () {
     await weir.admin.movePartitions([{ topic, partition: 0, replicas: [3, 1, 2] }])
     await until(async () => {
       await weir.admin.electLeaders([{ topic, partition: 0 }])
-      return (await cluster.leaderOf(topic, 0)) === 3 ? undefined : 'broker 3 does not lead'
+      return (await cluster.leaderOf(topic, 0)) === 3 ? undefined : 'broker 3 is not the leader'
     })
     await compact(cluster, weir, topic, 2)
   })
@@ -56,10 +56,10 @@ describe('interop: committed records of a compacted topic', function () {
   after(() => cluster?.close())
 
   for (const { find, name } of READERS) {
-    it(`${name} reads every commit, and neither the aborted nor the deleted key`, async function () {
+    it(`${name} reads every committed key, and skips the aborted and deleted keys`, async function () {
       const found = await find()
       if ('missing' in found) return skip(this, found.missing)
-      // librdkafka reads committed records by default.
+      // librdkafka uses read_committed by default, so only Java needs this file.
       const properties = join(newDir(), 'client.properties')
       writeFileSync(properties, 'isolation.level=read_committed\n')
       const program = found.start(cluster.kafkaBootstrap.join(','), { KAFKA_PROPERTIES: properties })

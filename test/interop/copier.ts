@@ -1,4 +1,4 @@
-// Supervises the `copy` command of a client program as an application's main loop would: restarts it after an error.
+// Runs the `copy` command of a client program and restarts it after an error, as an application's main loop would.
 
 import { setTimeout as sleep } from 'node:timers/promises'
 
@@ -13,7 +13,7 @@ export class Copier {
   #program: Program
   #isStopped = false
 
-  /** Starts the process, but not yet the loop. */
+  /** Starts the client process. The copy loop does not run until `start` is called. */
   constructor(newProgram: () => Program) {
     this.#newProgram = newProgram
     this.#program = newProgram()
@@ -27,7 +27,7 @@ export class Copier {
     void this.#supervise(settings)
   }
 
-  /** Kills the process, as a liveness probe would. Another one takes its place. */
+  /** Kills the process, as a failed liveness probe would. A replacement is started automatically. */
   restart(): void {
     this.#program.kill()
   }

@@ -1,5 +1,5 @@
-// Consume, transform, produce in transactions, by Kafka's own TransactionalMessageCopier: in turns with a Python client
-// of gRPC, and while brokers and the copier itself are killed. Every record arrives once, in order.
+// Tests transactional consume-transform-produce with Kafka's TransactionalMessageCopier, both alternating with a Python
+// gRPC client and while brokers and the copier are killed. Every record must arrive exactly once, in order.
 
 import { expect } from 'chai'
 
@@ -24,7 +24,7 @@ const TURNS = 4
 
 const numbered = (count: number) => Array.from({ length: count }, (_, number) => `record ${number}`)
 
-describe('interop: copiers in transactions', function () {
+describe('interop: transactional copiers', function () {
   if (!isSelected('copiers')) return
   this.timeout(600_000 + KILLS * 30_000)
   let classpath: string
@@ -61,7 +61,10 @@ describe('interop: copiers in transactions', function () {
       return length >= count ? undefined : `${topic} has ${length} of ${count} records ${why()}`
     })
 
-  /** The name of the target topic is its group and its transactional id. `size`: records in a transaction. */
+  /**
+   * Returns the copier's arguments. The output topic name is also the group and transactional id. `size` is the number
+   * of records per transaction.
+   */
   const javaCopier = (from: string, to: string, size: number, ...more: readonly string[]) =>
     toolCommand(classpath, 'TransactionalMessageCopier', [
       '--broker-list',
@@ -84,7 +87,7 @@ describe('interop: copiers in transactions', function () {
       ...more
     ])
 
-  it('Python by gRPC and Java take turns at both steps of a chain', async function () {
+  it('copies each record once when the Python gRPC and Java copiers alternate in a two-stage pipeline', async function () {
     const installed = await installPythonStubs()
     if ('missing' in installed) return skip(this, installed.missing)
     const turns = {
@@ -110,7 +113,7 @@ describe('interop: copiers in transactions', function () {
     const input = numbered(TURNS * PER_TURN)
     const producer = weir.producer()
     await Promise.all(input.map((value) => producer.send({ topic: 'first', value })))
-    // Each reads what the other has written and aborted, and takes over its offset and its transactional id.
+    // Each copier reads the other's committed and aborted output, and takes over its offset and transactional id.
     for (const [from, to, order] of [
       ['first', 'second', [turns.python, turns.java]],
       ['second', 'third', [turns.java, turns.python]]
@@ -121,17 +124,20 @@ describe('interop: copiers in transactions', function () {
         await reaches(to, (turn + 1) * PER_TURN)
       }
     }
-    // Python writes capital letters, and has had each record at one of the steps.
+    // The Python copier converts values to uppercase, and handles each record in exactly one of the two stages.
     expect(await valuesOf('second', 'read_committed')).to.deep.equal(
       input.map((value, index) => (Math.floor(index / PER_TURN) % 2 === 0 ? value.toUpperCase() : value))
     )
     expect(await valuesOf('third', 'read_committed')).to.deep.equal(input.map((value) => value.toUpperCase()))
     const aborted = (await valuesOf('third', 'read_uncommitted')).length - input.length
     expect(aborted).to.be.above(0)
-    console.log(`    ${input.length} records through ${2 * TURNS} turns, each once; ${aborted} aborted ones not read`)
+    console.log(`    ${input.length} records copied exactly once in ${2 * TURNS} runs; ${aborted} aborted records skipped`)
   })
 
-  /** Kills the leader of the partition to which `id` belongs, calls `meanwhile`, and lets it get in sync again. */
+  /**
+   * Kills the leader of the partition that `id` maps to, calls `meanwhile`, restarts the broker, and waits until it
+   * rejoins the ISR.
+   */
   async function killLeader(topic: string, id: string, meanwhile: () => Promise<void>): Promise<void> {
     const { partitions } = await weir.admin.describeTopic(topic)
     const { leader } = partitions[partitionOfId(id, partitions.length)]!
@@ -145,13 +151,14 @@ describe('interop: copiers in transactions', function () {
     await within(STEP_MS, async () =>
       (await weir.admin.describeTopic(topic)).partitions.every(({ isr }) => isr.length === 3)
         ? undefined
-        : `${topic} is not in sync`
+        : `${topic} is under-replicated`
     )
   }
 
-  it(`Java copies each record once while coordinators, leaders and itself are killed (${KILLS} kills)`, async () => {
+  it(`copies each record once while coordinators, leaders and the Java copier are killed (${KILLS} kills)`, async () => {
     await create('orders', 'bills')
-    // The copier ends where its input ended when it started, so the input has to outlast the kills.
+    // The copier stops at the end offset that it saw at startup, so the input must be large enough to outlast the
+    // kills.
     const input = numbered(KILLS * RECORDS_PER_KILL)
     const producer = weir.producer()
     await Promise.all(input.map((value) => producer.send({ topic: 'orders', value })))
@@ -179,9 +186,9 @@ describe('interop: copiers in transactions', function () {
     const output = await valuesOf('bills', 'read_committed')
     expect(
       output.findIndex((value, index) => value !== input[index]),
-      'the first wrong record'
+      'index of the first wrong record'
     ).to.equal(-1)
     const aborted = (await valuesOf('bills', 'read_uncommitted')).length - input.length
-    console.log(`    ${output.length} records, each once and in order; ${aborted} aborted ones not read`)
+    console.log(`    ${output.length} records copied exactly once and in order; ${aborted} aborted records skipped`)
   })
 })

@@ -1,23 +1,26 @@
-// Runs Kafka's DumpLogSegments, and takes apart what it says.
+// Runs Kafka's DumpLogSegments tool and parses its output.
 
 import type { Ended } from './external-program.ts'
 import type { KafkaTools } from './kafka-tools.ts'
 
-/** Runs it over `files`. It exits with 0 even when it finds fault: read `stderrTail`. */
+/**
+ * Runs the tool on `files`. The tool exits with 0 even if it finds problems, so check the result with
+ * `reportedProblems`.
+ */
 export function dumpLogSegments(tools: KafkaTools, files: readonly string[], ...flags: string[]): Promise<Ended> {
   return tools.run('DumpLogSegments', [...flags, '--files', files.join(',')])
 }
 
-/** One record as the tool prints it; -1 is the size of null. */
+/** A record as printed by the tool. A null key or value has size -1. */
 export interface DumpedRecord {
   readonly offset: number
   readonly timestampType: string
   readonly timestamp: number
   readonly keySize: number
   readonly valueSize: number
-  /** `[a,b]`. */
+  /** The header keys, formatted as `[a,b]`. */
   readonly headerKeys: string
-  /** Key and value as text, or what a control record says. */
+  /** The rest of the line: the key and value as text, or the contents of a control record. */
   readonly rest: string
 }
 
@@ -30,7 +33,7 @@ export interface DumpedBatch {
   readonly records: DumpedRecord[]
 }
 
-/** What the tool printed about each file, by path; of index files and snapshots only the other lines. */
+/** The tool's output for one file. Index files and snapshots have no batches, only other lines. */
 export interface DumpedFile {
   readonly batches: DumpedBatch[]
   readonly lines: string[]
@@ -80,8 +83,8 @@ export function parseDump(out: string): ReadonlyMap<string, DumpedFile> {
 }
 
 /**
- * Everything the tool found fault with. One remark is none: it calls the first record of every segment but the one at
- * offset 0 "non-consecutive" (`-1 is followed by BASE`), in the files of Kafka's own brokers, too.
+ * Returns the problems that the tool reported. Ignores one false positive that also occurs with Kafka's own files: the
+ * first record of every segment with a nonzero base offset is reported as "non-consecutive" (`-1 is followed by BASE`).
  */
 export function stderrTail({ code, out, err }: Ended): string[] {
   const found = code === 0 ? [] : [`exit code ${code}`]

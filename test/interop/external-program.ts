@@ -5,13 +5,13 @@ import { spawnSync } from 'node:child_process'
 import { killChild, startChild } from './child-processes.ts'
 
 export interface Ended {
-  /** Negative when a signal ended it, or it could not be started. */
+  /** The exit code. Negative if the process was killed by a signal or could not be started. */
   readonly code: number
   readonly out: string
   readonly err: string
 }
 
-/** Runs a program to its end, for `timeoutMs` at most, with nothing on its standard input. */
+/** Runs a program with empty standard input until it exits. Kills it after `timeoutMs`. */
 export function run(command: string, args: readonly string[], options: { readonly timeoutMs: number }): Promise<Ended> {
   return new Promise((resolve) => {
     const child = startChild(command, args, { stdio: ['ignore', 'pipe', 'pipe'] })
@@ -31,23 +31,25 @@ export function run(command: string, args: readonly string[], options: { readonl
     })
     child.on('close', (code, signal) => {
       clearTimeout(timer)
-      resolve({ code: code ?? -1, out, err: signal === null ? err : `${err}ended by ${signal}` })
+      resolve({ code: code ?? -1, out, err: signal === null ? err : `${err}killed by ${signal}` })
     })
   })
 }
 
-/** What the program prints when asked for its version, on either stream; undefined when it cannot be run. */
+/** Runs a program's version command. Returns its stdout and stderr, or undefined if the command fails. */
 export function versionOf(command: string, ...args: readonly string[]): string | undefined {
   const { status, stdout, stderr } = spawnSync(command, args, { encoding: 'utf8', timeout: 120_000 })
   return status === 0 ? `${stdout}${stderr}` : undefined
 }
 
-/** The last lines of what a failed program said, for a message. */
+/** Returns the last lines of a program's output, for use in failure messages. */
 export function tailOf({ out, err }: Ended): string {
   return `${out}\n${err}`.trim().split('\n').slice(-5).join('\n')
 }
 
-/** Skips the tests of the calling `before` hook, and tells why: Mocha itself prints no reason. */
+/**
+ * Skips the current test, or all tests of the calling `before` hook, and prints the reason, which Mocha does not do.
+ */
 export function skip(context: Mocha.Context, reason: string): never {
   console.log(`    skipped: ${reason}`)
   return context.skip()

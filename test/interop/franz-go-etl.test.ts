@@ -1,5 +1,5 @@
-// Two tests of franz-go's own suite: three groups, each with members that come and go, copy records from topic to
-// topic, without and with transactions; none may be lost, doubled or out of order.
+// Runs two tests from franz-go's own suite. Three groups with changing membership copy records from topic to topic,
+// with and without transactions. No record may be lost, duplicated or reordered.
 
 import { expect } from 'chai'
 import { join } from 'node:path'
@@ -11,7 +11,10 @@ import { buildGoTests } from './installed.ts'
 
 const RECORDS = 5_000
 const TEST_MS = 300_000
-/** Assignors, with the classic protocol and with KIP-848, with and without static members. */
+/**
+ * The number of subtests, which cover assignors in the classic and KIP-848 protocols, with and without static
+ * membership.
+ */
 const VARIANTS = 6
 
 describe("interop: franz-go's own tests", function () {

@@ -1,5 +1,5 @@
-// The checks of consumer groups that each client must pass. A check is skipped when the client lacks an ability that it
-// needs.
+// The consumer group checks that every client must pass. A check is skipped if the client lacks a capability that it
+// requires.
 
 import { expect } from 'chai'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -15,18 +15,18 @@ const PER_PARTITION = 5
 const POLL_MS = 300
 const SLOW_POLL_MS = 2_000
 const POLL_RECORDS = 1_000
-/** Longer than a session of the new protocol, whose length the cluster decides: 45 s with Kafka. */
+/** Longer than the consumer protocol's session timeout, which the broker controls (45 s in Kafka). */
 const SETTLE_MS = 60_000
-/** Longer than a client takes to start. */
+/** The session timeout of static members, which is longer than a client takes to start. */
 const STATIC_SESSION_MS = 30_000
-/** Three of the clients' default heartbeat intervals, and some margin. */
+/** The session timeout of copy loops: three default heartbeat intervals plus a margin. */
 const LOOP_SESSION_MS = 10_000
 
 export interface GroupCheckContext {
   readonly cluster: ClusterUnderTest
-  /** A name for this check alone, for its topic and its group. */
+  /** A name that is unique to this check, used for its topic and group. */
   readonly name: string
-  /** A running program of the client, for this check alone. */
+  /** Returns a running client program for the exclusive use of this check. */
   readonly start: () => Program
   readonly lacks: readonly Ability[]
 }
@@ -37,10 +37,10 @@ export interface GroupCheck {
   readonly run: (context: GroupCheckContext) => Promise<void>
 }
 
-/** A group that reads a topic, and what its members have read together. */
+/** A consumer group on one topic. It tracks the records that its members have consumed. */
 export class Group {
   readonly members: Program[] = []
-  /** Records in each partition. */
+  /** The number of records written to each partition. */
   written = 0
   readonly #context: Pick<GroupCheckContext, 'cluster' | 'name'>
   readonly #settings: Partial<Join>
@@ -62,7 +62,7 @@ export class Group {
     member.kill()
   }
 
-  /** Resolves when each member has partitions, and each partition one member. */
+  /** Resolves when every member has at least one partition and every partition has exactly one owner. */
   async settled(): Promise<readonly Polled[]> {
     let polled: readonly Polled[] = []
     await within(SETTLE_MS, async () => {
@@ -72,7 +72,7 @@ export class Group {
         assigned.every(({ length }) => length > 0) &&
         assigned.flat().length === PARTITIONS &&
         new Set(assigned.flat()).size === PARTITIONS
-      return isShared ? undefined : `the partitions are not shared out: ${JSON.stringify(assigned)}`
+      return isShared ? undefined : `the assignment has not converged: ${JSON.stringify(assigned)}`
     })
     return polled
   }
@@ -85,11 +85,14 @@ export class Group {
     await within(SETTLE_MS, async () => {
       await this.#poll()
       const missing = written.filter((value) => !this.#read.has(value))
-      return missing.length === 0 ? undefined : `${missing.length} of ${written.length} records are not read`
+      return missing.length === 0 ? undefined : `${missing.length} of ${written.length} records have not been consumed`
     })
   }
 
-  /** In some clients a poll blocks until a rebalance is complete, for which the other members must go on polling. */
+  /**
+   * Polls all members. In some clients a poll blocks until the rebalance completes, so the other members keep polling
+   * in the meantime.
+   */
   #poll(): Promise<readonly Polled[]> {
     const waiting = new Set(this.members)
     const slowMs = performance.now() + SLOW_POLL_MS
@@ -113,7 +116,7 @@ export class Group {
 
 const textOf = (base64: string | null) => Buffer.from(base64 ?? '', 'base64').toString()
 
-/** Two members, a third joins, one is killed: all records are read at each stage. */
+/** Starts two members, adds a third, and then kills it. Checks that all records are consumed at each stage. */
 async function members(context: GroupCheckContext, settings: Partial<Join> = {}): Promise<void> {
   const { cluster, name, start } = context
   await cluster.createTopic(name, PARTITIONS)
@@ -130,7 +133,7 @@ async function members(context: GroupCheckContext, settings: Partial<Join> = {})
   await group.processes()
 }
 
-/** A static member that is killed and comes back has its partitions again, and the other member notices nothing. */
+/** Checks that a restarted static member gets its partitions back, and that the other member is not affected. */
 async function staticMembers(context: GroupCheckContext): Promise<void> {
   const { cluster, name, start } = context
   await cluster.createTopic(name, PARTITIONS)
@@ -141,15 +144,15 @@ async function staticMembers(context: GroupCheckContext): Promise<void> {
   const before = await group.settled()
   const killed = group.members[1]!
   group.kill(killed)
-  // Its place is not free while its process still has a connection.
+  // Wait for the process to exit, because its instance id is not released while it has an open connection.
   await killed.close()
   await group.join(restarted, { instance: `${name}-b` })
   const after = await group.settled()
   expect(after.map(({ assigned }) => assigned)).to.deep.equal(before.map(({ assigned }) => assigned))
-  expect(after[0]!.revoked, 'partitions that the other member gave up').to.equal(before[0]!.revoked)
+  expect(after[0]!.revoked, 'partitions revoked from the other member').to.equal(before[0]!.revoked)
 }
 
-/** Members give up no more partitions than the new member gets. */
+/** Checks that a cooperative rebalance revokes only as many partitions as the new member receives. */
 async function cooperative(context: GroupCheckContext): Promise<void> {
   const { cluster, name, start } = context
   await cluster.createTopic(name, PARTITIONS)
@@ -163,17 +166,17 @@ async function cooperative(context: GroupCheckContext): Promise<void> {
   expect(revoked(after) - revoked(before)).to.equal(after[2]!.assigned.length)
 }
 
-/** Reads until `count` records have come. */
+/** Polls until `count` records have been received. */
 async function readBy(member: Program, count: number): Promise<Polled['records']> {
   const records: Polled['records'][number][] = []
   await within(SETTLE_MS, async () => {
     records.push(...(await member.poll(count - records.length, POLL_MS)).records)
-    return records.length >= count ? undefined : `${records.length} of ${count} records have come`
+    return records.length >= count ? undefined : `received ${records.length} of ${count} records`
   })
   return records
 }
 
-/** What is committed by hand can be asked for, and is where the group goes on. */
+/** Checks that a manually committed offset can be fetched, and that the group resumes from it. */
 async function commits({ cluster, name, start, lacks }: GroupCheckContext): Promise<void> {
   await cluster.createTopic(name)
   const [group, topic, member, offset] = [name, name, start(), 3]
@@ -190,7 +193,7 @@ async function commits({ cluster, name, start, lacks }: GroupCheckContext): Prom
   expect(next!.offset).to.equal(offset)
 }
 
-/** A group without offsets begins where its members say. */
+/** Checks that a group without committed offsets starts according to its members' offset reset policy. */
 async function resets({ cluster, name, start }: GroupCheckContext): Promise<void> {
   await cluster.createTopic(name)
   const member = start()
@@ -202,24 +205,27 @@ async function resets({ cluster, name, start }: GroupCheckContext): Promise<void
   await member.join({ group: `${name}-latest`, topics: [name], reset: 'latest' })
   let first: string | undefined
   const written: string[] = []
-  // Until the member knows where the end is, new records are old ones.
+  // Keep producing, because records written before the member has looked up the log end offset are skipped.
   await within(SETTLE_MS, async () => {
     written.push(...(await cluster.write(name, 1, 1)))
     const { records } = await member.poll(1, POLL_MS)
     first = records.length === 0 ? undefined : textOf(records[0]!.value)
-    return first === undefined ? 'no record has come' : undefined
+    return first === undefined ? 'no record received' : undefined
   })
   expect(written).to.include(first)
 }
 
-/** With commits by the client itself: goes on where the group stands, reads all there is, leaves, and has moved it. */
+/**
+ * Checks that a member with auto-commit resumes from the group's offset, consumes all records, and has committed them
+ * after it leaves.
+ */
 export async function resumes({ cluster, name, start }: GroupCheckContext): Promise<void> {
   const from = Math.max(0, await cluster.committed(name, name))
   const written = await cluster.write(name, 1, PER_PARTITION)
   const member = start()
   await member.join({ group: name, topics: [name], autoCommit: true })
   const records = [...(await readBy(member, 1))]
-  // A client that failed before may have left some.
+  // Earlier records may remain if the previous client's check failed.
   while (textOf(records.at(-1)!.value) !== written.at(-1)) records.push(...(await readBy(member, 1)))
   await member.leave()
   expect(records.map(({ offset }) => offset)).to.deep.equal(records.map((_, index) => from + index))
@@ -227,8 +233,8 @@ export async function resumes({ cluster, name, start }: GroupCheckContext): Prom
 }
 
 /**
- * A consume-transform-produce loop in transactions, while records keep coming: a second member joins, then the first is
- * killed and restarted. Every record is copied once, in the order of its partition.
+ * Runs a transactional consume-transform-produce loop while records are being produced. A second member joins, and then
+ * the first is killed and restarted. Every record must be copied exactly once, in partition order.
  */
 async function transactionalLoop({ cluster, name, start }: GroupCheckContext, protocol: Copy['protocol']) {
   const output = `${name}-output`
@@ -266,7 +272,7 @@ async function transactionalLoop({ cluster, name, start }: GroupCheckContext, pr
     join(0)
     await progresses()
     join(1)
-    await whileWriting(async () => ((await cluster.producersOf(output)) > 1 ? undefined : 'one member does all work'))
+    await whileWriting(async () => ((await cluster.producersOf(output)) > 1 ? undefined : 'only one member has produced'))
     await progresses()
     copiers[0].restart()
     await progresses()
@@ -281,15 +287,15 @@ async function transactionalLoop({ cluster, name, start }: GroupCheckContext, pr
 
 export const GROUP_CHECKS: readonly GroupCheck[] = [
   { name: 'members', needs: [], run: members },
-  { name: 'KIP-848', needs: ['new group protocol'], run: (context) => members(context, { protocol: 'consumer' }) },
+  { name: 'KIP-848', needs: ['consumer protocol'], run: (context) => members(context, { protocol: 'consumer' }) },
   { name: 'static', needs: ['static members'], run: staticMembers },
   { name: 'cooperative', needs: ['cooperative rebalances'], run: cooperative },
-  { name: 'commit', needs: ['commit by hand'], run: commits },
+  { name: 'commit', needs: ['manual commits'], run: commits },
   { name: 'reset', needs: [], run: resets },
   { name: 'loop', needs: ['transactions'], run: (context) => transactionalLoop(context, 'classic') },
   {
     name: 'loop-848',
-    needs: ['transactions', 'new group protocol', 'transactions in the new protocol'],
+    needs: ['transactions', 'consumer protocol', 'transactions in the consumer protocol'],
     run: (context) => transactionalLoop(context, 'consumer')
   }
 ]

@@ -1,5 +1,6 @@
-// Live members keep their place, and groups converge, when connections break, responses are lost or the broker pauses.
-// The broker is a process with the settings of `weir up`, and Kafka clients reach it through a proxy.
+// Tests that live members stay in their group, and that groups converge, when connections break, responses are lost or
+// the broker pauses. The broker runs as a process with the `weir up` settings, and Kafka clients connect through a
+// proxy.
 
 import { setTimeout as sleep } from 'node:timers/promises'
 
@@ -19,7 +20,7 @@ import { within } from './within.ts'
 
 const TOPIC = 't'
 const PARTITIONS = 6
-/** Less than a session of the new protocol, so that no test passes because a member was evicted. */
+/** Shorter than the consumer protocol's session timeout, so that no test passes because a member was evicted. */
 const SETTLE_MS = 40_000
 
 describe('interop: group members on an unreliable network', function () {
@@ -57,7 +58,7 @@ describe('interop: group members on an unreliable network', function () {
     let consumer: Consumer
     afterEach(() => consumer.disconnect())
 
-    /** Writes `count` records, and returns the offsets that the handler gets until it has had the last one. */
+    /** Produces `count` records, and returns the offsets passed to the handler up to and including the last record. */
     async function consume(count: number, handle: (offset: number) => Promise<void>): Promise<readonly number[]> {
       const producer = weir.producer()
       await Promise.all(Array.from({ length: count }, () => producer.send({ topic: TOPIC, partition: 0, value: 'v' })))
@@ -151,7 +152,7 @@ describe('interop: group members on an unreliable network', function () {
         await Promise.all(
           [2 * pause, 2 * pause + 1].map(async (index) => {
             groups[index]!.push(await join({ group: names[index]!, protocol: 'consumer' }))
-            await within(SETTLE_MS, async () => ((await memberIds(names[index]!)).length === 2 ? undefined : 'no join'))
+            await within(SETTLE_MS, async () => ((await memberIds(names[index]!)).length === 2 ? undefined : 'the second member has not joined'))
           })
         )
         broker.kill('SIGSTOP')
@@ -176,7 +177,7 @@ describe('interop: group members on an unreliable network', function () {
                 frame
               ).response
               const key = JSON.stringify([memberId, memberEpoch, assignment])
-              // The first response tells the client its request timeout.
+              // Never drop a member's first response, because the client derives its request timeout from it.
               const isFirst = !seen.has(memberId ?? '')
               const isLost = !isFirst && assignment !== null && !seen.has(key)
               seen.add(key).add(memberId ?? '')
@@ -194,7 +195,7 @@ describe('interop: group members on an unreliable network', function () {
       })
     }
 
-    it('gives a static classic member the topic that it adds with a restart', async () => {
+    it('assigns a newly subscribed topic to a static classic member after its restart', async () => {
       await startBroker()
       await weir.admin.createTopic({ name: 'added', partitions: 2, replicationFactor: 1 })
       const first = await join({ instance: 'a' })

@@ -1,4 +1,5 @@
-// Kafka clients with a certificate that has two common names, and with a token while its signing keys are unavailable.
+// Tests Kafka clients with a certificate that has two common names, and with a token whose signing keys are temporarily
+// unavailable.
 
 import { readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
@@ -52,8 +53,8 @@ describe('interop: certificates and tokens', function () {
   })
   after(() => cluster?.close())
 
-  it('kcat is the user of the most specific common name', async function () {
-    if (versionOf('kcat', '-V') === undefined) return skip(this, 'no kcat on the PATH')
+  it('authenticates kcat as the most specific common name of its certificate', async function () {
+    if (versionOf('kcat', '-V') === undefined) return skip(this, 'kcat not found on the PATH')
     const cert = await customCertificate(dirname(ca), 'DC=com,CN=Users,CN=alice')
     const ended = await run(
       'kcat',
@@ -75,7 +76,7 @@ describe('interop: certificates and tokens', function () {
     expect(ended.out, tailOf(ended)).to.include('topic "own"').and.not.include('other')
   })
 
-  it('the Java client retries until the signing keys are back', async function () {
+  it('the Java client retries until the signing keys are available', async function () {
     const kafka = await findKafka()
     if ('missing' in kafka) return skip(this, kafka.missing)
     const provider = await identityProvider()
@@ -112,7 +113,7 @@ describe('interop: certificates and tokens', function () {
       Promise.resolve(
         readFileSync(cluster.brokers[0]!.logFile, 'utf8').includes('failed to load token signing keys')
           ? undefined
-          : 'the client has not tried to log in'
+          : 'the client has not tried to authenticate'
       )
     )
     provider.publish(keys)

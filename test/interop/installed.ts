@@ -1,5 +1,5 @@
-// Installs what external programs need into .cache, with the package tool of their language. Each set of inputs has its
-// own directory, so that changed inputs are installed anew.
+// Installs the dependencies of external programs into .cache, using each language's package manager. Each set of inputs
+// has its own directory, so changing an input triggers a fresh installation.
 
 import { createHash } from 'node:crypto'
 import {
@@ -23,17 +23,20 @@ const PYTHON_MIN = 9
 export type Installed = { readonly directory: string } | { readonly missing: string }
 
 export interface Installation {
-  /** Name of the directory in .cache. */
+  /** The name of the directory in .cache. */
   readonly kind: string
   /** Files, relative to the root of the repository, that list what to install. */
   readonly inputs: readonly string[]
   /** Anything else that the result depends on, such as the version of a tool. */
   readonly salt?: string
-  /** Installs into the directory. An exit code other than 0 means that it failed. */
+  /** Installs into the directory. A nonzero exit code indicates failure. */
   readonly fill: (directory: string) => Promise<Ended>
 }
 
-/** Returns the directory with the installation, or why it is missing. Installs only the first time. */
+/**
+ * Installs unless the result is already cached. Returns the installation directory, or the reason why installation
+ * failed.
+ */
 export async function installOnce({ kind, inputs, salt = '', fill }: Installation): Promise<Installed> {
   const hash = createHash('sha256').update(salt)
   for (const input of inputs) hash.update(readFileSync(repoPath(input)))
@@ -43,7 +46,7 @@ export async function installOnce({ kind, inputs, salt = '', fill }: Installatio
   rmSync(directory, { recursive: true, force: true })
   mkdirSync(directory, { recursive: true })
   const ended = await fill(directory)
-  if (ended.code !== 0) return { missing: `${kind} did not get what ${inputs[0]} lists:\n${tailOf(ended)}` }
+  if (ended.code !== 0) return { missing: `${kind} installation from ${inputs[0]} failed:\n${tailOf(ended)}` }
   writeFileSync(complete, '')
   return { directory }
 }
@@ -52,12 +55,12 @@ function install(command: string, ...args: readonly string[]): Promise<Ended> {
   return run(command, args, { timeoutMs: INSTALL_MS })
 }
 
-/** A virtual environment with what a requirements file lists; `bin/python` runs it. */
+/** Creates a Python virtual environment from a requirements file. Its interpreter is `bin/python`. */
 export async function installPython(requirements: string): Promise<Installed> {
   const version = versionOf('python3', '--version')
   const minor = Number(/Python 3\.(\d+)/.exec(version ?? '')?.[1] ?? 0)
-  if (version === undefined || minor < PYTHON_MIN) return { missing: `no python3 of 3.${PYTHON_MIN} or newer` }
-  if (versionOf('python3', '-m', 'pip', '--version') === undefined) return { missing: 'python3 has no pip' }
+  if (version === undefined || minor < PYTHON_MIN) return { missing: `Python 3.${PYTHON_MIN} or newer is required` }
+  if (versionOf('python3', '-m', 'pip', '--version') === undefined) return { missing: 'pip is not installed for python3' }
   return installOnce({
     kind: 'python',
     inputs: [requirements],
@@ -79,7 +82,7 @@ export async function installPython(requirements: string): Promise<Installed> {
   })
 }
 
-/** The packages of a folder with a lock file, in `node_modules`. */
+/** Installs the packages in a folder's lock file into `node_modules` in the installation directory. */
 export function installNode(folder: string): Promise<Installed> {
   const inputs = ['package-lock.json', 'package.json'].map((name) => `${folder}/${name}`)
   return installOnce({
@@ -88,19 +91,19 @@ export function installNode(folder: string): Promise<Installed> {
     salt: process.version,
     fill: (directory) => {
       for (const input of inputs) copyFileSync(repoPath(input), join(directory, basename(input)))
-      // npm refuses a prefix that leads through a symbolic link.
+      // npm rejects a prefix path that contains a symbolic link.
       return install('npm', 'ci', '--prefix', realpathSync(directory), '--no-audit', '--no-fund')
     }
   })
 }
 
-/** The program of a folder that is a Go module, as `program`. */
+/** Builds the Go module in `folder` into an executable named `program`. */
 export function buildGo(folder: string): Promise<Installed> {
   const sources = readdirSync(repoPath(folder)).map((name) => `${folder}/${name}`)
   return compileGo(folder, ['build'], '.', [...sources, 'test/interop/clients/contract/contract.go'])
 }
 
-/** The tests of a package that the Go module in the folder uses, as `program`. */
+/** Builds the tests of `name`, a dependency of the Go module in `folder`, into an executable named `program`. */
 export function buildGoTests(folder: string, name: string): Promise<Installed> {
   return compileGo(folder, ['test', '-c'], name, [`${folder}/go.mod`, `${folder}/go.sum`])
 }
@@ -112,7 +115,7 @@ async function compileGo(
   inputs: readonly string[]
 ): Promise<Installed> {
   const version = versionOf('go', 'version')
-  if (version === undefined) return { missing: 'no go on the PATH' }
+  if (version === undefined) return { missing: 'go not found on the PATH' }
   return installOnce({
     kind: 'go',
     inputs: [...inputs].sort(),

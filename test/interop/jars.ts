@@ -4,7 +4,7 @@ import { repoPath } from '../support/paths.ts'
 import { installOnce } from './installed.ts'
 import { run, versionOf } from './external-program.ts'
 
-/** What Kafka Streams and Kafka Connect need. */
+/** The POM that lists the dependencies of Kafka Streams and Kafka Connect. */
 export const APPS_POM = 'test/interop/clients/java-apps/pom.xml'
 
 const JAVA_MIN = 17
@@ -12,19 +12,22 @@ const INSTALL_MS = 300_000
 
 export type Found = { readonly classpath: string } | { readonly missing: string }
 
-/** Why Java programs cannot run here, if so. */
+/** Returns the reason why Java programs cannot run on this machine, or undefined if they can. */
 export function javaMissing(): string | undefined {
   const java = versionOf('java', '-version')
-  if (java === undefined) return `no java on the PATH (${JAVA_MIN} or newer is needed)`
+  if (java === undefined) return `java not found on the PATH: install Java ${JAVA_MIN} or newer`
   const major = Number(/version "(\d+)/.exec(java)?.[1] ?? 0)
-  return major < JAVA_MIN ? `Java ${major} is too old, ${JAVA_MIN} or newer is needed` : undefined
+  return major < JAVA_MIN ? `Java ${major} is too old: install Java ${JAVA_MIN} or newer` : undefined
 }
 
-/** The class path of what the POM at `pom` (from the root of the repository) lists, or why there is none. */
+/**
+ * Returns the class path for a POM's dependencies, or the reason why they are unavailable. `pom` is relative to the
+ * repository root.
+ */
 export async function findJars(pom: string): Promise<Found> {
   const noJava = javaMissing()
   if (noJava !== undefined) return { missing: noJava }
-  if (versionOf('mvn', '--version') === undefined) return { missing: 'no mvn on the PATH: install Maven' }
+  if (versionOf('mvn', '--version') === undefined) return { missing: 'mvn not found on the PATH: install Maven' }
   const installed = await installOnce({
     kind: 'jars',
     inputs: [pom],

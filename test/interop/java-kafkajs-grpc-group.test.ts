@@ -1,4 +1,4 @@
-// One group with a member of Java, of kafkajs, and of Python by gRPC: they share its partitions and its offsets.
+// Tests that a Java member, a kafkajs member and a Python gRPC member share the partitions and offsets of one group.
 
 import { expect } from 'chai'
 
@@ -24,14 +24,14 @@ describe('interop: one group of Kafka and gRPC clients', function () {
       const found = await client.find()
       const address = cluster.addressesFor(client.protocol)
       if ('missing' in found) return skip(this, found.missing)
-      if (address === undefined) return skip(this, 'BOOTSTRAP names a cluster without gRPC')
+      if (address === undefined) return skip(this, 'the BOOTSTRAP cluster does not support gRPC')
       starts.push(() => found.start(address))
     }
   })
   after(() => cluster?.[Symbol.asyncDispose]())
 
   for (const [victim, name] of NAMES.entries()) {
-    it(`processes every record when ${name} is killed, and all sides see the same offsets`, async () => {
+    it(`processes every record when ${name} is killed, and all clients see the same offsets`, async () => {
       const topic = `${TOPIC}-${victim}`
       await cluster!.createTopic(topic, PARTITIONS)
       const programs = starts.map((start) => start())

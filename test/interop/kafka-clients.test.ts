@@ -1,5 +1,6 @@
-// Kafka clients in many languages against one cluster: what each can do, and what each makes of the others' records.
-// CLIENTS=java,kcat runs some of them; BOOTSTRAP=host:port runs them against another cluster, like a real Kafka.
+// Tests Kafka clients in many languages against one cluster: each client's features, and whether each can read the
+// others' records. CLIENTS=java,kcat selects a subset, and BOOTSTRAP=host:port uses another cluster, such as a real
+// Kafka.
 
 import { randomBytes } from 'node:crypto'
 
@@ -13,9 +14,9 @@ import { Results } from './results.ts'
 import { SideBySide } from './side-by-side.ts'
 
 const INSTALL_MS = 600_000
-/** All checks of all clients. */
+/** The timeout for all checks of all clients together. */
 const ALL_MS = 600_000
-/** Topics of several runs against one cluster must not meet. */
+/** A random suffix that keeps topic names unique across runs against the same cluster. */
 const run = randomBytes(4).toString('hex')
 
 const checksOf = ({ lacks }: Client) => CHECKS.filter(({ needs }) => !needs.some((one) => lacks.includes(one)))
@@ -39,7 +40,7 @@ describe('interop: Kafka clients', function () {
       [...found].map(([client, what]) => {
         const address = cluster.addressesFor(client.protocol)
         if ('missing' in what) missing.set(client, what.missing)
-        else if (address === undefined) missing.set(client, 'BOOTSTRAP names a cluster without this protocol')
+        else if (address === undefined) missing.set(client, 'the BOOTSTRAP cluster does not support this protocol')
         if ('missing' in what || address === undefined) return []
         const second = () => what.start(address)
         const program = second()
@@ -97,7 +98,10 @@ describe('interop: Kafka clients', function () {
       )
     })
 
-    /** A topic with the odd records in every codec: snappy in partition 1, all others in partition 0. */
+    /**
+     * Creates a topic with the edge-case records in every codec. Snappy goes to partition 1, and all other codecs to
+     * partition 0.
+     */
     async function write(client: Client, program: Program): Promise<string> {
       const topic = `from-${client.name}-${run}`
       await cluster.createTopic(topic, 2)

@@ -1,5 +1,6 @@
-// Kafka Connect copies lines from a file to a topic and from there to another file, while a broker dies. A standalone
-// worker keeps its offsets in a file, a distributed one keeps everything in compacted topics.
+// Tests that Kafka Connect copies lines from a file to a topic, and from the topic to another file, while a broker is
+// killed. A standalone worker stores its offsets in a file, and a distributed worker stores its state in compacted
+// topics.
 
 import { expect } from 'chai'
 import { appendFileSync, existsSync, readFileSync, writeFileSync } from 'node:fs'
@@ -35,7 +36,7 @@ describe('interop: Kafka Connect', function () {
     classpath = jars.classpath
   })
 
-  /** Two files, the connectors between them, and what has been written to the first. */
+  /** A source file, a sink file, the connectors between them, and the lines written so far. */
   class Copy {
     readonly source: Settings
     readonly sink: Settings
@@ -64,7 +65,10 @@ describe('interop: Kafka Connect', function () {
       }
     }
 
-    /** Writes more lines and resolves when all lines are in the other file, in their order. Some may be there twice. */
+    /**
+     * Appends lines to the source file, and resolves when all lines have reached the sink file in order. Duplicates are
+     * allowed.
+     */
     async copies(worker: Application): Promise<void> {
       const lines = Array.from({ length: LINES }, (_, index) => `line ${this.#written.length + index}`)
       this.#written.push(...lines)
@@ -104,7 +108,7 @@ describe('interop: Kafka Connect', function () {
     'bootstrap.servers': cluster.kafkaBootstrap.join(','),
     listeners: listener,
     'offset.flush.interval.ms': '500',
-    // By default it opens every jar to look for connectors.
+    // By default, the worker scans every jar for connectors, which is slow.
     'plugin.discovery': 'service_load',
     'key.converter': 'org.apache.kafka.connect.storage.StringConverter',
     'value.converter': 'org.apache.kafka.connect.storage.StringConverter'
@@ -114,7 +118,7 @@ describe('interop: Kafka Connect', function () {
     await cluster.broker(await cluster.leaderOf('lines', 0)).kill()
   }
 
-  it('standalone: copies a file while a broker dies', async () => {
+  it('standalone: copies a file while a broker is killed', async () => {
     await using cluster = await startCluster()
     const directory = newDir()
     const copy = new Copy(directory)
@@ -135,7 +139,7 @@ describe('interop: Kafka Connect', function () {
     }
   })
 
-  it('distributed: copies a file while a broker dies, and goes on in another worker', async () => {
+  it('distributed: copies a file while a broker is killed, and resumes in a new worker', async () => {
     await using cluster = await startCluster()
     const directory = newDir()
     const copy = new Copy(directory)
@@ -150,7 +154,7 @@ describe('interop: Kafka Connect', function () {
       ...worker(cluster, listener),
       ...topics,
       'group.id': 'connect',
-      // By default tasks of a lost worker wait 5 minutes for it.
+      // By default, the tasks of a lost worker are reassigned only after 5 minutes.
       'scheduled.rebalance.max.delay.ms': '0',
       'consumer.session.timeout.ms': '10000'
     })
@@ -175,7 +179,7 @@ describe('interop: Kafka Connect', function () {
   })
 })
 
-/** Why the worker did not take it, if so. */
+/** Sends a connector configuration to the worker. Returns the error text, or undefined on success. */
 async function put(url: string, config: object): Promise<string | undefined> {
   try {
     const response = await fetch(url, {
@@ -190,7 +194,7 @@ async function put(url: string, config: object): Promise<string | undefined> {
   }
 }
 
-/** An address of this machine where nothing listens. */
+/** Returns an HTTP URL with a free loopback port. */
 async function freeAddress(): Promise<string> {
   const server = createServer()
   await new Promise<void>((resolve) => {

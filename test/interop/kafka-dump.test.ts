@@ -1,5 +1,5 @@
-// Kafka's own tool reads our files: every segment, both indexes of each and every producer snapshot of each replica of
-// a cluster that wrote all codecs, lost a leader on the way and was then stopped in good order.
+// Tests that Kafka's DumpLogSegments can read every segment, index and producer snapshot of every Weir replica. The
+// cluster first writes with all codecs, goes through a leader change, and shuts down cleanly.
 
 import { expect } from 'chai'
 import { copyFileSync, readFileSync, readdirSync, truncateSync, writeFileSync } from 'node:fs'
@@ -18,7 +18,7 @@ import { findKafka, KafkaTools } from './kafka-tools.ts'
 const CODECS: readonly CodecName[] = ['none', 'gzip', 'snappy', 'lz4', 'zstd']
 const PER_CODEC = 1_200
 const BROKERS = [1, 2, 3]
-/** One partition each, so that a record's place among those sent is its offset. */
+/** Each topic has one partition, so a record's index in the send order equals its offset. */
 const TOPICS = {
   codecs: { 'segment.bytes': '65536', 'max.message.bytes': '16384', 'index.interval.bytes': '2048' },
   stamped: {
@@ -37,7 +37,7 @@ interface Sent {
   readonly timestamp: number
 }
 
-/** Null, empty and real keys and values, none to two headers; values that codecs cannot shrink to nothing. */
+/** Returns a record with a null, empty or regular key and value, and up to two headers. Values are hard to compress. */
 function record(number: number): Omit<Sent, 'timestamp'> {
   const noise = Array.from({ length: 8 }, (_, place) => (Math.imul(number * 8 + place, 0x9e3779b1) >>> 0).toString(36))
   const headers = [
@@ -138,14 +138,14 @@ describe("interop: Kafka's DumpLogSegments", function () {
     }
   })
 
-  it('finds behind every index entry the batch it names', async () => {
+  it('verifies that every index entry points to the right batch', async () => {
     const ended = await dump(allFiles('.index', '.timeindex'), '--verify-index-only')
     expect(stderrTail(ended)).to.deep.equal([])
     const remarks = [...parseDump(ended.out).values()].flatMap(({ lines }) => lines)
     expect(remarks.filter((line) => !line.endsWith('.index is empty.'))).to.deep.equal([])
   })
 
-  it('finds entries in the indexes of all segments but the last', async () => {
+  it('finds index entries for every segment except the active one', async () => {
     const ended = await dump(allFiles('.index', '.timeindex'))
     expect(stderrTail(ended)).to.deep.equal([])
     const dumped = parseDump(ended.out)
@@ -157,7 +157,7 @@ describe("interop: Kafka's DumpLogSegments", function () {
     }
   })
 
-  it('passes every index in the check that a broker of Kafka makes at its start', async () => {
+  it('passes every index through the sanity check that Kafka runs at startup', async () => {
     const files = allFiles('.index', '.timeindex')
     const ended = await dump(files, '--index-sanity-check')
     expect(stderrTail(ended)).to.deep.equal([])
@@ -169,7 +169,7 @@ describe("interop: Kafka's DumpLogSegments", function () {
     expect(unsure).to.deep.equal([])
   })
 
-  it('reads every producer snapshot; the newest one ends where the log ends', async () => {
+  it('reads every producer snapshot, and finds the newest at the log end offset', async () => {
     const ended = await dump(allFiles('.snapshot'))
     expect(stderrTail(ended)).to.deep.equal([])
     const dumped = parseDump(ended.out)
@@ -180,12 +180,13 @@ describe("interop: Kafka's DumpLogSegments", function () {
       const lines = dumped.get(path)!.lines
       expect(new Set(lines.map((line) => /^producerId: (\d+) /.exec(line)?.[1])).size).to.equal(CODECS.length)
       expect(lines.filter((line) => !/^producerId: \d+ producerEpoch: 0 /.test(line))).to.deep.equal([])
-      // Each producer's latest batches, oldest first: of those with one id Kafka takes the last.
+      // The snapshot lists each producer's latest batches oldest first, because Kafka keeps the last entry for a
+      // producer id.
       expect(lines.at(-1)).to.include(` lastSequence: ${PER_CODEC - 1} lastOffset: ${end - 1} `)
     }
   })
 
-  it('reads the markers that end transactions', async () => {
+  it('reads transaction markers', async () => {
     const marker = {
       producerId: 7,
       producerEpoch: 2,
@@ -218,8 +219,8 @@ describe("interop: Kafka's DumpLogSegments", function () {
     ])
   })
 
-  describe('on damaged copies', () => {
-    /** A replica's files in a directory of their own. */
+  describe('with corrupt files', () => {
+    /** Copies a replica's files to a new directory and returns its path. */
     const copy = (): string => {
       const dir = newDir()
       for (const path of filesIn(replicaDir(1, 'codecs'), '.log', '.index', '.timeindex', '.snapshot')) {
@@ -233,7 +234,7 @@ describe("interop: Kafka's DumpLogSegments", function () {
       writeFileSync(path, bytes)
     }
 
-    it('finds fault with the segment and with the snapshot', async () => {
+    it('reports a corrupt segment and a corrupt snapshot', async () => {
       const dir = copy()
       const [log, snapshot] = [filesIn(dir, '.log')[1]!, filesIn(dir, '.snapshot').at(-1)!]
       flip(log, 200)
@@ -243,7 +244,7 @@ describe("interop: Kafka's DumpLogSegments", function () {
       expect(found).to.satisfy((lines: string[]) => lines.some((line) => line.startsWith('Snapshot is corrupt')))
     })
 
-    it('finds fault with an index entry, and with a torn index', async () => {
+    it('reports a corrupt index entry and a truncated index', async () => {
       const dir = copy()
       for (const [ending, at] of [
         ['.index', 11],

@@ -1,4 +1,4 @@
-// Consumer groups in all Kafka clients. CLIENTS and BOOTSTRAP as in kafka-clients.test.ts.
+// Tests consumer groups with every Kafka client. CLIENTS and BOOTSTRAP work as in kafka-clients.test.ts.
 
 import { randomBytes } from 'node:crypto'
 
@@ -10,7 +10,7 @@ import { Results } from './results.ts'
 import { SideBySide } from './side-by-side.ts'
 
 const INSTALL_MS = 600_000
-/** All checks of all clients. */
+/** The timeout for all checks of all clients together. */
 const ALL_MS = 900_000
 const RESUMES = 'resumes where another client stopped'
 
@@ -18,7 +18,7 @@ const run = randomBytes(4).toString('hex')
 
 const checksOf = ({ lacks }: Client) => GROUP_CHECKS.filter(({ needs }) => !needs.some((one) => lacks.includes(one)))
 
-/** Runs checks of one client; its programs go from check to check, since some take seconds to start. */
+/** Runs the checks of one client. Client processes are reused between checks, because some take seconds to start. */
 class ClientRun {
   readonly #client: Client
   readonly #cluster: ClusterUnderTest
@@ -77,7 +77,7 @@ describe('interop: consumer groups of Kafka clients', function () {
     for (const [client, what] of found) {
       const address = cluster.addressesFor(client.protocol)
       if ('missing' in what) missing.set(client, what.missing)
-      else if (address === undefined) missing.set(client, 'BOOTSTRAP names a cluster without this protocol')
+      else if (address === undefined) missing.set(client, 'the BOOTSTRAP cluster does not support this protocol')
       else runs.set(client, new ClientRun(client, cluster, () => what.start(address)))
     }
     sideBySide.start(
@@ -109,7 +109,8 @@ describe('interop: consumer groups of Kafka clients', function () {
   }
 
   describe(RESUMES, () => {
-    // One group for all, one client after another; the first one resumes where the last one stopped.
+    // All clients use the same group in sequence. The last client also runs once here, so that the first has an offset
+    // to resume from.
     before(async () => {
       const topic = `resumes-${run}`
       await cluster.createTopic(topic)

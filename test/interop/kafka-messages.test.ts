@@ -1,4 +1,5 @@
-// Kafka's own message classes read what our tables of messages and records write: every version, field by field.
+// Tests that Kafka's own message classes decode every version of the messages and records that Weir encodes, field by
+// field.
 
 import { expect } from 'chai'
 import { writeFileSync } from 'node:fs'
@@ -14,7 +15,7 @@ import { findKafka } from './kafka-tools.ts'
 
 const JAVA_MS = 120_000
 
-/** A value as Kafka's JSON shows it. */
+/** Converts a value to the form used by Kafka's JSON converters. */
 function asJson(type: FieldType, version: number, value: unknown): unknown {
   if (value === null) return null
   if (type.kind === 'uuid') return Buffer.from(value as string, 'hex').toString('base64url')
@@ -28,29 +29,29 @@ function fieldsAsJson(shape: Shape, version: number, value: Readonly<Record<stri
   return Object.fromEntries(
     Object.entries(shape).flatMap(([name, { traits }]) => {
       if (value[name] === undefined) return []
-      // Kafka does not show records. That they are the same bytes is checked apart.
+      // Kafka's JSON omits the contents of `records`. The comparison of the encoded bytes covers them.
       return [[name, name === 'records' && value[name] !== null ? '' : asJson(traits.type, version, value[name])]]
     })
   )
 }
 
-/** Why Kafka did not understand what was meant, if so. */
+/** Describes how Kafka's decoding of a message differs from the sample, or returns undefined if they match. */
 function misunderstood(message: GoldenMessage, line: string): string | undefined {
   const { hex, sample, shape, version } = message
   const [back, ...rest] = line.split(' ')
   const title = titleOf(message)
-  if (back !== hex) return `${title}: ${back === '!' ? rest.join(' ') : `writes it as ${back}, not as ${hex}`}`
+  if (back !== hex) return `${title}: ${back === '!' ? rest.join(' ') : `re-encoded as ${back}, expected ${hex}`}`
   const { groupId: group, ...json } = JSON.parse(rest.join(' ')) as Record<string, unknown>
-  // Tagged fields with their default are not shown.
+  // Kafka's JSON omits tagged fields that have their default value.
   const meant = fieldsAsJson(shape, version, sample)
   try {
-    // Some keys of records call the group id `group`, as ours all do.
+    // Weir's record keys always call the group id `group`, whereas some of Kafka's call it `groupId`.
     expect(group === undefined ? json : { ['groupId' in shape ? 'groupId' : 'group']: group, ...json }).to.deep.equal(
       meant
     )
     return undefined
   } catch (error) {
-    return `${title}: ${(error as Error).message}: ${JSON.stringify(json)} for ${JSON.stringify(meant)}`
+    return `${title}: ${(error as Error).message}: got ${JSON.stringify(json)}, expected ${JSON.stringify(meant)}`
   }
 }
 
@@ -59,7 +60,7 @@ describe("interop: Kafka's message classes", function () {
   this.timeout(400_000)
   const newDir = scratch('kafka-messages')
 
-  it('read every message as it was meant, and write the same bytes', async function () {
+  it('decode every message to the expected values, and re-encode it to the same bytes', async function () {
     const kafka = await findKafka()
     if ('missing' in kafka) return skip(this, kafka.missing)
     const messages = goldenMessages()

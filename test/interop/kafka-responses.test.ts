@@ -1,4 +1,4 @@
-// A real Kafka gives the answers that test/group/kafka-responses.txt says it gives.
+// Tests that a real Kafka returns the responses recorded in test/group/kafka-responses.txt.
 
 import { expect } from 'chai'
 import { join } from 'node:path'
@@ -17,7 +17,7 @@ describe("interop: Kafka's group coordinator", function () {
   this.timeout(600_000)
   const newDir = scratch('kafka-responses')
 
-  it('answers as written down', async function () {
+  it('returns the recorded responses', async function () {
     const found = await findJars('test/bench/peers/kafka/pom.xml')
     if ('missing' in found) return skip(this, found.missing)
     const options = { nodes: 1, settings: KAFKA_SETTINGS }

@@ -1,5 +1,5 @@
-// A word count with Kafka Streams goes on when a broker dies, and when the program itself dies and
-// loses its disk: then it has its counts from its changelog, a compacted topic.
+// Tests that a Kafka Streams word count survives a broker failure, and a restart of the application with an empty state
+// directory. After the restart, it restores its counts from its changelog, which is a compacted topic.
 
 import { expect } from 'chai'
 
@@ -39,7 +39,7 @@ describe('interop: Kafka Streams', function () {
   })
 
   for (const guarantee of ['at_least_once', 'exactly_once_v2'] as const) {
-    it(`counts words (${guarantee}), while a broker dies and the program starts anew on an empty disk`, async () => {
+    it(`counts words (${guarantee}) across a broker failure and a restart without local state`, async () => {
       await using cluster = await startCluster()
       const weir = await cluster.connect()
       await weir.admin.createTopics(
@@ -63,7 +63,7 @@ describe('interop: Kafka Streams', function () {
       try {
         for (const line of ['to be or not to be', 'that is the question']) await write(line)
         await counted()
-        expect(await latestCounts(cluster), 'before any fault, each word counts once').to.deep.equal(expected)
+        expect(await latestCounts(cluster), 'word counts before any failure').to.deep.equal(expected)
 
         await cluster.broker(await cluster.leaderOf('lines', 0)).kill()
         for (const line of ['to die to sleep', 'to sleep perchance to dream']) await write(line)
@@ -83,7 +83,7 @@ describe('interop: Kafka Streams', function () {
 
 const textOf = (bytes: Uint8Array | null) => new TextDecoder().decode(bytes ?? undefined)
 
-/** The last count of each word. */
+/** Returns the latest count of each word. */
 async function latestCounts(cluster: Cluster): Promise<Map<string, number>> {
   const weir = await cluster.connect()
   const counts = new Map<string, number>()

@@ -1,4 +1,4 @@
-// Kafka's own command-line tools, unmodified, against the cluster: each does its work, and says what is so.
+// Runs Kafka's unmodified command-line tools against the cluster, and checks their effects and output.
 
 import { expect } from 'chai'
 import { Kafka, logLevel } from 'kafkajs'
@@ -38,7 +38,7 @@ describe("interop: Kafka's tools", () => {
     await cluster?.[Symbol.asyncDispose]()
   })
 
-  /** What the tool printed; it must have ended well. */
+  /** Runs a tool, asserts that it succeeded, and returns its standard output. */
   async function tool(name: string, ...args: readonly string[]): Promise<string> {
     const ended = await tools!.run(name, ['--bootstrap-server', cluster.bootstrap, ...args])
     expect(ended.code, `${name}: ${tailOf(ended)}`).to.equal(0)
@@ -98,7 +98,7 @@ describe("interop: Kafka's tools", () => {
   it('VerifiableProducer, ConsoleConsumer', async () => {
     const topic = `verified-${run}`
     await cluster.createTopic(topic)
-    // It prints its result while its process ends.
+    // VerifiableProducer prints its summary on exit, so it needs its own process.
     const ended = await runProgram(
       'java',
       toolCommand(classpath, 'VerifiableProducer', [
@@ -172,10 +172,10 @@ describe("interop: Kafka's tools", () => {
     expect(offset?.key.data).to.deep.equal({ group, topic, partition: 0 })
     expect(offset?.value.data).to.deep.include({ offset: RECORDS, metadata: '' })
     let generations: Awaited<ReturnType<typeof printed>> = []
-    // The group may be written down as empty a moment after its member has left.
+    // The record for the empty group may be written shortly after the member has left.
     await until(async () => {
       generations = await printed('GroupMetadataMessageFormatter')
-      return generations.length > 1 ? undefined : 'the group has members'
+      return generations.length > 1 ? undefined : 'the group is not yet recorded as empty'
     })
     expect(generations.map(({ value: { data } }) => (data['members'] as unknown[]).length)).to.deep.equal([1, 0])
     expect(generations[0]?.value.data).to.deep.include({ protocolType: 'consumer', generation: 1, protocol: 'range' })
@@ -195,7 +195,7 @@ describe("interop: Kafka's tools", () => {
     const command = (...args: readonly string[]) => tool('consumer.group.ConsumerGroupCommand', ...args)
     await tool('consumer.ConsoleConsumer', '--topic', topic, ...group, '--from-beginning', '--max-messages', '20')
     expect((await command('--list')).split('\n')).to.include(topic)
-    /** Committed offset, end and lag of the partition. */
+    /** Returns the partition's committed offset, log end offset and lag. */
     const described = async () =>
       new RegExp(`^${topic} +${topic} +0 +(\\d+) +(\\d+) +(\\d+) `, 'm')
         .exec(await command('--describe', ...group))
@@ -293,7 +293,7 @@ describe("interop: Kafka's tools", () => {
     try {
       await running.says(`max lag is 0 for partition ${topic}-0 at offset ${RECORDS}`, TOOL_MS)
     } finally {
-      // It goes on until it is stopped.
+      // The tool runs until it is killed.
       await running.kill()
     }
     expect(running.state).not.to.match(/unmatched|checksum/i)

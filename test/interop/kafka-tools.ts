@@ -1,4 +1,4 @@
-// Kafka's own tools: where they come from, and how they are run.
+// Installs and runs Kafka's command-line tools.
 
 import { delimiter } from 'node:path'
 
@@ -14,7 +14,7 @@ const COMPILE_MS = 120_000
 const TOOL_MS = 120_000
 const PACKAGE = 'org.apache.kafka.tools'
 
-/** The class path of Kafka's tools and of our program that runs them, or why there is none. */
+/** Returns the class path of Kafka's tools and of the Tools.java runner, or the reason why they are unavailable. */
 export async function findKafka(): Promise<Found> {
   const jars = await findJars(POM)
   if ('missing' in jars) return jars
@@ -27,14 +27,17 @@ export async function findKafka(): Promise<Found> {
   return 'missing' in compiled ? compiled : { classpath: [jars.classpath, compiled.directory].join(delimiter) }
 }
 
-/** What `java` is told to run a tool by itself: its class within org.apache.kafka.tools. */
+/**
+ * Returns the `java` arguments that run a tool in its own process. `name` is its class name within
+ * org.apache.kafka.tools.
+ */
 export function toolCommand(classpath: string, name: string, args: readonly string[]): string[] {
   return [...flags(classpath), `${PACKAGE}.${name}`, ...args]
 }
 
 const flags = (classpath: string) => ['-Xmx256m', '-XX:TieredStopAtLevel=1', '-cp', classpath]
 
-/** Runs tools one after another in one process, since each start of Java takes seconds. */
+/** Runs tools sequentially in one JVM, because starting a JVM takes seconds. */
 export class KafkaTools {
   readonly #process: LineProcess
 

@@ -1,5 +1,5 @@
-// Kafka's VerifiableProducer (acks=all, idempotent) while brokers are killed one after another and started again: every
-// record it was promised is there, once and in order. KILLS=n: how many.
+// Runs Kafka's VerifiableProducer (acks=all, idempotent) while brokers are killed and restarted one after another.
+// Every acknowledged record must be stored exactly once and in order. KILLS=n sets the number of kills.
 
 import { expect } from 'chai'
 import type { ChildProcess } from 'node:child_process'
@@ -19,18 +19,23 @@ import { findKafka, KafkaTools, toolCommand } from './kafka-tools.ts'
 const kills = Number(process.env['KILLS'] ?? 20)
 const TOPIC = 'kills'
 const PARTITIONS = 3
-/** Without keys the producer sticks to one partition for seconds, and most kills would hit no leader in use. */
+/**
+ * The number of distinct keys. Without keys, the producer sticks to one partition for seconds, and most kills would
+ * miss the leader in use.
+ */
 const KEYS = 30
 const PER_SECOND = 2_000
-/** Records acknowledged before each kill, and again while the broker is down. */
+/** The number of acknowledged records to wait for before each kill, and again while the broker is down. */
 const BETWEEN = 300
 const PATIENCE_MS = 30_000
-/** The tool would not retry by itself, and lose records to the first kill. */
+/**
+ * Producer settings that enable retries. By default the tool does not retry, and would lose records at the first kill.
+ */
 const SETTINGS = 'enable.idempotence=true\nretries=2147483647\ndelivery.timeout.ms=600000\n'
 
-/** When it is stopped, the tool closes its producer and then may try to send one more record. */
+/** A harmless error: on shutdown, the tool closes its producer and may then try to send one more record. */
 const SENT_AFTER_CLOSING = 'Cannot perform operation after producer has been closed'
-/** A record as ConsoleConsumer prints it. */
+/** Matches a record as printed by ConsoleConsumer. */
 const PRINTED = /^Offset:(\d+)\t(\d+)$/
 
 interface Event {
@@ -81,19 +86,19 @@ class SteadyProducer {
     this.acked.push(event)
   }
 
-  /** Resolves when that many more are acknowledged. */
+  /** Resolves when `count` more records have been acknowledged. */
   progress(count: number): Promise<void> {
     const goal = this.acked.length + count
     return until(
       () =>
         Promise.resolve(
-          this.acked.length >= goal ? undefined : `${goal - this.acked.length} records are not acknowledged`
+          this.acked.length >= goal ? undefined : `waiting for ${goal - this.acked.length} more acknowledgments`
         ),
       PATIENCE_MS
     )
   }
 
-  /** It waits for what is under way, but not for ever. */
+  /** Stops the producer. It may finish its in-flight requests, but is killed after a timeout. */
   async stop(): Promise<void> {
     if (!isRunning(this.#child)) return
     const closed = once(this.#child, 'close')
@@ -122,7 +127,7 @@ describe(`interop: ${kills} kills under VerifiableProducer`, function () {
     classpath = found.classpath
   })
 
-  it('loses, doubles and reorders nothing that was acknowledged', async () => {
+  it('does not lose, duplicate or reorder any acknowledged record', async () => {
     const cluster = await LocalCluster.start({ controllers: 3, brokers: 3, port: 'free' })
     const tools = new KafkaTools(classpath)
     const bootstrap = cluster.kafkaBootstrap.join(',')
@@ -152,7 +157,7 @@ describe(`interop: ${kills} kills under VerifiableProducer`, function () {
       const read: Event[] = []
       for (const line of await tool('GetOffsetShell')) {
         const [, partition, end] = line.split(':').map(Number)
-        expect(end, `end of partition ${partition}`).to.be.above(0)
+        expect(end, `log end offset of partition ${partition}`).to.be.above(0)
         const lines = await tool(
           'consumer.ConsoleConsumer',
           '--partition',
@@ -191,12 +196,12 @@ function check({ acked, failed }: SteadyProducer, read: readonly Event[]): void 
   const places = new Set(read.map(place))
   expect(
     acked.map(place).filter((one) => !places.has(one)),
-    'acknowledged, but not read'
+    'acknowledged records that are missing'
   ).to.deep.equal([])
-  expect(new Set(read.map(({ value }) => value)).size, 'values read, each once').to.equal(read.length)
+  expect(new Set(read.map(({ value }) => value)).size, 'number of distinct values read').to.equal(read.length)
   const disordered = read.filter(
     ({ partition, value }, index) =>
       index > 0 && read[index - 1]!.partition === partition && Number(read[index - 1]!.value) > Number(value)
   )
-  expect(disordered, 'out of order').to.deep.equal([])
+  expect(disordered, 'records out of order').to.deep.equal([])
 }

@@ -1,4 +1,4 @@
-// Kafka clients at max.groups and max.transactional.ids: they report the error to the application.
+// Tests that Kafka clients report an error to the application when they exceed max.groups or max.transactional.ids.
 
 import { expect } from 'chai'
 
@@ -9,7 +9,7 @@ import { skip } from './external-program.ts'
 const TOPIC = 'limits'
 const RECORDS = [{ key: null, value: 'eA==', headers: [], time: 1_700_000_000_000 }]
 
-describe('interop: limits of the coordinators', function () {
+describe('interop: coordinator limits', function () {
   if (!isSelected('limits')) return
   this.timeout(600_000)
 

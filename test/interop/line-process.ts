@@ -1,4 +1,4 @@
-// A program that answers each line of its input with one line, and ends with its input.
+// Wraps a child process that responds to each input line with one output line, and exits when its input is closed.
 
 import type { ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
@@ -20,7 +20,7 @@ export class LineProcess {
       this.#stderrTail += error.message
     })
     this.#child.stdin!.on('error', () => {
-      /* reported by the missing answer */
+      /* `request` reports the failure when no response arrives. */
     })
     this.#child.stderr!.setEncoding('utf8').on('data', (text: string) => {
       this.#stderrTail = `${this.#stderrTail}${text}`.slice(-STDERR_TAIL)
@@ -28,25 +28,25 @@ export class LineProcess {
     this.#answers = createInterface({ input: this.#child.stdout! })[Symbol.asyncIterator]()
   }
 
-  /** The answer to a line. A program that gives none in time is killed. */
+  /** Sends a line and returns the response. Kills the process and throws if it does not respond within `timeoutMs`. */
   async ask(line: string, timeoutMs: number): Promise<string> {
     this.#child.stdin!.write(`${line}\n`)
     const timer = setTimeout(() => {
-      this.#stderrTail += `\nno answer to ${line.slice(0, 200)} in ${timeoutMs} ms: killed`
+      this.#stderrTail += `\nkilled after ${timeoutMs} ms without a response to ${line.slice(0, 200)}`
       this.kill()
     }, timeoutMs)
     const next: IteratorResult<string, undefined> = await this.#answers.next()
     clearTimeout(timer)
-    if (next.done === true) throw new Error(`the program ended:\n${this.#stderrTail}`)
+    if (next.done === true) throw new Error(`the program exited:\n${this.#stderrTail}`)
     return next.value
   }
 
-  /** Ends it at once, with all that it started. */
+  /** Kills the process and all of its descendants. */
   kill(): void {
     killChild(this.#child)
   }
 
-  /** Ends it by closing its input. */
+  /** Closes the process's input and waits for it to exit. Kills it after a timeout. */
   async close(): Promise<void> {
     if (!isRunning(this.#child)) return
     const ended = once(this.#child, 'close')

@@ -1,4 +1,5 @@
-// One consumer group with members of three kinds: kafkajs, Python with nothing but our gRPC definitions, and the SDK.
+// Tests one consumer group with three kinds of member: kafkajs, a Python client generated from Weir's gRPC definitions,
+// and the SDK.
 
 import { expect } from 'chai'
 import { Kafka, logLevel, type Consumer } from 'kafkajs'
@@ -20,7 +21,7 @@ const PARTITIONS = 6
 const WAIT_MS = 60_000
 const POLL_MS = 10
 
-describe('interop: one group of kafkajs, Python by gRPC, and the SDK', function () {
+describe('interop: one group with kafkajs, Python gRPC and SDK members', function () {
   if (!isSelected('weir-grpc')) return
   this.timeout(600_000)
   let installed: { readonly python: string; readonly stubs: string }
@@ -47,7 +48,7 @@ describe('interop: one group of kafkajs, Python by gRPC, and the SDK', function 
   async function until(what: string, holds: () => boolean | Promise<boolean>): Promise<number> {
     const startMs = performance.now()
     while (!(await holds())) {
-      if (performance.now() - startMs > WAIT_MS) throw new Error(`it is not so that ${what}`)
+      if (performance.now() - startMs > WAIT_MS) throw new Error(`timed out waiting until ${what}`)
       await new Promise((resolve) => {
         setTimeout(resolve, POLL_MS)
       })
@@ -65,7 +66,7 @@ describe('interop: one group of kafkajs, Python by gRPC, and the SDK', function 
     await producer.close()
   }
 
-  /** How many partitions each client has, by its id: none until the first member has made the group. */
+  /** Returns the number of assigned partitions by client id. The result is empty until the group exists. */
   async function shares(): Promise<Readonly<Record<string, number>>> {
     const groups = await weir.admin.listGroups()
     if (!groups.some(({ group }) => group === GROUP)) return {}
@@ -73,7 +74,7 @@ describe('interop: one group of kafkajs, Python by gRPC, and the SDK', function 
     return Object.fromEntries(members.map(({ clientId, partitions }) => [clientId, partitions.length]))
   }
 
-  it('share the partitions; when one is killed the others take over, and no record is left out', async () => {
+  it('shares the partitions, and reassigns them without losing records when a member is killed', async () => {
     const seen = new Map<string, number>()
     const take = (value: string, by: string) => {
       seen.set(value, (seen.get(value) ?? 0) + 1)
@@ -96,7 +97,7 @@ describe('interop: one group of kafkajs, Python by gRPC, and the SDK', function 
     const reading = (async () => {
       for await (const { value } of ours) take(Buffer.from(value!).toString(), 'weir')
     })()
-    await until('two members share', async () => Object.values(await shares()).join() === '3,3')
+    await until('two members share the partitions', async () => Object.values(await shares()).join() === '3,3')
     const kafka = new Kafka({ brokers: [...cluster.kafkaBootstrap], clientId: 'kafkajs', logLevel: logLevel.NOTHING })
     theirs = kafka.consumer({ groupId: GROUP })
     await theirs.connect()
@@ -108,26 +109,26 @@ describe('interop: one group of kafkajs, Python by gRPC, and the SDK', function 
         return Promise.resolve()
       }
     })
-    await until('three members share', async () => Object.values(await shares()).join() === '2,2,2')
+    await until('three members share the partitions', async () => Object.values(await shares()).join() === '2,2,2')
     await produce(0, 600)
-    await until('all is read', () => seen.size === 600)
+    await until('all records are consumed', () => seen.size === 600)
     expect(Math.min(...Object.values(counts)), JSON.stringify(counts)).to.equal(200)
 
     killChild(member)
     await once(member, 'close')
-    const gapMs = await until('the others have all', async () => {
+    const gapMs = await until('the remaining members own all partitions', async () => {
       const now = await shares()
       return now['python'] === undefined && Object.values(now).reduce((sum, count) => sum + count, 0) === PARTITIONS
     })
     await produce(600, 1_200)
-    await until('the rest is read', () => seen.size === 1_200)
-    await until('all is committed', async () =>
+    await until('the remaining records are consumed', () => seen.size === 1_200)
+    await until('all offsets are committed', async () =>
       (await weir.admin.describeGroup(GROUP)).partitions.every(({ offset }) => offset === 200)
     )
     const [committed] = await kafka.admin().fetchOffsets({ groupId: GROUP, topics: [TOPIC] })
     expect(committed!.partitions.map(({ offset }) => offset)).to.deep.equal(Array(PARTITIONS).fill('200'))
     console.log(
-      `    records: ${JSON.stringify(counts)}; others had the partitions of the killed member after ` +
+      `    records: ${JSON.stringify(counts)}; the killed member's partitions were reassigned after ` +
         `${gapMs.toFixed(0)} ms`
     )
     await Promise.all([ours.close(), theirs.disconnect()])

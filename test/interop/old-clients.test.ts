@@ -1,4 +1,4 @@
-// Older client releases that are still widely deployed and connect differently from the current ones.
+// Tests older client releases that are still widely deployed and connect differently from the current ones.
 
 import { expect } from 'chai'
 import { join } from 'node:path'
@@ -19,7 +19,7 @@ describe('interop: old clients', function () {
   if (!isSelected('old-clients')) return
   this.timeout(600_000)
 
-  // These fail on an ApiVersions response that has a feature with minimum version 0.
+  // These versions fail if the ApiVersions response has a feature with minimum version 0.
   for (const name of ['java-3.3', 'java-3.7']) {
     it(`${name} creates a topic, writes in a transaction and reads in a group`, async function () {
       const found = await java(name).find()

@@ -1,4 +1,5 @@
-// Clients of the old transaction protocol (before KIP-890) where it meets groups and compression.type.
+// Tests how clients that use the transaction protocol from before KIP-890 interact with consumer groups and
+// compression.type.
 
 import { expect } from 'chai'
 import { Kafka, logLevel, Partitioners, type Producer } from 'kafkajs'
@@ -21,13 +22,14 @@ const SLOW_TO_COMPRESS = Buffer.from(randomBytes(7_000_000).map((byte) => 97 + (
 
 const find = (name: string) => CLIENTS.find((client) => client.name === name)!.find()
 
-describe('interop: the old transaction protocol', function () {
+describe('interop: transactions before KIP-890', function () {
   if (!isSelected('old-transactions')) return
   this.timeout(600_000)
   let local: LocalCluster | undefined
   after(() => local?.close())
 
-  // These send TxnOffsetCommit without a member id. None has the new group protocol, so another client is the member.
+  // These clients send TxnOffsetCommit without a member id. None of them supports the consumer protocol, so
+  // confluent-kafka acts as the member in that case.
   for (const name of ['kafkajs', 'sarama', 'aiokafka']) {
     for (const [protocol, memberName] of [
       ['classic', name],
@@ -49,8 +51,8 @@ describe('interop: the old transaction protocol', function () {
     }
   }
 
-  it('kafkajs aborts while its batch waits for recompression, and no reader gets that batch', async () => {
-    // Brokers compress in a thread only when they are processes.
+  it('hides a batch from consumers when kafkajs aborts its transaction during recompression', async () => {
+    // Brokers compress in a worker thread only when they run as separate processes.
     const cluster = await LocalCluster.start({ controllers: 1, brokers: 2, port: 'free', logLevel: 'error' })
     local = cluster
     await using weir = await connect({ bootstrap: cluster.bootstrap })
@@ -72,14 +74,15 @@ describe('interop: the old transaction protocol', function () {
     })
     await producer.connect()
     try {
-      // On one connection, EndTxn would wait for the Produce request before it.
+      // Use a partition that the coordinator does not lead, because on a shared connection EndTxn would wait for
+      // Produce.
       const client = await KafkaClient.connect(cluster.kafkaBootstrap[0]!)
       const { nodeId } = await client.send(findCoordinator, 3, { keyType: 1, key: 'late', coordinatorKeys: [] })
       client.close()
       const { partition } = partitions.find(({ leader }) => leader !== nodeId)!
       // kafkajs asks a random broker for the coordinator, so the abort does not always overtake the batch.
       await within(WAIT_MS, async () =>
-        (await abortDuringRecompression(producer, partition)) ? undefined : 'the batch was written first'
+        (await abortDuringRecompression(producer, partition)) ? undefined : 'the batch was written before the abort'
       )
       await weir.producer().send({ topic: 't', partition, value: 'after' })
       const open = await weir.admin.describeProducers({ topic: 't', partition })
@@ -100,7 +103,7 @@ describe('interop: the old transaction protocol', function () {
   })
 })
 
-/** Returns whether the transaction was aborted before its last batch was answered. */
+/** Returns true if the abort completed before the response to the transaction's last batch arrived. */
 async function abortDuringRecompression(producer: Producer, partition: number): Promise<boolean> {
   const transaction = await producer.transaction()
   const send = (value: string) => transaction.send({ topic: 't', messages: [{ partition, value }] })
@@ -116,7 +119,9 @@ async function abortDuringRecompression(producer: Producer, partition: number): 
   return hasOvertaken
 }
 
-/** Reads a record as a member, and writes a copy of it in the transaction that commits its offset. */
+/**
+ * Consumes a record as a group member, and produces a copy in the same transaction that commits the record's offset.
+ */
 async function transform(
   cluster: ClusterUnderTest,
   {
@@ -144,6 +149,6 @@ async function transform(
     offset: 1,
     committed: true
   })
-  await within(WAIT_MS, async () => ((await cluster.committed(topic, topic)) === 1 ? undefined : 'no offset yet'))
+  await within(WAIT_MS, async () => ((await cluster.committed(topic, topic)) === 1 ? undefined : 'the offset is not committed'))
   expect((await cluster.committedRecords(topic)).slice(1)).to.deep.equal([{ value }])
 }

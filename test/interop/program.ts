@@ -1,5 +1,5 @@
-// Runs a client program that implements test/interop/clients/README.md: it reads one command per line and answers with one
-// line.
+// Runs a client program that implements test/interop/clients/README.md. The program reads one command per line, and
+// responds with one line.
 
 import { errorName, type ErrorName } from '../../src/base/error-code.ts'
 import { LineProcess } from './line-process.ts'
@@ -8,9 +8,9 @@ const START = -2
 const END = -1
 const ANSWER_MS = 90_000
 const COPY_MS = 1_200_000
-/** The shortest session that Kafka allows by default. */
+/** The shortest session timeout that Kafka allows by default. */
 const SESSION_MS = 6_000
-/** Places to read from, beside offsets, and times to ask offsets for, beside milliseconds. */
+/** Special values for the start and end of a partition. They can be passed in place of an offset or a timestamp. */
 export const Place = { START, END } as const
 
 export interface Header {
@@ -18,13 +18,13 @@ export interface Header {
   readonly value: string | null
 }
 
-/** Keys and values are bytes in base64. */
+/** A record. Keys and values are base64-encoded. */
 export interface Rec {
   readonly key: string | null
   readonly value: string | null
   readonly headers: readonly Header[]
   readonly time: number
-  /** Of records that were read. */
+  /** Set only on consumed records. */
   readonly offset?: number
 }
 
@@ -55,16 +55,16 @@ export interface Join {
   readonly autoCommit?: boolean
   readonly cooperative?: boolean
   readonly protocol?: 'classic' | 'consumer'
-  /** Makes it a static member. */
+  /** The group instance id, which makes the member static. */
   readonly instance?: string
   readonly sessionMs?: number
 }
 
 export interface Polled {
   readonly records: readonly (Rec & { readonly topic: string; readonly partition: number })[]
-  /** `topic-0`, sorted. */
+  /** The assigned partitions in the form `topic-0`, sorted. */
   readonly assigned: readonly string[]
-  /** How many partitions it has given up since it joined. */
+  /** The number of partitions revoked from the member since it joined. */
   readonly revoked: number
 }
 
@@ -72,10 +72,10 @@ export interface Transact {
   readonly transactionalId: string
   readonly topic: string
   readonly records: readonly Rec[]
-  /** What the group commits for partition 0 in the same transaction. */
+  /** The group that commits `offset` for partition 0 in the same transaction. */
   readonly group: string
   readonly offset: number
-  /** Otherwise it is aborted. */
+  /** True to commit the transaction, false to abort it. */
   readonly committed: boolean
 }
 
@@ -84,10 +84,10 @@ export interface Copy {
   readonly topic: string
   /** The output topic. */
   readonly to: string
-  /** With null it copies at least once, without transactions. */
+  /** If null, records are copied at least once, without transactions. */
   readonly transactionalId: string | null
   readonly protocol: 'classic' | 'consumer'
-  /** Of the classic protocol. */
+  /** The session timeout. Applies only to the classic protocol. */
   readonly sessionMs: number
 }
 
@@ -96,7 +96,7 @@ export interface Committed {
   readonly metadata?: string
 }
 
-/** What a client says went wrong, by Kafka's name for it. */
+/** An error reported by a client program, with its Kafka error name. */
 export class ClientError extends Error {
   readonly code: ErrorName
 
@@ -115,7 +115,7 @@ export class Program {
     this.#process = new LineProcess(command, args, env)
   }
 
-  /** Resolves when it has started: it answers a command that it does not know, with an error. */
+  /** Resolves when the program has started, which is detected by its error response to an unknown command. */
   async ready(): Promise<void> {
     await this.#process.ask(JSON.stringify({ op: 'unknown' }), ANSWER_MS)
   }
@@ -139,34 +139,34 @@ export class Program {
     return ((await this.#ask({ op: 'configs', topic })) as { configs: Readonly<Record<string, string>> }).configs
   }
 
-  /** How many brokers there are, and how many partitions each topic has. */
+  /** Returns the number of brokers, and the partition count of each topic. */
   metadata() {
     return this.#ask({ op: 'metadata' }) as Promise<{ brokers: number; topics: Readonly<Record<string, number>> }>
   }
 
-  /** The offset of the first record, or null if the client was told none. */
+  /** Produces records. Returns the offset of the first record, or null if the client did not receive an offset. */
   async produce(wanted: Produce) {
     const defaults = { op: 'produce', partition: 0, acks: -1, codec: 'none', idempotent: false }
     return ((await this.#ask({ ...defaults, ...wanted })) as { offset: number | null }).offset
   }
 
-  /** Writes records and an offset in one transaction, and ends it. */
+  /** Writes records and an offset in one transaction, and then commits or aborts it. */
   async transact(wanted: Transact): Promise<void> {
     await this.#ask({ op: 'transact', partition: 0, ...wanted })
   }
 
-  /** Up to `count` records; fewer when `waitMs` were not enough. */
+  /** Reads up to `count` records from one partition. Returns fewer if `waitMs` expires first. */
   async read(wanted: Read) {
     const defaults = { op: 'read', partition: 0, reset: 'none', waitMs: 40_000 }
     return ((await this.#ask({ ...defaults, ...wanted })) as { records: readonly Rec[] }).records
   }
 
-  /** The first offset at or after a time, or at a Place. */
+  /** Returns the first offset at or after the timestamp `at`, which may also be a `LogPosition`. */
   async offset(topic: string, at: number, partition = 0) {
     return ((await this.#ask({ op: 'offset', topic, partition, at })) as { offset: number | null }).offset
   }
 
-  /** Makes it a member of a group. It may get its partitions later, while it polls. */
+  /** Joins a consumer group. Partitions may be assigned later, during `poll`. */
   async join(wanted: Join): Promise<void> {
     await this.#ask({
       op: 'join',
@@ -180,7 +180,7 @@ export class Program {
     })
   }
 
-  /** Up to `count` records; fewer when `waitMs` were not enough. */
+  /** Polls for up to `count` records as a group member. Returns fewer if `waitMs` expires first. */
   poll(count: number, waitMs: number) {
     return this.#ask({ op: 'poll', count, waitMs }) as Promise<Polled>
   }
@@ -202,12 +202,12 @@ export class Program {
     return this.#ask({ op: 'leave' })
   }
 
-  /** Ends it at once, with all that it started. */
+  /** Kills the program and all of its descendants. */
   kill(): void {
     this.#process.kill()
   }
 
-  /** Ends the program by closing its input. */
+  /** Closes the program's input and waits for it to exit. */
   close(): Promise<void> {
     return this.#process.close()
   }

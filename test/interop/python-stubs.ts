@@ -1,4 +1,4 @@
-// A Python that speaks our gRPC: what Python's own gRPC compiler makes of proto/, and the environment to run it in.
+// Installs a Python environment with gRPC, and generates Python stubs from proto/.
 
 import { readdirSync } from 'node:fs'
 import { join } from 'node:path'

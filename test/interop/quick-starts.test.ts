@@ -1,5 +1,5 @@
-// The first programs that newcomers to Kafka run, unchanged but for the addresses, against `weir up` as a command: the
-// example in kafkajs's README, the first application of Spring's manual, and `kcat -G`.
+// Runs common Kafka quick starts against the `weir up` command, changing only their addresses: the example in the
+// kafkajs README, the first application in the Spring manual, and `kcat -G`.
 
 import { expect } from 'chai'
 import { readFileSync, writeFileSync } from 'node:fs'
@@ -13,7 +13,7 @@ import { run, skip, versionOf } from './external-program.ts'
 import { installOnce } from './installed.ts'
 import { findJars } from './jars.ts'
 
-/** No other test has a port in the range that follows from it. */
+/** The base port for `weir up`. No other test uses the ports derived from it. */
 const BASE_PORT = 24_005
 const BROKERS = [25_997, 25_998, 25_999].map((port) => `127.0.0.1:${port}`)
 const START_MS = 60_000
@@ -36,7 +36,7 @@ describe('interop: quick starts with `weir up`', function () {
 
   const weir = (...args: readonly string[]) => new Application(process.execPath, [MAIN, ...args])
 
-  /** The group, as `weir group list` shows it to a person. */
+  /** Returns the group's line in the human-readable output of `weir group list`. */
   async function listed(group: string): Promise<string | undefined> {
     const { out } = await run(
       process.execPath,
@@ -67,7 +67,7 @@ describe('interop: quick starts with `weir up`', function () {
     )
   })
 
-  it('Spring Boot: the first application of the manual', async function () {
+  it('Spring Boot: the first application in its manual', async function () {
     const [pom, source] = [`${SPRING}/pom.xml`, `${SPRING}/Application.java`]
     const jars = await findJars(pom)
     if ('missing' in jars) return skip(this, jars.missing)
@@ -85,23 +85,23 @@ describe('interop: quick starts with `weir up`', function () {
       'myId',
       Application.java([jars.classpath, compiled.directory].join(delimiter), 'quickstart.Application', [
         `--spring.kafka.bootstrap-servers=${BROKERS.join(',')}`,
-        // As in the manual, since the record may be written before the listener has its partitions.
+        // The manual sets this too, because the record may be produced before the listener is assigned its partitions.
         '--spring.kafka.consumer.auto-offset-reset=earliest'
       ])
     )
   })
 
   it('kcat -G', async function () {
-    if (versionOf('kcat', '-V') === undefined) return skip(this, 'no kcat on the PATH: it is a package of most systems')
+    if (versionOf('kcat', '-V') === undefined) return skip(this, 'kcat not found on the PATH')
     const addresses = ['-b', BROKERS.join(',')]
     const file = join(newDir(), 'greeting')
     writeFileSync(file, 'hello kcat\n')
     const write = () => run('kcat', [...addresses, '-P', '-t', 'greetings', '-l', file], { timeoutMs: RUN_MS })
     expect(await write()).to.include({ code: 0 })
-    // With -u it prints to a pipe as soon as to a terminal.
+    // -u disables output buffering, which kcat otherwise uses when writing to a pipe.
     const reader = new Application('kcat', [...addresses, '-u', '-G', 'greeters', 'greetings'])
     try {
-      // Its default is to begin at the end.
+      // kcat starts at the log end offset by default, so wait until it is there before producing.
       await reader.says('Reached end of topic greetings [0]', RUN_MS)
     } catch (error) {
       await reader.kill()

@@ -1,4 +1,4 @@
-// One node of a real Kafka on free ports, for tests that compare Weir with it or copy from it.
+// Starts a single-node Kafka on free ports, for tests that compare Weir with Kafka or mirror topics from it.
 
 import { randomInt } from 'node:crypto'
 import { once } from 'node:events'
@@ -9,7 +9,7 @@ import { findJars, type Found } from './jars.ts'
 
 const FIRST_PORT = 14_000
 const LAST_PORT = 14_980
-/** KafkaCluster puts the controller this far above the broker. */
+/** The offset of the controller port from the broker port in KafkaCluster. */
 const CONTROLLER_DISTANCE = 10
 
 export const findRealKafka = (): Promise<Found> => findJars('test/bench/peers/kafka/pom.xml')
@@ -27,7 +27,10 @@ export async function startRealKafka(
   return kafka
 }
 
-/** Kafka binds its ports many seconds later, so two runs that searched from the same port would choose the same one. */
+/**
+ * Finds a free port, starting the search at a random one. Kafka binds its ports many seconds later, so concurrent runs
+ * that started at the same port would collide.
+ */
 async function freePort(): Promise<number> {
   const count = LAST_PORT - FIRST_PORT + 1
   const start = randomInt(count)

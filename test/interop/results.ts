@@ -1,4 +1,4 @@
-// What became of each test, as a table with a row for each client.
+// Collects test results and prints them as a table with one row per client.
 
 import { table } from '../../src/cli/output/table.ts'
 import { SELECTED } from './clients.ts'

@@ -1,5 +1,5 @@
-// Kafka clients and Kafka's own tools against the cluster of `weir up --secure`, with the files that it writes for
-// them: once with a certificate, once with the password of a user who may do little.
+// Tests Kafka clients and Kafka's tools against a `weir up --secure` cluster, using the client files that it generates.
+// Each client authenticates once with a certificate, and once with the password of a user who has limited permissions.
 
 import { expect } from 'chai'
 import { readFileSync, writeFileSync } from 'node:fs'
@@ -22,7 +22,7 @@ const COMMAND_MS = 60_000
 const POLL_MS = 1_000
 const GROUP_MS = 60_000
 const USER = 'alice'
-/** What a client shows, and the name of its files. */
+/** Each kind of credential, and the user whose client files contain it. */
 const WAYS = [
   ['a certificate', 'admin'],
   ['a password', USER]
@@ -80,7 +80,10 @@ describe('interop: a secure cluster', function () {
     expect(ended.code, tailOf(ended)).to.equal(0)
   }
 
-  /** The values in the topic `name` as base64, once the transaction of the same name is over. */
+  /**
+   * Waits until the transaction with the id `name` has committed, and returns the base64-encoded values in the topic
+   * `name`.
+   */
   async function committedIn(name: string): Promise<string[]> {
     await within(GROUP_MS, async () => {
       const { state } = await weir.admin.describeTransaction(name)
@@ -98,10 +101,10 @@ describe('interop: a secure cluster', function () {
     return values
   }
 
-  // It has one transaction for all of its input, and no offsets in it.
+  // kcat sends all of its input in one transaction, and cannot commit offsets in it.
   for (const [way, user] of isSelected('kcat') ? WAYS : []) {
-    it(`commits a transaction of kcat with ${way}`, async function () {
-      if (versionOf('kcat', '-V') === undefined) return skip(this, 'no kcat on the PATH')
+    it(`commits a kcat transaction with ${way}`, async function () {
+      if (versionOf('kcat', '-V') === undefined) return skip(this, 'kcat not found on the PATH')
       const [name, input] = [`${user}-kcat-transaction`, join(files, 'input.txt')]
       writeFileSync(input, 'one\ntwo\n')
       await weir.admin.createTopic({ name, partitions: 1, replicationFactor: 3 })
@@ -184,12 +187,12 @@ describe('interop: a secure cluster', function () {
     async function use({ lacks }: Client, program: Program, name: string): Promise<void> {
       await weir.admin.createTopic({ name, partitions: 1, replicationFactor: 3 })
       await program.produce({ topic: name, records: RECORDS, idempotent: !lacks.includes('write idempotently') })
-      const byHand = !lacks.includes('commit by hand')
+      const byHand = !lacks.includes('manual commits')
       await program.join({ group: name, topics: [name], autoCommit: !byHand })
       const read: Rec[] = []
       await within(GROUP_MS, async () => {
         read.push(...(await program.poll(RECORDS.length - read.length, POLL_MS)).records)
-        return read.length >= RECORDS.length ? undefined : `${name}: ${read.length} records are read`
+        return read.length >= RECORDS.length ? undefined : `${name}: consumed only ${read.length} records`
       })
       expect(read.map(({ value }) => value)).to.deep.equal(RECORDS.map(({ value }) => value))
       if (byHand) await program.commit(name, name, 0, RECORDS.length, '')
@@ -198,7 +201,7 @@ describe('interop: a secure cluster', function () {
       expect(partitions.map(({ offset }) => offset)).to.deep.equal([RECORDS.length])
     }
 
-    /** Commits a transaction, aborts one, and commits another. Each has records and an offset of a group. */
+    /** Commits a transaction, aborts a second and commits a third. Each contains records and a consumer offset. */
     async function transact(program: Program, name: string): Promise<void> {
       await weir.admin.createTopic({ name, partitions: 1, replicationFactor: 3 })
       for (const [from, offset, committed] of [
@@ -288,7 +291,7 @@ describe('interop: a secure cluster', function () {
       expect(await listed()).not.to.include('operation=')
     })
 
-    it('ConfigCommand for users who log in with SCRAM', async () => {
+    it('ConfigCommand for SCRAM credentials', async () => {
       const carol = ['--entity-type', 'users', '--entity-name', 'carol']
       await tool(
         'ConfigCommand',
@@ -310,7 +313,7 @@ describe('interop: a secure cluster', function () {
       expect((await weir.admin.listUsers()).map(({ name }) => name)).to.deep.equal([USER])
     })
 
-    it('ConfigCommand for quotas of users and client ids', async () => {
+    it('ConfigCommand for user and client id quotas', async () => {
       for (const [entity, names] of [
         [{ user: USER }, ['users', USER]],
         [{ clientId: 'app' }, ['clients', 'app']],

@@ -1,11 +1,12 @@
-// Runs the checks of several clients side by side, since they mostly wait. Each test awaits the outcome of its own.
+// Runs the checks of several clients concurrently, because they mostly wait. Each test awaits the outcome of its own
+// check.
 
 import { deferred, noop, type Deferred } from '../../src/base/async.ts'
 
 const CLIENTS_AT_ONCE = 4
 
 export interface Task {
-  /** The name by which a test asks for the outcome. */
+  /** The name that a test passes to `outcomeOf`. */
   readonly name: string
   readonly run: () => Promise<void>
 }
@@ -13,13 +14,13 @@ export interface Task {
 export class SideBySide {
   readonly #outcomes = new Map<string, Deferred<void>>()
 
-  /** Starts the tasks: those of one client run one after another. */
+  /** Starts the tasks. Each client's tasks run sequentially. */
   start(clients: Iterable<readonly Task[]>): void {
     const waiting = [...clients]
     for (let worker = 0; worker < CLIENTS_AT_ONCE; worker++) void this.#work(waiting)
   }
 
-  /** Settles as the task does. */
+  /** Returns a promise that resolves or rejects when the named task does. */
   outcomeOf(name: string): Promise<void> {
     return this.#outcome(name).promise
   }

@@ -1,5 +1,5 @@
-// Kafka's everyday topic settings and large records with real clients: kafkajs, and MirrorMaker 2, which copies topics
-// from a real Kafka to Weir while Java writes and reads them.
+// Tests common Kafka topic settings and large records with real clients: kafkajs, and MirrorMaker 2, which copies
+// topics from a real Kafka to Weir while a Java client writes and reads them.
 
 import { expect } from 'chai'
 import { randomBytes } from 'node:crypto'
@@ -24,7 +24,7 @@ const MIRROR_MS = 180_000
 const recordOf = (value: Buffer) => ({ key: null, value: value.toString('base64'), headers: [], time: Date.now() })
 const recent = (records: readonly Rec[]) => records.map((record) => ({ ...record, time: Date.now() }))
 
-/** The topics in Kafka. Only `archive` keeps records as old as those of `plain` and `ODD`. */
+/** The source topics in Kafka. Only `archive` retains records with the old timestamps that `plain` and `ODD` use. */
 const TOPICS = {
   archive: {
     records: () => [...ODD, ...plain(100)],
@@ -98,7 +98,7 @@ describe('interop: topic settings', function () {
       const records = await kafkajs.read({ topic, from: Place.START, count: 1 })
       expect(
         records.map(({ value }) => value === record.value),
-        'the record that was sent'
+        'whether each consumed record matches the one sent'
       ).to.deep.equal([true])
     } finally {
       await kafkajs.close()
@@ -173,7 +173,7 @@ describe('interop: MirrorMaker 2 from a real Kafka', function () {
       const found = await read()
       return isDeepStrictEqual(found, expected)
         ? undefined
-        : `${JSON.stringify(found)}, not ${JSON.stringify(expected)}; MirrorMaker is ${mirror.state}`
+        : `got ${JSON.stringify(found)}, expected ${JSON.stringify(expected)}; MirrorMaker is ${mirror.state}`
     })
   }
 
@@ -193,7 +193,7 @@ describe('interop: MirrorMaker 2 from a real Kafka', function () {
   it('translates the committed offset of a group', () =>
     becomes(written.get('logs')!.length, async () => (await target.committed('readers', 'a.logs', 0)).offset))
 
-  it('follows a changed setting and an added partition', async () => {
+  it('replicates a configuration change and an added partition', async () => {
     await source.alter('logs', { 'retention.ms': '-1' })
     await source.grow('logs', 2)
     await becomes('-1', async () => (await target.configs('a.logs'))['retention.ms'])

@@ -1,5 +1,5 @@
-// Kafka's own tool reads what transactions leave on disk: markers, the index of aborted ones, the snapshot of the
-// producers with an open one, and the log of their coordinator.
+// Tests that Kafka's DumpLogSegments can read Weir's transaction data: markers, the aborted transaction index, a
+// producer snapshot with an open transaction, and the coordinator's log.
 
 import { expect } from 'chai'
 import { readdirSync } from 'node:fs'
@@ -17,7 +17,10 @@ import { findKafka, KafkaTools } from './kafka-tools.ts'
 const TOPIC = 'bills'
 const ID = 'billing'
 
-/** Offset 0 is committed, 2 and 3 are aborted, 5 stays open. Returns the producer id. */
+/**
+ * Writes a committed record at offset 0, aborted records at 2 and 3, and an open transaction at 5. Returns the producer
+ * id.
+ */
 async function write(weir: Weir): Promise<number> {
   const producer = weir.producer({ transactionalId: ID })
   await producer.transaction((transaction) => transaction.send({ topic: TOPIC, value: 'kept' }))
@@ -68,7 +71,7 @@ describe("interop: Kafka's DumpLogSegments on transactions", function () {
   })
   after(() => tools?.close())
 
-  /** Dumps the newest file with this ending in partition 0. */
+  /** Dumps the newest file with the given extension in partition 0. */
   async function dump(topic: string, ending: string, ...flags: string[]): Promise<DumpedFile> {
     const dir = join(directory, 'broker-1', `${topic}-0`)
     const file = join(
@@ -95,13 +98,13 @@ describe("interop: Kafka's DumpLogSegments on transactions", function () {
     ])
   })
 
-  it('finds the aborted one in .txnindex', async () => {
+  it('finds the aborted transaction in .txnindex', async () => {
     expect((await dump(TOPIC, '.txnindex')).lines).to.deep.equal([
       `version: 0 producerId: ${producerId} firstOffset: 2 lastOffset: 4 lastStableOffset: 5`
     ])
   })
 
-  it('finds the open one in .snapshot', async () => {
+  it('finds the open transaction in .snapshot', async () => {
     const { lines } = await dump(TOPIC, '.snapshot')
     expect(lines).to.have.length(1)
     expect(lines[0]).to.include(
@@ -109,7 +112,7 @@ describe("interop: Kafka's DumpLogSegments on transactions", function () {
     )
   })
 
-  it('decodes every state in the log of the coordinator', async () => {
+  it('decodes every state in the transaction log', async () => {
     const states = textsOf(await dump('__transaction_state', '.log', '--transaction-log-decoder')).map((text) => {
       const [key, value] = /^key: (.*) payload: (.*)$/
         .exec(text)!

@@ -1,5 +1,5 @@
-// A franz-go program that leaves the leader epoch of its commits at Go's zero value. The next member of the group
-// validates the offset against that epoch, which works only if the topic began at epoch 0.
+// Tests a franz-go application that commits offsets with the leader epoch left at Go's zero value. The next group
+// member validates the offset against that epoch, which works only if the topic started at epoch 0.
 
 import { expect } from 'chai'
 
@@ -11,7 +11,7 @@ const TOPIC = 'zero-epoch'
 const GROUP = 'zero-epoch'
 const WAIT_MS = 30_000
 
-describe('interop: franz-go commits with the zero value as leader epoch', function () {
+describe('interop: franz-go commits with leader epoch 0', function () {
   if (!isSelected('zero-epoch')) return
   this.timeout(600_000)
 

@@ -24,7 +24,7 @@ export interface Row extends Workload {
 
 type Start = (bootstrap: string) => Program
 
-/** gRPC clients have no counterpart with Kafka. */
+/** True if the client can run against both brokers and has a copy loop. gRPC clients cannot connect to Kafka. */
 export const isComparable = ({ protocol, lacks }: Client) => protocol === 'kafka' && !lacks.includes('copy')
 
 export class Comparison implements AsyncDisposable {
@@ -69,14 +69,14 @@ export class Comparison implements AsyncDisposable {
   }
 
   /**
-   * One row for each workload that the client supports. They run at the same time, since they mostly wait. `log` gets
-   * each note as it is made.
+   * Runs every workload that the client supports, and returns one row for each. The workloads run concurrently, because
+   * they mostly wait. `log` receives each note as it occurs.
    */
   rowsOf({ name, lacks }: Client, start: Start, script: readonly Step[], log: (line: string) => void): Promise<Row[]> {
     const workloads: Workload[] = [{ protocol: 'classic', isTransactional: false }]
     if (!lacks.includes('transactions')) workloads.push({ protocol: 'classic', isTransactional: true })
-    if (!lacks.includes('new group protocol')) {
-      workloads.push({ protocol: 'consumer', isTransactional: !lacks.includes('transactions in the new protocol') })
+    if (!lacks.includes('consumer protocol')) {
+      workloads.push({ protocol: 'consumer', isTransactional: !lacks.includes('transactions in the consumer protocol') })
     }
     return Promise.all(
       workloads.map(async (workload) => {

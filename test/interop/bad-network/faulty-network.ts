@@ -1,4 +1,5 @@
-// The proxy between the members of one group and a broker, which injects each fault at the message that it names.
+// A proxy between the members of one group and a broker. It injects each fault when the fault's trigger message passes
+// through.
 
 import { readResponse, type RequestHeader } from '../../../src/kafka/api.ts'
 import { consumerGroupHeartbeat } from '../../../src/kafka/messages/group-messages.ts'
@@ -9,9 +10,9 @@ import { ROUND_TRIP_MS, STALL_MS, TRIGGERS, type Fault } from './script.ts'
 
 export class FaultyNetwork {
   readonly group = new GroupWatcher()
-  /** The fault that waits for its message. */
+  /** The next fault to inject, or undefined once it has been injected. */
   pending: Fault | undefined
-  /** The value of a record. A fault at a fetch waits for the response that contains it. */
+  /** A record value. A fault with the `fetch` trigger is injected at the response that contains this value. */
   awaitedValue: string | undefined
   readonly #proxy: TcpProxy
 

@@ -1,4 +1,5 @@
-// Follows a group's rebalances in its members' requests, so that they are counted alike for every client and broker.
+// Tracks a group's rebalances by observing its members' requests, so that they are counted the same way for every
+// client and broker.
 
 import type { RequestHeader } from '../../../src/kafka/api.ts'
 import { consumerGroupHeartbeat, heartbeat, joinGroup, syncGroup } from '../../../src/kafka/messages/group-messages.ts'
@@ -11,25 +12,26 @@ export class GroupWatcher {
   readonly #members = new Map<string, number>()
   readonly #generations = new Set<number>()
 
-  /** The number of generations, or epochs in the new protocol, that a member has reached. */
+  /** The number of distinct generations (member epochs in the consumer protocol) that any member has reached. */
   get generations(): number {
     return this.#generations.size
   }
 
-  /** Whether this many members are in the latest generation. */
+  /** True if at least `members` members are in the latest generation. */
   isStable(members: number): boolean {
     const latest = Math.max(...this.#generations)
     return [...this.#members.values()].filter((generation) => generation === latest).length >= members
   }
 
-  /** After a fault, the group is not stable until each member has sent another heartbeat. */
+  /** Called after a fault, so that the group is not considered stable until each member has sent another heartbeat. */
   forgetMembers(): void {
     this.#members.clear()
   }
 
   observe({ apiKey }: RequestHeader, frame: Buffer): void {
     if (apiKey === joinGroup.key) this.#note(decodeRequest(joinGroup, frame).memberId, JOINING)
-    // A member has not settled before its next heartbeat: a cooperative one may rejoin at once.
+    // SyncGroup does not mark a member as stable, because a cooperative member may rejoin immediately. Its next
+    // heartbeat does.
     else if (apiKey === syncGroup.key) this.#generations.add(decodeRequest(syncGroup, frame).generationId)
     else if (apiKey === heartbeat.key) {
       const { memberId, generationId } = decodeRequest(heartbeat, frame)

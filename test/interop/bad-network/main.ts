@@ -1,5 +1,5 @@
-// `make bad-network`: the table of bad-network.test.ts for the clients in CLIENTS and the script of SEED, with what
-// happened in each step on standard error. FORMAT=json prints the rows as JSON.
+// The entry point of `make bad-network`, which prints the table of bad-network.test.ts for the clients in CLIENTS and
+// the fault script for SEED. The events of each step go to standard error. FORMAT=json prints the rows as JSON.
 
 import { SELECTED } from '../clients.ts'
 import { findRealKafka } from '../real-kafka.ts'
@@ -7,7 +7,7 @@ import { Comparison, isComparable, tableOf, type Row } from './comparison.ts'
 import { describeStep, scriptOf, SEED } from './script.ts'
 
 const clients = SELECTED.filter(isComparable)
-if (clients.length === 0) throw new Error(`CLIENTS=${process.env['CLIENTS']} names no client with a copy loop`)
+if (clients.length === 0) throw new Error(`CLIENTS=${process.env['CLIENTS']} does not include a client that has a copy loop`)
 const kafka = await findRealKafka()
 if ('missing' in kafka) throw new Error(kafka.missing)
 

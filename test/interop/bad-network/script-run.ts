@@ -1,4 +1,5 @@
-// One run of the script: a group of one client copies a topic through the faulty network, and the damage is counted.
+// Runs the fault script once. A consumer group copies a topic through the faulty network, and lost records, duplicates,
+// rebalances and restarts are counted.
 
 import { randomBytes } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -10,14 +11,16 @@ import type { Program } from '../program.ts'
 import { FaultyNetwork } from './faulty-network.ts'
 import { describeStep, IDLE_MS, PARTITIONS, RECORDS_PER_BATCH, type Step } from './script.ts'
 
-/** For both group protocols. No fault of the script lasts nearly as long. */
+/** The session timeout for both group protocols. Every fault in the script is much shorter. */
 export const SESSION_MS = 15_000
-/** Longer than the session of a member that did not leave. After it the members are killed and restarted, once. */
+/** The timeout of a step, which is longer than the session timeout. When it expires, the members are restarted once. */
 const STEP_MS = 35_000
-/** For the step without a fault, in which clients and coordinators start. Nothing in it is counted. */
+/**
+ * The timeout of the first step, in which clients and coordinators start. That step has no fault and is not counted.
+ */
 const FIRST_STEP_MS = 120_000
 const POLL_MS = 100
-/** How long the proxy closes idle connections. */
+/** The length of the period during which the proxy closes idle connections. */
 const IDLE_PERIOD_MS = 2 * IDLE_MS + 500
 
 export interface Workload {
@@ -26,11 +29,11 @@ export interface Workload {
 }
 
 export interface Outcome {
-  /** Input records that a `read_committed` reader does not find in the output. */
+  /** The number of input records that a `read_committed` consumer does not find in the output. */
   readonly lost: number
-  /** Extra copies that it finds. */
+  /** The number of duplicate records that a `read_committed` consumer finds in the output. */
   readonly duplicates: number
-  /** After the group has formed. The script itself causes one. */
+  /** The number of rebalances after the group first formed. The script itself causes one. */
   readonly rebalances: number
   /** How often the application had to restart its client, after an error or because it hung. */
   readonly restarts: number
@@ -40,7 +43,7 @@ interface RunOptions {
   readonly cluster: ClusterUnderTest
   readonly start: (bootstrap: string) => Program
   readonly workload: Workload
-  /** Told in which step each counted event happened, with the client's errors. */
+  /** Receives a description of each counted event, including its step and any client error. */
   readonly onNote: (note: string) => void
 }
 
@@ -65,7 +68,7 @@ interface Parts extends RunOptions {
 
 class ScriptRun {
   readonly #parts: Parts
-  /** Of the group and the input topic. */
+  /** The name of both the group and the input topic. */
   readonly #name = `bad-network-${randomBytes(4).toString('hex')}`
   readonly #output = `${this.#name}-output`
   readonly #ends = Array.from({ length: PARTITIONS }, () => 0)
@@ -86,7 +89,7 @@ class ScriptRun {
       Array.from({ length: 2 * RECORDS_PER_BATCH }, (__, index) => `step ${step} record ${index}`)
     )
     if (!(await this.#step(script[0]!, inputs[0]!))) {
-      throw new Error('the client copies nothing even without a fault')
+      throw new Error('the client failed to copy records before any fault was injected')
     }
     const [initialGenerations, initialRestarts] = [network.group.generations, this.#restarts]
     for (let step = 1; step < script.length; step++) if (!(await this.#step(script[step]!, inputs[step]!))) break
@@ -120,7 +123,10 @@ class ScriptRun {
     })
   }
 
-  /** Returns false if the group is stuck even after a restart. The records of later steps then count as lost. */
+  /**
+   * Runs one step. Returns false if the group is stuck even after a restart, in which case the records of later steps
+   * count as lost.
+   */
   async #step(step: Step, values: readonly string[]): Promise<boolean> {
     const { cluster, copiers, network } = this.#parts
     const { generations } = network.group
@@ -128,7 +134,8 @@ class ScriptRun {
     network.awaitedValue = values[0]
     if (step.event === 'idle') await this.#closeIdleConnections()
     if (step.event === 'join') this.#addMember()
-    // Records that meet a rebalance or the fault at a heartbeat by chance would make the counts vary from run to run.
+    // Let a rebalance or heartbeat fault finish before producing. Records that overlapped with it would make the counts
+    // vary between runs.
     const isBeforeRecords = step.event === 'join' || step.fault?.trigger === 'heartbeat'
     let isAlive = !isBeforeRecords || (await this.#finishes(step))
     for (let at = 0; isAlive && at < values.length; at += RECORDS_PER_BATCH) {

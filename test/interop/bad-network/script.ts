@@ -1,5 +1,5 @@
-// The seeded script of network faults. A fault waits for a point in the client's conversation, not for a time, so it
-// hits the same message with either broker and on a machine of any speed.
+// The seeded script of network faults. Each fault is triggered by a protocol message rather than by a timer, so it hits
+// the same message with either broker and on a machine of any speed.
 
 import { seededRandom } from '../../../src/base/seeded-random.ts'
 import {
@@ -16,7 +16,10 @@ export const PARTITIONS = 4
 export const RECORDS_PER_BATCH = 10
 export const ROUND_TRIP_MS = 80
 export const STALL_MS = 2_000
-/** Shorter than every client's heartbeat interval, so that the connection to the coordinator is idle too. */
+/**
+ * The proxy's idle timeout. It is shorter than every client's heartbeat interval, so that the coordinator connection is
+ * closed too.
+ */
 export const IDLE_MS = 1_500
 const STALLS = 2
 
@@ -31,21 +34,23 @@ export const TRIGGERS = {
 } as const
 
 export interface Fault {
-  /** Both affect all connections of the group's members. */
+  /** Both kinds of fault affect all connections of the group's members. */
   readonly kind: 'reset' | 'stall'
   readonly trigger: keyof typeof TRIGGERS
-  /** The fault occurs before the broker has the request, or before the client has the response. */
+  /** Whether the fault occurs before the broker receives the request, or before the client receives the response. */
   readonly before: 'request' | 'response'
 }
 
 /**
- * A step writes a batch to one partition, and waits until the group has committed it and is stable. Then it does the
- * same with a second batch, so that the client has recovered from the fault before the next one.
+ * One step of the script. It produces a batch to one partition, and waits until the group has committed the batch and
+ * is stable. It then repeats this with a second batch, so that the client has recovered before the next fault.
  */
 export interface Step {
   readonly partition: number
   readonly fault?: Fault
-  /** Before the records: the proxy closes idle connections for a while, or a second member joins. */
+  /**
+   * An event that precedes the records. `idle` closes idle connections for a while, and `join` adds a second member.
+   */
   readonly event?: 'idle' | 'join'
 }
 
@@ -54,7 +59,7 @@ export function scriptOf(seed: number): readonly Step[] {
   const pick = <const T>(items: readonly T[]) => items[random.below(items.length)]!
   const perRecord = ['produce', 'offsets', 'commit'] as const
   const steps: Omit<Step, 'partition'>[] = [
-    // A lost response is the harder case for the broker, so every script has each.
+    // A lost response is the harder case for the broker, so every script loses one for each of these triggers.
     ...(['fetch', ...perRecord, 'heartbeat'] as const).map((trigger) => ({
       fault: { kind: 'reset', trigger, before: 'response' } as const
     })),

@@ -1,4 +1,4 @@
-// Decides whether Weir did worse than Kafka, in a way that one unlucky run cannot decide.
+// Decides whether Weir performed worse than Kafka, in a way that tolerates a single unlucky run.
 
 import type { Outcome } from './script-run.ts'
 
@@ -6,15 +6,15 @@ export const COUNTS = ['lost', 'duplicates', 'rebalances', 'restarts'] as const
 export type Count = (typeof COUNTS)[number]
 
 /**
- * The script is repeated while Weir looks worse, up to this many runs with each broker. If both brokers behave alike,
- * all 5 runs of Weir are worse than all 5 of Kafka with a probability of at most 1 in 252.
+ * The maximum number of runs per broker. The script is repeated while Weir appears worse. If both brokers behave the
+ * same, the probability that all 5 Weir runs are worse than all 5 Kafka runs is at most 1 in 252.
  */
 export const MAX_RUNS = 5
 
 /**
- * The counts in which Weir is worse. A lost record always is: a client that is stuck with both brokers compares
- * nothing. A duplicate despite transactions is worse if any run of Weir has one and no run of Kafka. Any other count is
- * worse if Weir's best run exceeds Kafka's worst.
+ * Returns the counts in which Weir is worse than Kafka. Any lost record is worse, because a client that is stuck with
+ * both brokers would otherwise pass. With transactions, duplicates are worse if any Weir run has one and no Kafka run
+ * does. Every other count is worse if Weir's best run exceeds Kafka's worst run.
  */
 export function worseCounts(weir: readonly Outcome[], kafka: readonly Outcome[], isTransactional: boolean): Count[] {
   return COUNTS.filter((count) => {
