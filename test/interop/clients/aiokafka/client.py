@@ -1,4 +1,4 @@
-"""aiokafka behind the contract of ../README.md. Usage: client.py BOOTSTRAP."""
+"""Implements the commands of ../README.md with aiokafka. Usage: client.py BOOTSTRAP."""
 
 import asyncio
 import sys
@@ -26,7 +26,7 @@ COMMON = {"bootstrap_servers": sys.argv[1], **SECURITY}
 
 
 def done(response):
-    """Its admin client returns what the broker said, errors too."""
+    """Raises the error in an admin response. aiokafka's admin client returns errors instead of raising them."""
     for _, code, *rest in getattr(response, "topic_errors", None) or getattr(response, "topic_error_codes", []):
         if code:
             raise for_code(code)(*rest)
@@ -170,7 +170,7 @@ async def copy(_, c):
 
 
 class Member(ConsumerRebalanceListener):
-    """A member of a group."""
+    """A consumer group member."""
 
     def __init__(self, c):
         self.group, self.revoked = c["group"], 0
@@ -193,7 +193,7 @@ member = None
 async def join(_, c):
     global member
     member = Member(c)
-    # It waits until it has joined, which needs the other members to take part.
+    # Start in the background, because start() waits for the rebalance, which needs the other members to rejoin.
     member.started = asyncio.ensure_future(member.consumer.start())
     return {}
 
@@ -239,7 +239,7 @@ async def started_admin():
     return admin
 
 
-# The loop runs in a thread of its own, since a member of a group sends heartbeats between commands, too.
+# The event loop runs in its own thread, because a group member must keep sending heartbeats between commands.
 loop = asyncio.new_event_loop()
 threading.Thread(target=loop.run_forever, daemon=True).start()
 

@@ -1,4 +1,4 @@
-"""confluent-kafka, that is librdkafka, behind the contract of ../README.md. Usage: client.py BOOTSTRAP."""
+"""Implements the commands of ../README.md with confluent-kafka (librdkafka). Usage: client.py BOOTSTRAP."""
 
 import sys
 import time
@@ -109,7 +109,7 @@ def offset(c):
 
 
 class Member:
-    """A member of a group."""
+    """A consumer group member."""
 
     def __init__(self, c):
         settings = {"group.protocol": "consumer"} if c["protocol"] == "consumer" else {
@@ -174,7 +174,7 @@ OPERATIONS = {
 
 
 def code_of(error):
-    """librdkafka numbers its own errors below -1, and has one of its own for this one of Kafka."""
+    """Returns the error code. librdkafka's own codes are below -1, and one of them stands for OFFSET_OUT_OF_RANGE."""
     code = error.args[0].code() if isinstance(error, KafkaException) else -1
     return KafkaError.OFFSET_OUT_OF_RANGE if code == KafkaError._AUTO_OFFSET_RESET else code
 

@@ -6,12 +6,12 @@ TIMEOUT_S = 5
 
 
 def copy(common, c):
-    # By default each reset doubles the delay before reconnecting, up to 10 s, which would outlast a short session.
-    # And a transactional producer hangs, with Kafka too, when it bootstraps again after losing all its connections.
+    # Cap the reconnect backoff, which by default doubles up to 10 s and would outlast a short session timeout.
+    # Disable re-bootstrapping after all connections are lost, which hangs a transactional producer even with Kafka.
     common = {**common, "reconnect.backoff.max.ms": 500, "metadata.recovery.strategy": "none"}
     membership = {"group.protocol": "consumer"} if c["protocol"] == "consumer" else {
         "session.timeout.ms": c["sessionMs"]}
-    # A commit that is retried before the coordinator's connection is up closes that connection, again and again.
+    # Use a long retry backoff, because each commit retry closes a coordinator connection that is still being set up.
     consumer = Consumer({**common, **membership, "retry.backoff.ms": 1000, "group.id": c["group"],
                          "auto.offset.reset": "earliest", "enable.auto.commit": False})
     transactional = {"transactional.id": c["transactionalId"]} if c["transactionalId"] else {}
@@ -29,7 +29,7 @@ def copy(common, c):
 
 
 def poll(consumer):
-    """The messages that have arrived. The client recovers by itself from errors that are not fatal."""
+    """Returns the available messages. The client recovers from non-fatal errors by itself."""
     messages, message = [], consumer.poll(0.5)
     while message is not None:
         if message.error() is None:

@@ -1,7 +1,7 @@
-"""Subscribes to every topic by regex with the new group protocol.
+"""Subscribes to every topic by regex with the consumer protocol (KIP-848).
 
-Usage: regex_member.py BOOTSTRAP SETTINGS_AS_JSON. Each line of input lists topics. The output line comes when the
-member is assigned exactly those, or after 30 s.
+Usage: regex_member.py BOOTSTRAP SETTINGS_AS_JSON. Each input line lists topics. The program prints one line when the
+member is assigned exactly those topics, or after 30 s.
 """
 
 import json

@@ -1,9 +1,9 @@
-// The JavaScript side of the contract in ../README.md: one command a line in, one answer a line out.
+// Shared JavaScript code for the commands of ../README.md: reads one command and writes one response per line.
 
 const { readFileSync } = require('node:fs')
 const { createInterface } = require('node:readline')
 
-/** Files and login by which a client proves who it is; undefined where it need not. */
+/** The TLS files and SASL credentials. Each is undefined if the cluster does not require it. */
 const { KAFKA_CA, KAFKA_CERT, KAFKA_USER: user, KAFKA_PASSWORD: password } = process.env
 const tls = KAFKA_CA === undefined ? undefined : {
   ca: readFileSync(KAFKA_CA),
@@ -16,19 +16,19 @@ const END = -1
 const decoded = (text) => text === null ? null : Buffer.from(text, 'base64')
 const encoded = (bytes) => bytes === null || bytes === undefined ? null : Buffer.from(bytes).toString('base64')
 
-/** The records of a command, with bytes in place of base64; headers are pairs. */
+/** Returns a command's records with base64 decoded to bytes, and headers as [key, value] pairs. */
 const recordsOf = ({ records }) => records.map(({ key, value, headers, time }) => ({
   key: decoded(key), value: decoded(value), headers: headers.map((h) => [h.key, decoded(h.value)]), time }))
 
-/** A record for an answer: bytes and header pairs as the client gave them. */
+/** Formats a record for a response. Takes bytes and header pairs as the client returned them. */
 const record = ({ key, value, headers, time, offset }) => ({
   key: encoded(key), value: encoded(value), time: Number(time), offset: Number(offset),
   headers: headers.map(([name, bytes]) => ({ key: String(name), value: encoded(bytes) })) })
 
-/** A record that a member of a group read. */
+/** Formats a record that a group member consumed. */
 const groupRecord = (message) => ({ topic: message.topic, partition: message.partition, ...record(message) })
 
-/** `codeOf` gives the number of an error of Kafka, or -1. */
+/** Processes commands until standard input is closed. `codeOf` maps an error to its Kafka error code, or to -1. */
 async function serve(operations, codeOf) {
   for await (const line of createInterface({ input: process.stdin })) {
     const command = JSON.parse(line)

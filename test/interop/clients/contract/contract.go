@@ -1,4 +1,5 @@
-// Package contract is the Go side of the contract in ../README.md: one command a line in, one answer a line out.
+// Package contract has the shared Go code for the commands of ../README.md. It reads one command and writes one
+// response per line.
 package contract
 
 import (
@@ -12,10 +13,10 @@ import (
 	"time"
 )
 
-// User and Password log a client in; empty where it need not.
+// User and Password are the SASL credentials. They are empty if the cluster does not require them.
 var User, Password = os.Getenv("KAFKA_USER"), os.Getenv("KAFKA_PASSWORD")
 
-// TLS has the files by which a client proves who it is; nil where it need not.
+// TLS returns the client's TLS configuration, or nil if the cluster does not use TLS.
 func TLS() *tls.Config {
 	if os.Getenv("KAFKA_CA") == "" {
 		return nil
@@ -57,7 +58,7 @@ type Record struct {
 	Offset  int64    `json:"offset"`
 }
 
-// GroupRecord is a record that a member of a group read.
+// GroupRecord is a record that a group member consumed.
 type GroupRecord struct {
 	Topic     string `json:"topic"`
 	Partition int32  `json:"partition"`
@@ -104,7 +105,7 @@ type Metadata struct {
 	Topics  map[string]int `json:"topics"`
 }
 
-// Offset is null when the client was told none.
+// Offset is a response with an offset, which is null if the client did not receive one.
 type Offset struct {
 	Offset *int64 `json:"offset"`
 }
@@ -120,14 +121,15 @@ type Records struct {
 	Records []Record `json:"records"`
 }
 
-// Polled is what a member of a group has: new records, its partitions, and how many it has given up since it joined.
+// Polled is the response to `poll`: new records, the assigned partitions, and the number of partitions revoked since
+// the member joined.
 type Polled struct {
 	Records  []GroupRecord `json:"records"`
 	Assigned []string      `json:"assigned"`
 	Revoked  int           `json:"revoked"`
 }
 
-// Assigned names partitions as in the answer to `poll`.
+// Assigned formats partitions for the response to `poll`.
 func Assigned(partitions map[string][]int32) []string {
 	names := []string{}
 	for topic, numbers := range partitions {
@@ -139,7 +141,7 @@ func Assigned(partitions map[string][]int32) []string {
 	return names
 }
 
-// Committed has the offset that a group committed, null without one.
+// Committed is the response to `committed`. The offset is null if the group has not committed one.
 type Committed struct {
 	Offset   *int64 `json:"offset"`
 	Metadata string `json:"metadata"`
@@ -151,7 +153,7 @@ type Configs struct {
 
 type Done struct{}
 
-// Serve answers until its input ends. codeOf gives the number of an error of Kafka, or -1.
+// Serve processes commands until standard input is closed. codeOf maps an error to its Kafka error code, or to -1.
 func Serve(run func(Command) (any, error), codeOf func(error) int) {
 	in := bufio.NewReaderSize(os.Stdin, 1<<20)
 	out := json.NewEncoder(os.Stdout)

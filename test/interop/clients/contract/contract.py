@@ -1,4 +1,4 @@
-"""The Python side of the contract in ../README.md: one command a line in, one answer a line out."""
+"""Shared Python code for the commands of ../README.md: reads one command and writes one response per line."""
 
 import base64
 import json
@@ -8,12 +8,12 @@ import sys
 START = -2
 END = -1
 
-# Files and login by which a client proves who it is; None where it need not.
+# The TLS files and SASL credentials. Each is None if the cluster does not require it.
 CA, CERT, USER, PASSWORD = (os.environ.get(name) for name in ("KAFKA_CA", "KAFKA_CERT", "KAFKA_USER", "KAFKA_PASSWORD"))
 
 
 def settings_in(variable):
-    """The `name=value` lines of the file that the variable names."""
+    """Returns the `name=value` settings in the file named by an environment variable."""
     if variable not in os.environ:
         return {}
     with open(os.environ[variable], encoding="utf-8") as file:
@@ -29,7 +29,7 @@ def _encoded(value):
 
 
 def records_of(command):
-    """The records of a command, with bytes in place of base64: (key, value, [(name, value)], time)."""
+    """Returns a command's records as (key, value, [(name, value)], time), with base64 decoded to bytes."""
     return [(_decoded(r["key"]), _decoded(r["value"]), [(h["key"], _decoded(h["value"])) for h in r["headers"]],
              r["time"]) for r in command["records"]]
 
@@ -40,20 +40,20 @@ def record(key, value, headers, time, offset):
 
 
 def group_record(topic, partition, *fields):
-    """A record that a member of a group read."""
+    """Formats a record that a group member consumed."""
     return {"topic": topic, "partition": partition, **record(*fields)}
 
 
 def assigned(partitions):
-    """The partitions of a member, from pairs of topic and number."""
+    """Formats (topic, partition) pairs as a sorted list of `topic-0` names."""
     return sorted(f"{topic}-{partition}" for topic, partition in partitions)
 
 
 def answer(run, code_of, line):
-    """`code_of` gives the number of an error of Kafka, or -1."""
+    """Runs one command and prints the response. `code_of` maps an exception to its Kafka error code, or to -1."""
     try:
         reply = {"ok": run(json.loads(line))}
-    except Exception as error:  # whatever the client raises is the answer
+    except Exception as error:  # Any client exception becomes an error response.
         reply = {"error": code_of(error), "message": f"{type(error).__name__}: {error}"}
     print(json.dumps(reply), flush=True)
 

@@ -33,7 +33,7 @@ func copiesOf(fetches kgo.Fetches) (copies []*kgo.Record) {
 	return copies
 }
 
-// The client rejoins by itself after it has reported the loss of its session.
+// fatalError ignores a lost group session, because the client rejoins by itself after reporting it.
 func fatalError(fetches kgo.Fetches) error {
 	var lost *kgo.ErrGroupSession
 	if err := fetches.Err(); !errors.As(err, &lost) {

@@ -1,4 +1,4 @@
-// Program franz-go: github.com/twmb/franz-go behind the contract of ../README.md. Usage: franz-go BOOTSTRAP.
+// Program franz-go implements the commands of ../README.md with github.com/twmb/franz-go. Usage: franz-go BOOTSTRAP.
 package main
 
 import (
@@ -22,7 +22,7 @@ var codecs = map[string]kgo.CompressionCodec{
 }
 var acks = map[int16]kgo.Acks{0: kgo.NoAck(), 1: kgo.LeaderAck(), -1: kgo.AllISRAcks()}
 
-// Adds the options that every client of this program has.
+// withCommon adds the options that all clients in this program share.
 func withCommon(options []kgo.Opt) []kgo.Opt {
 	if config := contract.TLS(); config != nil {
 		options = append(options, kgo.DialTLSConfig(config))
@@ -165,7 +165,7 @@ func transact(ctx context.Context, c contract.Command) error {
 	return producer.EndTransaction(ctx, kgo.TransactionEndTry(c.Committed))
 }
 
-// The client itself does this only for a member of the group.
+// commitInTransaction sends the offset commit requests directly, because franz-go sends them only for group members.
 func commitInTransaction(ctx context.Context, producer *kgo.Client, c contract.Command) error {
 	id, epoch, err := producer.ProducerID(ctx)
 	if err != nil {

@@ -14,7 +14,7 @@ import (
 	"weir/contract"
 )
 
-// A member of a group.
+// member is a consumer group member.
 type member struct {
 	client   *kgo.Client
 	mutex    sync.Mutex

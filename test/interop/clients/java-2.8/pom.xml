@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- Only a list of jars: Maven copies them; ../java/Client.java is compiled against them. -->
+<!-- This POM only lists the jars for Maven to download. ../java/Client.java is compiled against them. -->
 <project>
   <modelVersion>4.0.0</modelVersion>
   <groupId>weir</groupId>

@@ -7,7 +7,10 @@ import org.apache.kafka.streams.StreamsBuilder;
 import org.apache.kafka.streams.kstream.KStream;
 import org.apache.kafka.streams.kstream.Produced;
 
-/** Counts words with Kafka Streams. Usage: WordCount BOOTSTRAP FROM_TOPIC TO_TOPIC STATE_DIR GUARANTEE; ends with its input. */
+/**
+ * Counts words with Kafka Streams until standard input is closed. Usage: WordCount BOOTSTRAP FROM_TOPIC TO_TOPIC
+ * STATE_DIR GUARANTEE.
+ */
 public class WordCount {
     public static void main(String[] args) throws Exception {
         var settings = new Properties();
@@ -16,7 +19,7 @@ public class WordCount {
         settings.put("state.dir", args[3]);
         settings.put("commit.interval.ms", 200);
         settings.put("processing.guarantee", args[4]);
-        // The next instance waits this long for one that was killed.
+        // After an instance is killed, its replacement has to wait for this timeout.
         settings.put("session.timeout.ms", "10000");
         settings.put("default.key.serde", Serdes.StringSerde.class.getName());
         settings.put("default.value.serde", Serdes.StringSerde.class.getName());
@@ -41,7 +44,7 @@ public class WordCount {
                 try {
                     while (System.in.read() >= 0) { }
                 } catch (java.io.IOException e) {
-                    // The same as its end.
+                    // Treat a read error as the end of the input.
                 }
                 ended.countDown();
             });

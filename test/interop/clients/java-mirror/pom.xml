@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- Only a list of jars, what MirrorMaker 2 needs: Maven copies them, nothing is compiled or packaged. -->
+<!-- This POM only lists the jars for MirrorMaker 2. Maven downloads them and builds nothing. -->
 <project>
   <modelVersion>4.0.0</modelVersion>
   <groupId>weir</groupId>

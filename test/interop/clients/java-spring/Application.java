@@ -9,7 +9,7 @@ import org.springframework.kafka.annotation.KafkaListener;
 import org.springframework.kafka.config.TopicBuilder;
 import org.springframework.kafka.core.KafkaTemplate;
 
-/** The first application of Spring for Apache Kafka's manual: makes a topic, writes a record and receives it. */
+/** The first application in the Spring for Apache Kafka manual. It creates a topic, sends a record and receives it. */
 @SpringBootApplication
 public class Application {
     public static void main(String[] args) {

@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- Only a list of jars, what a Spring Boot application with Kafka has: Maven copies them, nothing is compiled or packaged. -->
+<!-- This POM only lists the jars for a Spring Boot application with Kafka. Maven downloads them and builds nothing. -->
 <project>
   <modelVersion>4.0.0</modelVersion>
   <parent>

@@ -1,6 +1,6 @@
-// Reads messages as Kafka does, one a line, and says what it understood: the bytes it would write for the same, and its
-// fields as JSON. `KEY request|response VERSION HEX` is a message of an API, `TYPE key|value VERSION HEX` a part of a
-// record in __consumer_offsets.
+// Decodes one message per line with Kafka's classes, and prints the re-encoded bytes and the fields as JSON. An input
+// line is either `KEY request|response VERSION HEX` for an API message, or `TYPE key|value VERSION HEX` for the key or
+// value of a record in __consumer_offsets.
 
 import java.io.PrintStream;
 import java.nio.ByteBuffer;

@@ -9,8 +9,8 @@ import java.util.Map;
 import org.apache.kafka.common.utils.internals.Exit;
 
 /**
- * Runs Kafka's tools one after another, each as by its own command, but without the seconds that a start of Java takes.
- * Each line of input is a JSON array with a class and its arguments; the answer is a line with exit code and output.
+ * Runs Kafka's tools sequentially in one JVM, which avoids several seconds of startup per tool. Each input line is a
+ * JSON array with a class name and its arguments. The response is one line with the exit code and output.
  */
 public class Tools {
     static class Ended extends RuntimeException {
@@ -22,7 +22,7 @@ public class Tools {
         }
     }
 
-    /** The first exit code of the current tool: some catch what `exit` throws, and call it again. */
+    /** The current tool's first exit call. Some tools catch the exception that `exit` throws and call it again. */
     static Ended ended;
 
     public static void main(String[] args) throws Exception {

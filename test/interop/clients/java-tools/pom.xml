@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- Only a list of jars, what Kafka's command-line tools need: Maven copies them, nothing is compiled or packaged. -->
+<!-- This POM only lists the jars for Kafka's command-line tools. Maven downloads them and builds nothing. -->
 <project>
   <modelVersion>4.0.0</modelVersion>
   <groupId>weir</groupId>

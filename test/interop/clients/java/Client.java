@@ -37,7 +37,7 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 
-/** kafka-clients behind the contract of ../README.md; runs with 2.8 and with 4.x. Usage: Client BOOTSTRAP. */
+/** Implements the commands of ../README.md with kafka-clients 2.8 to 4.x. Usage: Client BOOTSTRAP. */
 public class Client {
     record Header(String key, byte[] value) {}
     record Entry(String topic, int partition, byte[] key, byte[] value, List<Header> headers, long time, Long offset) {}
@@ -47,7 +47,7 @@ public class Client {
         String instance, String protocol, int sessionMs, long offset, String metadata, String transactionalId,
         boolean committed, String to) {}
 
-    /** What every client of this program has: addresses, and the security settings in KAFKA_PROPERTIES. */
+    /** The settings that all clients share: bootstrap addresses and the security settings in KAFKA_PROPERTIES. */
     static final Map<String, Object> common = new HashMap<>();
     static Admin admin;
     static Member member;
@@ -229,7 +229,7 @@ public class Client {
         return answer;
     }
 
-    /** A member of a group. */
+    /** A consumer group member. */
     static class Member implements ConsumerRebalanceListener {
         final KafkaConsumer<byte[], byte[]> consumer;
         int revoked;

@@ -9,7 +9,7 @@ require (
 
 require (
 	github.com/klauspost/compress v1.15.9 // indirect
-	// Newer than kafka-go asks for: that one cannot read aiokafka's lz4.
+	// Newer than the version that kafka-go requires, which cannot decompress aiokafka's lz4 batches.
 	github.com/pierrec/lz4/v4 v4.1.34 // indirect
 )
 

@@ -1,4 +1,5 @@
-// Program kafka-go: github.com/segmentio/kafka-go behind the contract of ../README.md. Usage: kafka-go BOOTSTRAP.
+// Program kafka-go implements the commands of ../README.md with github.com/segmentio/kafka-go. Usage: kafka-go
+// BOOTSTRAP.
 package main
 
 import (
@@ -19,7 +20,7 @@ var codecs = map[string]kafka.Compression{
 }
 var bootstrap = strings.Split(os.Args[1], ",")
 
-// The default one would not see a new topic for six seconds.
+// The default transport caches metadata, and would not see a new topic for six seconds.
 var transport = &kafka.Transport{MetadataTTL: 100 * time.Millisecond, TLS: contract.TLS(), SASL: login()}
 
 func login() sasl.Mechanism {
@@ -131,7 +132,7 @@ func alter(ctx context.Context, client *kafka.Client, c contract.Command) (any, 
 	return contract.Done{}, err
 }
 
-// A writer fails at once when the transport's cache does not have the topic yet.
+// awaitTopic waits until the topic is in the transport's metadata cache, because a writer otherwise fails immediately.
 func awaitTopic(ctx context.Context, client *kafka.Client, topic string) {
 	for range 100 {
 		seen, err := client.Metadata(ctx, &kafka.MetadataRequest{Topics: []string{topic}})

@@ -11,7 +11,7 @@ import (
 	"weir/contract"
 )
 
-// A member of a group.
+// member is a consumer group member.
 type member struct {
 	reader     *kafka.Reader
 	group, id  string
@@ -40,7 +40,7 @@ func (m *member) poll(ctx context.Context, client *kafka.Client, c contract.Comm
 		if waiting.Err() != nil && err != nil {
 			break
 		}
-		// ReadMessage would commit, too, but loses the record when the time is up just then.
+		// Commit explicitly. ReadMessage also commits, but loses the record if the timeout expires during the commit.
 		if err == nil && m.autoCommit {
 			err = m.reader.CommitMessages(ctx, r)
 		}
@@ -53,7 +53,7 @@ func (m *member) poll(ctx context.Context, client *kafka.Client, c contract.Comm
 	return contract.Polled{Records: records, Assigned: contract.Assigned(assigned)}, err
 }
 
-// A reader does not tell its partitions; the group does.
+// assigned gets the member's partitions from DescribeGroups, because a Reader does not expose its assignment.
 func (m *member) assigned(ctx context.Context, client *kafka.Client) (map[string][]int32, error) {
 	described, err := client.DescribeGroups(ctx, &kafka.DescribeGroupsRequest{GroupIDs: []string{m.group}})
 	if err != nil {

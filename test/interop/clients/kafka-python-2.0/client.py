@@ -1,6 +1,6 @@
-"""kafka-python 2.0 behind the contract of ../README.md. Usage: client.py BOOTSTRAP.
+"""Implements the commands of ../README.md with kafka-python 2.0. Usage: client.py BOOTSTRAP.
 
-It runs ../kafka-python/client.py, with the administrative calls of the older API.
+It reuses ../kafka-python/client.py, and replaces the admin calls with those of the older API.
 """
 
 import sys
@@ -14,7 +14,7 @@ from client import OPERATIONS, admin, main  # noqa: E402
 
 
 def checked(response):
-    """The calls for settings return the broker's errors instead of raising them."""
+    """Raises the error in a response. The configuration calls return errors instead of raising them."""
     for code, message, *_ in response.resources:
         if code:
             raise for_code(code)(message)

@@ -1,6 +1,6 @@
-"""kafka-python behind the contract of ../README.md. Usage: client.py BOOTSTRAP.
+"""Implements the commands of ../README.md with kafka-python. Usage: client.py BOOTSTRAP.
 
-../kafka-python-2.0/client.py imports it, so all but transactions and administration must work with 2.0 too.
+../kafka-python-2.0/client.py imports this file, so everything except transactions and admin calls must work with 2.0.
 """
 
 import sys
@@ -22,7 +22,7 @@ SECURITY = {} if CA is None else {"ssl_cafile": CA} | (
         "sasl_plain_password": PASSWORD})
 COMMON = {"bootstrap_servers": sys.argv[1].split(","), **SECURITY}
 POLL_MS = 1000
-# Longer than a rebalance: see Member.poll.
+# The poll timeout of the copy loop, which must be longer than a rebalance. See Member.poll.
 COPY_POLL_MS = 60_000
 admin = KafkaAdminClient(**COMMON)
 
@@ -60,7 +60,7 @@ def configs(c):
 
 
 def position(offset, metadata=""):
-    """Version 2.0 has no leader epoch."""
+    """Builds an OffsetAndMetadata, which has no leader epoch field in version 2.0."""
     return OffsetAndMetadata(*(offset, metadata, -1)[:len(OffsetAndMetadata._fields)])
 
 
@@ -171,7 +171,7 @@ def assignor(is_cooperative):
 
 
 class Member(ConsumerRebalanceListener):
-    """A member of a group."""
+    """A consumer group member."""
 
     def __init__(self, c):
         self.revoked = 0
@@ -190,7 +190,7 @@ class Member(ConsumerRebalanceListener):
     def poll(self, c):
         records, deadline = [], time.monotonic() + c["waitMs"] / 1000
         while len(records) < c["count"] and time.monotonic() < deadline:
-            # The client never takes up partitions that it is given just after a poll has ended: so few polls, long ones.
+            # Use few, long polls, because the client misses an assignment that arrives just after a poll has returned.
             for got in self.consumer.poll(POLL_MS, max_records=c["count"] - len(records)).values():
                 records += [group_record(m.topic, m.partition, m.key, m.value, m.headers, m.timestamp, m.offset)
                             for m in got]

@@ -1,5 +1,5 @@
-// kafkajs behind the contract of ../README.md. Usage: client.cjs BOOTSTRAP. Its consumer knows groups only, so `read`
-// uses what lies beneath the consumer: its cluster and its brokers' `fetch`.
+// Implements the commands of ../README.md with kafkajs. Usage: client.cjs BOOTSTRAP. The kafkajs consumer requires a
+// group, so `read` uses the internal cluster object and its brokers' `fetch` method.
 
 const { setTimeout: sleep } = require('node:timers/promises')
 
@@ -34,14 +34,14 @@ const cluster = new Cluster({
   logger: createLogger({ level: logLevel.NOTHING, logCreator }), offsets: new Map() })
 const pairs = (object) => Object.entries(object).map(([name, value]) => ({ name, value }))
 
-/** Headers as an object: several of one name become a list. */
+/** Converts header pairs to an object. Headers with the same name become an array. */
 function headersOf(list) {
   const headers = {}
   for (const [name, value] of list) headers[name] = name in headers ? [headers[name], value].flat() : value
   return headers
 }
 
-/** A message with its headers as pairs. */
+/** Returns the message with its headers converted to pairs. */
 const withPairs = (message) => ({ ...message, time: message.timestamp, headers: Object.entries(message.headers)
   .flatMap(([name, value]) => [value].flat().map((one) => [name, one])) })
 
@@ -104,7 +104,7 @@ async function read({ topic, partition, from, reset, count, waitMs }) {
   return { records: records.slice(0, count) }
 }
 
-/** A member of a group: its consumer pushes, and `poll` takes what has come. */
+/** A consumer group member. The consumer pushes messages into a buffer, which `poll` empties. */
 class Member {
   #consumer
   #messages = []
@@ -126,7 +126,7 @@ class Member {
   async join({ topics, reset, autoCommit }) {
     await this.#consumer.connect()
     await this.#consumer.subscribe({ topics, fromBeginning: reset === 'earliest' })
-    // It resolves when the consumer has joined, which needs the other members to take part.
+    // Do not await `run`, because it waits for the rebalance, which needs the other members to rejoin.
     this.#consumer.run({ autoCommit, eachMessage: async ({ topic, partition, message }) => {
       this.#messages.push(groupRecord({ topic, partition, ...withPairs(message) }))
     } }).catch((error) => { this.#failure = error })
@@ -158,7 +158,7 @@ async function committed({ group, topic, partition }) {
     : { offset: Number(found.offset), metadata: found.metadata }
 }
 
-/** Copies until the consumer crashes with an error from which it does not restart by itself. */
+/** Copies records until the consumer crashes with an error that it does not recover from by itself. */
 async function copy({ group, topic, to, transactionalId, sessionMs }) {
   const isTransactional = transactionalId !== null
   const withDefaults = new Kafka({ brokers, ...security, logLevel: logLevel.NOTHING })
@@ -189,7 +189,7 @@ async function copy({ group, topic, to, transactionalId, sessionMs }) {
   }
 }
 
-/** A promise that only its `reject` settles. */
+/** Returns a promise that never resolves, and the function that rejects it. */
 function rejectable() {
   let reject
   const promise = new Promise((_, rejectPromise) => { reject = rejectPromise })
@@ -213,7 +213,7 @@ const operations = {
   create: async ({ topic, partitions, replicas, configs }) => {
     const made = await admin.createTopics({ topics: [{
       topic, numPartitions: partitions, replicationFactor: replicas, configEntries: pairs(configs) }] })
-    // It tells of a topic that is there already by returning false.
+    // kafkajs returns false instead of throwing if the topic already exists.
     if (!made) throw Object.assign(new Error('topic exists'), { code: 36 })
     return {}
   },
@@ -233,7 +233,7 @@ const operations = {
   }
 }
 
-/** Retries and several errors in one are wrapped. */
+/** Returns the Kafka error code, unwrapping retry errors and aggregate errors. */
 const codeOf = (error) => typeof error.code === 'number' ? error.code
   : error.errors?.length > 0 ? codeOf(error.errors[0]) : error.cause instanceof Error ? codeOf(error.cause) : -1
 

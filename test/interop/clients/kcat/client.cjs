@@ -1,5 +1,5 @@
-// kcat, that is librdkafka of the system's packages, behind the contract of ../README.md. Usage: client.cjs BOOTSTRAP.
-// It administers nothing and stamps records itself.
+// Implements the commands of ../README.md with kcat, which uses the system's librdkafka. Usage: client.cjs BOOTSTRAP.
+// kcat has no admin commands and cannot set record timestamps.
 
 const { spawn } = require('node:child_process')
 const { createInterface } = require('node:readline')
@@ -7,17 +7,17 @@ const { setTimeout: sleep } = require('node:timers/promises')
 
 const { END, START, groupRecord, recordsOf, serve } = require('../contract/contract.cjs')
 
-// What ends a key and a record on kcat's standard input: so many bytes that no test data holds them in a row, not even
-// a megabyte of chance.
+// The key and record delimiters on kcat's standard input. They are long enough not to occur in any test data, even in a
+// megabyte of random bytes.
 const KEY_END = '\x01\x02\x03\x04\x05\x06\x07\x08'
 const RECORD_END = '\x08\x07\x06\x05\x04\x03\x02\x01'
-/** What kcat says of an error, and Kafka's number. */
+/** Maps kcat's error messages to Kafka error codes. */
 const ERRORS = [[/offset out of range/i, 1], [/unknown topic or partition/i, 3], [/message size too large/i, 10]]
 
-/** The file with the security settings, if there is one. */
+/** The arguments for every kcat run: the security settings file, if any, and the bootstrap addresses. */
 const COMMON = [...process.env.KAFKA_CONF === undefined ? [] : ['-F', process.env.KAFKA_CONF], '-b', process.argv[2]]
 
-/** What kcat printed, within `waitMs`. */
+/** Runs kcat for at most `waitMs` and returns its output. */
 function kcat(args, { input = Buffer.alloc(0), waitMs = 30_000 } = {}) {
   return new Promise((resolve, reject) => {
     const child = spawn('kcat', [...COMMON, ...args])
@@ -31,7 +31,7 @@ function kcat(args, { input = Buffer.alloc(0), waitMs = 30_000 } = {}) {
       if (code > 0) reject(new Error(err.trim()))
       else resolve(Buffer.concat(out))
     })
-    child.stdin.on('error', () => { /* the exit code tells */ })
+    child.stdin.on('error', () => { /* reported through the exit code */ })
     child.stdin.end(input)
   })
 }
@@ -40,7 +40,7 @@ async function produce({ topic, partition, acks, codec, idempotent, ...command }
   const settings = ['-P', '-t', topic, '-p', partition, '-D', RECORD_END, '-z', codec, '-X', `acks=${acks}`,
     '-X', `enable.idempotence=${idempotent}`, '-X', 'message.max.bytes=8388608']
   const next = acks === 0 ? null : (await offset({ topic, partition, at: END })).offset
-  // Flags hold for a whole run: records in a row that need the same ones share it.
+  // Flags apply to a whole kcat run, so only consecutive records that need the same flags share a run.
   const runs = []
   for (const { key, value, headers } of recordsOf(command)) {
     const flags = headers.flatMap(([name, bytes]) => ['-H', bytes === null ? name : `${name}=${bytes}`])
@@ -57,8 +57,8 @@ async function produce({ topic, partition, acks, codec, idempotent, ...command }
 const FORMAT = '%t %p %o %T %K %S\\n%k%s%h\\n'
 
 /**
- * Records as kcat prints them by FORMAT: a line of figures, then as many bytes, then a line of headers. `rest` is the
- * part of a record that is not complete.
+ * Parses records that kcat printed with FORMAT: a line of numbers, the key and value bytes, and a line of headers.
+ * `rest` is any incomplete record at the end.
  */
 function parsed(out) {
   const records = []
@@ -102,7 +102,7 @@ async function metadata() {
     topics: Object.fromEntries(topics.map(({ topic, partitions }) => [topic, partitions.length])) }
 }
 
-/** A member of a group: a kcat that goes on until it is told to end. */
+/** A consumer group member, implemented as a kcat process that runs until it is stopped. */
 class Member {
   #child
   #closed
@@ -123,7 +123,9 @@ class Member {
     this.#closed = new Promise((resolve) => { this.#child.on('close', resolve) })
   }
 
-  /** kcat tells of its partitions in words: `… rebalanced …: assigned: orders [0], orders [1]`. */
+  /**
+   * Parses a line of kcat's stderr, which reports assignments as `… rebalanced …: assigned: orders [0], orders [1]`.
+   */
   #hear(line) {
     const [, change, list] = /rebalanced.*?(assign|revoke).*?: (.*)$/.exec(line) ?? []
     if (change === undefined) this.#errors += `${line}\n`

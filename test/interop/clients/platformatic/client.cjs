@@ -1,5 +1,5 @@
-// @platformatic/kafka behind the contract of ../README.md. Usage: client.cjs BOOTSTRAP. Its consumer streams for groups
-// only, so `read` uses its `fetch`.
+// Implements the commands of ../README.md with @platformatic/kafka. Usage: client.cjs BOOTSTRAP. Its consumer streams
+// require a group, so `read` uses the consumer's `fetch` method.
 
 const { setTimeout: sleep } = require('node:timers/promises')
 
@@ -21,7 +21,7 @@ const admin = new Admin(common)
 const consumer = new Consumer({ ...common, groupId: 'none' })
 const resource = (topic) => ({ resourceType: ConfigResourceTypes.TOPIC, resourceName: topic })
 
-/** Errors hold the errors they come from. */
+/** Returns the Kafka error code, searching nested errors. */
 function codeOf(error) {
   if (typeof error.apiCode === 'number') return error.apiCode
   for (const inner of [...error.errors ?? [], error.cause].filter(Boolean)) {
@@ -38,7 +38,7 @@ function messagesOf({ topic, partition, ...command }) {
 
 async function transact(command) {
   const { transactionalId, topic, partition, group: groupId } = command
-  // By default it claims to be producer 0 in epoch 0, which is fenced when the transactional id was used before.
+  // By default the producer sends producer id 0 and epoch 0, and is fenced if the transactional id was used before.
   const producer = new Producer({
     ...common, idempotent: true, transactionalId, producerId: -1n, producerEpoch: -1, autocreateTopics: false })
   const reader = new Consumer({ ...common, groupId })
@@ -47,7 +47,7 @@ async function transact(command) {
     const transaction = await producer.beginTransaction()
     await transaction.send({ messages: messagesOf(command) })
     await transaction.addConsumer(reader)
-    // It takes the last message that was read, here by a reader that is no member.
+    // addOffset expects the last consumed message, so build one for a consumer that is not a group member.
     await transaction.addOffset({ topic, partition, offset: BigInt(command.offset - 1),
       metadata: { consumer: { groupId, coordinatorId, generationId: -1, memberId: '' } } })
     await (command.committed ? transaction.commit() : transaction.abort())
@@ -101,7 +101,7 @@ async function read({ topic, partition, from, reset, count, waitMs }) {
   return { records: records.slice(0, count) }
 }
 
-/** A member of a group: its stream pushes, and `poll` takes what has come. */
+/** A consumer group member. The stream pushes messages into a buffer, which `poll` empties. */
 class Member {
   #consumer
   #stream
@@ -116,7 +116,7 @@ class Member {
       ...protocol === 'consumer' ? { groupProtocol: protocol }
         : { sessionTimeout: sessionMs, heartbeatInterval: 500 } })
     this.#consumer.on('consumer:group:join', () => { this.#revoked += this.#held.length; this.#held = this.#assigned() })
-    // It resolves when the consumer has joined, which needs the other members to take part.
+    // Do not await `consume`, because it waits for the rebalance, which needs the other members to rejoin.
     this.#stream = this.#consumer.consume({
       topics, mode: 'committed', fallbackMode: reset, autocommit: autoCommit, maxWaitTime: 100 })
     this.#stream.then((stream) => {
@@ -157,7 +157,10 @@ class Member {
   }
 }
 
-/** The committed offsets by partition, once no transaction has pending ones. The consumer itself does not wait. */
+/**
+ * Returns the committed offsets by partition once no transactional commit is pending. The consumer itself does not wait
+ * for that.
+ */
 async function stableOffsets(groupId, name, partitionIndexes) {
   for (const deadlineMs = Date.now() + STABLE_OFFSETS_MS; ;) {
     try {
@@ -171,8 +174,8 @@ async function stableOffsets(groupId, name, partitionIndexes) {
 }
 
 /**
- * A member's partitions in one generation, and its position in each. Around a rebalance the stream keeps what it had
- * fetched, and the consumer has the new generation before it has the new assignment.
+ * Tracks a member's partitions and positions in one generation. This is needed because, during a rebalance, the stream
+ * keeps messages that it has already fetched, and the consumer updates its generation before its assignment.
  */
 class Generation {
   constructor({ groupId, memberId, generationId, coordinatorId, assignments }) {
@@ -180,7 +183,7 @@ class Generation {
     this.assignment = assignments[0]
   }
 
-  /** Returns the messages that come next in its partitions, as messages of this generation. */
+  /** Returns the messages that are next in this generation's partitions, labeled with this generation. */
   async accept(messages) {
     const { consumer, assignment } = this
     if (!assignment?.partitions.length) return []

@@ -1,7 +1,7 @@
-"""A client of Weir that knows nothing but proto/: creates a topic, writes 10,000 records, reads them back, asks a
-broker that does not lead and follows its hint. Prints one JSON line; exits 0 when everything held.
+"""A Weir client built only from proto/. It creates a topic, writes 10,000 records and reads them back. It then sends a
+request to a non-leader and follows the leader hint. Prints one JSON line, and exits with 0 if all checks pass.
 
-usage: client.py BOOTSTRAP GENERATED_DIR      (GENERATED_DIR: what grpc_tools.protoc made from proto/*.proto)
+usage: client.py BOOTSTRAP GENERATED_DIR      (GENERATED_DIR: the output of grpc_tools.protoc for proto/*.proto)
 """
 
 import json
@@ -26,7 +26,7 @@ UNKNOWN_TOPIC_OR_PARTITION = 3
 
 
 class Client:
-    """One channel for each broker address."""
+    """Keeps one gRPC channel for each broker address."""
 
     def __init__(self, bootstrap):
         self.bootstrap = bootstrap.split(",")
@@ -61,7 +61,7 @@ def record(number):
 
 
 def produce(client, topic, partition, address, records):
-    """Returns the results' first status: the caller decides what a wrong leader means."""
+    """Produces a batch and returns the partition's result. The caller handles errors, such as a wrong leader."""
     response = client.data(address).Produce(data_pb2.ProduceRequest(
         acks=-1, timeout_ms=5000, partitions=[data_pb2.ProducePartition(
             topic=topic, partition=partition, records=data_pb2.RecordList(records=records, compression="gzip"))]),

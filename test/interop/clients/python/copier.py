@@ -1,9 +1,9 @@
-"""Consumes, transforms and produces exactly once, with nothing but the stubs of proto/.
+"""An exactly-once consume-transform-produce loop that uses only the stubs generated from proto/.
 
 usage: copier.py BOOTSTRAP GENERATED_DIR NAME FROM TO COUNT
 
-Copies up to COUNT records of partition 0 in capital letters. NAME is its group and its transactional id. It aborts
-every third transaction and leaves the last one open, as a program does that crashes.
+Copies up to COUNT records from partition 0, converting them to uppercase. NAME is the group and the transactional id.
+It aborts every third transaction, and leaves the last one open to simulate a crash.
 """
 
 import sys
@@ -13,10 +13,11 @@ from records import begin, committed, end, fetch, send
 
 NAME, SOURCE, TARGET, COUNT = sys.argv[3:]
 PER_TRANSACTION = 7
-# Kafka's copier asks for its offset before it fences this one, and so waits until the open transaction's time is up.
+# A short timeout, because Kafka's copier fetches its offset before fencing this producer, and so has to wait for the
+# open transaction to time out.
 TRANSACTION_MS = 8_000
 
-# This ends what the copier before has left open. Only then is the offset of the group final.
+# This aborts any transaction that the previous copier left open. The group's offset is stable only after that.
 transaction = begin(NAME, TRANSACTION_MS)
 position = committed({"group": NAME, "topic": SOURCE, "partition": 0})["offset"] or 0
 left = int(COUNT)

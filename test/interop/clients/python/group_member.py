@@ -1,4 +1,4 @@
-"""A member of a consumer group by gRPC: the stream `Groups.Join`, and fetches of what it assigns."""
+"""A gRPC consumer group member. It opens the `Groups.Join` stream and fetches the assigned partitions."""
 
 import queue
 import threading
@@ -16,7 +16,7 @@ NOT_COORDINATOR = 16
 
 class Member:
     def __init__(self, c, seed, channel, checked, fetch, offset_at):
-        """The functions are those of records.py."""
+        """The function arguments are helpers from records.py."""
         self.group, self.auto_commit, self.revoked = c["group"], c["autoCommit"], 0
         self.reset = START if c["reset"] == "earliest" else END
         self.channel, self.checked, self.fetch, self.offset_at = channel, checked, fetch, offset_at
@@ -25,7 +25,7 @@ class Member:
         self._open(seed)
 
     def _open(self, address):
-        """A thread reads the stream and passes on what came; `poll` does what it says."""
+        """Opens the stream. A thread queues its responses, and `poll` processes them."""
         self.groups = groups_pb2_grpc.GroupsStub(self.channel(address))
         self.requests, self.responses = queue.SimpleQueue(), queue.SimpleQueue()
         self.requests.put(groups_pb2.JoinRequest(join=self.join))

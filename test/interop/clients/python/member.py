@@ -1,7 +1,7 @@
-"""A member of a consumer group that knows nothing but proto/. Prints each record as `partition offset value`, and commits
-it after that. Ends with the group's partitions given back when its standard input ends.
+"""A consumer group member built only from proto/. It prints each record as `partition offset value` and then commits
+it. When standard input is closed, it leaves the group and exits.
 
-usage: member.py BOOTSTRAP GENERATED_DIR GROUP TOPIC   (GENERATED_DIR: what grpc_tools.protoc made from proto/*.proto)
+usage: member.py BOOTSTRAP GENERATED_DIR GROUP TOPIC (GENERATED_DIR: the output of grpc_tools.protoc for proto/*.proto)
 """
 
 import queue
@@ -23,7 +23,7 @@ START = -2
 
 
 class Membership:
-    """The stream to the coordinator: its responses are in `events`, None when it is over."""
+    """The stream to the coordinator. Its responses are queued in `events`, followed by None when the stream closes."""
 
     def __init__(self, address):
         self.events = queue.Queue()
@@ -112,7 +112,7 @@ def main():
             offsets[assigned.topic_id, assigned.partition] = start
         membership.confirm(event.number)
     membership.leave()
-    # Waits until the coordinator has ended the stream.
+    # Waits until the coordinator has closed the stream.
     membership.stream.code()
 
 

@@ -1,6 +1,6 @@
-"""A gRPC client made from proto/ alone, behind the contract of ../README.md: it meets the Kafka clients.
+"""Implements the commands of ../README.md with a gRPC client built only from proto/.
 
-usage: records.py BOOTSTRAP GENERATED_DIR      (GENERATED_DIR: what grpc_tools.protoc made from proto/*.proto)
+usage: records.py BOOTSTRAP GENERATED_DIR      (GENERATED_DIR: the output of grpc_tools.protoc for proto/*.proto)
 """
 
 import base64
@@ -25,7 +25,7 @@ from group_member import Member  # noqa: E402
 
 TIMEOUT_S = 30
 BYTES_MAX = 8 << 20
-# A connection may have been closed while it was idle: what only reads is tried again.
+# Retry read-only calls, because an idle connection may have been closed.
 RETRY = {"methodConfig": [{"name": [{"service": "weir.v1.Data", "method": name} for name in (
     "Fetch", "ListOffsets", "GetMetadata")], "retryPolicy": {
         "maxAttempts": 4, "initialBackoff": "0.1s", "maxBackoff": "1s", "backoffMultiplier": 2,
@@ -111,7 +111,7 @@ def content(message, field):
 
 
 def fetch(topic, partition, position, max_wait_ms, isolation="READ_UNCOMMITTED"):
-    """What there is from `position` on, as arguments of `record`, and the position after it."""
+    """Fetches from `position`. Returns the records, as argument tuples for `record`, and the next position."""
     answer = leader_of(topic, partition).Fetch(data_pb2.FetchRequest(
         max_wait_ms=max_wait_ms, min_bytes=1, max_bytes=BYTES_MAX, form=data_pb2.RECORDS, isolation=isolation,
         partitions=[data_pb2.FetchPartition(
@@ -149,7 +149,7 @@ def begin(name, timeout_ms=0):
 
 
 def append(transaction, topic, partition, records):
-    """Puts the only batch of a partition into the transaction."""
+    """Produces one batch in the transaction. It must be the transaction's only batch for that partition."""
     checked(leader_of(topic, partition).Produce(data_pb2.ProduceRequest(
         acks=-1, timeout_ms=10_000, transaction=transaction, partitions=[data_pb2.ProducePartition(
             topic=topic, partition=partition, base_sequence=0, records=record_list(records, "none"))]),
@@ -157,7 +157,7 @@ def append(transaction, topic, partition, records):
 
 
 def send(transaction, topic, partition, records, group, source, position):
-    """Puts records into the transaction, and the position of the group in the same partition of `source`."""
+    """Produces records in the transaction, and commits the group's offset for the same partition of `source`."""
     append(transaction, topic, partition, records)
     checked(groups.CommitOffsets(groups_pb2.CommitOffsetsRequest(group=group, transaction=transaction, partitions=[
         groups_pb2.OffsetToCommit(topic=source, partition=partition, offset=position)]),
@@ -165,7 +165,7 @@ def send(transaction, topic, partition, records, group, source, position):
 
 
 def end(transaction, commit):
-    """Returns the next transaction."""
+    """Commits or aborts the transaction, and returns the next transaction."""
     return named(transaction.transactional_id, transactions.EndTransaction(
         transactions_pb2.EndTransactionRequest(transaction=transaction, commit=commit), timeout=TIMEOUT_S))
 
@@ -183,7 +183,7 @@ def copy(c):
                     ADDRESS, channel, checked, fetch, offset_at)
     try:
         while True:
-            # With a count of 1 no partition is revoked after its records were fetched.
+            # With a count of 1, a partition cannot be revoked after its records were fetched in the same poll.
             polled = reader.poll({"count": 1, "waitMs": 500})
             if polled["records"]:
                 append(transaction, c["to"], 0, records_of(polled))

@@ -48,7 +48,7 @@ type copier struct {
 	c        contract.Command
 	producer sarama.SyncProducer
 	fail     context.CancelCauseFunc
-	// The partitions share one producer, which has one transaction at a time.
+	// A lock on the producer, which all partitions share and which can have only one open transaction.
 	turn chan struct{}
 }
 

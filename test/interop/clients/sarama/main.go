@@ -1,4 +1,4 @@
-// Program sarama: github.com/IBM/sarama behind the contract of ../README.md. Usage: sarama BOOTSTRAP.
+// Program sarama implements the commands of ../README.md with github.com/IBM/sarama. Usage: sarama BOOTSTRAP.
 package main
 
 import (
@@ -21,7 +21,7 @@ func settings() *sarama.Config {
 	config.Version = sarama.MaxVersion
 	config.Consumer.Return.Errors = true
 	config.Consumer.MaxWaitTime = 100 * time.Millisecond
-	// Its 3 seconds are too few when many clients start on a slow machine.
+	// The default of 3 seconds is too short when many clients start on a slow machine.
 	config.Admin.Timeout = 30 * time.Second
 	config.Net.TLS.Config = contract.TLS()
 	config.Net.TLS.Enable = config.Net.TLS.Config != nil
@@ -175,7 +175,7 @@ func produce(bootstrap []string, c contract.Command) (any, error) {
 	var messages []*sarama.ProducerMessage
 	for _, r := range c.Records {
 		message := &sarama.ProducerMessage{Topic: c.Topic, Partition: c.Partition, Timestamp: time.UnixMilli(r.Time)}
-		// An encoder that holds nil would be written as empty.
+		// Leave a null key or value unset, because an encoder that wraps nil is written as empty bytes.
 		if r.Key != nil {
 			message.Key = sarama.ByteEncoder(r.Key)
 		}

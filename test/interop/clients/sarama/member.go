@@ -10,7 +10,7 @@ import (
 	"weir/contract"
 )
 
-// A member of a group. Sarama calls its methods Setup, ConsumeClaim and Cleanup in each generation of the group.
+// member is a consumer group member. Sarama calls its Setup, ConsumeClaim and Cleanup methods in each generation.
 type member struct {
 	group      sarama.ConsumerGroup
 	autoCommit bool
