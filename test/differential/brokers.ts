@@ -16,7 +16,7 @@ import { findJars } from '../interop/jars.ts'
 import { KafkaClient } from '../support/kafka-client.ts'
 import { until } from '../support/ledger.ts'
 import { secureCluster } from '../support/secure-cluster.ts'
-import { CLUSTER_RIGHTS, connectAs, createUsers, passwordOf, USERS } from './users.ts'
+import { CLUSTER_PERMISSIONS, connectAs, createUsers, passwordOf, USERS } from './users.ts'
 
 export interface Broker {
   readonly name: 'Kafka' | 'Weir'
@@ -74,7 +74,7 @@ export async function startKafka(port: number): Promise<Broker> {
     await kafka.close()
     rmSync(dir, { recursive: true, force: true })
   }
-  return prepared({ name: 'Kafka', address: kafka.bootstrap, close }, async () => {
+  return prepare({ name: 'Kafka', address: kafka.bootstrap, close }, async () => {
     await kafka.start()
     await withClient(connectAs(kafka.bootstrap, 'admin'), createUsers)
   })
@@ -90,7 +90,7 @@ export async function startWeir(): Promise<Broker> {
     secure.cluster.close().finally(() => {
       rmSync(dir, { recursive: true, force: true })
     })
-  return prepared({ name: 'Weir', address, close }, async () => {
+  return prepare({ name: 'Weir', address, close }, async () => {
     await withClient(KafkaClient.connect(address), createUsers)
     await secure.restart(
       { 'super.users': 'User:admin' },
@@ -104,11 +104,11 @@ export async function startWeir(): Promise<Broker> {
   })
 }
 
-async function prepared(broker: Broker, start: () => Promise<void>): Promise<Broker> {
+async function prepare(broker: Broker, start: () => Promise<void>): Promise<Broker> {
   try {
     await start()
     await withClient(connectAs(broker.address, 'admin'), async (client) => {
-      await grantClusterRights(client)
+      await grantClusterPermissions(client)
       await loadCoordinators(client)
     })
     return broker
@@ -125,9 +125,9 @@ async function withClient(connecting: Promise<KafkaClient>, use: (client: KafkaC
   })
 }
 
-async function grantClusterRights(client: KafkaClient): Promise<void> {
+async function grantClusterPermissions(client: KafkaClient): Promise<void> {
   const creations = USERS.flatMap((user) =>
-    CLUSTER_RIGHTS[user].map((operation) => ({
+    CLUSTER_PERMISSIONS[user].map((operation) => ({
       resourceType: RESOURCE_TYPES.CLUSTER,
       resourceName: 'kafka-cluster',
       resourcePatternType: PATTERN_TYPES.LITERAL,

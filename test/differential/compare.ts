@@ -1,7 +1,7 @@
 // Finds the fields in which two normalized outcomes differ.
 
 import { identityOf, ORDERED } from './fields.ts'
-import { isStruct, toJson, type Exchange, type Outcome, type RequestStep, type Struct } from './script.ts'
+import { isStruct, toJson, type Exchange, type StepOutcome, type RequestStep, type Struct } from './script.ts'
 
 export interface Mismatch {
   /** The field path, such as `topics.partitions.errorCode`. Empty if the outcomes differ as a whole. */
@@ -26,15 +26,15 @@ export interface Difference extends Mismatch {
 export interface Divergence {
   /** Kafka's side of the conversation, up to and including the step that differs. */
   readonly exchanges: readonly Exchange[]
-  readonly weir: Outcome
+  readonly weir: StepOutcome
   /** The differences in the last step. Never empty. */
   readonly differences: readonly Difference[]
 }
 
 export function differencesOf(
   step: RequestStep,
-  kafka: Outcome,
-  weir: Outcome,
+  kafka: StepOutcome,
+  weir: StepOutcome,
   history: readonly Exchange[]
 ): Difference[] {
   const { api, version, request, connection } = step
@@ -48,13 +48,13 @@ export function differencesOf(
   }))
 }
 
-function* mismatches(place: Mismatch): Generator<Mismatch> {
-  const { path, kafka, weir } = place
+function* mismatches(mismatch: Mismatch): Generator<Mismatch> {
+  const { path, kafka, weir } = mismatch
   if (kafka === weir) return
   if (isStruct(kafka) && isStruct(weir)) {
     const [kafkaParents, weirParents] = [
-      [kafka, ...place.kafkaParents],
-      [weir, ...place.weirParents]
+      [kafka, ...mismatch.kafkaParents],
+      [weir, ...mismatch.weirParents]
     ]
     for (const field of new Set([...Object.keys(kafka), ...Object.keys(weir)])) {
       const inner = path === '' ? field : `${path}.${field}`
@@ -66,8 +66,9 @@ function* mismatches(place: Mismatch): Generator<Mismatch> {
     [...(kafka as unknown[]), ...(weir as unknown[])].every(isStruct)
   ) {
     const isOrdered = ORDERED.has(path.split('.').at(-1)!)
-    for (const pair of paired(kafka as Struct[], weir as Struct[], isOrdered)) yield* mismatches({ ...place, ...pair })
-  } else if (toJson(kafka) !== toJson(weir)) yield place
+    for (const pair of paired(kafka as Struct[], weir as Struct[], isOrdered))
+      yield* mismatches({ ...mismatch, ...pair })
+  } else if (toJson(kafka) !== toJson(weir)) yield mismatch
 }
 
 /** Pairs equal elements first, then those with the same identity, then those with the same name. */
@@ -81,8 +82,8 @@ function paired(kafka: readonly Struct[], weir: readonly Struct[], isOrdered: bo
   for (const key of keys) {
     const candidates = [...right].map((element) => ({ element, text: toJson(key(element)) }))
     for (const one of left) {
-      const wanted = toJson(key(one))
-      const other = candidates.find(({ element, text }) => text === wanted && right.has(element))?.element
+      const expected = toJson(key(one))
+      const other = candidates.find(({ element, text }) => text === expected && right.has(element))?.element
       if (other === undefined) continue
       pairs.push({ kafka: one, weir: other })
       left.delete(one)

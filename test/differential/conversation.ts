@@ -8,9 +8,17 @@
 import type { Api } from '../../src/kafka/api.ts'
 import type { Received, Sent, Shape } from '../../src/kafka/schema.ts'
 import { Dice } from './dice.ts'
-import { BRISK, Player, type Condition } from './player.ts'
-import { isStruct, OWN, type Exchange, type Outcome, type Recording, type RequestKind, type Step } from './script.ts'
-import type { NOBODY, User } from './users.ts'
+import { DEFAULT_TIMEOUTS, Player, type PollCondition } from './player.ts'
+import {
+  isStruct,
+  OWN,
+  type Exchange,
+  type StepOutcome,
+  type Recording,
+  type RequestKind,
+  type ScriptStep
+} from './script.ts'
+import type { UNAUTHENTICATED, User } from './users.ts'
 
 export interface Generator {
   readonly name: string
@@ -22,14 +30,14 @@ export interface Generator {
 /** A request that is awaiting its response. Its connection must not be used until `response` has resolved. */
 export interface PendingRequest<Response> {
   /** True if Kafka has responded. The value depends on timing, so read it only after `poll`. */
-  readonly isAnswered: boolean
+  readonly hasResponse: boolean
   response(): Promise<Response>
 }
 
 /** Thrown to stop a conversation when Kafka closes a connection or does not respond. Weir must behave the same way. */
 class NoResponse extends Error {}
 
-type StepWithoutId = Step extends infer One ? (One extends Step ? Omit<One, 'id'> : never) : never
+type StepWithoutId = ScriptStep extends infer One ? (One extends ScriptStep ? Omit<One, 'id'> : never) : never
 
 export class Conversation {
   readonly dice: Dice
@@ -50,7 +58,7 @@ export class Conversation {
     return OWN + suffix
   }
 
-  connect(user: User | typeof NOBODY): Connection {
+  connect(user: User | typeof UNAUTHENTICATED): Connection {
     return new Connection(this, `${user}#${++this.#connections}`)
   }
 
@@ -71,7 +79,7 @@ export class Conversation {
   }
 
   /** Plays and records one step. Steps must not overlap. */
-  async play(fields: StepWithoutId, isSettled?: Condition): Promise<Exchange> {
+  async play(fields: StepWithoutId, isSettled?: PollCondition): Promise<Exchange> {
     const step = { id: this.exchanges.length + 1, ...fields }
     const exchange = { step, outcome: await this.player.play(step, isSettled) }
     this.exchanges.push(exchange)
@@ -125,8 +133,8 @@ export class Connection {
       step: { id }
     } = await this.#play('start', api, request, version)
     return {
-      get isAnswered() {
-        return conversation.player.isAnswered(id)
+      get hasResponse() {
+        return conversation.player.hasResponse(id)
       },
       response: async () => responseOf((await conversation.play({ kind: 'receive', of: id })).outcome)
     }
@@ -147,7 +155,7 @@ export class Connection {
     isSettled?: (response: Received<Res>) => boolean,
     version?: number
   ): Promise<Received<Res>> {
-    return responseOf((await this.#play('poll', api, request, version, isSettled as Condition)).outcome)
+    return responseOf((await this.#play('poll', api, request, version, isSettled as PollCondition)).outcome)
   }
 
   /** Like `send`, but retries the request while the coordinator is completing a transaction. */
@@ -165,7 +173,7 @@ export class Connection {
     api: Api,
     request: object,
     version = this.#conversation.version(api),
-    isSettled?: Condition
+    isSettled?: PollCondition
   ) {
     return this.#conversation.play(
       { kind, connection: this.#name, api: api.name, version, request: { ...request } },
@@ -174,14 +182,14 @@ export class Connection {
   }
 }
 
-function responseOf<Res extends Shape>(outcome: Outcome): Received<Res> {
+function responseOf<Res extends Shape>(outcome: StepOutcome): Received<Res> {
   if (!isStruct(outcome)) throw new NoResponse(String(outcome))
   return outcome as Received<Res>
 }
 
 /** Runs `generator` against the Kafka at `address`. */
 export async function record(address: string, generator: Generator, seed: number): Promise<Recording> {
-  const conversation = new Conversation(new Player(address, BRISK), seed)
+  const conversation = new Conversation(new Player(address, DEFAULT_TIMEOUTS), seed)
   try {
     await generator.run(conversation)
   } catch (error) {

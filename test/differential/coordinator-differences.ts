@@ -12,7 +12,7 @@ import {
   isAfterDowngrade,
   isEpochOfDeletedGroup,
   isEpochOfPredecessor,
-  isOfAbortedTransaction,
+  hasAbortedEpoch,
   isPreviousEpoch,
   isStaticRejoin,
   isSuccessorOfLeader,
@@ -52,7 +52,7 @@ export const COORDINATOR_DIFFERENCES: readonly IntendedDifference[] = [
       one.version >= 5 &&
       one.request['committed'] === true &&
       hasErrors(one, 'INVALID_TXN_STATE', 'PRODUCER_FENCED') &&
-      isOfAbortedTransaction(one)
+      hasAbortedEpoch(one)
   },
   {
     here:

@@ -4,7 +4,7 @@ import type { ErrorName } from '../../src/base/error-code.ts'
 import { readConsumerAssignment } from '../../src/kafka/consumer-protocol.ts'
 import { decodeBatches } from './batches.ts'
 import type { Difference } from './compare.ts'
-import { callsOf, errorAt, structsIn, type Call } from './difference-patterns.ts'
+import { callsOf, errorAt, structsIn, type RecordedCall } from './difference-patterns.ts'
 import { isStruct, toJson, type Struct } from './script.ts'
 
 const EPOCH_FIELDS = ['memberEpoch', 'groupEpoch', 'assignmentEpoch', 'generationId']
@@ -12,7 +12,7 @@ const EPOCH_FIELDS = ['memberEpoch', 'groupEpoch', 'assignmentEpoch', 'generatio
 // ---- consumer protocol members ----------------------------------------------------------------------------
 
 /** Returns the earlier successful heartbeats of the member that sent `request`. */
-function heartbeats({ history, request }: Difference): Call[] {
+function heartbeats({ history, request }: Difference): RecordedCall[] {
   return callsOf(history, 'ConsumerGroupHeartbeat').filter(
     ({ response }) => response['errorCode'] === 0 && response['memberId'] === request['memberId']
   )
@@ -232,7 +232,7 @@ export function followsOversizedCommit({ history }: Difference): boolean {
 /** True if a static member that replaced another member is committing with an epoch from before it joined. */
 export function isEpochOfPredecessor({ history, request }: Difference): boolean {
   const joins = callsOf(history, 'JoinGroup', 'ConsumerGroupHeartbeat')
-  const instanceOf = (call: Call) => call.request['groupInstanceId'] ?? call.request['instanceId']
+  const instanceOf = (call: RecordedCall) => call.request['groupInstanceId'] ?? call.request['instanceId']
   const join = joins.find(({ response }) => response['errorCode'] === 0 && response['memberId'] === request['memberId'])
   if (join === undefined || typeof instanceOf(join) !== 'string') return false
   const epoch = Number(request['generationIdOrMemberEpoch'])
@@ -245,7 +245,7 @@ export function isEpochOfPredecessor({ history, request }: Difference): boolean 
 }
 
 /** True if the request has the epoch of an aborted transaction, and no new transaction has begun. */
-export function isOfAbortedTransaction({ history, request }: Difference): boolean {
+export function hasAbortedEpoch({ history, request }: Difference): boolean {
   const state = callsOf(history, 'DescribeTransactions')
     .flatMap(({ response }) => structsIn(response))
     .findLast(({ producerId }) => producerId === request['producerId'])

@@ -3,10 +3,10 @@
 import { expect } from 'chai'
 
 import { startWeir, type Broker } from './brokers.ts'
-import { readCorpus, type Stored } from './corpus.ts'
+import { readCorpus, type StoredConversation } from './corpus.ts'
 import { Coverage } from './coverage.ts'
 import { inParallel } from './in-parallel.ts'
-import { BRISK } from './player.ts'
+import { DEFAULT_TIMEOUTS } from './player.ts'
 import { printDivergence } from './print.ts'
 import { replay, replayStored } from './replay.ts'
 import { fromJson, toJson, type Exchange } from './script.ts'
@@ -22,7 +22,7 @@ describe('recorded conversations with Kafka', () => {
   })
   after(() => weir.close())
 
-  async function expectNoDifference(corpus: readonly Stored[]): Promise<void> {
+  async function expectNoDifference(corpus: readonly StoredConversation[]): Promise<void> {
     const reports: string[] = []
     await inParallel(corpus, CONCURRENCY, async ({ title, exchanges }) => {
       const { divergence } = await replayStored(weir.address, exchanges)
@@ -44,7 +44,7 @@ describe('recorded conversations with Kafka', () => {
   it('show a difference when a recorded response is changed', async () => {
     const first = random.map(({ exchanges }) => exchanges[0]!).find((one) => toJson(one).includes('"CreateTopics"'))!
     const changed = fromJson(toJson(first).replace('"errorCode":0', '"errorCode":36')) as Exchange
-    const { divergence } = await replay(weir.address, [changed], BRISK)
+    const { divergence } = await replay(weir.address, [changed], DEFAULT_TIMEOUTS)
     expect(printDivergence(divergence!)).to.match(/≠ topics.errorCode .*: Kafka TOPIC_ALREADY_EXISTS, Weir NONE/)
   })
 })

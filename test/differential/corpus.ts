@@ -14,18 +14,18 @@ import { fromJson, toJson, type Exchange } from './script.ts'
  */
 export type CorpusName = 'random' | 'regressions'
 
-export interface Stored {
+export interface StoredConversation {
   readonly title: string
   readonly exchanges: readonly Exchange[]
 }
 
 const pathOf = (name: CorpusName) => repoPath(`test/differential/corpus/${name}.json.br`)
 
-export function readCorpus(name: CorpusName): readonly Stored[] {
-  return fromJson(brotliDecompressSync(readFileSync(pathOf(name))).toString()) as Stored[]
+export function readCorpus(name: CorpusName): readonly StoredConversation[] {
+  return fromJson(brotliDecompressSync(readFileSync(pathOf(name))).toString()) as StoredConversation[]
 }
 
-export function writeCorpus(name: CorpusName, conversations: readonly Stored[]): void {
+export function writeCorpus(name: CorpusName, conversations: readonly StoredConversation[]): void {
   writeFileSync(pathOf(name), brotliCompressSync(toJson(conversations)))
 }
 
@@ -33,7 +33,7 @@ export function writeCorpus(name: CorpusName, conversations: readonly Stored[]):
  * Returns the coverage goals that a conversation reaches: each API and error code, each API version that succeeded, and
  * each topic setting that was accepted.
  */
-function goalsOf({ exchanges }: Stored): Set<string> {
+function goalsOf({ exchanges }: StoredConversation): Set<string> {
   const settings = structsIn(exchanges.map(({ outcome }) => outcome)).filter((one) => one['configSource'] === 1)
   return new Set([
     ...settings.map(({ name }) => String(name)),
@@ -42,9 +42,9 @@ function goalsOf({ exchanges }: Stored): Set<string> {
 }
 
 /** Greedily selects a small subset of `all` that reaches the same coverage goals. */
-export function covering(all: readonly Stored[]): Stored[] {
+export function selectCovering(all: readonly StoredConversation[]): StoredConversation[] {
   const candidates = all.map((stored) => ({ stored, goals: goalsOf(stored) }))
-  const chosen: Stored[] = []
+  const chosen: StoredConversation[] = []
   for (;;) {
     const [best] = candidates.sort((a, b) => b.goals.size - a.goals.size)
     if (best === undefined || best.goals.size === 0) return chosen

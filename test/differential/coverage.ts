@@ -2,9 +2,9 @@
 
 import { APIS } from '../kafka/apis.ts'
 import { errorText } from './print.ts'
-import { isStruct, requestOf, type Exchange, type Outcome } from './script.ts'
+import { isStruct, requestOf, type Exchange, type StepOutcome } from './script.ts'
 
-export interface Cell {
+export interface CoverageCell {
   readonly api: string
   readonly version: number
   readonly error: string
@@ -13,7 +13,7 @@ export interface Cell {
 /**
  * Returns a cell for each distinct error code in each response. NONE is included only for a response without errors.
  */
-export function cellsOf(exchanges: readonly Exchange[]): Cell[] {
+export function cellsOf(exchanges: readonly Exchange[]): CoverageCell[] {
   const steps = exchanges.map(({ step }) => step)
   return exchanges.flatMap(({ step, outcome }) => {
     const request = requestOf(step, steps)
@@ -22,7 +22,7 @@ export function cellsOf(exchanges: readonly Exchange[]): Cell[] {
   })
 }
 
-function errorsOf(outcome: NonNullable<Outcome>): string[] {
+function errorsOf(outcome: NonNullable<StepOutcome>): string[] {
   if (typeof outcome === 'string') return [outcome]
   const codes = new Set(codesIn(outcome, ''))
   codes.delete(0)

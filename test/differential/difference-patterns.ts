@@ -37,7 +37,7 @@ export function sentFor({ request, kafkaParents }: Difference): Struct[] {
 }
 
 /** True if the request lists an item twice, and the brokers differ only in how often or where the response lists it. */
-export function isOfRepeated({ request, kafka, weir, kafkaParents, weirParents }: Difference): boolean {
+export function isCausedByDuplicate({ request, kafka, weir, kafkaParents, weirParents }: Difference): boolean {
   const element = kafka ?? weir
   if ((kafka !== undefined && weir !== undefined) || !isStruct(element)) return false
   const other = structsIn((kafka === undefined ? kafkaParents : weirParents).at(-1))
@@ -56,13 +56,13 @@ export function isOfRepeated({ request, kafka, weir, kafkaParents, weirParents }
 }
 
 /** A request and Kafka's response. */
-export interface Call {
+export interface RecordedCall {
   readonly api: string
   readonly request: Struct
   readonly response: Struct
 }
 
-export function callsOf(history: readonly Exchange[], ...apis: readonly string[]): Call[] {
+export function callsOf(history: readonly Exchange[], ...apis: readonly string[]): RecordedCall[] {
   return history.flatMap(({ step, outcome }) =>
     'api' in step && apis.includes(step.api) && isStruct(outcome)
       ? [{ api: step.api, request: step.request, response: outcome }]

@@ -4,7 +4,7 @@ import { NO_UUID } from '../../src/kafka/schema.ts'
 import type { Struct } from './script.ts'
 
 /** The topic, partition and group that a field refers to, taken from the enclosing structs and the request. */
-export interface Scope {
+export interface FieldScope {
   readonly topic: string
   readonly partition: string
   readonly group: string
@@ -18,7 +18,7 @@ export interface SymbolKind {
   /** Creates a symbol. `number` is 100 × the id of the step that first returned the value, plus a counter. */
   readonly symbol: (number: number) => string | number
   /** The scope in which values are unique. Equal values in different scopes are unrelated. Default: global. */
-  readonly scope?: keyof Scope
+  readonly scope?: keyof FieldScope
 }
 
 const isPositive = (value: unknown) => typeof value === 'number' && value > 0

@@ -8,28 +8,28 @@ import { differencesOf } from './compare.ts'
 import { readCorpus } from './corpus.ts'
 import { identityOf } from './fields.ts'
 import { INTENDED_DIFFERENCES } from './intended-differences.ts'
-import { isStruct, requestOf, type Outcome } from './script.ts'
+import { isStruct, requestOf, type StepOutcome } from './script.ts'
 
 const UNKNOWN_SERVER_ERROR = -1
 const corpus = readCorpus('random')
 
-type Change = (value: unknown, field: string) => unknown
+type FieldMutation = (value: unknown, field: string) => unknown
 
-function changed(value: unknown, change: Change, field = ''): unknown {
+function changed(value: unknown, change: FieldMutation, field = ''): unknown {
   if (Array.isArray(value)) return value.map((one) => changed(one, change, field))
   if (!isStruct(value)) return change(value, field)
   return Object.fromEntries(Object.entries(value).map(([name, one]) => [name, changed(one, change, name)]))
 }
 
 /** Applies `change` to every recorded response, and returns the changed fields that an intended difference allows. */
-function allowed(change: Change): string[] {
+function allowed(change: FieldMutation): string[] {
   const found = new Set<string>()
   for (const { exchanges } of corpus) {
     const steps = exchanges.map(({ step }) => step)
     for (const [index, { step, outcome }] of exchanges.entries()) {
       const request = requestOf(step, steps)
       if (request === undefined) continue
-      const wrong = changed(outcome, change) as Outcome
+      const wrong = changed(outcome, change) as StepOutcome
       for (const one of differencesOf(request, outcome, wrong, exchanges.slice(0, index))) {
         const entry = INTENDED_DIFFERENCES.find(({ allows }) => allows?.(one) === true)
         if (entry !== undefined) found.add(`${one.api} ${one.path}: ${entry.here.slice(0, 60)}`)

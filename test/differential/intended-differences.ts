@@ -10,7 +10,7 @@ import {
   callsOf,
   errorAt,
   hasErrors,
-  isOfRepeated,
+  isCausedByDuplicate,
   lastApiOf,
   nameOf,
   sentFor,
@@ -18,10 +18,10 @@ import {
 } from './difference-patterns.ts'
 import { NOW } from './fields.ts'
 import { isStruct, toJson, type Struct } from './script.ts'
-import { NOBODY } from './users.ts'
+import { UNAUTHENTICATED } from './users.ts'
 import type { IntendedDifference } from './difference-entry.ts'
 
-const ANSWERED_ONCE = new Set([
+const DEDUPLICATING_APIS = new Set([
   'DescribeGroups',
   'ConsumerGroupDescribe',
   'DescribeTransactions',
@@ -137,7 +137,7 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
     why: 'Users created by `weir secure` have plain names',
     cost:
       'ACLs copied from Kafka need `ssl.principal.mapping.rules: DEFAULT`. The rules use JavaScript regular ' +
-      'expressions, and a node fails to start if a rule uses Java-only syntax',
+      'expressions, and a node fails to start if a rule uses Java-only syntax'
   },
   {
     here:
@@ -147,7 +147,7 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
     why: 'Clients treat that error as fatal',
     cost:
       "The reason appears only in the broker's log. Java, librdkafka and kafka-python reconnect. kafkajs reports " +
-      'any failure during SASL as `KafkaJSSASLAuthenticationError`, so the application must call `connect` again',
+      'any failure during SASL as `KafkaJSSASLAuthenticationError`, so the application must call `connect` again'
   },
   {
     here: 'Every broker reports itself as the controller',
@@ -155,7 +155,7 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
     why: 'Brokers forward administrative requests, as in Kafka, so clients do not need access to the controllers',
     cost:
       'A tool that queries several brokers shows a different controller for each. `kafka-metadata-quorum` shows the ' +
-      'active controller',
+      'active controller'
   },
   {
     here: 'A Metadata request that auto-creates topics waits up to 2 s for them, and creates at most 100',
@@ -163,7 +163,7 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
     why: 'Some clients report that error to the application',
     cost:
       'The request, and later requests on the same connection, can take up to 2 s longer. Creating more than 100 ' +
-      'topics takes another request',
+      'topics takes another request'
   },
   {
     here: 'A batch that reuses a sequence number after an aborted transaction is stored as new data',
@@ -192,7 +192,7 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
       '`INCONSISTENT_GROUP_PROTOCOL`',
     kafka: 'No such limits',
     why: 'The limits bound the memory and time that clients can consume',
-    cost: "The setting is named in the broker's log, but not in the client's error",
+    cost: "The setting is named in the broker's log, but not in the client's error"
   },
   {
     here:
@@ -205,13 +205,13 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
       'An application that repeats a name gets a shorter list from client methods that return the response ' +
       'unchanged, such as `describeGroups` and `fetchOffsets` in kafkajs. The Java and librdkafka admin clients ' +
       'never send a group twice, and Sarama looks groups up by name',
-    allows: (one) => ANSWERED_ONCE.has(one.api) && isOfRepeated(one)
+    allows: (one) => DEDUPLICATING_APIS.has(one.api) && isCausedByDuplicate(one)
   },
   {
     here: 'A commit of more than 1,000 offsets stores only the last offset of a partition that is listed several times',
     kafka: 'Stores every offset, and fails if they do not fit in one batch',
     why: 'Encoding every offset would block the broker for seconds',
-    cost: 'None: the last offset takes effect in both',
+    cost: 'None: the last offset takes effect in both'
   },
   {
     here:
@@ -219,13 +219,13 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
       'must be `compact`',
     kafka: 'These changes are allowed, and groups lose their offsets',
     why: 'Prevents accidental loss of committed offsets',
-    cost: 'A script that attempts such a change gets an error',
+    cost: 'A script that attempts such a change gets an error'
   },
   {
     here: 'Missing replicas of `__consumer_offsets` are added automatically when more brokers join',
     kafka: 'Replicas must be added manually',
     why: 'See [the offsets topic](operations.md#the-offsets-topic)',
-    cost: 'The topic is copied once to each new replica',
+    cost: 'The topic is copied once to each new replica'
   },
   {
     here: 'A transaction is aborted as soon as its timeout expires',
@@ -234,7 +234,7 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
     cost:
       'A producer that exceeds its timeout is always fenced, whereas Kafka often lets it commit. ' +
       '`@platformatic/kafka` uses its `timeout` option as the transaction timeout, so increase it from the default ' +
-      'of 5 s',
+      'of 5 s'
   },
   {
     here:
@@ -244,7 +244,7 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
     why: 'A consumer in a crash loop does not stall the group',
     cost:
       'A member that takes longer between its two JoinGroup requests causes a second rebalance. Its member id ' +
-      'remains valid',
+      'remains valid'
   },
   {
     here:
@@ -254,7 +254,7 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
     why: 'Bounds memory use',
     cost:
       'A new member gets `GROUP_MAX_SIZE_REACHED`, as does an existing member that rejoins with metadata that no ' +
-      'longer fits. Java and kafkajs do not retry this error, nor does librdkafka with the consumer protocol',
+      'longer fits. Java and kafkajs do not retry this error, nor does librdkafka with the consumer protocol'
   },
   {
     here: 'The heartbeat interval of the consumer protocol is capped at a third of `group.consumer.session.timeout.ms`',
@@ -262,7 +262,7 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
     why: 'Shortening only the session timeout must not evict live members',
     cost:
       'With a session timeout below 15 s, members send more heartbeats. librdkafka also times its heartbeats out ' +
-      'sooner, and may then lose its partitions and rejoin',
+      'sooner, and may then lose its partitions and rejoin'
   },
   {
     here:
@@ -274,7 +274,7 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
     why: "Members with different principals must not be assigned each other's topics",
     cost:
       'The group rebalances once when an ACL change affects a member, or when a member connects from a different ' +
-      'address',
+      'address'
   },
   {
     here: 'Metadata returns `UNKNOWN_TOPIC_ID` for the id of a topic that the caller is not authorized to describe',
@@ -287,13 +287,13 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
     here: 'A static member of a classic group that restarts with a different subscription triggers a rebalance',
     kafka: 'The member gets its previous assignment',
     why: 'Otherwise an added topic would not be consumed',
-    cost: 'A deployment that changes the subscription causes one rebalance per member',
+    cost: 'A deployment that changes the subscription causes one rebalance per member'
   },
   {
     here: 'A consumer that sets `client.rack` is directed to an in-sync replica in its rack',
     kafka: 'Only if `replica.selector.class` is configured',
     why: 'Fetching from followers needs no broker configuration',
-    cost: 'Records arrive slightly later, because a follower learns the high watermark after its leader',
+    cost: 'Records arrive slightly later, because a follower learns the high watermark after its leader'
   },
   {
     here:
@@ -305,7 +305,7 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
     why: 'A consumer gets its full quota regardless of its fetch size, and large records are still delivered',
     cost:
       'Shorter bursts are throttled. A consumer with large fetches gets more data than from Kafka, which stays ' +
-      'below the quota: at 100 kB/s, kcat reads 3.4 MB from Weir in 35 s, and 1.8 MB from Kafka',
+      'below the quota: at 100 kB/s, kcat reads 3.4 MB from Weir in 35 s, and 1.8 MB from Kafka'
   },
   {
     here: 'A Produce request from a client that has exceeded its quota is delayed, even on a new connection',
@@ -313,7 +313,7 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
     why: 'Reconnecting must not bypass the quota',
     cost:
       'A delayed request can time out and be retried, which can duplicate its records unless the producer is ' +
-      'idempotent. Delayed requests with `acks=0` are dropped when the broker shuts down',
+      'idempotent. Delayed requests with `acks=0` are dropped when the broker shuts down'
   },
   {
     here:
@@ -323,7 +323,7 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
     why: 'Each request is held in memory in full',
     cost:
       'A larger request closes the connection without an error code, so the client keeps retrying. Increase the ' +
-      'setting for records above 16 MiB',
+      'setting for records above 16 MiB'
   },
   {
     here:
@@ -336,7 +336,7 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
       'A larger batch gets `MESSAGE_TOO_LARGE`. When the queue is full, a batch gets the retriable error ' +
       '`NOT_ENOUGH_REPLICAS`. A batch that is still queued when its request times out is dropped with ' +
       '`REQUEST_TIMED_OUT`. After either of these two errors, kafkajs resends the whole request and, without ' +
-      'idempotence, duplicates the batches that were accepted',
+      'idempotence, duplicates the batches that were accepted'
   },
   {
     here: 'DeleteRecords (`weir topic trim`) works on a topic with `cleanup.policy=compact`',
@@ -361,13 +361,13 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
     here: '`compression.lz4.level` and `preallocate` are accepted but have no effect',
     kafka: 'The settings select the LZ4 compressor and preallocate segment files',
     why: 'The LZ4 library has only one level, and segment files grow in small increments',
-    cost: 'Batches that the leader recompresses with LZ4 may be larger, and disk space is not reserved',
+    cost: 'Batches that the leader recompresses with LZ4 may be larger, and disk space is not reserved'
   },
   {
     here: '`compression.zstd.level` values 20 to 22 are treated as 19 for batches larger than 4 MiB before compression',
     kafka: 'The level applies to every batch',
     why: 'These levels need up to 700 MB of memory, which the broker could not release afterward',
-    cost: 'Such batches may be slightly larger',
+    cost: 'Such batches may be slightly larger'
   },
   {
     here:
@@ -375,13 +375,13 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
       'in order of appearance',
     kafka: "Lists all aborted transactions that overlap the segment's range, in the order of their markers",
     why: 'With any other order, kafkajs returns aborted records when two transactions overlap',
-    cost: 'None: Java and librdkafka sort the list',
+    cost: 'None: Java and librdkafka sort the list'
   },
   {
     here: 'A replica that missed tombstones or transaction markers is [rebuilt](operations.md#log-compaction-and-tombstones)',
     kafka: 'The replica keeps the deleted keys and open transactions',
     why: 'The replica may become the leader',
-    cost: 'The partition is copied again, and an offline follower delays tombstone removal on its leader',
+    cost: 'The partition is copied again, and an offline follower delays tombstone removal on its leader'
   },
   {
     here: 'Offsets and timestamps are integers within ±(2^53−1)',
@@ -389,7 +389,7 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
     why: "This is the range of JavaScript's safe integers",
     cost:
       'A batch with a timestamp outside the range gets `INVALID_TIMESTAMP`. In other requests, such as an offset ' +
-      'commit, a larger value is silently replaced by 2^53−1',
+      'commit, a larger value is silently replaced by 2^53−1'
   },
   {
     here:
@@ -400,7 +400,7 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
     why: 'A broker bounds all of its resource use',
     cost:
       'Additional connections are closed immediately. All clients behind the same proxy or NAT share the limit of ' +
-      '500',
+      '500'
   },
   {
     here:
@@ -411,7 +411,7 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
     cost:
       "kafka-go's `Dial` and `DialLeader` send nothing without TLS or SASL. On a port that accepts both TLS and " +
       'plaintext, a plaintext `Conn` therefore fails if it is first used after 10 s. Call its `ApiVersions` method ' +
-      'right after dialing',
+      'right after dialing'
   },
   {
     here: 'Deleting a user or setting their password, even to the same value, closes their connections',
@@ -419,7 +419,7 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
     why: 'A leaked password stops working immediately',
     cost:
       'In-flight requests fail, and a producer without idempotence may duplicate records when it retries. Group ' +
-      'members that can authenticate again keep their partitions',
+      'members that can authenticate again keep their partitions'
   },
   {
     here: 'A broker whose disk is nearly full rejects produced records but serves all other requests',
@@ -427,7 +427,7 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
     why: 'See [disk full](troubleshooting.md#disk-full)',
     cost:
       'The last 5% of the volume, up to 256 MiB, stays unused. Producers get a retriable error unless another ' +
-      'replica has free space',
+      'replica has free space'
   },
   {
     here:
@@ -584,7 +584,7 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
     why: 'Repeating ApiVersions reveals no additional information',
     cost: 'None: clients send these requests in order',
     allows: ({ api, path, user, kafka, weir, kafkaParents, history }) =>
-      user === NOBODY &&
+      user === UNAUTHENTICATED &&
       (api === 'ApiVersions'
         ? kafka === 'connection closed' || errorAt(kafkaParents) === 'ILLEGAL_SASL_STATE'
         : path === '' &&
@@ -622,7 +622,7 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
     kafka: 'The partition is returned once',
     why: 'Checking every fetch for duplicates would slow down consumers',
     cost: 'None: clients keep their partitions in a map',
-    allows: (one) => one.api === 'Fetch' && one.kafka === undefined && isOfRepeated(one),
+    allows: (one) => one.api === 'Fetch' && one.kafka === undefined && isCausedByDuplicate(one),
     changesState: true
   },
   {
@@ -699,10 +699,10 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
       "duplicate topic on the client, and throws the broker's error for a duplicate partition",
     allows: (one) =>
       one.api === 'AlterPartitionReassignments' &&
-      (isOfRepeated(one) ||
+      (isCausedByDuplicate(one) ||
         (one.path.endsWith('partitions.errorCode') &&
           errorAt(one.weirParents) === 'INVALID_REQUEST' &&
-          isOfRepeated({ ...one, kafka: undefined, weir: one.weirParents[0] })))
+          isCausedByDuplicate({ ...one, kafka: undefined, weir: one.weirParents[0] })))
   },
   {
     here: 'CreatePartitions treats an empty assignment list as null',

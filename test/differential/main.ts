@@ -6,15 +6,15 @@ import { once } from 'node:events'
 import { startProgress } from '../../src/cli/output/progress-bar.ts'
 import { startKafka, startWeir } from './brokers.ts'
 import type { Divergence } from './compare.ts'
-import { covering, readCorpus, writeCorpus } from './corpus.ts'
+import { selectCovering, readCorpus, writeCorpus } from './corpus.ts'
 import { Coverage } from './coverage.ts'
 import { GENERATORS } from './generators/all.ts'
 import { inParallel } from './in-parallel.ts'
-import { PATIENT } from './player.ts'
+import { LONG_TIMEOUTS } from './player.ts'
 import { printDivergence, printExchanges } from './print.ts'
 import { rerecord, signatureOf, type Replay } from './replay.ts'
 import { mayBeOverload, runSeed, type SeedResult } from './run-seed.ts'
-import { shrink, type Addresses } from './shrink.ts'
+import { shrink, type BrokerAddresses } from './shrink.ts'
 
 function setting(name: string, fallback: number): number {
   const value = Number(process.env[name] ?? fallback)
@@ -35,14 +35,14 @@ if (generators.length < (only?.length ?? 0)) {
 }
 
 /** One kind of difference: the seeds that triggered it, and the shortest example. */
-interface Finding {
+interface DifferenceGroup {
   readonly seeds: string[]
   example: Divergence
 }
 
-async function runAll(addresses: Addresses) {
+async function runAll(addresses: BrokerAddresses) {
   const results: SeedResult[] = []
-  const findings = new Map<string, Finding>()
+  const findings = new Map<string, DifferenceGroup>()
   const progress = await startProgress({
     total: runs,
     what: 'conversations',
@@ -97,7 +97,7 @@ async function runAll(addresses: Addresses) {
   return { results: results.sort((a, b) => a.recording.seed - b.recording.seed), findings: [...findings.values()] }
 }
 
-function report(results: readonly SeedResult[], findings: readonly Finding[], seconds: number): void {
+function report(results: readonly SeedResult[], findings: readonly DifferenceGroup[], seconds: number): void {
   const coverage = new Coverage()
   for (const { recording, compared } of results) coverage.add(recording.exchanges.slice(0, compared))
   const failed = results.filter(({ divergence }) => divergence !== undefined).length
@@ -142,7 +142,7 @@ function report(results: readonly SeedResult[], findings: readonly Finding[], se
   console.log(`${results.length - failed} passed, ${failed} failed`)
 }
 
-function saveRegressions(findings: readonly Finding[]): void {
+function saveRegressions(findings: readonly DifferenceGroup[]): void {
   writeCorpus('regressions', [
     ...readCorpus('regressions'),
     ...findings.map(({ example }) => ({ title: signatureOf(example), exchanges: example.exchanges }))
@@ -153,7 +153,7 @@ async function updateCorpus(kafka: string, results: readonly SeedResult[]): Prom
   const stable = results.filter(({ divergence, unconfirmed }) => divergence === undefined && unconfirmed === undefined)
   writeCorpus(
     'random',
-    covering(
+    selectCovering(
       stable.map(({ recording: { seed, generator, exchanges }, compared }) => ({
         title: `seed ${seed} of ${generator}`,
         exchanges: exchanges.slice(0, compared)
@@ -162,7 +162,7 @@ async function updateCorpus(kafka: string, results: readonly SeedResult[]): Prom
   )
   const regressions = [...readCorpus('regressions')]
   await inParallel([...regressions.entries()], concurrency, async ([index, { title, exchanges }]) => {
-    regressions[index] = { title, exchanges: await rerecord(kafka, exchanges, PATIENT) }
+    regressions[index] = { title, exchanges: await rerecord(kafka, exchanges, LONG_TIMEOUTS) }
   })
   writeCorpus('regressions', regressions)
 }
@@ -192,7 +192,9 @@ if (running === undefined || running === 'serve') {
   try {
     if (running === undefined) await compareWith(kafka.address)
     else {
-      console.log(`Kafka is running (press Ctrl-C to stop it). To use it, run: make differential KAFKA=${kafka.address}`)
+      console.log(
+        `Kafka is running (press Ctrl-C to stop it). To use it, run: make differential KAFKA=${kafka.address}`
+      )
       await once(process, 'exit')
     }
   } finally {

@@ -15,7 +15,7 @@ import {
   REMOVED,
   SYMBOL_KINDS,
   TIMES,
-  type Scope,
+  type FieldScope,
   type SymbolKind
 } from './fields.ts'
 import { apiNamed, inVersion, isStruct, OWN, toJson, type RequestStep, type Struct } from './script.ts'
@@ -24,8 +24,8 @@ const ANY_PREFIX = /qz[0-9a-z]{6}-/
 const DAY_MS = 86_400_000
 const KINDS = new Map(SYMBOL_KINDS.flatMap((kind) => kind.fields.map((field) => [field, kind] as const)))
 
-type Leaf = (value: unknown, field: string, scope: Scope) => unknown
-interface Binding {
+type LeafMapper = (value: unknown, field: string, scope: FieldScope) => unknown
+interface SymbolBinding {
   readonly kind: SymbolKind
   readonly scope: string
   readonly actual: unknown
@@ -41,7 +41,7 @@ export class Normalizer {
    * The first leader epoch of each partition of a re-created topic, keyed by topic (script name or id) and partition.
    */
   readonly #firstEpochs = new Map<string, number>()
-  #bindings: Binding[] = []
+  #bindings: SymbolBinding[] = []
 
   /**
    * Records the first leader epoch of a partition. `name` and `topicId` are the broker's actual values, not symbols.
@@ -71,7 +71,7 @@ export class Normalizer {
     const comparable = api === 'Fetch' ? withMergedTopics(response) : masked(response, MASKED_IN[api])
     const own = this.#own(comparable, '', toJson(request))
     // Symbols are numbered in order of appearance, so the order must not depend on the values that they replace.
-    const known: Leaf = (value, field, within) => {
+    const known: LeafMapper = (value, field, within) => {
       const kind = KINDS.get(field)
       return kind?.isGenerated(value) === true ? (this.#find(kind, within, 'actual', value)?.symbol ?? '?') : value
     }
@@ -131,30 +131,30 @@ export class Normalizer {
     )
   }
 
-  #shiftEpoch(value: unknown, field: string, { topic, partition }: Scope, sign: 1 | -1): unknown {
+  #shiftEpoch(value: unknown, field: string, { topic, partition }: FieldScope, sign: 1 | -1): unknown {
     if (!LEADER_EPOCHS.has(field) || (value as number) < 0) return value
     const topicId = this.#bindings.find(({ symbol }) => symbol === topic)?.actual as string | undefined
     return (value as number) + sign * (this.#firstEpochs.get(`${topicId ?? topic} ${partition}`) ?? 0)
   }
 
-  #actual(kind: SymbolKind, symbol: unknown, scope: Scope): unknown {
+  #actual(kind: SymbolKind, symbol: unknown, scope: FieldScope): unknown {
     if (!kind.isGenerated(symbol)) return symbol
     return (this.#find(kind, scope, 'symbol', symbol) ?? this.#bind(kind, scope, symbol, symbol)).actual
   }
 
-  #find(kind: SymbolKind, scope: Scope, side: 'actual' | 'symbol', value: unknown): Binding | undefined {
+  #find(kind: SymbolKind, scope: FieldScope, side: 'actual' | 'symbol', value: unknown): SymbolBinding | undefined {
     const within = kind.scope === undefined ? '' : scope[kind.scope]
     return this.#bindings.find((one) => one.kind === kind && one.scope === within && one[side] === value)
   }
 
-  #bind(kind: SymbolKind, scope: Scope, actual: unknown, symbol: unknown): Binding {
+  #bind(kind: SymbolKind, scope: FieldScope, actual: unknown, symbol: unknown): SymbolBinding {
     const binding = { kind, scope: kind.scope === undefined ? '' : scope[kind.scope], actual, symbol }
     this.#bindings.push(binding)
     return binding
   }
 }
 
-function scopeOf(struct: Struct, outer: Scope = { topic: '', partition: '', group: '' }): Scope {
+function scopeOf(struct: Struct, outer: FieldScope = { topic: '', partition: '', group: '' }): FieldScope {
   const text = (...fields: string[]) =>
     fields.map((field) => struct[field]).find((value) => typeof value === 'string' && !/^0*$/.test(value)) as
       | string
@@ -167,7 +167,7 @@ function scopeOf(struct: Struct, outer: Scope = { topic: '', partition: '', grou
 }
 
 /** Returns a copy of `value` with `leaf` applied to every value that is neither a list nor a struct. */
-function walk(value: unknown, field: string, scope: Scope, leaf: Leaf): unknown {
+function walk(value: unknown, field: string, scope: FieldScope, leaf: LeafMapper): unknown {
   if (Array.isArray(value)) return value.map((one) => walk(one, field, scope, leaf))
   if (!isStruct(value)) return value === undefined ? value : leaf(value, field, scope)
   const inner = scopeOf(value, scope)

@@ -6,10 +6,18 @@ import type { KafkaClient } from '../support/kafka-client.ts'
 import { pause } from '../support/ledger.ts'
 import { Housekeeping } from './housekeeping.ts'
 import { Normalizer } from './normalize.ts'
-import { apiNamed, isStruct, toJson, type Outcome, type RequestStep, type Step, type Struct } from './script.ts'
+import {
+  apiNamed,
+  isStruct,
+  toJson,
+  type StepOutcome,
+  type RequestStep,
+  type ScriptStep,
+  type Struct
+} from './script.ts'
 import { connectAs } from './users.ts'
 
-export interface Patience {
+export interface PlayerTimeouts {
   /** How long to wait for a response. */
   readonly responseMs: number
   /** How long a `poll` step waits for its condition. */
@@ -18,34 +26,34 @@ export interface Patience {
   readonly quietMs: number
 }
 
-export const BRISK: Patience = { responseMs: 20_000, pollMs: 3_000, quietMs: 20 }
+export const DEFAULT_TIMEOUTS: PlayerTimeouts = { responseMs: 20_000, pollMs: 3_000, quietMs: 20 }
 /** Longer timeouts and pauses, for confirming a difference that timing may have caused. */
-export const PATIENT: Patience = { responseMs: 30_000, pollMs: 10_000, quietMs: 200 }
+export const LONG_TIMEOUTS: PlayerTimeouts = { responseMs: 30_000, pollMs: 10_000, quietMs: 200 }
 
 /** Returns true when polling can stop. If undefined, polling stops when two consecutive responses are equal. */
-export type Condition = ((response: Struct) => boolean) | undefined
+export type PollCondition = ((response: Struct) => boolean) | undefined
 
-type Raw = Struct | 'connection closed'
-interface Pending {
+type RawResponse = Struct | 'connection closed'
+interface InFlightRequest {
   readonly step: RequestStep
-  readonly response: Promise<Raw>
-  isAnswered: boolean
+  readonly response: Promise<RawResponse>
+  hasResponse: boolean
 }
 
 export class Player {
   readonly #address: string
-  readonly #patience: Patience
+  readonly #timeouts: PlayerTimeouts
   readonly #normalizer = new Normalizer()
   readonly #housekeeping = new Housekeeping((user) => this.#client(`${user}#housekeeping`), this.#normalizer)
   readonly #clients = new Map<string, KafkaClient>()
-  readonly #pending = new Map<number, Pending>()
+  readonly #pending = new Map<number, InFlightRequest>()
 
-  constructor(address: string, patience: Patience) {
+  constructor(address: string, timeouts: PlayerTimeouts) {
     this.#address = address
-    this.#patience = patience
+    this.#timeouts = timeouts
   }
 
-  async play(step: Step, isSettled?: Condition): Promise<Outcome> {
+  async play(step: ScriptStep, isSettled?: PollCondition): Promise<StepOutcome> {
     switch (step.kind) {
       case 'send':
         return this.#receive(step.id, await this.#start(step))
@@ -69,13 +77,13 @@ export class Player {
       case 'sleep':
         await pause(step.ms)
     }
-    await pause(this.#patience.quietMs)
+    await pause(this.#timeouts.quietMs)
     return null
   }
 
   /** True if the response to the `start` step with this id has arrived. */
-  isAnswered(id: number): boolean {
-    return this.#pending.get(id)?.isAnswered ?? false
+  hasResponse(id: number): boolean {
+    return this.#pending.get(id)?.hasResponse ?? false
   }
 
   async close(): Promise<void> {
@@ -86,14 +94,14 @@ export class Player {
     }
   }
 
-  async #start(step: RequestStep): Promise<Pending> {
+  async #start(step: RequestStep): Promise<InFlightRequest> {
     const client = await this.#client(step.connection)
     const request = this.#normalizer.request(step)
     // The broker may have closed the connection already, and then `send` never settles.
     const sent = Promise.race([client.send(apiNamed(step.api), step.version, request), client.closed])
     const response = sent
       .catch(() => undefined)
-      .then(async (received): Promise<Raw> => {
+      .then(async (received): Promise<RawResponse> => {
         if (isStruct(received)) {
           await this.#housekeeping.settle(step.api, request, received)
           return received
@@ -102,22 +110,22 @@ export class Player {
         return 'connection closed'
       })
       .finally(() => {
-        pending.isAnswered = true
+        pending.hasResponse = true
       })
-    const pending: Pending = { step, response, isAnswered: false }
+    const pending: InFlightRequest = { step, response, hasResponse: false }
     return pending
   }
 
-  async #receive(id: number, pending: Pending): Promise<Outcome> {
+  async #receive(id: number, pending: InFlightRequest): Promise<StepOutcome> {
     const raw = await this.#await(pending)
     return typeof raw === 'string' ? raw : this.#normalizer.response(id, pending.step, raw)
   }
 
-  async #await({ step, response }: Pending): Promise<Raw | 'no response'> {
+  async #await({ step, response }: InFlightRequest): Promise<RawResponse | 'no response'> {
     const late = deferred<'no response'>()
     const timer = setTimeout(() => {
       late.resolve('no response')
-    }, this.#patience.responseMs)
+    }, this.#timeouts.responseMs)
     const raw = await Promise.race([response, late.promise]).finally(() => {
       clearTimeout(timer)
     })
@@ -125,8 +133,8 @@ export class Player {
     return raw
   }
 
-  async #poll(step: RequestStep, isSettled: Condition): Promise<Outcome> {
-    const { pollMs, quietMs } = this.#patience
+  async #poll(step: RequestStep, isSettled: PollCondition): Promise<StepOutcome> {
+    const { pollMs, quietMs } = this.#timeouts
     const endMs = performance.now() + pollMs
     // Back off exponentially, because a condition that is never met would otherwise cost hundreds of requests.
     for (let previous = '', pauseMs = quietMs; ; await pause(pauseMs), pauseMs *= 1.5) {

@@ -11,7 +11,7 @@ import {
   OWN,
   requestOf,
   type Exchange,
-  type Outcome,
+  type StepOutcome,
   type RequestStep
 } from './script.ts'
 
@@ -77,7 +77,7 @@ function differenceText({ path, kafka, weir, kafkaParents }: Difference): string
   )
 }
 
-function outcomeText(outcome: Outcome, { api, version }: RequestStep): string {
+function outcomeText(outcome: StepOutcome, { api, version }: RequestStep): string {
   return isStruct(outcome) ? text(inVersion(outcome, apiNamed(api).response, version)) : String(outcome)
 }
 

@@ -3,9 +3,9 @@
 import { classify } from './classify.ts'
 import { differencesOf, type Divergence } from './compare.ts'
 import type { IntendedDifference } from './difference-entry.ts'
-import { BRISK, PATIENT, Player, type Patience } from './player.ts'
+import { DEFAULT_TIMEOUTS, LONG_TIMEOUTS, Player, type PlayerTimeouts } from './player.ts'
 import { errorText } from './print.ts'
-import { requestOf, toJson, type Exchange, type Outcome, type Step, type Struct } from './script.ts'
+import { requestOf, toJson, type Exchange, type StepOutcome, type ScriptStep, type Struct } from './script.ts'
 
 export interface Replay {
   /** The number of steps that were compared and had no unlisted difference. */
@@ -14,14 +14,18 @@ export interface Replay {
   readonly divergence: Divergence | undefined
 }
 
-export async function replay(address: string, exchanges: readonly Exchange[], patience: Patience): Promise<Replay> {
+export async function replay(
+  address: string,
+  exchanges: readonly Exchange[],
+  timeouts: PlayerTimeouts
+): Promise<Replay> {
   const steps = exchanges.map(({ step }) => step)
   const intended = new Set<IntendedDifference>()
-  const player = new Player(address, patience)
+  const player = new Player(address, timeouts)
   try {
     for (const [index, { step, outcome }] of exchanges.entries()) {
       const request = requestOf(step, steps)
-      const judge = (weir: Outcome) =>
+      const judge = (weir: StepOutcome) =>
         classify(request === undefined ? [] : differencesOf(request, outcome, weir, exchanges.slice(0, index)))
       const weir = await player.play(step, (response) => judge(response).unlisted.length === 0)
       const { listed, unlisted } = judge(weir)
@@ -40,14 +44,14 @@ export async function replay(address: string, exchanges: readonly Exchange[], pa
 
 /** Replays a conversation from the corpus. A difference is reported only if it recurs with longer timeouts. */
 export async function replayStored(address: string, exchanges: readonly Exchange[]): Promise<Replay> {
-  const first = await replay(address, exchanges, BRISK)
-  return first.divergence === undefined ? first : replay(address, exchanges, PATIENT)
+  const first = await replay(address, exchanges, DEFAULT_TIMEOUTS)
+  return first.divergence === undefined ? first : replay(address, exchanges, LONG_TIMEOUTS)
 }
 
 /** Runs recorded steps against Kafka again. A poll stops early once it gets the recorded response twice in a row. */
-export async function rerecord(address: string, exchanges: readonly Exchange[], patience: Patience) {
-  const player = new Player(address, patience)
-  const played: { step: Step; outcome: Outcome }[] = []
+export async function rerecord(address: string, exchanges: readonly Exchange[], timeouts: PlayerTimeouts) {
+  const player = new Player(address, timeouts)
+  const played: { step: ScriptStep; outcome: StepOutcome }[] = []
   try {
     for (const { step, outcome } of exchanges) {
       let matches = 0

@@ -4,10 +4,10 @@ import { record, type Generator } from './conversation.ts'
 import { Dice } from './dice.ts'
 import { errorAt } from './difference-patterns.ts'
 import { GENERATORS } from './generators/all.ts'
-import { BRISK, PATIENT } from './player.ts'
+import { DEFAULT_TIMEOUTS, LONG_TIMEOUTS } from './player.ts'
 import { replay, rerecord, type Replay } from './replay.ts'
 import type { Recording } from './script.ts'
-import type { Addresses } from './shrink.ts'
+import type { BrokerAddresses } from './shrink.ts'
 
 export interface SeedResult extends Replay {
   readonly recording: Recording
@@ -39,20 +39,20 @@ export function mayBeOverload(replayed: Replay): boolean {
  * confirmation.
  */
 export async function runSeed(
-  addresses: Addresses,
+  addresses: BrokerAddresses,
   seed: number,
   generators: readonly Generator[] = GENERATORS,
   known: (replayed: Replay) => boolean = () => false
 ): Promise<SeedResult> {
   const generator = new Dice(-seed).weighted(generators.map((one) => [one.weight, one] as const))
   const recording = await record(addresses.kafka, generator, seed)
-  const first = await replay(addresses.weir, recording.exchanges, BRISK)
+  const first = await replay(addresses.weir, recording.exchanges, DEFAULT_TIMEOUTS)
   // An internal error is a bug even if it depends on timing.
   if (first.divergence === undefined || known(first) || errorsOfWeir(first).includes('UNKNOWN_SERVER_ERROR')) {
     return { ...first, recording, unconfirmed: undefined }
   }
-  const exchanges = await rerecord(addresses.kafka, recording.exchanges, PATIENT)
-  const second = await replay(addresses.weir, exchanges, PATIENT)
+  const exchanges = await rerecord(addresses.kafka, recording.exchanges, LONG_TIMEOUTS)
+  const second = await replay(addresses.weir, exchanges, LONG_TIMEOUTS)
   return {
     ...second,
     recording: { ...recording, exchanges },

@@ -31,18 +31,18 @@ export interface RequestStep {
   readonly request: Struct
 }
 
-export type Step =
+export type ScriptStep =
   | RequestStep
   | { readonly id: number; readonly kind: 'receive'; readonly of: number }
   | { readonly id: number; readonly kind: 'close'; readonly connection: string }
   | { readonly id: number; readonly kind: 'sleep'; readonly ms: number }
 
 /** A normalized response, or the reason why there was no response. Null for a step that expects no response. */
-export type Outcome = Struct | 'connection closed' | 'no response' | null
+export type StepOutcome = Struct | 'connection closed' | 'no response' | null
 
 export interface Exchange {
-  readonly step: Step
-  readonly outcome: Outcome
+  readonly step: ScriptStep
+  readonly outcome: StepOutcome
 }
 
 /** A conversation with Kafka. */
@@ -59,7 +59,7 @@ export function apiNamed(name: string): Api {
 }
 
 /** Returns the request that `step` sends, or whose response it receives. */
-export function requestOf(step: Step, steps: readonly Step[]): RequestStep | undefined {
+export function requestOf(step: ScriptStep, steps: readonly ScriptStep[]): RequestStep | undefined {
   const found = step.kind === 'receive' ? steps.find(({ id }) => id === step.of) : step
   return found !== undefined && 'request' in found ? found : undefined
 }

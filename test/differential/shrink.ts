@@ -1,25 +1,29 @@
 // Shrinks a conversation to the few requests that are needed to reproduce its difference.
 
 import type { Divergence } from './compare.ts'
-import { BRISK } from './player.ts'
+import { DEFAULT_TIMEOUTS } from './player.ts'
 import { replay, rerecord, signatureOf } from './replay.ts'
 import { isStruct, type Exchange } from './script.ts'
 
-export interface Addresses {
+export interface BrokerAddresses {
   readonly kafka: string
   readonly weir: string
 }
 
 /** Short timeouts, because removing a step can leave later steps waiting for an event that never happens. */
-const HASTY = { ...BRISK, responseMs: 3_000, pollMs: 500 }
+const SHORT_TIMEOUTS = { ...DEFAULT_TIMEOUTS, responseMs: 3_000, pollMs: 500 }
 
 /** Removes steps, and then list elements within requests. After `limitMs`, returns the smallest result so far. */
-export async function shrink(addresses: Addresses, found: Divergence, limitMs: number): Promise<Divergence> {
+export async function shrink(addresses: BrokerAddresses, found: Divergence, limitMs: number): Promise<Divergence> {
   const endMs = performance.now() + limitMs
   let best = found
   const isKept = async (candidate: readonly Exchange[]) => {
     if (performance.now() > endMs) return false
-    const { divergence } = await replay(addresses.weir, await rerecord(addresses.kafka, candidate, HASTY), HASTY)
+    const { divergence } = await replay(
+      addresses.weir,
+      await rerecord(addresses.kafka, candidate, SHORT_TIMEOUTS),
+      SHORT_TIMEOUTS
+    )
     if (divergence === undefined || signatureOf(divergence) !== signatureOf(found)) return false
     best = divergence
     return true

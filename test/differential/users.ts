@@ -8,7 +8,7 @@ import type { Operation } from '../../src/metadata/acl.ts'
 import { KafkaClient } from '../support/kafka-client.ts'
 
 /** The cluster operations that each user is allowed. `admin` is a super user and needs no ACLs. */
-export const CLUSTER_RIGHTS = {
+export const CLUSTER_PERMISSIONS = {
   admin: [],
   alice: [],
   bob: [],
@@ -16,10 +16,10 @@ export const CLUSTER_RIGHTS = {
   operator: ['ALTER', 'ALTER_CONFIGS', 'CREATE', 'CLUSTER_ACTION', 'IDEMPOTENT_WRITE']
 } as const satisfies Record<string, readonly Operation[]>
 
-export type User = keyof typeof CLUSTER_RIGHTS
-export const USERS = Object.keys(CLUSTER_RIGHTS) as readonly User[]
+export type User = keyof typeof CLUSTER_PERMISSIONS
+export const USERS = Object.keys(CLUSTER_PERMISSIONS) as readonly User[]
 /** The user name for a connection that does not authenticate. */
-export const NOBODY = 'nobody'
+export const UNAUTHENTICATED = 'nobody'
 
 export function passwordOf(user: string): string {
   return `${user}-password`
@@ -27,7 +27,7 @@ export function passwordOf(user: string): string {
 
 export async function connectAs(address: string, user: string): Promise<KafkaClient> {
   const client = await KafkaClient.connect(address)
-  if (user === NOBODY) return client
+  if (user === UNAUTHENTICATED) return client
   await client.send(saslHandshake, 1, { mechanism: 'PLAIN' })
   const { errorCode, errorMessage } = await client.send(saslAuthenticate, 2, {
     authBytes: Buffer.from(`\0${user}\0${passwordOf(user)}`)

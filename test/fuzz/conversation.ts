@@ -3,16 +3,16 @@
 
 import * as fc from 'fast-check'
 
-import { fieldsByPath, isAddress, type Field, type Message } from './message.ts'
-import type { Identity, Protocol } from './protocol.ts'
+import { fieldsByPath, isAddress, type FuzzField, type FuzzMessage } from './message.ts'
+import type { ClientIdentity, Protocol } from './protocol.ts'
 import { ODD_WORDS, TEXT_UNITS } from './vocabulary.ts'
-import type { Change, Edit, Damage, Step } from './step.ts'
+import type { FieldChange, FieldEdit, ByteCorruption, FuzzStep } from './step.ts'
 
-export interface Conversation {
-  readonly identity: Identity
+export interface FuzzConversation {
+  readonly identity: ClientIdentity
   /** Names of messages that are sent unedited before the steps. */
   readonly opening: readonly string[]
-  readonly steps: readonly Step[]
+  readonly steps: readonly FuzzStep[]
 }
 
 /** `small` excludes the requests that take a large fraction of a second to generate, send and process. */
@@ -60,7 +60,7 @@ function weighted<T>(...choices: readonly (readonly [weight: number, fc.Arbitrar
   return fc.oneof({ withCrossShrink: true }, ...choices.map(([weight, arbitrary]) => ({ weight, arbitrary })))
 }
 
-const DAMAGE: fc.Arbitrary<Damage[]> = fc.array(
+const CORRUPTIONS: fc.Arbitrary<ByteCorruption[]> = fc.array(
   fc.record({
     how: oneOf(['overwrite', 'overwrite', 'overwrite', 'insert', 'remove', 'truncate'] as const),
     at: fc.oneof(fc.nat(8), fc.nat(100_000)),
@@ -86,7 +86,7 @@ function integers(bits: number): fc.Arbitrary<string> {
 }
 
 /** Generates the changes that apply to each kind of field. */
-class Changes {
+class FieldChanges {
   readonly #lengths: fc.Arbitrary<number>
   readonly #counts: fc.Arbitrary<number>
 
@@ -100,16 +100,16 @@ class Changes {
     )
   }
 
-  of(field: Field): fc.Arbitrary<Change> {
-    const absent = fc.constant<Change>({ to: 'null' })
-    const wrongLength = oneOf(DECLARED_LENGTHS).map((declared): Change => ({ to: 'wrong length', declared }))
+  of(field: FuzzField): fc.Arbitrary<FieldChange> {
+    const absent = fc.constant<FieldChange>({ to: 'null' })
+    const wrongLength = oneOf(DECLARED_LENGTHS).map((declared): FieldChange => ({ to: 'wrong length', declared }))
     const list = fc.record({
       to: fc.constant('list'),
       count: this.#counts,
       vary: oneOf([-1, 0, 0, 1, 2])
     })
     const hasLength = field.repeated === true || field.kind === 'string' || field.kind === 'bytes'
-    return weighted<Change>(
+    return weighted<FieldChange>(
       [1, absent],
       [hasLength ? 1 : 0, wrongLength],
       [field.repeated === true ? 12 : 0, list],
@@ -117,26 +117,26 @@ class Changes {
     )
   }
 
-  #ofValue({ bits = 32, kind }: Field): fc.Arbitrary<Change> {
-    const number = (values: fc.Arbitrary<string>) => values.map((value): Change => ({ to: 'number', value }))
+  #ofValue({ bits = 32, kind }: FuzzField): fc.Arbitrary<FieldChange> {
+    const number = (values: fc.Arbitrary<string>) => values.map((value): FieldChange => ({ to: 'number', value }))
     if (kind === 'integer') return number(integers(bits))
     if (kind === 'bool') return number(oneOf(['0', '1', '2', '-1']))
     if (kind === 'float') return number(fc.oneof(oneOf([0, -1, NaN, Infinity, 5e-324, 1e308]), fc.double()).map(String))
     const text = fc.record({ to: fc.constant('text'), unit: oneOf(TEXT_UNITS), bytes: this.#lengths })
     const word = fc.record({ to: fc.constant('word'), word: fc.oneof(oneOf(ODD_WORDS), fc.string({ unit: 'binary' })) })
-    const damaged = fc.record({ to: fc.constant('damaged'), damage: DAMAGE })
+    const corrupted = fc.record({ to: fc.constant('corrupted'), corruptions: CORRUPTIONS })
     const content = fc.record({ to: fc.constant('content'), count: this.#counts, bytes: this.#lengths })
     return kind === 'bytes'
-      ? weighted<Change>([1, text], [3, damaged], [2, content])
-      : weighted<Change>([4, text], [2, word], [1, damaged])
+      ? weighted<FieldChange>([1, text], [3, corrupted], [2, content])
+      : weighted<FieldChange>([4, text], [2, word], [1, corrupted])
   }
 }
 
-export function validStep(message: string): Step {
-  return { message, age: 0, variant: 0, edits: [], damage: [], isFrameDamaged: false, delivery: 'whole' }
+export function validStep(message: string): FuzzStep {
+  return { message, age: 0, variant: 0, edits: [], corruptions: [], isFrameCorrupted: false, delivery: 'whole' }
 }
 
-function steps({ name, versions }: Message, changes: Changes): fc.Arbitrary<Step> {
+function steps({ name, versions }: FuzzMessage, changes: FieldChanges): fc.Arbitrary<FuzzStep> {
   return fc.oneof(
     ...versions.toReversed().map((fields, age) => {
       const all = fieldsByPath(fields)
@@ -149,9 +149,9 @@ function steps({ name, versions }: Message, changes: Changes): fc.Arbitrary<Step
               fc.record({ path: fc.constant(path), change: changes.of(field) })
             ] as const
         )
-      const mayDamage = !all.some(([, field]) => isAddress(field))
-      const isSafe = ({ change }: Edit) => mayDamage || change.to !== 'wrong length'
-      const edit = edits.length === 0 ? undefined : weighted<Edit>(...edits).filter(isSafe)
+      const mayCorrupt = !all.some(([, field]) => isAddress(field))
+      const isSafe = ({ change }: FieldEdit) => mayCorrupt || change.to !== 'wrong length'
+      const edit = edits.length === 0 ? undefined : weighted<FieldEdit>(...edits).filter(isSafe)
       return fc.record({
         message: fc.constant(name),
         age: fc.constant(age),
@@ -159,10 +159,10 @@ function steps({ name, versions }: Message, changes: Changes): fc.Arbitrary<Step
         edits:
           edit === undefined
             ? fc.constant([])
-            : weighted<Edit[]>([1, fc.constant([])], [2, fc.tuple(edit)], [1, fc.array(edit, { maxLength: 4 })]),
-        damage: weighted<Damage[]>([6, fc.constant([])], [mayDamage ? 1 : 0, DAMAGE]),
-        isFrameDamaged: oneOf([false, false, false, true]),
-        delivery: weighted<Step['delivery']>([6, fc.constant('whole')], [1, oneOf(['split', 'pipelined', 'last'])])
+            : weighted<FieldEdit[]>([1, fc.constant([])], [2, fc.tuple(edit)], [1, fc.array(edit, { maxLength: 4 })]),
+        corruptions: weighted<ByteCorruption[]>([6, fc.constant([])], [mayCorrupt ? 1 : 0, CORRUPTIONS]),
+        isFrameCorrupted: oneOf([false, false, false, true]),
+        delivery: weighted<FuzzStep['delivery']>([6, fc.constant('whole')], [1, oneOf(['split', 'pipelined', 'last'])])
       })
     })
   )
@@ -176,10 +176,10 @@ const SUBJECTS = [/group/i, /transactional|producerId/i, /partition/i, /topic|co
 
 export function conversations(
   protocol: Protocol,
-  identities: readonly Identity[],
+  identities: readonly ClientIdentity[],
   sizes: Sizes
-): fc.Arbitrary<Conversation> {
-  const changes = new Changes(sizes, protocol.elementsMax)
+): fc.Arbitrary<FuzzConversation> {
+  const changes = new FieldChanges(sizes, protocol.elementsMax)
   const all = protocol.messages.map((message) => {
     const paths = fieldsByPath(message.versions.at(-1)!)
       .filter(([, field]) => field.isShared !== true)
@@ -207,16 +207,16 @@ export function conversations(
 }
 
 /** Formats a conversation as a header line and one line per request. */
-export function describeConversation({ identity, opening, steps: all }: Conversation): string[] {
+export function describeConversation({ identity, opening, steps: all }: FuzzConversation): string[] {
   return [
     `as ${identity}${opening.length === 0 ? '' : `, after ${opening.join(', ')}`}:`,
     ...all.map((step) =>
       [
         `  ${step.message}${step.age === 0 ? '' : ` (latest version - ${step.age})`}, variant ${step.variant}`,
         ...step.edits.map(({ path, change }) => `${path} ${JSON.stringify(change)}`),
-        ...(step.damage.length === 0
+        ...(step.corruptions.length === 0
           ? []
-          : [`${step.isFrameDamaged ? 'frame' : 'bytes'} ${JSON.stringify(step.damage)}`]),
+          : [`${step.isFrameCorrupted ? 'frame' : 'bytes'} ${JSON.stringify(step.corruptions)}`]),
         ...(step.delivery === 'whole' ? [] : [step.delivery])
       ].join(', ')
     )

@@ -5,8 +5,8 @@ import { writeConsumerAssignment, writeConsumerSubscription } from '../../src/ka
 import { BATCH_HEADER_BYTES, seal } from '../../src/records/batch.ts'
 import { buildBatch, compressRecords } from '../../src/records/builder.ts'
 import { CODECS } from '../../src/records/compression.ts'
-import type { Damage } from './step.ts'
-import { damaged } from './damage.ts'
+import type { ByteCorruption } from './step.ts'
+import { corrupt } from './corruption.ts'
 import type { IssuedValues } from './vocabulary.ts'
 
 /** Slightly more than a node's limit on the decompressed size of a batch. */
@@ -17,18 +17,18 @@ const KEY_BYTES = 32
 const LENGTH_AT = 8
 const CODEC_AT = 22
 
-export interface Content {
+export interface EmbeddedContentOptions {
   readonly topic: string
   readonly issued: IssuedValues
   readonly random: SeededRandom
   /** The number of records or topics. `bytes` is the size of each. */
   readonly count: number
   readonly bytes: number
-  readonly damage: readonly Damage[]
+  readonly corruptions: readonly ByteCorruption[]
 }
 
-export function embeddedContent(fieldName: string, content: Content): Buffer {
-  const { bytes, count, damage, random, topic } = content
+export function embeddedContent(fieldName: string, content: EmbeddedContentOptions): Buffer {
+  const { bytes, count, corruptions, random, topic } = content
   if (fieldName === 'records' || fieldName === 'batch') return batch(content)
   const length = Math.min(bytes, STRING_BYTES_MAX)
   const topics = () =>
@@ -37,20 +37,20 @@ export function embeddedContent(fieldName: string, content: Content): Buffer {
     )
   if (fieldName === 'metadata') {
     const ownedPartitions = [{ topic, partitions: [0] }]
-    return damaged(writeConsumerSubscription({ topics: topics(), ownedPartitions }, random.below(4)), damage)
+    return corrupt(writeConsumerSubscription({ topics: topics(), ownedPartitions }, random.below(4)), corruptions)
   }
   if (fieldName === 'assignment') {
     const assignedPartitions = topics().map((name) => ({ topic: name, partitions: [0] }))
-    return damaged(writeConsumerAssignment({ assignedPartitions }), damage)
+    return corrupt(writeConsumerAssignment({ assignedPartitions }), corruptions)
   }
-  return damaged(Buffer.alloc(count === 1 ? KEY_BYTES : bytes, 1), damage)
+  return corrupt(Buffer.alloc(count === 1 ? KEY_BYTES : bytes, 1), corruptions)
 }
 
 /**
  * Builds a batch and corrupts it before or after compression. The length and checksum are then recomputed, because
  * otherwise the node would reject the batch before parsing it.
  */
-function batch({ bytes, count, damage, issued, random }: Content): Buffer {
+function batch({ bytes, count, corruptions, issued, random }: EmbeddedContentOptions): Buffer {
   const codec = CODECS[random.below(CODECS.length)]!
   const producerId = Number(issued.get('producerId') ?? -1)
   const producer =
@@ -65,19 +65,19 @@ function batch({ bytes, count, damage, issued, random }: Content): Buffer {
   const headers = random.below(2) === 0 ? [] : [{ key: 'header', value: null }]
   const record = { key: Buffer.from('key'), value: Buffer.alloc(bytes), headers, timestamp: Date.now() }
   const length = Math.max(1, Math.min(count, Math.floor(RECORD_BYTES_MAX / (bytes + 20))))
-  const isDamagedFirst = random.below(2) === 0
-  const plain = damaged(
+  const isCorruptedFirst = random.below(2) === 0
+  const plain = corrupt(
     buildBatch(
       Array.from({ length }, () => record),
       producer
     ),
-    isDamagedFirst ? damage : []
+    isCorruptedFirst ? corruptions : []
   )
   if (plain.length <= BATCH_HEADER_BYTES) return plain
   const compressed = compressRecords(plain, codec)
   compressed.set(plain.subarray(0, BATCH_HEADER_BYTES))
   compressed[CODEC_AT]! |= codec.id
-  const result = damaged(compressed, isDamagedFirst ? [] : damage)
+  const result = corrupt(compressed, isCorruptedFirst ? [] : corruptions)
   if (result.length < BATCH_HEADER_BYTES) return result
   result.writeInt32BE(result.length - LENGTH_AT - 4, LENGTH_AT)
   seal(result, 0)

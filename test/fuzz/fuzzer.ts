@@ -4,15 +4,15 @@ import * as fc from 'fast-check'
 import { setTimeout as sleep } from 'node:timers/promises'
 
 import { WeirError } from '../../src/base/error-code.ts'
-import { conversations, describeConversation, validStep, type Conversation, type Sizes } from './conversation.ts'
-import type { Listener } from './listeners.ts'
-import type { Reply } from './protocol.ts'
+import { conversations, describeConversation, validStep, type FuzzConversation, type Sizes } from './conversation.ts'
+import type { FuzzListener } from './listeners.ts'
+import type { FuzzReply } from './protocol.ts'
 import { outgoing } from './protocols/connection.ts'
 import { buildRequest } from './request-builder.ts'
-import type { Step } from './step.ts'
+import type { FuzzStep } from './step.ts'
 import { TargetCluster } from './target-cluster.ts'
 import { IssuedValues } from './vocabulary.ts'
-import type { Violation } from './watched-node.ts'
+import type { PropertyViolation } from './watched-node.ts'
 
 const POLL_MS = 10
 /** The nodes are considered idle if they use less CPU time than this between two polls. */
@@ -28,7 +28,7 @@ const REQUEST_CPU_MS_MAX = 60_000
 const RESTORE_EVERY = 40
 const DETAIL_CHARS_MAX = 1_500
 
-export interface Finding extends Violation {
+export interface FuzzFinding extends PropertyViolation {
   readonly listener: string
   readonly seed: number
   readonly cause: string
@@ -37,7 +37,7 @@ export interface Finding extends Violation {
   count: number
 }
 
-export type Outcomes = Record<Reply['outcome'] | 'unanswered', number>
+export type Outcomes = Record<FuzzReply['outcome'] | 'unanswered', number>
 
 export interface ListenerReport {
   conversations: number
@@ -46,7 +46,7 @@ export interface ListenerReport {
   readonly outcomes: Record<string, Outcomes>
   longestTurnMs: number
   peakRssMib: number
-  readonly findings: Finding[]
+  readonly findings: FuzzFinding[]
 }
 
 export interface FuzzerOptions {
@@ -60,14 +60,14 @@ export class Fuzzer {
   readonly #options: FuzzerOptions
   /** The running clusters, keyed by whether security is enabled. */
   readonly #clusters = new Map<boolean, { readonly cluster: TargetCluster; played: number }>()
-  readonly #arbitraries = new Map<Listener, fc.Arbitrary<Conversation>>()
+  readonly #arbitraries = new Map<FuzzListener, fc.Arbitrary<FuzzConversation>>()
 
   constructor(options: FuzzerOptions) {
     this.#options = options
   }
 
   /** Runs the conversation for a seed, and returns the new findings. */
-  async run(listener: Listener, seed: number): Promise<Finding[]> {
+  async run(listener: FuzzListener, seed: number): Promise<FuzzFinding[]> {
     const arbitrary =
       this.#arbitraries.get(listener) ?? conversations(listener.protocol, listener.identities, this.#options.sizes)
     this.#arbitraries.set(listener, arbitrary)
@@ -81,8 +81,8 @@ export class Fuzzer {
   }
 
   /** Checks that the clusters still serve clients and have not retained too much memory. Returns the new findings. */
-  async finish(listener: Listener): Promise<Finding[]> {
-    const violations: Violation[] = []
+  async finish(listener: FuzzListener): Promise<FuzzFinding[]> {
+    const violations: PropertyViolation[] = []
     for (const [isSecure, { cluster }] of this.#clusters) violations.push(...(await this.#restore(isSecure, cluster)))
     return this.#record(
       listener,
@@ -93,11 +93,11 @@ export class Fuzzer {
   }
 
   #record(
-    listener: Listener,
-    violations: readonly Required<Violation>[],
+    listener: FuzzListener,
+    violations: readonly Required<PropertyViolation>[],
     seed: number,
     conversation: readonly string[]
-  ): Finding[] {
+  ): FuzzFinding[] {
     const { findings } = this.#report(listener)
     const before = findings.length
     for (const violation of violations) {
@@ -113,13 +113,17 @@ export class Fuzzer {
     for (const isSecure of this.#clusters.keys()) await this.#discard(isSecure)
   }
 
-  #report({ name, protocol }: Listener): ListenerReport {
+  #report({ name, protocol }: FuzzListener): ListenerReport {
     const report = this.reports.get(name) ?? emptyReport(protocol.messages.map((message) => message.name))
     this.reports.set(name, report)
     return report
   }
 
-  async #shrink(listener: Listener, arbitrary: fc.Arbitrary<Conversation>, finding: Finding): Promise<void> {
+  async #shrink(
+    listener: FuzzListener,
+    arbitrary: fc.Arbitrary<FuzzConversation>,
+    finding: FuzzFinding
+  ): Promise<void> {
     const endMs = performance.now() + this.#options.shrinkMs
     const ignored = emptyReport(listener.protocol.messages.map(({ name }) => name))
     const { counterexample } = await fc.check(
@@ -139,11 +143,11 @@ export class Fuzzer {
 
   /** Runs a conversation and adds its statistics to `report`. `seed` selects the topic. */
   async play(
-    listener: Listener,
+    listener: FuzzListener,
     seed: number,
-    { identity, opening, steps }: Conversation,
+    { identity, opening, steps }: FuzzConversation,
     report: ListenerReport
-  ): Promise<Required<Violation>[]> {
+  ): Promise<Required<PropertyViolation>[]> {
     const isSecure = identity !== 'open'
     const running = this.#clusters.get(isSecure) ?? { cluster: await TargetCluster.start(isSecure), played: 0 }
     this.#clusters.set(isSecure, running)
@@ -151,8 +155,8 @@ export class Fuzzer {
     const { protocol } = listener
     const context = { subject: cluster.subject(seed), issued: new IssuedValues(), elementsMax: protocol.elementsMax }
     const session = protocol.connect(cluster.endpoint(listener, identity))
-    const violations: Required<Violation>[] = []
-    const add = (more: readonly Violation[], cause: string) => {
+    const violations: Required<PropertyViolation>[] = []
+    const add = (more: readonly PropertyViolation[], cause: string) => {
       violations.push(...more.map((one) => ({ cause, ...one })))
     }
     for (const [index, step] of [...opening.map(validStep), ...steps].entries()) {
@@ -173,8 +177,8 @@ export class Fuzzer {
     return violations
   }
 
-  async #restore(isSecure: boolean, cluster: TargetCluster): Promise<Violation[]> {
-    const violations: Violation[] = []
+  async #restore(isSecure: boolean, cluster: TargetCluster): Promise<PropertyViolation[]> {
+    const violations: PropertyViolation[] = []
     const isRestored = await cluster.restore().catch((error: unknown) => {
       if (!(error instanceof WeirError)) throw error
       violations.push({ property: 'service', cause: error.name, detail: `a valid client failed: ${error.message}` })
@@ -196,9 +200,14 @@ export class Fuzzer {
  * Waits for the response, and then for any background work that the request started. Stops waiting once the nodes are
  * idle.
  */
-async function awaitReply(cluster: TargetCluster, sent: Promise<Reply>, idlePollsMax: number, report: ListenerReport) {
-  const violations: Violation[] = []
-  const state: { reply?: Reply } = {}
+async function awaitReply(
+  cluster: TargetCluster,
+  sent: Promise<FuzzReply>,
+  idlePollsMax: number,
+  report: ListenerReport
+) {
+  const violations: PropertyViolation[] = []
+  const state: { reply?: FuzzReply } = {}
   const settled = sent.then(
     (reply) => {
       state.reply = reply
@@ -211,11 +220,11 @@ async function awaitReply(cluster: TargetCluster, sent: Promise<Reply>, idlePoll
   )
   const cpuMs = () => cluster.nodes.reduce((sum, node) => sum + node.cpuMs, 0)
   const startCpuMs = cpuMs()
-  const patience = () => (state.reply !== undefined ? 1 : outgoing.pending > 0 ? IDLE_POLLS.sending : idlePollsMax)
-  for (let idlePolls = 0, chunks = outgoing.chunks; idlePolls < patience(); chunks = outgoing.chunks) {
+  const idleLimit = () => (state.reply !== undefined ? 1 : outgoing.pending > 0 ? IDLE_POLLS.sending : idlePollsMax)
+  for (let idlePolls = 0, chunks = outgoing.chunks; idlePolls < idleLimit(); chunks = outgoing.chunks) {
     await Promise.race([settled, sleep(POLL_MS)])
     const beforeMs = cpuMs()
-    const isAnswered = state.reply !== undefined
+    const hasResponse = state.reply !== undefined
     violations.push(...(await cluster.check('measure')))
     for (const { longestTurnMs, peakRssMib } of cluster.nodes) {
       report.longestTurnMs = Math.max(report.longestTurnMs, longestTurnMs)
@@ -227,9 +236,9 @@ async function awaitReply(cluster: TargetCluster, sent: Promise<Reply>, idlePoll
     if (violations.some(needsNewCluster)) break
     // Low CPU use alone does not prove that a node is idle, because a busy machine may starve it of CPU.
     const isQuiet = chunks === outgoing.chunks && cluster.nodes.every(({ hasIdled }) => hasIdled)
-    const isIdle = cpuMs() - beforeMs < IDLE_CPU_MS && (isAnswered || isQuiet)
+    const isIdle = cpuMs() - beforeMs < IDLE_CPU_MS && (hasResponse || isQuiet)
     idlePolls = isIdle ? idlePolls + 1 : 0
-    if (isAnswered && idlePolls === 0) await sleep(POLL_MS)
+    if (hasResponse && idlePolls === 0) await sleep(POLL_MS)
   }
   return { reply: state.reply, violations }
 }
@@ -238,7 +247,7 @@ async function awaitReply(cluster: TargetCluster, sent: Promise<Reply>, idlePoll
  * True if the step builds a large request. On a busy machine, nodes can appear idle while they transfer such a request
  * or its response.
  */
-function isLarge({ edits }: Step): boolean {
+function isLarge({ edits }: FuzzStep): boolean {
   return edits.some(
     ({ change }) => ('count' in change && change.count >= 1_000) || ('bytes' in change && change.bytes >= 500_000)
   )
@@ -255,7 +264,7 @@ function emptyReport(messages: readonly string[]): ListenerReport {
   }
 }
 
-function isSame(one: Violation, other: Violation): boolean {
+function isSame(one: PropertyViolation, other: PropertyViolation): boolean {
   return one.property === other.property && one.cause === other.cause
 }
 
@@ -263,6 +272,6 @@ function isSame(one: Violation, other: Violation): boolean {
  * True if the cluster must be replaced after this violation. That includes memory violations, because peak RSS never
  * decreases.
  */
-function needsNewCluster({ property }: Violation): boolean {
+function needsNewCluster({ property }: PropertyViolation): boolean {
   return property === 'exit' || property === 'memory' || property === 'service'
 }

@@ -5,8 +5,8 @@
 // RUNS=conversations, SEED=first seed (1), SIZES=small, SHRINK=seconds per finding (20), FORMAT=json.
 
 import { startProgress } from '../../src/cli/output/progress-bar.ts'
-import { Fuzzer, type Finding, type ListenerReport } from './fuzzer.ts'
-import { LISTENERS, type Listener } from './listeners.ts'
+import { Fuzzer, type FuzzFinding, type ListenerReport } from './fuzzer.ts'
+import { LISTENERS, type FuzzListener } from './listeners.ts'
 
 function setting(name: string, byDefault: number): number {
   if (process.env[name] === undefined) return byDefault
@@ -15,7 +15,7 @@ function setting(name: string, byDefault: number): number {
   throw new Error(`invalid ${name}=${process.env[name]}: expected an integer from 0 to 10^9`)
 }
 
-function selectedListeners(): readonly Listener[] {
+function selectedListeners(): readonly FuzzListener[] {
   return (
     process.env.LISTENER?.split(',').map((name) => {
       const listener = LISTENERS.find((one) => one.name === name)
@@ -25,7 +25,7 @@ function selectedListeners(): readonly Listener[] {
   )
 }
 
-async function fuzz(fuzzer: Fuzzer, listener: Listener): Promise<void> {
+async function fuzz(fuzzer: Fuzzer, listener: FuzzListener): Promise<void> {
   const [first, runs] = [setting('SEED', 1), setting('RUNS', Infinity)]
   const seconds = setting('DURATION', runs === Infinity ? 60 : Infinity)
   const startMs = performance.now()
@@ -48,7 +48,7 @@ async function fuzz(fuzzer: Fuzzer, listener: Listener): Promise<void> {
   progress.stop()
 }
 
-function describeFinding({ conversation, detail, listener, property, seed }: Finding): string {
+function describeFinding({ conversation, detail, listener, property, seed }: FuzzFinding): string {
   return [`FAILED ${property}: ${detail}`, `make fuzz LISTENER=${listener} SEED=${seed} RUNS=1`, ...conversation].join(
     '\n  '
   )

@@ -1,6 +1,6 @@
 // A protocol-independent description of requests, so that one generator works for every protocol.
 
-export interface Field {
+export interface FuzzField {
   readonly name: string
   readonly kind: 'integer' | 'float' | 'bool' | 'uuid' | 'string' | 'bytes' | 'struct'
   /** The width of an integer field. */
@@ -15,7 +15,7 @@ export interface Field {
   /** The protobuf field number, or the tag of a tagged Kafka field. */
   readonly id?: number | undefined
   /** The members of a struct. */
-  readonly fields?: readonly Field[]
+  readonly fields?: readonly FuzzField[]
   /** Valid values, the most common first. Default: the values in vocabulary.ts. */
   readonly samples?: readonly Sample[] | undefined
   /** True if many messages share the field, as with a header. Shared fields are edited less often. */
@@ -24,16 +24,16 @@ export interface Field {
 
 export type Sample = string | number | null
 
-export interface Message {
+export interface FuzzMessage {
   /** The message name, such as `Produce`, `Data/Produce` or `PLAIN`. */
   readonly name: string
   /** The fields in each version, oldest first. */
-  readonly versions: readonly (readonly Field[])[]
+  readonly versions: readonly (readonly FuzzField[])[]
 }
 
 /** A field value. Strings are stored as buffers, so that they can contain invalid UTF-8. */
-export type Value = null | bigint | number | Buffer | Value[] | Struct | WrongLength
-export interface Struct {
+export type Value = null | bigint | number | Buffer | Value[] | FuzzStruct | WrongLength
+export interface FuzzStruct {
   [name: string]: Value
 }
 
@@ -49,7 +49,7 @@ export class WrongLength {
 }
 
 /** Returns every field at any depth, with its path, such as `topics.partitions.index`. */
-export function fieldsByPath(fields: readonly Field[], prefix = ''): (readonly [path: string, Field])[] {
+export function fieldsByPath(fields: readonly FuzzField[], prefix = ''): (readonly [path: string, FuzzField])[] {
   return fields.flatMap((field) => [
     [prefix + field.name, field] as const,
     ...fieldsByPath(field.fields ?? [], `${prefix}${field.name}.`)
@@ -60,12 +60,12 @@ export function fieldsByPath(fields: readonly Field[], prefix = ''): (readonly [
  * True if the field holds an address that a node may connect to. Such a field always has the address of the cluster's
  * own broker. It is never edited, and the bytes of its message are never corrupted.
  */
-export function isAddress({ name }: Field): boolean {
+export function isAddress({ name }: FuzzField): boolean {
   return /address$/i.test(name)
 }
 
 /** Returns a string field with the given valid values. */
-export function text(name: string, ...samples: readonly Sample[]): Field {
+export function text(name: string, ...samples: readonly Sample[]): FuzzField {
   return { name, kind: 'string', samples }
 }
 

@@ -2,11 +2,11 @@
 // the step's edits.
 
 import { seededRandom, type SeededRandom } from '../../src/base/seeded-random.ts'
-import type { Change, Step } from './step.ts'
-import { damaged } from './damage.ts'
+import type { FieldChange, FuzzStep } from './step.ts'
+import { corrupt } from './corruption.ts'
 import { embeddedContent } from './embedded-content.ts'
-import { WrongLength, type Field, type Sample, type Struct, type Value } from './message.ts'
-import { samplesOf, type IssuedValues, type Subject } from './vocabulary.ts'
+import { WrongLength, type FuzzField, type Sample, type FuzzStruct, type Value } from './message.ts'
+import { samplesOf, type IssuedValues, type ConversationResources } from './vocabulary.ts'
 
 /** The maximum encoded size of a list, slightly below the default of max.request.bytes. */
 const LIST_BYTES_MAX = 15 * 1024 * 1024
@@ -17,27 +17,27 @@ const USUALLY_EMPTY =
   /(topics\.assignments?|join\.partitions|topicPartitions|forgottenTopicsData|unset|remove|deletions)$/
 
 export interface BuildContext {
-  readonly subject: Subject
+  readonly subject: ConversationResources
   readonly issued: IssuedValues
   readonly elementsMax: number
 }
 
-export function buildRequest(step: Step, fields: readonly Field[], context: BuildContext): Struct {
+export function buildRequest(step: FuzzStep, fields: readonly FuzzField[], context: BuildContext): FuzzStruct {
   return new RequestBuilder(step, context).struct(fields, '')
 }
 
 class RequestBuilder {
-  readonly #step: Step
+  readonly #step: FuzzStep
   readonly #context: BuildContext
   readonly #random: SeededRandom
 
-  constructor(step: Step, context: BuildContext) {
+  constructor(step: FuzzStep, context: BuildContext) {
     this.#step = step
     this.#context = context
     this.#random = seededRandom(step.variant)
   }
 
-  struct(fields: readonly Field[], prefix: string): Struct {
+  struct(fields: readonly FuzzField[], prefix: string): FuzzStruct {
     const members = fields.filter(({ oneof }) => oneof !== undefined)
     const chosen = members.find(({ name }) => this.#isEdited(prefix + name)) ?? members[this.#choose(members.length, 1)]
     return Object.fromEntries(
@@ -57,7 +57,7 @@ class RequestBuilder {
     return this.#step.edits.some((edit) => edit.path === path || edit.path.startsWith(`${path}.`))
   }
 
-  #field(field: Field, path: string): Value {
+  #field(field: FuzzField, path: string): Value {
     const changes = this.#step.edits.filter((edit) => edit.path === path).map(({ change }) => change)
     if (changes.some(({ to }) => to === 'null')) return null
     if (field.optional === true && !this.#isEdited(path) && this.#isLeftOut(field)) return null
@@ -69,14 +69,14 @@ class RequestBuilder {
     return wrong === undefined ? value : new WrongLength(wrong.declared, value)
   }
 
-  #isLeftOut({ kind, name }: Field): boolean {
+  #isLeftOut({ kind, name }: FuzzField): boolean {
     const { issued } = this.#context
     const needsProducer = name === 'transaction' || name === 'baseSequence'
     const isUsuallySet = kind !== 'integer' || needsProducer || issued.get(name) !== undefined
     return (needsProducer && issued.get('producerId') === undefined) || (this.#choose(2, 4) === 0) !== isUsuallySet
   }
 
-  #list(field: Field, path: string, item: Value, change: (Change & { to: 'list' }) | undefined): Value[] {
+  #list(field: FuzzField, path: string, item: Value, change: (FieldChange & { to: 'list' }) | undefined): Value[] {
     if (change === undefined) {
       const isEmpty = USUALLY_EMPTY.test(`${this.#step.message}:${path}`) && this.#choose(2, 2) === 0
       return isEmpty && !this.#isEdited(path) ? [] : [item]
@@ -89,29 +89,31 @@ class RequestBuilder {
     const name = field.fields?.[change.vary % field.fields.length]?.name
     if (change.vary < 0 || item === null) return new Array<Value>(length).fill(item)
     return Array.from({ length }, (_, index) =>
-      name === undefined ? varied(item, index) : { ...(item as Struct), [name]: varied((item as Struct)[name]!, index) }
+      name === undefined
+        ? varied(item, index)
+        : { ...(item as FuzzStruct), [name]: varied((item as FuzzStruct)[name]!, index) }
     )
   }
 
-  #item(field: Field, path: string, change: Change | undefined): Value {
+  #item(field: FuzzField, path: string, change: FieldChange | undefined): Value {
     if (field.kind === 'struct') return this.struct(field.fields!, `${path}.`)
     if (change?.to === 'number') return field.kind === 'float' ? Number(change.value) : BigInt(change.value)
     if (change?.to === 'word') return Buffer.from(change.word)
     if (change?.to === 'text') return Buffer.alloc(change.bytes, change.unit, 'latin1')
-    const damage = change?.to === 'damaged' ? change.damage : []
+    const corruptions = change?.to === 'corrupted' ? change.corruptions : []
     const { issued, subject } = this.#context
     if (field.kind === 'bytes') {
       const size = change?.to === 'content' ? change : { count: 1, bytes: 10 }
-      return embeddedContent(field.name, { ...size, damage, issued, random: this.#random, topic: subject.topic })
+      return embeddedContent(field.name, { ...size, corruptions, issued, random: this.#random, topic: subject.topic })
     }
     const sample = this.#sample(field, path)
     if (field.kind === 'float') return Number(sample)
     if (field.kind === 'integer' || field.kind === 'bool') return BigInt(sample ?? 0)
     if (sample === null && change === undefined) return null
-    return damaged(Buffer.from(String(sample ?? ''), field.kind === 'uuid' ? 'hex' : 'utf8'), damage)
+    return corrupt(Buffer.from(String(sample ?? ''), field.kind === 'uuid' ? 'hex' : 'utf8'), corruptions)
   }
 
-  #sample(field: Field, path: string): Sample {
+  #sample(field: FuzzField, path: string): Sample {
     const issued = this.#context.issued.get(field.name)
     if (issued !== undefined && this.#choose(2, 5) === 0) return issued
     const samples = samplesOf(field, `${this.#step.message}:${path}`, this.#context.subject)

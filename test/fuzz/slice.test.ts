@@ -38,8 +38,10 @@ describe('fuzzer', () => {
     )
     expect(messages.map(({ name }) => name)).to.include('BrokerLink/Register')
     const arbitrary = conversations({ ...protocol, messages, openings: [] }, identities, 'all')
-    for (const { damage, edits } of fc.sample(arbitrary, { seed: 1, numRuns: 200 }).flatMap(({ steps }) => steps)) {
-      expect(damage).to.deep.equal([])
+    for (const { corruptions, edits } of fc
+      .sample(arbitrary, { seed: 1, numRuns: 200 })
+      .flatMap(({ steps }) => steps)) {
+      expect(corruptions).to.deep.equal([])
       expect(edits.filter(({ change, path }) => /address/i.test(path) || change.to === 'wrong length')).to.deep.equal(
         []
       )

@@ -1,6 +1,6 @@
 // Runs a short subset of `make fuzz` on every listener for one seed. Used by `make test` and `make mutants`.
 
-import type { Finding, Fuzzer } from './fuzzer.ts'
+import type { FuzzFinding, Fuzzer } from './fuzzer.ts'
 import { LISTENERS } from './listeners.ts'
 
 /** The number of `make fuzz` seeds reserved for each slice seed on each listener. */
@@ -8,8 +8,8 @@ const SEED_RANGE = 100
 const CONVERSATIONS_MIN = 5
 
 /** Runs one conversation for every two message types of each listener. `fuzzer` must have shrinking disabled. */
-export async function runSlice(fuzzer: Fuzzer, seed: number): Promise<Finding[]> {
-  const findings: Finding[] = []
+export async function runSlice(fuzzer: Fuzzer, seed: number): Promise<FuzzFinding[]> {
+  const findings: FuzzFinding[] = []
   for (const listener of LISTENERS) {
     const count = Math.max(listener.protocol.messages.length / 2, CONVERSATIONS_MIN)
     for (let next = seed * SEED_RANGE; next < seed * SEED_RANGE + count; next++) {
@@ -25,6 +25,6 @@ export async function runSlice(fuzzer: Fuzzer, seed: number): Promise<Finding[]>
   return findings
 }
 
-function isLongTurn({ property }: Finding): boolean {
+function isLongTurn({ property }: FuzzFinding): boolean {
   return property === 'event loop'
 }

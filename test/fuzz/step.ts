@@ -1,6 +1,6 @@
 // The types that describe one step of a conversation: a valid request and the changes to apply to it.
 
-export type Change =
+export type FieldChange =
   | { readonly to: 'null' }
   | { readonly to: 'number'; readonly value: string }
   | { readonly to: 'word'; readonly word: string }
@@ -13,31 +13,31 @@ export type Change =
   | { readonly to: 'list'; readonly count: number; readonly vary: number }
   /** A record batch or another embedded message with `count` items of `bytes` each. */
   | { readonly to: 'content'; readonly count: number; readonly bytes: number }
-  | { readonly to: 'damaged'; readonly damage: readonly Damage[] }
+  | { readonly to: 'corrupted'; readonly corruptions: readonly ByteCorruption[] }
   | { readonly to: 'wrong length'; readonly declared: number }
 
-export interface Edit {
+export interface FieldEdit {
   readonly path: string
-  readonly change: Change
+  readonly change: FieldChange
 }
 
 /** A byte-level corruption. The position `at` is taken modulo the length of the data. */
-export interface Damage {
+export interface ByteCorruption {
   readonly how: 'overwrite' | 'insert' | 'remove' | 'truncate'
   readonly at: number
   readonly hex: string
 }
 
-export interface Step {
+export interface FuzzStep {
   readonly message: string
   /** The message version, counted back from the latest version (0). */
   readonly age: number
   /** The seed for choosing among valid field values. 0 chooses the most common values. */
   readonly variant: number
-  readonly edits: readonly Edit[]
-  /** The corruptions to apply to the encoded message or, if `isFrameDamaged` is true, to the whole frame. */
-  readonly damage: readonly Damage[]
-  readonly isFrameDamaged: boolean
+  readonly edits: readonly FieldEdit[]
+  /** The corruptions to apply to the encoded message or, if `isFrameCorrupted` is true, to the whole frame. */
+  readonly corruptions: readonly ByteCorruption[]
+  readonly isFrameCorrupted: boolean
   /**
    * How the request is sent. `split` uses several writes, `pipelined` sends several copies at once, and `last`
    * half-closes the connection afterward.

@@ -14,12 +14,12 @@ import { connect, type Weir } from '../../src/client/index.ts'
 import { FAIL_FAST_VARIABLE } from '../../src/observe/internal-errors.ts'
 import { builtPath, makeTempDir } from '../support/paths.ts'
 import { validStep } from './conversation.ts'
-import { LISTENERS, type Listener } from './listeners.ts'
-import type { Endpoint, Identity } from './protocol.ts'
+import { LISTENERS, type FuzzListener } from './listeners.ts'
+import type { FuzzEndpoint, ClientIdentity } from './protocol.ts'
 import { AUDIENCE, ISSUER, PASSWORD, USER } from './protocols/credentials.ts'
 import { buildRequest } from './request-builder.ts'
-import { IssuedValues, type Subject } from './vocabulary.ts'
-import { WatchedNode, type Violation } from './watched-node.ts'
+import { IssuedValues, type ConversationResources } from './vocabulary.ts'
+import { WatchedNode, type PropertyViolation } from './watched-node.ts'
 
 const TOPICS = [{ name: 'topic' }, { name: 'topic-compacted', configs: { 'cleanup.policy': 'compact' } }]
 /** A cluster with more partitions than this is replaced, which is faster than deleting them. */
@@ -35,10 +35,10 @@ const TOKEN_KEYS = generateKeyPairSync('ed25519')
 export class TargetCluster {
   readonly #cluster: LocalCluster
   readonly #directory: ReturnType<typeof makeTempDir>
-  readonly #secureContexts = new Map<Identity, SecureContext>()
+  readonly #secureContexts = new Map<ClientIdentity, SecureContext>()
   #nodes: readonly WatchedNode[] = []
   #weir: Weir | undefined
-  #topics: readonly Pick<Subject, 'topicId' | 'leaderEpoch'>[] = []
+  #topics: readonly Pick<ConversationResources, 'topicId' | 'leaderEpoch'>[] = []
   #names = 0
   #brokerEpoch = -1
 
@@ -49,7 +49,7 @@ export class TargetCluster {
 
   static async start(secure: boolean): Promise<TargetCluster> {
     const directory = makeTempDir('fuzz')
-    const login = secure ? loginSettings(directory.path) : {}
+    const saslConfig = secure ? saslSettings(directory.path) : {}
     const cluster = await withMonitor(() =>
       LocalCluster.start({
         controllers: 1,
@@ -58,8 +58,8 @@ export class TargetCluster {
         logLevel: 'info',
         secure,
         temporaryRoot: directory.path,
-        brokerConfig: login,
-        controllerConfig: { ...login, ...CONTROLLER_CONFIG }
+        brokerConfig: saslConfig,
+        controllerConfig: { ...saslConfig, ...CONTROLLER_CONFIG }
       })
     )
     const target = new TargetCluster(cluster, directory)
@@ -90,7 +90,7 @@ export class TargetCluster {
     return this.#nodes
   }
 
-  endpoint({ node, port }: Listener, identity: Identity): Endpoint {
+  endpoint({ node, port }: FuzzListener, identity: ClientIdentity): FuzzEndpoint {
     const [target] = node === 'broker' ? this.#cluster.brokers : this.#cluster.controllers
     return {
       port: parseAddress(target![port])!.port,
@@ -103,13 +103,13 @@ export class TargetCluster {
     }
   }
 
-  #secureContext(identity: Identity): SecureContext {
+  #secureContext(identity: ClientIdentity): SecureContext {
     const read = (name: string) => readFileSync(this.#securePath(name))
     const pem = identity === 'admin' ? read('clients/admin') : identity === 'node' ? read('broker-1') : undefined
     return createSecureContext({ ca: read('ca'), ...(pem === undefined ? {} : { cert: pem, key: pem }) })
   }
 
-  subject(seed: number): Subject {
+  subject(seed: number): ConversationResources {
     const { configFile, grpc } = this.#cluster.brokers[0]!
     const config = JSON.parse(readFileSync(configFile, 'utf8')) as Record<string, string>
     const index = seed % TOPICS.length
@@ -123,7 +123,7 @@ export class TargetCluster {
     }
   }
 
-  async check(command: 'measure' | 'collect'): Promise<Violation[]> {
+  async check(command: 'measure' | 'collect'): Promise<PropertyViolation[]> {
     return (await Promise.all(this.#nodes.map((node) => node.check(command)))).flat()
   }
 
@@ -197,7 +197,7 @@ export class TargetCluster {
 }
 
 /** Enables every SASL mechanism, with the public key for tokens in a file in `directory`. */
-function loginSettings(directory: string): Record<string, string> {
+function saslSettings(directory: string): Record<string, string> {
   const file = join(directory, 'jwks.json')
   writeFileSync(file, JSON.stringify({ keys: [{ ...TOKEN_KEYS.publicKey.export({ format: 'jwk' }), kid: 'key' }] }))
   return {

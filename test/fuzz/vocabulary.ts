@@ -5,13 +5,13 @@ import { MESSAGE_KINDS } from '../../controller/raft/types.ts'
 import { TOPIC_KEYS } from '../../src/config/keys.ts'
 import { OPERATIONS, PATTERN_TYPES, PERMISSIONS, RESOURCE_TYPES } from '../../src/metadata/acl.ts'
 import { IP_QUOTA_KEY, QUOTA_KEYS } from '../../src/metadata/quota.ts'
-import type { Field, Sample } from './message.ts'
+import type { FuzzField, Sample } from './message.ts'
 
 /**
  * The resources that a conversation uses. Each conversation has its own group and transactional id, so it can be
  * replayed.
  */
-export interface Subject {
+export interface ConversationResources {
   readonly topic: string
   readonly topicId: string
   readonly leaderEpoch: number
@@ -90,10 +90,13 @@ export const ODD_WORDS = [
 const FREE_TEXTS = ['word', 'other', 'word', '', 'x'.repeat(32_767), 'x'.repeat(32_768)]
 const CONFIG_VALUES = ['1', '0', '1024', '-1', 'true', 'compact', 'gzip', 'LogAppendTime', '0.5', '2147483647']
 
-type Row = readonly [path: RegExp, samples: readonly Sample[] | ((subject: Subject) => readonly Sample[])]
+type SampleRule = readonly [
+  path: RegExp,
+  samples: readonly Sample[] | ((subject: ConversationResources) => readonly Sample[])
+]
 
 /** The first row that matches `Message:path.of.field` applies. */
-const STRINGS: readonly Row[] = [
+const STRINGS: readonly SampleRule[] = [
   [/address$/i, ({ brokerAddress }) => [brokerAddress]],
   [/votersHash$/, ['1']],
   [/Raft.*\.kind$/, [...MESSAGE_KINDS, 'census', 'snapshot', 'snapshot']],
@@ -128,7 +131,7 @@ const STRINGS: readonly Row[] = [
   [/(topics?|names?|NameFilter)$/i, ({ fresh, topic }) => [topic, topic, topic, fresh]]
 ]
 
-const NUMBERS: readonly Row[] = [
+const NUMBERS: readonly SampleRule[] = [
   // The only voter is the controller itself.
   [/Raft.*\.(from|to)$/, [1]],
   [/snapshot\.position$/, [0, 10]],
@@ -158,7 +161,7 @@ const NUMBERS: readonly Row[] = [
   [/\.value$/, [1e9, 1_000]]
 ]
 
-export function samplesOf(field: Field, path: string, subject: Subject): readonly Sample[] {
+export function samplesOf(field: FuzzField, path: string, subject: ConversationResources): readonly Sample[] {
   if (field.samples !== undefined) return field.samples
   const isText = field.kind === 'string' || field.kind === 'uuid'
   const [, samples = isText ? FREE_TEXTS : [0, 1]] =

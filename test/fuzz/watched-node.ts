@@ -12,7 +12,7 @@ import type { Measurement } from './monitor/main.ts'
 
 const MIB = 1024 * 1024
 export const TURN_MS_MAX = 100
-const ANSWER_TIMEOUT_MS = 60_000
+const RESPONSE_TIMEOUT_MS = 60_000
 
 export interface MemoryLimits {
   readonly peakRssMib: number
@@ -24,7 +24,7 @@ const MEMORY_LIMITS: MemoryLimits = { peakRssMib: 1024, retainedMib: 256 }
 
 type NodeProcess = Pick<LocalNode, 'name' | 'dir' | 'logFile' | 'exited'>
 
-export interface Violation {
+export interface PropertyViolation {
   readonly property: 'exit' | 'internal error' | 'memory' | 'event loop' | 'service' | 'response'
   /** A key that is equal for violations that probably have the same cause. If undefined, the request name is used. */
   readonly cause?: string
@@ -74,13 +74,15 @@ export class WatchedNode {
    * Returns the violations since the previous check. `collect` runs garbage collection first, to measure retained
    * memory.
    */
-  async check(command: 'measure' | 'collect'): Promise<Violation[]> {
+  async check(command: 'measure' | 'collect'): Promise<PropertyViolation[]> {
     const { name } = this.#node
     const measured = await this.#measure(command)
-    if (measured === undefined) return [await this.#silence()]
+    if (measured === undefined) return [await this.#diagnoseUnresponsive()]
     const violations = this.#newLogLines()
       .filter((line) => line.includes('"internal error"'))
-      .map((line): Violation => ({ property: 'internal error', cause: causeIn(line), detail: `${name}: ${line}` }))
+      .map(
+        (line): PropertyViolation => ({ property: 'internal error', cause: causeIn(line), detail: `${name}: ${line}` })
+      )
     const { processCpuMs: cpuMs, idleMs, longestTurnMs, peakRssBytes, usedBytes } = measured
     const [peakRssMib, retainedMib] = [peakRssBytes / MIB, (usedBytes - this.#baselineBytes) / MIB]
     if (longestTurnMs > TURN_MS_MAX) {
@@ -110,7 +112,7 @@ export class WatchedNode {
     return new Promise((resolve) => {
       const timeout = setTimeout(() => {
         this.#monitor.destroy()
-      }, ANSWER_TIMEOUT_MS)
+      }, RESPONSE_TIMEOUT_MS)
       this.#onMeasurement = (measurement) => {
         clearTimeout(timeout)
         resolve(measurement)
@@ -119,10 +121,10 @@ export class WatchedNode {
     })
   }
 
-  async #silence(): Promise<Violation> {
+  async #diagnoseUnresponsive(): Promise<PropertyViolation> {
     const { exited, name } = this.#node
     const code = await Promise.race([exited, sleep(5_000, undefined, { ref: false })])
-    if (code === undefined) return { property: 'service', detail: `${name} was blocked for ${ANSWER_TIMEOUT_MS} ms` }
+    if (code === undefined) return { property: 'service', detail: `${name} was blocked for ${RESPONSE_TIMEOUT_MS} ms` }
     const log = this.#newLogLines().slice(-20).join('\n')
     return { property: 'exit', cause: causeIn(log), detail: `${name} exited with ${code}: ${log}` }
   }

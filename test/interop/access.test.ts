@@ -54,9 +54,9 @@ describe('interop: ACLs and the audit log', function () {
       })
     ])
     try {
-      expect(JSON.parse(await member.ask('open', WAIT_MS))).to.deep.equal({ topics: ['open'], errors: [] })
+      expect(JSON.parse(await member.request('open', WAIT_MS))).to.deep.equal({ topics: ['open'], errors: [] })
       await weir.admin.addAcls([read('TOPIC', 'secret')])
-      expect(JSON.parse(await member.ask('open secret', WAIT_MS))).to.deep.equal({
+      expect(JSON.parse(await member.request('open secret', WAIT_MS))).to.deep.equal({
         topics: ['open', 'secret'],
         errors: []
       })
@@ -72,7 +72,7 @@ describe('interop: ACLs and the audit log', function () {
     const reset = ['--reset-offsets', '--topic', 'open', '--to-latest']
     try {
       for (const args of [[...reset, '--dry-run'], [...reset, '--execute'], ['--delete']]) {
-        const ended = await tools.run('consumer.group.ConsumerGroupCommand', [
+        const result = await tools.run('consumer.group.ConsumerGroupCommand', [
           '--bootstrap-server',
           cluster.kafkaBootstrap[0]!,
           '--group',
@@ -81,7 +81,7 @@ describe('interop: ACLs and the audit log', function () {
           join(dirname(cluster.clientFile!), 'admin.properties'),
           ...args
         ])
-        expect(ended.code, tailOf(ended)).to.equal(0)
+        expect(result.code, tailOf(result)).to.equal(0)
       }
     } finally {
       await tools.close()

@@ -5,13 +5,13 @@ import type { ChildProcess } from 'node:child_process'
 import { isRunning, killChild, startChild } from './child-processes.ts'
 import { within } from './within.ts'
 
-const END_MS = 20_000
+const STOP_TIMEOUT_MS = 20_000
 const TAIL = 3_000
 
 export class Application {
   readonly #child: ChildProcess
   readonly #closed: Promise<unknown>
-  #said = ''
+  #output = ''
 
   constructor(command: string, args: readonly string[], env: Readonly<Record<string, string>> = {}) {
     this.#child = startChild(command, args, { env })
@@ -19,11 +19,11 @@ export class Application {
       this.#child.once('close', resolve)
     })
     this.#child.once('error', (error) => {
-      this.#said += error.message
+      this.#output += error.message
     })
     for (const stream of [this.#child.stdout!, this.#child.stderr!]) {
       stream.setEncoding('utf8').on('data', (text: string) => {
-        this.#said = `${this.#said}${text}`.slice(-TAIL)
+        this.#output = `${this.#output}${text}`.slice(-TAIL)
       })
     }
   }
@@ -42,20 +42,20 @@ export class Application {
 
   /** The process status and the tail of its output, for use in failure messages. */
   get state(): string {
-    return `${isRunning(this.#child) ? 'running' : 'exited'}: ${this.#said.trim()}`
+    return `${isRunning(this.#child) ? 'running' : 'exited'}: ${this.#output.trim()}`
   }
 
   /**
    * Resolves when the application's recent output contains `text`. Rejects if the application exits first, or on
    * timeout.
    */
-  async says(text: string, timeoutMs: number): Promise<void> {
+  async waitForOutput(text: string, timeoutMs: number): Promise<void> {
     await within(timeoutMs, async () => {
-      const isOver = !isRunning(this.#child)
-      if (isOver) await this.#closed
-      if (this.#said.includes(text)) return undefined
+      const hasExited = !isRunning(this.#child)
+      if (hasExited) await this.#closed
+      if (this.#output.includes(text)) return undefined
       const missing = `the application has not printed "${text}"; ${this.state}`
-      if (isOver) throw new Error(missing)
+      if (hasExited) throw new Error(missing)
       return missing
     })
   }
@@ -66,11 +66,11 @@ export class Application {
   }
 
   /** Sends SIGTERM, and kills the process if it does not exit in time. */
-  async end(): Promise<void> {
+  async stop(): Promise<void> {
     if (isRunning(this.#child)) this.#child.kill('SIGTERM')
     const timer = setTimeout(() => {
       killChild(this.#child)
-    }, END_MS)
+    }, STOP_TIMEOUT_MS)
     await this.#closed
     clearTimeout(timer)
   }

@@ -3,7 +3,7 @@
 
 import { expect } from 'chai'
 
-import { Comparison, isComparable, tableOf, type Row } from './bad-network/comparison.ts'
+import { Comparison, isComparable, tableOf, type ComparisonRow } from './bad-network/comparison.ts'
 import { scriptOf, SEED } from './bad-network/script.ts'
 import { worseCounts } from './bad-network/verdict.ts'
 import { CLIENTS, isSelected } from './clients.ts'
@@ -36,7 +36,7 @@ describe('interop: clients on a bad network', function () {
   })
 
   describe(`Weir is no worse than Kafka (seed ${SEED})`, () => {
-    const rows: Row[] = []
+    const rows: ComparisonRow[] = []
     let comparison: Comparison | undefined
 
     before(async function () {

@@ -6,23 +6,23 @@ import { randomBytes } from 'node:crypto'
 import type { ErrorName } from '../../src/base/error-code.ts'
 import { failureOf } from '../support/failures.ts'
 import { until } from '../support/ledger.ts'
-import type { Ability } from './clients.ts'
-import { ClientError, Place, type Codec, type Program, type Rec } from './program.ts'
+import type { Capability } from './clients.ts'
+import { ClientError, LogPosition, type Codec, type ClientProgram, type ClientRecord } from './program.ts'
 import type { ClusterUnderTest } from './cluster-under-test.ts'
 
 export interface CheckContext {
   readonly cluster: ClusterUnderTest
-  readonly program: Program
+  readonly program: ClientProgram
   /** Starts another instance of the same client. */
-  readonly second: () => Program
+  readonly second: () => ClientProgram
   /** A topic name that is unique to this check. */
   readonly topic: string
-  readonly lacks: readonly Ability[]
+  readonly lacks: readonly Capability[]
 }
 
-export interface Check {
+export interface ClientCheck {
   readonly name: string
-  readonly needs: readonly Ability[]
+  readonly needs: readonly Capability[]
   readonly run: (context: CheckContext) => Promise<void>
 }
 
@@ -36,7 +36,7 @@ const EVERY_BYTE = Uint8Array.from({ length: 256 }, (_, byte) => byte)
 const base64 = (content: string | Uint8Array) => Buffer.from(content).toString('base64')
 
 /** Returns records with text keys and values, and timestamps one second apart. */
-export function plain(count: number, label = 'v'): Rec[] {
+export function plain(count: number, label = 'v'): ClientRecord[] {
   return Array.from({ length: count }, (_, number) => ({
     key: base64(`k${number}`),
     value: base64(`${label}-${number}`),
@@ -46,7 +46,7 @@ export function plain(count: number, label = 'v'): Rec[] {
 }
 
 /** Edge-case records: null and empty keys and values, every byte value, and duplicate header names. */
-export const ODD: readonly Rec[] = [
+export const ODD: readonly ClientRecord[] = [
   { key: null, value: base64('no key'), headers: [], time: TIME },
   { key: base64(''), value: base64('an empty key'), headers: [], time: TIME + 1 },
   { key: base64('empty'), value: base64(''), headers: [], time: TIME + 2 },
@@ -65,9 +65,13 @@ export const ODD: readonly Rec[] = [
 ]
 
 /** Compares records, except for fields that the client cannot set or distinguish. */
-export function expectSame(got: readonly Rec[], sent: readonly Rec[], lacks: readonly Ability[]): void {
+export function expectSame(
+  got: readonly ClientRecord[],
+  sent: readonly ClientRecord[],
+  lacks: readonly Capability[]
+): void {
   const content = (text: string | null) => (text === '' && lacks.includes('distinguish null from empty') ? null : text)
-  const bare = ({ key, value, headers, time }: Rec) => ({
+  const bare = ({ key, value, headers, time }: ClientRecord) => ({
     key: content(key),
     value: content(value),
     time: lacks.includes('set timestamps') ? 0 : time,
@@ -79,7 +83,7 @@ export function expectSame(got: readonly Rec[], sent: readonly Rec[], lacks: rea
 /** Produces records to a new topic, consumes them from the start, and checks their contents and offsets. */
 async function roundTrip(
   { cluster, program, topic, lacks }: CheckContext,
-  sent: readonly Rec[],
+  sent: readonly ClientRecord[],
   how: {
     readonly codec?: Codec
     readonly acks?: -1 | 0 | 1
@@ -89,7 +93,7 @@ async function roundTrip(
   await cluster.createTopic(topic)
   const first = await program.produce({ topic, records: sent, ...how })
   expect(first).to.equal(how.acks === 0 ? null : 0)
-  const got = await program.read({ topic, from: Place.START, count: sent.length })
+  const got = await program.read({ topic, from: LogPosition.START, count: sent.length })
   expect(got.map(({ offset }) => offset)).to.deep.equal(sent.map((_, index) => index))
   expectSame(got, sent, lacks)
   // Check the stored codec, because librdkafka silently skips compression unless the broker advertises the API versions
@@ -110,7 +114,9 @@ async function administer({ cluster, program, topic }: CheckContext): Promise<vo
   )
   expect(await program.configs(topic)).to.include({ 'retention.ms': '86400000', 'cleanup.policy': 'delete' })
   await program.alter(topic, { 'retention.ms': '90000000' })
-  await until(async () => ((await program.configs(topic))['retention.ms'] === '90000000' ? undefined : 'retention.ms has not changed'))
+  await until(async () =>
+    (await program.configs(topic))['retention.ms'] === '90000000' ? undefined : 'retention.ms has not changed'
+  )
   await program.grow(topic, 5)
   await until(async () =>
     (await program.metadata()).topics[topic] === 5 ? undefined : 'the topic does not have 5 partitions'
@@ -119,7 +125,7 @@ async function administer({ cluster, program, topic }: CheckContext): Promise<vo
   await until(async () => (topic in (await program.metadata()).topics ? 'the topic still exists' : undefined))
 }
 
-async function refusals({ cluster: { replicas }, program, topic }: CheckContext): Promise<void> {
+async function adminErrors({ cluster: { replicas }, program, topic }: CheckContext): Promise<void> {
   await program.create(topic, 3, replicas)
   await expectError(program.create(topic, 3, replicas), 'TOPIC_ALREADY_EXISTS')
   await expectError(program.create('not a name', 1, replicas), 'INVALID_TOPIC_EXCEPTION')
@@ -133,7 +139,7 @@ async function byTime({ cluster, program, topic }: CheckContext): Promise<void> 
   await cluster.createTopic(topic)
   await program.produce({ topic, records: plain(3) })
   const offsets = []
-  for (const at of [Place.START, Place.END, TIME - 5, TIME, TIME + 1, TIME + 2_000]) {
+  for (const at of [LogPosition.START, LogPosition.END, TIME - 5, TIME, TIME + 1, TIME + 2_000]) {
     offsets.push(await program.offset(topic, at))
   }
   expect(offsets).to.deep.equal([0, 3, 0, 0, 1, 2])
@@ -158,19 +164,19 @@ async function readNew({ program, second, topic }: CheckContext, from: number): 
   }
 }
 
-async function places(context: CheckContext): Promise<void> {
+async function startOffsets(context: CheckContext): Promise<void> {
   const { cluster, program, topic } = context
   await cluster.createTopic(topic)
   await program.produce({ topic, records: plain(5) })
   const values = async (from: number, count: number) =>
     (await program.read({ topic, from, count })).map(({ value }) => value)
-  expect(await values(Place.START, 2)).to.deep.equal(plain(2).map(({ value }) => value))
+  expect(await values(LogPosition.START, 2)).to.deep.equal(plain(2).map(({ value }) => value))
   expect(await values(3, 2)).to.deep.equal(
     plain(5)
       .slice(3)
       .map(({ value }) => value)
   )
-  await readNew(context, Place.END)
+  await readNew(context, LogPosition.END)
 }
 
 async function resets(context: CheckContext): Promise<void> {
@@ -200,7 +206,7 @@ async function sequences({ cluster, program, topic, lacks }: CheckContext): Prom
   const sent = plain(500)
   expect(await program.produce({ topic, records: sent, idempotent: true })).to.equal(0)
   expect(await program.produce({ topic, records: sent, idempotent: true })).to.equal(500)
-  expectSame(await program.read({ topic, from: Place.START, count: 1_000 }), [...sent, ...sent], lacks)
+  expectSame(await program.read({ topic, from: LogPosition.START, count: 1_000 }), [...sent, ...sent], lacks)
 }
 
 /** Commits, aborts and commits a transaction. Each uses a new producer with the same transactional id. */
@@ -220,7 +226,7 @@ async function transactions({ cluster, program, topic }: CheckContext): Promise<
   expect(await cluster.committed(topic, topic)).to.equal(8)
 }
 
-export const CHECKS: readonly Check[] = [
+export const CHECKS: readonly ClientCheck[] = [
   {
     name: 'metadata',
     needs: [],
@@ -231,7 +237,7 @@ export const CHECKS: readonly Check[] = [
     }
   },
   { name: 'admin', needs: ['administer'], run: administer },
-  { name: 'admin errors', needs: ['administer'], run: refusals },
+  { name: 'admin errors', needs: ['administer'], run: adminErrors },
   ...CODECS.map((codec) => ({
     name: codec,
     needs: [],
@@ -254,7 +260,7 @@ export const CHECKS: readonly Check[] = [
   },
   { name: 'too large', needs: [], run: tooLarge },
   { name: 'by time', needs: ['set timestamps'], run: byTime },
-  { name: 'start offsets', needs: [], run: places },
+  { name: 'start offsets', needs: [], run: startOffsets },
   { name: 'reset', needs: ['reset'], run: resets },
   { name: 'out of range', needs: [], run: outOfRange }
 ]

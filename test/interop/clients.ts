@@ -6,13 +6,13 @@ import { repoPath } from '../support/paths.ts'
 import { installOnce, buildGo, installNode, installPython, type Installed } from './installed.ts'
 import { run, versionOf } from './external-program.ts'
 import { findJars } from './jars.ts'
-import { Program } from './program.ts'
+import { ClientProgram } from './program.ts'
 import { installPythonStubs } from './python-stubs.ts'
 
 const COMPILE_MS = 60_000
 
 /** Capabilities that some clients lack, regardless of the broker. */
-export type Ability =
+export type Capability =
   | 'administer'
   | 'set timestamps'
   | 'write null headers'
@@ -35,30 +35,30 @@ export type Ability =
   | 'commit metadata'
 
 /** Starts a client program. `env` holds the settings for a secure cluster (see test/interop/clients/README.md). */
-type Start = (bootstrap: string, env?: Environment) => Program
+type ClientStarter = (bootstrap: string, env?: Environment) => ClientProgram
 type Environment = Readonly<Record<string, string>>
-export type Found = { readonly start: Start } | { readonly missing: string }
+export type ClientLookup = { readonly start: ClientStarter } | { readonly missing: string }
 
 export interface Client {
   readonly name: string
-  readonly lacks: readonly Ability[]
+  readonly lacks: readonly Capability[]
   /** The protocol that the client uses to connect. */
   readonly protocol: 'kafka' | 'grpc'
   /** Downloads and builds the client. The first call is slow, and later calls use the cache. */
-  readonly find: () => Promise<Found>
+  readonly find: () => Promise<ClientLookup>
 }
 
 const folder = (name: string) => `test/interop/clients/${name}`
 
 function found(
   installed: Installed,
-  start: (directory: string, bootstrap: string, env?: Environment) => Program
-): Found {
+  start: (directory: string, bootstrap: string, env?: Environment) => ClientProgram
+): ClientLookup {
   return 'missing' in installed ? installed : { start: (bootstrap, env) => start(installed.directory, bootstrap, env) }
 }
 
 /** Returns a Java client. The same source files are compiled against each client version. */
-export function java(name: string, ...lacks: readonly Ability[]): Client {
+export function java(name: string, ...lacks: readonly Capability[]): Client {
   const pom = `${folder(name)}/pom.xml`
   const sources = ['Client', 'Copier'].map((file) => `${folder('java')}/${file}.java`)
   return {
@@ -79,7 +79,7 @@ export function java(name: string, ...lacks: readonly Ability[]): Client {
       return found(
         compiled,
         (directory, bootstrap, env) =>
-          new Program(
+          new ClientProgram(
             'java',
             [
               '-Xmx256m',
@@ -96,7 +96,7 @@ export function java(name: string, ...lacks: readonly Ability[]): Client {
   }
 }
 
-function python(name: string, ...lacks: readonly Ability[]): Client {
+function python(name: string, ...lacks: readonly Capability[]): Client {
   return {
     name,
     protocol: 'kafka',
@@ -105,12 +105,16 @@ function python(name: string, ...lacks: readonly Ability[]): Client {
       found(
         await installPython(`${folder(name)}/requirements.txt`),
         (directory, bootstrap, env) =>
-          new Program(join(directory, 'bin', 'python'), ['-B', repoPath(folder(name), 'client.py'), bootstrap], env)
+          new ClientProgram(
+            join(directory, 'bin', 'python'),
+            ['-B', repoPath(folder(name), 'client.py'), bootstrap],
+            env
+          )
       )
   }
 }
 
-function go(name: string, ...lacks: readonly Ability[]): Client {
+function go(name: string, ...lacks: readonly Capability[]): Client {
   return {
     name,
     protocol: 'kafka',
@@ -118,7 +122,7 @@ function go(name: string, ...lacks: readonly Ability[]): Client {
     find: async () =>
       found(
         await buildGo(folder(name)),
-        (directory, bootstrap, env) => new Program(join(directory, 'program'), [bootstrap], env)
+        (directory, bootstrap, env) => new ClientProgram(join(directory, 'program'), [bootstrap], env)
       )
   }
 }
@@ -127,7 +131,10 @@ function go(name: string, ...lacks: readonly Ability[]): Client {
  * Returns a Node.js client. `runtime` names an npm package with a Node binary, for a client that needs a newer Node
  * than Weir.
  */
-function node(name: string, options: { readonly runtime?: string; readonly lacks?: readonly Ability[] } = {}): Client {
+function node(
+  name: string,
+  options: { readonly runtime?: string; readonly lacks?: readonly Capability[] } = {}
+): Client {
   return {
     name,
     protocol: 'kafka',
@@ -137,7 +144,10 @@ function node(name: string, options: { readonly runtime?: string; readonly lacks
         const packages = join(directory, 'node_modules')
         const runtime =
           options.runtime === undefined ? process.execPath : join(packages, options.runtime, 'bin', 'node')
-        return new Program(runtime, [repoPath(folder(name), 'client.cjs'), bootstrap], { ...env, NODE_PATH: packages })
+        return new ClientProgram(runtime, [repoPath(folder(name), 'client.cjs'), bootstrap], {
+          ...env,
+          NODE_PATH: packages
+        })
       })
   }
 }
@@ -152,7 +162,7 @@ const kcat: Client = {
         ? { missing: 'kcat not found on the PATH: install it with your system package manager' }
         : {
             start: (bootstrap, env) =>
-              new Program(process.execPath, [repoPath(folder('kcat'), 'client.cjs'), bootstrap], env)
+              new ClientProgram(process.execPath, [repoPath(folder('kcat'), 'client.cjs'), bootstrap], env)
           }
     )
 }
@@ -167,7 +177,7 @@ const grpc: Client = {
     if ('missing' in installed) return installed
     const { python: command, stubs } = installed
     const source = repoPath(folder('python'), 'records.py')
-    return { start: (bootstrap, env) => new Program(command, ['-B', source, bootstrap, stubs], env) }
+    return { start: (bootstrap, env) => new ClientProgram(command, ['-B', source, bootstrap, stubs], env) }
   }
 }
 
@@ -208,11 +218,11 @@ export const CLIENTS: readonly Client[] = [
   grpc
 ]
 
-const asked = process.env['CLIENTS'] ?? ''
+const selection = process.env['CLIENTS'] ?? ''
 
 /** True if the CLIENTS variable includes `name` or is not set. */
 export function isSelected(name: string): boolean {
-  return asked === '' || asked.split(',').includes(name)
+  return selection === '' || selection.split(',').includes(name)
 }
 
 export const SELECTED = CLIENTS.filter(({ name }) => isSelected(name))

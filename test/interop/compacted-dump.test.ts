@@ -10,7 +10,7 @@ import { startCluster } from '../../src/testing/cluster.ts'
 import { until } from '../support/ledger.ts'
 import { scratch } from '../support/scratch.ts'
 import { isSelected } from './clients.ts'
-import { dumpLogSegments, parseDump, stderrTail } from './dump-log-segments.ts'
+import { dumpLogSegments, parseDump, reportedProblems } from './dump-log-segments.ts'
 import { skip } from './external-program.ts'
 import { findKafka, KafkaTools } from './kafka-tools.ts'
 
@@ -85,9 +85,9 @@ describe("interop: Kafka's DumpLogSegments on a compacted log", function () {
   const withoutGaps = (lines: readonly string[]) => lines.filter((line) => !/^ {2}-?\d+ is followed by \d+$/.test(line))
 
   it('reads every batch, and finds the last value of each key', async () => {
-    const ended = await dumpLogSegments(tools!, ending('.log'), '--print-data-log', '--deep-iteration')
-    expect(withoutGaps(stderrTail(ended))).to.deep.equal([])
-    const batches = ending('.log').flatMap((path) => parseDump(ended.out).get(path)!.batches)
+    const result = await dumpLogSegments(tools!, ending('.log'), '--print-data-log', '--deep-iteration')
+    expect(withoutGaps(reportedProblems(result))).to.deep.equal([])
+    const batches = ending('.log').flatMap((path) => parseDump(result.out).get(path)!.batches)
     expect(batches.every(({ isValid }) => isValid)).to.equal(true)
     const records = batches.flatMap((batch) => batch.records)
     expect(records.length).to.be.below((ROUNDS * CODECS.length * KEYS) / 2)
@@ -102,11 +102,11 @@ describe("interop: Kafka's DumpLogSegments on a compacted log", function () {
 
   it('reports no errors in the indexes', async () => {
     const verified = await dumpLogSegments(tools!, ending('.index', '.timeindex'), '--verify-index-only')
-    expect(stderrTail(verified)).to.deep.equal([])
+    expect(reportedProblems(verified)).to.deep.equal([])
     const remarks = [...parseDump(verified.out).values()].flatMap(({ lines }) => lines)
     expect(remarks.filter((line) => !line.endsWith('.index is empty.'))).to.deep.equal([])
     const checked = await dumpLogSegments(tools!, ending('.index', '.timeindex'), '--index-sanity-check')
-    expect(stderrTail(checked)).to.deep.equal([])
+    expect(reportedProblems(checked)).to.deep.equal([])
     const unsure = [...parseDump(checked.out).values()]
       .flatMap(({ lines }) => lines)
       .filter((line) => !/ (passed sanity check|is empty)\.$/.test(line))

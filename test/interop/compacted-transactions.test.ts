@@ -12,7 +12,7 @@ import { allInSync, expectSameReplicas } from '../support/replicas.ts'
 import { scratch } from '../support/scratch.ts'
 import { CLIENTS, isSelected } from './clients.ts'
 import { skip } from './external-program.ts'
-import { Place } from './program.ts'
+import { LogPosition } from './program.ts'
 
 const topic = 'ledger'
 const KEYS = Array.from({ length: 11 }, (_unset, index) => `k${index}`)
@@ -64,7 +64,7 @@ describe('interop: committed records of a compacted topic', function () {
       writeFileSync(properties, 'isolation.level=read_committed\n')
       const program = found.start(cluster.kafkaBootstrap.join(','), { KAFKA_PROPERTIES: properties })
       try {
-        const records = await program.read({ topic, from: Place.START, count: KEYS.length + 1 })
+        const records = await program.read({ topic, from: LogPosition.START, count: KEYS.length + 1 })
         expect(records.map(({ key }) => Buffer.from(key!, 'base64').toString())).to.deep.equal([...KEYS, FILLER])
       } finally {
         await program.close()

@@ -2,19 +2,19 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 
-import { ClientError, type Copy, type Program } from './program.ts'
+import { ClientError, type CopyCommand, type ClientProgram } from './program.ts'
 
 const RESTART_DELAY_MS = 200
 
 export class Copier {
   /** The errors that the client did not recover from by itself. Each caused a restart. */
   readonly errors: string[] = []
-  readonly #newProgram: () => Program
-  #program: Program
+  readonly #newProgram: () => ClientProgram
+  #program: ClientProgram
   #isStopped = false
 
   /** Starts the client process. The copy loop does not run until `start` is called. */
-  constructor(newProgram: () => Program) {
+  constructor(newProgram: () => ClientProgram) {
     this.#newProgram = newProgram
     this.#program = newProgram()
   }
@@ -23,7 +23,7 @@ export class Copier {
     return this.#program.ready()
   }
 
-  start(settings: Copy): void {
+  start(settings: CopyCommand): void {
     void this.#supervise(settings)
   }
 
@@ -37,7 +37,7 @@ export class Copier {
     this.#program.kill()
   }
 
-  async #supervise(settings: Copy): Promise<void> {
+  async #supervise(settings: CopyCommand): Promise<void> {
     while (!this.#isStopped) {
       const error = await this.#program.copy(settings).catch((failure: unknown) => failure)
       if (this.#isStopped) return

@@ -119,8 +119,8 @@ describe('interop: transactional copiers', function () {
       ['second', 'third', [turns.java, turns.python]]
     ] as const) {
       for (let turn = 0; turn < TURNS; turn++) {
-        const ended = await order[turn % 2]!(from, to)
-        expect(ended.code, tailOf(ended)).to.equal(0)
+        const result = await order[turn % 2]!(from, to)
+        expect(result.code, tailOf(result)).to.equal(0)
         await reaches(to, (turn + 1) * PER_TURN)
       }
     }
@@ -131,7 +131,9 @@ describe('interop: transactional copiers', function () {
     expect(await valuesOf('third', 'read_committed')).to.deep.equal(input.map((value) => value.toUpperCase()))
     const aborted = (await valuesOf('third', 'read_uncommitted')).length - input.length
     expect(aborted).to.be.above(0)
-    console.log(`    ${input.length} records copied exactly once in ${2 * TURNS} runs; ${aborted} aborted records skipped`)
+    console.log(
+      `    ${input.length} records copied exactly once in ${2 * TURNS} runs; ${aborted} aborted records skipped`
+    )
   })
 
   /**
@@ -164,18 +166,18 @@ describe('interop: transactional copiers', function () {
     await Promise.all(input.map((value) => producer.send({ topic: 'orders', value })))
     const start = (size = 10) => new Application('java', javaCopier('orders', 'bills', size))
     let copier = start()
-    const goesOn = async () => {
+    const awaitProgress = async () => {
       await reaches('bills', (await valuesOf('bills', 'read_committed')).length + PER_TURN, () => copier.state)
     }
     try {
-      await goesOn()
+      await awaitProgress()
       for (let kill = 0; kill < KILLS; kill++) {
         const topic = [TRANSACTIONS_TOPIC, 'bills', OFFSETS_TOPIC, undefined][kill % 4]
         if (topic === undefined) {
           await copier.kill()
           copier = start()
-          await goesOn()
-        } else await killLeader(topic, 'bills', goesOn)
+          await awaitProgress()
+        } else await killLeader(topic, 'bills', awaitProgress)
       }
       await copier.kill()
       copier = start(RECORDS_PER_KILL)

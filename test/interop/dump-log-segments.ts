@@ -1,13 +1,17 @@
 // Runs Kafka's DumpLogSegments tool and parses its output.
 
-import type { Ended } from './external-program.ts'
+import type { ProgramResult } from './external-program.ts'
 import type { KafkaTools } from './kafka-tools.ts'
 
 /**
  * Runs the tool on `files`. The tool exits with 0 even if it finds problems, so check the result with
  * `reportedProblems`.
  */
-export function dumpLogSegments(tools: KafkaTools, files: readonly string[], ...flags: string[]): Promise<Ended> {
+export function dumpLogSegments(
+  tools: KafkaTools,
+  files: readonly string[],
+  ...flags: string[]
+): Promise<ProgramResult> {
   return tools.run('DumpLogSegments', [...flags, '--files', files.join(',')])
 }
 
@@ -86,7 +90,7 @@ export function parseDump(out: string): ReadonlyMap<string, DumpedFile> {
  * Returns the problems that the tool reported. Ignores one false positive that also occurs with Kafka's own files: the
  * first record of every segment with a nonzero base offset is reported as "non-consecutive" (`-1 is followed by BASE`).
  */
-export function stderrTail({ code, out, err }: Ended): string[] {
+export function reportedProblems({ code, out, err }: ProgramResult): string[] {
   const found = code === 0 ? [] : [`exit code ${code}`]
   let base = -1
   for (const line of err.split('\n')) {

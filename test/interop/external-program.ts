@@ -4,7 +4,7 @@ import { spawnSync } from 'node:child_process'
 
 import { killChild, startChild } from './child-processes.ts'
 
-export interface Ended {
+export interface ProgramResult {
   /** The exit code. Negative if the process was killed by a signal or could not be started. */
   readonly code: number
   readonly out: string
@@ -12,7 +12,11 @@ export interface Ended {
 }
 
 /** Runs a program with empty standard input until it exits. Kills it after `timeoutMs`. */
-export function run(command: string, args: readonly string[], options: { readonly timeoutMs: number }): Promise<Ended> {
+export function run(
+  command: string,
+  args: readonly string[],
+  options: { readonly timeoutMs: number }
+): Promise<ProgramResult> {
   return new Promise((resolve) => {
     const child = startChild(command, args, { stdio: ['ignore', 'pipe', 'pipe'] })
     const timer = setTimeout(() => {
@@ -43,7 +47,7 @@ export function versionOf(command: string, ...args: readonly string[]): string |
 }
 
 /** Returns the last lines of a program's output, for use in failure messages. */
-export function tailOf({ out, err }: Ended): string {
+export function tailOf({ out, err }: ProgramResult): string {
   return `${out}\n${err}`.trim().split('\n').slice(-5).join('\n')
 }
 

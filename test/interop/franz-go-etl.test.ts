@@ -32,7 +32,7 @@ describe("interop: franz-go's own tests", function () {
   for (const name of ['TestGroupETL', 'TestTxnEtl']) {
     it(name, async () => {
       await using cluster = await ClusterUnderTest.open()
-      const ended = await run(
+      const result = await run(
         'env',
         [
           `KGO_SEEDS=${cluster.bootstrap}`,
@@ -44,10 +44,10 @@ describe("interop: franz-go's own tests", function () {
         ],
         { timeoutMs: TEST_MS }
       )
-      const results = ended.out.match(/^ *--- .*$/gm) ?? []
+      const results = result.out.match(/^ *--- .*$/gm) ?? []
       console.log(results.join('\n'))
-      const remarks = ended.out.match(/^ *\w+_test\.go:\d+: (?!deleting ).*$/gm) ?? []
-      expect(ended.code, [...remarks, tailOf(ended)].join('\n')).to.equal(0)
+      const remarks = result.out.match(/^ *\w+_test\.go:\d+: (?!deleting ).*$/gm) ?? []
+      expect(result.code, [...remarks, tailOf(result)].join('\n')).to.equal(0)
       expect(results.filter((line) => line.includes(`PASS: ${name}/`))).to.have.length(VARIANTS)
     })
   }

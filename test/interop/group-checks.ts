@@ -4,10 +4,10 @@
 import { expect } from 'chai'
 import { setTimeout as sleep } from 'node:timers/promises'
 
-import type { Ability } from './clients.ts'
+import type { Capability } from './clients.ts'
 import type { ClusterUnderTest } from './cluster-under-test.ts'
 import { Copier } from './copier.ts'
-import type { Copy, Join, Polled, Program } from './program.ts'
+import type { CopyCommand, JoinCommand, PollResult, ClientProgram } from './program.ts'
 import { within } from './within.ts'
 
 export const PARTITIONS = 6
@@ -27,44 +27,44 @@ export interface GroupCheckContext {
   /** A name that is unique to this check, used for its topic and group. */
   readonly name: string
   /** Returns a running client program for the exclusive use of this check. */
-  readonly start: () => Program
-  readonly lacks: readonly Ability[]
+  readonly start: () => ClientProgram
+  readonly lacks: readonly Capability[]
 }
 
 export interface GroupCheck {
   readonly name: string
-  readonly needs: readonly Ability[]
+  readonly needs: readonly Capability[]
   readonly run: (context: GroupCheckContext) => Promise<void>
 }
 
 /** A consumer group on one topic. It tracks the records that its members have consumed. */
-export class Group {
-  readonly members: Program[] = []
+export class GroupUnderTest {
+  readonly members: ClientProgram[] = []
   /** The number of records written to each partition. */
   written = 0
   readonly #context: Pick<GroupCheckContext, 'cluster' | 'name'>
-  readonly #settings: Partial<Join>
+  readonly #settings: Partial<JoinCommand>
   readonly #read = new Set<string>()
 
-  constructor(context: Pick<GroupCheckContext, 'cluster' | 'name'>, settings: Partial<Join> = {}) {
+  constructor(context: Pick<GroupCheckContext, 'cluster' | 'name'>, settings: Partial<JoinCommand> = {}) {
     this.#context = context
     this.#settings = settings
   }
 
-  async join(member: Program, settings: Partial<Join> = {}): Promise<void> {
+  async join(member: ClientProgram, settings: Partial<JoinCommand> = {}): Promise<void> {
     const { name } = this.#context
     await member.join({ group: name, topics: [name], ...this.#settings, ...settings })
     this.members.push(member)
   }
 
-  kill(member: Program): void {
+  kill(member: ClientProgram): void {
     this.members.splice(this.members.indexOf(member), 1)
     member.kill()
   }
 
   /** Resolves when every member has at least one partition and every partition has exactly one owner. */
-  async settled(): Promise<readonly Polled[]> {
-    let polled: readonly Polled[] = []
+  async settled(): Promise<readonly PollResult[]> {
+    let polled: readonly PollResult[] = []
     await within(SETTLE_MS, async () => {
       polled = await this.#poll()
       const assigned = polled.map((one) => one.assigned)
@@ -93,10 +93,10 @@ export class Group {
    * Polls all members. In some clients a poll blocks until the rebalance completes, so the other members keep polling
    * in the meantime.
    */
-  #poll(): Promise<readonly Polled[]> {
+  #poll(): Promise<readonly PollResult[]> {
     const waiting = new Set(this.members)
     const slowMs = performance.now() + SLOW_POLL_MS
-    const pollOnce = async (member: Program) => {
+    const pollOnce = async (member: ClientProgram) => {
       const polled = await member.poll(POLL_RECORDS, POLL_MS).finally(() => waiting.delete(member))
       for (const { value } of polled.records) this.#read.add(textOf(value))
       return polled
@@ -117,10 +117,10 @@ export class Group {
 const textOf = (base64: string | null) => Buffer.from(base64 ?? '', 'base64').toString()
 
 /** Starts two members, adds a third, and then kills it. Checks that all records are consumed at each stage. */
-async function members(context: GroupCheckContext, settings: Partial<Join> = {}): Promise<void> {
+async function members(context: GroupCheckContext, settings: Partial<JoinCommand> = {}): Promise<void> {
   const { cluster, name, start } = context
   await cluster.createTopic(name, PARTITIONS)
-  const group = new Group(context, { autoCommit: true, ...settings })
+  const group = new GroupUnderTest(context, { autoCommit: true, ...settings })
   const [first, second, third] = [start(), start(), start()]
   await Promise.all([group.join(first), group.join(second)])
   await group.settled()
@@ -137,7 +137,7 @@ async function members(context: GroupCheckContext, settings: Partial<Join> = {})
 async function staticMembers(context: GroupCheckContext): Promise<void> {
   const { cluster, name, start } = context
   await cluster.createTopic(name, PARTITIONS)
-  const group = new Group(context, { sessionMs: STATIC_SESSION_MS })
+  const group = new GroupUnderTest(context, { sessionMs: STATIC_SESSION_MS })
   const restarted = start()
   await group.join(start(), { instance: `${name}-a` })
   await group.join(start(), { instance: `${name}-b` })
@@ -156,19 +156,19 @@ async function staticMembers(context: GroupCheckContext): Promise<void> {
 async function cooperative(context: GroupCheckContext): Promise<void> {
   const { cluster, name, start } = context
   await cluster.createTopic(name, PARTITIONS)
-  const group = new Group(context, { cooperative: true })
+  const group = new GroupUnderTest(context, { cooperative: true })
   const [first, second, third] = [start(), start(), start()]
   await Promise.all([group.join(first), group.join(second)])
   const before = await group.settled()
   await group.join(third)
   const after = await group.settled()
-  const revoked = (polled: readonly Polled[]) => polled[0]!.revoked + polled[1]!.revoked
+  const revoked = (polled: readonly PollResult[]) => polled[0]!.revoked + polled[1]!.revoked
   expect(revoked(after) - revoked(before)).to.equal(after[2]!.assigned.length)
 }
 
 /** Polls until `count` records have been received. */
-async function readBy(member: Program, count: number): Promise<Polled['records']> {
-  const records: Polled['records'][number][] = []
+async function readBy(member: ClientProgram, count: number): Promise<PollResult['records']> {
+  const records: PollResult['records'][number][] = []
   await within(SETTLE_MS, async () => {
     records.push(...(await member.poll(count - records.length, POLL_MS)).records)
     return records.length >= count ? undefined : `received ${records.length} of ${count} records`
@@ -236,7 +236,7 @@ export async function resumes({ cluster, name, start }: GroupCheckContext): Prom
  * Runs a transactional consume-transform-produce loop while records are being produced. A second member joins, and then
  * the first is killed and restarted. Every record must be copied exactly once, in partition order.
  */
-async function transactionalLoop({ cluster, name, start }: GroupCheckContext, protocol: Copy['protocol']) {
+async function transactionalLoop({ cluster, name, start }: GroupCheckContext, protocol: CopyCommand['protocol']) {
   const output = `${name}-output`
   await cluster.createTopic(name, PARTITIONS)
   await cluster.createTopic(output)
@@ -272,7 +272,9 @@ async function transactionalLoop({ cluster, name, start }: GroupCheckContext, pr
     join(0)
     await progresses()
     join(1)
-    await whileWriting(async () => ((await cluster.producersOf(output)) > 1 ? undefined : 'only one member has produced'))
+    await whileWriting(async () =>
+      (await cluster.producersOf(output)) > 1 ? undefined : 'only one member has produced'
+    )
     await progresses()
     copiers[0].restart()
     await progresses()

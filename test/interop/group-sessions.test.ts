@@ -15,7 +15,7 @@ import { kafkaFilter } from '../support/kafka-filter.ts'
 import { TcpProxy } from '../support/tcp-proxy.ts'
 import { CLIENTS, isSelected } from './clients.ts'
 import { skip } from './external-program.ts'
-import type { Join, Program } from './program.ts'
+import type { JoinCommand, ClientProgram } from './program.ts'
 import { within } from './within.ts'
 
 const TOPIC = 't'
@@ -98,8 +98,8 @@ describe('interop: group members on an unreliable network', function () {
   })
 
   describe('librdkafka', () => {
-    let start: (bootstrap: string) => Program
-    const programs: Program[] = []
+    let start: (bootstrap: string) => ClientProgram
+    const programs: ClientProgram[] = []
 
     before(async function () {
       const found = await CLIENTS.find(({ name }) => name === 'confluent-kafka')!.find()
@@ -110,7 +110,7 @@ describe('interop: group members on an unreliable network', function () {
       for (const program of programs.splice(0)) program.kill()
     })
 
-    async function join(settings: Partial<Join>): Promise<Program> {
+    async function join(settings: Partial<JoinCommand>): Promise<ClientProgram> {
       const program = start(proxy.address)
       programs.push(program)
       await program.join({ group: 'g', topics: [TOPIC], sessionMs: 30_000, ...settings })
@@ -118,7 +118,7 @@ describe('interop: group members on an unreliable network', function () {
     }
 
     /** Resolves when `members` have equal shares of `partitions` partitions. */
-    function settled(members: readonly Program[], partitions = PARTITIONS): Promise<void> {
+    function settled(members: readonly ClientProgram[], partitions = PARTITIONS): Promise<void> {
       return within(SETTLE_MS, async () => {
         const shares = (await Promise.all(members.map((member) => member.poll(1, 200)))).map((one) => one.assigned)
         const isEven = shares.every(({ length }) => length === partitions / members.length)
@@ -152,7 +152,9 @@ describe('interop: group members on an unreliable network', function () {
         await Promise.all(
           [2 * pause, 2 * pause + 1].map(async (index) => {
             groups[index]!.push(await join({ group: names[index]!, protocol: 'consumer' }))
-            await within(SETTLE_MS, async () => ((await memberIds(names[index]!)).length === 2 ? undefined : 'the second member has not joined'))
+            await within(SETTLE_MS, async () =>
+              (await memberIds(names[index]!)).length === 2 ? undefined : 'the second member has not joined'
+            )
           })
         )
         broker.kill('SIGSTOP')
@@ -184,7 +186,7 @@ describe('interop: group members on an unreliable network', function () {
               return !isLost
             }
           })
-        const members: Program[] = []
+        const members: ClientProgram[] = []
         for (const instance of ['a', 'b', 'c']) {
           members.push(await join({ protocol: 'consumer', ...(kind === 'static' ? { instance } : {}) }))
           await settled(members)

@@ -56,7 +56,7 @@ describe('interop: certificates and tokens', function () {
   it('authenticates kcat as the most specific common name of its certificate', async function () {
     if (versionOf('kcat', '-V') === undefined) return skip(this, 'kcat not found on the PATH')
     const cert = await customCertificate(dirname(ca), 'DC=com,CN=Users,CN=alice')
-    const ended = await run(
+    const result = await run(
       'kcat',
       [
         '-L',
@@ -73,7 +73,7 @@ describe('interop: certificates and tokens', function () {
       ],
       { timeoutMs: COMMAND_MS }
     )
-    expect(ended.out, tailOf(ended)).to.include('topic "own"').and.not.include('other')
+    expect(result.out, tailOf(result)).to.include('topic "own"').and.not.include('other')
   })
 
   it('the Java client retries until the signing keys are available', async function () {
@@ -117,7 +117,7 @@ describe('interop: certificates and tokens', function () {
       )
     )
     provider.publish(keys)
-    const ended = await listing
-    expect([ended.code, ended.out.trim()], tailOf(ended)).to.deep.equal([0, 'own'])
+    const result = await listing
+    expect([result.code, result.out.trim()], tailOf(result)).to.deep.equal([0, 'own'])
   })
 })

@@ -15,7 +15,7 @@ import {
 import { basename, join } from 'node:path'
 
 import { repoPath } from '../support/paths.ts'
-import { run, tailOf, versionOf, type Ended } from './external-program.ts'
+import { run, tailOf, versionOf, type ProgramResult } from './external-program.ts'
 
 const INSTALL_MS = 400_000
 const PYTHON_MIN = 9
@@ -30,7 +30,7 @@ export interface Installation {
   /** Anything else that the result depends on, such as the version of a tool. */
   readonly salt?: string
   /** Installs into the directory. A nonzero exit code indicates failure. */
-  readonly fill: (directory: string) => Promise<Ended>
+  readonly fill: (directory: string) => Promise<ProgramResult>
 }
 
 /**
@@ -45,13 +45,13 @@ export async function installOnce({ kind, inputs, salt = '', fill }: Installatio
   if (existsSync(complete)) return { directory }
   rmSync(directory, { recursive: true, force: true })
   mkdirSync(directory, { recursive: true })
-  const ended = await fill(directory)
-  if (ended.code !== 0) return { missing: `${kind} installation from ${inputs[0]} failed:\n${tailOf(ended)}` }
+  const result = await fill(directory)
+  if (result.code !== 0) return { missing: `${kind} installation from ${inputs[0]} failed:\n${tailOf(result)}` }
   writeFileSync(complete, '')
   return { directory }
 }
 
-function install(command: string, ...args: readonly string[]): Promise<Ended> {
+function install(command: string, ...args: readonly string[]): Promise<ProgramResult> {
   return run(command, args, { timeoutMs: INSTALL_MS })
 }
 
@@ -60,7 +60,8 @@ export async function installPython(requirements: string): Promise<Installed> {
   const version = versionOf('python3', '--version')
   const minor = Number(/Python 3\.(\d+)/.exec(version ?? '')?.[1] ?? 0)
   if (version === undefined || minor < PYTHON_MIN) return { missing: `Python 3.${PYTHON_MIN} or newer is required` }
-  if (versionOf('python3', '-m', 'pip', '--version') === undefined) return { missing: 'pip is not installed for python3' }
+  if (versionOf('python3', '-m', 'pip', '--version') === undefined)
+    return { missing: 'pip is not installed for python3' }
   return installOnce({
     kind: 'python',
     inputs: [requirements],

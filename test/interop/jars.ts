@@ -10,7 +10,7 @@ export const APPS_POM = 'test/interop/clients/java-apps/pom.xml'
 const JAVA_MIN = 17
 const INSTALL_MS = 300_000
 
-export type Found = { readonly classpath: string } | { readonly missing: string }
+export type ClasspathLookup = { readonly classpath: string } | { readonly missing: string }
 
 /** Returns the reason why Java programs cannot run on this machine, or undefined if they can. */
 export function javaMissing(): string | undefined {
@@ -24,7 +24,7 @@ export function javaMissing(): string | undefined {
  * Returns the class path for a POM's dependencies, or the reason why they are unavailable. `pom` is relative to the
  * repository root.
  */
-export async function findJars(pom: string): Promise<Found> {
+export async function findJars(pom: string): Promise<ClasspathLookup> {
   const noJava = javaMissing()
   if (noJava !== undefined) return { missing: noJava }
   if (versionOf('mvn', '--version') === undefined) return { missing: 'mvn not found on the PATH: install Maven' }

@@ -5,8 +5,8 @@ import { expect } from 'chai'
 import { CLIENTS, isSelected } from './clients.ts'
 import { ClusterUnderTest } from './cluster-under-test.ts'
 import { skip } from './external-program.ts'
-import { Group, PARTITIONS } from './group-checks.ts'
-import type { Program } from './program.ts'
+import { GroupUnderTest, PARTITIONS } from './group-checks.ts'
+import type { ClientProgram } from './program.ts'
 
 const NAMES = ['java', 'kafkajs', 'weir-grpc'] as const
 const TOPIC = 'three-kinds'
@@ -15,7 +15,7 @@ describe('interop: one group of Kafka and gRPC clients', function () {
   if (!NAMES.every(isSelected)) return
   this.timeout(600_000)
   let cluster: ClusterUnderTest | undefined
-  const starts: (() => Program)[] = []
+  const starts: (() => ClientProgram)[] = []
 
   before(async function () {
     cluster = await ClusterUnderTest.open()
@@ -35,7 +35,7 @@ describe('interop: one group of Kafka and gRPC clients', function () {
       const topic = `${TOPIC}-${victim}`
       await cluster!.createTopic(topic, PARTITIONS)
       const programs = starts.map((start) => start())
-      const group = new Group({ cluster: cluster!, name: topic }, { autoCommit: true, protocol: 'consumer' })
+      const group = new GroupUnderTest({ cluster: cluster!, name: topic }, { autoCommit: true, protocol: 'consumer' })
       try {
         await Promise.all(programs.map((program) => group.join(program)))
         await group.settled()

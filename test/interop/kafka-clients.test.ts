@@ -6,9 +6,9 @@ import { randomBytes } from 'node:crypto'
 
 import { noop } from '../../src/base/async.ts'
 import { CHECKS, CODECS, expectSame, ODD } from './client-checks.ts'
-import { SELECTED as clients, type Client, type Found } from './clients.ts'
+import { SELECTED as clients, type Client, type ClientLookup } from './clients.ts'
 import { skip } from './external-program.ts'
-import { Place, type Program } from './program.ts'
+import { LogPosition, type ClientProgram } from './program.ts'
 import { ClusterUnderTest } from './cluster-under-test.ts'
 import { Results } from './results.ts'
 import { SideBySide } from './side-by-side.ts'
@@ -23,13 +23,13 @@ const checksOf = ({ lacks }: Client) => CHECKS.filter(({ needs }) => !needs.some
 
 describe('interop: Kafka clients', function () {
   this.timeout(INSTALL_MS + ALL_MS)
-  const programs = new Map<Client, Program>()
+  const programs = new Map<Client, ClientProgram>()
   const missing = new Map<Client, string>()
   const sideBySide = new SideBySide()
   let cluster: ClusterUnderTest
 
   before(async () => {
-    const found = new Map<Client, Found>()
+    const found = new Map<Client, ClientLookup>()
     await Promise.all(
       clients.map(async (client) => {
         found.set(client, await client.find())
@@ -102,7 +102,7 @@ describe('interop: Kafka clients', function () {
      * Creates a topic with the edge-case records in every codec. Snappy goes to partition 1, and all other codecs to
      * partition 0.
      */
-    async function write(client: Client, program: Program): Promise<string> {
+    async function write(client: Client, program: ClientProgram): Promise<string> {
       const topic = `from-${client.name}-${run}`
       await cluster.createTopic(topic, 2)
       for (const codec of CODECS) {
@@ -111,13 +111,13 @@ describe('interop: Kafka clients', function () {
       return topic
     }
 
-    async function read(writer: Client, reader: Client, program: Program): Promise<void> {
+    async function read(writer: Client, reader: Client, program: ClientProgram): Promise<void> {
       const topic = await written.get(writer)!
       const lacks = [...writer.lacks, ...reader.lacks]
       const sent = CODECS.slice(1).flatMap(() => ODD)
-      expectSame(await program.read({ topic, from: Place.START, count: sent.length }), sent, lacks)
+      expectSame(await program.read({ topic, from: LogPosition.START, count: sent.length }), sent, lacks)
       if (reader.lacks.includes('read framed snappy')) return
-      expectSame(await program.read({ topic, partition: 1, from: Place.START, count: ODD.length }), ODD, lacks)
+      expectSame(await program.read({ topic, partition: 1, from: LogPosition.START, count: ODD.length }), ODD, lacks)
     }
 
     for (const writer of clients) {

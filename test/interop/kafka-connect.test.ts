@@ -21,7 +21,7 @@ const LINES = 20
 const CLI = 'org.apache.kafka.connect.cli'
 const FILE = 'org.apache.kafka.connect.file.FileStream'
 
-type Settings = Readonly<Record<string, string>>
+type ConnectSettings = Readonly<Record<string, string>>
 
 describe('interop: Kafka Connect', function () {
   if (!isSelected('connect')) return
@@ -37,9 +37,9 @@ describe('interop: Kafka Connect', function () {
   })
 
   /** A source file, a sink file, the connectors between them, and the lines written so far. */
-  class Copy {
-    readonly source: Settings
-    readonly sink: Settings
+  class FilePipeline {
+    readonly source: ConnectSettings
+    readonly sink: ConnectSettings
     readonly #from: string
     readonly #to: string
     readonly #written: string[] = []
@@ -93,7 +93,7 @@ describe('interop: Kafka Connect', function () {
     }
   }
 
-  function fileWith(directory: string, name: string, settings: Settings): string {
+  function fileWith(directory: string, name: string, settings: ConnectSettings): string {
     const path = join(directory, name)
     writeFileSync(
       path,
@@ -104,7 +104,7 @@ describe('interop: Kafka Connect', function () {
     return path
   }
 
-  const worker = (cluster: Cluster, listener: string): Settings => ({
+  const worker = (cluster: Cluster, listener: string): ConnectSettings => ({
     'bootstrap.servers': cluster.kafkaBootstrap.join(','),
     listeners: listener,
     'offset.flush.interval.ms': '500',
@@ -121,7 +121,7 @@ describe('interop: Kafka Connect', function () {
   it('standalone: copies a file while a broker is killed', async () => {
     await using cluster = await startCluster()
     const directory = newDir()
-    const copy = new Copy(directory)
+    const copy = new FilePipeline(directory)
     const app = Application.java(classpath, `${CLI}.ConnectStandalone`, [
       fileWith(directory, 'worker', {
         ...worker(cluster, await freeAddress()),
@@ -135,14 +135,14 @@ describe('interop: Kafka Connect', function () {
       await killLeader(cluster)
       await copy.copies(app)
     } finally {
-      await app.end()
+      await app.stop()
     }
   })
 
   it('distributed: copies a file while a broker is killed, and resumes in a new worker', async () => {
     await using cluster = await startCluster()
     const directory = newDir()
-    const copy = new Copy(directory)
+    const copy = new FilePipeline(directory)
     const listener = await freeAddress()
     const topics = Object.fromEntries(
       ['config', 'offset', 'status'].flatMap((kind) => [
@@ -174,7 +174,7 @@ describe('interop: Kafka Connect', function () {
       app = start()
       await copy.copies(app)
     } finally {
-      await app.end()
+      await app.stop()
     }
   })
 })

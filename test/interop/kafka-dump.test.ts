@@ -11,8 +11,8 @@ import { startCluster, type Cluster } from '../../src/testing/cluster.ts'
 import { allInSync } from '../support/replicas.ts'
 import { scratch } from '../support/scratch.ts'
 import { isSelected } from './clients.ts'
-import { dumpLogSegments, parseDump, stderrTail, type DumpedFile } from './dump-log-segments.ts'
-import { skip, type Ended } from './external-program.ts'
+import { dumpLogSegments, parseDump, reportedProblems, type DumpedFile } from './dump-log-segments.ts'
+import { skip, type ProgramResult } from './external-program.ts'
 import { findKafka, KafkaTools } from './kafka-tools.ts'
 
 const CODECS: readonly CodecName[] = ['none', 'gzip', 'snappy', 'lz4', 'zstd']
@@ -28,9 +28,9 @@ const TOPICS = {
     'message.timestamp.type': 'LogAppendTime'
   }
 } as const
-type Topic = keyof typeof TOPICS
+type TopicName = keyof typeof TOPICS
 
-interface Sent {
+interface SentRecord {
   readonly key: string | null
   readonly value: string | null
   readonly headers: readonly { readonly key: string; readonly value: string | null }[]
@@ -38,8 +38,8 @@ interface Sent {
 }
 
 /** Returns a record with a null, empty or regular key and value, and up to two headers. Values are hard to compress. */
-function record(number: number): Omit<Sent, 'timestamp'> {
-  const noise = Array.from({ length: 8 }, (_, place) => (Math.imul(number * 8 + place, 0x9e3779b1) >>> 0).toString(36))
+function record(number: number): Omit<SentRecord, 'timestamp'> {
+  const noise = Array.from({ length: 8 }, (_, index) => (Math.imul(number * 8 + index, 0x9e3779b1) >>> 0).toString(36))
   const headers = [
     { key: 'n', value: String(number) },
     { key: 'null', value: null }
@@ -51,7 +51,7 @@ function record(number: number): Omit<Sent, 'timestamp'> {
   }
 }
 
-async function send(producer: Producer, topic: Topic, sent: Sent[], count: number): Promise<void> {
+async function send(producer: Producer, topic: TopicName, sent: SentRecord[], count: number): Promise<void> {
   const numbers = Array.from({ length: count }, (_, index) => sent.length + index)
   const deliveries = await Promise.all(numbers.map((number) => producer.send({ topic, ...record(number) })))
   for (const [index, { offset, timestamp }] of deliveries.entries()) {
@@ -60,7 +60,7 @@ async function send(producer: Producer, topic: Topic, sent: Sent[], count: numbe
   }
 }
 
-async function fill(cluster: Cluster, weir: Weir, sent: Record<Topic, Sent[]>): Promise<void> {
+async function fill(cluster: Cluster, weir: Weir, sent: Record<TopicName, SentRecord[]>): Promise<void> {
   for (const [name, configs] of Object.entries(TOPICS)) {
     await weir.admin.createTopic({ name, partitions: 1, replicationFactor: 3, configs })
   }
@@ -80,7 +80,7 @@ describe("interop: Kafka's DumpLogSegments", function () {
   if (!isSelected('dump')) return
   this.timeout(400_000)
   const newDir = scratch('kafka-dump')
-  const sent: Record<Topic, Sent[]> = { codecs: [], stamped: [] }
+  const sent: Record<TopicName, SentRecord[]> = { codecs: [], stamped: [] }
   let tools: KafkaTools | undefined
   let directory = ''
 
@@ -96,9 +96,9 @@ describe("interop: Kafka's DumpLogSegments", function () {
 
   after(() => tools?.close())
 
-  const dump = (files: readonly string[], ...flags: string[]): Promise<Ended> =>
+  const dump = (files: readonly string[], ...flags: string[]): Promise<ProgramResult> =>
     dumpLogSegments(tools!, files, ...flags)
-  const replicaDir = (broker: number, topic: Topic) => join(directory, `broker-${broker}`, `${topic}-0`)
+  const replicaDir = (broker: number, topic: TopicName) => join(directory, `broker-${broker}`, `${topic}-0`)
   const filesIn = (dir: string, ...endings: readonly string[]) =>
     readdirSync(dir)
       .sort()
@@ -111,9 +111,9 @@ describe("interop: Kafka's DumpLogSegments", function () {
   const allFiles = (...endings: readonly string[]) => replicas().flatMap(({ dir }) => filesIn(dir, ...endings))
 
   it('reads every record of every segment of every replica, as it was sent', async () => {
-    const ended = await dump(allFiles('.log'), '--print-data-log')
-    expect(stderrTail(ended)).to.deep.equal([])
-    const dumped = parseDump(ended.out)
+    const result = await dump(allFiles('.log'), '--print-data-log')
+    expect(reportedProblems(result)).to.deep.equal([])
+    const dumped = parseDump(result.out)
     for (const { topic, dir } of replicas()) {
       const segments = filesIn(dir, '.log').map((path): DumpedFile => dumped.get(path)!)
       expect(segments.length, dir).to.be.above(4)
@@ -139,16 +139,16 @@ describe("interop: Kafka's DumpLogSegments", function () {
   })
 
   it('verifies that every index entry points to the right batch', async () => {
-    const ended = await dump(allFiles('.index', '.timeindex'), '--verify-index-only')
-    expect(stderrTail(ended)).to.deep.equal([])
-    const remarks = [...parseDump(ended.out).values()].flatMap(({ lines }) => lines)
+    const result = await dump(allFiles('.index', '.timeindex'), '--verify-index-only')
+    expect(reportedProblems(result)).to.deep.equal([])
+    const remarks = [...parseDump(result.out).values()].flatMap(({ lines }) => lines)
     expect(remarks.filter((line) => !line.endsWith('.index is empty.'))).to.deep.equal([])
   })
 
   it('finds index entries for every segment except the active one', async () => {
-    const ended = await dump(allFiles('.index', '.timeindex'))
-    expect(stderrTail(ended)).to.deep.equal([])
-    const dumped = parseDump(ended.out)
+    const result = await dump(allFiles('.index', '.timeindex'))
+    expect(reportedProblems(result)).to.deep.equal([])
+    const dumped = parseDump(result.out)
     for (const { dir } of replicas()) {
       for (const path of filesIn(dir, '.index').slice(0, -1)) {
         expect(dumped.get(path)!.lines.length, path).to.be.above(2)
@@ -159,9 +159,9 @@ describe("interop: Kafka's DumpLogSegments", function () {
 
   it('passes every index through the sanity check that Kafka runs at startup', async () => {
     const files = allFiles('.index', '.timeindex')
-    const ended = await dump(files, '--index-sanity-check')
-    expect(stderrTail(ended)).to.deep.equal([])
-    const dumped = parseDump(ended.out)
+    const result = await dump(files, '--index-sanity-check')
+    expect(reportedProblems(result)).to.deep.equal([])
+    const dumped = parseDump(result.out)
     const unsure = files.filter((path) => {
       const verdict = dumped.get(path)?.lines.join() ?? 'nothing'
       return verdict !== `${path} passed sanity check.` && verdict !== `${path} is empty.`
@@ -170,9 +170,9 @@ describe("interop: Kafka's DumpLogSegments", function () {
   })
 
   it('reads every producer snapshot, and finds the newest at the log end offset', async () => {
-    const ended = await dump(allFiles('.snapshot'))
-    expect(stderrTail(ended)).to.deep.equal([])
-    const dumped = parseDump(ended.out)
+    const result = await dump(allFiles('.snapshot'))
+    expect(reportedProblems(result)).to.deep.equal([])
+    const dumped = parseDump(result.out)
     for (const broker of BROKERS) {
       const path = filesIn(replicaDir(broker, 'codecs'), '.snapshot').at(-1)!
       const end = sent.codecs.length
@@ -209,9 +209,9 @@ describe("interop: Kafka's DumpLogSegments", function () {
         buildControlBatch({ ...marker, type: 'ABORT', baseOffset: 2 })
       ])
     )
-    const ended = await dump([path], '--print-data-log')
-    expect(stderrTail(ended)).to.deep.equal([])
-    const { batches } = parseDump(ended.out).get(path)!
+    const result = await dump([path], '--print-data-log')
+    expect(reportedProblems(result)).to.deep.equal([])
+    const { batches } = parseDump(result.out).get(path)!
     expect(batches.map(({ isControl, isValid, records }) => [isControl, isValid, records[0]?.rest])).to.deep.equal([
       [false, true, 'payload: data'],
       [true, true, 'endTxnMarker: COMMIT coordinatorEpoch: 3'],
@@ -239,7 +239,7 @@ describe("interop: Kafka's DumpLogSegments", function () {
       const [log, snapshot] = [filesIn(dir, '.log')[1]!, filesIn(dir, '.snapshot').at(-1)!]
       flip(log, 200)
       flip(snapshot, 20)
-      const found = stderrTail(await dump([log, snapshot], '--deep-iteration'))
+      const found = reportedProblems(await dump([log, snapshot], '--deep-iteration'))
       expect(found).to.satisfy((lines: string[]) => lines.some((line) => line.endsWith('isvalid: false')))
       expect(found).to.satisfy((lines: string[]) => lines.some((line) => line.startsWith('Snapshot is corrupt')))
     })
@@ -252,9 +252,9 @@ describe("interop: Kafka's DumpLogSegments", function () {
       ] as const) {
         const path = filesIn(dir, ending)[1]!
         flip(path, at)
-        expect(stderrTail(await dump([path], '--verify-index-only')), ending).to.not.deep.equal([])
+        expect(reportedProblems(await dump([path], '--verify-index-only')), ending).to.not.deep.equal([])
         truncateSync(path, 13)
-        expect(stderrTail(await dump([path], '--index-sanity-check')), ending).to.not.deep.equal([])
+        expect(reportedProblems(await dump([path], '--index-sanity-check')), ending).to.not.deep.equal([])
       }
     })
   })

@@ -2,10 +2,10 @@
 
 import { randomBytes } from 'node:crypto'
 
-import { SELECTED, type Client, type Found } from './clients.ts'
+import { SELECTED, type Client, type ClientLookup } from './clients.ts'
 import { ClusterUnderTest } from './cluster-under-test.ts'
 import { GROUP_CHECKS, resumes, type GroupCheck } from './group-checks.ts'
-import type { Program } from './program.ts'
+import type { ClientProgram } from './program.ts'
 import { Results } from './results.ts'
 import { SideBySide } from './side-by-side.ts'
 
@@ -22,17 +22,17 @@ const checksOf = ({ lacks }: Client) => GROUP_CHECKS.filter(({ needs }) => !need
 class ClientRun {
   readonly #client: Client
   readonly #cluster: ClusterUnderTest
-  readonly #start: () => Program
-  readonly #idle: Program[] = []
+  readonly #start: () => ClientProgram
+  readonly #idle: ClientProgram[] = []
 
-  constructor(client: Client, cluster: ClusterUnderTest, start: () => Program) {
+  constructor(client: Client, cluster: ClusterUnderTest, start: () => ClientProgram) {
     this.#client = client
     this.#cluster = cluster
     this.#start = start
   }
 
   async check(name: string, perform: GroupCheck['run']): Promise<void> {
-    const used: Program[] = []
+    const used: ClientProgram[] = []
     const start = () => {
       used.push(this.#idle.pop() ?? this.#start())
       return used.at(-1)!
@@ -67,7 +67,7 @@ describe('interop: consumer groups of Kafka clients', function () {
   let cluster: ClusterUnderTest
 
   before(async () => {
-    const found = new Map<Client, Found>()
+    const found = new Map<Client, ClientLookup>()
     await Promise.all(
       SELECTED.map(async (client) => {
         found.set(client, await client.find())

@@ -36,22 +36,22 @@ function fieldsAsJson(shape: Shape, version: number, value: Readonly<Record<stri
 }
 
 /** Describes how Kafka's decoding of a message differs from the sample, or returns undefined if they match. */
-function misunderstood(message: GoldenMessage, line: string): string | undefined {
+function describeMismatch(message: GoldenMessage, line: string): string | undefined {
   const { hex, sample, shape, version } = message
   const [back, ...rest] = line.split(' ')
   const title = titleOf(message)
   if (back !== hex) return `${title}: ${back === '!' ? rest.join(' ') : `re-encoded as ${back}, expected ${hex}`}`
   const { groupId: group, ...json } = JSON.parse(rest.join(' ')) as Record<string, unknown>
   // Kafka's JSON omits tagged fields that have their default value.
-  const meant = fieldsAsJson(shape, version, sample)
+  const expected = fieldsAsJson(shape, version, sample)
   try {
     // Weir's record keys always call the group id `group`, whereas some of Kafka's call it `groupId`.
     expect(group === undefined ? json : { ['groupId' in shape ? 'groupId' : 'group']: group, ...json }).to.deep.equal(
-      meant
+      expected
     )
     return undefined
   } catch (error) {
-    return `${title}: ${(error as Error).message}: got ${JSON.stringify(json)}, expected ${JSON.stringify(meant)}`
+    return `${title}: ${(error as Error).message}: got ${JSON.stringify(json)}, expected ${JSON.stringify(expected)}`
   }
 }
 
@@ -67,11 +67,11 @@ describe("interop: Kafka's message classes", function () {
     const file = join(newDir(), 'messages')
     writeFileSync(file, messages.map(({ key, part, version, hex }) => `${key} ${part} ${version} ${hex}\n`).join(''))
     const source = repoPath('test/interop/clients/java-tools/Messages.java')
-    const ended = await run('java', ['-Xmx256m', '-cp', kafka.classpath, source, file], { timeoutMs: JAVA_MS })
-    expect(ended.code, tailOf(ended)).to.equal(0)
-    const lines = ended.out.trimEnd().split('\n')
+    const result = await run('java', ['-Xmx256m', '-cp', kafka.classpath, source, file], { timeoutMs: JAVA_MS })
+    expect(result.code, tailOf(result)).to.equal(0)
+    const lines = result.out.trimEnd().split('\n')
     expect(lines).to.have.length(messages.length)
-    expect(messages.flatMap((message, index) => misunderstood(message, lines[index]!) ?? []).join('\n')).to.equal('')
+    expect(messages.flatMap((message, index) => describeMismatch(message, lines[index]!) ?? []).join('\n')).to.equal('')
     if (process.env['UPDATE'] === '1') writeGolden(messages)
   })
 })

@@ -25,10 +25,10 @@ describe("interop: Kafka's group coordinator", function () {
     try {
       await kafka.start()
       const topics = await prepare(kafka.bootstrap)
-      const answers = new Map<string, readonly string[]>()
-      for (const played of ALL) answers.set(played.title, await responsesOf(kafka.bootstrap, topics, played))
-      if (process.env['UPDATE'] === '1') writeResponses(answers)
-      else expect([...answers]).to.deep.equal([...readResponses()])
+      const responses = new Map<string, readonly string[]>()
+      for (const played of ALL) responses.set(played.title, await responsesOf(kafka.bootstrap, topics, played))
+      if (process.env['UPDATE'] === '1') writeResponses(responses)
+      else expect([...responses]).to.deep.equal([...readResponses()])
     } finally {
       await kafka.close()
     }

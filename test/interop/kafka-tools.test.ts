@@ -40,10 +40,10 @@ describe("interop: Kafka's tools", () => {
 
   /** Runs a tool, asserts that it succeeded, and returns its standard output. */
   async function tool(name: string, ...args: readonly string[]): Promise<string> {
-    const ended = await tools!.run(name, ['--bootstrap-server', cluster.bootstrap, ...args])
-    expect(ended.code, `${name}: ${tailOf(ended)}`).to.equal(0)
-    expect(`${ended.out}${ended.err}`).not.to.match(/exception/i)
-    return ended.out
+    const result = await tools!.run(name, ['--bootstrap-server', cluster.bootstrap, ...args])
+    expect(result.code, `${name}: ${tailOf(result)}`).to.equal(0)
+    expect(`${result.out}${result.err}`).not.to.match(/exception/i)
+    return result.out
   }
 
   async function filled(name: string): Promise<string> {
@@ -99,7 +99,7 @@ describe("interop: Kafka's tools", () => {
     const topic = `verified-${run}`
     await cluster.createTopic(topic)
     // VerifiableProducer prints its summary on exit, so it needs its own process.
-    const ended = await runProgram(
+    const result = await runProgram(
       'java',
       toolCommand(classpath, 'VerifiableProducer', [
         '--bootstrap-server',
@@ -113,8 +113,8 @@ describe("interop: Kafka's tools", () => {
       ]),
       { timeoutMs: TOOL_MS }
     )
-    expect(ended.code, tailOf(ended)).to.equal(0)
-    expect(ended.out).to.include(`"sent":${RECORDS},"acked":${RECORDS}`)
+    expect(result.code, tailOf(result)).to.equal(0)
+    expect(result.out).to.include(`"sent":${RECORDS},"acked":${RECORDS}`)
     const read = await tool(
       'consumer.ConsoleConsumer',
       '--topic',
@@ -224,11 +224,11 @@ describe("interop: Kafka's tools", () => {
     const command = (...args: readonly string[]) => tool('TransactionsCommand', ...args)
     expect(await command('list')).to.match(new RegExp(String.raw`${transactionalId}\s+\d+\s+\d+\s+Ongoing`))
     expect(await command('describe', '--transactional-id', transactionalId)).to.contain(`${topic}-0`)
-    const place = ['--topic', topic, '--partition', '0']
-    const openSince = async () => /(\S+)\s*$/.exec((await command('describe-producers', ...place)).trim())![1]!
+    const partitionArgs = ['--topic', topic, '--partition', '0']
+    const openSince = async () => /(\S+)\s*$/.exec((await command('describe-producers', ...partitionArgs)).trim())![1]!
     const offset = await openSince()
     expect(offset).to.equal(String(RECORDS))
-    await command('abort', ...place, '--start-offset', offset)
+    await command('abort', ...partitionArgs, '--start-offset', offset)
     expect(await openSince()).to.equal('None')
     await transaction.abort()
     await producer.disconnect()
@@ -244,8 +244,8 @@ describe("interop: Kafka's tools", () => {
 
   it('LogDirsCommand', async () => {
     const topic = await filled('dirs')
-    const said = await tool('LogDirsCommand', '--describe', '--topic-list', topic)
-    const { brokers } = JSON.parse(said.split('\n').find((line) => line.startsWith('{'))!) as {
+    const output = await tool('LogDirsCommand', '--describe', '--topic-list', topic)
+    const { brokers } = JSON.parse(output.split('\n').find((line) => line.startsWith('{'))!) as {
       brokers: { logDirs: { error: string | null; partitions: { partition: string; size: number }[] }[] }[]
     }
     const replicas = brokers.flatMap(({ logDirs }) => logDirs.flatMap(({ partitions }) => partitions))
@@ -260,8 +260,8 @@ describe("interop: Kafka's tools", () => {
     const plan = ['--reassignment-json-file', moved]
     expect(await tool('reassign.ReassignPartitionsCommand', '--execute', ...plan)).to.include('Successfully started')
     await until(async () => {
-      const said = await tool('reassign.ReassignPartitionsCommand', '--verify', '--preserve-throttles', ...plan)
-      return said.includes(`${topic}-0 is completed`) ? undefined : said
+      const output = await tool('reassign.ReassignPartitionsCommand', '--verify', '--preserve-throttles', ...plan)
+      return output.includes(`${topic}-0 is completed`) ? undefined : output
     }, 60_000)
     expect(await tool('TopicCommand', '--describe', '--topic', topic)).to.include('Replicas: 2,1')
     expect(await tool('reassign.ReassignPartitionsCommand', '--list')).to.include('No partition reassignments found')
@@ -291,7 +291,7 @@ describe("interop: Kafka's tools", () => {
       ])
     )
     try {
-      await running.says(`max lag is 0 for partition ${topic}-0 at offset ${RECORDS}`, TOOL_MS)
+      await running.waitForOutput(`max lag is 0 for partition ${topic}-0 at offset ${RECORDS}`, TOOL_MS)
     } finally {
       // The tool runs until it is killed.
       await running.kill()

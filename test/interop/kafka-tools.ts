@@ -3,9 +3,9 @@
 import { delimiter } from 'node:path'
 
 import { repoPath } from '../support/paths.ts'
-import { run, type Ended } from './external-program.ts'
+import { run, type ProgramResult } from './external-program.ts'
 import { installOnce } from './installed.ts'
-import { findJars, type Found } from './jars.ts'
+import { findJars, type ClasspathLookup } from './jars.ts'
 import { LineProcess } from './line-process.ts'
 
 const POM = 'test/interop/clients/java-tools/pom.xml'
@@ -15,7 +15,7 @@ const TOOL_MS = 120_000
 const PACKAGE = 'org.apache.kafka.tools'
 
 /** Returns the class path of Kafka's tools and of the Tools.java runner, or the reason why they are unavailable. */
-export async function findKafka(): Promise<Found> {
+export async function findKafka(): Promise<ClasspathLookup> {
   const jars = await findJars(POM)
   if ('missing' in jars) return jars
   const compiled = await installOnce({
@@ -45,8 +45,10 @@ export class KafkaTools {
     this.#process = new LineProcess('java', [...flags(classpath), 'Tools'])
   }
 
-  async run(name: string, args: readonly string[]): Promise<Ended> {
-    return JSON.parse(await this.#process.ask(JSON.stringify([`${PACKAGE}.${name}`, ...args]), TOOL_MS)) as Ended
+  async run(name: string, args: readonly string[]): Promise<ProgramResult> {
+    return JSON.parse(
+      await this.#process.request(JSON.stringify([`${PACKAGE}.${name}`, ...args]), TOOL_MS)
+    ) as ProgramResult
   }
 
   close(): Promise<void> {

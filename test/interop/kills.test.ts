@@ -27,7 +27,7 @@ const KEYS = 30
 const PER_SECOND = 2_000
 /** The number of acknowledged records to wait for before each kill, and again while the broker is down. */
 const BETWEEN = 300
-const PATIENCE_MS = 30_000
+const PROGRESS_TIMEOUT_MS = 30_000
 /**
  * Producer settings that enable retries. By default the tool does not retry, and would lose records at the first kill.
  */
@@ -38,7 +38,7 @@ const SENT_AFTER_CLOSING = 'Cannot perform operation after producer has been clo
 /** Matches a record as printed by ConsoleConsumer. */
 const PRINTED = /^Offset:(\d+)\t(\d+)$/
 
-interface Event {
+interface ProducerEvent {
   readonly name: string
   readonly partition: number
   readonly offset: number
@@ -46,7 +46,7 @@ interface Event {
 }
 
 class SteadyProducer {
-  readonly acked: Event[] = []
+  readonly acked: ProducerEvent[] = []
   readonly failed: string[] = []
   longestGapMs = 0
   readonly #child: ChildProcess
@@ -77,7 +77,7 @@ class SteadyProducer {
   }
 
   #take(line: string): void {
-    const event = JSON.parse(line) as Event
+    const event = JSON.parse(line) as ProducerEvent
     if (event.name === 'producer_send_error' && !line.includes(SENT_AFTER_CLOSING)) this.failed.push(line)
     if (event.name !== 'producer_send_success') return
     const nowMs = performance.now()
@@ -94,7 +94,7 @@ class SteadyProducer {
         Promise.resolve(
           this.acked.length >= goal ? undefined : `waiting for ${goal - this.acked.length} more acknowledgments`
         ),
-      PATIENCE_MS
+      PROGRESS_TIMEOUT_MS
     )
   }
 
@@ -105,7 +105,7 @@ class SteadyProducer {
     this.#child.kill('SIGTERM')
     const timer = setTimeout(() => {
       this.kill()
-    }, PATIENCE_MS)
+    }, PROGRESS_TIMEOUT_MS)
     await closed
     clearTimeout(timer)
   }
@@ -117,7 +117,7 @@ class SteadyProducer {
 
 describe(`interop: ${kills} kills under VerifiableProducer`, function () {
   if (!isSelected('kills')) return
-  this.timeout(120_000 + kills * 2 * PATIENCE_MS)
+  this.timeout(120_000 + kills * 2 * PROGRESS_TIMEOUT_MS)
   const newDir = scratch('kills')
   let classpath = ''
 
@@ -132,9 +132,9 @@ describe(`interop: ${kills} kills under VerifiableProducer`, function () {
     const tools = new KafkaTools(classpath)
     const bootstrap = cluster.kafkaBootstrap.join(',')
     const tool = async (name: string, ...args: readonly string[]) => {
-      const ended = await tools.run(name, ['--bootstrap-server', bootstrap, '--topic', TOPIC, ...args])
-      expect(ended.code, tailOf(ended)).to.equal(0)
-      return ended.out.trim().split('\n')
+      const result = await tools.run(name, ['--bootstrap-server', bootstrap, '--topic', TOPIC, ...args])
+      expect(result.code, tailOf(result)).to.equal(0)
+      return result.out.trim().split('\n')
     }
     const settings = join(newDir(), 'producer.properties')
     writeFileSync(settings, SETTINGS)
@@ -154,7 +154,7 @@ describe(`interop: ${kills} kills under VerifiableProducer`, function () {
       }
       await producer.stop()
 
-      const read: Event[] = []
+      const read: ProducerEvent[] = []
       for (const line of await tool('GetOffsetShell')) {
         const [, partition, end] = line.split(':').map(Number)
         expect(end, `log end offset of partition ${partition}`).to.be.above(0)
@@ -190,12 +190,12 @@ describe(`interop: ${kills} kills under VerifiableProducer`, function () {
   })
 })
 
-function check({ acked, failed }: SteadyProducer, read: readonly Event[]): void {
+function check({ acked, failed }: SteadyProducer, read: readonly ProducerEvent[]): void {
   expect(failed).to.deep.equal([])
-  const place = ({ partition, offset, value }: Event) => `${partition}:${offset}:${value}`
-  const places = new Set(read.map(place))
+  const keyOf = ({ partition, offset, value }: ProducerEvent) => `${partition}:${offset}:${value}`
+  const readKeys = new Set(read.map(keyOf))
   expect(
-    acked.map(place).filter((one) => !places.has(one)),
+    acked.map(keyOf).filter((one) => !readKeys.has(one)),
     'acknowledged records that are missing'
   ).to.deep.equal([])
   expect(new Set(read.map(({ value }) => value)).size, 'number of distinct values read').to.equal(read.length)

@@ -6,12 +6,12 @@ import { createInterface } from 'node:readline'
 
 import { killChild, isRunning, startChild } from './child-processes.ts'
 
-const END_MS = 5_000
+const EXIT_TIMEOUT_MS = 5_000
 const STDERR_TAIL = 2_000
 
 export class LineProcess {
   readonly #child: ChildProcess
-  readonly #answers: AsyncIterator<string, undefined>
+  readonly #responses: AsyncIterator<string, undefined>
   #stderrTail = ''
 
   constructor(command: string, args: readonly string[], env: Readonly<Record<string, string>> = {}) {
@@ -25,17 +25,17 @@ export class LineProcess {
     this.#child.stderr!.setEncoding('utf8').on('data', (text: string) => {
       this.#stderrTail = `${this.#stderrTail}${text}`.slice(-STDERR_TAIL)
     })
-    this.#answers = createInterface({ input: this.#child.stdout! })[Symbol.asyncIterator]()
+    this.#responses = createInterface({ input: this.#child.stdout! })[Symbol.asyncIterator]()
   }
 
   /** Sends a line and returns the response. Kills the process and throws if it does not respond within `timeoutMs`. */
-  async ask(line: string, timeoutMs: number): Promise<string> {
+  async request(line: string, timeoutMs: number): Promise<string> {
     this.#child.stdin!.write(`${line}\n`)
     const timer = setTimeout(() => {
       this.#stderrTail += `\nkilled after ${timeoutMs} ms without a response to ${line.slice(0, 200)}`
       this.kill()
     }, timeoutMs)
-    const next: IteratorResult<string, undefined> = await this.#answers.next()
+    const next: IteratorResult<string, undefined> = await this.#responses.next()
     clearTimeout(timer)
     if (next.done === true) throw new Error(`the program exited:\n${this.#stderrTail}`)
     return next.value
@@ -49,12 +49,12 @@ export class LineProcess {
   /** Closes the process's input and waits for it to exit. Kills it after a timeout. */
   async close(): Promise<void> {
     if (!isRunning(this.#child)) return
-    const ended = once(this.#child, 'close')
+    const result = once(this.#child, 'close')
     this.#child.stdin!.end()
     const timer = setTimeout(() => {
       this.kill()
-    }, END_MS)
-    await ended
+    }, EXIT_TIMEOUT_MS)
+    await result
     clearTimeout(timer)
   }
 }

@@ -71,7 +71,7 @@ describe('interop: old clients', function () {
       )
       for (const mechanism of ['PLAIN', 'SCRAM-SHA-256', 'SCRAM-SHA-512']) {
         await weir.admin.createTopic({ name: mechanism, partitions: 1, replicationFactor: 1 })
-        const ended = await run(
+        const result = await run(
           join(installed.directory, 'bin', 'python'),
           [
             '-B',
@@ -85,7 +85,7 @@ describe('interop: old clients', function () {
           ],
           { timeoutMs: 60_000 }
         )
-        expect(ended.out.trim(), tailOf(ended)).to.equal(mechanism)
+        expect(result.out.trim(), tailOf(result)).to.equal(mechanism)
       }
     } finally {
       await cluster.close()

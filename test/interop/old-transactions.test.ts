@@ -13,7 +13,7 @@ import { KafkaClient } from '../support/kafka-client.ts'
 import { CLIENTS, isSelected } from './clients.ts'
 import { ClusterUnderTest } from './cluster-under-test.ts'
 import { skip } from './external-program.ts'
-import type { Program } from './program.ts'
+import type { ClientProgram } from './program.ts'
 import { within } from './within.ts'
 
 const WAIT_MS = 60_000
@@ -129,8 +129,8 @@ async function transform(
     producer,
     protocol
   }: {
-    readonly producer: Program
-    readonly member: Program
+    readonly producer: ClientProgram
+    readonly member: ClientProgram
     readonly protocol: 'classic' | 'consumer'
   }
 ): Promise<void> {
@@ -149,6 +149,8 @@ async function transform(
     offset: 1,
     committed: true
   })
-  await within(WAIT_MS, async () => ((await cluster.committed(topic, topic)) === 1 ? undefined : 'the offset is not committed'))
+  await within(WAIT_MS, async () =>
+    (await cluster.committed(topic, topic)) === 1 ? undefined : 'the offset is not committed'
+  )
   expect((await cluster.committedRecords(topic)).slice(1)).to.deep.equal([{ value }])
 }

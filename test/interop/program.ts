@@ -6,12 +6,12 @@ import { LineProcess } from './line-process.ts'
 
 const START = -2
 const END = -1
-const ANSWER_MS = 90_000
+const RESPONSE_TIMEOUT_MS = 90_000
 const COPY_MS = 1_200_000
 /** The shortest session timeout that Kafka allows by default. */
 const SESSION_MS = 6_000
 /** Special values for the start and end of a partition. They can be passed in place of an offset or a timestamp. */
-export const Place = { START, END } as const
+export const LogPosition = { START, END } as const
 
 export interface Header {
   readonly key: string
@@ -19,7 +19,7 @@ export interface Header {
 }
 
 /** A record. Keys and values are base64-encoded. */
-export interface Rec {
+export interface ClientRecord {
   readonly key: string | null
   readonly value: string | null
   readonly headers: readonly Header[]
@@ -30,16 +30,16 @@ export interface Rec {
 
 export type Codec = 'none' | 'gzip' | 'snappy' | 'lz4' | 'zstd'
 
-export interface Produce {
+export interface ProduceCommand {
   readonly topic: string
   readonly partition?: number
   readonly acks?: -1 | 0 | 1
   readonly codec?: Codec
   readonly idempotent?: boolean
-  readonly records: readonly Rec[]
+  readonly records: readonly ClientRecord[]
 }
 
-export interface Read {
+export interface ReadCommand {
   readonly topic: string
   readonly partition?: number
   readonly from: number
@@ -48,7 +48,7 @@ export interface Read {
   readonly waitMs?: number
 }
 
-export interface Join {
+export interface JoinCommand {
   readonly group: string
   readonly topics: readonly string[]
   readonly reset?: 'earliest' | 'latest'
@@ -60,18 +60,18 @@ export interface Join {
   readonly sessionMs?: number
 }
 
-export interface Polled {
-  readonly records: readonly (Rec & { readonly topic: string; readonly partition: number })[]
+export interface PollResult {
+  readonly records: readonly (ClientRecord & { readonly topic: string; readonly partition: number })[]
   /** The assigned partitions in the form `topic-0`, sorted. */
   readonly assigned: readonly string[]
   /** The number of partitions revoked from the member since it joined. */
   readonly revoked: number
 }
 
-export interface Transact {
+export interface TransactCommand {
   readonly transactionalId: string
   readonly topic: string
-  readonly records: readonly Rec[]
+  readonly records: readonly ClientRecord[]
   /** The group that commits `offset` for partition 0 in the same transaction. */
   readonly group: string
   readonly offset: number
@@ -79,7 +79,7 @@ export interface Transact {
   readonly committed: boolean
 }
 
-export interface Copy {
+export interface CopyCommand {
   readonly group: string
   readonly topic: string
   /** The output topic. */
@@ -106,9 +106,9 @@ export class ClientError extends Error {
   }
 }
 
-type Answer = { readonly ok: unknown } | { readonly error: number; readonly message: string }
+type CommandResponse = { readonly ok: unknown } | { readonly error: number; readonly message: string }
 
-export class Program {
+export class ClientProgram {
   readonly #process: LineProcess
 
   constructor(command: string, args: readonly string[], env: Readonly<Record<string, string>> = {}) {
@@ -117,58 +117,58 @@ export class Program {
 
   /** Resolves when the program has started, which is detected by its error response to an unknown command. */
   async ready(): Promise<void> {
-    await this.#process.ask(JSON.stringify({ op: 'unknown' }), ANSWER_MS)
+    await this.#process.request(JSON.stringify({ op: 'unknown' }), RESPONSE_TIMEOUT_MS)
   }
 
   create(topic: string, partitions: number, replicas: number, configs: Readonly<Record<string, string>> = {}) {
-    return this.#ask({ op: 'create', topic, partitions, replicas, configs })
+    return this.#request({ op: 'create', topic, partitions, replicas, configs })
   }
 
   delete(topic: string) {
-    return this.#ask({ op: 'delete', topic })
+    return this.#request({ op: 'delete', topic })
   }
   grow(topic: string, partitions: number) {
-    return this.#ask({ op: 'grow', topic, partitions })
+    return this.#request({ op: 'grow', topic, partitions })
   }
 
   alter(topic: string, configs: Readonly<Record<string, string>>) {
-    return this.#ask({ op: 'alter', topic, configs })
+    return this.#request({ op: 'alter', topic, configs })
   }
 
   async configs(topic: string) {
-    return ((await this.#ask({ op: 'configs', topic })) as { configs: Readonly<Record<string, string>> }).configs
+    return ((await this.#request({ op: 'configs', topic })) as { configs: Readonly<Record<string, string>> }).configs
   }
 
   /** Returns the number of brokers, and the partition count of each topic. */
   metadata() {
-    return this.#ask({ op: 'metadata' }) as Promise<{ brokers: number; topics: Readonly<Record<string, number>> }>
+    return this.#request({ op: 'metadata' }) as Promise<{ brokers: number; topics: Readonly<Record<string, number>> }>
   }
 
   /** Produces records. Returns the offset of the first record, or null if the client did not receive an offset. */
-  async produce(wanted: Produce) {
+  async produce(options: ProduceCommand) {
     const defaults = { op: 'produce', partition: 0, acks: -1, codec: 'none', idempotent: false }
-    return ((await this.#ask({ ...defaults, ...wanted })) as { offset: number | null }).offset
+    return ((await this.#request({ ...defaults, ...options })) as { offset: number | null }).offset
   }
 
   /** Writes records and an offset in one transaction, and then commits or aborts it. */
-  async transact(wanted: Transact): Promise<void> {
-    await this.#ask({ op: 'transact', partition: 0, ...wanted })
+  async transact(options: TransactCommand): Promise<void> {
+    await this.#request({ op: 'transact', partition: 0, ...options })
   }
 
   /** Reads up to `count` records from one partition. Returns fewer if `waitMs` expires first. */
-  async read(wanted: Read) {
+  async read(options: ReadCommand) {
     const defaults = { op: 'read', partition: 0, reset: 'none', waitMs: 40_000 }
-    return ((await this.#ask({ ...defaults, ...wanted })) as { records: readonly Rec[] }).records
+    return ((await this.#request({ ...defaults, ...options })) as { records: readonly ClientRecord[] }).records
   }
 
   /** Returns the first offset at or after the timestamp `at`, which may also be a `LogPosition`. */
   async offset(topic: string, at: number, partition = 0) {
-    return ((await this.#ask({ op: 'offset', topic, partition, at })) as { offset: number | null }).offset
+    return ((await this.#request({ op: 'offset', topic, partition, at })) as { offset: number | null }).offset
   }
 
   /** Joins a consumer group. Partitions may be assigned later, during `poll`. */
-  async join(wanted: Join): Promise<void> {
-    await this.#ask({
+  async join(options: JoinCommand): Promise<void> {
+    await this.#request({
       op: 'join',
       reset: 'earliest',
       autoCommit: false,
@@ -176,30 +176,30 @@ export class Program {
       protocol: 'classic',
       instance: null,
       sessionMs: SESSION_MS,
-      ...wanted
+      ...options
     })
   }
 
   /** Polls for up to `count` records as a group member. Returns fewer if `waitMs` expires first. */
   poll(count: number, waitMs: number) {
-    return this.#ask({ op: 'poll', count, waitMs }) as Promise<Polled>
+    return this.#request({ op: 'poll', count, waitMs }) as Promise<PollResult>
   }
 
   commit(group: string, topic: string, partition: number, offset: number, metadata: string) {
-    return this.#ask({ op: 'commit', group, topic, partition, offset, metadata })
+    return this.#request({ op: 'commit', group, topic, partition, offset, metadata })
   }
 
   committed(group: string, topic: string, partition: number) {
-    return this.#ask({ op: 'committed', group, topic, partition }) as Promise<Committed>
+    return this.#request({ op: 'committed', group, topic, partition }) as Promise<Committed>
   }
 
   /** Copies records as a member of a group, and rejects with the first error that the client does not recover from. */
-  copy(settings: Copy) {
-    return this.#ask({ op: 'copy', ...settings }, COPY_MS)
+  copy(settings: CopyCommand) {
+    return this.#request({ op: 'copy', ...settings }, COPY_MS)
   }
 
   leave() {
-    return this.#ask({ op: 'leave' })
+    return this.#request({ op: 'leave' })
   }
 
   /** Kills the program and all of its descendants. */
@@ -212,9 +212,9 @@ export class Program {
     return this.#process.close()
   }
 
-  async #ask(command: object, timeoutMs = ANSWER_MS): Promise<unknown> {
-    const answer = JSON.parse(await this.#process.ask(JSON.stringify(command), timeoutMs)) as Answer
-    if ('ok' in answer) return answer.ok
-    throw new ClientError(errorName(answer.error), answer.message)
+  async #request(command: object, timeoutMs = RESPONSE_TIMEOUT_MS): Promise<unknown> {
+    const response = JSON.parse(await this.#process.request(JSON.stringify(command), timeoutMs)) as CommandResponse
+    if ('ok' in response) return response.ok
+    throw new ClientError(errorName(response.error), response.message)
   }
 }

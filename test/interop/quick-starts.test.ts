@@ -30,9 +30,9 @@ describe('interop: quick starts with `weir up`', function () {
 
   before(async () => {
     cluster = weir('up', '--ephemeral', '--port', String(BASE_PORT))
-    await cluster.says(`Kafka bootstrap  ${BROKERS.join(',')}`, START_MS)
+    await cluster.waitForOutput(`Kafka bootstrap  ${BROKERS.join(',')}`, START_MS)
   })
-  after(() => cluster?.end())
+  after(() => cluster?.stop())
 
   const weir = (...args: readonly string[]) => new Application(process.execPath, [MAIN, ...args])
 
@@ -48,7 +48,7 @@ describe('interop: quick starts with `weir up`', function () {
 
   async function receives(text: string, group: string, program: Application): Promise<void> {
     try {
-      await program.says(text, RUN_MS)
+      await program.waitForOutput(text, RUN_MS)
       expect(await listed(group)).to.match(/stable/i)
     } finally {
       await program.kill()
@@ -102,7 +102,7 @@ describe('interop: quick starts with `weir up`', function () {
     const reader = new Application('kcat', [...addresses, '-u', '-G', 'greeters', 'greetings'])
     try {
       // kcat starts at the log end offset by default, so wait until it is there before producing.
-      await reader.says('Reached end of topic greetings [0]', RUN_MS)
+      await reader.waitForOutput('Reached end of topic greetings [0]', RUN_MS)
     } catch (error) {
       await reader.kill()
       throw error

@@ -5,14 +5,14 @@ import { once } from 'node:events'
 import { createServer } from 'node:net'
 
 import { KafkaCluster } from '../bench/peers/kafka/kafka-cluster.ts'
-import { findJars, type Found } from './jars.ts'
+import { findJars, type ClasspathLookup } from './jars.ts'
 
 const FIRST_PORT = 14_000
 const LAST_PORT = 14_980
 /** The offset of the controller port from the broker port in KafkaCluster. */
 const CONTROLLER_DISTANCE = 10
 
-export const findRealKafka = (): Promise<Found> => findJars('test/bench/peers/kafka/pom.xml')
+export const findRealKafka = (): Promise<ClasspathLookup> => findJars('test/bench/peers/kafka/pom.xml')
 
 export async function startRealKafka(
   classpath: string,

@@ -9,10 +9,10 @@ import { parseEnv } from 'node:util'
 import { LocalCluster } from '../../src/cli/local/local-cluster.ts'
 import { connect, readClientFile, type Weir } from '../../src/client/index.ts'
 import { builtPath } from '../support/paths.ts'
-import { isSelected, SELECTED as clients, type Client, type Found } from './clients.ts'
+import { isSelected, SELECTED as clients, type Client, type ClientLookup } from './clients.ts'
 import { run, skip, tailOf, versionOf } from './external-program.ts'
 import { findKafka, KafkaTools } from './kafka-tools.ts'
-import type { Program, Rec } from './program.ts'
+import type { ClientProgram, ClientRecord } from './program.ts'
 import { Results } from './results.ts'
 import { SideBySide } from './side-by-side.ts'
 import { within } from './within.ts'
@@ -30,7 +30,7 @@ const WAYS = [
 const transactionsWith = (way: string) => `transactions with ${way}`
 const RECORDS = Array.from(
   { length: 20 },
-  (_, number): Rec => ({
+  (_, number): ClientRecord => ({
     key: null,
     value: Buffer.from(String(number)).toString('base64'),
     headers: [],
@@ -40,7 +40,7 @@ const RECORDS = Array.from(
 
 describe('interop: a secure cluster', function () {
   this.timeout(INSTALL_MS)
-  const found = new Map<Client, Found>()
+  const found = new Map<Client, ClientLookup>()
   let cluster: LocalCluster
   let weir: Weir
   let files: string
@@ -72,12 +72,12 @@ describe('interop: a secure cluster', function () {
   })
 
   async function command(...args: readonly string[]): Promise<void> {
-    const ended = await run(
+    const result = await run(
       process.execPath,
       [builtPath('src/cli/main.ts'), ...args, '--client', cluster.clientFile!],
       { timeoutMs: COMMAND_MS }
     )
-    expect(ended.code, tailOf(ended)).to.equal(0)
+    expect(result.code, tailOf(result)).to.equal(0)
   }
 
   /**
@@ -108,7 +108,7 @@ describe('interop: a secure cluster', function () {
       const [name, input] = [`${user}-kcat-transaction`, join(files, 'input.txt')]
       writeFileSync(input, 'one\ntwo\n')
       await weir.admin.createTopic({ name, partitions: 1, replicationFactor: 3 })
-      const ended = await run(
+      const result = await run(
         'kcat',
         [
           '-F',
@@ -127,7 +127,7 @@ describe('interop: a secure cluster', function () {
         ],
         { timeoutMs: COMMAND_MS }
       )
-      expect(ended.code, tailOf(ended)).to.equal(0)
+      expect(result.code, tailOf(result)).to.equal(0)
       expect((await committedIn(name)).map(atob)).to.deep.equal(['one', 'two'])
     })
   }
@@ -135,7 +135,7 @@ describe('interop: a secure cluster', function () {
   describe('serves every client', () => {
     const results = new Results()
     const sideBySide = new SideBySide()
-    const programs: Program[] = []
+    const programs: ClientProgram[] = []
 
     before(() => {
       sideBySide.start(
@@ -146,7 +146,7 @@ describe('interop: a secure cluster', function () {
             : [
                 WAYS.flatMap(([way, user]) => {
                   const name = `${user}-${client.name}`
-                  let started: Program | undefined
+                  let started: ClientProgram | undefined
                   const program = () => (started ??= start(client, what, user))
                   const plain = { name: `${client.name}: ${way}`, run: () => use(client, program(), name) }
                   return client.lacks.includes('transactions')
@@ -171,7 +171,11 @@ describe('interop: a secure cluster', function () {
       )
     })
 
-    function start(client: Client, { start: startProgram }: Extract<Found, { start: unknown }>, name: string): Program {
+    function start(
+      client: Client,
+      { start: startProgram }: Extract<ClientLookup, { start: unknown }>,
+      name: string
+    ): ClientProgram {
       const path = (extension: string) => join(files, `${name}.${extension}`)
       const addresses = client.protocol === 'kafka' ? cluster.kafkaBootstrap : cluster.bootstrap
       const program = startProgram(addresses.join(','), {
@@ -184,25 +188,25 @@ describe('interop: a secure cluster', function () {
     }
 
     /** Writes records, reads them as a member of a group, and commits. */
-    async function use({ lacks }: Client, program: Program, name: string): Promise<void> {
+    async function use({ lacks }: Client, program: ClientProgram, name: string): Promise<void> {
       await weir.admin.createTopic({ name, partitions: 1, replicationFactor: 3 })
       await program.produce({ topic: name, records: RECORDS, idempotent: !lacks.includes('write idempotently') })
-      const byHand = !lacks.includes('manual commits')
-      await program.join({ group: name, topics: [name], autoCommit: !byHand })
-      const read: Rec[] = []
+      const commitsManually = !lacks.includes('manual commits')
+      await program.join({ group: name, topics: [name], autoCommit: !commitsManually })
+      const read: ClientRecord[] = []
       await within(GROUP_MS, async () => {
         read.push(...(await program.poll(RECORDS.length - read.length, POLL_MS)).records)
         return read.length >= RECORDS.length ? undefined : `${name}: consumed only ${read.length} records`
       })
       expect(read.map(({ value }) => value)).to.deep.equal(RECORDS.map(({ value }) => value))
-      if (byHand) await program.commit(name, name, 0, RECORDS.length, '')
+      if (commitsManually) await program.commit(name, name, 0, RECORDS.length, '')
       await program.leave()
       const { partitions } = await weir.admin.describeGroup(name)
       expect(partitions.map(({ offset }) => offset)).to.deep.equal([RECORDS.length])
     }
 
     /** Commits a transaction, aborts a second and commits a third. Each contains records and a consumer offset. */
-    async function transact(program: Program, name: string): Promise<void> {
+    async function transact(program: ClientProgram, name: string): Promise<void> {
       await weir.admin.createTopic({ name, partitions: 1, replicationFactor: 3 })
       for (const [from, offset, committed] of [
         [0, 5, true],
@@ -253,15 +257,15 @@ describe('interop: a secure cluster', function () {
     after(() => tools?.close())
 
     async function tool(name: string, ...args: readonly string[]): Promise<string> {
-      const ended = await tools!.run(name, [
+      const result = await tools!.run(name, [
         '--bootstrap-server',
         cluster.kafkaBootstrap.join(','),
         '--command-config',
         join(files, 'admin.properties'),
         ...args
       ])
-      expect(ended.code, `${name}: ${tailOf(ended)}`).to.equal(0)
-      return ended.out
+      expect(result.code, `${name}: ${tailOf(result)}`).to.equal(0)
+      return result.out
     }
 
     it('AclCommand', async () => {

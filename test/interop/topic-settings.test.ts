@@ -15,14 +15,14 @@ import { CLIENTS, isSelected } from './clients.ts'
 import { ClusterUnderTest } from './cluster-under-test.ts'
 import { skip } from './external-program.ts'
 import { findJars } from './jars.ts'
-import { Place, type Program, type Rec } from './program.ts'
+import { LogPosition, type ClientProgram, type ClientRecord } from './program.ts'
 import { findRealKafka, startRealKafka } from './real-kafka.ts'
 import { within } from './within.ts'
 
 const MIRROR_MS = 180_000
 
 const recordOf = (value: Buffer) => ({ key: null, value: value.toString('base64'), headers: [], time: Date.now() })
-const recent = (records: readonly Rec[]) => records.map((record) => ({ ...record, time: Date.now() }))
+const recent = (records: readonly ClientRecord[]) => records.map((record) => ({ ...record, time: Date.now() }))
 
 /** The source topics in Kafka. Only `archive` retains records with the old timestamps that `plain` and `ODD` use. */
 const TOPICS = {
@@ -78,7 +78,7 @@ const TOPICS = {
   }
 } as const
 
-async function startClient(context: Mocha.Context, name: string, bootstrap: string): Promise<Program> {
+async function startClient(context: Mocha.Context, name: string, bootstrap: string): Promise<ClientProgram> {
   const found = await CLIENTS.find((one) => one.name === name)!.find()
   return 'missing' in found ? skip(context, found.missing) : found.start(bootstrap)
 }
@@ -95,7 +95,7 @@ describe('interop: topic settings', function () {
       const record = recordOf(Buffer.alloc(1_300_000, 'weir '))
       await cluster.createTopic(topic)
       await kafkajs.produce({ topic, codec: 'gzip', records: [record] })
-      const records = await kafkajs.read({ topic, from: Place.START, count: 1 })
+      const records = await kafkajs.read({ topic, from: LogPosition.START, count: 1 })
       expect(
         records.map(({ value }) => value === record.value),
         'whether each consumed record matches the one sent'
@@ -134,9 +134,9 @@ describe('interop: MirrorMaker 2 from a real Kafka', function () {
     for (const close of closers.toReversed()) await close()
   })
   const newDir = scratch('mirror-maker')
-  const written = new Map<string, readonly Rec[]>()
-  let source: Program
-  let target: Program
+  const written = new Map<string, readonly ClientRecord[]>()
+  let source: ClientProgram
+  let target: ClientProgram
   let mirror: Application
 
   before(async function () {
@@ -165,7 +165,7 @@ describe('interop: MirrorMaker 2 from a real Kafka', function () {
     const properties = join(newDir(), 'mirror.properties')
     writeFileSync(properties, mirrorProperties(kafka.bootstrap, weir.kafkaBootstrap.join()))
     mirror = Application.java(mirrorJars.classpath, 'org.apache.kafka.connect.mirror.MirrorMaker', [properties])
-    closers.push(() => mirror.end())
+    closers.push(() => mirror.stop())
   })
 
   function becomes(expected: unknown, read: () => Promise<unknown>): Promise<void> {
@@ -185,7 +185,12 @@ describe('interop: MirrorMaker 2 from a real Kafka', function () {
       const sent = written.get(topic)!
       await hasPartitions(`a.${topic}`, 1)
       expect(await target.configs(`a.${topic}`), mirror.state).to.include(settings)
-      const copies = await target.read({ topic: `a.${topic}`, from: Place.START, count: sent.length, waitMs: 60_000 })
+      const copies = await target.read({
+        topic: `a.${topic}`,
+        from: LogPosition.START,
+        count: sent.length,
+        waitMs: 60_000
+      })
       expectSame(copies, sent, [])
     })
   }

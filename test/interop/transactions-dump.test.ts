@@ -10,7 +10,7 @@ import type { Weir } from '../../src/client/index.ts'
 import { startCluster } from '../../src/testing/cluster.ts'
 import { scratch } from '../support/scratch.ts'
 import { isSelected } from './clients.ts'
-import { dumpLogSegments, parseDump, stderrTail, type DumpedFile } from './dump-log-segments.ts'
+import { dumpLogSegments, parseDump, reportedProblems, type DumpedFile } from './dump-log-segments.ts'
 import { skip } from './external-program.ts'
 import { findKafka, KafkaTools } from './kafka-tools.ts'
 
@@ -80,9 +80,9 @@ describe("interop: Kafka's DumpLogSegments on transactions", function () {
         .sort()
         .findLast((name) => name.endsWith(ending))!
     )
-    const ended = await dumpLogSegments(tools!, [file], ...flags)
-    expect(stderrTail(ended)).to.deep.equal([])
-    return parseDump(ended.out).get(file)!
+    const result = await dumpLogSegments(tools!, [file], ...flags)
+    expect(reportedProblems(result)).to.deep.equal([])
+    return parseDump(result.out).get(file)!
   }
 
   const textsOf = ({ batches }: DumpedFile) => batches.flatMap(({ records }) => records.map(({ rest }) => rest))

@@ -12,7 +12,7 @@ import {
 import { metadata } from '../../../src/kafka/messages/cluster-messages.ts'
 import { OPERATIONS, PATTERN_TYPES, PERMISSIONS, RESOURCE_TYPES } from '../../../src/metadata/acl.ts'
 import type { Conversation, Generator } from '../conversation.ts'
-import { Scene } from './scene.ts'
+import { TopicFixture } from './topic-fixture.ts'
 
 const ANY = 1
 const MATCH = 2
@@ -21,19 +21,19 @@ export const ACLS: Generator = {
   name: 'acls',
   weight: 1,
   async run(c) {
-    const scene = await Scene.create(c)
+    const fixture = await TopicFixture.create(c)
     const users = [c.connect('alice'), c.connect('bob')]
     await c.repeat(8, 20, [
-      [4, () => scene.caller().send(createAcls, { creations: c.dice.times(1, 4, () => randomAcl(c)) })],
-      [3, () => scene.caller().send(describeAcls, randomFilter(c))],
-      [2, () => scene.caller().send(deleteAcls, { filters: c.dice.times(1, 2, () => randomFilter(c)) })],
+      [4, () => fixture.caller().send(createAcls, { creations: c.dice.times(1, 4, () => randomAcl(c)) })],
+      [3, () => fixture.caller().send(describeAcls, randomFilter(c))],
+      [2, () => fixture.caller().send(deleteAcls, { filters: c.dice.times(1, 2, () => randomFilter(c)) })],
       [
         3,
         () =>
           c.dice.pick(users).send(
             metadata,
             {
-              topics: scene.names.map((name) => ({ name })),
+              topics: fixture.names.map((name) => ({ name })),
               allowAutoTopicCreation: false,
               includeTopicAuthorizedOperations: true
             },
@@ -78,7 +78,7 @@ export const CREDENTIALS: Generator = {
   weight: 0.4,
   async run(c) {
     const { dice } = c
-    const scene = new Scene(c)
+    const fixture = new TopicFixture(c)
     const name = () => dice.mostly(c.name(dice.pick(['u', 'v', 'w'])), [''], 0.05)
     const mechanism = () => dice.mostly(dice.int(1, 2), [0, 3], 0.05)
     const upsertion = () => {
@@ -95,7 +95,7 @@ export const CREDENTIALS: Generator = {
       [
         1,
         () =>
-          scene.caller().send(alterUserScramCredentials, {
+          fixture.caller().send(alterUserScramCredentials, {
             deletions: dice.times(0, 1, () => ({ name: name(), mechanism: mechanism() })),
             upsertions: dice.times(0, 2, upsertion)
           })
@@ -103,7 +103,7 @@ export const CREDENTIALS: Generator = {
       [
         1,
         () =>
-          scene.caller().send(describeUserScramCredentials, {
+          fixture.caller().send(describeUserScramCredentials, {
             users: dice.times(0, 3, () => ({ name: name() }))
           })
       ],
@@ -118,7 +118,7 @@ export const QUOTAS: Generator = {
   weight: 0.4,
   async run(c) {
     const { dice } = c
-    const scene = new Scene(c)
+    const fixture = new TopicFixture(c)
     const name = () => c.name(dice.pick(['u', 'v']))
     const types = () =>
       dice.mostly(dice.some(['user', 'client-id']), [['user', 'user'], ['group'], ['user', 'ip']], 0.1)
@@ -143,7 +143,7 @@ export const QUOTAS: Generator = {
       [
         1,
         () =>
-          scene.caller().send(alterClientQuotas, {
+          fixture.caller().send(alterClientQuotas, {
             validateOnly: dice.chance(0.15),
             entries: dice.times(1, 2, () => ({ entity: entity(), ops: dice.times(1, 2, operation) }))
           })
@@ -151,7 +151,7 @@ export const QUOTAS: Generator = {
       [
         1,
         () =>
-          scene.caller().send(describeClientQuotas, {
+          fixture.caller().send(describeClientQuotas, {
             strict: dice.chance(0.4),
             components: dice.mostly(types(), [[]]).map((entityType) => {
               const matchType = dice.mostly(dice.int(0, 2), [3], 0.03)

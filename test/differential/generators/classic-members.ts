@@ -11,7 +11,13 @@ import {
 } from '../../../src/kafka/messages/group-messages.ts'
 import type { Received } from '../../../src/kafka/schema.ts'
 import type { Connection } from '../conversation.ts'
-import { LONG_TIMEOUT_MS, NO_MEMBER, type Action, type GroupScene, type Identity } from './group-scene.ts'
+import {
+  LONG_TIMEOUT_MS,
+  NO_MEMBER,
+  type WeightedAction,
+  type GroupFixture,
+  type SenderIdentity
+} from './group-fixture.ts'
 
 /** The first API versions that support instance ids (static membership). */
 const STATIC_FROM = { join: 5, others: 3 }
@@ -19,7 +25,7 @@ const KNOWN_IDS_FROM = 4
 /** Protocol lists, all in the same order of preference, because Kafka breaks a tied vote by the hashes of the names. */
 const PROTOCOLS = [['range', 'sticky'], ['sticky'], ['other'], []]
 
-interface Member {
+interface ClassicMemberState {
   readonly connection: Connection
   readonly groupInstanceId: string | null
   memberId: string
@@ -29,19 +35,19 @@ interface Member {
   /** The member ids in this member's last JoinGroup response. */
   followers: readonly string[]
   needsSync: boolean
-  pending: { readonly isAnswered: () => boolean; readonly receive: () => Promise<void> } | undefined
+  pending: { readonly hasResponse: () => boolean; readonly receive: () => Promise<void> } | undefined
 }
 
 export class ClassicMembers {
-  readonly #scene: GroupScene
-  readonly #members: readonly Member[]
+  readonly #fixture: GroupFixture
+  readonly #members: readonly ClassicMemberState[]
   readonly #generations: number[] = []
   #state = 'Dead'
 
   /** Creates one member for each instance id. A null id creates a dynamic member. */
-  constructor(scene: GroupScene, instanceIds: readonly (string | null)[]) {
-    const { conversation } = scene
-    this.#scene = scene
+  constructor(fixture: GroupFixture, instanceIds: readonly (string | null)[]) {
+    const { conversation } = fixture
+    this.#fixture = fixture
     this.#members = instanceIds.map((groupInstanceId) => ({
       connection: conversation.connect('admin'),
       groupInstanceId,
@@ -55,14 +61,14 @@ export class ClassicMembers {
     }))
   }
 
-  sender(): Identity {
-    const { dice } = this.#scene.conversation
+  sender(): SenderIdentity {
+    const { dice } = this.#fixture.conversation
     return dice.chance(0.2) ? NO_MEMBER : this.#identity(dice.pick(this.#members))
   }
 
-  actions(): Action[] {
-    const { dice } = this.#scene.conversation
-    const withIdle = (act: (member: Member) => Promise<unknown>) => async () => {
+  actions(): WeightedAction[] {
+    const { dice } = this.#fixture.conversation
+    const withIdle = (act: (member: ClassicMemberState) => Promise<unknown>) => async () => {
       const idle = this.#members.filter(({ pending }) => pending === undefined)
       if (idle.length > 0) await act(dice.pick(idle))
     }
@@ -77,7 +83,7 @@ export class ClassicMembers {
 
   /** Makes every member send the JoinGroup or SyncGroup request that a correct client would send next. */
   async rebalance(): Promise<void> {
-    const { dice } = this.#scene.conversation
+    const { dice } = this.#fixture.conversation
     for (const member of dice.some(this.#members, this.#members.length)) {
       if (member.pending === undefined && !member.needsSync) await this.#join(member, false)
     }
@@ -86,8 +92,8 @@ export class ClassicMembers {
     }
   }
 
-  async #join(member: Member, mayVary: boolean): Promise<void> {
-    const { conversation, groupId } = this.#scene
+  async #join(member: ClassicMemberState, mayVary: boolean): Promise<void> {
+    const { conversation, groupId } = this.#fixture
     const { dice } = conversation
     const vary = <T>(usual: T, unusual: readonly T[], probability: number) =>
       dice.mostly(usual, unusual, mayVary ? probability : 0)
@@ -114,20 +120,20 @@ export class ClassicMembers {
     }
     const complete = { ...request, memberId: member.memberId }
     if (this.#state === 'Dead' || this.#state === 'Empty') {
-      this.#joined(member, await member.connection.send(joinGroup, complete, version))
+      this.#handleJoinResponse(member, await member.connection.send(joinGroup, complete, version))
     } else {
       const started = await member.connection.start(joinGroup, complete, version)
       member.pending = {
-        isAnswered: () => started.isAnswered,
+        hasResponse: () => started.hasResponse,
         receive: async () => {
-          this.#joined(member, await started.response())
+          this.#handleJoinResponse(member, await started.response())
         }
       }
     }
     await this.#settle()
   }
 
-  #joined(member: Member, response: Received<typeof joinGroup.response>): void {
+  #handleJoinResponse(member: ClassicMemberState, response: Received<typeof joinGroup.response>): void {
     const { errorCode, generationId, memberId, members, protocolName } = response
     if (errorCode === ErrorCode.UNKNOWN_MEMBER_ID || errorCode === ErrorCode.FENCED_INSTANCE_ID) member.memberId = ''
     if (errorCode !== 0) return
@@ -137,8 +143,8 @@ export class ClassicMembers {
   }
 
   /** Sends SyncGroup. The leader assigns one partition to each of the first two members. */
-  async #sync(member: Member, identity: Identity): Promise<void> {
-    const { conversation, groupId, topics } = this.#scene
+  async #sync(member: ClassicMemberState, identity: SenderIdentity): Promise<void> {
+    const { conversation, groupId, topics } = this.#fixture
     const { dice } = conversation
     const assignments = member.followers.slice(0, topics.length).map((memberId, index) => ({
       memberId,
@@ -161,7 +167,7 @@ export class ClassicMembers {
     )
     member.needsSync = false
     member.pending = {
-      isAnswered: () => started.isAnswered,
+      hasResponse: () => started.hasResponse,
       receive: async () => {
         await started.response()
       }
@@ -173,24 +179,24 @@ export class ClassicMembers {
     const {
       conversation: { dice },
       groupId
-    } = this.#scene
+    } = this.#fixture
     const identity = this.#identity(dice.pick(this.#members))
-    return this.#scene.caller().send(heartbeat, {
+    return this.#fixture.caller().send(heartbeat, {
       groupId: dice.mostly(groupId, ['', `${groupId}-none`], 0.05),
       ...identity,
       generationId: identity.generationIdOrMemberEpoch
     })
   }
 
-  async #leave(member: Member): Promise<void> {
+  async #leave(member: ClassicMemberState): Promise<void> {
     const {
       conversation: { dice },
       groupId
-    } = this.#scene
+    } = this.#fixture
     const members = [member, ...dice.some(this.#members, 0, 1).filter((other) => other.pending === undefined)]
       .map((one) => this.#identity(one))
       .map(({ memberId, groupInstanceId }) => ({ memberId, groupInstanceId }))
-    await this.#scene.caller().send(leaveGroup, {
+    await this.#fixture.caller().send(leaveGroup, {
       groupId: dice.mostly(groupId, ['', `${groupId}-none`], 0.05),
       memberId: members[0]!.memberId,
       members
@@ -200,24 +206,24 @@ export class ClassicMembers {
 
   /** Waits until the group has stopped changing, and receives the responses that have arrived. */
   async #settle(): Promise<void> {
-    const { conversation, groupId } = this.#scene
+    const { conversation, groupId } = this.#fixture
     this.#state = (await conversation.admin.poll(describeGroups, { groups: [groupId] })).groups[0]!.groupState
     for (const member of this.#members) {
-      if (member.pending?.isAnswered() !== true) continue
+      if (member.pending?.hasResponse() !== true) continue
       await member.pending.receive()
       member.pending = undefined
     }
   }
 
-  #identity(member: Member): Identity {
-    return this.#scene.mistaken(identityOf(member), this.#generations)
+  #identity(member: ClassicMemberState): SenderIdentity {
+    return this.#fixture.withRandomError(identityOf(member), this.#generations)
   }
 
   #someTopics(): readonly string[] {
-    return this.#scene.conversation.dice.some(this.#scene.topics).map(({ name }) => name)
+    return this.#fixture.conversation.dice.some(this.#fixture.topics).map(({ name }) => name)
   }
 }
 
-function identityOf({ generationId, groupInstanceId, memberId }: Member): Identity {
+function identityOf({ generationId, groupInstanceId, memberId }: ClassicMemberState): SenderIdentity {
   return { memberId, groupInstanceId, generationIdOrMemberEpoch: generationId }
 }

@@ -4,7 +4,7 @@
 import { alterConfigs, describeConfigs, incrementalAlterConfigs } from '../../../src/kafka/messages/config-messages.ts'
 import { createTopics } from '../../../src/kafka/messages/topic-messages.ts'
 import type { Generator } from '../conversation.ts'
-import { Scene } from './scene.ts'
+import { TopicFixture } from './topic-fixture.ts'
 import { SETTING_NAMES, someSettings } from './topic-settings.ts'
 
 const TOPIC = 2
@@ -15,48 +15,48 @@ export const CONFIGS: Generator = {
   name: 'configs',
   weight: 1.5,
   async run(c) {
-    const scene = await Scene.create(c)
+    const fixture = await TopicFixture.create(c)
     await c.repeat(8, 16, [
-      [4, () => describe(scene)],
-      [2, () => replace(scene)],
-      [4, () => increment(scene)],
-      [2, () => validate(scene)],
-      [0.5, () => scene.recreate()],
-      [0.5, () => describeBroker(scene)],
-      [0.5, () => validateForBroker(scene)]
+      [4, () => describe(fixture)],
+      [2, () => replace(fixture)],
+      [4, () => increment(fixture)],
+      [2, () => validate(fixture)],
+      [0.5, () => fixture.recreate()],
+      [0.5, () => describeBroker(fixture)],
+      [0.5, () => validateForBroker(fixture)]
     ])
   }
 }
 
-function resources(scene: Scene) {
-  return scene.someNames(2).map((resourceName) => ({ resourceType: TOPIC, resourceName }))
+function resources(fixture: TopicFixture) {
+  return fixture.someNames(2).map((resourceName) => ({ resourceType: TOPIC, resourceName }))
 }
 
-function describe(scene: Scene) {
-  const { dice } = scene.c
-  return scene.caller().send(describeConfigs, {
+function describe(fixture: TopicFixture) {
+  const { dice } = fixture.c
+  return fixture.caller().send(describeConfigs, {
     includeSynonyms: dice.chance(0.3),
     includeDocumentation: dice.chance(0.2),
-    resources: resources(scene).map((resource) => ({
+    resources: resources(fixture).map((resource) => ({
       ...resource,
       configurationKeys: dice.chance(0.7) ? null : dice.some(SETTING_NAMES, 0, 3)
     }))
   })
 }
 
-function replace(scene: Scene) {
-  const { dice } = scene.c
-  return scene.caller().send(alterConfigs, {
+function replace(fixture: TopicFixture) {
+  const { dice } = fixture.c
+  return fixture.caller().send(alterConfigs, {
     validateOnly: dice.chance(0.15),
-    resources: resources(scene).map((resource) => ({ ...resource, configs: someSettings(dice, 0, 2) }))
+    resources: resources(fixture).map((resource) => ({ ...resource, configs: someSettings(dice, 0, 2) }))
   })
 }
 
-function increment(scene: Scene) {
-  const { dice } = scene.c
-  return scene.caller().send(incrementalAlterConfigs, {
+function increment(fixture: TopicFixture) {
+  const { dice } = fixture.c
+  return fixture.caller().send(incrementalAlterConfigs, {
     validateOnly: dice.chance(0.15),
-    resources: resources(scene).map((resource) => ({
+    resources: resources(fixture).map((resource) => ({
       ...resource,
       configs: someSettings(dice, 1, 2).map((setting) => {
         const isList = /policy|replicas$/.test(setting.name)
@@ -66,7 +66,7 @@ function increment(scene: Scene) {
   })
 }
 
-function validate({ c }: Scene) {
+function validate({ c }: TopicFixture) {
   return c.admin.send(createTopics, {
     validateOnly: true,
     topics: c.dice.times(1, 3, (index) => ({
@@ -80,22 +80,22 @@ function validate({ c }: Scene) {
 }
 
 /** Describes the broker settings that clients and tools read. Most other settings are implementation-specific. */
-function describeBroker(scene: Scene) {
-  const { dice } = scene.c
+function describeBroker(fixture: TopicFixture) {
+  const { dice } = fixture.c
   const configurationKeys = dice.some(['message.max.bytes', 'log.cleanup.policy', 'log.segment.bytes', 'unknown'])
-  return scene.caller().send(describeConfigs, {
+  return fixture.caller().send(describeConfigs, {
     resources: [{ resourceType: BROKER, resourceName: dice.mostly('1', ['', 'one', '2'], 0.4), configurationKeys }]
   })
 }
 
-function validateForBroker(scene: Scene) {
-  const { dice } = scene.c
+function validateForBroker(fixture: TopicFixture) {
+  const { dice } = fixture.c
   const [name, value] = dice.pick([
     ['log.cleanup.policy', 'delete'],
     ['message.max.bytes', 'many'],
     ['node.id', '5']
   ])
-  return scene.caller().send(incrementalAlterConfigs, {
+  return fixture.caller().send(incrementalAlterConfigs, {
     validateOnly: true,
     resources: [
       {

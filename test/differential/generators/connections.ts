@@ -9,21 +9,21 @@ import {
   saslHandshake
 } from '../../../src/kafka/messages/cluster-messages.ts'
 import type { Connection, Conversation, Generator } from '../conversation.ts'
-import { NOBODY, passwordOf } from '../users.ts'
-import { Scene } from './scene.ts'
+import { UNAUTHENTICATED, passwordOf } from '../users.ts'
+import { TopicFixture } from './topic-fixture.ts'
 
 export const CLUSTER: Generator = {
   name: 'cluster',
   weight: 0.5,
   async run(c) {
     const { dice } = c
-    const scene = new Scene(c)
+    const fixture = new TopicFixture(c)
     await c.repeat(5, 10, [
-      [2, () => askVersions(c, scene.caller())],
+      [2, () => sendApiVersions(c, fixture.caller())],
       [
         1,
         () =>
-          scene.caller().send(describeCluster, {
+          fixture.caller().send(describeCluster, {
             includeClusterAuthorizedOperations: dice.chance(0.5),
             endpointType: dice.mostly(1, [0, 2, 3], 0.3),
             includeFencedBrokers: dice.chance(0.3)
@@ -32,7 +32,7 @@ export const CLUSTER: Generator = {
       [
         1,
         () =>
-          scene.caller().send(describeQuorum, {
+          fixture.caller().send(describeQuorum, {
             topics: [
               {
                 topicName: dice.mostly('__cluster_metadata', [c.name('a')]),
@@ -53,7 +53,7 @@ export const AUTHENTICATION: Generator = {
   }
 }
 
-function askVersions({ dice }: Conversation, connection: Connection) {
+function sendApiVersions({ dice }: Conversation, connection: Connection) {
   return connection.trySend(apiVersions, {
     clientSoftwareName: dice.mostly('differential', ['', 'two words'], 0.1),
     clientSoftwareVersion: dice.mostly('1.0', ['', '-'], 0.1)
@@ -66,7 +66,7 @@ function askVersions({ dice }: Conversation, connection: Connection) {
  */
 async function authenticate(c: Conversation): Promise<void> {
   const { dice } = c
-  const connection = c.connect(NOBODY)
+  const connection = c.connect(UNAUTHENTICATED)
   const user = () => dice.mostly('alice', ['bob', 'stranger'], 0.2)
   const token = (name = user()) =>
     dice.mostly(
@@ -82,7 +82,7 @@ async function authenticate(c: Conversation): Promise<void> {
       0.3
     )
   const steps = {
-    versions: () => askVersions(c, connection),
+    versions: () => sendApiVersions(c, connection),
     handshake: () => connection.trySend(saslHandshake, { mechanism: dice.mostly('PLAIN', ['GSSAPI', 'plain', '']) }, 1),
     token: () => connection.trySend(saslAuthenticate, { authBytes: Buffer.from(token()) }),
     use: () => connection.trySend(metadata, { topics: [] }, c.version(metadata, 1))

@@ -7,24 +7,31 @@
 import { ErrorCode } from '../../../src/base/error-code.ts'
 import { consumerGroupHeartbeat } from '../../../src/kafka/messages/group-messages.ts'
 import type { Sent } from '../../../src/kafka/schema.ts'
-import { FUTURE_EPOCH, LONG_TIMEOUT_MS, NO_MEMBER, type Action, type GroupScene, type Identity } from './group-scene.ts'
+import {
+  FUTURE_EPOCH,
+  LONG_TIMEOUT_MS,
+  NO_MEMBER,
+  type WeightedAction,
+  type GroupFixture,
+  type SenderIdentity
+} from './group-fixture.ts'
 
-type Request = Sent<typeof consumerGroupHeartbeat.request>
-type Partitions = NonNullable<Request['topicPartitions']>
+type HeartbeatFields = Sent<typeof consumerGroupHeartbeat.request>
+type OwnedPartitions = NonNullable<HeartbeatFields['topicPartitions']>
 
-interface Member {
+interface ConsumerMemberState {
   readonly instanceId: string | null
   memberId: string
   /** 0 while the member is not in the group. */
   memberEpoch: number
   readonly epochs: number[]
-  assigned: Partitions
+  assigned: OwnedPartitions
   /** The partitions that the member last reported as owned. */
-  reported: Partitions
+  reported: OwnedPartitions
 }
 
 /** Requests that every broker must reject. */
-const INVALID: readonly Partial<Request>[] = [
+const INVALID: readonly Partial<HeartbeatFields>[] = [
   { groupId: '' },
   { memberEpoch: -3 },
   { instanceId: '' },
@@ -45,15 +52,15 @@ const INVALID: readonly Partial<Request>[] = [
 ]
 
 export class ConsumerMembers {
-  readonly #scene: GroupScene
-  readonly #members: readonly Member[]
+  readonly #fixture: GroupFixture
+  readonly #members: readonly ConsumerMemberState[]
   readonly #serverAssignor: string | null
   #lastId = 0
 
   /** Creates one member for each instance id. A null id creates a dynamic member. */
-  constructor(scene: GroupScene, instanceIds: readonly (string | null)[], isAlone = instanceIds.length === 1) {
-    const { dice } = scene.conversation
-    this.#scene = scene
+  constructor(fixture: GroupFixture, instanceIds: readonly (string | null)[], isAlone = instanceIds.length === 1) {
+    const { dice } = fixture.conversation
+    this.#fixture = fixture
     this.#serverAssignor = isAlone ? dice.pick([null, 'uniform', 'range']) : 'range'
     this.#members = instanceIds.map((instanceId) => ({
       instanceId,
@@ -65,19 +72,19 @@ export class ConsumerMembers {
     }))
   }
 
-  sender(): Identity {
-    const { dice } = this.#scene.conversation
+  sender(): SenderIdentity {
+    const { dice } = this.#fixture.conversation
     const { epochs, instanceId, memberEpoch, memberId } = dice.pick(this.#members)
     return dice.chance(0.15)
       ? NO_MEMBER
-      : this.#scene.mistaken(
+      : this.#fixture.withRandomError(
           { memberId, groupInstanceId: instanceId, generationIdOrMemberEpoch: memberEpoch || -1 },
           epochs
         )
   }
 
-  actions(): Action[] {
-    const { dice } = this.#scene.conversation
+  actions(): WeightedAction[] {
+    const { dice } = this.#fixture.conversation
     const some = () => dice.pick(this.#members)
     return [
       [9, () => this.#heartbeat(some())],
@@ -92,13 +99,13 @@ export class ConsumerMembers {
    * Sends a heartbeat from an active member. Call this after every external change to the group, because Kafka computes
    * assignments only during a heartbeat.
    */
-  async notice(): Promise<void> {
+  async triggerAssignment(): Promise<void> {
     const member = this.#members.find(({ memberEpoch }) => memberEpoch !== 0)
     if (member !== undefined) await this.#heartbeat(member)
   }
 
-  async #heartbeat(member: Member, changes: Partial<Request> = {}): Promise<void> {
-    const { dice } = this.#scene.conversation
+  async #heartbeat(member: ConsumerMemberState, changes: Partial<HeartbeatFields> = {}): Promise<void> {
+    const { dice } = this.#fixture.conversation
     if (member.memberEpoch === 0) return this.#send(member, this.#join(member))
     const isSlow = dice.chance(0.15)
     const mustReport = member.assigned !== member.reported || dice.chance(0.3)
@@ -110,8 +117,8 @@ export class ConsumerMembers {
   }
 
   /** Sends a heartbeat with an earlier epoch, as a member does after missing one or more responses. */
-  #repeatEarlier(member: Member): Promise<void> {
-    const memberEpoch = this.#scene.conversation.dice.pick([0, ...member.epochs.slice(-3)])
+  #repeatEarlier(member: ConsumerMemberState): Promise<void> {
+    const memberEpoch = this.#fixture.conversation.dice.pick([0, ...member.epochs.slice(-3)])
     return this.#send(
       member,
       memberEpoch === 0
@@ -120,17 +127,17 @@ export class ConsumerMembers {
     )
   }
 
-  async #leave(member: Member): Promise<void> {
-    const memberEpoch = member.instanceId !== null && this.#scene.conversation.dice.chance(0.6) ? -2 : -1
+  async #leave(member: ConsumerMemberState): Promise<void> {
+    const memberEpoch = member.instanceId !== null && this.#fixture.conversation.dice.chance(0.6) ? -2 : -1
     await this.#send(member, { ...this.#identity(member), memberEpoch })
-    await this.notice()
+    await this.triggerAssignment()
   }
 
-  async #send(member: Member, request: Request): Promise<void> {
-    const { conversation } = this.#scene
+  async #send(member: ConsumerMemberState, request: HeartbeatFields): Promise<void> {
+    const { conversation } = this.#fixture
     const version = member.memberId === '' ? 0 : conversation.version(consumerGroupHeartbeat)
     const isJoin = request.memberEpoch === 0
-    const caller = isJoin ? this.#scene.caller() : conversation.admin
+    const caller = isJoin ? this.#fixture.caller() : conversation.admin
     const response = await caller.send(consumerGroupHeartbeat, request, version)
     // An invalid request may carry a member id other than that of `member`.
     const sender = this.#members.find(({ memberId }) => memberId === request.memberId)
@@ -150,24 +157,24 @@ export class ConsumerMembers {
     if (!sender.epochs.includes(sender.memberEpoch)) sender.epochs.push(sender.memberEpoch)
   }
 
-  #join(member: Member): Request {
+  #join(member: ConsumerMemberState): HeartbeatFields {
     return {
       ...this.#identity(member),
       memberEpoch: 0,
       rebalanceTimeoutMs: LONG_TIMEOUT_MS,
       ...this.#subscription(),
-      rackId: this.#scene.conversation.dice.mostly(null, ['rack']),
+      rackId: this.#fixture.conversation.dice.mostly(null, ['rack']),
       serverAssignor: this.#serverAssignor,
       topicPartitions: []
     }
   }
 
-  #identity({ instanceId, memberEpoch, memberId }: Member): Request {
-    return { groupId: this.#scene.groupId, memberId, memberEpoch, instanceId }
+  #identity({ instanceId, memberEpoch, memberId }: ConsumerMemberState): HeartbeatFields {
+    return { groupId: this.#fixture.groupId, memberId, memberEpoch, instanceId }
   }
 
-  #subscription(): Partial<Request> {
-    const { conversation, topics } = this.#scene
+  #subscription(): Partial<HeartbeatFields> {
+    const { conversation, topics } = this.#fixture
     const { dice } = conversation
     return {
       subscribedTopicNames: [

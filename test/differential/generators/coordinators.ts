@@ -3,16 +3,16 @@
 import type { Conversation, Generator } from '../conversation.ts'
 import { ClassicMembers } from './classic-members.ts'
 import { ConsumerMembers } from './consumer-members.ts'
-import { GroupScene, NO_MEMBER, type Action, type Identity } from './group-scene.ts'
-import { TransactionalProducer } from './transactional-producer.ts'
+import { GroupFixture, NO_MEMBER, type WeightedAction, type SenderIdentity } from './group-fixture.ts'
+import { ScriptedTransactionalProducer } from './transactional-producer.ts'
 
 /**
  * Returns the offset and group administration actions. Half of the conversations also commit offsets in transactions.
  */
-async function groupActions(scene: GroupScene, sender: () => Identity): Promise<Action[]> {
-  const actions = [...scene.offsetActions(sender), ...scene.adminActions()]
-  if (scene.conversation.dice.chance(0.5)) return actions
-  const producer = new TransactionalProducer(scene)
+async function groupActions(fixture: GroupFixture, sender: () => SenderIdentity): Promise<WeightedAction[]> {
+  const actions = [...fixture.offsetActions(sender), ...fixture.adminActions()]
+  if (fixture.conversation.dice.chance(0.5)) return actions
+  const producer = new ScriptedTransactionalProducer(fixture)
   await producer.initialize()
   return [...actions, ...producer.offsetActions(sender)]
 }
@@ -26,10 +26,10 @@ export const COORDINATORS: readonly Generator[] = [
     name: 'offsets',
     weight: 1,
     async run(conversation) {
-      const scene = await GroupScene.create(conversation)
+      const fixture = await GroupFixture.create(conversation)
       await conversation.repeat(15, 35, [
-        ...(await groupActions(scene, () => scene.mistaken(NO_MEMBER, []))),
-        [0.7, () => scene.changeTopic()]
+        ...(await groupActions(fixture, () => fixture.withRandomError(NO_MEMBER, []))),
+        [0.7, () => fixture.changeTopic()]
       ])
     }
   },
@@ -37,21 +37,24 @@ export const COORDINATORS: readonly Generator[] = [
     name: 'classic-groups',
     weight: 2.5,
     async run(conversation) {
-      const scene = await GroupScene.create(conversation)
-      const members = new ClassicMembers(scene, instanceIds(conversation))
-      await conversation.repeat(15, 35, [...members.actions(), ...(await groupActions(scene, () => members.sender()))])
+      const fixture = await GroupFixture.create(conversation)
+      const members = new ClassicMembers(fixture, instanceIds(conversation))
+      await conversation.repeat(15, 35, [
+        ...members.actions(),
+        ...(await groupActions(fixture, () => members.sender()))
+      ])
     }
   },
   {
     name: 'consumer-groups',
     weight: 2.5,
     async run(conversation) {
-      const scene = await GroupScene.create(conversation)
-      const members = new ConsumerMembers(scene, instanceIds(conversation))
+      const fixture = await GroupFixture.create(conversation)
+      const members = new ConsumerMembers(fixture, instanceIds(conversation))
       await conversation.repeat(25, 60, [
         ...members.actions(),
-        ...(await groupActions(scene, () => members.sender())),
-        [0.5, () => scene.changeTopic().then(() => members.notice())]
+        ...(await groupActions(fixture, () => members.sender())),
+        [0.5, () => fixture.changeTopic().then(() => members.triggerAssignment())]
       ])
     }
   },
@@ -60,16 +63,18 @@ export const COORDINATORS: readonly Generator[] = [
     weight: 1,
     async run(conversation) {
       const { dice } = conversation
-      const scene = await GroupScene.create(conversation)
+      const fixture = await GroupFixture.create(conversation)
       // The range assignor sorts by member id, so at most one id may be random.
-      const classic = new ClassicMembers(scene, dice.some([null, 'classic-1', 'classic-2'], 1, 2))
-      const consumers = new ConsumerMembers(scene, dice.some([null, 'consumer-1']), false)
+      const classic = new ClassicMembers(fixture, dice.some([null, 'classic-1', 'classic-2'], 1, 2))
+      const consumers = new ConsumerMembers(fixture, dice.some([null, 'consumer-1']), false)
       await classic.rebalance()
       await classic.rebalance()
       await conversation.repeat(15, 35, [
         ...consumers.actions(),
-        ...classic.actions().map(([weight, run]): Action => [weight, () => run().then(() => consumers.notice())]),
-        ...(await groupActions(scene, () => dice.pick([classic, consumers]).sender()))
+        ...classic
+          .actions()
+          .map(([weight, run]): WeightedAction => [weight, () => run().then(() => consumers.triggerAssignment())]),
+        ...(await groupActions(fixture, () => dice.pick([classic, consumers]).sender()))
       ])
     }
   },
@@ -77,15 +82,15 @@ export const COORDINATORS: readonly Generator[] = [
     name: 'transactions',
     weight: 3,
     async run(conversation) {
-      const scene = await GroupScene.create(conversation)
-      const producer = new TransactionalProducer(scene)
-      const sender = () => scene.mistaken(NO_MEMBER, [])
+      const fixture = await GroupFixture.create(conversation)
+      const producer = new ScriptedTransactionalProducer(fixture)
+      const sender = () => fixture.withRandomError(NO_MEMBER, [])
       if (conversation.dice.chance(0.95)) await producer.initialize()
       await conversation.repeat(20, 50, [
         ...producer.recordActions(),
         ...producer.offsetActions(sender),
-        ...scene.offsetActions(sender),
-        [0.4, () => scene.changeTopic()]
+        ...fixture.offsetActions(sender),
+        [0.4, () => fixture.changeTopic()]
       ])
     }
   }

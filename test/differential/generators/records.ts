@@ -12,7 +12,7 @@ import {
 } from '../../../src/kafka/messages/record-messages.ts'
 import type { Conversation, Generator } from '../conversation.ts'
 import { defectiveBatch, someRecords, validBatch } from './random-batches.ts'
-import { Scene, TIMEOUT_MS } from './scene.ts'
+import { TopicFixture, TIMEOUT_MS } from './topic-fixture.ts'
 import { ONE_SEGMENT, RECORD_TIME } from './setup.ts'
 
 const MIB = 1024 * 1024
@@ -29,8 +29,8 @@ const SETTINGS = [
   ['message.timestamp.after.max.ms', '9223372036854775807']
 ] as const
 
-function sceneOf(c: Conversation): Promise<Scene> {
-  return Scene.create(c, () => ({
+function createFixture(c: Conversation): Promise<TopicFixture> {
+  return TopicFixture.create(c, () => ({
     ...ONE_SEGMENT,
     ...Object.fromEntries(c.dice.chance(0.4) ? c.dice.some(SETTINGS, 1, 2) : [])
   }))
@@ -40,17 +40,17 @@ export const RECORDS: Generator = {
   name: 'records',
   weight: 3,
   async run(c) {
-    const scene = await sceneOf(c)
+    const fixture = await createFixture(c)
     await c.repeat(15, 35, [
-      [8, () => write(scene)],
-      [6, () => read(scene)],
-      [4, () => search(scene)],
-      [1.5, () => trim(scene)],
-      [1.5, () => findEpochEnd(scene)],
-      [0.5, () => scene.recreate()],
-      [0.5, () => reconfigure(scene)],
-      [0.3, () => awaitRecords(scene)],
-      [0.3, () => writeUnacknowledged(scene)]
+      [8, () => write(fixture)],
+      [6, () => read(fixture)],
+      [4, () => search(fixture)],
+      [1.5, () => trim(fixture)],
+      [1.5, () => findEpochEnd(fixture)],
+      [0.5, () => fixture.recreate()],
+      [0.5, () => reconfigure(fixture)],
+      [0.3, () => awaitRecords(fixture)],
+      [0.3, () => writeUnacknowledged(fixture)]
     ])
   }
 }
@@ -59,15 +59,15 @@ export const IDEMPOTENCE: Generator = {
   name: 'idempotence',
   weight: 1,
   async run(c) {
-    const scene = await sceneOf(c)
-    const producers = [await newProducer(scene), await newProducer(scene)]
+    const fixture = await createFixture(c)
+    const producers = [await newProducer(fixture), await newProducer(fixture)]
     await c.repeat(15, 30, [
-      [12, () => writeInSequence(scene, c.dice.mostly(producers[0]!, producers, 0.4))],
-      [2, () => read(scene)],
-      [2, () => listProducers(scene)],
-      [1, () => trim(scene)],
-      [0.5, () => scene.recreate()],
-      [1, () => initAgain(scene, c.dice.pick(producers))]
+      [12, () => writeInSequence(fixture, c.dice.mostly(producers[0]!, producers, 0.4))],
+      [2, () => read(fixture)],
+      [2, () => listProducers(fixture)],
+      [1, () => trim(fixture)],
+      [0.5, () => fixture.recreate()],
+      [1, () => initAgain(fixture, c.dice.pick(producers))]
     ])
   }
 }
@@ -76,8 +76,8 @@ export const FETCH_SESSIONS: Generator = {
   name: 'fetch-sessions',
   weight: 1,
   async run(c) {
-    const scene = await Scene.create(c)
-    const [reader, version] = [scene.caller(), c.version(fetch, 7)]
+    const fixture = await TopicFixture.create(c)
+    const [reader, version] = [fixture.caller(), c.version(fetch, 7)]
     let [id, epoch] = [0, 0]
     const readInSession = async () => {
       const sessionEpoch = c.dice.mostly(epoch, [0, -1, epoch + 1], 0.1)
@@ -85,9 +85,9 @@ export const FETCH_SESSIONS: Generator = {
       const forgottenTopicsData =
         sessionEpoch <= 0 || c.dice.chance(0.8)
           ? []
-          : scene
+          : fixture
               .someNames(1)
-              .map((topic) => ({ topic, topicId: scene.idOf(topic), partitions: scene.somePartitions() }))
+              .map((topic) => ({ topic, topicId: fixture.idOf(topic), partitions: fixture.somePartitions() }))
       const { errorCode, sessionId } = await reader.send(
         fetch,
         {
@@ -96,7 +96,7 @@ export const FETCH_SESSIONS: Generator = {
           sessionId: c.dice.mostly(id, [123], 0.03),
           sessionEpoch,
           forgottenTopicsData,
-          topics: sessionEpoch > 0 && c.dice.chance(0.5) ? [] : fetchTopics(scene)
+          topics: sessionEpoch > 0 && c.dice.chance(0.5) ? [] : fetchTopics(fixture)
         },
         used
       )
@@ -105,16 +105,16 @@ export const FETCH_SESSIONS: Generator = {
     }
     await c.repeat(15, 30, [
       [8, readInSession],
-      [4, () => write(scene)],
-      [1, () => trim(scene)],
-      [0.5, () => scene.recreate()]
+      [4, () => write(fixture)],
+      [1, () => trim(fixture)],
+      [0.5, () => fixture.recreate()]
     ])
     // Close the session, because brokers keep a limited number of fetch sessions.
     await reader.send(fetch, { maxWaitMs: 0, minBytes: 0, sessionId: id, sessionEpoch: -1, topics: [] }, version)
   }
 }
 
-function leaderEpoch({ c }: Scene): number {
+function leaderEpoch({ c }: TopicFixture): number {
   return c.dice.weighted([
     [10, -1],
     [10, 0],
@@ -122,7 +122,7 @@ function leaderEpoch({ c }: Scene): number {
   ])
 }
 
-function offset({ c }: Scene): number {
+function offset({ c }: TopicFixture): number {
   return c.dice.weighted([
     [8, 0],
     [8, c.dice.int(1, 6)],
@@ -133,24 +133,24 @@ function offset({ c }: Scene): number {
 
 // ---- writing ----------------------------------------------------------------------------------------------
 
-async function write(scene: Scene): Promise<void> {
-  const { dice } = scene.c
+async function write(fixture: TopicFixture): Promise<void> {
+  const { dice } = fixture.c
   const acks = dice.mostly(-1, [1, 1, 1, 1, 2], 0.3)
-  const topicData = [...new Set(scene.someNames(2))].map((name) => ({
+  const topicData = [...new Set(fixture.someNames(2))].map((name) => ({
     name,
-    partitionData: [...new Set(scene.somePartitions())].map((index) => ({
+    partitionData: [...new Set(fixture.somePartitions())].map((index) => ({
       index,
       records: dice.chance(0.08) ? defectiveBatch(dice) : validBatch(dice, someRecords(dice))
     }))
   }))
-  await scene.caller().trySend(produce, { acks, timeoutMs: TIMEOUT_MS, topicData })
-  if (acks === 1) await awaitHighWatermarks(scene)
+  await fixture.caller().trySend(produce, { acks, timeoutMs: TIMEOUT_MS, topicData })
+  if (acks === 1) await awaitHighWatermarks(fixture)
 }
 
 /**
  * Waits for the high watermarks to settle. With acks=0 or acks=1, a record becomes visible shortly after the request.
  */
-function awaitHighWatermarks({ c, names }: Scene) {
+function awaitHighWatermarks({ c, names }: TopicFixture) {
   return c.admin.poll(listOffsets, {
     replicaId: -1,
     topics: names.map((name) => ({
@@ -165,36 +165,36 @@ function produceRequest(name: string, index: number, records: Uint8Array, acks =
 }
 
 /** Produces with acks=0. On an error the broker closes the connection, which the next request detects. */
-async function writeUnacknowledged(scene: Scene): Promise<void> {
-  const { c } = scene
+async function writeUnacknowledged(fixture: TopicFixture): Promise<void> {
+  const { c } = fixture
   const writer = c.connect('admin')
-  await writer.tell(produce, produceRequest(scene.name(), 0, validBatch(c.dice, someRecords(c.dice)), 0))
+  await writer.tell(produce, produceRequest(fixture.name(), 0, validBatch(c.dice, someRecords(c.dice)), 0))
   await writer.trySend(listOffsets, { replicaId: -1, topics: [] })
-  await awaitHighWatermarks(scene)
+  await awaitHighWatermarks(fixture)
 }
 
-function reconfigure(scene: Scene) {
-  const [name, value] = scene.c.dice.pick(SETTINGS)
-  return scene.c.admin.send(incrementalAlterConfigs, {
+function reconfigure(fixture: TopicFixture) {
+  const [name, value] = fixture.c.dice.pick(SETTINGS)
+  return fixture.c.admin.send(incrementalAlterConfigs, {
     validateOnly: false,
-    resources: [{ resourceType: 2, resourceName: scene.names[0]!, configs: [{ name, value, configOperation: 0 }] }]
+    resources: [{ resourceType: 2, resourceName: fixture.names[0]!, configs: [{ name, value, configOperation: 0 }] }]
   })
 }
 
-function trim(scene: Scene) {
-  const topics = [...new Set(scene.someNames(2))].map((name) => ({
+function trim(fixture: TopicFixture) {
+  const topics = [...new Set(fixture.someNames(2))].map((name) => ({
     name,
-    partitions: [...new Set(scene.somePartitions())].map((partitionIndex) => ({
+    partitions: [...new Set(fixture.somePartitions())].map((partitionIndex) => ({
       partitionIndex,
-      offset: scene.c.dice.mostly(offset(scene), [-1, -2])
+      offset: fixture.c.dice.mostly(offset(fixture), [-1, -2])
     }))
   }))
-  return scene.caller().send(deleteRecords, { timeoutMs: TIMEOUT_MS, topics })
+  return fixture.caller().send(deleteRecords, { timeoutMs: TIMEOUT_MS, topics })
 }
 
 // ---- idempotence ------------------------------------------------------------------------------------------
 
-interface Producer {
+interface IdempotentProducerState {
   readonly producerId: number
   epoch: number
   /** The next sequence number, by topic and partition. */
@@ -202,13 +202,13 @@ interface Producer {
   readonly sent: ReturnType<typeof produceRequest>[]
 }
 
-async function newProducer({ c }: Scene): Promise<Producer> {
+async function newProducer({ c }: TopicFixture): Promise<IdempotentProducerState> {
   const { producerId, producerEpoch } = await c.admin.send(initProducerId, { transactionTimeoutMs: 60_000 })
   return { producerId, epoch: producerEpoch, sequences: new Map(), sent: [] }
 }
 
-function initAgain(scene: Scene, { producerId, epoch }: Producer) {
-  const { c } = scene
+function initAgain(fixture: TopicFixture, { producerId, epoch }: IdempotentProducerState) {
+  const { c } = fixture
   const former = c.dice.pick([{}, { producerId, producerEpoch: epoch }, { producerId }, { producerEpoch: epoch }])
   // WRITE permission on any topic authorizes this request, and other conversations grant that to alice, so she is not
   // used.
@@ -216,11 +216,11 @@ function initAgain(scene: Scene, { producerId, epoch }: Producer) {
   return caller.send(initProducerId, { transactionTimeoutMs: c.dice.pick([60_000, 0, -1]), ...former })
 }
 
-async function writeInSequence(scene: Scene, producer: Producer): Promise<void> {
+async function writeInSequence(fixture: TopicFixture, producer: IdempotentProducerState): Promise<void> {
   const {
     c,
     c: { dice }
-  } = scene
+  } = fixture
   if (producer.sent.length > 0 && dice.chance(0.2)) {
     await c.admin.send(produce, dice.pick(producer.sent.slice(-8)))
     return
@@ -229,7 +229,7 @@ async function writeInSequence(scene: Scene, producer: Producer): Promise<void> 
     producer.epoch++
     if (dice.chance(0.8)) producer.sequences.clear()
   }
-  const [name, index, records] = [dice.mostly(scene.names[0]!, scene.names), dice.mostly(0, [1]), someRecords(dice)]
+  const [name, index, records] = [dice.mostly(fixture.names[0]!, fixture.names), dice.mostly(0, [1]), someRecords(dice)]
   const next = producer.sequences.get(`${name}-${index}`) ?? 0
   const baseSequence = dice.mostly(next, [0, next + 1, Math.max(next - 1, 0), 2 ** 31 - 2])
   const request = produceRequest(
@@ -242,29 +242,29 @@ async function writeInSequence(scene: Scene, producer: Producer): Promise<void> 
     })
   )
   producer.sent.push(request)
-  const { responses } = await dice.mostly(c.admin, [scene.caller()]).send(produce, request)
+  const { responses } = await dice.mostly(c.admin, [fixture.caller()]).send(produce, request)
   if (responses[0]?.partitionResponses[0]?.errorCode === 0) {
     producer.sequences.set(`${name}-${index}`, (baseSequence + records.length) % 2 ** 31)
   }
 }
 
-function listProducers(scene: Scene) {
-  return scene.caller().send(describeProducers, {
-    topics: scene.someNames(2).map((name) => ({ name, partitionIndexes: scene.somePartitions() }))
+function listProducers(fixture: TopicFixture) {
+  return fixture.caller().send(describeProducers, {
+    topics: fixture.someNames(2).map((name) => ({ name, partitionIndexes: fixture.somePartitions() }))
   })
 }
 
 // ---- reading ----------------------------------------------------------------------------------------------
 
-function fetchTopics(scene: Scene) {
-  const { dice } = scene.c
-  return [...new Set(scene.someNames(2))].map((topic) => ({
+function fetchTopics(fixture: TopicFixture) {
+  const { dice } = fixture.c
+  return [...new Set(fixture.someNames(2))].map((topic) => ({
     topic,
-    topicId: scene.idOf(topic),
-    partitions: [...new Set(scene.somePartitions())].map((partition) => ({
+    topicId: fixture.idOf(topic),
+    partitions: [...new Set(fixture.somePartitions())].map((partition) => ({
       partition,
-      fetchOffset: offset(scene),
-      currentLeaderEpoch: leaderEpoch(scene),
+      fetchOffset: offset(fixture),
+      currentLeaderEpoch: leaderEpoch(fixture),
       lastFetchedEpoch: dice.mostly(-1, [0, 0, 1], 0.1),
       partitionMaxBytes: dice.mostly(MIB, [0, 1])
     }))
@@ -275,22 +275,22 @@ function fetchTopics(scene: Scene) {
  * Sends a fetch. Size limits are either smaller or larger than every batch, because compressed sizes differ between
  * brokers.
  */
-function read(scene: Scene) {
-  const { dice } = scene.c
-  return scene.caller().trySend(fetch, {
+function read(fixture: TopicFixture) {
+  const { dice } = fixture.c
+  return fixture.caller().trySend(fetch, {
     maxWaitMs: dice.pick([0, 0, 10]),
     minBytes: dice.pick([0, 1]),
     maxBytes: dice.mostly(MIB, [0, 1]),
     isolationLevel: dice.int(0, 1),
     rackId: dice.mostly('', ['rack']),
-    topics: fetchTopics(scene)
+    topics: fetchTopics(fixture)
   })
 }
 
 /** Fetches at the log end offset, and then produces a record to complete the pending fetch. */
-async function awaitRecords(scene: Scene): Promise<void> {
-  const { c } = scene
-  const { name, topicId } = scene.topics.at(-1)!
+async function awaitRecords(fixture: TopicFixture): Promise<void> {
+  const { c } = fixture
+  const { name, topicId } = fixture.topics.at(-1)!
   const { topics } = await c.admin.send(listOffsets, {
     replicaId: -1,
     topics: [{ name, partitions: [{ partitionIndex: 0, timestamp: -1 }] }]
@@ -310,8 +310,8 @@ async function awaitRecords(scene: Scene): Promise<void> {
   await pending.response()
 }
 
-function search(scene: Scene) {
-  const { dice } = scene.c
+function search(fixture: TopicFixture) {
+  const { dice } = fixture.c
   const timestamp = () =>
     dice.weighted([
       [3, -1],
@@ -322,27 +322,27 @@ function search(scene: Scene) {
       [1, 0],
       [6, RECORD_TIME + 5 * dice.int(0, 20)]
     ])
-  return scene.caller().send(listOffsets, {
+  return fixture.caller().send(listOffsets, {
     replicaId: -1,
     isolationLevel: dice.int(0, 1),
-    topics: scene.someNames(2).map((name) => ({
+    topics: fixture.someNames(2).map((name) => ({
       name,
-      partitions: scene
+      partitions: fixture
         .somePartitions()
-        .map((partitionIndex) => ({ partitionIndex, currentLeaderEpoch: leaderEpoch(scene), timestamp: timestamp() }))
+        .map((partitionIndex) => ({ partitionIndex, currentLeaderEpoch: leaderEpoch(fixture), timestamp: timestamp() }))
     }))
   })
 }
 
-function findEpochEnd(scene: Scene) {
-  return scene.caller().send(offsetForLeaderEpoch, {
+function findEpochEnd(fixture: TopicFixture) {
+  return fixture.caller().send(offsetForLeaderEpoch, {
     replicaId: -1,
-    topics: [...new Set(scene.someNames(2))].map((topic) => ({
+    topics: [...new Set(fixture.someNames(2))].map((topic) => ({
       topic,
-      partitions: scene.somePartitions().map((partition) => ({
+      partitions: fixture.somePartitions().map((partition) => ({
         partition,
-        currentLeaderEpoch: leaderEpoch(scene),
-        leaderEpoch: scene.c.dice.mostly(0, [-1, 1], 0.3)
+        currentLeaderEpoch: leaderEpoch(fixture),
+        leaderEpoch: fixture.c.dice.mostly(0, [-1, 1], 0.3)
       }))
     }))
   })

@@ -9,7 +9,7 @@ import {
   offsetDelete
 } from '../../../src/kafka/messages/group-messages.ts'
 import type { Conversation, Generator } from '../conversation.ts'
-import { LONG_TIMEOUT_MS } from './group-scene.ts'
+import { LONG_TIMEOUT_MS } from './group-fixture.ts'
 import { createTopic, grant } from './setup.ts'
 
 /** Alice is authorized to describe only the first two topics. */

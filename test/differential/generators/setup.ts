@@ -14,7 +14,7 @@ import { buildBatch, type BatchOptions } from '../../../src/records/builder.ts'
 import type { Conversation } from '../conversation.ts'
 import type { User } from '../users.ts'
 
-export interface Topic {
+export interface CreatedTopic {
   readonly name: string
   readonly topicId: string
   readonly partitions: number
@@ -36,7 +36,7 @@ export async function createTopic(
   name: string,
   partitions: number,
   configs: Readonly<Record<string, string>> = {}
-): Promise<Topic> {
+): Promise<CreatedTopic> {
   const {
     topics: [created]
   } = await admin.send(
@@ -57,9 +57,9 @@ export async function createTopic(
   return { name, topicId: created!.topicId, partitions }
 }
 
-export type Right = readonly [ResourceType, name: string, Operation]
+export type Permission = readonly [ResourceType, name: string, Operation]
 
-export async function grant({ admin }: Conversation, user: User, rights: readonly Right[]): Promise<void> {
+export async function grant({ admin }: Conversation, user: User, rights: readonly Permission[]): Promise<void> {
   if (rights.length === 0) return
   await admin.send(createAcls, {
     creations: rights.map(([type, resourceName, operation]) => ({

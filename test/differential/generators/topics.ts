@@ -11,43 +11,43 @@ import {
 } from '../../../src/kafka/messages/topic-messages.ts'
 import { NO_UUID } from '../../../src/kafka/schema.ts'
 import type { Generator } from '../conversation.ts'
-import { Scene, TIMEOUT_MS } from './scene.ts'
+import { TopicFixture, TIMEOUT_MS } from './topic-fixture.ts'
 import { someSettings } from './topic-settings.ts'
 
 export const TOPICS: Generator = {
   name: 'topics',
   weight: 2,
   async run(c) {
-    const scene = await Scene.create(c)
+    const fixture = await TopicFixture.create(c)
     await c.repeat(8, 20, [
-      [4, () => create(scene)],
-      [3, () => remove(scene)],
-      [2, () => grow(scene)],
-      [4, () => describe(scene)],
-      [2, () => describePartitions(scene)],
-      [1, () => scene.recreate()],
-      [1, () => elect(scene)],
-      [1, () => reassign(scene)],
-      [1, () => listReassignments(scene)],
-      [1, () => describeDirectories(scene)]
+      [4, () => create(fixture)],
+      [3, () => remove(fixture)],
+      [2, () => grow(fixture)],
+      [4, () => describe(fixture)],
+      [2, () => describePartitions(fixture)],
+      [1, () => fixture.recreate()],
+      [1, () => elect(fixture)],
+      [1, () => reassign(fixture)],
+      [1, () => listReassignments(fixture)],
+      [1, () => describeDirectories(fixture)]
     ])
   }
 }
 
 /** Returns a replica list, which is sometimes invalid. The only broker has id 1. */
-function replicas({ c }: Scene): number[] {
+function replicas({ c }: TopicFixture): number[] {
   return c.dice.mostly([1], [[], [2], [1, 1], [1, 2], [-1]], 0.25)
 }
 
-async function create(scene: Scene): Promise<void> {
+async function create(fixture: TopicFixture): Promise<void> {
   const {
     c,
     c: { dice }
-  } = scene
-  const names = scene.seldomRepeated(
+  } = fixture
+  const names = fixture.withRareDuplicates(
     dice.times(1, 2, () =>
       dice.mostly(
-        scene.name(),
+        fixture.name(),
         ['d', 'e', 'f.g', 'f_g'].map((name) => c.name(name)),
         0.6
       )
@@ -61,54 +61,54 @@ async function create(scene: Scene): Promise<void> {
     }
     const assignments = dice.times(1, 2, (index) => ({
       partitionIndex: dice.mostly(index, [0, 2, -1], 0.1),
-      brokerIds: replicas(scene)
+      brokerIds: replicas(fixture)
     }))
     return { name, numPartitions: dice.mostly(-1, [1]), replicationFactor: dice.mostly(-1, [1]), assignments, configs }
   })
-  const response = await scene.caller().send(createTopics, { topics, validateOnly: dice.chance(0.15) })
+  const response = await fixture.caller().send(createTopics, { topics, validateOnly: dice.chance(0.15) })
   for (const { name, topicId, numPartitions } of response.topics) {
-    if (topicId !== NO_UUID) scene.topics.push({ name, topicId, partitions: numPartitions })
+    if (topicId !== NO_UUID) fixture.topics.push({ name, topicId, partitions: numPartitions })
   }
 }
 
-function remove(scene: Scene) {
-  const names = scene.someNames(2)
+function remove(fixture: TopicFixture) {
+  const names = fixture.someNames(2)
   const topics = names.map((name) =>
-    scene.c.dice.weighted([
+    fixture.c.dice.weighted([
       [8, { name, topicId: NO_UUID }],
-      [8, { name: null, topicId: scene.idOf(name) }],
-      [1, { name, topicId: scene.idOf(name) }],
+      [8, { name: null, topicId: fixture.idOf(name) }],
+      [1, { name, topicId: fixture.idOf(name) }],
       [1, { name: null, topicId: NO_UUID }]
     ])
   )
-  const version = scene.c.version(deleteTopics)
-  return scene
+  const version = fixture.c.version(deleteTopics)
+  return fixture
     .caller()
     .send(deleteTopics, { ...(version < 6 ? { topicNames: names } : { topics }), timeoutMs: TIMEOUT_MS }, version)
 }
 
-function grow(scene: Scene) {
-  const { dice } = scene.c
-  return scene.caller().send(createPartitions, {
+function grow(fixture: TopicFixture) {
+  const { dice } = fixture.c
+  return fixture.caller().send(createPartitions, {
     timeoutMs: TIMEOUT_MS,
     validateOnly: dice.chance(0.15),
-    topics: scene.someNames(2).map((name) => ({
+    topics: fixture.someNames(2).map((name) => ({
       name,
       count: dice.mostly(dice.int(2, 5), [0, -1, 1]),
-      assignments: dice.chance(0.3) ? dice.times(0, 2, () => ({ brokerIds: replicas(scene) })) : null
+      assignments: dice.chance(0.3) ? dice.times(0, 2, () => ({ brokerIds: replicas(fixture) })) : null
     }))
   })
 }
 
-function describe(scene: Scene) {
+function describe(fixture: TopicFixture) {
   const {
     c,
     c: { dice }
-  } = scene
+  } = fixture
   const version = c.version(metadata)
   const byId = version >= 12 && dice.chance(0.4)
-  const named = scene.someNames().map((name) => (byId ? { name: null, topicId: scene.idOf(name) } : { name }))
-  return scene.caller().send(
+  const named = fixture.someNames().map((name) => (byId ? { name: null, topicId: fixture.idOf(name) } : { name }))
+  return fixture.caller().send(
     metadata,
     {
       topics: dice.mostly(named, version === 0 ? [[]] : [[], null]),
@@ -120,26 +120,26 @@ function describe(scene: Scene) {
   )
 }
 
-function describePartitions(scene: Scene) {
-  const { dice } = scene.c
+function describePartitions(fixture: TopicFixture) {
+  const { dice } = fixture.c
   // Do not paginate a listing of all topics, because the pages would depend on other conversations' topics.
-  if (dice.chance(0.1)) return scene.caller().send(describeTopicPartitions, { topics: [] })
+  if (dice.chance(0.1)) return fixture.caller().send(describeTopicPartitions, { topics: [] })
   // Kafka fails with an internal error on an empty name.
-  const names = scene.someNames().map((name) => (name === '' ? '.' : name))
-  return scene.caller().send(describeTopicPartitions, {
+  const names = fixture.someNames().map((name) => (name === '' ? '.' : name))
+  return fixture.caller().send(describeTopicPartitions, {
     topics: names.map((name) => ({ name })),
     responsePartitionLimit: dice.mostly(2000, [0, 1, 2, 3], 0.6),
     cursor: dice.chance(0.3)
-      ? { topicName: dice.mostly(dice.pick(names), scene.names), partitionIndex: scene.partition() }
+      ? { topicName: dice.mostly(dice.pick(names), fixture.names), partitionIndex: fixture.partition() }
       : null
   })
 }
 
-function elect(scene: Scene) {
-  const { c } = scene
+function elect(fixture: TopicFixture) {
+  const { c } = fixture
   const version = c.version(electLeaders)
-  const named = scene.someNames(2).map((topic) => ({ topic, partitions: scene.somePartitions() }))
-  return scene.caller().send(
+  const named = fixture.someNames(2).map((topic) => ({ topic, partitions: fixture.somePartitions() }))
+  return fixture.caller().send(
     electLeaders,
     {
       electionType: version === 0 ? 0 : c.dice.int(0, 1),
@@ -149,23 +149,23 @@ function elect(scene: Scene) {
   )
 }
 
-function reassign(scene: Scene) {
-  return scene.caller().send(alterPartitionReassignments, {
-    topics: scene.someNames(2).map((name) => ({
+function reassign(fixture: TopicFixture) {
+  return fixture.caller().send(alterPartitionReassignments, {
+    topics: fixture.someNames(2).map((name) => ({
       name,
-      partitions: scene
+      partitions: fixture
         .somePartitions()
-        .map((partitionIndex) => ({ partitionIndex, replicas: scene.c.dice.chance(0.2) ? null : replicas(scene) }))
+        .map((partitionIndex) => ({ partitionIndex, replicas: fixture.c.dice.chance(0.2) ? null : replicas(fixture) }))
     }))
   })
 }
 
-function listReassignments(scene: Scene) {
-  const named = scene.someNames(2).map((name) => ({ name, partitionIndexes: scene.somePartitions() }))
-  return scene.caller().send(listPartitionReassignments, { topics: scene.c.dice.mostly(named, [null]) })
+function listReassignments(fixture: TopicFixture) {
+  const named = fixture.someNames(2).map((name) => ({ name, partitionIndexes: fixture.somePartitions() }))
+  return fixture.caller().send(listPartitionReassignments, { topics: fixture.c.dice.mostly(named, [null]) })
 }
 
-function describeDirectories(scene: Scene) {
-  const named = scene.someNames(2).map((topic) => ({ topic, partitions: scene.somePartitions() }))
-  return scene.caller().send(describeLogDirs, { topics: scene.c.dice.mostly(named, [[], null], 0.3) })
+function describeDirectories(fixture: TopicFixture) {
+  const named = fixture.someNames(2).map((topic) => ({ topic, partitions: fixture.somePartitions() }))
+  return fixture.caller().send(describeLogDirs, { topics: fixture.c.dice.mostly(named, [[], null], 0.3) })
 }

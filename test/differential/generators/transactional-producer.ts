@@ -18,39 +18,39 @@ import {
   writeTxnMarkers
 } from '../../../src/kafka/messages/transaction-messages.ts'
 import type { Api } from '../../../src/kafka/api.ts'
-import { LONG_TIMEOUT_MS, type Action, type GroupScene, type Identity } from './group-scene.ts'
+import { LONG_TIMEOUT_MS, type WeightedAction, type GroupFixture, type SenderIdentity } from './group-fixture.ts'
 import { batchOf } from './setup.ts'
 
-interface Producer {
+interface IssuedProducerId {
   readonly producerId: number
   readonly producerEpoch: number
 }
 
 const UNKNOWN_PRODUCER_ID = 8_000_000_000
 /** The first API versions that bump the producer epoch for each transaction (KIP-890). */
-const NEW_PROTOCOL_FROM: Readonly<Record<string, number>> = { Produce: 12, TxnOffsetCommit: 5, EndTxn: 5 }
+const EPOCH_BUMP_FROM: Readonly<Record<string, number>> = { Produce: 12, TxnOffsetCommit: 5, EndTxn: 5 }
 
-export class TransactionalProducer {
-  readonly #scene: GroupScene
-  readonly #isNewProtocol: boolean
+export class ScriptedTransactionalProducer {
+  readonly #fixture: GroupFixture
+  readonly #bumpsEpoch: boolean
   /** Every producer id and epoch issued so far. The last entry is the current one. */
-  readonly #history: Producer[] = [{ producerId: UNKNOWN_PRODUCER_ID, producerEpoch: 0 }]
+  readonly #history: IssuedProducerId[] = [{ producerId: UNKNOWN_PRODUCER_ID, producerEpoch: 0 }]
   /** The next sequence number, by topic id, partition, producer id and epoch. */
   readonly #sequences = new Map<string, number>()
 
-  constructor(scene: GroupScene) {
-    this.#scene = scene
-    this.#isNewProtocol = scene.conversation.dice.chance(0.5)
+  constructor(fixture: GroupFixture) {
+    this.#fixture = fixture
+    this.#bumpsEpoch = fixture.conversation.dice.chance(0.5)
   }
 
-  offsetActions(sender: () => Identity): Action[] {
+  offsetActions(sender: () => SenderIdentity): WeightedAction[] {
     return [
       [3, () => this.#commitOffsets(sender())],
       [1.5, () => this.#end()]
     ]
   }
 
-  recordActions(): Action[] {
+  recordActions(): WeightedAction[] {
     return [
       [7, () => this.#produce()],
       [3, () => this.#end()],
@@ -64,8 +64,8 @@ export class TransactionalProducer {
   }
 
   /** Sends InitProducerId. Like a real client, retries while the broker aborts the previous instance's transaction. */
-  async initialize(former?: Producer, transactionTimeoutMs = LONG_TIMEOUT_MS): Promise<void> {
-    const { conversation, transactionalId } = this.#scene
+  async initialize(former?: IssuedProducerId, transactionTimeoutMs = LONG_TIMEOUT_MS): Promise<void> {
+    const { conversation, transactionalId } = this.#fixture
     const { errorCode, producerEpoch, producerId } = await conversation.admin.retry(initProducerId, {
       transactionalId,
       transactionTimeoutMs,
@@ -79,9 +79,9 @@ export class TransactionalProducer {
     const {
       conversation: { dice },
       transactionalId
-    } = this.#scene
+    } = this.#fixture
     if (dice.chance(0.8)) return this.initialize(dice.chance(0.5) ? this.#producer(0.4) : undefined)
-    await this.#scene.caller().send(
+    await this.#fixture.caller().send(
       initProducerId,
       dice.pick([
         { transactionalId, transactionTimeoutMs: 0 },
@@ -91,9 +91,9 @@ export class TransactionalProducer {
     )
   }
 
-  #addPartitions(partitions: readonly { name: string; indexes: readonly number[] }[] = this.#scene.somePartitions()) {
+  #addPartitions(partitions: readonly { name: string; indexes: readonly number[] }[] = this.#fixture.somePartitions()) {
     const { producerEpoch, producerId, transactionalId } = this.#identity()
-    return this.#scene.caller().send(addPartitionsToTxn, {
+    return this.#fixture.caller().send(addPartitionsToTxn, {
       v3AndBelowTransactionalId: transactionalId,
       v3AndBelowProducerId: producerId,
       v3AndBelowProducerEpoch: producerEpoch,
@@ -102,17 +102,17 @@ export class TransactionalProducer {
   }
 
   async #produce(): Promise<void> {
-    const { dice } = this.#scene.conversation
-    const { name, topicId, partitions } = dice.pick(this.#scene.topics)
+    const { dice } = this.#fixture.conversation
+    const { name, topicId, partitions } = dice.pick(this.#fixture.topics)
     const index = dice.mostly(0, [partitions - 1, 9], 0.25)
-    if (!this.#isNewProtocol && dice.chance(0.85)) await this.#addPartitions([{ name, indexes: [index] }])
+    if (!this.#bumpsEpoch && dice.chance(0.85)) await this.#addPartitions([{ name, indexes: [index] }])
     const { transactionalId, ...producer } = this.#identity()
     const key = [topicId, index, producer.producerId, producer.producerEpoch].join()
     const next = this.#sequences.get(key) ?? 0
     const baseSequence = dice.mostly(next, [next + 5, Math.max(next - 1, 0)], 0.08)
     const isPlain = dice.chance(0.15)
     const records = batchOf([`v${baseSequence}`], isPlain ? {} : { ...producer, baseSequence, transactional: true })
-    const { responses } = await this.#scene.caller().send(
+    const { responses } = await this.#fixture.caller().send(
       produce,
       {
         transactionalId: isPlain ? null : transactionalId,
@@ -127,33 +127,33 @@ export class TransactionalProducer {
     }
   }
 
-  async #commitOffsets(sender: Identity): Promise<void> {
-    const scene = this.#scene
+  async #commitOffsets(sender: SenderIdentity): Promise<void> {
+    const fixture = this.#fixture
     const {
       conversation: { dice },
       groupId
-    } = scene
-    if (!this.#isNewProtocol && dice.chance(0.9)) {
-      await scene.caller().send(addOffsetsToTxn, { ...this.#identity(), groupId })
+    } = fixture
+    if (!this.#bumpsEpoch && dice.chance(0.9)) {
+      await fixture.caller().send(addOffsetsToTxn, { ...this.#identity(), groupId })
     }
-    await scene.caller().send(
+    await fixture.caller().send(
       txnOffsetCommit,
       {
         ...this.#identity(),
         groupId: dice.mostly(groupId, [''], 0.02),
         ...sender,
-        topics: scene.someOffsets()
+        topics: fixture.someOffsets()
       },
       this.#version(txnOffsetCommit)
     )
   }
 
   async #end(): Promise<void> {
-    const { errorCode, producerEpoch, producerId } = await this.#scene
+    const { errorCode, producerEpoch, producerId } = await this.#fixture
       .caller()
       .send(
         endTxn,
-        { ...this.#identity(), committed: this.#scene.conversation.dice.chance(0.6) },
+        { ...this.#identity(), committed: this.#fixture.conversation.dice.chance(0.6) },
         this.#version(endTxn)
       )
     if (errorCode !== 0) return
@@ -166,7 +166,7 @@ export class TransactionalProducer {
       conversation: { admin },
       groupId,
       transactionalId
-    } = this.#scene
+    } = this.#fixture
     await this.initialize(undefined, 1)
     await admin.send(addOffsetsToTxn, { transactionalId, ...this.#history.at(-1)!, groupId })
     await this.#awaitCompletion()
@@ -178,7 +178,7 @@ export class TransactionalProducer {
     const {
       conversation: { admin },
       transactionalId
-    } = this.#scene
+    } = this.#fixture
     return admin.poll(describeTransactions, { transactionalIds: [transactionalId] }, ({ transactionStates }) =>
       transactionStates[0]!.transactionState.startsWith('Complete')
     )
@@ -189,8 +189,8 @@ export class TransactionalProducer {
    * marker with a future epoch Kafka could not complete any further transaction.
    */
   #writeMarker(): Promise<unknown> {
-    const { indexes, name } = this.#scene.somePartitions()[0]!
-    return this.#scene.caller().send(writeTxnMarkers, {
+    const { indexes, name } = this.#fixture.somePartitions()[0]!
+    return this.#fixture.caller().send(writeTxnMarkers, {
       markers: [
         {
           ...this.#history.at(-1)!,
@@ -206,7 +206,7 @@ export class TransactionalProducer {
     const {
       conversation: { admin, dice },
       topics
-    } = this.#scene
+    } = this.#fixture
     const { name, topicId } = dice.pick(topics)
     const isolationLevel = dice.mostly(1, [0])
     return dice.chance(0.3)
@@ -230,41 +230,41 @@ export class TransactionalProducer {
   }
 
   #describe(): Promise<unknown> {
-    const scene = this.#scene
+    const fixture = this.#fixture
     const {
       conversation: { dice },
       transactionalId
-    } = scene
+    } = fixture
     return dice.pick<() => Promise<unknown>>([
       () =>
-        scene.caller().send(describeTransactions, {
+        fixture.caller().send(describeTransactions, {
           transactionalIds: [transactionalId, ...dice.some([`${transactionalId}-none`, ''], 0, 1)]
         }),
       () =>
-        scene.caller().send(listTransactions, {
+        fixture.caller().send(listTransactions, {
           stateFilters: dice.some(['Ongoing', 'Empty', 'CompleteCommit', 'CompleteAbort', 'Dead', 'unknown'], 0, 3),
           producerIdFilters: dice.chance(0.5) ? [] : [this.#producer().producerId],
           durationFilter: dice.mostly(-1, [LONG_TIMEOUT_MS])
         }),
       () =>
-        scene.caller().send(describeProducers, {
-          topics: scene.somePartitions().map(({ name, indexes }) => ({ name, partitionIndexes: indexes }))
+        fixture.caller().send(describeProducers, {
+          topics: fixture.somePartitions().map(({ name, indexes }) => ({ name, partitionIndexes: indexes }))
         })
     ])()
   }
 
-  #identity(): Producer & { readonly transactionalId: string } {
+  #identity(): IssuedProducerId & { readonly transactionalId: string } {
     const {
       conversation: { dice },
       transactionalId
-    } = this.#scene
+    } = this.#fixture
     return { transactionalId: dice.mostly(transactionalId, [`${transactionalId}-none`], 0.02), ...this.#producer() }
   }
 
   /** Returns the current producer id and epoch or, with the given probability, an earlier or future pair. */
-  #producer(probability = 0.1): Producer {
+  #producer(probability = 0.1): IssuedProducerId {
     const current = this.#history.at(-1)!
-    return this.#scene.conversation.dice.mostly(
+    return this.#fixture.conversation.dice.mostly(
       current,
       [...this.#history.slice(-3), { ...current, producerEpoch: current.producerEpoch + 7 }],
       probability
@@ -272,8 +272,8 @@ export class TransactionalProducer {
   }
 
   #version(api: Pick<Api, 'name' | 'first' | 'last'>): number {
-    const first = NEW_PROTOCOL_FROM[api.name]!
-    const { conversation } = this.#scene
-    return this.#isNewProtocol ? conversation.version(api, first) : conversation.version(api, api.first, first - 1)
+    const first = EPOCH_BUMP_FROM[api.name]!
+    const { conversation } = this.#fixture
+    return this.#bumpsEpoch ? conversation.version(api, first) : conversation.version(api, api.first, first - 1)
   }
 }

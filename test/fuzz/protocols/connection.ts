@@ -6,8 +6,8 @@ import { setImmediate as nextTurn } from 'node:timers/promises'
 import { connect as connectTls } from 'node:tls'
 
 import { noop } from '../../../src/base/async.ts'
-import type { Step } from '../step.ts'
-import type { Endpoint } from '../protocol.ts'
+import type { FuzzStep } from '../step.ts'
+import type { FuzzEndpoint } from '../protocol.ts'
 
 const HOST = '127.0.0.1'
 /**
@@ -18,7 +18,7 @@ const CHUNK_BYTES = 128 * 1024
 /** Responses longer than this are read and discarded. */
 const KEPT_BYTES_MAX = 256 * 1024
 
-export function dial({ port, secureContext }: Endpoint, alpn?: string): Socket {
+export function dial({ port, secureContext }: FuzzEndpoint, alpn?: string): Socket {
   const socket =
     secureContext === undefined
       ? connect({ host: HOST, port })
@@ -33,7 +33,7 @@ export function dial({ port, secureContext }: Endpoint, alpn?: string): Socket {
 export const outgoing = { chunks: 0, pending: 0 }
 const closings = new WeakMap<Writable, Promise<void>>()
 
-export async function deliver(to: Writable, bytes: Buffer, delivery: Step['delivery']): Promise<void> {
+export async function deliver(to: Writable, bytes: Buffer, delivery: FuzzStep['delivery']): Promise<void> {
   const closed =
     closings.get(to) ??
     new Promise<void>((resolve) => {
@@ -129,7 +129,7 @@ export class FramedConnection {
   readonly socket: Socket
   readonly frames: FrameQueue
 
-  constructor(endpoint: Endpoint, headerBytes: number) {
+  constructor(endpoint: FuzzEndpoint, headerBytes: number) {
     this.frames = new FrameQueue(headerBytes)
     this.socket = dial(endpoint)
       .on('data', (bytes: Buffer) => {
@@ -140,7 +140,7 @@ export class FramedConnection {
       })
   }
 
-  async send(bytes: Buffer, delivery: Step['delivery']): Promise<void> {
+  async send(bytes: Buffer, delivery: FuzzStep['delivery']): Promise<void> {
     this.frames.clear()
     await deliver(this.socket, bytes, delivery)
     if (delivery === 'last') this.socket.end()

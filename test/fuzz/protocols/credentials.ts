@@ -2,8 +2,8 @@
 
 import { sign, type KeyObject } from 'node:crypto'
 
-import { bytesOf, join, text, type Field, type Struct, type Value } from '../message.ts'
-import type { Endpoint } from '../protocol.ts'
+import { bytesOf, join, text, type FuzzField, type FuzzStruct, type Value } from '../message.ts'
+import type { FuzzEndpoint } from '../protocol.ts'
 
 export const USER = 'alice'
 export const PASSWORD = 'password of alice'
@@ -12,7 +12,7 @@ export const AUDIENCE = 'fuzz-audience'
 const YEAR_2100_SECONDS = '4102444800'
 
 /** The fields of a JWT. They are edited before signing, so that the signature is valid and the node parses them. */
-export const TOKEN_FIELDS: readonly Field[] = [
+export const TOKEN_FIELDS: readonly FuzzField[] = [
   text('algorithm', 'EdDSA', 'none', 'HS256', 'RS256'),
   text('keyId', 'key'),
   text('subject', USER, 'bob'),
@@ -21,7 +21,7 @@ export const TOKEN_FIELDS: readonly Field[] = [
   text('expiry', YEAR_2100_SECONDS, '0', '1e300', '4102444800.5')
 ]
 
-export function token(fields: Struct, key: KeyObject): string {
+export function token(fields: FuzzStruct, key: KeyObject): string {
   const quoted = (name: string) => JSON.stringify(bytesOf(fields[name]).toString())
   const signed = [
     join(`{"alg":${quoted('algorithm')},"kid":${quoted('keyId')}}`),
@@ -32,7 +32,7 @@ export function token(fields: Struct, key: KeyObject): string {
   return `${signed}.${sign(null, Buffer.from(signed), key).toString('base64url')}`
 }
 
-export const AUTHORIZATION: Field = {
+export const AUTHORIZATION: FuzzField = {
   name: 'authorization',
   kind: 'struct',
   isShared: true,
@@ -46,9 +46,9 @@ export const AUTHORIZATION: Field = {
 }
 
 /** Returns the value of the `authorization` header, or undefined if the client does not send the header. */
-export function authorization(value: Value | undefined, { identity, tokenKey }: Endpoint): Buffer | undefined {
+export function authorization(value: Value | undefined, { identity, tokenKey }: FuzzEndpoint): Buffer | undefined {
   if (identity !== 'user' || value === null) return undefined
-  const fields = value as Struct
+  const fields = value as FuzzStruct
   const credentials =
     bytesOf(fields.scheme).toString() === 'Bearer'
       ? token(fields, tokenKey)

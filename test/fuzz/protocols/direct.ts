@@ -4,15 +4,15 @@
 import { frameKind } from '../../../src/rpc/direct-frames.ts'
 import { directMethods } from '../../../src/rpc/direct-methods.ts'
 import { ELEMENTS_MAX } from '../../../src/rpc/stepwise-decoder.ts'
-import type { Step } from '../step.ts'
-import { framed, withLength } from '../damage.ts'
-import { join, text, type Field, type Struct } from '../message.ts'
-import type { Endpoint, Protocol, Reply, Session } from '../protocol.ts'
+import type { FuzzStep } from '../step.ts'
+import { framed, withLength } from '../corruption.ts'
+import { join, text, type FuzzField, type FuzzStruct } from '../message.ts'
+import type { FuzzEndpoint, Protocol, FuzzReply, Session } from '../protocol.ts'
 import { FramedConnection } from './connection.ts'
 import { authorization, AUTHORIZATION } from './credentials.ts'
 import { encodeProtobuf, openingsOf, rpcsOf, type Rpc } from './protobuf.ts'
 
-const FRAME_FIELDS: readonly Field[] = [
+const FRAME_FIELDS: readonly FuzzField[] = [
   {
     name: 'frameKind',
     kind: 'integer',
@@ -37,16 +37,16 @@ export function directProtocol(kind: 'broker' | 'controller'): Protocol {
 
 /** Keeps one connection for each method. */
 class DirectSession implements Session {
-  readonly #endpoint: Endpoint
+  readonly #endpoint: FuzzEndpoint
   readonly #rpcs: readonly Rpc[]
   readonly #connections = new Map<Rpc, FramedConnection>()
 
-  constructor(endpoint: Endpoint, rpcs: readonly Rpc[]) {
+  constructor(endpoint: FuzzEndpoint, rpcs: readonly Rpc[]) {
     this.#endpoint = endpoint
     this.#rpcs = rpcs
   }
 
-  async send(step: Step, request: Struct): Promise<Reply> {
+  async send(step: FuzzStep, request: FuzzStruct): Promise<FuzzReply> {
     const rpc = this.#rpcs.find(({ name }) => name === step.message)!
     let connection = this.#connections.get(rpc)
     let opening: Buffer = Buffer.alloc(0)

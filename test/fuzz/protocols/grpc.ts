@@ -6,17 +6,17 @@ import { gzipSync } from 'node:zlib'
 
 import { noop } from '../../../src/base/async.ts'
 import { ELEMENTS_MAX } from '../../../src/rpc/stepwise-decoder.ts'
-import type { Step } from '../step.ts'
-import { framed, withLength } from '../damage.ts'
-import { bytesOf, text, type Field, type Struct } from '../message.ts'
-import type { Endpoint, Protocol, Reply, Session } from '../protocol.ts'
+import type { FuzzStep } from '../step.ts'
+import { framed, withLength } from '../corruption.ts'
+import { bytesOf, text, type FuzzField, type FuzzStruct } from '../message.ts'
+import type { FuzzEndpoint, Protocol, FuzzReply, Session } from '../protocol.ts'
 import { deliver, dial, FrameQueue } from './connection.ts'
 import { authorization, AUTHORIZATION } from './credentials.ts'
 import { encodeProtobuf, openingsOf, rpcsOf, type Rpc } from './protobuf.ts'
 
 /** The maximum length of a header value. Node's HTTP/2 client does not send larger headers. */
 const HEADER_BYTES_MAX = 12 * 1024
-const HEADERS: readonly Field[] = [
+const HEADERS: readonly FuzzField[] = [
   text('content-type', 'application/grpc', 'application/grpc+proto'),
   text('grpc-timeout', null, '5S', '1n', '99999999H'),
   text('grpc-encoding', null, 'gzip', 'gzip', 'deflate'),
@@ -34,7 +34,7 @@ export function grpcProtocol(kind: 'broker' | 'controller'): Protocol {
   }
 }
 
-interface Call {
+interface OpenGrpcCall {
   readonly stream: ClientHttp2Stream
   readonly frames: FrameQueue
   readonly isCompressed: boolean
@@ -42,17 +42,17 @@ interface Call {
 
 /** A gRPC session. Consecutive steps for the same streaming method reuse the stream while it is open. */
 class GrpcSession implements Session {
-  readonly #endpoint: Endpoint
+  readonly #endpoint: FuzzEndpoint
   readonly #rpcs: readonly Rpc[]
-  readonly #calls = new Map<Rpc, Call>()
+  readonly #calls = new Map<Rpc, OpenGrpcCall>()
   #connection: { readonly session: ClientHttp2Session; readonly socket: Socket } | undefined
 
-  constructor(endpoint: Endpoint, rpcs: readonly Rpc[]) {
+  constructor(endpoint: FuzzEndpoint, rpcs: readonly Rpc[]) {
     this.#endpoint = endpoint
     this.#rpcs = rpcs
   }
 
-  async send(step: Step, request: Struct): Promise<Reply> {
+  async send(step: FuzzStep, request: FuzzStruct): Promise<FuzzReply> {
     const rpc = this.#rpcs.find(({ name }) => name === step.message)!
     const previous = this.#calls.get(rpc)
     const call = previous?.stream.writable === true && !previous.frames.isClosed ? previous : this.#start(rpc, request)
@@ -67,9 +67,12 @@ class GrpcSession implements Session {
     return frame === undefined ? { outcome: 'closed' } : rpc.reply(frame.payload)
   }
 
-  #start(rpc: Rpc, request: Struct): Call {
+  #start(rpc: Rpc, request: FuzzStruct): OpenGrpcCall {
     const headers: OutgoingHttpHeaders = { ':method': 'POST', ':path': rpc.path, te: 'trailers' }
-    const given = { ...request, authorization: authorization(request.authorization, this.#endpoint) ?? null } as Struct
+    const given = {
+      ...request,
+      authorization: authorization(request.authorization, this.#endpoint) ?? null
+    } as FuzzStruct
     for (const { name } of [...HEADERS, AUTHORIZATION].filter((field) => given[field.name] !== null)) {
       headers[name] = bytesOf(given[name])
         .subarray(0, HEADER_BYTES_MAX)

@@ -2,10 +2,10 @@
 
 import type { Socket } from 'node:net'
 
-import type { Step } from '../step.ts'
-import { framed } from '../damage.ts'
-import { bytesOf, join, text, WrongLength, type Field, type Struct } from '../message.ts'
-import type { Endpoint, Protocol, Reply, Session } from '../protocol.ts'
+import type { FuzzStep } from '../step.ts'
+import { framed } from '../corruption.ts'
+import { bytesOf, join, text, WrongLength, type FuzzField, type FuzzStruct } from '../message.ts'
+import type { FuzzEndpoint, Protocol, FuzzReply, Session } from '../protocol.ts'
 import { deliver, dial } from './connection.ts'
 import { authorization, AUTHORIZATION } from './credentials.ts'
 
@@ -20,7 +20,7 @@ const HEADERS = [
   'authorization: Basic'
 ]
 
-function fieldsOf(path: string): Field[] {
+function fieldsOf(path: string): FuzzField[] {
   return [
     text('method', 'GET', 'GET', 'HEAD', 'POST', 'OPTIONS', 'CONNECT'),
     text('path', path),
@@ -41,17 +41,17 @@ export const HTTP: Protocol = {
 }
 
 class HttpSession implements Session {
-  readonly #endpoint: Endpoint
+  readonly #endpoint: FuzzEndpoint
   #socket: Socket | undefined
 
-  constructor(endpoint: Endpoint) {
+  constructor(endpoint: FuzzEndpoint) {
     this.#endpoint = endpoint
   }
 
-  async send(step: Step, request: Struct): Promise<Reply> {
+  async send(step: FuzzStep, request: FuzzStruct): Promise<FuzzReply> {
     const socket = this.#socket?.writable === true ? this.#socket : dial(this.#endpoint).resume()
     this.#socket = socket
-    const reply = new Promise<Reply>((resolve) => {
+    const reply = new Promise<FuzzReply>((resolve) => {
       const onData = (bytes: Buffer) => {
         const status = /HTTP\/1\.1 (\d+)/.exec(bytes.toString('latin1'))?.[1]
         if (status !== undefined) settle(status === '200' ? 'accepted' : 'rejected')
@@ -59,7 +59,7 @@ class HttpSession implements Session {
       const onClose = () => {
         settle('closed')
       }
-      const settle = (outcome: Reply['outcome']) => {
+      const settle = (outcome: FuzzReply['outcome']) => {
         socket.off('data', onData).off('close', onClose)
         resolve({ outcome })
       }
@@ -74,7 +74,7 @@ class HttpSession implements Session {
     return reply
   }
 
-  #encode({ body, headers, ...request }: Struct): Buffer {
+  #encode({ body, headers, ...request }: FuzzStruct): Buffer {
     const credentials = authorization(request.authorization, this.#endpoint)
     const length = body instanceof WrongLength ? body.declared : bytesOf(body).length
     const lines = [

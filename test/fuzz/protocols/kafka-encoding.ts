@@ -3,12 +3,12 @@
 
 import { ByteWriter } from '../../../src/base/bytes.ts'
 import type { Shape, FieldType } from '../../../src/kafka/schema.ts'
-import { bytesOf, WrongLength, type Field, type Struct, type Value } from '../message.ts'
+import { bytesOf, WrongLength, type FuzzField, type FuzzStruct, type Value } from '../message.ts'
 
 const BITS = { int8: 8, int16: 16, uint16: 16, int32: 32, int64: 64 }
 const UUID_BYTES = 16
 
-export function kafkaFields(shape: Shape, version: number): Field[] {
+export function kafkaFields(shape: Shape, version: number): FuzzField[] {
   return Object.entries(shape)
     .filter(([, { traits }]) => traits.first <= version && version <= traits.last)
     .map(([name, { traits }]) => ({
@@ -19,7 +19,7 @@ export function kafkaFields(shape: Shape, version: number): Field[] {
     }))
 }
 
-function typeOf(type: FieldType, version: number): Omit<Field, 'name'> {
+function typeOf(type: FieldType, version: number): Omit<FuzzField, 'name'> {
   switch (type.kind) {
     case 'list':
       return { ...typeOf(type.of, version), repeated: true }
@@ -50,7 +50,7 @@ export class KafkaEncoder {
     this.#isFlexible = isFlexible
   }
 
-  struct(fields: readonly Field[], struct: Struct): void {
+  struct(fields: readonly FuzzField[], struct: FuzzStruct): void {
     for (const field of fields) if (field.id === undefined) this.#field(field, struct[field.name] ?? null)
     if (!this.#isFlexible) return
     const tagged = fields.filter(({ id, name }) => id !== undefined && (struct[name] ?? null) !== null)
@@ -64,7 +64,7 @@ export class KafkaEncoder {
     }
   }
 
-  #field(field: Field, given: Value): void {
+  #field(field: FuzzField, given: Value): void {
     const [declared, value] = given instanceof WrongLength ? [given.declared, given.value] : [undefined, given]
     if (field.repeated === true) {
       const items = value as Value[] | null
@@ -76,9 +76,9 @@ export class KafkaEncoder {
     this.#item(field, value, declared)
   }
 
-  #item({ bits = 8, fields = [], kind }: Field, value: Value, declared: number | undefined): void {
+  #item({ bits = 8, fields = [], kind }: FuzzField, value: Value, declared: number | undefined): void {
     if (kind === 'struct') {
-      if (value !== null) this.struct(fields, value as Struct)
+      if (value !== null) this.struct(fields, value as FuzzStruct)
     } else if (kind === 'string' || kind === 'bytes') {
       this.#length(declared ?? (value === null ? -1 : bytesOf(value).length), kind === 'string' ? 16 : 32)
       this.out.bytes(bytesOf(value))

@@ -5,16 +5,16 @@ import { ELEMENTS_MAX } from '../../../src/kafka/message-codec.ts'
 import { saslAuthenticate, saslHandshake } from '../../../src/kafka/messages/cluster-messages.ts'
 import type { Sent, Shape } from '../../../src/kafka/schema.ts'
 import { APIS } from '../../kafka/apis.ts'
-import type { Step } from '../step.ts'
-import { framed, withLength } from '../damage.ts'
-import { text, type Field, type Struct } from '../message.ts'
-import type { Endpoint, Protocol, Reply, Session } from '../protocol.ts'
+import type { FuzzStep } from '../step.ts'
+import { framed, withLength } from '../corruption.ts'
+import { text, type FuzzField, type FuzzStruct } from '../message.ts'
+import type { FuzzEndpoint, Protocol, FuzzReply, Session } from '../protocol.ts'
 import { FramedConnection, hasError } from './connection.ts'
 import { PASSWORD, USER } from './credentials.ts'
 import { KafkaEncoder, kafkaFields } from './kafka-encoding.ts'
 
-const CLIENT_ID: Field = { ...text('clientId', 'fuzz'), optional: true, isShared: true }
-const UNKNOWN_TAG: Field = { name: 'unknownTag', kind: 'integer', bits: 64, id: 99, optional: true, isShared: true }
+const CLIENT_ID: FuzzField = { ...text('clientId', 'fuzz'), optional: true, isShared: true }
+const UNKNOWN_TAG: FuzzField = { name: 'unknownTag', kind: 'integer', bits: 64, id: 99, optional: true, isShared: true }
 
 export const KAFKA: Protocol = {
   messages: APIS.map((api) => ({
@@ -38,7 +38,7 @@ export const KAFKA: Protocol = {
   connect: (endpoint) => new KafkaSession(endpoint)
 }
 
-function body(api: Api, version: number): Field[] {
+function body(api: Api, version: number): FuzzField[] {
   return [...kafkaFields(api.request, version), UNKNOWN_TAG]
 }
 
@@ -48,16 +48,16 @@ export function validRequest<Req extends Shape>(api: Api<Req>, version: number, 
 }
 
 export class KafkaSession implements Session {
-  readonly #endpoint: Endpoint
+  readonly #endpoint: FuzzEndpoint
   #connection: FramedConnection | undefined
   /** False when the next response may belong to an earlier request. */
-  #isInStep = false
+  #isSynchronized = false
 
-  constructor(endpoint: Endpoint) {
+  constructor(endpoint: FuzzEndpoint) {
     this.#endpoint = endpoint
   }
 
-  async send(step: Step, request: Struct): Promise<Reply> {
+  async send(step: FuzzStep, request: FuzzStruct): Promise<FuzzReply> {
     const api = APIS.find(({ name }) => name === step.message)!
     const version = api.last - step.age
     const header = new KafkaEncoder(false)
@@ -71,23 +71,24 @@ export class KafkaSession implements Session {
     encoder.struct(body(api, version), request)
     const frame = await this.exchange(step, encoder.out.finish())
     // Corruption may have changed the API key or version, and therefore the layout of the response.
-    if (frame === undefined || step.damage.length > 0) return { outcome: frame === undefined ? 'closed' : 'rejected' }
+    if (frame === undefined || step.corruptions.length > 0)
+      return { outcome: frame === undefined ? 'closed' : 'rejected' }
     if (frame.payload === undefined) return { outcome: 'accepted' }
     const { response } = readResponse(api, version, frame.payload)
     // After a handshake the connection expects SASL messages, which protocols/sasl.ts sends.
-    if (api.key === saslHandshake.key) this.#isInStep = false
+    if (api.key === saslHandshake.key) this.#isSynchronized = false
     return { outcome: hasError(response) ? 'rejected' : 'accepted', response }
   }
 
   /** Sends a framed message. Returns the broker's next frame, or undefined if the broker closes the connection. */
-  async exchange(step: Step, message: Uint8Array): Promise<{ readonly payload: Buffer | undefined } | undefined> {
-    const isUsable = this.#isInStep && this.#connection?.frames.isClosed === false
-    this.#isInStep = false
+  async exchange(step: FuzzStep, message: Uint8Array): Promise<{ readonly payload: Buffer | undefined } | undefined> {
+    const isUsable = this.#isSynchronized && this.#connection?.frames.isClosed === false
+    this.#isSynchronized = false
     const connection = isUsable ? this.#connection! : await this.#connect()
     await connection.send(framed(step, message, withLength), step.delivery)
     const frame = await connection.frames.next()
     if (connection === this.#connection) {
-      this.#isInStep = (step.delivery === 'whole' || step.delivery === 'split') && step.damage.length === 0
+      this.#isSynchronized = (step.delivery === 'whole' || step.delivery === 'split') && step.corruptions.length === 0
     }
     return frame
   }

@@ -7,8 +7,8 @@ import protobuf from 'protobufjs'
 
 import { ByteWriter } from '../../../src/base/bytes.ts'
 import { protoRoot } from '../../../src/rpc/proto-root.ts'
-import { bytesOf, WrongLength, type Field, type Sample, type Struct, type Value } from '../message.ts'
-import type { Reply } from '../protocol.ts'
+import { bytesOf, WrongLength, type FuzzField, type Sample, type FuzzStruct, type Value } from '../message.ts'
+import type { FuzzReply } from '../protocol.ts'
 import { hasError } from './connection.ts'
 
 const WIRE_TYPES = { integer: 0, bool: 0, float: 1, uuid: 2, string: 2, bytes: 2, struct: 2 }
@@ -23,7 +23,7 @@ const STANDARD_SAMPLES: Readonly<Record<string, readonly Sample[]>> = {
   fileContainingSymbol: ['weir.v1.Node', 'weir.v1.Admin.ListTopics'],
   containingType: ['weir.v1.Status']
 }
-const UNKNOWN_FIELD: Field = {
+const UNKNOWN_FIELD: FuzzField = {
   name: 'unknownField',
   kind: 'integer',
   bits: 64,
@@ -53,8 +53,8 @@ export interface Rpc {
   readonly name: string
   readonly path: string
   readonly streamsRequests: boolean
-  readonly fields: readonly Field[]
-  reply(response: Buffer | undefined): Reply
+  readonly fields: readonly FuzzField[]
+  reply(response: Buffer | undefined): FuzzReply
 }
 
 export function rpcsOf(kind: 'broker' | 'controller'): Rpc[] {
@@ -98,7 +98,7 @@ function decodeResponse(type: protobuf.Type, bytes: Buffer): unknown {
   }
 }
 
-function fieldsOf(message: protobuf.Type): Field[] {
+function fieldsOf(message: protobuf.Type): FuzzField[] {
   return message.fieldsArray.map((field) => {
     const { id, name, partOf, repeated } = field.resolve()
     // A field that is marked `optional` is the only member of a oneof.
@@ -115,7 +115,7 @@ function fieldsOf(message: protobuf.Type): Field[] {
   })
 }
 
-function typeOf({ name, resolvedType, type }: protobuf.Field): Omit<Field, 'name'> {
+function typeOf({ name, resolvedType, type }: protobuf.Field): Omit<FuzzField, 'name'> {
   if (resolvedType instanceof protobuf.Type) return { kind: 'struct', fields: fieldsOf(resolvedType) }
   if (resolvedType instanceof protobuf.Enum) return { kind: 'integer', samples: Object.values(resolvedType.values) }
   if (type === 'string') return { kind: type, samples: STANDARD_SAMPLES[name] }
@@ -125,7 +125,7 @@ function typeOf({ name, resolvedType, type }: protobuf.Field): Omit<Field, 'name
   throw new Error(`the fuzzer cannot encode ${name} of type ${type}: add the type to typeOf`)
 }
 
-export function encodeProtobuf(fields: readonly Field[], struct: Struct): Uint8Array {
+export function encodeProtobuf(fields: readonly FuzzField[], struct: FuzzStruct): Uint8Array {
   const out = new ByteWriter(64)
   for (const field of fields) {
     const given = struct[field.name] ?? null
@@ -143,12 +143,12 @@ export function encodeProtobuf(fields: readonly Field[], struct: Struct): Uint8A
   return out.finish()
 }
 
-function writeField(out: ByteWriter, field: Field, value: Value, declared: number | undefined): void {
+function writeField(out: ByteWriter, field: FuzzField, value: Value, declared: number | undefined): void {
   if (value === null) return
   out.uvarint(field.id! * 8 + WIRE_TYPES[field.kind])
   if (typeof value === 'bigint') return writeVarint(out, value)
   if (typeof value === 'number') return out.bytes(new Uint8Array(Float64Array.of(value).buffer))
-  const bytes = field.kind === 'struct' ? encodeProtobuf(field.fields!, value as Struct) : bytesOf(value)
+  const bytes = field.kind === 'struct' ? encodeProtobuf(field.fields!, value as FuzzStruct) : bytesOf(value)
   out.uvarint((declared ?? bytes.length) >>> 0)
   out.bytes(bytes)
 }

@@ -6,15 +6,15 @@ import { createHash, createHmac, pbkdf2Sync } from 'node:crypto'
 import { readResponse } from '../../../src/kafka/api.ts'
 import { metadata, saslAuthenticate, saslHandshake } from '../../../src/kafka/messages/cluster-messages.ts'
 import { validStep } from '../conversation.ts'
-import type { Step } from '../step.ts'
-import { damaged } from '../damage.ts'
-import { bytesOf, join, text, type Field, type Struct } from '../message.ts'
-import type { Endpoint, Protocol, Reply, Session } from '../protocol.ts'
+import type { FuzzStep } from '../step.ts'
+import { corrupt } from '../corruption.ts'
+import { bytesOf, join, text, type FuzzField, type FuzzStruct } from '../message.ts'
+import type { FuzzEndpoint, Protocol, FuzzReply, Session } from '../protocol.ts'
 import { PASSWORD, token, TOKEN_FIELDS, USER } from './credentials.ts'
 import { KafkaSession, validRequest } from './kafka.ts'
 
 /** The SaslHandshake version. -1 sends the token without a handshake. */
-const HANDSHAKE: Field = { name: 'handshake', kind: 'integer', bits: 8, samples: [1, 1, 0, 0, -1] }
+const HANDSHAKE: FuzzField = { name: 'handshake', kind: 'integer', bits: 8, samples: [1, 1, 0, 0, -1] }
 const CLIENT_FIRST = [
   text('binding', 'n', 'y', 'p=tls-unique'),
   text('actsFor', '', `a=${USER}`, 'a=bob'),
@@ -56,21 +56,21 @@ export const SASL: Protocol = {
  * re-authenticates.
  */
 class SaslSession implements Session {
-  readonly #endpoint: Endpoint
+  readonly #endpoint: FuzzEndpoint
   readonly #kafka: KafkaSession
 
-  constructor(endpoint: Endpoint) {
+  constructor(endpoint: FuzzEndpoint) {
     this.#endpoint = endpoint
     this.#kafka = new KafkaSession(endpoint)
   }
 
-  async send(step: Step, fields: Struct): Promise<Reply> {
-    const outcome = await this.#logIn(step, fields)
+  async send(step: FuzzStep, fields: FuzzStruct): Promise<FuzzReply> {
+    const outcome = await this.#authenticate(step, fields)
     if (outcome !== 'accepted') this.disconnect()
     return { outcome }
   }
 
-  async #logIn(step: Step, fields: Struct): Promise<Reply['outcome']> {
+  async #authenticate(step: FuzzStep, fields: FuzzStruct): Promise<FuzzReply['outcome']> {
     const { message: mechanism } = step
     const valid = validStep(mechanism)
     if (mechanism === 'Metadata') {
@@ -80,36 +80,36 @@ class SaslSession implements Session {
     if (fields.handshake !== -1n) {
       await this.#kafka.exchange(valid, validRequest(saslHandshake, isBare ? 0 : 1, { mechanism }))
     }
-    let answer: Buffer | Reply['outcome']
+    let response: Buffer | FuzzReply['outcome']
     if (mechanism === 'PLAIN') {
-      answer = await this.#sendToken(step, join(fields.actsFor, '\0', fields.user, '\0', fields.password), isBare)
+      response = await this.#sendToken(step, join(fields.actsFor, '\0', fields.user, '\0', fields.password), isBare)
     } else if (mechanism === 'OAUTHBEARER') {
       const bytes = join(fields.header, '\u0001', fields.scheme, token(fields, this.#endpoint.tokenKey), fields.suffix)
-      answer = await this.#sendToken(step, bytes, isBare)
+      response = await this.#sendToken(step, bytes, isBare)
     } else {
       const [firstStep, finalStep] = step.variant % 2 === 0 ? [valid, step] : [step, valid]
       const header = join(fields.binding, ',', fields.actsFor, ',')
       const first = join('n=', fields.user, ',r=', fields.nonce, fields.extensions)
-      answer = await this.#sendToken(firstStep, join(header, first), isBare)
-      if (typeof answer === 'string') return answer
-      answer = await this.#sendToken(finalStep, scramFinal(mechanism, fields, header, first, answer), isBare)
+      response = await this.#sendToken(firstStep, join(header, first), isBare)
+      if (typeof response === 'string') return response
+      response = await this.#sendToken(finalStep, scramFinal(mechanism, fields, header, first, response), isBare)
     }
-    return typeof answer === 'string' ? answer : 'accepted'
+    return typeof response === 'string' ? response : 'accepted'
   }
 
   /**
    * Sends a SASL token. Returns the broker's token, or the outcome if the broker rejected the token or closed the
    * connection.
    */
-  async #sendToken(step: Step, bytes: Buffer, isBare: boolean): Promise<Buffer | Reply['outcome']> {
-    const authBytes = step.isFrameDamaged ? bytes : damaged(bytes, step.damage)
-    const rest = step.isFrameDamaged ? step : { ...step, damage: [] }
+  async #sendToken(step: FuzzStep, bytes: Buffer, isBare: boolean): Promise<Buffer | FuzzReply['outcome']> {
+    const authBytes = step.isFrameCorrupted ? bytes : corrupt(bytes, step.corruptions)
+    const rest = step.isFrameCorrupted ? step : { ...step, corruptions: [] }
     const frame = await this.#kafka.exchange(
       rest,
       isBare ? authBytes : validRequest(saslAuthenticate, 2, { authBytes })
     )
     if (frame === undefined) return 'closed'
-    if (frame.payload === undefined || rest.damage.length > 0) return 'rejected'
+    if (frame.payload === undefined || rest.corruptions.length > 0) return 'rejected'
     if (isBare) return frame.payload
     const { response } = readResponse(saslAuthenticate, 2, frame.payload)
     return response.errorCode === 0 ? Buffer.from(response.authBytes) : 'rejected'
@@ -121,7 +121,7 @@ class SaslSession implements Session {
 }
 
 /** Builds the SCRAM client-final message (RFC 5802), with a proof that is correct for the edited fields. */
-function scramFinal(mechanism: string, fields: Struct, header: Buffer, first: Buffer, challenge: Buffer): Buffer {
+function scramFinal(mechanism: string, fields: FuzzStruct, header: Buffer, first: Buffer, challenge: Buffer): Buffer {
   const [, nonce = '', salt = '', iterations = '1'] = /^r=(.*),s=([^,]*),i=(\d+)$/s.exec(challenge.toString()) ?? []
   const [hash, bytes] = mechanism === 'SCRAM-SHA-256' ? ['sha256', 32] : ['sha512', 64]
   const final = join(

@@ -8,21 +8,21 @@ import { LOCAL_GROUPS } from '../../../src/config/local-settings.ts'
 import { makeTempDir } from '../../support/paths.ts'
 import type { Client } from '../clients.ts'
 import { ClusterUnderTest } from '../cluster-under-test.ts'
-import type { Program } from '../program.ts'
+import type { ClientProgram } from '../program.ts'
 import { startRealKafka } from '../real-kafka.ts'
-import { runScript, SESSION_MS, type Outcome, type Workload } from './script-run.ts'
-import type { Step } from './script.ts'
-import { COUNTS, MAX_RUNS, worseCounts, type Count } from './verdict.ts'
+import { runScript, SESSION_MS, type RunCounts, type CopyWorkload } from './script-run.ts'
+import type { FaultStep } from './script.ts'
+import { COUNTS, MAX_RUNS, worseCounts, type CountName } from './verdict.ts'
 
-export interface Row extends Workload {
+export interface ComparisonRow extends CopyWorkload {
   readonly client: string
   /** One outcome for each run. */
-  readonly weir: readonly Outcome[]
-  readonly kafka: readonly Outcome[]
-  readonly worse: readonly Count[]
+  readonly weir: readonly RunCounts[]
+  readonly kafka: readonly RunCounts[]
+  readonly worse: readonly CountName[]
 }
 
-type Start = (bootstrap: string) => Program
+type ProgramFactory = (bootstrap: string) => ClientProgram
 
 /** True if the client can run against both brokers and has a copy loop. gRPC clients cannot connect to Kafka. */
 export const isComparable = ({ protocol, lacks }: Client) => protocol === 'kafka' && !lacks.includes('copy')
@@ -72,15 +72,29 @@ export class Comparison implements AsyncDisposable {
    * Runs every workload that the client supports, and returns one row for each. The workloads run concurrently, because
    * they mostly wait. `log` receives each note as it occurs.
    */
-  rowsOf({ name, lacks }: Client, start: Start, script: readonly Step[], log: (line: string) => void): Promise<Row[]> {
-    const workloads: Workload[] = [{ protocol: 'classic', isTransactional: false }]
+  rowsOf(
+    { name, lacks }: Client,
+    start: ProgramFactory,
+    script: readonly FaultStep[],
+    log: (line: string) => void
+  ): Promise<ComparisonRow[]> {
+    const workloads: CopyWorkload[] = [{ protocol: 'classic', isTransactional: false }]
     if (!lacks.includes('transactions')) workloads.push({ protocol: 'classic', isTransactional: true })
     if (!lacks.includes('consumer protocol')) {
-      workloads.push({ protocol: 'consumer', isTransactional: !lacks.includes('transactions in the consumer protocol') })
+      workloads.push({
+        protocol: 'consumer',
+        isTransactional: !lacks.includes('transactions in the consumer protocol')
+      })
     }
     return Promise.all(
       workloads.map(async (workload) => {
-        const row = { client: name, ...workload, weir: [] as Outcome[], kafka: [] as Outcome[], worse: [] as Count[] }
+        const row = {
+          client: name,
+          ...workload,
+          weir: [] as RunCounts[],
+          kafka: [] as RunCounts[],
+          worse: [] as CountName[]
+        }
         do {
           const label = `${name}, ${workload.protocol}, ${loopOf(workload)}, run ${row.weir.length + 1}`
           const run = (broker: string, cluster: ClusterUnderTest) =>
@@ -107,10 +121,10 @@ export class Comparison implements AsyncDisposable {
   }
 }
 
-const loopOf = ({ isTransactional }: Workload) => (isTransactional ? 'transactional' : 'at least once')
+const loopOf = ({ isTransactional }: CopyWorkload) => (isTransactional ? 'transactional' : 'at least once')
 
-export function tableOf(rows: readonly Row[]): string {
-  const range = (runs: readonly Outcome[], count: Count) =>
+export function tableOf(rows: readonly ComparisonRow[]): string {
+  const range = (runs: readonly RunCounts[], count: CountName) =>
     [...new Set([Math.min, Math.max].map((extreme) => extreme(...runs.map((run) => run[count]))))].join('-')
   return `Each count is Weir / Kafka; a range covers several runs.\n${table(
     ['client', 'protocol', 'loop', ...COUNTS, 'runs', 'Weir is'],

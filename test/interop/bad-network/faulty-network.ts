@@ -6,12 +6,12 @@ import { consumerGroupHeartbeat } from '../../../src/kafka/messages/group-messag
 import { kafkaFilter, replaceAddress } from '../../support/kafka-filter.ts'
 import type { TcpProxy } from '../../support/tcp-proxy.ts'
 import { GroupWatcher } from './group-watcher.ts'
-import { ROUND_TRIP_MS, STALL_MS, TRIGGERS, type Fault } from './script.ts'
+import { ROUND_TRIP_MS, STALL_MS, TRIGGERS, type NetworkFault } from './script.ts'
 
 export class FaultyNetwork {
   readonly group = new GroupWatcher()
   /** The next fault to inject, or undefined once it has been injected. */
-  pending: Fault | undefined
+  pending: NetworkFault | undefined
   /** A record value. A fault with the `fetch` trigger is injected at the response that contains this value. */
   awaitedValue: string | undefined
   readonly #proxy: TcpProxy
@@ -36,7 +36,7 @@ export class FaultyNetwork {
       })
   }
 
-  #injectAt(direction: Fault['before'], header: RequestHeader, frame: Buffer): void {
+  #injectAt(direction: NetworkFault['before'], header: RequestHeader, frame: Buffer): void {
     const fault = this.pending
     if (fault?.before !== direction || !this.#matches(fault, header, frame)) return
     this.pending = undefined
@@ -45,7 +45,7 @@ export class FaultyNetwork {
     else this.#proxy.stall(STALL_MS)
   }
 
-  #matches({ trigger }: Fault, { apiKey, version }: RequestHeader, frame: Buffer): boolean {
+  #matches({ trigger }: NetworkFault, { apiKey, version }: RequestHeader, frame: Buffer): boolean {
     if (!TRIGGERS[trigger].some((key) => key === apiKey)) return false
     if (trigger === 'fetch') return this.awaitedValue !== undefined && frame.includes(this.awaitedValue)
     if (trigger !== 'assignment' || apiKey !== consumerGroupHeartbeat.key) return true

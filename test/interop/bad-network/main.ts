@@ -3,17 +3,18 @@
 
 import { SELECTED } from '../clients.ts'
 import { findRealKafka } from '../real-kafka.ts'
-import { Comparison, isComparable, tableOf, type Row } from './comparison.ts'
+import { Comparison, isComparable, tableOf, type ComparisonRow } from './comparison.ts'
 import { describeStep, scriptOf, SEED } from './script.ts'
 
 const clients = SELECTED.filter(isComparable)
-if (clients.length === 0) throw new Error(`CLIENTS=${process.env['CLIENTS']} does not include a client that has a copy loop`)
+if (clients.length === 0)
+  throw new Error(`CLIENTS=${process.env['CLIENTS']} does not include a client that has a copy loop`)
 const kafka = await findRealKafka()
 if ('missing' in kafka) throw new Error(kafka.missing)
 
 const script = scriptOf(SEED)
 console.error(`seed ${SEED}:\n${script.map((step) => `  ${describeStep(step)}`).join('\n')}`)
-const rows: Row[] = []
+const rows: ComparisonRow[] = []
 const skipped: string[] = []
 const comparison = await Comparison.start(kafka.classpath)
 try {

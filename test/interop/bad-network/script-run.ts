@@ -7,9 +7,9 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { TcpProxy } from '../../support/tcp-proxy.ts'
 import type { ClusterUnderTest } from '../cluster-under-test.ts'
 import { Copier } from '../copier.ts'
-import type { Program } from '../program.ts'
+import type { ClientProgram } from '../program.ts'
 import { FaultyNetwork } from './faulty-network.ts'
-import { describeStep, IDLE_MS, PARTITIONS, RECORDS_PER_BATCH, type Step } from './script.ts'
+import { describeStep, IDLE_MS, PARTITIONS, RECORDS_PER_BATCH, type FaultStep } from './script.ts'
 
 /** The session timeout for both group protocols. Every fault in the script is much shorter. */
 export const SESSION_MS = 15_000
@@ -23,12 +23,12 @@ const POLL_MS = 100
 /** The length of the period during which the proxy closes idle connections. */
 const IDLE_PERIOD_MS = 2 * IDLE_MS + 500
 
-export interface Workload {
+export interface CopyWorkload {
   readonly protocol: 'classic' | 'consumer'
   readonly isTransactional: boolean
 }
 
-export interface Outcome {
+export interface RunCounts {
   /** The number of input records that a `read_committed` consumer does not find in the output. */
   readonly lost: number
   /** The number of duplicate records that a `read_committed` consumer finds in the output. */
@@ -41,13 +41,13 @@ export interface Outcome {
 
 interface RunOptions {
   readonly cluster: ClusterUnderTest
-  readonly start: (bootstrap: string) => Program
-  readonly workload: Workload
+  readonly start: (bootstrap: string) => ClientProgram
+  readonly workload: CopyWorkload
   /** Receives a description of each counted event, including its step and any client error. */
   readonly onNote: (note: string) => void
 }
 
-export async function runScript(script: readonly Step[], options: RunOptions): Promise<Outcome> {
+export async function runScript(script: readonly FaultStep[], options: RunOptions): Promise<RunCounts> {
   const { cluster, start } = options
   const proxy = await TcpProxy.start()
   const network = new FaultyNetwork(proxy, cluster.bootstrap)
@@ -60,14 +60,14 @@ export async function runScript(script: readonly Step[], options: RunOptions): P
   }
 }
 
-interface Parts extends RunOptions {
+interface ScriptRunDependencies extends RunOptions {
   readonly proxy: TcpProxy
   readonly network: FaultyNetwork
   readonly copiers: readonly Copier[]
 }
 
 class ScriptRun {
-  readonly #parts: Parts
+  readonly #deps: ScriptRunDependencies
   /** The name of both the group and the input topic. */
   readonly #name = `bad-network-${randomBytes(4).toString('hex')}`
   readonly #output = `${this.#name}-output`
@@ -75,12 +75,12 @@ class ScriptRun {
   #members = 0
   #restarts = 0
 
-  constructor(parts: Parts) {
-    this.#parts = parts
+  constructor(deps: ScriptRunDependencies) {
+    this.#deps = deps
   }
 
-  async play(script: readonly Step[]): Promise<Outcome> {
-    const { cluster, copiers, network } = this.#parts
+  async play(script: readonly FaultStep[]): Promise<RunCounts> {
+    const { cluster, copiers, network } = this.#deps
     await cluster.createTopic(this.#name, PARTITIONS)
     await cluster.createTopic(this.#output)
     await Promise.all(copiers.map((copier) => copier.ready()))
@@ -111,7 +111,7 @@ class ScriptRun {
     const {
       copiers,
       workload: { protocol, isTransactional }
-    } = this.#parts
+    } = this.#deps
     const member = this.#members++
     copiers[member]!.start({
       group: this.#name,
@@ -127,8 +127,8 @@ class ScriptRun {
    * Runs one step. Returns false if the group is stuck even after a restart, in which case the records of later steps
    * count as lost.
    */
-  async #step(step: Step, values: readonly string[]): Promise<boolean> {
-    const { cluster, copiers, network } = this.#parts
+  async #step(step: FaultStep, values: readonly string[]): Promise<boolean> {
+    const { cluster, copiers, network } = this.#deps
     const { generations } = network.group
     network.pending = step.fault
     network.awaitedValue = values[0]
@@ -153,7 +153,7 @@ class ScriptRun {
   }
 
   async #closeIdleConnections(): Promise<void> {
-    const { network, proxy } = this.#parts
+    const { network, proxy } = this.#deps
     proxy.closeIdleAfter(IDLE_MS)
     await sleep(IDLE_PERIOD_MS)
     proxy.closeIdleAfter(0)
@@ -161,8 +161,8 @@ class ScriptRun {
     if (proxy.idleCloses === 0) throw new Error(`no connection was idle for ${IDLE_MS} ms`)
   }
 
-  async #finishes(step: Step): Promise<boolean> {
-    const { copiers, network } = this.#parts
+  async #finishes(step: FaultStep): Promise<boolean> {
+    const { copiers, network } = this.#deps
     const timeoutMs = step.fault === undefined && step.event === undefined ? FIRST_STEP_MS : STEP_MS
     if (await this.#isDoneWithin(timeoutMs)) return true
     const awaited =
@@ -184,13 +184,13 @@ class ScriptRun {
   }
 
   async #isDone(): Promise<boolean> {
-    const { cluster, network } = this.#parts
+    const { cluster, network } = this.#deps
     if (network.pending !== undefined || !network.group.isStable(this.#members)) return false
     const committed = await cluster.committedOffsets(this.#name, this.#name)
     return this.#ends.every((end, partition) => Math.max(0, committed[partition] ?? 0) >= end)
   }
 
-  #note(step: Step, text: string): void {
-    this.#parts.onNote(`${describeStep(step)}: ${text.replaceAll(/\s+/g, ' ').slice(0, 300)}`)
+  #note(step: FaultStep, text: string): void {
+    this.#deps.onNote(`${describeStep(step)}: ${text.replaceAll(/\s+/g, ' ').slice(0, 300)}`)
   }
 }

@@ -33,7 +33,7 @@ export const TRIGGERS = {
   assignment: [syncGroup.key, consumerGroupHeartbeat.key]
 } as const
 
-export interface Fault {
+export interface NetworkFault {
   /** Both kinds of fault affect all connections of the group's members. */
   readonly kind: 'reset' | 'stall'
   readonly trigger: keyof typeof TRIGGERS
@@ -45,20 +45,20 @@ export interface Fault {
  * One step of the script. It produces a batch to one partition, and waits until the group has committed the batch and
  * is stable. It then repeats this with a second batch, so that the client has recovered before the next fault.
  */
-export interface Step {
+export interface FaultStep {
   readonly partition: number
-  readonly fault?: Fault
+  readonly fault?: NetworkFault
   /**
    * An event that precedes the records. `idle` closes idle connections for a while, and `join` adds a second member.
    */
   readonly event?: 'idle' | 'join'
 }
 
-export function scriptOf(seed: number): readonly Step[] {
+export function scriptOf(seed: number): readonly FaultStep[] {
   const random = seededRandom(seed)
   const pick = <const T>(items: readonly T[]) => items[random.below(items.length)]!
   const perRecord = ['produce', 'offsets', 'commit'] as const
-  const steps: Omit<Step, 'partition'>[] = [
+  const steps: Omit<FaultStep, 'partition'>[] = [
     // A lost response is the harder case for the broker, so every script loses one for each of these triggers.
     ...(['fetch', ...perRecord, 'heartbeat'] as const).map((trigger) => ({
       fault: { kind: 'reset', trigger, before: 'response' } as const
@@ -74,7 +74,7 @@ export function scriptOf(seed: number): readonly Step[] {
   return [{}, ...shuffled.map(({ step }) => step)].map((step) => ({ ...step, partition: random.below(PARTITIONS) }))
 }
 
-export function describeStep({ event, fault }: Step): string {
+export function describeStep({ event, fault }: FaultStep): string {
   const parts = [event, fault && `${fault.kind} before the ${fault.trigger} ${fault.before}`]
   return parts.filter((part) => part !== undefined).join(', ') || 'no fault'
 }

@@ -1,9 +1,9 @@
 // Decides whether Weir performed worse than Kafka, in a way that tolerates a single unlucky run.
 
-import type { Outcome } from './script-run.ts'
+import type { RunCounts } from './script-run.ts'
 
 export const COUNTS = ['lost', 'duplicates', 'rebalances', 'restarts'] as const
-export type Count = (typeof COUNTS)[number]
+export type CountName = (typeof COUNTS)[number]
 
 /**
  * The maximum number of runs per broker. The script is repeated while Weir appears worse. If both brokers behave the
@@ -16,7 +16,11 @@ export const MAX_RUNS = 5
  * both brokers would otherwise pass. With transactions, duplicates are worse if any Weir run has one and no Kafka run
  * does. Every other count is worse if Weir's best run exceeds Kafka's worst run.
  */
-export function worseCounts(weir: readonly Outcome[], kafka: readonly Outcome[], isTransactional: boolean): Count[] {
+export function worseCounts(
+  weir: readonly RunCounts[],
+  kafka: readonly RunCounts[],
+  isTransactional: boolean
+): CountName[] {
   return COUNTS.filter((count) => {
     const ours = weir.map((run) => run[count])
     const kafkasWorst = count === 'lost' ? 0 : Math.max(...kafka.map((run) => run[count]))

@@ -13,30 +13,30 @@ import {
 } from '../../../src/kafka/messages/group-messages.ts'
 import { createPartitions, deleteTopics } from '../../../src/kafka/messages/topic-messages.ts'
 import type { Connection, Conversation } from '../conversation.ts'
-import { createTopic, grant, ONE_SEGMENT, UNKNOWN_TOPIC_ID, type Right, type Topic } from './setup.ts'
+import { createTopic, grant, ONE_SEGMENT, UNKNOWN_TOPIC_ID, type Permission, type CreatedTopic } from './setup.ts'
 
 /** The fields that identify the sender of a group request. */
-export interface Identity {
+export interface SenderIdentity {
   readonly memberId: string
   readonly groupInstanceId: string | null
   readonly generationIdOrMemberEpoch: number
 }
 
-export type Action = readonly [weight: number, run: () => Promise<unknown>]
+export type WeightedAction = readonly [weight: number, run: () => Promise<unknown>]
 
-export const NO_MEMBER: Identity = { memberId: '', groupInstanceId: null, generationIdOrMemberEpoch: -1 }
+export const NO_MEMBER: SenderIdentity = { memberId: '', groupInstanceId: null, generationIdOrMemberEpoch: -1 }
 /** A generation or member epoch that no group reaches. */
 export const FUTURE_EPOCH = 1_000_000
 /** A timeout that is longer than any conversation. */
 export const LONG_TIMEOUT_MS = 600_000
 
-export class GroupScene {
+export class GroupFixture {
   readonly conversation: Conversation
   readonly groupId: string
   readonly transactionalId: string
-  readonly topics: Topic[] = []
+  readonly topics: CreatedTopic[] = []
   /** Deleted topics, and one that never existed. */
-  readonly #missing: Topic[]
+  readonly #missing: CreatedTopic[]
   readonly #user: Connection
   #lastOffset = 0
 
@@ -48,18 +48,18 @@ export class GroupScene {
     this.#user = user
   }
 
-  static async create(conversation: Conversation): Promise<GroupScene> {
+  static async create(conversation: Conversation): Promise<GroupFixture> {
     const { dice } = conversation
     const isRestricted = dice.chance(0.35)
-    const scene = new GroupScene(conversation, isRestricted ? conversation.connect('alice') : conversation.admin)
+    const fixture = new GroupFixture(conversation, isRestricted ? conversation.connect('alice') : conversation.admin)
     for (const name of ['a', 'b']) {
-      scene.topics.push(await createTopic(conversation, conversation.name(name), dice.int(1, 3), ONE_SEGMENT))
+      fixture.topics.push(await createTopic(conversation, conversation.name(name), dice.int(1, 3), ONE_SEGMENT))
     }
-    const rights: Right[] = [
-      ...(['READ', 'DESCRIBE', 'DELETE'] as const).map((one): Right => ['GROUP', scene.groupId, one]),
-      ...(['WRITE', 'DESCRIBE'] as const).map((one): Right => ['TRANSACTIONAL_ID', scene.transactionalId, one]),
-      ...scene.topics.flatMap(({ name }) =>
-        (['READ', 'WRITE', 'DESCRIBE'] as const).map((one): Right => ['TOPIC', name, one])
+    const rights: Permission[] = [
+      ...(['READ', 'DESCRIBE', 'DELETE'] as const).map((one): Permission => ['GROUP', fixture.groupId, one]),
+      ...(['WRITE', 'DESCRIBE'] as const).map((one): Permission => ['TRANSACTIONAL_ID', fixture.transactionalId, one]),
+      ...fixture.topics.flatMap(({ name }) =>
+        (['READ', 'WRITE', 'DESCRIBE'] as const).map((one): Permission => ['TOPIC', name, one])
       )
     ]
     const share = dice.pick([0.3, 0.6, 0.8])
@@ -69,7 +69,7 @@ export class GroupScene {
         'alice',
         rights.filter(() => dice.chance(share))
       )
-    return scene
+    return fixture
   }
 
   /** Returns a random connection. Use it only for requests that do not stay pending. */
@@ -82,7 +82,7 @@ export class GroupScene {
   }
 
   /** Returns distinct random topics and partitions, a few of which do not exist. */
-  somePartitions(): (Topic & { readonly indexes: readonly number[] })[] {
+  somePartitions(): (CreatedTopic & { readonly indexes: readonly number[] })[] {
     const { dice } = this.conversation
     return dice
       .some(this.topics)
@@ -112,14 +112,14 @@ export class GroupScene {
   }
 
   /** Returns `identity`, occasionally with one wrong field. `epochs` lists the group's earlier epochs. */
-  mistaken(identity: Identity, epochs: readonly number[]): Identity {
+  withRandomError(identity: SenderIdentity, epochs: readonly number[]): SenderIdentity {
     const { dice } = this.conversation
     if (dice.chance(0.2)) {
       return { ...identity, generationIdOrMemberEpoch: dice.pick([FUTURE_EPOCH, ...epochs.slice(-3, -1)]) }
     }
     return {
       ...identity,
-      ...dice.mostly<Partial<Identity>>({}, [
+      ...dice.mostly<Partial<SenderIdentity>>({}, [
         { memberId: 'stranger' },
         { memberId: '' },
         { groupInstanceId: 'stranger' },
@@ -129,7 +129,7 @@ export class GroupScene {
     }
   }
 
-  offsetActions(sender: () => Identity): Action[] {
+  offsetActions(sender: () => SenderIdentity): WeightedAction[] {
     const { dice } = this.conversation
     return [
       [
@@ -157,7 +157,7 @@ export class GroupScene {
     ]
   }
 
-  adminActions(): Action[] {
+  adminActions(): WeightedAction[] {
     const { dice } = this.conversation
     const groupIds = () => [this.groupId, ...dice.some(this.#otherGroupIds, 0, 1)]
     return [
@@ -226,7 +226,7 @@ export class GroupScene {
     return [this.conversation.name('other')]
   }
 
-  #fetchOffsets(sender: Identity | undefined): Promise<unknown> {
+  #fetchOffsets(sender: SenderIdentity | undefined): Promise<unknown> {
     const { dice } = this.conversation
     const version = this.conversation.version(offsetFetch)
     const topics =

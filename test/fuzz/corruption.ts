@@ -1,12 +1,12 @@
 // Corrupts encoded bytes without regard to their structure, and frames messages for sending.
 
-import type { Damage, Step } from './step.ts'
+import type { ByteCorruption, FuzzStep } from './step.ts'
 
 const PIPELINED_COPIES = 8
 const PIPELINED_BYTES_MAX = 4 * 1024
 
-export function damaged(original: Uint8Array, damage: readonly Damage[]): Buffer {
-  return damage.reduce(
+export function corrupt(original: Uint8Array, corruptions: readonly ByteCorruption[]): Buffer {
+  return corruptions.reduce(
     (bytes, { at: position, hex, how }) => {
       const [at, patch] = [position % Math.max(bytes.length, 1), Buffer.from(hex, 'hex')]
       if (how === 'truncate') return bytes.subarray(0, at)
@@ -18,10 +18,10 @@ export function damaged(original: Uint8Array, damage: readonly Damage[]): Buffer
 }
 
 /** Returns the bytes to send for a step. `frame` adds the protocol's framing to a message. */
-export function framed(step: Step, message: Uint8Array, frame: (message: Uint8Array) => Uint8Array): Buffer {
-  const bytes = step.isFrameDamaged
-    ? damaged(frame(message), step.damage)
-    : damaged(frame(damaged(message, step.damage)), [])
+export function framed(step: FuzzStep, message: Uint8Array, frame: (message: Uint8Array) => Uint8Array): Buffer {
+  const bytes = step.isFrameCorrupted
+    ? corrupt(frame(message), step.corruptions)
+    : corrupt(frame(corrupt(message, step.corruptions)), [])
   // Only small requests are pipelined, because the CPU time limit is meant for a single request.
   const isRepeated = step.delivery === 'pipelined' && bytes.length <= PIPELINED_BYTES_MAX
   return isRepeated ? Buffer.concat(new Array<Buffer>(PIPELINED_COPIES).fill(bytes)) : bytes

@@ -4,7 +4,7 @@
 import { deleteTopics } from '../../../src/kafka/messages/topic-messages.ts'
 import type { Operation } from '../../../src/metadata/acl.ts'
 import type { Connection, Conversation } from '../conversation.ts'
-import { createTopic, grant, ONE_SEGMENT, UNKNOWN_TOPIC_ID, type Topic } from './setup.ts'
+import { createTopic, grant, ONE_SEGMENT, UNKNOWN_TOPIC_ID, type CreatedTopic } from './setup.ts'
 
 export const TIMEOUT_MS = 30_000
 const TOPIC_OPERATIONS: readonly Operation[] = [
@@ -19,12 +19,12 @@ const TOPIC_OPERATIONS: readonly Operation[] = [
   'ALL'
 ]
 
-export class Scene {
+export class TopicFixture {
   readonly c: Conversation
   /** Valid topic names. Only some of these topics exist. */
   readonly names: readonly string[]
   /** Every topic that has existed, oldest first. */
-  readonly topics: Topic[] = []
+  readonly topics: CreatedTopic[] = []
   readonly #restricted: readonly Connection[]
 
   constructor(c: Conversation) {
@@ -34,19 +34,19 @@ export class Scene {
   }
 
   /** Creates the first two topics, and grants alice random permissions. */
-  static async create(c: Conversation, configs: () => Record<string, string> = () => ({})): Promise<Scene> {
-    const scene = new Scene(c)
-    for (const name of scene.names.slice(0, 2)) {
-      scene.topics.push(await createTopic(c, name, c.dice.int(1, 3), configs()))
+  static async create(c: Conversation, configs: () => Record<string, string> = () => ({})): Promise<TopicFixture> {
+    const fixture = new TopicFixture(c)
+    for (const name of fixture.names.slice(0, 2)) {
+      fixture.topics.push(await createTopic(c, name, c.dice.int(1, 3), configs()))
     }
     await grant(
       c,
       'alice',
-      scene.names.flatMap((name) =>
+      fixture.names.flatMap((name) =>
         c.dice.some(TOPIC_OPERATIONS, 0, 3).map((operation) => ['TOPIC', name, operation] as const)
       )
     )
-    return scene
+    return fixture
   }
 
   caller(): Connection {
@@ -65,7 +65,7 @@ export class Scene {
 
   /** Returns between 1 and `max` topic names, occasionally with a duplicate. */
   someNames(max = 3): string[] {
-    return this.seldomRepeated(this.c.dice.times(1, max, () => this.name()))
+    return this.withRareDuplicates(this.c.dice.times(1, max, () => this.name()))
   }
 
   /** Usually returns the id of the latest topic called `name`, and occasionally a stale or unknown id. */
@@ -85,10 +85,10 @@ export class Scene {
   }
 
   somePartitions(): number[] {
-    return this.seldomRepeated(this.c.dice.times(1, 2, () => this.partition()))
+    return this.withRareDuplicates(this.c.dice.times(1, 2, () => this.partition()))
   }
 
-  seldomRepeated<T>(values: readonly T[]): T[] {
+  withRareDuplicates<T>(values: readonly T[]): T[] {
     return [...(this.c.dice.chance(0.1) ? values : new Set(values))]
   }
 
