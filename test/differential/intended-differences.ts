@@ -1,5 +1,5 @@
 // Every intended difference from Kafka's broker. This list is the allowlist of `make differential`, and `make docs`
-// writes it into docs/kafka.md. Add an entry only after confirming in the clients' source code that it is harmless.
+// writes it into docs/kafka-compatibility.md. Add an entry only after confirming in the clients' source code that it is harmless.
 
 import { MAX_TIMESTAMP } from '../../broker/replica/list-offsets.ts'
 import { APIS } from '../kafka/apis.ts'
