@@ -1,5 +1,6 @@
 // Every intended difference from Kafka's broker. This list is the allowlist of `make differential`, and `make docs`
-// writes it into docs/kafka-compatibility.md. Add an entry only after confirming in the clients' source code that it is harmless.
+// writes it into docs/kafka-compatibility.md. Add an entry only after confirming in the clients' source code that the
+// difference is harmless.
 
 import { MAX_TIMESTAMP } from '../../broker/replica/list-offsets.ts'
 import { APIS } from '../kafka/apis.ts'
@@ -446,7 +447,7 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
   },
   {
     here:
-      'ApiVersions lists [fewer APIs and versions](#apis-and-versions), and `transaction.version` as its only ' +
+      'ApiVersions lists [fewer APIs and versions](#supported-apis-and-versions), and `transaction.version` as its only ' +
       'feature',
     kafka: 'Also lists share groups, streams groups, delegation tokens and the KRaft features',
     why: 'A broker advertises only what it supports',
