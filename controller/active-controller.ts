@@ -12,11 +12,11 @@
 
 import { assert } from '../src/base/assert.ts'
 import {
+  err,
+  errFrom,
   ErrorCode,
   fault,
   ok,
-  err,
-  errFrom,
   WeirError,
   weirError,
   type Fault,

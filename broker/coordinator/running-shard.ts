@@ -5,7 +5,7 @@
 
 import { assert } from '../../src/base/assert.ts'
 import { deferred, noop, sleep } from '../../src/base/async.ts'
-import { ErrorCode, fault, ok, err, errFrom, WeirError, type Fault, type Result } from '../../src/base/error-code.ts'
+import { err, errFrom, ErrorCode, fault, ok, WeirError, type Fault, type Result } from '../../src/base/error-code.ts'
 import type { ProducerIdAndEpoch } from '../../src/base/producer-id-and-epoch.ts'
 import { awaitParked } from '../../src/base/timed-wait.ts'
 import { ErrorBoundary, INTERNAL_ERROR, type BoundaryDependencies } from '../../src/error-boundary.ts'

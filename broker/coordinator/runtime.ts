@@ -2,7 +2,7 @@
 // Each group id or transactional id maps to one partition, and therefore to one broker.
 
 import { backoffMs, noop, sleep } from '../../src/base/async.ts'
-import { ok, err, errFrom, type Result } from '../../src/base/error-code.ts'
+import { err, errFrom, ok, type Result } from '../../src/base/error-code.ts'
 import type { MetadataDelta } from '../../src/metadata/delta.ts'
 import { coordinatorTopic } from '../../src/metadata/coordinator-topic.ts'
 import type { MetadataImage } from '../../src/metadata/image.ts'

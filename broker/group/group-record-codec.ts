@@ -2,7 +2,7 @@
 // identifies the record type. The version number at the start of a value determines which fields follow.
 
 import { ByteReader } from '../../src/base/bytes.ts'
-import { ok, err, type Result } from '../../src/base/error-code.ts'
+import { err, ok, type Result } from '../../src/base/error-code.ts'
 import type { Principal } from '../../src/base/principal.ts'
 import { bytes, int32, int64, int8, list, string, struct, uuid, NO_UUID, type Shape } from '../../src/kafka/schema.ts'
 import { readFields, writeVersioned } from '../coordinator/record-bytes.ts'

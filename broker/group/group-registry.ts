@@ -3,7 +3,7 @@
 
 import type { Access } from '../../src/access/authorizer.ts'
 import { assert } from '../../src/base/assert.ts'
-import { fault, err, errFrom, type Fault, type Result } from '../../src/base/error-code.ts'
+import { err, errFrom, fault, type Fault, type Result } from '../../src/base/error-code.ts'
 import { StringMap } from '../../src/base/string-map.ts'
 import type { MetadataDelta } from '../../src/metadata/delta.ts'
 import type { MetadataImage } from '../../src/metadata/image.ts'

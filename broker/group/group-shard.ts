@@ -1,7 +1,7 @@
 // The coordinator shard for one `__consumer_offsets` partition: its groups and their committed offsets.
 
 import type { Access } from '../../src/access/authorizer.ts'
-import { fault, ok, err, errFrom, type Fault, type Result } from '../../src/base/error-code.ts'
+import { err, errFrom, fault, ok, type Fault, type Result } from '../../src/base/error-code.ts'
 import type { ProducerIdAndEpoch } from '../../src/base/producer-id-and-epoch.ts'
 import { StringMap } from '../../src/base/string-map.ts'
 import type { TopicPartition } from '../../src/base/topic-partition.ts'

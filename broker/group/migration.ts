@@ -1,7 +1,7 @@
 // Online migration of a group between protocols. A classic group is upgraded when the first consumer protocol member
 // joins, and downgraded again when the last such member leaves.
 
-import { ok, err, type Result } from '../../src/base/error-code.ts'
+import { err, ok, type Result } from '../../src/base/error-code.ts'
 import {
   readConsumerAssignment,
   readConsumerSubscription,

@@ -7,7 +7,7 @@
 
 import { assert } from '../../src/base/assert.ts'
 import { noop, SerialQueue } from '../../src/base/async.ts'
-import { ok, err, errFrom, type Result } from '../../src/base/error-code.ts'
+import { err, errFrom, ok, type Result } from '../../src/base/error-code.ts'
 import type { Metrics } from '../../src/ports.ts'
 import {
   batchBytes,

@@ -2,7 +2,7 @@
 // responds once the deletion is durable on all in-sync replicas.
 
 import { assert } from '../../src/base/assert.ts'
-import { ok, err, errFrom, type Err, type Result } from '../../src/base/error-code.ts'
+import { err, errFrom, ok, type Err, type Result } from '../../src/base/error-code.ts'
 import { awaitParked } from '../../src/base/timed-wait.ts'
 import type { Caller, Timers } from '../../src/ports.ts'
 import { internalTopicFault, isInternalTopic } from '../../src/metadata/topic-name.ts'

@@ -1,7 +1,7 @@
 // The leader's side of a follower's replication stream. It validates the position of each subscription, limits the
 // amount of unacknowledged data, and passes acknowledgements to the partitions.
 
-import { ErrorCode, errorName, ok, errFrom, type Fault, type Result } from '../../src/base/error-code.ts'
+import { errFrom, ErrorCode, errorName, ok, type Fault, type Result } from '../../src/base/error-code.ts'
 import { Fifo } from '../../src/base/fifo.ts'
 import type { ErrorBoundary } from '../../src/error-boundary.ts'
 import type { Partition } from './partition.ts'

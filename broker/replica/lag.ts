@@ -1,6 +1,6 @@
 // Computes consumer lag for one partition: the number of unread records and the timestamp of the oldest one.
 
-import { ok, err, WeirError, type Result } from '../../src/base/error-code.ts'
+import { err, ok, WeirError, type Result } from '../../src/base/error-code.ts'
 import { walkRecordsIn } from '../../src/records/record.ts'
 import type { Partition } from './partition.ts'
 

@@ -1,7 +1,7 @@
 // Implements Kafka's ListOffsets for both listeners: looks up the earliest offset, the latest offset or the offset for
 // a timestamp.
 
-import { ok, err, type Result } from '../../src/base/error-code.ts'
+import { err, ok, type Result } from '../../src/base/error-code.ts'
 import type { Isolation } from './partition-read.ts'
 import type { Partition } from './partition.ts'
 

@@ -4,12 +4,12 @@ import type { ActionName } from '../../src/access/actions.ts'
 import type { Access } from '../../src/access/authorizer.ts'
 import { hiddenTopicIdFault } from '../../src/access/visible-topics.ts'
 import {
+  err,
+  errFrom,
   ErrorCode,
   errorName,
   fault,
   ok,
-  err,
-  errFrom,
   type ErrorName,
   type Fault,
   type LeaderHint,

@@ -3,7 +3,7 @@
 
 import type { ActionName } from '../../src/access/actions.ts'
 import type { Access } from '../../src/access/authorizer.ts'
-import { ErrorCode, fault, ok, err, errFrom, type Fault, type Result } from '../../src/base/error-code.ts'
+import { err, errFrom, ErrorCode, fault, ok, type Fault, type Result } from '../../src/base/error-code.ts'
 import type { Principal } from '../../src/base/principal.ts'
 import type { ProducerIdAndEpoch } from '../../src/base/producer-id-and-epoch.ts'
 import type { MetadataImage } from '../../src/metadata/image.ts'

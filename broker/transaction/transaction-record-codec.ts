@@ -1,7 +1,7 @@
 // Encodes and decodes the records of `__transaction_state` in Kafka's format.
 
 import { ByteReader } from '../../src/base/bytes.ts'
-import { ok, err, type Result } from '../../src/base/error-code.ts'
+import { err, ok, type Result } from '../../src/base/error-code.ts'
 import { int16, int32, int64, int8, list, string, type Received } from '../../src/kafka/schema.ts'
 import { readFields, writeVersioned } from '../coordinator/record-bytes.ts'
 import type { RecordCodec } from '../coordinator/shard.ts'

@@ -3,7 +3,7 @@
 // partition of the transaction.
 
 import { sleep } from '../../src/base/async.ts'
-import { fault, ok, err, errFrom, type Fault, type Result } from '../../src/base/error-code.ts'
+import { err, errFrom, fault, ok, type Fault, type Result } from '../../src/base/error-code.ts'
 import type { ProducerIdAndEpoch } from '../../src/base/producer-id-and-epoch.ts'
 import { StringMap } from '../../src/base/string-map.ts'
 import type { TopicPartition } from '../../src/base/topic-partition.ts'

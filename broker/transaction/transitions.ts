@@ -3,7 +3,7 @@
 // In transaction protocol version 1, a producer keeps its epoch across transactions. In version 2 (KIP-890), every
 // commit or abort bumps the epoch, so that a delayed batch cannot become part of the next transaction.
 
-import { fault, ok, err, errFrom, type Fault, type Result } from '../../src/base/error-code.ts'
+import { err, errFrom, fault, ok, type Fault, type Result } from '../../src/base/error-code.ts'
 import type { ProducerIdAndEpoch } from '../../src/base/producer-id-and-epoch.ts'
 import type { TopicPartition } from '../../src/base/topic-partition.ts'
 import type { TransactionPartitions, TransactionState } from './transaction-records.ts'

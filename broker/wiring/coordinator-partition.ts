@@ -1,7 +1,7 @@
 // Adapts a partition of an internal topic for use by its coordinator. Coordinator records use the same log, replication
 // and high watermark as client records.
 
-import { ErrorCode, fault, ok, err, errFrom, WeirError, type Fault } from '../../src/base/error-code.ts'
+import { err, errFrom, ErrorCode, fault, ok, WeirError, type Fault } from '../../src/base/error-code.ts'
 import { NODE } from '../../src/base/principal.ts'
 import { methods } from '../../src/rpc/protos.ts'
 import type { BrokerCalls } from '../cluster/broker-calls.ts'

@@ -1,6 +1,6 @@
 // Creates the transaction coordinator runtime and the definition of its internal topic from the broker configuration.
 
-import { ErrorCode, ok, errFrom, WeirError, type Result } from '../../src/base/error-code.ts'
+import { errFrom, ErrorCode, ok, WeirError, type Result } from '../../src/base/error-code.ts'
 import { NODE } from '../../src/base/principal.ts'
 import type { BrokerConfig } from '../../src/config/keys.ts'
 import { COORDINATOR_POLICY } from '../../src/metadata/coordinator-topic.ts'

@@ -1,6 +1,6 @@
 // Describes the configuration of a topic or broker, listing every key with its value and its source.
 
-import { ok, err, type Result } from '../../src/base/error-code.ts'
+import { err, ok, type Result } from '../../src/base/error-code.ts'
 import {
   ADMIN_KEYS,
   controllerValues,

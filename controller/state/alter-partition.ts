@@ -2,7 +2,7 @@
 // leader epoch, the partition epoch and the members' broker epochs. The order of the checks determines which error a
 // stale leader receives (KIP-497, KIP-903).
 
-import { fault, errFrom, type Fault } from '../../src/base/error-code.ts'
+import { errFrom, fault, type Fault } from '../../src/base/error-code.ts'
 import { withChange, type MetadataImage, type PartitionImage } from '../../src/metadata/image.ts'
 import { isReassigning } from '../../src/metadata/reassignment.ts'
 import type { MetadataRecord } from '../../src/metadata/records.ts'

@@ -1,6 +1,6 @@
 // Checks that a request comes from a registered broker and carries its current broker epoch.
 
-import { fault, err, type Fault, type Err } from '../../src/base/error-code.ts'
+import { err, fault, type Err, type Fault } from '../../src/base/error-code.ts'
 import type { MetadataImage } from '../../src/metadata/image.ts'
 
 export function checkBrokerEpoch(image: MetadataImage, brokerId: number, brokerEpoch: number): Fault | undefined {

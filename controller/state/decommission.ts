@@ -1,6 +1,6 @@
 // Permanently removes a broker from the cluster by reassigning all its replicas and then unregistering it.
 
-import { ok, err, type Result } from '../../src/base/error-code.ts'
+import { err, ok, type Result } from '../../src/base/error-code.ts'
 import type { BrokerImage, MetadataImage, PartitionImage, TopicImage } from '../../src/metadata/image.ts'
 import { targetReplicas } from '../../src/metadata/reassignment.ts'
 import type { MetadataRecord, PartitionChangeRecord } from '../../src/metadata/records.ts'

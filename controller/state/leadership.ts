@@ -1,7 +1,7 @@
 // Computes leader and ISR changes for brokers that join, leave or drain, for leader rebalancing, and for elections that
 // an admin requests.
 
-import { fault, ok, err, type Fault, type Result } from '../../src/base/error-code.ts'
+import { err, fault, ok, type Fault, type Result } from '../../src/base/error-code.ts'
 import { topicSetting } from '../../src/config/keys.ts'
 import {
   NO_CONFIGS,

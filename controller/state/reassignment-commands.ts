@@ -2,7 +2,7 @@
 // ISR, the old replicas are removed in one step. A reassignment is stored entirely in the partition's state, so it
 // continues after a controller failover.
 
-import { ok, err, type Fault, type Result } from '../../src/base/error-code.ts'
+import { err, ok, type Fault, type Result } from '../../src/base/error-code.ts'
 import { topicByName, type MetadataImage, type PartitionImage } from '../../src/metadata/image.ts'
 import { isReassigning, targetReplicas, originalReplicas } from '../../src/metadata/reassignment.ts'
 import type { PartitionChangeRecord } from '../../src/metadata/records.ts'

@@ -1,6 +1,6 @@
 // Commands that create and delete topics and add partitions.
 
-import { fault, ok, err, errFrom, type Fault, type Result } from '../../src/base/error-code.ts'
+import { err, errFrom, fault, ok, type Fault, type Result } from '../../src/base/error-code.ts'
 import { checkTopicConfigs } from '../../src/config/admin-keys.ts'
 import { mayHaveExisted } from '../../src/metadata/deleted-topic-names.ts'
 import { topicByName, type MetadataImage, type TopicImage } from '../../src/metadata/image.ts'

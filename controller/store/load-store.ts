@@ -1,7 +1,7 @@
 // Loads and validates a Raft store. It verifies every checksum, that the log is contiguous and ends where the state
 // record says, that the snapshot matches the log, and that the store is not older than the rollback guard's record.
 
-import { ok, err, type Result } from '../../src/base/error-code.ts'
+import { err, ok, type Result } from '../../src/base/error-code.ts'
 import type { KeyValueStore, Logger } from '../../src/ports.ts'
 import type { LogEntry, HardState, Snapshot, VoterState } from '../raft/types.ts'
 import { END_KEY, STATE_KEY, decodeEntry, decodeState, entryKey, indexOfKey, type StoreState } from './log-codec.ts'

@@ -1,6 +1,6 @@
 // Topic listing and lookup that hide the topics a principal is not authorized to describe. Used by all listeners.
 
-import { fault, err, errFrom, type Fault, type Result } from '../base/error-code.ts'
+import { err, errFrom, fault, type Fault, type Result } from '../base/error-code.ts'
 import type { Principal } from '../base/principal.ts'
 import { topicByName, type MetadataImage, type TopicImage } from '../metadata/image.ts'
 import { topicNameFault } from '../metadata/topic-name.ts'

@@ -94,7 +94,7 @@ export const ADMIN_KEYS: Readonly<Record<'topic' | 'broker', KeyTable>> = {
 // ---- normalization ----------------------------------------------------------------------------------------
 
 const JAVA_LONG = /^[+-]?0*(\d{1,19})$/
-/** The digits of 2^63. */
+/** The decimal digits of 2^63, which is the bound of a Java long. */
 const LONG_LIMIT_DIGITS = '9223372036854775808'
 const JAVA_DOUBLE = /^([+-]?(?:\d+(?:\.\d*)?|\.\d+)(?:e[+-]?\d+)?)[fd]?$/i
 /** Longer strings are not parsed as numbers. */
@@ -129,7 +129,7 @@ function normalizeInteger(text: string): string {
 
 function normalizeDecimal(text: string): string {
   const digits = JAVA_DOUBLE.exec(text)?.[1]
-  // Adding 0 turns -0 into 0.
+  // Adding 0 normalizes -0 to 0.
   return digits === undefined
     ? text
     : (Number(digits) + 0).toLocaleString('en-US', { useGrouping: false, maximumFractionDigits: 20 })

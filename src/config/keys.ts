@@ -4,7 +4,7 @@
 //
 // Topic settings have Kafka's names and defaults. `flush.mode` is specific to Weir.
 
-import { fault, ok, err, type Fault, type Result } from '../base/error-code.ts'
+import { err, fault, ok, type Fault, type Result } from '../base/error-code.ts'
 import { nearest } from '../base/spelling.ts'
 
 export interface NodeAddress {

@@ -3,7 +3,7 @@
 // topics.
 
 import { ByteReader } from '../base/bytes.ts'
-import { ok, err, type Result } from '../base/error-code.ts'
+import { err, ok, type Result } from '../base/error-code.ts'
 import { codecFor, startDecoding } from './message-codec.ts'
 import { PartsWriter } from './parts-writer.ts'
 import { bytes, int32, list, string, type Received, type Sent, type Shape } from './schema.ts'

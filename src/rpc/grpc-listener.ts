@@ -193,7 +193,7 @@ const passThrough = (bytes: Buffer): Buffer => bytes
 
 function identityOf(call: Pick<ServerCall, 'getAuthContext'>, tls: ServerTls | undefined): CertificateIdentity {
   let context: ReturnType<ServerCall['getAuthContext']> | undefined
-  // Undefined unless the certificate was verified.
+  // grpc-js provides the peer certificate only if it was verified.
   const certificate = () => (context ??= call.getAuthContext()).sslPeerCertificate
   return {
     node: () => nodeOf(tls, () => certificate()?.subjectaltname),

@@ -3,12 +3,12 @@
 import { expect } from 'chai'
 
 import {
+  err,
   ErrorCode,
   errorName,
   fault,
   isRetriable,
   ok,
-  err,
   weirError,
   WeirError,
   type ErrorName

@@ -9,7 +9,7 @@ import { TransactionCoordinator } from '../../broker/transaction/transaction-coo
 import { TransactionShard } from '../../broker/transaction/transaction-shard.ts'
 import { initialState } from '../../broker/transaction/transitions.ts'
 import { OPEN_ACCESS } from '../../src/access/authorizer.ts'
-import { errorName, ok, errFrom, valueOf, type Result } from '../../src/base/error-code.ts'
+import { errFrom, errorName, ok, valueOf, type Result } from '../../src/base/error-code.ts'
 import { NODE } from '../../src/base/principal.ts'
 import type { ProducerIdAndEpoch } from '../../src/base/producer-id-and-epoch.ts'
 import { seededRandom } from '../../src/base/seeded-random.ts'

@@ -5,7 +5,7 @@ import { OPEN_ACCESS, type Access } from '../../src/access/authorizer.ts'
 import { NODE, type Principal } from '../../src/base/principal.ts'
 import { expect } from 'chai'
 
-import { ok, err, type Result } from '../../src/base/error-code.ts'
+import { err, ok, type Result } from '../../src/base/error-code.ts'
 import { seededRandom } from '../../src/base/seeded-random.ts'
 import { COORDINATOR_POLICY } from '../../src/metadata/coordinator-topic.ts'
 import { MetadataDelta } from '../../src/metadata/delta.ts'

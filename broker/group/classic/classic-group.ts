@@ -6,7 +6,7 @@
 // requests wait for the leader's assignment, which is replicated before any member receives it. Each rebalance starts a
 // new generation, and requests from older generations are rejected.
 
-import { ErrorCode, fault, ok, err, errFrom, type Fault, type Result } from '../../../src/base/error-code.ts'
+import { err, errFrom, ErrorCode, fault, ok, type Fault, type Result } from '../../../src/base/error-code.ts'
 import { StringMap } from '../../../src/base/string-map.ts'
 import type { Timer } from '../../../src/ports.ts'
 import type { ShardContext } from '../../coordinator/shard.ts'

@@ -1,7 +1,7 @@
 // The members of a classic group, indexed by member id and by instance id. Also tracks pending member ids, which were
 // issued to new members that have not joined with them yet.
 
-import { ok, err, type Result } from '../../../src/base/error-code.ts'
+import { err, ok, type Result } from '../../../src/base/error-code.ts'
 import { StringMap } from '../../../src/base/string-map.ts'
 import type { Timer, Timers } from '../../../src/ports.ts'
 import type { ClassicMember } from './classic-member.ts'

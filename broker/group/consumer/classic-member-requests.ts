@@ -2,7 +2,7 @@
 // sees a classic group in which it is never the leader. It joins, syncs to receive its partitions, and is told to
 // rejoin for every reconciliation step.
 
-import { fault, ok, err, errFrom, type Fault, type Result } from '../../../src/base/error-code.ts'
+import { err, errFrom, fault, ok, type Fault, type Result } from '../../../src/base/error-code.ts'
 import {
   readConsumerSubscription,
   writeConsumerAssignment,

@@ -1,6 +1,6 @@
 // Handles ConsumerGroupHeartbeat, the one request with which consumer protocol members join, stay in and leave a group.
 
-import { fault, ok, err, errFrom, type Fault, type Result } from '../../../src/base/error-code.ts'
+import { err, errFrom, fault, ok, type Fault, type Result } from '../../../src/base/error-code.ts'
 import type { Principal } from '../../../src/base/principal.ts'
 import type { Random } from '../../../src/ports.ts'
 import { JOIN_EPOCH, STATIC_LEAVE_EPOCH, checkEpoch } from './consumer-checks.ts'

@@ -1,7 +1,7 @@
 // Resolves regex subscriptions to topic names. Topics are matched in slices, so that a large cluster does not block the
 // event loop.
 
-import { ok, err, type Result } from '../../../src/base/error-code.ts'
+import { err, ok, type Result } from '../../../src/base/error-code.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
 import { isInternalTopic } from '../../../src/metadata/topic-name.ts'
 import type { Timers } from '../../../src/ports.ts'

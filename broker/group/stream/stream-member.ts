@@ -4,12 +4,12 @@
 import type { Access } from '../../../src/access/authorizer.ts'
 import { deferred, yieldToEventLoop, sleep } from '../../../src/base/async.ts'
 import {
+  err,
+  errFrom,
   ErrorCode,
   fault,
   isRetriable,
   ok,
-  err,
-  errFrom,
   type Fault,
   type Result
 } from '../../../src/base/error-code.ts'

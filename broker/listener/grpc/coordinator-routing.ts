@@ -1,7 +1,7 @@
 // Routes a group or transaction request to its coordinator, so that a client can send the request to any broker.
 
 import { backoffMs, sleep } from '../../../src/base/async.ts'
-import { ErrorCode, fault, ok, errFrom, WeirError, weirError, type Result } from '../../../src/base/error-code.ts'
+import { errFrom, ErrorCode, fault, ok, WeirError, weirError, type Result } from '../../../src/base/error-code.ts'
 import { coordinatorTopic } from '../../../src/metadata/coordinator-topic.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
 import type { Caller, Clock, Method, Random, Timers } from '../../../src/ports.ts'

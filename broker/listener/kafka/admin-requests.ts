@@ -1,7 +1,7 @@
 // Helpers shared by the admin request handlers, for controller timeouts and for the error fields of Kafka responses.
 
 import type { Access } from '../../../src/access/authorizer.ts'
-import { ok, errFrom, WeirError, type Fault, type Result } from '../../../src/base/error-code.ts'
+import { errFrom, ok, WeirError, type Fault, type Result } from '../../../src/base/error-code.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
 import type { Random } from '../../../src/ports.ts'
 import type { AdminCaller, AdminCalls } from '../../cluster/admin-calls.ts'

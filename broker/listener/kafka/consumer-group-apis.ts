@@ -3,7 +3,7 @@
 
 import { sortedNames } from '../../../src/base/pacer.ts'
 import type { Access } from '../../../src/access/authorizer.ts'
-import { fault, errFrom, type Result } from '../../../src/base/error-code.ts'
+import { errFrom, fault, type Result } from '../../../src/base/error-code.ts'
 import { consumerGroupDescribe, consumerGroupHeartbeat } from '../../../src/kafka/messages/group-messages.ts'
 import type { MetadataImage } from '../../../src/metadata/image.ts'
 import type { GroupCoordinator } from '../../group/group-coordinator.ts'

@@ -1,7 +1,7 @@
 // Incremental fetch sessions (KIP-227). A consumer sends its full partition list once and then sends only changes.
 // Responses omit the partitions that have not changed.
 
-import { ok, err, type Result } from '../../../src/base/error-code.ts'
+import { err, ok, type Result } from '../../../src/base/error-code.ts'
 import type { Clock, Random } from '../../../src/ports.ts'
 import type { MapPaced } from './paced-handler.ts'
 

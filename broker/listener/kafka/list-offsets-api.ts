@@ -1,6 +1,6 @@
 // The ListOffsets handler, which looks up offsets by timestamp on the partition leader.
 
-import { ok, err, errFrom, type Result } from '../../../src/base/error-code.ts'
+import { err, errFrom, ok, type Result } from '../../../src/base/error-code.ts'
 import { getOrCreate } from '../../../src/base/maps.ts'
 import type { Principal } from '../../../src/base/principal.ts'
 import { listOffsets } from '../../../src/kafka/messages/record-messages.ts'

@@ -1,7 +1,7 @@
 // Handlers for CreateTopics, DeleteTopics and CreatePartitions, which are forwarded to the active controller.
 
 import { hiddenTopicIdFault } from '../../../src/access/visible-topics.ts'
-import { ErrorCode, fault, ok, err, errFrom, type Result } from '../../../src/base/error-code.ts'
+import { err, errFrom, ErrorCode, fault, ok, type Result } from '../../../src/base/error-code.ts'
 import { ADMIN_KEYS, checkTopicConfigs, describeValues, normalizeTopicValue } from '../../../src/config/admin-keys.ts'
 import { createPartitions, createTopics, deleteTopics } from '../../../src/kafka/messages/topic-messages.ts'
 import { NO_UUID, type Received, type Sent } from '../../../src/kafka/schema.ts'

@@ -1,7 +1,7 @@
 // Handlers for the transactional producer APIs: AddPartitionsToTxn, AddOffsetsToTxn, EndTxn and TxnOffsetCommit.
 
 import type { Access } from '../../../src/access/authorizer.ts'
-import { fault, err, type Fault } from '../../../src/base/error-code.ts'
+import { err, fault, type Fault } from '../../../src/base/error-code.ts'
 import {
   addOffsetsToTxn,
   addPartitionsToTxn,

@@ -2,7 +2,7 @@
 // to detect retries, and the open transactions. The state is derived from the log by calling `update` for every
 // appended or replayed batch in offset order.
 
-import { ok, err, type Err, type Result } from '../../../src/base/error-code.ts'
+import { err, ok, type Err, type Result } from '../../../src/base/error-code.ts'
 import {
   baseOffset,
   baseSequence,

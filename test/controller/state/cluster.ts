@@ -1,7 +1,7 @@
 // Applies commands to the metadata of a cluster, as the active controller does, but without Raft.
 
 import { assert } from '../../../src/base/assert.ts'
-import { errorName, ok, type Fault, type Err, type Result } from '../../../src/base/error-code.ts'
+import { errorName, ok, type Err, type Fault, type Result } from '../../../src/base/error-code.ts'
 import { MetadataDelta } from '../../../src/metadata/delta.ts'
 import { EMPTY_IMAGE, topicByName, type MetadataImage, type PartitionImage } from '../../../src/metadata/image.ts'
 import type { MetadataRecord } from '../../../src/metadata/records.ts'
