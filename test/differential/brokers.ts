@@ -25,7 +25,7 @@ export interface Broker {
 }
 
 const READY_MS = 120_000
-/** Retention and compaction run on timers, so they would make responses depend on timing. */
+/** Settings for both brokers. Retention and compaction are delayed, because they make responses timing-dependent. */
 const SHARED = {
   'sasl.enabled.mechanisms': 'PLAIN,SCRAM-SHA-256,SCRAM-SHA-512',
   'log.retention.check.interval.ms': '86400000',

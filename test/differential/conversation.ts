@@ -69,7 +69,7 @@ export class Conversation {
     return this.dice.chance(0.2) ? max : this.dice.int(min, max)
   }
 
-  /** Runs from `min` to `max` actions, each chosen by its weight. */
+  /** Runs between `min` and `max` actions, each chosen at random by weight. */
   async repeat(min: number, max: number, actions: readonly (readonly [number, () => Promise<unknown>])[]) {
     for (let left = this.dice.int(min, max); left > 0; left--) await this.dice.weighted(actions)()
   }
@@ -78,7 +78,7 @@ export class Conversation {
     await this.play({ kind: 'sleep', ms })
   }
 
-  /** Plays and records one step. Steps must not overlap. */
+  /** Runs one step against Kafka and records it. Steps must not run concurrently. */
   async play(fields: StepWithoutId, isSettled?: PollCondition): Promise<Exchange> {
     const step = { id: this.exchanges.length + 1, ...fields }
     const exchange = { step, outcome: await this.player.play(step, isSettled) }

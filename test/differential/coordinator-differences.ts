@@ -286,7 +286,7 @@ export const COORDINATOR_DIFFERENCES: readonly IntendedDifference[] = [
       COORDINATOR_ERRORS.has(errorAt(kafkaParents))
   },
   {
-    here: "DescribeProducers reports the timestamp of a producer's last batch, even after its transaction has completed",
+    here: "DescribeProducers reports the timestamp of a producer's last batch, even after its transaction completes",
     kafka: 'Reports the timestamp of the transaction marker',
     why: 'The leader tracks only batch timestamps',
     cost:

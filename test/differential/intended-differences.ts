@@ -379,7 +379,9 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
     cost: 'None: Java and librdkafka sort the list'
   },
   {
-    here: 'A replica that missed tombstones or transaction markers is [rebuilt](operations.md#log-compaction-and-tombstones)',
+    here:
+      'A replica that missed tombstones or transaction markers is ' +
+      '[rebuilt](operations.md#log-compaction-and-tombstones)',
     kafka: 'The replica keeps the deleted keys and open transactions',
     why: 'The replica may become the leader',
     cost: 'The partition is copied again, and an offline follower delays tombstone removal on its leader'

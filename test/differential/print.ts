@@ -52,7 +52,8 @@ export function printExchanges(exchanges: readonly Exchange[]): string {
             ? `response to ${step.of}`
             : step.kind === 'close'
               ? `${step.connection} disconnects`
-              : `${step.connection} ${step.kind === 'retry' ? 'retries' : `${step.kind}s`} ${step.api} v${step.version} ` +
+              : `${step.connection} ${step.kind === 'retry' ? 'retries' : `${step.kind}s`} ` +
+                `${step.api} v${step.version} ` +
                 text(inVersion(step.request, apiNamed(step.api).request, step.version))
       return [
         `${String(step.id).padStart(4)}. ${cut(action, LINE_CHARS)}`,

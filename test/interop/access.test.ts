@@ -65,7 +65,7 @@ describe('interop: ACLs and the audit log', function () {
     }
   })
 
-  it('writes one audit log entry for an offset reset and one for a group deletion by kafka-consumer-groups', async function () {
+  it('audits an offset reset and a group deletion by kafka-consumer-groups once each', async function () {
     const kafka = await findKafka()
     if ('missing' in kafka) return skip(this, kafka.missing)
     const tools = new KafkaTools(kafka.classpath)

@@ -87,7 +87,7 @@ describe('interop: transactional copiers', function () {
       ...more
     ])
 
-  it('copies each record once when the Python gRPC and Java copiers alternate in a two-stage pipeline', async function () {
+  it('copies each record once when Python gRPC and Java copiers alternate in two stages', async function () {
     const installed = await installPythonStubs()
     if ('missing' in installed) return skip(this, installed.missing)
     const turns = {
@@ -157,7 +157,7 @@ describe('interop: transactional copiers', function () {
     )
   }
 
-  it(`copies each record once while coordinators, leaders and the Java copier are killed (${KILLS} kills)`, async () => {
+  it(`copies each record once while coordinators, leaders and the copier are killed (${KILLS} kills)`, async () => {
     await create('orders', 'bills')
     // The copier stops at the end offset that it saw at startup, so the input must be large enough to outlast the
     // kills.
