@@ -449,8 +449,8 @@ export const INTENDED_DIFFERENCES: readonly IntendedDifference[] = [
   },
   {
     here:
-      'ApiVersions lists [fewer APIs and versions](#supported-apis-and-versions), and `transaction.version` as its only ' +
-      'feature',
+      'ApiVersions lists [fewer APIs and versions](#supported-apis-and-versions), and `transaction.version` as its ' +
+      'only feature',
     kafka: 'Also lists share groups, streams groups, delegation tokens and the KRaft features',
     why: 'A broker advertises only what it supports',
     cost: 'Clients use the newest version that both sides support. `kafka-features` shows one feature',
