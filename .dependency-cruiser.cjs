@@ -1,38 +1,38 @@
-// Who may import whom. Anything not listed is refused; test/layering.test.ts proves that every rule bites.
+// The import rules. An import that no rule allows is rejected. test/layering.test.ts checks that every rule works.
 
 const production = '^(src/(?!tools/)|controller/|broker/)'
 const ports = 'src/(ports|error-boundary)[.]ts$'
-/** The tables of configuration keys are pure, and typed configurations come from them. */
+/** The tables of configuration keys. They do no I/O, and the configuration types are derived from them. */
 const keys = 'src/config/(admin-)?keys[.]ts$'
-/** What sockets need. */
+/** The modules needed to open plain and TLS sockets. */
 const sockets = 'src/os/(sockets|certificates|certificate-identity|tls-server)[.]ts$'
 const checksum = 'src/records/crc32c[.]ts$'
 
-/** Files under `from` import, of our own code, nothing but themselves and `to`. */
+/** Creates a rule that files under `from` import no production code except from `from` and `to`. */
 const only = (from, ...to) => ({
-  name: `${from} imports only its floor`,
+  name: `${from} imports only allowed layers`,
   severity: 'error',
   from: { path: `^${from}` },
   to: { path: production, pathNot: [from, ...to].map((path) => `^${path}`) }
 })
 
-/** `what` (a pattern over module names) is imported by production code in `homes` only. */
-const quarantine = (name, what, ...homes) => ({
-  name: `${name} stays at home`,
+/** Creates a rule that production code imports modules that match the pattern `target` only under `importers`. */
+const restrict = (name, target, ...importers) => ({
+  name: `${name} is restricted to listed importers`,
   severity: 'error',
-  from: { path: production, pathNot: homes.map((home) => `^${home}`) },
-  to: { path: what }
+  from: { path: production, pathNot: importers.map((path) => `^${path}`) },
+  to: { path: target }
 })
 
-// The machine behind node: modules. What is named neither here nor in HARMLESS is refused outside the shell.
-const SHELL = ['src/os/', 'src/cli/', 'src/testing/']
-const HARMLESS = ['path', 'url', 'util', 'buffer', 'events']
-const NODE_HOMES = {
+// Only these folders may import every `node:` module. Other code is limited to PURE_BUILTINS and BUILTIN_IMPORTERS.
+const PLATFORM = ['src/os/', 'src/cli/', 'src/testing/']
+const PURE_BUILTINS = ['path', 'url', 'util', 'buffer', 'events']
+const BUILTIN_IMPORTERS = {
   'fs|fs/promises': ['src/rpc/proto-files[.]ts$', 'src/config/', 'src/records/zstd-package[.]ts$'],
   'net|tls': ['src/rpc/dial[.]ts$'],
   'https?': ['src/observe/endpoint[.]ts$'],
   zlib: ['src/records/compression[.]ts$'],
-  // Loads what is heavy and seldom needed, at the moment of need.
+  // Used to load large, rarely needed packages lazily.
   module: [
     'src/records/(native|zstd)-package[.]ts$',
     'src/config/config-file[.]ts$',
@@ -40,8 +40,8 @@ const NODE_HOMES = {
   ]
 }
 
-// Every npm package has one home. A package without a row is refused in production code.
-const NPM_HOMES = {
+// The files that may import each npm package. Production code may not import a package that is not listed.
+const PACKAGE_IMPORTERS = {
   '@bokuweb/zstd-wasm': ['src/records/zstd-package[.]ts$'],
   'lz4-napi': ['src/records/codec-libraries[.]ts$'],
   snappy: ['src/records/codec-libraries[.]ts$'],
@@ -66,7 +66,7 @@ const npmPattern = (names) => `(^|/)node_modules/(${names})/`
 module.exports = {
   forbidden: [
     { name: 'no-circular', severity: 'error', from: {}, to: { circular: true } },
-    // An import that resolves to nothing matches no other rule: it must not slip through.
+    // An unresolved import matches no other rule, so it would otherwise go unnoticed.
     { name: 'every-import-resolves', severity: 'error', from: {}, to: { couldNotResolve: true } },
     {
       name: 'production-ignores-test',
@@ -165,33 +165,33 @@ module.exports = {
       'src/(access|base|storage|records|metadata|authentication|rpc|kafka|config|observe|os|node)/'
     ),
     {
-      name: 'only programs run as processes',
+      name: 'only-entry-points-import-src-node',
       severity: 'error',
       from: { pathNot: '(/(main|program)[.]ts$|^src/(cli|node)/|^test/)' },
       to: { path: '^src/node/' }
     },
 
-    ...Object.entries(NODE_HOMES).map(([names, homes]) =>
-      quarantine(`node:${names}`, nodePattern(names), ...SHELL, ...homes)
+    ...Object.entries(BUILTIN_IMPORTERS).map(([names, importers]) =>
+      restrict(`node:${names}`, nodePattern(names), ...PLATFORM, ...importers)
     ),
     {
-      name: 'every other node: module stays in the shell',
+      name: 'other-builtins-only-in-platform-code',
       severity: 'error',
-      from: { path: production, pathNot: SHELL.map((home) => `^${home}`) },
+      from: { path: production, pathNot: PLATFORM.map((path) => `^${path}`) },
       to: {
         dependencyTypes: ['core'],
-        pathNot: [...HARMLESS, ...Object.keys(NODE_HOMES)].map(nodePattern)
+        pathNot: [...PURE_BUILTINS, ...Object.keys(BUILTIN_IMPORTERS)].map(nodePattern)
       }
     },
-    ...Object.entries(NPM_HOMES).map(([names, homes]) => quarantine(names, npmPattern(names), ...homes)),
+    ...Object.entries(PACKAGE_IMPORTERS).map(([names, importers]) => restrict(names, npmPattern(names), ...importers)),
     {
-      name: 'every npm package has a home',
+      name: 'no-unlisted-npm-packages',
       severity: 'error',
       from: { path: production },
-      to: { path: 'node_modules/', pathNot: Object.keys(NPM_HOMES).map(npmPattern) }
+      to: { path: 'node_modules/', pathNot: Object.keys(PACKAGE_IMPORTERS).map(npmPattern) }
     },
     {
-      name: 'pure-rooms-know-no-machine',
+      name: 'pure-modules-import-no-packages-or-builtins',
       severity: 'error',
       from: {
         path:
@@ -201,7 +201,7 @@ module.exports = {
       to: { path: ['node_modules/', nodePattern('[a-z_/]+')] }
     }
   ],
-  // What clients from elsewhere need is never installed here.
+  // The dependencies of the third-party clients and fixtures are not installed in this checkout, so both are excluded.
   options: {
     tsPreCompilationDeps: true,
     doNotFollow: { path: 'node_modules' },

@@ -1,35 +1,35 @@
-# Every task of this repository. Needs Node >= 20.19 with npm, and make; `make test` on a fresh clone does the rest.
+# All tasks of this repository. Requires Node >= 20.19, npm and make. `make test` installs the dependencies itself.
 
 MOCHA := node_modules/.bin/mocha
 SOURCE_DIRS := src controller broker test
 
-# Tests with a target of their own: those that take minutes each, and those that need third-party clients.
+# Tests that have their own targets, because they take minutes each or need third-party clients.
 LONG := 'dist/test/e2e/long/**' 'dist/test/interop/**'
 SUITE := $(addprefix --ignore ,$(LONG)) 'dist/test/**/*.test.js'
-# Test files that run at the same time: two for each core, since many tests wait for clusters.
+# The number of test files that run in parallel: two per core, because many tests spend their time waiting for clusters.
 TEST_JOBS ?= $(shell node -p 'Math.min(2 * os.availableParallelism(), 12)')
-# The slice of the suite that SHORT=1 runs on the other Nodes: what leans on native code and on the engine.
+# The tests that SHORT=1 runs on the other Node versions: those that depend on native code or on V8's behavior.
 SLICE := $(foreach dir,base records raft log rpc,'dist/test/$(dir)/**/*.test.js')
 
-# The same flags as the loader's in src/rpc/protos.ts: types must say what it delivers.
+# These flags must match the loader options in src/rpc/protos.ts, so that the types describe the decoded messages.
 PROTO_FLAGS := --longs=Number --enums=Number --defaults --oneofs --grpcLib=@grpc/grpc-js
-# common.proto comes along as an import; named here it yields a file with unused lines, which the compiler refuses.
+# common.proto is included through imports. Listing it here would generate unused declarations, which tsc rejects.
 PROTO_GEN := node_modules/.bin/proto-loader-gen-types \
 	$(filter-out common.proto,$(notdir $(wildcard proto/*.proto))) --includeDirs=proto \
 	--importFileExtension=.ts $(PROTO_FLAGS)
 GENERATED := src/rpc/generated
-# Names every message and enum in the form that src/rpc/message.ts gives it. `Record` would hide TypeScript's own type.
+# Exports a `Message` type (src/rpc/message.ts) per message and enum. `Record` is renamed: TypeScript has its own.
 PROTO_MESSAGES = { echo "import type { Message } from '../message.ts'"; \
 	grep -hoE '^export (interface|type) [A-Za-z]+__Output' $(1)/weir/v1/*.ts \
 	| sed -E "s/.* (.*)__Output/export type \1 = Message<import('.\/weir\/v1\/\1.ts').\1__Output>/; s/type Record =/type WireRecord =/"; \
 	} > $(1)/messages.ts
 
-# Nodes beside the one in use; their binaries come as npm packages.
+# The additional Node versions to test on. Their binaries are installed as npm packages.
 NODES := 24.22.3 26.12.1
 NODE_PACKAGE = node-$(shell node -p 'process.platform + "-" + process.arch')
 NODE_BINARIES = $(foreach version,$(NODES),.cache/node-$(version)/node_modules/$(NODE_PACKAGE)/bin/node)
 
-# What `make drill-smoke` runs, and how often.
+# The drills that `make drill-smoke` runs, and the number of trials of each.
 DRILLS := kill-leader kill-follower kill-controller kill-leader-and-controller pause-leader kill-all disk-full \
 	isolate-leader kill-coordinator group-churn transactions bit-rot
 TRIALS ?= 3
@@ -43,7 +43,7 @@ node_modules/.package-lock.json: package-lock.json
 	npm ci --no-audit --no-fund
 	@touch $@
 
-# Compiles, bundles the nodes, then drops the output of sources that are gone: a deleted test must not run on.
+# Compiles, bundles the broker and controller, and removes the output of deleted sources so that no stale test runs.
 build: node_modules/.package-lock.json
 	node_modules/.bin/tsc
 	@node dist/src/tools/bundle/main.js
@@ -52,11 +52,11 @@ build: node_modules/.package-lock.json
 		source=$${file#dist/}; [ -e "$${source%.js}.ts" ] || rm -f "$$file" "$$file.map" "$${file%.js}.d.ts"; \
 	done
 
-# The last line is `N passed, N failed`, with `, N skipped` if any were.
+# Runs the fast tests. The last line of output is `N passed, N failed[, N skipped]`.
 test: build
 	@$(MOCHA) --parallel --jobs $(TEST_JOBS) --fgrep @slow --invert $(SUITE)
 
-# The tests that `make test` leaves out because their title contains `@slow`.
+# Runs the tests that `make test` skips because their title contains `@slow`.
 test-slow: build
 	@$(MOCHA) --parallel --jobs $(TEST_JOBS) --fgrep @slow $(SUITE)
 
@@ -68,10 +68,10 @@ lint: node_modules/.package-lock.json
 	node_modules/.bin/oxlint $(SOURCE_DIRS)
 	node_modules/.bin/depcruise --config .dependency-cruiser.cjs $(SOURCE_DIRS)
 
-# Everything that says whether the tree is good; changes no file under version control.
+# Builds, lints and tests without changing any file under version control.
 verify: build lint proto-check test test-slow
 
-# The only target that rewrites sources.
+# Applies the linter's and the formatter's fixes to the sources.
 fix: node_modules/.package-lock.json
 	node_modules/.bin/oxlint --fix $(SOURCE_DIRS)
 	node_modules/.bin/biome format --write
@@ -86,7 +86,7 @@ proto-check: node_modules/.package-lock.json
 	@$(PROTO_GEN) --outDir=.cache/generated
 	@$(call PROTO_MESSAGES,.cache/generated)
 	@diff -r $(GENERATED) .cache/generated \
-		|| { echo '$(GENERATED) is not what proto/ says: run `make proto`'; exit 1; }
+		|| { echo '$(GENERATED) does not match proto/: run `make proto`'; exit 1; }
 
 demo: build
 	@node dist/test/demo/main.js
@@ -94,7 +94,7 @@ demo: build
 bench: build
 	@node dist/test/bench/main.js
 
-# Kafka itself, brought by Maven, beside Weir under the same clients. ONLY=rf3-default,consume: some; ROUNDS=n.
+# Benchmarks Kafka (installed by Maven) and Weir with the same clients. Options: ONLY=rf3-default,consume and ROUNDS=n.
 bench-kafka: build
 	@node dist/test/bench/peers/kafka/main.js
 
@@ -102,44 +102,44 @@ bench-kafka: build
 profile: build
 	@node dist/test/bench/profile/main.js
 
-# Three controllers and three brokers on this machine; their data goes when they do.
+# Starts three controllers and three brokers on this machine. Their data is deleted when they stop.
 cluster: build
 	@$(WEIR) up --ephemeral
 
-# A whole cluster on virtual time: SEED alone runs one seed and draws what happened; RUNS=n that many from SEED on
-# (default 1), on all cores, until one fails, or with KEEP=1 all of them. See test/sim/README.md for more.
+# Simulates a cluster on virtual time. SEED=n runs one seed and prints its timeline. RUNS=n runs n seeds from SEED
+# (default 1) on all cores and stops at the first failure, unless KEEP=1. See test/sim/README.md.
 sim: build
 	@node --enable-source-maps dist/test/sim/main.js
 
-# Reduces a failing SEED to the few steps that it needs. MUTANT=n plants that bug first.
+# Shrinks a failing SEED to the steps needed to reproduce the failure. MUTANT=n injects that bug first.
 sim-shrink: build
 	@node --enable-source-maps dist/test/sim/main.js shrink
 
-# The bare Raft simulator: RUNS seeds from FROM on, on all cores; or SEED alone, with its trace when it fails.
+# Simulates Raft alone. RUNS=n runs n seeds from FROM on all cores. SEED=n runs one, and prints its trace on failure.
 sim-raft: build
 	@node --enable-source-maps dist/test/raft-sim/main.js
 
-# Plants one bug after another in a copy of the build and counts the seeds until the simulator sees it. ONLY=3,14: some.
+# Injects each bug into a copy of the build and counts the seeds that the simulator needs to find it. Option: ONLY=3,14.
 mutants: build
 	@node --enable-source-maps dist/test/mutants/main.js
 
 .cache/node-%/node_modules/$(NODE_PACKAGE)/bin/node:
 	npm install --prefix .cache/node-$* --no-save --no-package-lock --no-audit --no-fund $(NODE_PACKAGE)@$*
 
-# The suite, or with SHORT=1 a slice of it, on every Node of NODES; and a seed that must give the same run on all.
+# Runs the tests (a subset with SHORT=1) on each version in NODES, and checks that one seed has the same trace on all.
 test-nodes: build $(NODE_BINARIES)
 	@trace() { SEED=3 $$1 dist/test/sim/main.js | grep '^trace hash'; }; \
 	expected=$$(trace node); status=$$?; for node in $(NODE_BINARIES); do \
 		echo "Node $$($$node --version)"; \
-		[ "$$(trace $$node)" = "$$expected" ] || { echo "FAILED seed 3 has another trace on $$node"; status=1; }; \
+		[ "$$(trace $$node)" = "$$expected" ] || { echo "FAILED seed 3 has a different trace on $$node"; status=1; }; \
 		PATH="$(CURDIR)/$$(dirname $$node):$$PATH" $$node $(MOCHA) $(addprefix --ignore ,$(LONG)) \
 			$(if $(SHORT),$(SLICE),'dist/test/**/*.test.js') || status=1; \
 	done; exit $$status
 
-# An internal error that a node would contain fails a drill, as it fails a test.
+# As in the tests, an internal error that an error boundary would normally contain fails the drill.
 drill-smoke: export WEIR_FAIL_FAST = 1
 
-# A few trials of each drill: kill processes under load, then count what was lost.
+# Runs a few trials of each drill. A drill injects a fault under load and then counts lost records.
 drill-smoke: build
 	@passed=0; failed=0; for drill in $(DRILLS); do \
 		if $(WEIR) drill $$drill --trials $(TRIALS); then passed=$$((passed + 1)); \
@@ -147,40 +147,42 @@ drill-smoke: build
 	done; \
 	echo "$$passed passed, $$failed failed"; [ $$failed -eq 0 ]
 
-# Generated requests for every listener of a cluster. LISTENER=kafka,sasl: some; DURATION=seconds for each (60).
+# Fuzzes every listener of a cluster. Options: LISTENER=kafka,sasl and DURATION=seconds per listener (default 60).
 fuzz: build
 	@node --enable-source-maps dist/test/fuzz/main.js
 
-# Programs of other makers against our clusters and files. Each brings what it needs into .cache, or is skipped in words.
+# Tests third-party clients and tools against Weir. Each is installed into .cache, or skipped with a reason.
 interop: build
 	@$(MOCHA) --exit 'dist/test/interop/**/*.test.js'
 
-# Kafka clients through a faulty network, against Weir and a real Kafka. CLIENTS=kafkajs: some; SEED=2: another script.
+# Runs Kafka clients over a faulty network against Weir and Kafka. Options: CLIENTS=kafkajs, SEED=2 (other faults).
 bad-network: build
 	@node --enable-source-maps dist/test/interop/bad-network/main.js
 
-# After a change in src/kafka/messages: checks them with Kafka's own classes, and keeps the bytes that these write for
-# `make test`. Needs Java 17 or newer, and Maven.
+# Run this after changing src/kafka/messages. It checks the messages against Kafka's own classes and saves the bytes
+# that they write as fixtures for `make test`. Requires Java 17 or newer and Maven.
 kafka-messages: build
 	@UPDATE=1 $(MOCHA) dist/test/interop/kafka-messages.test.js
 
-# Plays the conversations of test/group with a real Kafka, and keeps its answers for `make test`. Needs the same.
+# Runs the request sequences of test/group against Kafka and saves the responses for `make test`.
+# Requires Java 17 or newer and Maven.
 kafka-responses: build
 	@UPDATE=1 $(MOCHA) dist/test/interop/kafka-responses.test.js
 
-# The same random conversations with a real Kafka and with Weir: RUNS seeds (200) from SEED on. Needs the same.
+# Compares Kafka's and Weir's responses to random requests, for RUNS seeds (default 200) from SEED on.
+# Requires Java 17 or newer and Maven.
 differential: build
 	@node --enable-source-maps dist/test/differential/main.js
 
-# Installs the package as a user would, and uses it.
+# Installs the package as a user would, and runs a sample program against it.
 pack-test: build
 	@.ci/pack-test
 
-# The same from a tarball and from git, with four test runners, both kinds of modules and TypeScript from 5.7 on.
+# Like pack-test, but from a tarball and from git, with four test runners, both module formats and TypeScript >= 5.7.
 pack-test-all: build
 	@.ci/pack-test all
 
-# Takes down what a release promises: CHECKOUT is a copy of it after its own `make build`. See test/compat/README.md.
+# Records the compatibility sample of a release. CHECKOUT is a built checkout of it. See test/compat/README.md.
 compat-sample: build
 	@node dist/test/compat/take/main.js $(CHECKOUT) $(VERSION)
 

@@ -1,5 +1,5 @@
-// Proves that the linter's rules bite, typed ones included: each planted line must be refused where its rule
-// holds, and the rooms that may touch the machine must be let through.
+// Tests the lint rules, including the type-aware ones. Each sample violation must be reported, and the folders that may
+// use system APIs must be exempt.
 
 import { expect } from 'chai'
 import { spawnSync } from 'node:child_process'
@@ -21,8 +21,8 @@ interface Report {
 const LONG = `export function long(): number {\n  let sum = 0\n${'  sum += 1\n'.repeat(100)}  return sum\n}\n`
 const SWITCH = "export function f(k: 'a' | 'b') {\n  switch (k) {\n    case 'a': return 1\n"
 
-// [file, text, the rule that must refuse it]
-const PLANTED: readonly (readonly [string, string, string])[] = [
+// Each row is [file, source text, the rule that must reject it].
+const VIOLATIONS: readonly (readonly [string, string, string])[] = [
   ['src/base/l01.ts', 'export const now = () => Date.now()\n', 'no-restricted-globals'],
   ['src/base/l02.ts', 'export const now = () => new Date()\n', 'no-restricted-globals'],
   ['broker/l03.ts', 'setTimeout(() => undefined, 1)\n', 'no-restricted-globals'],
@@ -69,7 +69,7 @@ const ALLOWED: readonly (readonly [string, string])[] = [
   ['broker/ok5.ts', `${SWITCH}    case 'b': return 2\n  }\n}\n`]
 ]
 
-/** The linter finds its typed half through PATH, whatever directory it looks at. */
+/** Runs oxlint in `cwd`. PATH is extended because oxlint uses it to find its type-aware backend. */
 function oxlint(cwd: string, ...paths: readonly string[]): Report {
   const tools = repoPath('node_modules/.bin')
   const run = spawnSync(join(tools, 'oxlint'), ['--format', 'json', ...paths], {
@@ -114,22 +114,22 @@ function lint(files: readonly (readonly [string, string])[]): string[] {
   }
 }
 
-/** `typescript(no-floating-promises)` is `no-floating-promises`. */
+/** Returns the rule name in a diagnostic code: `no-floating-promises` for `typescript(no-floating-promises)`. */
 function ruleOf(code: string): string {
   return code.replace(/^.*\((.*)\)$/, '$1')
 }
 
 describe('lint', () => {
-  it('refuses every planted line', () => {
-    const seen = new Set(lint(PLANTED.map(([file, text]) => [file, text] as const)))
-    expect(PLANTED.map(([file, , rule]) => `${file}: ${rule}`).filter((wanted) => !seen.has(wanted))).to.deep.equal([])
+  it('rejects every sample violation', () => {
+    const seen = new Set(lint(VIOLATIONS.map(([file, text]) => [file, text] as const)))
+    expect(VIOLATIONS.map(([file, , rule]) => `${file}: ${rule}`).filter((expected) => !seen.has(expected))).to.deep.equal([])
   })
 
-  it('lets the rooms that may touch the machine pass', () => {
+  it('allows system APIs in platform code and tests', () => {
     expect(lint(ALLOWED)).to.deep.equal([])
   })
 
-  it('finds the real tree read and clean @slow', () => {
+  it('reads the whole source tree and finds no violations @slow', () => {
     const report = oxlint(repoRoot, 'src', 'controller', 'broker', 'test')
     expect(report.number_of_files).to.be.at.least(sourceFiles().length)
     expect(report.diagnostics.map(({ filename, code, message }) => `${filename}: ${code}: ${message}`)).to.deep.equal(

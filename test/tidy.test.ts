@@ -6,7 +6,7 @@ import { posix } from 'node:path'
 
 import { repoPath, sourceFiles } from './support/paths.ts'
 
-/** What may stand without being imported. */
+/** The entry points, which no other file has to import. */
 const ROOTS = [
   'controller/main.ts',
   'broker/main.ts',
@@ -16,7 +16,7 @@ const ROOTS = [
   'src/testing/cluster.ts',
   'src/tools/bundle/main.ts',
   'src/tools/commonjs/main.ts',
-  // The bundles begin with these.
+  // The entry points of the bundles.
   'controller/program.ts',
   'broker/program.ts'
 ]
@@ -24,33 +24,33 @@ const IS_TEST_ROOT = /^test\/(.*\.test|.*\/main)\.ts$/
 
 const EVERYWHERE: readonly (readonly [string, RegExp])[] = [
   ['a disabled lint or format rule', /(ox|es)lint-disable|biome-ignore/],
-  ['a path of one machine', /(^|['"`\s(])\/(home|root|Users|work|mnt)\//],
+  ['a machine-specific path', /(^|['"`\s(])\/(home|root|Users|work|mnt)\//],
   ['a relative import without .ts', /\bfrom '\.{1,2}\/[^']*(?<!\.ts|\.json)'/]
 ]
 const IN_PRODUCTION: readonly (readonly [string, RegExp])[] = [
-  ['a catch that does not name what it expects', /\bcatch\s*\{/],
+  ['a catch clause without an error variable', /\bcatch\s*\{/],
   // The spaces distinguish a shift operator from the `>>` that closes nested type arguments.
   ['a 32-bit shift of an offset', /[oO]ffset\)? (>>>?|<<)=?( |$)/],
   ['a bigint', /\b\d+n\b|\bBigInt\b|\bbigint\b/]
 ]
 
-/** Code of a node that may start a promise outside an error boundary, so that its failure ends the process. */
+/** Server code that may start a promise outside an error boundary. If such a promise rejects, the process exits. */
 const OUTSIDE_BOUNDARIES = [
-  // The log and its directory.
+  // The log and the data directory.
   /^broker\/log\//,
   /^(broker|controller)\/server\.ts$/,
   /^src\/observe\/data-directory\.ts$/,
   // Replication.
   /^broker\/replica\/(partition|partition-leader|isr-updates|repairs|failed-replicas|replica-(manager|follower))\.ts$/,
-  // Raft, and how a broker follows its log.
+  // Raft, and the broker's replay of the metadata log.
   /^controller\/raft-driver\.ts$/,
   /^broker\/cluster\/(broker-lifecycle|metadata-loader|log-end-reports)\.ts$/,
-  // Its promise never rejects.
+  // The promise started in this file never rejects.
   /^broker\/transaction\/marker-queue\.ts$/
 ]
 
 const files = sourceFiles()
-/** Two tests quote what is forbidden. */
+/** All files except the two tests that contain forbidden code as samples. */
 const unquoted = files.filter((file) => !['test/tidy.test.ts', 'test/lint.test.ts'].includes(file))
 const production = files.filter((file) => !file.startsWith('test/'))
 const textOf = new Map(files.map((file) => [file, readFileSync(repoPath(file), 'utf8')]))
@@ -59,8 +59,8 @@ function text(file: string): string {
   return textOf.get(file) ?? ''
 }
 
-/** Lines of `among` that match, as `file:line: what`. */
-function offences(among: readonly string[], what: string, pattern: RegExp): string[] {
+/** Returns the lines of the files `among` that match `pattern`, as `file:line: what`. */
+function findMatches(among: readonly string[], what: string, pattern: RegExp): string[] {
   return among.flatMap((file) =>
     text(file)
       .split('\n')
@@ -68,7 +68,7 @@ function offences(among: readonly string[], what: string, pattern: RegExp): stri
   )
 }
 
-/** The files that `file` imports by relative path. */
+/** Returns the files that `file` imports by relative path. */
 function importsOf(file: string): string[] {
   return [...text(file).matchAll(/\b(?:from|import)\s*\(?\s*'(\.{1,2}\/[^']+)'/g)].map((match) =>
     posix.join(posix.dirname(file), match[1] ?? '')
@@ -81,7 +81,7 @@ function reachable(from: readonly string[]): Set<string> {
   return seen
 }
 
-/** The comment a file begins with (behind a `#!` line and what a shell reads there), as one line of text. */
+/** Returns the header comment of a file as one line. The `#!` line and the shell launcher line are skipped. */
 function headerOf(source: string): string {
   const lines = source.split('\n')
   if (lines[0]?.startsWith('#!') === true) lines.shift()
@@ -95,74 +95,74 @@ function headerOf(source: string): string {
 }
 
 describe('tidy', () => {
-  it('found the files', () => {
+  it('finds the source files', () => {
     expect(files.filter((file) => file.startsWith('test/'))).to.include('test/tidy.test.ts')
     expect(production).to.include('src/ports.ts')
   })
 
-  it('begins every file with a sentence that says what it is for', () => {
-    const silent = files.filter((file) => !/^[A-Z`].{19,}[.:]/.test(headerOf(text(file))))
-    expect(silent).to.deep.equal([])
+  it('requires a header comment in every file', () => {
+    const withoutHeader = files.filter((file) => !/^[A-Z`].{19,}[.:]/.test(headerOf(text(file))))
+    expect(withoutHeader).to.deep.equal([])
   })
 
   for (const [what, pattern] of EVERYWHERE) {
-    it(`has nowhere ${what}`, () => {
-      expect(offences(unquoted, what, pattern)).to.deep.equal([])
+    it(`forbids ${what}`, () => {
+      expect(findMatches(unquoted, what, pattern)).to.deep.equal([])
     })
   }
   for (const [what, pattern] of IN_PRODUCTION) {
-    it(`has in production nowhere ${what}`, () => {
-      expect(offences(production, what, pattern)).to.deep.equal([])
+    it(`forbids ${what} in production code`, () => {
+      expect(findMatches(production, what, pattern)).to.deep.equal([])
     })
   }
 
-  it('has no promise in a node that neither a caller nor an error boundary takes', () => {
+  it('requires every promise in server code to be handled by a caller or an error boundary', () => {
     const guarded = production.filter(
       (file) =>
         /^(broker|controller|src\/(access|authentication|observe|rpc))\//.test(file) &&
         !OUTSIDE_BOUNDARIES.some((pattern) => pattern.test(file))
     )
-    expect(offences(guarded, 'void', /\bvoid [\w(]/)).to.deep.equal([])
+    expect(findMatches(guarded, 'void', /\bvoid [\w(]/)).to.deep.equal([])
   })
 
-  it('gives no file a name that could mean anything', () => {
-    const drawer = /\/(utils?|helpers?|common|misc|shared|index)((\.test)?\.ts$|\/)/
-    expect(files.filter((file) => drawer.test(`/${file}`) && !ROOTS.includes(file))).to.deep.equal([])
+  it('forbids generic file names', () => {
+    const generic = /\/(utils?|helpers?|common|misc|shared|index)((\.test)?\.ts$|\/)/
+    expect(files.filter((file) => generic.test(`/${file}`) && !ROOTS.includes(file))).to.deep.equal([])
     expect(
       files.filter((file) => !/^[a-z0-9/.-]+$/.test(file)),
       'kebab-case'
     ).to.deep.equal([])
   })
 
-  it('has the roots this test knows', () => {
+  it('lists only entry points that exist', () => {
     expect(ROOTS.filter((root) => !existsSync(repoPath(root)))).to.deep.equal([])
   })
 
-  it('ships no file that no root reaches', () => {
+  it('finds no production file that is unreachable from the entry points', () => {
     const live = reachable(ROOTS)
     expect(production.filter((file) => !live.has(file))).to.deep.equal([])
   })
 
-  it('keeps no test support that no test reaches', () => {
+  it('finds no test helper that is unreachable from the tests', () => {
     const tests = files.filter((file) => file.startsWith('test/'))
     const live = reachable(tests.filter((file) => IS_TEST_ROOT.test(file)))
     expect(tests.filter((file) => !live.has(file))).to.deep.equal([])
   })
 })
 
-describe('tidy, on itself', () => {
-  // A pattern that matches nothing would keep every test above green.
+describe('tidy self-test', () => {
+  // A broken pattern that matches nothing would let the tests above pass.
   const SAMPLES: readonly (readonly [string, string])[] = [
     ['a disabled lint or format rule', '// oxlint-disable-next-line'],
-    ['a path of one machine', "read('/home/me/x')"],
+    ['a machine-specific path', "read('/home/me/x')"],
     ['a relative import without .ts', "import { x } from '../x.js'"],
-    ['a catch that does not name what it expects', '} catch {'],
+    ['a catch clause without an error variable', '} catch {'],
     ['a 32-bit shift of an offset', 'const high = (baseOffset >> 8)'],
     ['a bigint', 'const x = 1n']
   ]
   const patterns = [...EVERYWHERE, ...IN_PRODUCTION]
 
-  it('knows a sample for every pattern, and refuses it', () => {
+  it('has a matching sample for every pattern', () => {
     expect(patterns.map(([what]) => what).filter((what) => !SAMPLES.some(([known]) => known === what))).to.deep.equal(
       []
     )
@@ -171,7 +171,7 @@ describe('tidy, on itself', () => {
     }
   })
 
-  it('reads headers and imports as they are written', () => {
+  it('parses header comments and imports', () => {
     expect(headerOf('#!/usr/bin/env node\n// One thing,\n// twice.\n\nimport x\n')).to.equal('One thing, twice.')
     expect(headerOf('import x\n')).to.equal('')
     expect(importsOf('src/base/fifo.ts')).to.deep.equal(['src/base/assert.ts'])

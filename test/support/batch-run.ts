@@ -1,11 +1,11 @@
-// Runs many tasks on a worker pool, and shows on stderr how many are done and how long the rest will take.
+// Runs a batch of tasks on a worker pool, and prints the progress and the estimated remaining time to stderr.
 
 import { startProgress } from '../../src/cli/output/progress-bar.ts'
 import type { Answer, WorkerPool } from './worker-pool.ts'
 
 export interface BatchRun<Task, Result> {
   readonly what: string
-  /** Expected number of tasks; there may be fewer. */
+  /** The expected number of tasks, used for the progress display. `next` may run out earlier. */
   readonly total: number
   /** Returns undefined when there are no more tasks. */
   readonly next: () => Task | undefined
@@ -14,7 +14,7 @@ export interface BatchRun<Task, Result> {
 
 export interface Cost {
   readonly seconds: number
-  /** Tasks per minute of CPU time. */
+  /** The number of tasks completed per minute of CPU time. */
   readonly perCoreMinute: number
 }
 

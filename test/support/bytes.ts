@@ -1,4 +1,4 @@
-// Text as bytes and back, for tests that read better with letters.
+// Converts between strings and UTF-8 bytes, so that tests can use readable keys and values.
 
 export function bytes(content: string): Uint8Array {
   return new TextEncoder().encode(content)

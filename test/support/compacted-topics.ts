@@ -1,4 +1,4 @@
-// Creates compacted topics in a test cluster, drives their compaction, and reads what is left of them.
+// Helpers that configure compacted topics in a test cluster, trigger compaction, and read the remaining records.
 
 import { Kafka, logLevel } from 'kafkajs'
 import { randomUUID } from 'node:crypto'
@@ -8,17 +8,19 @@ import type { Cluster } from '../../src/testing/cluster.ts'
 import { until } from './ledger.ts'
 
 export const FAST_CLEANER = { 'log.cleaner.backoff.ms': '20' }
-/** Every record is compacted at once, and a delete horizon expires with the next pass. */
+/** Topic settings that make records eligible for compaction immediately and remove tombstones in the next pass. */
 export const EAGER_COMPACTION = {
   'cleanup.policy': 'compact',
   'max.compaction.lag.ms': '1',
   'min.cleanable.dirty.ratio': '0',
   'delete.retention.ms': '0'
 }
-/** Key of the records that `compact` and `readWithKafkajs` append. Readers leave them out. */
+/** The key of the records that `compact` and `readWithKafkajs` append. The read helpers omit these records. */
 export const FILLER = 'filler'
 
-/** Runs `passes` passes over all of partition 0 on every running replica. Each pass needs a new record. */
+/**
+ * Waits for `passes` full compaction passes of partition 0 on every running replica. Appends a record for each pass.
+ */
 export async function compact(cluster: Cluster, weir: Weir, topic: string, passes = 1): Promise<void> {
   await using producer = weir.producer()
   for (let pass = 0; pass < passes; pass++) {
@@ -27,13 +29,13 @@ export async function compact(cluster: Cluster, weir: Weir, topic: string, passe
       await until(async () => {
         const replica = (await weir.admin.describeLogDir(id)).replicas.find((one) => one.topic === topic)
         const reached = replica?.compaction?.compactedOffset ?? Infinity
-        return reached > offset ? undefined : `broker ${id} has compacted ${topic} up to ${reached}, not ${offset + 1}`
+        return reached > offset ? undefined : `broker ${id} has compacted ${topic} up to ${reached}, expected ${offset + 1}`
       })
     }
   }
 }
 
-/** Aborts the transaction after `run`. */
+/** Calls `run` inside a transaction and then aborts the transaction. */
 export async function abortAfter(
   producer: TransactionalProducer,
   run: (transaction: Transaction) => Promise<unknown>
@@ -53,7 +55,7 @@ const entry = (key: Uint8Array | null, value: Uint8Array | null) =>
   `${Buffer.from(key ?? []).toString()}=${value === null ? 'null' : Buffer.from(value).toString()}`
 const isFiller = (line: string) => line.startsWith(`${FILLER}=`)
 
-/** The committed records of a topic as `key=value`, by the SDK. */
+/** Reads the committed records of a topic with the SDK, and returns them as `key=value` strings. */
 export async function readWithSdk(weir: Weir, topic: string): Promise<string[]> {
   const lines: string[] = []
   const consumer = weir.consumer({ topics: [topic], from: 'start', until: 'end', isolation: 'read_committed' })
@@ -61,7 +63,10 @@ export async function readWithSdk(weir: Weir, topic: string): Promise<string[]> 
   return lines.filter((line) => !isFiller(line))
 }
 
-/** The same by kafkajs, which applies the list of aborted transactions itself. A last record marks the end. */
+/**
+ * Like `readWithSdk`, but uses kafkajs, which filters aborted transactions on the client. Appends a record to detect
+ * the end of the log.
+ */
 export async function readWithKafkajs(brokers: readonly string[], weir: Weir, topic: string): Promise<string[]> {
   const last = randomUUID()
   await using producer = weir.producer()

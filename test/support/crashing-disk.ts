@@ -1,5 +1,5 @@
-// A disk whose node crashes at a chosen write: that operation fails, before or after it took effect, and every later
-// one fails, too. later.
+// A disk that simulates a crash at a chosen modifying operation. That operation fails either before or after it takes
+// effect, and every later operation fails too.
 
 import { DiskError, type Disk, type DiskFile, type DiskLock, type DiskSpace } from '../../src/ports.ts'
 
@@ -15,7 +15,9 @@ export class CrashingDisk implements Disk {
   readonly #crashPoint: CrashPoint
   readonly #locks: DiskLock[] = []
   readonly #onCrash: () => void
-  /** Operations so far that change the disk. A crash during any other one would leave the same state. */
+  /**
+   * The number of modifying operations so far. Reads are not counted, because a crash during a read adds no new state.
+   */
   effects = 0
   hasCrashed = false
 
@@ -26,7 +28,7 @@ export class CrashingDisk implements Disk {
     this.#onCrash = onCrash
   }
 
-  /** Releases the locks, as the operating system does when a process ends. */
+  /** Releases the file locks, as the operating system does when a process exits. */
   async releaseLocks(): Promise<void> {
     for (const lock of this.#locks.splice(0)) await lock.release()
   }
@@ -97,7 +99,7 @@ export class CrashingDisk implements Disk {
   }
 
   #assertRunning(): void {
-    if (this.hasCrashed) throw new DiskError('EIO', '', 'the node is dead')
+    if (this.hasCrashed) throw new DiskError('EIO', '', 'the node has crashed')
   }
 
   #crashIfDue(when: CrashPoint['when']): void {
@@ -121,7 +123,7 @@ export class CrashingDisk implements Disk {
     this.#crashIfDue('before')
     const number = this.effects
     const result = await effect()
-    // Other operations may have begun meanwhile, so compare the number of this one.
+    // Other operations may have started during the await, so compare this operation's own number.
     if (number === this.#crashPoint.at) this.#crashIfDue('after')
     this.#assertRunning()
     return result

@@ -1,4 +1,4 @@
-// Issues certificates with any subject, as a company's own CA would, from a CA that `weir secure` has created.
+// Issues certificates with an arbitrary subject, as a corporate CA would. They are signed by the CA of `weir secure`.
 
 import { createPrivateKey, KeyObject, randomBytes, webcrypto } from 'node:crypto'
 import { readFileSync, writeFileSync } from 'node:fs'
@@ -9,8 +9,8 @@ import type { JsonGeneralName } from '@peculiar/x509'
 const ALGORITHM = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' }
 
 /**
- * Returns the path of a PEM file in `dir` with a key and a certificate that may be used by clients and servers.
- * `subject` is in the order of encoding, which is the reverse of how Kafka prints it.
+ * Writes a key and a certificate for client and server use to a PEM file in `dir`, and returns the file's path.
+ * `subject` is in encoding order, which is the reverse of the order in which Kafka prints it.
  */
 export async function customCertificate(dir: string, subject: string, ...names: JsonGeneralName[]): Promise<string> {
   await import('reflect-metadata')

@@ -1,9 +1,9 @@
-// Everything below a directory, to show that nothing in it has changed.
+// Takes a snapshot of a directory tree, so that a test can assert that the tree has not changed.
 
 import { readdirSync, readFileSync, statSync } from 'node:fs'
 import { join } from 'node:path'
 
-/** The bytes of each file as Latin-1 text, by relative path. A directory has the text `(directory)`. */
+/** Returns the content of each file as Latin-1 text, keyed by relative path. Directories map to `(directory)`. */
 export function contentsOf(dir: string): Readonly<Record<string, string>> {
   return Object.fromEntries(
     readdirSync(dir, { recursive: true, encoding: 'utf8' }).map((name) => {

@@ -1,5 +1,5 @@
-// Mocha loads this first. Every node that a test starts, in this process or another, fails on an internal error
-// instead of containing it, and an unhandled rejection fails the running test.
+// Mocha loads this file first. It makes every node that a test starts, in this process or a child process, fail on an
+// internal error instead of containing it. It also makes an unhandled rejection fail the running test.
 
 process.env.WEIR_FAIL_FAST = '1'
 

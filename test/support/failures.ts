@@ -1,6 +1,6 @@
-// Returns expected errors, for assertions about them.
+// Captures expected errors so that tests can assert on them.
 
-/** The reason `promise` rejects with. Fails when it resolves. */
+/** Returns the rejection reason of `promise`. Throws if the promise resolves. */
 export async function failureOf(promise: Promise<unknown>): Promise<unknown> {
   let value: unknown
   try {
@@ -8,10 +8,10 @@ export async function failureOf(promise: Promise<unknown>): Promise<unknown> {
   } catch (error) {
     return error
   }
-  throw new Error(`resolved with ${String(value)} where a rejection was due`)
+  throw new Error(`expected a rejection, but the promise resolved with ${String(value)}`)
 }
 
-/** What `call` throws. Fails when it returns. */
+/** Returns the error that `call` throws. Throws if `call` returns normally. */
 export function throwing(call: () => unknown): unknown {
   let value: unknown
   try {
@@ -19,5 +19,5 @@ export function throwing(call: () => unknown): unknown {
   } catch (error) {
     return error
   }
-  throw new Error(`returned ${String(value)} where an error was due`)
+  throw new Error(`expected an error, but the call returned ${String(value)}`)
 }

@@ -1,7 +1,7 @@
-// The network of unit tests: nodes in one process exchange encoded messages over links that can be cut.
+// An in-memory network for unit tests. Nodes in one process exchange encoded messages over links that can be cut.
 //
-// A cut link silently drops all messages in both directions: calls run into their deadline, streams fill up. When the
-// link is healed, streams that lost a message are broken, as TCP would break them.
+// A cut link silently drops all messages in both directions, so calls time out and stream buffers fill up. When the
+// link is healed, any stream that lost a message is reset, as a TCP connection would be.
 
 import { WeirError, weirError } from '../../src/base/error-code.ts'
 import { ANONYMOUS } from '../../src/base/principal.ts'
@@ -25,7 +25,7 @@ interface Served {
   readonly handlers: ReadonlyMap<string, Handler>
   serving: boolean
 }
-/** Something between two nodes that ends when one of them dies. */
+/** An open call or stream between two nodes. It fails when either node is killed. */
 interface Tie {
   readonly nodes: readonly [string, string]
   broken(): void
@@ -41,13 +41,13 @@ export interface Sent {
 
 export class FakeNetwork {
   readonly time: FakeTime
-  /** Time that a message travels, ms. */
+  /** The one-way latency of a message, in ms. */
   latencyMs = 0
-  /** Undelivered bytes of a stream above which `send` returns false. */
+  /** `send` returns false once a stream has more than this many undelivered bytes. */
   highWaterBytes = 1024 * 1024
-  /** Called for each stream message as it is sent, also on a cut link. */
+  /** Called for each stream message when it is sent, even if the link is cut. */
   onSent: ((sent: Sent) => void) | undefined
-  /** Errors of handlers that are not a WeirError. */
+  /** The errors other than WeirError that handlers have thrown. */
   readonly unexpected: unknown[] = []
   readonly #served = new Map<string, Served>()
   readonly #cuts = new Set<string>()
@@ -57,7 +57,7 @@ export class FakeNetwork {
     this.time = time
   }
 
-  /** The Network port of one node. */
+  /** Returns the Network port of the given node. */
   node(name: string): Network {
     return {
       listen: (address, handlers) => this.#listen(name, address, handlers),
@@ -69,7 +69,7 @@ export class FakeNetwork {
     return this.#served.get(address)?.serving === true
   }
 
-  /** Number of open streams and calls of all nodes. */
+  /** The number of open streams and calls across all nodes. */
   get open(): number {
     return this.#ties.size
   }
@@ -80,7 +80,7 @@ export class FakeNetwork {
     this.#cuts.add(linkOf(a, b))
   }
 
-  /** Mends the link between two nodes. */
+  /** Restores the link between two nodes. */
   heal(a: string, b: string): void {
     if (!this.#cuts.delete(linkOf(a, b))) return
     for (const tie of [...this.#ties]) if (linkOf(...tie.nodes) === linkOf(a, b)) tie.healed()
@@ -95,20 +95,20 @@ export class FakeNetwork {
     return this.#cuts.has(linkOf(a, b))
   }
 
-  /** Breaks every stream and call between two nodes; new ones work. */
+  /** Fails every open stream and call between two nodes. New streams and calls are not affected. */
   reset(a: string, b: string): void {
     for (const tie of [...this.#ties]) if (linkOf(...tie.nodes) === linkOf(a, b)) tie.broken()
   }
 
-  /** Breaks all connections of a node and stops its listeners, as kill -9 of its process does. */
+  /** Simulates `kill -9` of a node by failing all of its connections and removing its listeners. */
   kill(name: string): void {
     for (const [address, { node }] of this.#served) if (node === name) this.#served.delete(address)
     for (const tie of [...this.#ties]) if (tie.nodes.includes(name)) tie.broken()
   }
 
-  // ---- for the classes below --------------------------------------------------------------------------------
+  // ---- used by the classes below ----------------------------------------------------------------------------
 
-  /** Calls `run` when a message that is sent now arrives. */
+  /** Calls `run` after the network latency, which is when a message sent now would arrive. */
   arrival(run: () => void): void {
     if (this.latencyMs > 0) this.time.after(this.latencyMs, run)
     else this.time.soon(run)
@@ -216,7 +216,7 @@ class FakePeer implements Peer {
   }
 }
 
-/** A call or a stream: nodes[0] asked, nodes[1] serves. */
+/** A call or a stream. `nodes[0]` is the client and `nodes[1]` is the server. */
 abstract class Incoming implements Tie {
   abstract readonly nodes: readonly [string, string]
   abstract broken(): void
@@ -251,7 +251,7 @@ class Call extends Incoming {
     this.nodes = [caller.from, network.served(caller.address)?.node ?? caller.address]
     network.tie(this)
     this.#timer = network.time.after(caller.timeoutMs, () => {
-      this.#end(new NetworkError('TIMEOUT', `no answer in ${caller.timeoutMs} ms`))
+      this.#end(new NetworkError('TIMEOUT', `no response within ${caller.timeoutMs} ms`))
       this.#gone.abort()
     })
   }
@@ -293,7 +293,7 @@ class Call extends Incoming {
   }
 
   healed(): void {
-    /* a dropped request ends at its deadline */
+    /* a call whose request was dropped fails at its deadline */
   }
 
   get #cut(): boolean {
@@ -315,7 +315,7 @@ class Call extends Incoming {
   }
 }
 
-/** One stream with its two ends. */
+/** A bidirectional stream with its client and server endpoints. */
 class Wire extends Incoming {
   readonly nodes: readonly [string, string]
   readonly network: FakeNetwork
@@ -385,7 +385,7 @@ class End implements MessageStream<unknown, unknown> {
   readonly #wire: Wire
   readonly #options: EndOptions
   #handlers: StreamHandlers<unknown> | undefined
-  /** Sent here, not yet delivered at the other end, in order; 'end' is last. */
+  /** The items sent from this endpoint and not yet delivered, in order. 'end' is always the last item. */
   readonly #queue: { readonly item: Uint8Array | 'end'; readonly arrivesMs: number }[] = []
   #queuedBytes = 0
   #full = false
@@ -421,7 +421,7 @@ class End implements MessageStream<unknown, unknown> {
   }
 
   handle(handlers: StreamHandlers<unknown>): void {
-    if (this.#handlers !== undefined) throw new Error('the stream has its handlers already')
+    if (this.#handlers !== undefined) throw new Error('the stream already has handlers')
     this.#handlers = handlers
     this.#wire.other(this).#pump()
   }
@@ -452,7 +452,7 @@ class End implements MessageStream<unknown, unknown> {
     })
   }
 
-  /** Delivers one item that has arrived in a later turn, the next one in the turn after that, and so on. */
+  /** Schedules delivery of the items that have already arrived, one per event loop iteration. */
   #pump(): void {
     this.#wire.network.time.soon(() => {
       this.#deliver()
@@ -472,7 +472,7 @@ class End implements MessageStream<unknown, unknown> {
     const { item } = next
     if (item === 'end') {
       other.#handlers.end?.()
-      // When a server ends its side, the whole call is over.
+      // As in gRPC, the whole stream closes when the server ends its side.
       if (this.#options.isServer) this.#wire.close(undefined)
       return
     }

@@ -1,4 +1,4 @@
-// The ports of one node in a test: virtual time, a fake network, disk and stores in memory that outlive the node.
+// The ports of a node under test: virtual time, a fake network, and an in-memory disk and stores that survive restarts.
 
 import { seededRandom } from '../../src/base/seeded-random.ts'
 import type { LogFields, Logger, Metrics, OpenKeyValueStore, Ports, Tcp } from '../../src/ports.ts'
@@ -13,7 +13,7 @@ export interface LogLine {
   readonly fields: LogFields
 }
 
-/** Keeps every line. */
+/** A logger that records every line. */
 export class FakeLogger implements Logger {
   readonly lines: LogLine[] = []
   debug(text: string, fields: LogFields = {}): void {
@@ -36,7 +36,7 @@ export class FakeLogger implements Logger {
   }
 }
 
-/** Keeps what was counted and the last value of each gauge, by metric. */
+/** Records the total of each counter and the last value of each gauge. */
 export class FakeMetrics implements Metrics {
   readonly counts = new Map<string, number>()
   readonly gauges = new Map<string, number>()
@@ -49,20 +49,20 @@ export class FakeMetrics implements Metrics {
   }
 
   observe(): void {
-    /* none here */
+    /* histograms are not recorded */
   }
 }
 
 export const noMetrics: Metrics = { count: () => {}, gauge: () => {}, observe: () => {} }
 
-/** An error that a node contains still fails the test: Mocha reports it as uncaught. */
+/** Fails the test for an error that an error boundary caught, by rethrowing it as an uncaught exception. */
 export function failOnInternalError(error: unknown): void {
   queueMicrotask(() => {
     throw error
   })
 }
 
-/** What survives a restart. */
+/** The storage of a node, which survives a restart. */
 export interface FakeData {
   readonly disk: MemoryDisk
   readonly stores: MemoryStores
@@ -93,13 +93,13 @@ export function fakeData(time: FakeTime): FakeData {
 
 export interface FakePorts extends Ports {
   readonly logger: FakeLogger
-  /** Why this node died. */
+  /** The arguments of each call to `die`. */
   readonly deaths: { readonly reason: string; readonly cause: unknown }[]
-  /** From now on, contained errors are added to the returned list and do not fail the test. */
+  /** Collects later internal errors in the returned array instead of failing the test. */
   captureInternalErrors(): unknown[]
 }
 
-const noTcp: Tcp = { listen: () => Promise.reject(new Error('no sockets here')) }
+const noTcp: Tcp = { listen: () => Promise.reject(new Error('the fake ports do not support TCP')) }
 
 export function fakePorts(options: {
   readonly time: FakeTime

@@ -1,11 +1,11 @@
-// The virtual clock of unit tests, with its timers. Time passes only when a test says so; due timers fire one by one.
+// A virtual clock and timers for unit tests. Time passes only when a test advances it, and timers fire one at a time.
 //
-// Between two timers all work that takes no time is finished: promises, `soon` callbacks, and operations of the
-// in-memory disks and stores, which use `soon` and `io`.
+// Before each timer fires, all work that takes no virtual time is completed: promises, `soon` callbacks, and the
+// operations of the in-memory disks and stores, which use `soon` and `io`.
 
 import type { Clock, Timer, Timers } from '../../src/ports.ts'
 
-/** Virtual time in which `until` and `result` must be done, ms. */
+/** The default timeout of `until` and `result`, in ms of virtual time. */
 const LIMIT_MS = 60_000
 
 class FakeTimer implements Timer {
@@ -27,7 +27,7 @@ export class FakeTime implements Clock, Timers {
   #soon: (() => void)[] = []
   #io = 0
 
-  // ---- the ports ----------------------------------------------------------------------------------------
+  // ---- Clock and Timers ports ---------------------------------------------------------------------------
 
   monotonicMs(): number {
     return this.#nowMs
@@ -37,7 +37,7 @@ export class FakeTime implements Clock, Timers {
   }
 
   after(delayMs: number, fire: () => void): Timer {
-    if (!(delayMs >= 0)) throw new Error(`timer delay ${delayMs} is not >= 0`)
+    if (!(delayMs >= 0)) throw new Error(`timer delay must be >= 0, got ${delayMs}`)
     const timer = new FakeTimer(++this.#lastId, this.#nowMs + delayMs, fire)
     this.#timers.add(timer)
     return timer
@@ -51,14 +51,14 @@ export class FakeTime implements Clock, Timers {
     this.#soon.push(run)
   }
 
-  // ---- for tests ----------------------------------------------------------------------------------------
+  // ---- test controls ------------------------------------------------------------------------------------
 
-  /** Timers that neither fired nor were cancelled. */
+  /** The number of timers that have not yet fired or been canceled. */
   get pending(): number {
     return this.#timers.size
   }
 
-  /** Runs work that takes turns of the real event loop, but no virtual time. `settle` waits for it. */
+  /** Registers work that needs real event loop iterations but no virtual time, so that `settle` waits for it. */
   async io<T>(work: Promise<T>): Promise<T> {
     this.#io++
     try {
@@ -68,7 +68,7 @@ export class FakeTime implements Clock, Timers {
     }
   }
 
-  /** Finishes all work that takes no time. */
+  /** Runs all pending work that takes no virtual time. */
   async settle(): Promise<void> {
     for (;;) {
       await new Promise<void>((resolve) => {
@@ -81,7 +81,7 @@ export class FakeTime implements Clock, Timers {
     }
   }
 
-  /** Lets `ms` pass, timer by timer. */
+  /** Advances the clock by `ms`, firing the due timers in order. */
   async advance(ms: number): Promise<void> {
     const untilMs = this.#nowMs + ms
     for (;;) {
@@ -95,26 +95,26 @@ export class FakeTime implements Clock, Timers {
     this.#nowMs = Math.max(this.#nowMs, untilMs)
   }
 
-  /** Lets `ms` pass as if the process were stopped: timers that become due fire late, at the next `advance`. */
+  /** Advances the clock by `ms` as if the process were suspended. Due timers fire late, at the next `advance`. */
   standStill(ms: number): void {
     this.#nowMs += ms
   }
 
   /**
-   * Lets time pass until `holds()`, a millisecond at a time. Throws after `limitMs`. Time does not jump to the next
-   * timer, so that a test can act while another `until` runs in the background.
+   * Advances the clock until `holds()` is true, and throws after `limitMs`. The clock moves 1 ms at a time instead of
+   * jumping to the next timer, so that a test can act while another `until` runs in the background.
    */
   async until(what: string, holds: () => boolean, limitMs = LIMIT_MS): Promise<void> {
     const endMs = this.#nowMs + limitMs
     await this.settle()
     while (!holds()) {
-      if (this.#nowMs >= endMs) throw new Error(`after ${limitMs} ms it is not so that ${what}`)
+      if (this.#nowMs >= endMs) throw new Error(`timed out after ${limitMs} ms waiting until ${what}`)
       await this.advance(1)
       await this.settle()
     }
   }
 
-  /** Lets time pass until `promise` settles, and settles as it does. Throws after `limitMs`. */
+  /** Advances the clock until `promise` settles, and returns its result. Throws after `limitMs`. */
   async result<T>(promise: Promise<T>, limitMs = LIMIT_MS): Promise<T> {
     let settled = false
     promise.then(

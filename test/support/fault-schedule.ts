@@ -1,7 +1,7 @@
-// Random faults from a seed: kills, restarts, stops, isolations and power losses of one or more nodes, while a ledger
-// is written, a consumer reads, and admin requests change leaders and topics.
+// Injects seeded random faults (kills, restarts, stops, network isolation and power loss) into one or more nodes. At
+// the same time a `Ledger` produces records, a consumer reads them, and admin requests change leaders and topics.
 //
-// flush.mode=sync must survive all of these faults, so every violation that the check finds is a bug.
+// With flush.mode=sync the cluster must survive all of these faults, so every reported violation is a bug.
 
 import { noop } from '../../src/base/async.ts'
 import { seededRandom } from '../../src/base/seeded-random.ts'
@@ -15,22 +15,22 @@ import { expectSameReplicas } from './replicas.ts'
 
 const TOPIC = 'ledger'
 const PARTITIONS = 6
-/** Topic for records of other producers. */
+/** The topic used by the short-lived producers that start during the faults. */
 const BESIDES = 'besides'
 
 export interface ScheduleOptions {
   readonly seed: number
-  /** How long faults go on, ms. */
+  /** The length of the fault injection phase, in ms. */
   readonly durationMs: number
   readonly logLevel?: NonNullable<ClusterOptions['logLevel']>
 }
 
 export interface ScheduleReport extends LedgerReport {
-  /** Contradictions between what the consumer read during the faults and the final content of the log. */
+  /** Inconsistencies between the records consumed during the faults and the final content of the log. */
   readonly misread: readonly string[]
-  /** Why producers that began while faults were under way could not send a record. */
+  /** The send errors of producers that started during the faults. */
   readonly refused: readonly string[]
-  /** What was done, in order, and why sends failed. */
+  /** The injected faults and admin requests in order, followed by a summary of the failed sends. */
   readonly steps: readonly string[]
 }
 
@@ -78,7 +78,7 @@ export async function runSchedule(options: ScheduleOptions): Promise<ScheduleRep
   }
 }
 
-/** Faults, then calm, then the check. */
+/** Injects the faults, waits for the cluster to recover, and checks the log. */
 async function judge(
   cluster: Cluster,
   run: {
@@ -92,21 +92,21 @@ async function judge(
   const { weir, ledger, endReading, faults, durationMs } = run
   await faults.run(durationMs)
   await restoreAll(cluster)
-  faults.note('all nodes run')
+  faults.note('all nodes are running')
   await faults.answered()
   await Promise.all([1, 2, 3].map((id) => weir.admin.resumeBroker(id)))
-  faults.note('every call is answered')
+  faults.note('all admin requests have completed')
   await ledger.progress()
-  faults.note('every partition acknowledges')
+  faults.note('all partitions acknowledge writes')
   const report = await ledger.check()
   await endReading()
-  faults.note('all is read')
+  faults.note('all records have been read')
   await expectSameReplicas(cluster, weir, TOPIC)
   faults.note('all replicas are equal')
   return { ...report, misread: ledger.misread, refused: faults.refused, steps: [...faults.steps, ...reasons(ledger)] }
 }
 
-/** Who leads, and who is in sync, in words. */
+/** Describes the state of each broker and the leader and ISR of each partition, for failure messages. */
 async function layout(weir: Weir): Promise<string> {
   const { brokers } = await weir.admin.describeCluster()
   const { partitions } = await weir.admin.describeTopic(TOPIC)
@@ -119,7 +119,7 @@ async function layout(weir: Weir): Promise<string> {
   ].join('\n')
 }
 
-/** Each code with one of its messages. */
+/** Summarizes the failed sends with one line per error name, including a sample message. */
 function reasons({ failures }: Ledger): string[] {
   return [...new Set(failures.map(({ name }) => name))].map((name) => {
     const those = failures.filter((failure) => failure.name === name)
@@ -127,10 +127,10 @@ function reasons({ failures }: Ledger): string[] {
   })
 }
 
-/** Reads along from the start; `ledger.misread` says what is wrong with it. Returns what ends it. */
+/** Starts consuming from the beginning and reports problems in `ledger.misread`. Returns a function that stops it. */
 function readAlong(weir: Weir, ledger: Ledger): () => Promise<void> {
   const consumer = weir.consumer({ topics: [TOPIC], from: 'start' })
-  const see = ledger.reader('the reader along')
+  const see = ledger.reader('the concurrent reader')
   const reading = (async () => {
     for await (const record of consumer) see(record)
   })()
@@ -145,7 +145,7 @@ class Faults {
   readonly #weir: Weir
   readonly #random: Random
   readonly #nodes: readonly TestNode[]
-  /** Stops and starts under way; a node does one thing at a time. */
+  /** The operation in progress on each node. A node runs only one operation at a time. */
   readonly #busy = new Map<TestNode, Promise<void>>()
   readonly #asked = new Set<Promise<void>>()
   readonly #isolated = new Set<TestNode>()
@@ -171,7 +171,7 @@ class Faults {
     await Promise.all(this.#busy.values())
   }
 
-  /** Resolves when every admin call has an answer. */
+  /** Resolves when all admin requests have completed. */
   async answered(): Promise<void> {
     await Promise.all(this.#asked)
   }
@@ -218,10 +218,10 @@ class Faults {
     }
   }
 
-  /** One broker loses all its data, at a moment when the two others have everything. */
+  /** Deletes all data of one broker, but only if the other two brokers are fully in sync. */
   async #loseDisk(): Promise<void> {
     const broker = this.#cluster.brokers[this.#random.below(3)]!
-    // An ISR counts only once the controllers know of every restart there was.
+    // The ISR is only reliable once the controllers have seen every earlier restart.
     const calm =
       this.#busy.size === 0 &&
       this.#isolated.size === 0 &&
@@ -253,7 +253,7 @@ class Faults {
     this.#busy.set(node, done)
   }
 
-  /** Whether these succeed is not the question. */
+  /** Starts a random admin request or a new producer. The admin requests are allowed to fail. */
   #admin(kind: number): void {
     const { admin } = this.#weir
     const id = 1 + this.#random.below(3)
@@ -268,7 +268,7 @@ class Faults {
     }
     if (kind < 13) return step('elect preferred leaders', () => admin.electLeaders([]))
     if (kind < 16) {
-      return step('a producer begins', async () => {
+      return step('start a new producer', async () => {
         const producer = this.#weir.producer({ deliveryTimeoutMs: 60_000 })
         await producer.send({ topic: BESIDES, value: 'x' }).catch((error: unknown) => {
           this.refused.push(String(error))
@@ -276,7 +276,7 @@ class Faults {
         await producer.close()
       })
     }
-    if (kind < 18) return step(`controller ${id} should lead`, () => admin.transferLeadership(id))
+    if (kind < 18) return step(`transfer leadership to controller ${id}`, () => admin.transferLeadership(id))
     if (kind < 21) return step(`create topic ${++this.#topics}`, () => admin.createTopic({ name: `t${this.#topics}` }))
     if (kind < 23) return step(`delete topic ${this.#topics}`, () => admin.deleteTopic(`t${this.#topics}`))
     if (kind < 25) return step(`resume broker ${id}`, () => admin.resumeBroker(id))

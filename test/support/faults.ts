@@ -1,5 +1,5 @@
-// Shared by the fault tests: one cluster per `describe`, and a topic with a ledger per test. After each test all nodes
-// are running and connected again.
+// The fixture of the fault tests. It provides one cluster per `describe`, and a topic with a `Ledger` workload per
+// test. After each test it restarts and reconnects all nodes.
 
 import { after, afterEach, before } from 'mocha'
 
@@ -7,13 +7,13 @@ import type { NewTopic, Weir } from '../../src/client/types.ts'
 import { startCluster, type Cluster, type ClusterOptions, type TestNode } from '../../src/testing/cluster.ts'
 import { Ledger, until, type LedgerOptions } from './ledger.ts'
 
-/** For a look at one run: FAULT_LOG=info make e2e. */
+/** The log level of the nodes. To debug a run, use `FAULT_LOG=info make e2e`. */
 const logLevel = (process.env['FAULT_LOG'] ?? 'silent') as NonNullable<ClusterOptions['logLevel']>
 
 export interface Stage {
   readonly cluster: Cluster
   readonly weir: Weir
-  /** A topic of its own, and a workload on it that has begun. Three replicas unless `topic` says otherwise. */
+  /** Creates a topic (with three replicas by default), starts a workload on it, and waits for the first acks. */
   begin(
     topic?: Partial<NewTopic>,
     workload?: Partial<LedgerOptions>
@@ -24,7 +24,7 @@ export interface Stage {
   activeController(): Promise<TestNode>
 }
 
-/** Call it in a `describe`; the stage is there from the first test on. */
+/** Registers hooks in the enclosing `describe` that start the cluster before the first test and close it at the end. */
 export function useCluster(options: ClusterOptions = {}): Stage {
   let cluster: Cluster | undefined
   let weir: Weir | undefined
@@ -78,16 +78,16 @@ export async function activeController(cluster: Cluster, weir: Weir): Promise<Te
   return cluster.controller(active)
 }
 
-/** Every node runs, is connected, and the cluster answers. */
+/** Starts and reconnects every node, and waits until the cluster is ready. */
 export async function restoreAll(cluster: Cluster): Promise<void> {
   const nodes = [...cluster.controllers, ...cluster.brokers]
   for (const node of nodes) node.heal()
   await Promise.all(nodes.map((node) => node.start()))
-  // Three times, on a machine that is busy with other things.
+  // `ready` has its own timeout, which can expire on a busy machine, so allow about three attempts.
   await until(() => cluster.ready().then(() => undefined, String), 40)
 }
 
-/** The two ids of 1, 2, 3 that are not `id`. */
+/** Returns the node ids from 1 to 3 other than `id`. */
 export function othersOf(id: number): number[] {
   return [1, 2, 3].filter((other) => other !== id)
 }

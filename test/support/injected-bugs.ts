@@ -1,4 +1,4 @@
-// Makes methods of the product fail, in this process, until `restoreMethods` is called.
+// Injects failures into methods of production classes in this process. `restoreMethods` undoes the changes.
 
 import { AssertionError } from '../../src/base/assert.ts'
 
@@ -6,7 +6,7 @@ type ArgumentsOf<F> = F extends (...args: infer A) => unknown ? A : never
 
 const restores: (() => void)[] = []
 
-/** `replacement` gets a function that runs the original, and the arguments of the call. */
+/** Replaces a method. `replacement` receives a function that calls the original method, followed by the arguments. */
 export function replaceMethod<T extends object, K extends keyof T>(
   prototype: T,
   name: K,
@@ -22,7 +22,7 @@ export function replaceMethod<T extends object, K extends keyof T>(
   } as T[K]
 }
 
-/** The next call for which `when` holds throws an AssertionError, or rejects with it. */
+/** Makes the next `times` calls (default 1) that match `when` throw an AssertionError, or reject with one. */
 export function injectBug<T extends object, K extends keyof T>(
   prototype: T,
   name: K,

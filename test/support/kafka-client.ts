@@ -1,4 +1,4 @@
-// A minimal Kafka client: one connection, requests and responses as values, and a way to send any bytes.
+// A minimal Kafka client for tests. It uses one connection and can send typed requests or raw bytes.
 
 import { connect, type Socket } from 'node:net'
 import { connect as connectTls, type ConnectionOptions } from 'node:tls'
@@ -50,14 +50,14 @@ export class KafkaClient {
     })
   }
 
-  /** Resolves when the broker has ended the connection. */
+  /** Resolves when the connection has closed. */
   get closed(): Promise<void> {
     return this.#closed.promise
   }
 
   /**
-   * Rejects when the connection ends before the response, and when responses arrive in another order than the requests.
-   * `alter` can change the encoded frame, for requests that cannot be expressed as values.
+   * Sends a request and returns its response. Rejects if the connection closes first or if responses arrive out of
+   * order. `alter` can modify the encoded frame, to build requests that the encoder cannot produce.
    */
   send<Req extends Shape, Res extends Shape>(
     api: Api<Req, Res>,
@@ -74,7 +74,7 @@ export class KafkaClient {
     return answered.promise as Promise<Received<Res>>
   }
 
-  /** Sends a request without a response. */
+  /** Sends a request for which the broker sends no response. */
   tell<Req extends Shape>(api: Api<Req>, version: number, request: Sent<Req>): void {
     this.write(Buffer.concat(writeRequest(api, { version, correlationId: ++this.#lastId, clientId: 'test' }, request)))
   }
@@ -101,6 +101,6 @@ export class KafkaClient {
     const { api, version, correlationId, answered } = this.#waiting.shift()!
     const got = readResponse(api, version, frame)
     if (got.correlationId === correlationId) answered.resolve(got.response)
-    else answered.reject(new Error(`answer ${got.correlationId} came for request ${correlationId}`))
+    else answered.reject(new Error(`expected correlation id ${correlationId}, got ${got.correlationId}`))
   }
 }

@@ -1,4 +1,5 @@
-// A filter for TcpProxy that splits a connection into Kafka's requests and responses, to observe, change or drop them.
+// A TcpProxy filter that splits a connection into Kafka requests and responses, so tests can inspect, modify or drop
+// them.
 
 import { parseAddress } from '../../src/base/address.ts'
 import { ByteReader } from '../../src/base/bytes.ts'
@@ -8,7 +9,9 @@ import type { ConnectionFilter } from './tcp-proxy.ts'
 
 const LENGTH_BYTES = 4
 
-/** Frames have no length prefix. A hook may change a frame in place, and returns false to drop it. */
+/**
+ * Hooks receive each frame without its length prefix. A hook may modify the frame in place, or return false to drop it.
+ */
 export interface KafkaHooks {
   readonly onRequest?: (header: RequestHeader, frame: Buffer) => boolean
   readonly onResponse?: (request: RequestHeader, frame: Buffer) => boolean
@@ -36,8 +39,8 @@ export function decodeRequest<Req extends Shape>(api: Api<Req>, frame: Buffer): 
 }
 
 /**
- * Replaces a broker's address in a response, so that the client stays behind its proxy. Every response with an address
- * has the port as an int32 right after the host. The two hosts must be equally long.
+ * Replaces a broker's address in a response, so that the client keeps connecting through the proxy. This relies on the
+ * port following the host as an int32 in every response. Both host names must have the same length.
  */
 export function replaceAddress(frame: Buffer, from: string, to: string): void {
   const [old, replacement] = [encodeAddress(from), encodeAddress(to)]

@@ -9,19 +9,19 @@ import { drop, entries, put, type KvPlace } from './kv-place.ts'
 
 type Declare = (what: string, test: (place: KvPlace) => Promise<void>) => void
 
-/** `stage` runs each test where the stores live. */
-export function behavesAsKeyValueStore(stage: (test: (place: KvPlace) => Promise<void>) => Promise<void>): void {
+/** Declares the contract tests. `run` runs one test against the implementation's fixture. */
+export function behavesAsKeyValueStore(run: (test: (place: KvPlace) => Promise<void>) => Promise<void>): void {
   const does: Declare = (what, test) => {
-    it(what, () => stage(test))
+    it(what, () => run(test))
   }
   readsWhatWasWritten(does)
   keepsItsOwn(does)
-  does('keeps all that was written when its process is killed', (place) => outlivesKills(place))
-  does('loses whole batches, the last ones and no synced one, with the power', (place) => outlivesPowerLosses(place))
+  does('keeps all writes when the process is killed', (place) => outlivesKills(place))
+  does('loses only the latest unsynced batches, and never part of one, on power loss', (place) => outlivesPowerLosses(place))
 }
 
 function readsWhatWasWritten(does: Declare): void {
-  does('gets what was put, last write wins, within a batch, too', async ({ open, newPath }) => {
+  does('returns the last value written, including within a batch', async ({ open, newPath }) => {
     const store = await open(newPath())
     expect(await store.get(bytes('a'))).to.equal(undefined)
     await store.write([put('a', '1'), put('b', '2'), put('a', '3')], 'lazy')
@@ -32,7 +32,7 @@ function readsWhatWasWritten(does: Declare): void {
     await store.close()
   })
 
-  does('keeps an empty value apart from none', async ({ open, newPath }) => {
+  does('distinguishes an empty value from a missing key', async ({ open, newPath }) => {
     const store = await open(newPath())
     await store.write([put('empty', '')], 'sync')
     expect((await store.get(bytes('empty')))?.length).to.equal(0)
@@ -51,7 +51,7 @@ function readsWhatWasWritten(does: Declare): void {
     await store.close()
   })
 
-  does('ranges from (inclusive) to (exclusive), up to a limit', async ({ open, newPath }) => {
+  does('returns a range with an inclusive start, an exclusive end and a limit', async ({ open, newPath }) => {
     const store = await open(newPath())
     await store.write(
       ['a', 'b', 'ba', 'c', 'd'].map((key) => put(key, key.toUpperCase())),
@@ -69,7 +69,7 @@ function readsWhatWasWritten(does: Declare): void {
 }
 
 function keepsItsOwn(does: Declare): void {
-  does('owns its bytes', async ({ open, newPath }) => {
+  does('copies the buffers that it receives and returns', async ({ open, newPath }) => {
     const store = await open(newPath())
     const key = bytes('k')
     const value = bytes('v')
@@ -83,7 +83,7 @@ function keepsItsOwn(does: Declare): void {
     await store.close()
   })
 
-  does('finds everything again after a reopen, and lets in one at a time', async ({ open, newPath }) => {
+  does('keeps its data across a reopen, and rejects a second open while in use', async ({ open, newPath }) => {
     const path = newPath()
     const store = await open(path)
     await store.write([put('a', '1')], 'sync')
@@ -100,7 +100,7 @@ function keepsItsOwn(does: Declare): void {
     await again.close()
   })
 
-  does('reads a range as it was at one moment', async ({ open, newPath }) => {
+  does('reads a range from a consistent snapshot', async ({ open, newPath }) => {
     const store = await open(newPath())
     const write = (value: string) =>
       store.write(

@@ -1,4 +1,4 @@
-// What a KeyValueStore keeps when its process is killed or its machine loses power.
+// Checks which writes a KeyValueStore keeps after a process kill or a power loss.
 
 import { expect } from 'chai'
 import { isDeepStrictEqual } from 'node:util'
@@ -20,11 +20,11 @@ export async function outlivesPowerLosses(place: KvPlace): Promise<void> {
   const lives = await liveAndDie(place, 12, (path) => place.losePower(path))
   expect(
     lives.some(({ written, found }) => found < written),
-    'something was lost'
+    'at least one power loss discarded a batch'
   ).to.equal(true)
 }
 
-/** Batches of one life: how many were written, and how many of them the next life found. */
+/** The number of batches written before a crash, and the number of those found after it. */
 interface Life {
   readonly written: number
   readonly found: number
@@ -33,7 +33,8 @@ interface Life {
 type State = ReadonlyMap<string, string>
 
 /**
- * Each life writes batches at random and dies. The next one must find a prefix of them, with every synced one.
+ * Repeatedly writes random batches, crashes and reopens the store. After each crash the store must contain a prefix of
+ * the batches that includes every synced batch.
  */
 async function liveAndDie(
   { open, newPath }: KvPlace,
@@ -60,7 +61,7 @@ async function liveAndDie(
     const again = await open(path)
     const left = await entries(again, '', 'z')
     const found = states.findIndex((state) => isDeepStrictEqual(left, lines(state)))
-    expect(found, `life ${life}: batches found of ${written}, ${synced} of them synced`).to.be.at.least(synced)
+    expect(found, `crash ${life}: batches recovered (${written} written, ${synced} synced)`).to.be.at.least(synced)
     seen.push({ written, found })
     content = states[found]!
     await again.close()
@@ -68,7 +69,7 @@ async function liveAndDie(
   return seen
 }
 
-/** The name goes into it, so that no two states are alike. */
+/** Returns a random batch. Each batch also stores `name`, so that every state of the store is distinct. */
 function randomBatch(name: string, random: { below(bound: number): number }): readonly KvOp[] {
   const ops = [put('batch', name)]
   for (let op = random.below(6); op > 0; op--) {

@@ -1,4 +1,4 @@
-// What the tests of key-value stores need: a way to open, kill and reopen stores, and short forms of their operations.
+// The fixture interface of the key-value store tests, and shorthands for store operations.
 
 import type { KeyValueStore, KvOp, OpenKeyValueStore } from '../../src/ports.ts'
 import { bytes, text } from './bytes.ts'
@@ -11,7 +11,7 @@ export function drop(key: string): KvOp {
   return { kind: 'delete', key: bytes(key) }
 }
 
-/** `key=value` of each entry in [from, to). */
+/** Returns the entries in [from, to) as `key=value` strings. */
 export async function entries(store: KeyValueStore, from: string, to: string, limit = 1000): Promise<string[]> {
   return (await store.range(bytes(from), bytes(to), limit)).map(({ key, value }) => `${text(key)}=${text(value)}`)
 }
@@ -19,10 +19,10 @@ export async function entries(store: KeyValueStore, from: string, to: string, li
 /** Opens stores and simulates crashes. A path may be opened again after a crash. */
 export interface KvPlace {
   readonly open: OpenKeyValueStore
-  /** A path where no store is yet. */
+  /** Returns a path that does not contain a store yet. */
   readonly newPath: () => string
-  /** The process with the open store under `path` is killed. */
+  /** Simulates killing the process that has the store at `path` open. */
   kill(path: string): Promise<void>
-  /** The machine with the open store under `path` loses its power. */
+  /** Simulates a power loss while the store at `path` is open. */
   losePower(path: string): Promise<void>
 }

@@ -1,5 +1,5 @@
-// Produces keyed, numbered records at a fixed rate and notes every acknowledgement. Afterwards it reads everything and
-// reports lost, duplicated, reordered and corrupt records.
+// A verifiable workload. It produces keyed, numbered records at a fixed rate and tracks every acknowledgment. It then
+// reads the topic back and reports lost, duplicated, reordered and corrupt records.
 
 import { sleep } from '../../src/base/async.ts'
 import { WeirError } from '../../src/base/error-code.ts'
@@ -10,31 +10,32 @@ import { crc32c } from '../../src/records/crc32c.ts'
 import { Readers } from './readers.ts'
 
 const TICK_MS = 4
-/** One tick sends the records of at most this time. */
+/** Limits catching up: one tick sends at most the records that are due in this many ms. */
 const BURST_MS = 20
 const POLL_MS = 10
-/** Records without an answer; above it the workload waits. */
+/** The workload pauses while this many records are in flight. */
 const UNANSWERED_MAX = 20_000
 const KEYS_PER_PARTITION = 3
-/** Longer than any fault of a test lasts. */
+/** The producer's delivery timeout, which is longer than any fault that a test injects. */
 const DELIVERY_TIMEOUT_MS = 60_000
 
 export interface LedgerOptions {
   readonly topic: string
   readonly partitions: number
-  /** Over all partitions. Default 1000. */
+  /** The records per second across all partitions. Default: 1000. */
   readonly perSecond?: number
-  /** Length of each value, at least 64. Default 100. */
+  /** The length of each value, at least 64. Default: 100. */
   readonly valueBytes?: number
-  /** Default: acks all, idempotent. */
+  /** The producer options. Default: acks=all and idempotent. */
   readonly producer?: ProducerOptions
 }
 
 export interface LedgerReport extends ViolationCounts {
-  /** Records acknowledged, and those whose `send` was rejected: their outcome is unknown, or they were not written. */
+  /** The number of acknowledged records. */
   readonly acked: number
+  /** The number of records whose `send` was rejected. They may or may not have been written. */
   readonly failed: number
-  /** Longest time in which a partition acknowledged nothing while records waited for it, over all partitions. */
+  /** The longest time that any partition had records in flight without acknowledging one. */
   readonly unavailableMs: number
 }
 
@@ -48,15 +49,15 @@ export class Ledger {
   readonly #options: Required<Omit<LedgerOptions, 'producer'>>
   readonly #producer: Producer
   readonly #sent: Sent[] = []
-  /** Key → its records, by number. */
+  /** The sent records of each key, indexed by their number. */
   readonly #byKey = new Map<string, Sent[]>()
   readonly #readers = new Readers((misreading, what) => {
     this.misread.push(`${misreading}: ${what}`)
   })
-  /** What is wrong with what the readers saw, in words. */
+  /** Descriptions of the inconsistencies that readers have observed. */
   readonly misread: string[] = []
   readonly #failures: WeirError[] = []
-  /** Partition → since when records have waited for it without any acknowledgement. */
+  /** For each partition with records in flight, the time since which it has acknowledged nothing. */
   readonly #waitingSince = new Map<number, number>()
   readonly #unanswered = new Map<number, number>()
   readonly #padding: string
@@ -78,7 +79,7 @@ export class Ledger {
   get failures(): readonly WeirError[] {
     return this.#failures
   }
-  /** Longest gap so far; see `LedgerReport`. `resetGap` begins anew. */
+  /** The value of `LedgerReport.unavailableMs` so far. `resetGap` restarts the measurement. */
   get unavailableMs(): number {
     const nowMs = systemClock().monotonicMs()
     return Math.max(this.#longestGapMs, ...[...this.#waitingSince.values()].map((sinceMs) => nowMs - sinceMs))
@@ -90,14 +91,14 @@ export class Ledger {
     for (const partition of this.#waitingSince.keys()) this.#waitingSince.set(partition, nowMs)
   }
 
-  /** Produces until `stop`. */
+  /** Starts producing, and continues until `stop` is called. */
   start(): this {
     this.#stopping = false
     this.#running ??= this.#run()
     return this
   }
 
-  /** Sends no more; resolves when everything sent has been answered. */
+  /** Stops producing, and resolves when every sent record has been acknowledged or has failed. */
   async stop(): Promise<void> {
     this.#stopping = true
     await this.#running
@@ -122,12 +123,12 @@ export class Ledger {
     }, timeoutMs)
   }
 
-  /** Stops, then reads every partition from its start to its end. */
+  /** Stops producing, reads every partition from start to end, and reports the violations. */
   async check(): Promise<LedgerReport> {
     await this.stop()
     const found = new ReadBack<Sent>()
     const ends = new Map<string, number>()
-    const see = this.reader('the last reader')
+    const see = this.reader('the final reader')
     const consumer = this.#weir.consumer({ topics: [this.#options.topic], from: 'start', until: 'end' })
     for await (const record of consumer) {
       const place = placeOf(record)
@@ -147,7 +148,9 @@ export class Ledger {
     }
   }
 
-  /** For a consumer from the start of every partition: takes each record; `misread` says what is wrong with them. */
+  /**
+   * Returns a callback that checks each record of a consumer that starts at offset 0. Problems are added to `misread`.
+   */
   reader(name: string): (record: ConsumedRecord) => void {
     const see = this.#readers.begin(name, 0)
     return (record) => {
@@ -155,7 +158,7 @@ export class Ledger {
     }
   }
 
-  /** Undefined when nobody sent it so. */
+  /** Returns the sent record that matches a consumed record, or undefined if no such record was sent. */
   #identify({ key, value, partition }: ConsumedRecord): Sent | undefined {
     const read = parse(textOf(value), textOf(key))
     const sent = read === undefined ? undefined : this.#byKey.get(read.key)?.[read.number]
@@ -168,7 +171,7 @@ export class Ledger {
     let made = 0
     while (!this.#stopping) {
       const due = Math.floor(((systemClock().monotonicMs() - startMs) * perSecond) / 1000)
-      // On a busy machine the rate falls. Catching up would only add to the load.
+      // On a busy machine, let the rate drop. Catching up would only add more load.
       made = Math.max(made, due - Math.ceil((BURST_MS * perSecond) / 1000))
       for (; made < due; made++) {
         if (this.#open < UNANSWERED_MAX) this.#send(this.#sent.length % partitions, this.#sent.length)
@@ -217,7 +220,7 @@ export class Ledger {
   }
 }
 
-/** What a healthy ledger says, for `expect(report).to.include(KEPT)`. */
+/** The counts of a report without violations. Use as `expect(report).to.include(NO_VIOLATIONS)`. */
 export const KEPT = { ackedLost: 0, duplicated: 0, reordered: 0, corrupt: 0 } as const
 
 export function pause(ms: number): Promise<void> {
@@ -225,8 +228,8 @@ export function pause(ms: number): Promise<void> {
 }
 
 /**
- * Calls `reason` every 10 ms until it returns undefined, and fails with the last reason after `timeoutMs`. Time in
- * which this process could not run, on a busy machine, does not count.
+ * Calls `reason` every 10 ms until it returns undefined, and throws with the last reason after `timeoutMs`. Each
+ * attempt counts as at most 20 ms, so that a busy machine does not cause a timeout.
  */
 export async function until(reason: () => Promise<string | undefined>, timeoutMs = 10_000): Promise<void> {
   const clock = systemClock()
@@ -234,13 +237,13 @@ export async function until(reason: () => Promise<string | undefined>, timeoutMs
   for (let lastMs = clock.monotonicMs(); ; lastMs = clock.monotonicMs()) {
     const unmet = await reason()
     if (unmet === undefined) return
-    if (leftMs <= 0) throw new Error(`after ${timeoutMs} ms still: ${unmet}`)
+    if (leftMs <= 0) throw new Error(`timed out after ${timeoutMs} ms: ${unmet}`)
     await pause(POLL_MS)
     leftMs -= Math.min(clock.monotonicMs() - lastMs, 2 * POLL_MS)
   }
 }
 
-/** `<crc32c> <key> <number> ....`, `length` long. */
+/** Returns a value of `length` characters in the form `<crc32c> <key> <number> <padding>`. */
 function format(key: string, number: number, padding: string, length: number): string {
   const body = `${key} ${number} ${padding}`.slice(0, length - 9)
   return `${checksum(body)} ${body}`

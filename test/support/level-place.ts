@@ -1,7 +1,7 @@
-// LevelDB on real files, and what a kill or a power loss leaves of them.
+// A key-value store fixture that runs LevelDB on real files and simulates kills and power losses.
 //
-// LevelDB appends batches to a log file, in order; what it syncs besides is durable at once. So a power loss leaves any
-// length of that log which is not below the one at the last sync.
+// LevelDB appends batches to a log file in order, and syncs its other files as it writes them. A power loss is
+// therefore simulated by truncating the log to a random length that is at least its length at the last sync.
 
 import { mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -13,7 +13,7 @@ import type { KvPlace } from './kv-place.ts'
 
 interface Opened {
   readonly store: KeyValueStore
-  /** Length of each file, by name, at the last sync. */
+  /** The length of each file at the last sync, keyed by file name. */
   durable: ReadonlyMap<string, number>
 }
 
@@ -56,7 +56,9 @@ export class LevelPlace implements KvPlace {
     })
   }
 
-  /** Puts back the files as they were before an orderly end, each up to the length that `left` says. */
+  /**
+   * Closes the store, then restores its files to their content before the close, truncated to the lengths from `left`.
+   */
   async #crash(path: string, left: (name: string, bytes: Uint8Array) => number): Promise<void> {
     const files = readdirSync(path).map((name) => ({ name, bytes: readFileSync(join(path, name)) }))
     await this.#opened.get(path)!.store.close()
@@ -66,7 +68,7 @@ export class LevelPlace implements KvPlace {
   }
 }
 
-/** LevelDB may remove files meanwhile. */
+/** Returns the length of each file. A file that LevelDB deletes during the scan has length 0. */
 function lengths(path: string): ReadonlyMap<string, number> {
   return new Map(
     readdirSync(path).map((name) => [name, statSync(join(path, name), { throwIfNoEntry: false })?.size ?? 0])

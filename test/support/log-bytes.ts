@@ -1,8 +1,8 @@
-// The content of a log file without preallocation.
+// Strips the preallocated space from the content of a log segment.
 
 import { BATCH_HEADER_BYTES, batchBytes, magic } from '../../src/records/batch.ts'
 
-/** Removes the preallocation after the last batch. Leaves the file as it is when other bytes follow. */
+/** Returns `bytes` without the zeros that follow the last batch. Returns `bytes` unchanged if other data follows it. */
 export function withoutPreallocation(bytes: Uint8Array): Uint8Array {
   let end = 0
   while (end + BATCH_HEADER_BYTES < bytes.length && magic(bytes, end) !== 0) {

@@ -1,4 +1,4 @@
-// Where tests find things: files of the repository, compiled output, directories to throw away.
+// Path helpers for tests: repository files, compiled output and temporary directories.
 
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -8,7 +8,10 @@ import { repoPath } from '../../src/tools/paths.ts'
 
 export { builtPath, repoPath, repoRoot } from '../../src/tools/paths.ts'
 
-/** Every TypeScript file we write (not what is generated), as sorted paths from the root, with `/`. */
+/**
+ * Returns the project's TypeScript files, except generated code, fixtures and interop clients, as sorted paths relative
+ * to the repository root. The separator is always `/`.
+ */
 export function sourceFiles(): string[] {
   const notOurs = /^(src\/rpc\/generated|test\/fixtures|test\/interop\/clients)\//
   return ['src', 'controller', 'broker', 'test']
@@ -21,7 +24,7 @@ export function sourceFiles(): string[] {
     .sort()
 }
 
-/** An empty directory under the system's temporary one. `remove` it in an `after` hook. */
+/** Creates an empty temporary directory. Call `remove` in an `after` hook. */
 export function makeTempDir(name: string): { readonly path: string; remove(): void } {
   const path = mkdtempSync(join(tmpdir(), `weir-${name}-`))
   return {

@@ -1,26 +1,26 @@
-// Checks what consumers read while a log changes: offsets without gaps, the same value at an offset for every reader,
-// and no record that nobody sent. The simulator and the test ledger use it.
+// Checks the records that consumers read while a log is changing. Offsets must have no gaps, every reader must see the
+// same value at an offset, and every record must have been sent. Used by the simulator and by `Ledger`.
 
 import type { RecordLocation } from '../../src/drill/read-back.ts'
 
 export type Misreading =
   /** A reader skipped an offset. */
   | 'poll-skip'
-  /** A reader got an earlier offset again. */
+  /** A reader received an earlier offset again. */
   | 'nonmonotonic-poll'
-  /** The value differs from what was read at this offset before. */
+  /** The value differs from the value previously read at this offset. */
   | 'changed-value'
   /** No client sent this record. */
   | 'phantom'
-  /** A record that was read is now after the end of the log. */
+  /** The log now ends before a record that was read earlier. */
   | 'vanished'
 
-/** Takes the next record of a reader. `isKnown` is true when a client sent this value to this log. */
+/** Checks the next record of a reader. `isKnown` is true if a client sent this value to this log. */
 export type Reader = (place: RecordLocation, value: string, isKnown: boolean) => void
 
 export class Readers {
   readonly #blame: (misreading: Misreading, what: string) => void
-  /** Log → offset → what was read there first. */
+  /** The first value read at each offset, keyed by log and then by offset. */
   readonly #values = new Map<string, Map<number, string>>()
   readonly #ends = new Map<string, number>()
 
@@ -28,7 +28,7 @@ export class Readers {
     this.#blame = blame
   }
 
-  /** A reader that begins at `from` in every log, or anywhere. */
+  /** Creates a reader that must start at offset `from` in every log. Without `from`, it may start at any offset. */
   begin(name: string, from?: number): Reader {
     const next = new Map<string, number>()
     return (place, value, isKnown) => {
@@ -38,11 +38,11 @@ export class Readers {
       if (offset !== expected) {
         this.#blame(
           offset > expected ? 'poll-skip' : 'nonmonotonic-poll',
-          `${name} was handed ${show(place)} where ${expected} was due`
+          `${name} received ${show(place)}, expected offset ${expected}`
         )
       }
       this.#compare(name, place, value)
-      if (!isKnown) this.#blame('phantom', `${name} read ${shorten(value)} at ${show(place)}, which nobody sent there`)
+      if (!isKnown) this.#blame('phantom', `${name} read ${shorten(value)} at ${show(place)}, but no client sent that value to this log`)
     }
   }
 
@@ -61,7 +61,7 @@ export class Readers {
     this.#ends.set(log, Math.max(this.#ends.get(log) ?? 0, offset + 1))
   }
 
-  /** Call it when no more records are written: `log` ends at `end` (exclusive). */
+  /** Checks the final end offset (exclusive) of `log`. Call this after all writes have stopped. */
   ended(log: string, end: number): void {
     const seen = this.#ends.get(log) ?? 0
     if (end < seen) this.#blame('vanished', `${log} ends at ${end}, but offsets up to ${seen} were read before`)

@@ -1,4 +1,4 @@
-// Looks at the files of all replicas of a partition: at rest they must be the same, byte for byte.
+// Compares the log files of a partition's replicas. When writes have stopped, they must be identical byte for byte.
 
 import type { Weir } from '../../src/client/types.ts'
 import { DiskError } from '../../src/ports.ts'
@@ -7,7 +7,7 @@ import type { Cluster, TestNode } from '../../src/testing/cluster.ts'
 import { until } from './ledger.ts'
 import { withoutPreallocation } from './log-bytes.ts'
 
-/** All log segments of one replica, one behind the other. */
+/** Returns the concatenated log segments of one replica. */
 export async function logOf(node: TestNode, topic: string, partition: number): Promise<Uint8Array> {
   const dir = `${node.directory}/${topic}-${partition}`
   const pieces: Uint8Array[] = []
@@ -30,7 +30,7 @@ export function allInSync(weir: Weir, topic: string): Promise<void> {
   })
 }
 
-/** Waits until every replica is in sync and all logs are equal. That may take a scrub, which starts after 5 s. */
+/** Waits until every replica is in sync and all logs are equal. This may require a scrub, which starts after 5 s. */
 export function expectSameReplicas(cluster: Cluster, weir: Weir, topic: string): Promise<void> {
   // A repair may replace a segment between the listing and the read.
   return until(
@@ -63,7 +63,7 @@ function equal(a: Uint8Array, b: Uint8Array): boolean {
   return Buffer.compare(a, b) === 0
 }
 
-/** The first batch in which two logs differ, in words. */
+/** Describes the first batch in which two logs differ. */
 function firstDifference(a: Uint8Array, b: Uint8Array): string {
   let at = 0
   while (at < a.length && at < b.length) {
@@ -76,5 +76,5 @@ function firstDifference(a: Uint8Array, b: Uint8Array): string {
       ? 'end of log'
       : (checkBatch(log, at, log.length) ??
         `offset ${baseOffset(log, at)}, ${recordCount(log, at)} records, epoch ${partitionLeaderEpoch(log, at)}`)
-  return `at byte ${at} ${describe(a)} against ${describe(b)}`
+  return `at byte ${at} ${describe(a)} versus ${describe(b)}`
 }

@@ -1,5 +1,5 @@
-// Mocha's spec report, closed by plain lines for people and scripts: `FAILED test: reason` for each test that failed,
-// then `N passed, N failed[, N skipped]`.
+// Mocha's spec reporter, followed by a summary that scripts can parse: `FAILED test: reason` for each failed test, then
+// `N passed, N failed[, N skipped]`.
 
 const { reporters, Runner } = require('mocha')
 
@@ -16,17 +16,17 @@ class ClosingLineReporter extends reporters.Spec {
    */
   constructor(runner, options) {
     super(runner, options)
-    // The details follow only at the end, which an interrupted run does not reach.
+    // Print the reason immediately, because an interrupted run never reaches Mocha's detailed report.
     runner.on(Runner.constants.EVENT_TEST_FAIL, (_test, error) => { console.log(`        ${reasonOf(error)}`) })
   }
 
-  /** Mocha calls this after the report has ended, so nothing comes behind the line. */
+  /** Mocha calls this after its own report, so the summary is the last output. */
   done(failures, exit) {
     for (const test of this.failures) console.log(`FAILED ${test.fullTitle()}: ${reasonOf(test.err)}`)
     const { passes, pending } = this.stats
     console.log(`${passes} passed, ${failures} failed${pending === 0 ? '' : `, ${pending} skipped`}`)
     exit(failures)
-    // A test that failed may have left something open, which would keep this process running.
+    // A failed test may have leaked a handle, which would keep this process running.
     if (failures > 0) process.exit(1)
   }
 }

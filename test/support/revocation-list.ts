@@ -1,4 +1,4 @@
-// Revokes certificates of an authority that `weir secure` has made.
+// Creates certificate revocation lists (CRLs) for a CA that `weir secure` created.
 
 import { createPrivateKey, webcrypto, X509Certificate } from 'node:crypto'
 import { readFileSync } from 'node:fs'
@@ -7,12 +7,12 @@ import { join } from 'node:path'
 const HOUR_MS = 3_600_000
 const ALGORITHM = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' }
 
-/** The list as PEM, signed by the authority in `dir`, good for an hour. `revoked`: certificates as PEM. */
+/** Returns a PEM CRL that is signed by the CA in `dir` and valid for an hour. `revoked` contains PEM certificates. */
 export function revocationList(dir: string, ...revoked: readonly Buffer[]): Promise<string> {
   return signedList(dir, Date.now() - 1_000, revoked)
 }
 
-/** An empty list that expired an hour ago. */
+/** Returns an empty CRL that expired an hour ago. */
 export function expiredRevocationList(dir: string): Promise<string> {
   return signedList(dir, Date.now() - 2 * HOUR_MS, [])
 }
@@ -31,6 +31,6 @@ async function signedList(dir: string, issuedMs: number, revoked: readonly Buffe
     signingAlgorithm: ALGORITHM,
     signingKey: await webcrypto.subtle.importKey('pkcs8', der, ALGORITHM, true, ['sign'])
   })
-  // The library leaves out the first word of the label, which OpenSSL wants.
+  // The library writes the PEM label `CRL`, but OpenSSL requires `X509 CRL`.
   return `${list.toString('pem').replaceAll(/(BEGIN|END) CRL/g, '$1 X509 CRL')}\n`
 }

@@ -1,10 +1,10 @@
-// Temporary directories, removed after the tests of the calling `describe`.
+// Creates temporary directories that are removed after the tests of the enclosing `describe`.
 
 import { after } from 'mocha'
 
 import { makeTempDir } from './paths.ts'
 
-/** Call it in a `describe`. Each call of the result creates an empty directory and returns its path. */
+/** Returns a function that creates an empty directory and returns its path. Must be called inside a `describe`. */
 export function scratch(name: string): () => string {
   const made: ReturnType<typeof makeTempDir>[] = []
   after(() => {

@@ -1,4 +1,4 @@
-// One controller and one broker with TLS inside the test's process, with settings that a test can change.
+// An in-process cluster of one controller and one broker that a test can restart with TLS and custom settings.
 
 import { join } from 'node:path'
 
@@ -12,14 +12,16 @@ type Settings = Readonly<Record<string, string>>
 export interface SecureCluster {
   readonly cluster: Cluster
   readonly ca: string
-  /** The certificate of the super user. */
+  /** The path of the superuser's certificate. */
   readonly adminCert: string
-  /** Restarts both nodes with these settings in addition to those of `weir secure`, and waits until they serve. */
+  /**
+   * Restarts both nodes with the settings of `weir secure` plus the given ones, and waits until the broker is active.
+   */
   restart(settings?: Settings, brokerSettings?: Settings): Promise<void>
   asAdmin(): Promise<Weir>
 }
 
-/** The CA and the certificates are created in `dir`. The caller closes `cluster`. */
+/** Starts the cluster and creates the CA and the certificates in `dir`. The caller must close `cluster`. */
 export async function secureCluster(dir: string): Promise<SecureCluster> {
   const clusterId = { 'cluster.id': 'secure' }
   const options = { controllers: 1, brokers: 1, brokerConfig: clusterId, controllerConfig: clusterId }

@@ -1,4 +1,4 @@
-// The TCP proxy and its Kafka filter, with real sockets on virtual time.
+// Tests the TCP proxy and its Kafka filter, using real sockets and virtual time.
 
 import { expect } from 'chai'
 import { once } from 'node:events'
@@ -12,7 +12,7 @@ import { FakeTime } from './fake-time.ts'
 import { decodeRequest, kafkaFilter, replaceAddress } from './kafka-filter.ts'
 import { TcpProxy } from './tcp-proxy.ts'
 
-/** One end of a connection, with what it has received: data, `<end>` and `<ECONNRESET>`. */
+/** One end of a connection. `received` records the data and the events `<end>` and `<ECONNRESET>`. */
 class Peer {
   received = ''
   readonly socket: Socket
@@ -37,7 +37,7 @@ class Peer {
   }
 }
 
-/** Lets real I/O happen, but no virtual time pass. */
+/** Waits until `holds()` is true. Real I/O proceeds, but virtual time does not advance. */
 async function eventually(holds: () => boolean): Promise<void> {
   for (const deadlineMs = performance.now() + 30_000; !holds(); await nextTurn()) {
     if (performance.now() > deadlineMs) throw new Error(`still false after 30 s: ${holds.toString()}`)
@@ -77,14 +77,16 @@ describe('TcpProxy', () => {
     return { client, server }
   }
 
-  /** Resolves when the proxy has the text. */
+  /** Writes `text`, and resolves when the proxy has received it. */
   async function send({ socket }: Peer, text: string): Promise<void> {
     const total = bytesAtProxy + text.length
     socket.write(text)
     await eventually(() => bytesAtProxy === total)
   }
 
-  /** Advances the time. What the proxy has sent by then arrives before the data of a newer, direct connection. */
+  /**
+   * Advances virtual time, then waits for the proxy's output to arrive by sending a byte over a new direct connection.
+   */
   async function advance(ms: number): Promise<void> {
     await time.advance(ms)
     const { client, server } = await open(proxy.target)
@@ -107,7 +109,7 @@ describe('TcpProxy', () => {
     }
   })
 
-  it('holds all data during a stall, on new connections too, and then delivers it in order', async () => {
+  it('buffers data during a stall, including on new connections, then delivers it in order', async () => {
     const old = await open()
     proxy.stall(2_000)
     const recent = await open()
@@ -123,7 +125,7 @@ describe('TcpProxy', () => {
     await recent.server.receives('b')
   })
 
-  it('stops reading while it holds too much, and loses nothing', async () => {
+  it('applies backpressure when its buffer is full, and loses no data', async () => {
     const { client, server } = await open()
     const text = 'x'.repeat(24 << 20)
     proxy.stall(1)
@@ -135,7 +137,7 @@ describe('TcpProxy', () => {
     await eventually(() => server.received.length === text.length)
   })
 
-  it('resets both ends, and drops what is in transit', async () => {
+  it('resets both ends and drops the data in transit', async () => {
     const { client, server } = await open()
     await send(client, 'a')
     await server.receives('a')
@@ -147,7 +149,7 @@ describe('TcpProxy', () => {
     await server.receives('a<ECONNRESET>')
   })
 
-  it('passes on the reset of one end', async () => {
+  it('propagates a reset from one end to the other', async () => {
     const { client, server } = await open()
     await send(client, 'a')
     await server.receives('a')
@@ -155,7 +157,7 @@ describe('TcpProxy', () => {
     await client.receives('<ECONNRESET>')
   })
 
-  it('closes only the connections that are idle, and only while it is told to', async () => {
+  it('closes only idle connections, and only while the idle timeout is enabled', async () => {
     const [idle, busy] = [await open(), await open()]
     proxy.closeIdleAfter(1_000)
     await advance(999)
@@ -191,7 +193,7 @@ describe('kafkaFilter', () => {
       })
     )
 
-  it('finds the requests however the stream is cut, and drops those that its hook rejects', () => {
+  it('parses requests across any chunk boundaries, and drops those that the hook rejects', () => {
     const stream = Buffer.concat([1, 2, 3].map(request))
     for (const size of [1, 7, stream.length]) {
       const filter = kafkaFilter({ onRequest: (_, frame) => decodeRequest(findCoordinator, frame).key !== 'group 2' })

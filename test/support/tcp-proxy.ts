@@ -1,4 +1,4 @@
-// A TCP proxy on loopback with the faults of a real network: idle timeouts, latency, stalls, resets and outages.
+// A loopback TCP proxy that injects network faults: idle timeouts, latency, stalls, resets and outages.
 
 import { once } from 'node:events'
 import { connect, createServer, type AddressInfo, type Socket } from 'node:net'
@@ -8,12 +8,12 @@ import { systemClock, systemTimers } from '../../src/os/system.ts'
 import type { Clock, Timer, Timers } from '../../src/ports.ts'
 
 const HOST = '127.0.0.1'
-/** With this many chunks delayed in one direction, the proxy stops reading from the sender. */
+/** The proxy stops reading from a sender while this many of its chunks are waiting for delivery. */
 const MAX_DELAYED_CHUNKS = 256
 
 type Time = Pick<Clock, 'monotonicMs'> & Pick<Timers, 'after' | 'cancel'>
 
-/** Sees the bytes of one connection as they reach the proxy, and returns those to forward. */
+/** Receives the bytes of one connection as they reach the proxy, and returns the bytes to forward. */
 export interface ConnectionFilter {
   fromClient(bytes: Buffer): Buffer
   fromServer(bytes: Buffer): Buffer
@@ -28,7 +28,7 @@ interface Connection {
 export class TcpProxy {
   /** The host:port to which connections are forwarded. */
   target = ''
-  /** Added in each direction, and twice more when a connection opens, ms. */
+  /** The one-way latency in ms. A new connection is delayed by an extra round trip, to model the TCP handshake. */
   latencyMs = 0
   /** While true, new connections are reset. */
   isDown = false
@@ -58,13 +58,13 @@ export class TcpProxy {
     return `${HOST}:${(this.#listener.address() as AddressInfo).port}`
   }
 
-  /** From now on, closes a connection after `idleMs` without data in either direction; 0 = never. */
+  /** Closes any connection that carries no data in either direction for `idleMs`. 0 disables the timeout. */
   closeIdleAfter(idleMs: number): void {
     this.#idleMs = idleMs
     for (const connection of this.#connections) this.#restartIdleTimer(connection)
   }
 
-  /** Delivers nothing for this long, on any connection. No data is lost. */
+  /** Suspends delivery on all connections for `durationMs`. No data is lost. */
   stall(durationMs: number): void {
     this.#stalledUntilMs = this.#time.monotonicMs() + durationMs
   }
@@ -94,7 +94,7 @@ export class TcpProxy {
     this.#relay(connection, server, client, { openMs, filter: (bytes) => filter?.fromServer(bytes) ?? bytes })
   }
 
-  /** Forwards one direction in order: the data, then the end or the failure of the sender. */
+  /** Forwards one direction of a connection in order: the data first, then the sender's FIN or reset. */
   #relay(
     connection: Connection,
     from: Socket,

@@ -1,4 +1,7 @@
-// Timeouts that only end a hang. No test may depend on their values.
+// Timeouts whose only purpose is to stop a hung test. No test may depend on their values.
 
-/** For a child process. It is below Mocha's timeout, so that the test can report the output and leaves no process. */
+/**
+ * The timeout of a child process. It is shorter than Mocha's, so the test can still kill the process and report its
+ * output.
+ */
 export const PROCESS_TIMEOUT_MS = 240_000

@@ -1,4 +1,4 @@
-// The worker pool answers every task once, and reports one that crashed its worker as lost.
+// Tests that the worker pool returns one result per task, and reports a task that crashed its worker as lost.
 
 import { expect } from 'chai'
 
@@ -9,7 +9,7 @@ const PROGRAM = new URL('../sim/worker/main.js', import.meta.url)
 const raft = (seed: number, tree = '.'): SeedTask => ({ simulator: 'raft', tree, seed, length: 20 })
 
 describe('WorkerPool', () => {
-  it('runs every task once, and continues after one that ended its worker', async () => {
+  it('runs every task once, and continues after a task crashes its worker', async () => {
     const pool = new WorkerPool<SeedTask, Outcome>(PROGRAM, 50_000, 2)
     const tasks = [1, 2, 3, 4, 5, 6].map((seed) => raft(seed, seed === 2 ? 'nowhere' : '.'))
     const answers = new Map<number, Answer<Outcome>>()

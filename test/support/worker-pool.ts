@@ -1,14 +1,14 @@
-// A pool of worker processes, one for each core unless JOBS says otherwise. A worker takes one task at a time.
+// A pool of worker processes, each running one task at a time. The size is JOBS, or the number of cores by default.
 
 import { fork, type ChildProcess } from 'node:child_process'
 import { availableParallelism } from 'node:os'
 import { fileURLToPath } from 'node:url'
 
 const V8_FLAGS = [
-  // Measured: without V8's helper threads a core does a third more.
+  // Disabling V8's helper threads raised the measured throughput per core by a third.
   '--single-threaded',
   '--stack-trace-limit=0',
-  // The heap starts at its working size, and code that only some tasks run stays compiled.
+  // Start the heap at its working size, and keep the bytecode of rarely used functions.
   '--min-semi-space-size=64',
   '--max-semi-space-size=64',
   '--initial-old-space-size=256',
@@ -20,7 +20,7 @@ interface Done<Result> {
   readonly result: Result
   readonly cpuMs: number
 }
-/** The result of a task whose worker crashed or did not answer in time. */
+/** The result of a task whose worker crashed or timed out. */
 export interface LostTask {
   readonly lost: 'hang' | 'crash'
   readonly why: string
@@ -40,7 +40,7 @@ export class WorkerPool<Task, Result> {
   readonly #idle: Worker[] = []
   readonly #waiting: ((worker: Worker) => void)[] = []
 
-  /** `program` must call `serve`. A task that takes longer than `limitMs` of real time is lost. */
+  /** `program` must call `serve`. A task that runs for more than `limitMs` of real time is reported as lost. */
   constructor(program: URL, limitMs: number, size = Number(process.env['JOBS'] ?? availableParallelism())) {
     this.size = size
     this.#program = fileURLToPath(program)
@@ -103,13 +103,13 @@ function ask<Result>(worker: Worker, task: unknown, limitMs: number): Promise<An
       resolve(answer)
     }
     const timer = setTimeout(() => {
-      settle({ lost: 'hang', why: `no answer within ${limitMs / 1000} s` })
+      settle({ lost: 'hang', why: `no result within ${limitMs / 1000} s` })
     }, limitMs)
     child.once('message', (message) => {
       settle(message as Done<Result>)
     })
     child.once('exit', (code, signal) => {
-      settle({ lost: 'crash', why: `the process ended with ${signal ?? code}: ${worker.stderrTail}` })
+      settle({ lost: 'crash', why: `the process exited with ${signal ?? code}: ${worker.stderrTail}` })
     })
     child.send(task as object, (error) => {
       if (error !== null) settle({ lost: 'crash', why: error.message })
@@ -117,7 +117,7 @@ function ask<Result>(worker: Worker, task: unknown, limitMs: number): Promise<An
   })
 }
 
-/** The worker's side: answers each task with the result of `work`. */
+/** Runs in a worker process, and responds to each task with the result of `work`. */
 export function serve(work: (task: never) => Promise<unknown>): void {
   const answer = async (task: never) => {
     const before = process.cpuUsage()
@@ -125,7 +125,7 @@ export function serve(work: (task: never) => Promise<unknown>): void {
     const { user, system } = process.cpuUsage(before)
     process.send!({ result, cpuMs: (user + system) / 1000 } satisfies Done<unknown>)
   }
-  // A rejection of `work` ends the process, which the pool reports as a lost task.
+  // If `work` rejects, the process exits and the pool reports the task as lost.
   process.on('message', (message) => {
     void answer(message as never)
   })
