@@ -1,4 +1,4 @@
-// The audit log of a real cluster: every administrative request, through both protocols, and the lines it leaves.
+// Sends every administrative request to a real cluster, over both protocols, and checks the resulting audit log lines.
 
 import { readFileSync } from 'node:fs'
 
@@ -11,7 +11,7 @@ import { consumerGroupHeartbeat, offsetCommit } from '../../src/kafka/messages/g
 import { RequestSender, codesIn, METHODS, PASSWORD, SETTINGS } from '../access/callers.ts'
 import { scratch } from '../support/scratch.ts'
 
-/** A request of alice, and the lines expected: outcome, method or operation, resource, error. */
+/** A request sent as the user alice, and the expected audit lines as `outcome method-or-operation resource error`. */
 type Step = readonly [request: string, message: unknown, ...lines: readonly string[]]
 
 const id = { requestId: '' }
@@ -308,7 +308,7 @@ describe('the audit log of a cluster', () => {
     await cluster.close()
   })
 
-  /** The lines that all nodes write during `action`. A line is written before the response is sent. */
+  /** Returns the audit lines that any node writes during `action`. Nodes write the line before they respond. */
   async function linesDuring(action: () => Promise<unknown>): Promise<readonly string[]> {
     const read = () => [...cluster.controllers, ...cluster.brokers].map(({ logFile }) => readFileSync(logFile, 'utf8'))
     const before = read()
@@ -327,7 +327,7 @@ describe('the audit log of a cluster', () => {
     )
   }
 
-  it('is checked here for every request that creates, alters or deletes', () => {
+  it('has a test step for every request that creates, alters or deletes a resource', () => {
     const changing = Object.values(ACTIONS).flatMap(({ operation, requests }: Action) =>
       /^(CREATE|ALTER|DELETE)/.test(operation) ? requests : []
     )
@@ -335,12 +335,12 @@ describe('the audit log of a cluster', () => {
   })
 
   for (const [request, message, ...lines] of STEPS) {
-    it(`${request}: ${lines.join(', ') || 'no line'}`, async () => {
+    it(`${request}: ${lines.join(', ') || 'no audit line'}`, async () => {
       expect(await linesDuring(() => send(request, message))).to.have.members(lines)
     })
   }
 
-  it('has the first commit and each rewind of a Kafka consumer outside a group, but not its progress', async () => {
+  it('records the first commit and each rewind of a standalone Kafka consumer, but not its progress', async () => {
     const counts = []
     for (const offset of [2, 3, 3, 4, 1, 2]) {
       counts.push((await linesDuring(() => member.send(offsetCommit, 8, commit('alone', offset)))).length)
@@ -348,7 +348,7 @@ describe('the audit log of a cluster', () => {
     expect(counts).to.deep.equal([1, 0, 0, 0, 1, 0])
   })
 
-  it('has a repeated reset on one Kafka connection, after consumers have moved the group forward', async () => {
+  it('records a repeated reset on the same Kafka connection after consumers have advanced the offset', async () => {
     const rewind = () => member.send(offsetCommit, 8, commit('rewound', 2))
     await rewind()
     await send('Groups/CommitOffsets', {
@@ -359,7 +359,7 @@ describe('the audit log of a cluster', () => {
     expect(await linesDuring(rewind)).to.deep.equal(['changed ResetOffsets GROUP:rewound'])
   })
 
-  it('has a reset that succeeds on the Kafka connection where it failed before', async () => {
+  it('records a successful reset on the Kafka connection where the same reset failed earlier', async () => {
     const topics = commit('early', 0).topics.map((one) => ({ ...one, name: 'late' }))
     const resetLate = () => member.send(offsetCommit, 8, { ...commit('early', 0), topics })
     expect(await linesDuring(resetLate)).to.deep.equal(['failed ResetOffsets GROUP:early UNKNOWN_TOPIC_OR_PARTITION'])
@@ -368,7 +368,7 @@ describe('the audit log of a cluster', () => {
     expect(await linesDuring(resetLate)).to.deep.equal(['changed ResetOffsets GROUP:early'])
   })
 
-  it('has every change during a flood of refusals', async () => {
+  it('records every change during a flood of denied requests', async () => {
     const names = Array.from({ length: 150 }, (_, index) => `flood-${index}`)
     const lines = await linesDuring(async () => {
       await send('Admin/DescribeTopics', { names: names.map(() => 'denied') })

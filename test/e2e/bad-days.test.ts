@@ -1,4 +1,4 @@
-// Procedures of docs/recovery.md for controllers that are down and for a disk that is in doubt.
+// Tests the procedures in docs/recovery.md for a lost controller quorum and for a disk that may be corrupt.
 
 import { renameSync } from 'node:fs'
 import { join } from 'node:path'
@@ -10,7 +10,7 @@ import { startCluster, type Cluster } from '../../src/testing/cluster.ts'
 import { until } from '../support/ledger.ts'
 import { scratch } from '../support/scratch.ts'
 
-describe('a cluster on a bad day', () => {
+describe('recovery procedures', () => {
   const newDir = scratch('bad-days')
   let cluster: Cluster
   let weir: Weir
@@ -37,7 +37,7 @@ describe('a cluster on a bad day', () => {
     expect(await values()).to.equal('ab')
   })
 
-  it('copies a replica again whose directory was moved away while its broker was stopped', async () => {
+  it('re-replicates a partition whose directory was moved away while the broker was stopped', async () => {
     await weir.producer().send({ topic: 't', value: 'a' })
     const broker = cluster.broker(1)
     await broker.stop()

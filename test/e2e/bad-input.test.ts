@@ -1,5 +1,5 @@
-// Bad input at the gRPC door of a real cluster: each gets a typed error that names value, limit and setting; the
-// cluster goes on serving.
+// Sends invalid requests to the gRPC listener of a real cluster. Each must fail with a typed error that names the
+// value, the limit and the setting, and the cluster must keep serving.
 
 import { expect } from 'chai'
 
@@ -30,7 +30,7 @@ function batch(values: readonly (string | Uint8Array)[], codec = 'none'): Uint8A
   )
 }
 
-/** Changes bytes behind the CRC and makes the CRC right again. */
+/** Returns a copy of the batch with `change` applied and the CRC recomputed. */
 function resealed(bytes: Uint8Array, change: (bytes: Uint8Array) => void): Uint8Array {
   const copy = Uint8Array.from(bytes)
   change(copy)
@@ -38,7 +38,7 @@ function resealed(bytes: Uint8Array, change: (bytes: Uint8Array) => void): Uint8
   return copy
 }
 
-/** A batch whose records are `payload`, said to be snappy. */
+/** Returns a batch that is marked as snappy-compressed and has `payload` as its records. */
 function claiming(payload: Uint8Array): Uint8Array {
   const bytes = Buffer.concat([batch(['x']).subarray(0, BATCH_HEADER_BYTES), payload])
   return resealed(bytes, (copy) => {
@@ -47,7 +47,7 @@ function claiming(payload: Uint8Array): Uint8Array {
   })
 }
 
-describe('bad input at the gRPC door', () => {
+describe('invalid input on the gRPC listener', () => {
   let cluster: Cluster
   let peers: Map<number, Peer>
   let leader: Peer
@@ -134,10 +134,10 @@ describe('bad input at the gRPC door', () => {
       if (error instanceof WeirError) return error
       throw error
     }
-    throw new Error('the call was not refused')
+    throw new Error('expected the call to be rejected')
   }
 
-  it('an unknown topic, and an unknown partition', async () => {
+  it('rejects an unknown topic and an unknown partition', async () => {
     says(await produce(leader, { topic: 'nope', batch: batch(['x']) }), ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, 'nope')
     says(
       await produce(leader, { partition: 7, batch: batch(['x']) }),
@@ -148,20 +148,20 @@ describe('bad input at the gRPC door', () => {
     says(await produce(leader, { partition: -1, batch: batch(['x']) }), ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, '-1')
   })
 
-  it('a broker that does not lead names the one that does', async () => {
+  it('returns the leader\'s address from a broker that is not the leader', async () => {
     const status = await produce(follower, { batch: batch(['x']) })
     says(status, ErrorCode.NOT_LEADER_OR_FOLLOWER, `${TOPIC}-0`)
     expect(status.leader?.address).to.equal(leaderAddress)
   })
 
-  it('a stale leader epoch is fenced, one from the future unknown', async () => {
+  it('rejects a stale leader epoch as fenced and a future one as unknown', async () => {
     const status = await produce(leader, { leaderEpoch: 999_999, batch: batch(['x']) })
     says(status, ErrorCode.UNKNOWN_LEADER_EPOCH, '999999')
     const epoch = status.leader!.leaderEpoch
     says(await produce(leader, { leaderEpoch: epoch - 1, batch: batch(['x']) }), ErrorCode.FENCED_LEADER_EPOCH)
   })
 
-  it('offsets and times beyond 2^53 get the answer of those that no log has', async () => {
+  it('treats offsets and timestamps of 2^53 and above as beyond the end of the log', async () => {
     for (const far of [2 ** 53, 2 ** 62]) {
       says(await fetchAt(far), ErrorCode.OFFSET_OUT_OF_RANGE)
       const listed = await leader.call(
@@ -186,7 +186,7 @@ describe('bad input at the gRPC door', () => {
     }
   })
 
-  it('a record with a time that no log can hold is refused alone', async () => {
+  it('rejects a record with an invalid timestamp without failing the rest of the request', async () => {
     for (const timestamp of [-2, -(2 ** 62), 2 ** 53, 2 ** 62]) {
       const records = (time: number) => ({
         records: {
@@ -211,7 +211,7 @@ describe('bad input at the gRPC door', () => {
     }
   })
 
-  it('a batch above max.message.bytes', async () => {
+  it('rejects a batch larger than max.message.bytes', async () => {
     const configs = [{ key: 'max.message.bytes', value: '1000' }]
     expect((await create({ name: 'small', replicationFactor: 3, configs })).code).to.equal(0)
     const to = peers.get(await cluster.leaderOf('small', 0))!
@@ -223,7 +223,7 @@ describe('bad input at the gRPC door', () => {
     )
   })
 
-  it('a request above max.request.bytes', async () => {
+  it('rejects a request larger than max.request.bytes', async () => {
     const call = leader.call(
       methods.data.produce,
       {
@@ -241,7 +241,7 @@ describe('bad input at the gRPC door', () => {
     expect((error as Error).message).to.match(/max\.request\.bytes|larger than max/)
   })
 
-  it('a request above max.request.bytes on a produce stream', async () => {
+  it('closes a produce stream on a request larger than max.request.bytes', async () => {
     const end = leader.open(methods.data.produceStream)
     const over = new Promise<NetworkError | undefined>((resolve) => {
       end.handle({ message: () => {}, close: resolve })
@@ -256,7 +256,7 @@ describe('bad input at the gRPC door', () => {
     expect(error!.message).to.contain('max.request.bytes')
   })
 
-  it('endless requests from a client that reads no responses: the broker stops reading them', async () => {
+  it('stops reading requests from a client that does not read its responses', async () => {
     const end = leader.open(methods.data.produceStream)
     let drained = () => {}
     let readsResponses = false
@@ -273,7 +273,7 @@ describe('bad input at the gRPC door', () => {
       new Promise<void>((resolve) => {
         drained = resolve
       })
-    // A broker that answers so many other requests in the meantime has had the time to read this stream.
+    // Once the broker has responded to this many other requests, it has had enough time to read the stream.
     const answersOthers = async (signal: AbortSignal) => {
       for (let call = 0; call < 500 && !signal.aborted; call++) {
         await leader.call(methods.data.getMetadata, { topics: ['.'] }, TIMEOUT_MS)
@@ -293,10 +293,10 @@ describe('bad input at the gRPC door', () => {
     readsResponses = true
     end.resume()
     await readAgain
-    end.destroy('the test is over')
+    end.destroy('test finished')
   })
 
-  it('a corrupt CRC, and every way a batch can lie', async () => {
+  it('rejects a batch with a bad CRC or inconsistent fields', async () => {
     const good = batch(['one', 'two'])
     const flipped = Uint8Array.from(good)
     flipped[good.length - 1]! ^= 1
@@ -345,7 +345,7 @@ describe('bad input at the gRPC door', () => {
         }),
         ErrorCode.INVALID_RECORD
       ],
-      ['cut short', good.subarray(0, good.length - 3), ErrorCode.INVALID_RECORD],
+      ['truncated', good.subarray(0, good.length - 3), ErrorCode.INVALID_RECORD],
       ['two batches', Buffer.concat([good, good]), ErrorCode.INVALID_RECORD],
       ['empty', new Uint8Array(0), ErrorCode.INVALID_RECORD]
     ]
@@ -356,8 +356,8 @@ describe('bad input at the gRPC door', () => {
   })
 
   for (const codec of ['gzip', 'snappy', 'lz4', 'zstd']) {
-    it(`a decompression bomb (${codec})`, async () => {
-      // Snappy shrinks zeros to a twentieth at best: its bomb is a block that claims a GiB and holds four bytes.
+    it(`rejects a decompression bomb (${codec})`, async () => {
+      // Snappy compresses zeros only about 20:1, so its bomb is a block that declares 1 GiB but contains four bytes.
       const bomb =
         codec === 'snappy'
           ? claiming(Uint8Array.of(0x80, 0x80, 0x80, 0x80, 0x04, 0x0c, 1, 2, 3, 4))
@@ -371,32 +371,32 @@ describe('bad input at the gRPC door', () => {
     })
   }
 
-  it('an offset out of range', async () => {
+  it('rejects an offset that is out of range', async () => {
     says(await fetchAt(1_000_000), ErrorCode.OFFSET_OUT_OF_RANGE, '1000000')
     says(await fetchAt(-5), ErrorCode.OFFSET_OUT_OF_RANGE, '-5')
   })
 
-  it('bad topic names', async () => {
+  it('rejects invalid topic names', async () => {
     for (const name of ['', '.', '..', '../etc/passwd', 'a/b', 'nul\0byte', 'x'.repeat(250), 'emoji😀']) {
       says(await create({ name }), ErrorCode.INVALID_TOPIC_EXCEPTION)
     }
   })
 
-  it('names that are traps in JavaScript work like any other', async () => {
+  it('accepts topic names that are Object.prototype properties', async () => {
     for (const name of ['__proto__', 'constructor', 'toString']) {
       expect((await create({ name })).code).to.equal(0)
       expect((await create({ name })).code).to.equal(ErrorCode.TOPIC_ALREADY_EXISTS)
     }
   })
 
-  it('a replication factor above the number of brokers, and bad numbers of partitions', async () => {
+  it('rejects an invalid replication factor or partition count', async () => {
     says(await create({ name: 'rf', replicationFactor: 4 }), ErrorCode.INVALID_REPLICATION_FACTOR, '4', '3')
     says(await create({ name: 'rf', replicationFactor: -2 }), ErrorCode.INVALID_REPLICATION_FACTOR, '-2')
     says(await create({ name: 'many', partitions: -1 }), ErrorCode.INVALID_PARTITIONS, '-1')
     says(await create({ name: 'many', partitions: 2_000_000 }), ErrorCode.INVALID_PARTITIONS, '2000000')
   })
 
-  it('unknown, malformed and contradictory configuration', async () => {
+  it('rejects unknown, malformed and contradictory topic settings', async () => {
     const config = (key: string, value: string) => create({ name: 'conf', configs: [{ key, value }] })
     says(await config('retention.mss', '1'), ErrorCode.INVALID_CONFIG, 'retention.mss')
     says(await config('__proto__', '1'), ErrorCode.INVALID_CONFIG, '__proto__')
@@ -417,7 +417,7 @@ describe('bad input at the gRPC door', () => {
     )
   })
 
-  it('bad acks, bad waits, no partitions', async () => {
+  it('rejects invalid acks, an empty partition list and an excessive fetch wait', async () => {
     says(await produce(leader, { batch: batch(['x']) }, 7), ErrorCode.INVALID_REQUIRED_ACKS, '7')
     const empty = await refusedCall(
       leader.call(methods.data.produce, { acks: 1, timeoutMs: 0, partitions: [] }, TIMEOUT_MS)

@@ -1,4 +1,4 @@
-// Bit rot under a running cluster: what readers of both protocols get, who leads, and what operators are told.
+// Corrupts log files in a running cluster, and checks reads over both protocols, leadership and the health report.
 
 import { expect } from 'chai'
 
@@ -23,7 +23,7 @@ describe('bit rot', () => {
   })
   after(() => cluster.close())
 
-  /** A topic with the records a to e, each in a batch of its own. */
+  /** Creates a topic with the records a to e, one record per batch. */
   async function filled(topic: string, replicas: readonly number[]): Promise<void> {
     await weir.admin.createTopic({ name: topic, assignment: [replicas] })
     const producer = weir.producer()
@@ -61,7 +61,7 @@ describe('bit rot', () => {
 
   const untilHealth = (text: RegExp) => until(async () => (text.test(await health()) ? undefined : health()))
 
-  it('in every replica at another place is not noticed by a reader', async () => {
+  it('is invisible to consumers when each corrupt batch is intact on some replica', async () => {
     await filled('apart', [1, 2, 3])
     const sound = bytesOf(1, 'apart')
     for (const [id, offset] of [
@@ -75,17 +75,17 @@ describe('bit rot', () => {
     expect(bytesOf(1, 'apart')).to.deep.equal(sound)
   })
 
-  it('does not reach a new replica', async () => {
+  it('is not copied to a new replica', async () => {
     await filled('moved', [1, 2])
     rot(1, 'moved', 3)
     await weir.admin.movePartitions([{ topic: 'moved', partition: 0, replicas: [3] }])
-    await until(async () => ((await weir.admin.listMoves()).length === 0 ? undefined : 'it is on its way'))
+    await until(async () => ((await weir.admin.listMoves()).length === 0 ? undefined : 'the move is still in progress'))
     expect(await read('moved')).to.equal('abcde')
   })
 
-  it('lets a good copy lead while the repair takes long', async () => {
+  it('moves leadership to an intact replica when the repair is slow', async () => {
     await filled('slow', [1, 2])
-    // A file that is too short is repaired by a new segment, for which there is no space at first.
+    // Repairing a truncated file requires a new segment. The first three attempts to create it fail with ENOSPC.
     await diskOf(1)
       .openNow(pathOf(1, 'slow'))
       .truncate(5 * batchBytes(bytesOf(1, 'slow')) - 1)
@@ -103,7 +103,7 @@ describe('bit rot', () => {
     await untilHealth(/health +healthy/)
   })
 
-  it('in all copies is an error that names it, and everything else goes on', async () => {
+  it('fails only reads of the affected offsets when every replica is corrupt', async () => {
     await filled('all', [1, 2, 3])
     for (const id of [1, 2, 3]) rot(id, 'all', 2)
     expect(await read('all')).to.match(/^ab CORRUPT_MESSAGE: all-0: offsets 2 to 2 are corrupt .* no replica has/)

@@ -1,4 +1,4 @@
-// A member whose handler blocks the event loop for longer than the brokers wait for the response to an HTTP/2 ping.
+// Tests a group member whose handler blocks the event loop for longer than the broker's HTTP/2 ping timeout.
 
 import { expect } from 'chai'
 
@@ -19,7 +19,7 @@ describe('a member that blocks its event loop @slow', () => {
   })
   after(() => cluster.close())
 
-  it('keeps its partition when each record, but not their sum, takes less than sessionTimeoutMs', async () => {
+  it('keeps its partition when each record takes less than sessionTimeoutMs, even if the total is longer', async () => {
     await using weir = await connect({ bootstrap: cluster.brokers.map(({ grpc }) => grpc) })
     await weir.admin.createTopic({ name: 'jobs', partitions: 1, replicationFactor: 1 })
     const producer = weir.producer()
@@ -43,7 +43,7 @@ describe('a member that blocks its event loop @slow', () => {
     expect((await weir.admin.describeGroup('workers')).partitions[0]).to.include({ offset: 2 })
   })
 
-  it('leaves its group when it is closed right afterwards', async () => {
+  it('leaves its group when it is closed right after blocking', async () => {
     await using weir = await connect({ bootstrap: cluster.brokers.map(({ grpc }) => grpc) })
     await weir.admin.createTopic({ name: 'batch', partitions: 1, replicationFactor: 1 })
     await weir.producer().send({ topic: 'batch', value: 'slow' })

@@ -1,4 +1,5 @@
-// The command line during outages of a real cluster: `weir cluster health`, and commands that must not wait silently.
+// Tests the command line during outages of a real cluster: `weir cluster health`, and commands that must report a
+// timeout instead of hanging.
 
 import { expect } from 'chai'
 import { once } from 'node:events'
@@ -41,7 +42,7 @@ describe('the command line during an outage', () => {
       return isReported ? undefined : JSON.stringify(report)
     })
 
-  it('reports one dead controller of three, and exits 4 only with --check', async () => {
+  it('reports that one of three controllers is down, and exits 4 only with --check or --wait', async () => {
     await start()
     const active = await activeController(cluster, await cluster.connect())
     const standby = cluster.controllers.find((node) => node !== active)!
@@ -69,7 +70,7 @@ describe('the command line during an outage', () => {
     await start({ controllers: 1, brokers: 1, topics: [] })
     await cluster.broker(1).stop()
     await using client = await connect({ bootstrap: [cluster.controller(1).address], lazy: true })
-    await until(async () => ((await client.admin.decommissionBroker(1)).forgotten ? undefined : 'it is not fenced'))
+    await until(async () => ((await client.admin.decommissionBroker(1)).forgotten ? undefined : 'the broker is not fenced'))
     expect((await client.admin.describeHealth()).problems.map(({ code }) => code)).to.deep.equal(['no-brokers'])
   })
 
@@ -90,7 +91,7 @@ describe('the command line during an outage', () => {
     expect((await weir('cluster', 'health', '--wait', '30s')).code).to.equal(0)
   })
 
-  it('names the nodes that are down without a quorum, through a broker or the last controller', async () => {
+  it('lists the nodes that are down when there is no quorum, via a broker or the remaining controller', async () => {
     await start()
     const dead = [cluster.controller(1), cluster.controller(2), cluster.broker(3)]
     await Promise.all(dead.map((node) => node.kill()))
@@ -112,7 +113,7 @@ describe('the command line during an outage', () => {
     )
   })
 
-  it('reports nodes that are silently cut off, including the one that it asks first', async () => {
+  it('reports isolated nodes, including the node that the command contacts first', async () => {
     await start()
     const active = await activeController(cluster, await cluster.connect())
     active.isolate()
@@ -132,7 +133,7 @@ describe('the command line during an outage', () => {
     })
   })
 
-  it('reports a leader that the controller reaches but clients do not', async () => {
+  it('reports a leader that the controller can reach but clients cannot', async () => {
     const proxy = await TcpProxy.start()
     proxy.isDown = true
     try {
@@ -178,7 +179,7 @@ describe('the command line during an outage', () => {
     expect((await health()).healthy).to.equal(true)
   })
 
-  it('waits until a controller with an empty directory can replace another one', async () => {
+  it('waits until a controller that restarted with an empty directory can vote', async () => {
     const directory = mkdtempSync(join(tmpdir(), 'weir-health-'))
     try {
       await start({ brokers: 1, directory })
@@ -187,7 +188,7 @@ describe('the command line during an outage', () => {
       rmSync(node.directory, { recursive: true })
       await node.start()
       expect((await weir('cluster', 'health', '--wait', '30s')).code).to.equal(0)
-      // The quorum now depends on its vote.
+      // The quorum now depends on the vote of controller 2.
       await cluster.controller(1).kill()
       expect((await weir('topic', 'create', 'later', '--timeout', '20s')).code).to.equal(0)
     } finally {
@@ -196,7 +197,7 @@ describe('the command line during an outage', () => {
     }
   })
 
-  it('lists the range of replica counts of a topic whose partitions differ', async () => {
+  it('lists a range of replication factors for a topic whose partitions differ', async () => {
     await start({ controllers: 1, topics: [{ name: 't', partitions: 2, replicationFactor: 3 }] })
     expect((await weir('partition', 'move', 't:1', '--to', '2', '--timeout', '30s')).code).to.equal(0)
     expect((await weir('topic', 'list')).out).to.match(/^t +2 +1-3 /m)
@@ -209,7 +210,7 @@ describe('the command line during an outage', () => {
   })
 
   describe('without a group coordinator', () => {
-    /** Broker 1 or 2 holds the only replica of the committed offsets, and the other one topic `t`. */
+    /** Starts two brokers. One has the only replica of `__consumer_offsets`, and the other has topic `t`. */
     async function startWithCoordinator() {
       await start({
         controllers: 1,
@@ -235,7 +236,7 @@ describe('the command line during an outage', () => {
       expect(ran?.err).to.contain('no coordinator of group g').and.to.contain('2000 ms')
     })
 
-    it('a member of the SDK emits a warning, and joins when the coordinator is back', async () => {
+    it('an SDK consumer emits a warning, and joins when the coordinator is back', async () => {
       const { coordinator, client } = await startWithCoordinator()
       await client.producer().send({ topic: 't', value: 'v' })
       await coordinator.kill()
@@ -247,7 +248,7 @@ describe('the command line during an outage', () => {
       expect(await consumer.poll(30_000)).to.have.length(1)
     })
 
-    it('`weir consume --group` warns and continues when it had joined before', async () => {
+    it('`weir consume --group` warns and continues if it has already joined the group', async () => {
       const { coordinator, client } = await startWithCoordinator()
       let [out, err] = ['', '']
       const args = ['consume', 't', '--group', 'g', '--max', '2', '--timeout', '2s']

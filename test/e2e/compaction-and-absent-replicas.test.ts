@@ -1,4 +1,4 @@
-// A replica that is down for longer than delete.retention.ms returns, and then leads with the same state as the others.
+// Tests that a replica that was down for longer than delete.retention.ms catches up to the same state as the others.
 
 import { expect } from 'chai'
 
@@ -21,8 +21,8 @@ describe('compaction and an absent replica', () => {
   const stage = useCluster({ controllers: 1, brokerConfig: { ...FAST_CLEANER, 'log.tail.cache.bytes': '0' } })
 
   /**
-   * The absent replica gets a value, the record of a transaction that is then aborted, and the record of one that is
-   * then committed and overwritten. It misses the tombstone and both markers.
+   * Stops a replica so that it misses a tombstone and two transaction markers. Before it stops, the replica receives
+   * the value that is later deleted, a record that is later aborted, and one that is later committed and overwritten.
    */
   async function missDeletions(topic: string): Promise<void> {
     const { cluster, weir } = stage
@@ -42,7 +42,7 @@ describe('compaction and an absent replica', () => {
     )
     await send(producer, 'deleted', null)
     await send(producer, 'kept', 'new')
-    // Later transactions, so that no producer's last marker is among those that were missed.
+    // Run one more transaction per producer, so that the missed markers are not the producers' last markers.
     for (const one of [aborting, committing]) await one.transaction((transaction) => send(transaction, 'later', 'new'))
     await weir.admin.alterConfigs({ scope: 'topic', name: topic }, { set: EAGER_COMPACTION })
   }
@@ -52,7 +52,7 @@ describe('compaction and an absent replica', () => {
     await weir.admin.movePartitions([{ topic, partition: 0, replicas }])
     await until(async () => {
       await weir.admin.electLeaders([{ topic, partition: 0 }])
-      return (await cluster.leaderOf(topic, 0)) === replicas[0] ? undefined : `broker ${replicas[0]} does not lead`
+      return (await cluster.leaderOf(topic, 0)) === replicas[0] ? undefined : `broker ${replicas[0]} is not the leader`
     })
   }
 
@@ -66,13 +66,13 @@ describe('compaction and an absent replica', () => {
     expect(await readWithKafkajs(cluster.kafkaBootstrap, weir, topic)).to.deep.equal(['kept=new', 'later=new'])
   }
 
-  it('gets the tombstones and markers that the leader has kept for it', async () => {
+  it('receives the tombstones and markers that the leader retained during its absence', async () => {
     await missDeletions('kept')
     await compact(stage.cluster, stage.weir, 'kept', 3)
     await expectReturnedLeader('kept')
   })
 
-  it('is rebuilt when a new leader has removed them, also after a power loss of that leader', async () => {
+  it('is rebuilt when a new leader has removed the tombstones, even after a power loss of that leader', async () => {
     const { cluster, weir } = stage
     await missDeletions('removed')
     await compact(cluster, weir, 'removed', 3)

@@ -1,4 +1,4 @@
-// Transactions in compacted and trimmed topics, as a Kafka client and the SDK read them.
+// Tests how a Kafka client and the SDK read transactions in compacted and trimmed topics.
 
 import { expect } from 'chai'
 
@@ -24,7 +24,7 @@ describe('compaction and transactions', () => {
     await stage.weir.admin.createTopic({ name, partitions: 1, replicationFactor: 1, configs })
   }
 
-  /** Commits k0, aborts one record, and commits k1 and k2. Compaction starts afterwards, so that one pass sees all. */
+  /** Commits k0, aborts a record, and commits k1 and k2. Enables compaction last, so that one pass covers them all. */
   async function fill(topic: string, configs: Record<string, string> = {}): Promise<void> {
     await create(topic, {})
     await using producer = stage.weir.producer({ transactionalId: topic })
@@ -41,7 +41,7 @@ describe('compaction and transactions', () => {
     return [...batchesIn(bytes)].filter((at) => isControl(bytes, at)).length
   }
 
-  it('shows a Kafka client the commits that follow an abort whose marker is gone', async () => {
+  it('returns the commits that follow a removed abort marker to a Kafka client', async () => {
     await fill('ledger')
     await compact(stage.cluster, stage.weir, 'ledger', 3)
     expect(await markersIn('ledger')).to.equal(3)
@@ -54,7 +54,7 @@ describe('compaction and transactions', () => {
     expect(files.filter((name) => name.endsWith('.txnindex'))).to.deep.equal([])
   })
 
-  it('serves nothing from the tail cache that compaction has removed', async () => {
+  it('does not serve compacted records from the tail cache', async () => {
     await create('secrets', EAGER_COMPACTION)
     const producer = stage.weir.producer()
     for (const value of ['old', 'new']) await producer.send({ topic: 'secrets', key: 'password', value })
@@ -62,7 +62,7 @@ describe('compaction and transactions', () => {
     expect(await readWithSdk(stage.weir, 'secrets')).to.deep.equal(['password=new'])
   })
 
-  it('hides overlapping aborted transactions from kafkajs, which needs them in order of their records', async () => {
+  it('hides overlapping aborted transactions from kafkajs, which needs them sorted by first offset', async () => {
     const topic = 'overlap'
     await create(topic, {})
     await using outer = stage.weir.producer({ transactionalId: 'outer' })
@@ -70,13 +70,13 @@ describe('compaction and transactions', () => {
     await abortAfter(outer, async (transaction) => {
       await transaction.send({ topic, key: 'outer', value: 'aborted' })
       await abortAfter(inner, (nested) => nested.send({ topic, key: 'inner', value: 'aborted' }))
-      // The next transaction begins only when the marker of the previous one is written.
+      // The next transaction starts only after the marker of the previous one has been written.
       await inner.transaction((nested) => nested.send({ topic, key: 'inner', value: 'committed' }))
     })
     expect(await readWithKafkajs(stage.cluster.kafkaBootstrap, stage.weir, topic)).to.deep.equal(['inner=committed'])
   })
 
-  it('lists the transaction of an abort marker whose records lie before the fetch offset', async () => {
+  it('lists an aborted transaction whose records precede the fetch offset but whose marker does not', async () => {
     const topic = 'resumed'
     await create(topic, {})
     for (const transactionalId of ['earlier', 'later']) {

@@ -1,4 +1,4 @@
-// A compacted topic in a cluster: what its readers find, through a change of leader, and what producers must send.
+// Tests a compacted topic in a cluster: its content across leader changes, and the requirement that records have keys.
 
 import { expect } from 'chai'
 
@@ -33,7 +33,7 @@ describe('a compacted topic', () => {
     return found
   }
 
-  it('keeps the last value of each key on every replica, whoever leads', async () => {
+  it('keeps the last value of each key on every replica across leader changes', async () => {
     await stage.weir.admin.createTopic({ name: 'state', partitions: 1, replicationFactor: 3, configs: CONFIGS })
     const producer = stage.weir.producer()
     for (let round = 0; round < ROUNDS; round++) {
@@ -63,7 +63,7 @@ describe('a compacted topic', () => {
     }
   })
 
-  it('refuses records without a key through both doors, and names them', async () => {
+  it('rejects records without a key over both protocols, and reports which records they are', async () => {
     const name = 'keyed'
     await stage.weir.admin.createTopic({ name, partitions: 1, replicationFactor: 1, configs: CONFIGS })
     const error = (await failureOf(stage.weir.producer().send({ topic: name, value: 'v' }))) as WeirError

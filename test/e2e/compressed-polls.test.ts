@@ -1,4 +1,4 @@
-// A poll of the SDK decodes no more than `maxBufferedBytes`, however small the records are when compressed.
+// Tests that one SDK poll decodes at most `maxBufferedBytes`, no matter how well the records compress.
 
 import { expect } from 'chai'
 
@@ -21,7 +21,7 @@ describe('a poll of highly compressed records', () => {
     ['in a group', { group: 'at-least-once' }],
     ['with at-most-once delivery', { group: 'at-most-once', delivery: 'at-most-once' }]
   ] as const) {
-    it(`ends at maxBufferedBytes, ${kind}`, async () => {
+    it(`returns at most maxBufferedBytes ${kind}`, async () => {
       const consumer = stage.weir.consumer({
         topics: [topic],
         from: 'start',

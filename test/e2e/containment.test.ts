@@ -1,5 +1,5 @@
-// An error is injected at each kind of guarded place of a running cluster. It is counted once, fails what it was
-// injected into, and leaves the nodes serving another client.
+// Injects an internal error at each kind of error boundary in a running cluster. The error must be counted once and
+// fail only the affected operation, and the nodes must keep serving other clients.
 
 import type { Metadata } from '@grpc/grpc-js'
 import { expect } from 'chai'
@@ -78,7 +78,7 @@ describe('an internal error', () => {
     kafka.close()
   })
 
-  /** Another user creates a topic, writes in a transaction, and reads in a group. */
+  /** Checks that an unrelated client can still create a topic, produce in a transaction and consume in a group. */
   async function expectService(): Promise<void> {
     const topic = `bystander-${++bystanderTopics}`
     await weir.admin.createTopic({ name: topic, partitions: 1 })
@@ -137,7 +137,7 @@ describe('an internal error', () => {
     await expectContained()
   })
 
-  it('in the status of a broker is a problem in the health report', async () => {
+  it('in a broker\'s status request appears as a problem in the health report', async () => {
     injectBug(CoordinatorRuntime.prototype, 'countUnavailable')
     const { problems } = await weir.admin.describeHealth()
     expect(problems.map(({ code }) => code)).to.deep.equal(['broker-unreachable'])
@@ -145,7 +145,7 @@ describe('an internal error', () => {
     await expectContained()
   })
 
-  it('in a timer of the controller skips that round', async () => {
+  it('in a controller timer skips only that run of the timer', async () => {
     injectBug(BrokerSessions.prototype, 'fullFor')
     await expectContained()
   })
@@ -158,7 +158,7 @@ describe('an internal error', () => {
     await expectContained()
   })
 
-  it('in the transport of a gRPC call or a direct connection ends that call or connection', async () => {
+  it('in the transport of a gRPC call or a direct connection closes that call or connection', async () => {
     const isOurs = (metadata: Metadata) => metadata.get('authorization')[0] === 'injected'
     injectBug(IncomingCall.prototype, 'readAuthorization', { when: isOurs })
     const marked = grpcNetwork({ tls: { dial: undefined, authorization: () => 'injected' } }).dial(peer.address)
@@ -186,7 +186,7 @@ describe('an internal error', () => {
     await expectContained()
   })
 
-  it('in the middle of an append has the log recovered, without losing a record', async () => {
+  it('in the middle of an append triggers log recovery and loses no record', async () => {
     await weir.admin.createTopic({ name: 'torn', partitions: 1 })
     await cluster.leaderOf('torn', 0)
     expect(await produce('torn')).to.equal('NONE')
@@ -219,7 +219,7 @@ describe('an internal error', () => {
     await expectContained()
   })
 
-  it('in the timer of a group reloads the coordinator, and the waiting member is told to retry', async () => {
+  it('in a group timer reloads the coordinator, and the waiting member gets NOT_COORDINATOR', async () => {
     injectBug(MemberSessions.prototype, 'renew')
     const joined = await kafka.send(joinGroup, 3, {
       groupId: 'timed',
@@ -233,7 +233,7 @@ describe('an internal error', () => {
     await expectContained()
   })
 
-  it('in the replay of a coordinator is retried, and committed offsets survive', async () => {
+  it('during a coordinator\'s log replay causes a retry, and committed offsets survive', async () => {
     const place = { topic: 't', partition: 0 }
     await peer.call(
       methods.groups.commitOffsets,
@@ -252,7 +252,7 @@ describe('an internal error', () => {
     await expectContained(3)
   })
 
-  it('after the decision to commit a transaction does not undo it', async () => {
+  it('after the decision to commit a transaction does not undo the commit', async () => {
     await weir.admin.createTopic({ name: 'decided', partitions: 1 })
     injectBug(TransactionShard.prototype, 'replay', { when: ({ value }) => value?.status === 'CompleteCommit' })
     const producer = weir.producer({ transactionalId: 'decided' })
@@ -300,7 +300,7 @@ describe('an internal error', () => {
     await expectContained()
   })
 
-  it('is not what a client id of 33,000 bytes gets', async () => {
+  it('is not caused by a client id of 33,000 bytes, which is rejected as invalid', async () => {
     const consumer = weir.consumer({ topics: ['t'], group: 'long', clientId: 'x'.repeat(33_000) })
     const failure = await failureOf(consumer.poll(TIMEOUT_MS))
     await consumer.close()

@@ -1,5 +1,5 @@
-// A group's coordinator is killed (SIGKILL) in the middle of commits: another broker takes over soon, and no committed
-// offset goes back. KILLS=20 for the figure.
+// Kills a group's coordinator with SIGKILL while offsets are being committed. Another broker must take over quickly,
+// and the committed offset must never decrease. Set KILLS=20 to measure the failover time.
 
 import { expect } from 'chai'
 
@@ -12,24 +12,24 @@ import { KafkaClient } from '../support/kafka-client.ts'
 import { pause, until } from '../support/ledger.ts'
 
 const KILLS = Number(process.env['KILLS'] ?? 3)
-/** Bound of one gap, generous since the machine may be busy. */
+/** The longest allowed pause between commits. The limit is generous because the machine may be busy. */
 const GAP_MS_MAX = 10_000
 const RETRY_MS = 10
 const GROUP = 'flights'
 const TOPIC = 'positions'
 
-/** Commits rising offsets, one after the other, at whichever broker coordinates the group. */
+/** Commits increasing offsets one at a time, following the group's coordinator as it moves. */
 class Committer {
   readonly #brokers: readonly LocalNode[]
   #client: KafkaClient | undefined
   #next = 1
   #asked = 0
   #found = -1
-  /** The broker that acknowledged last. */
+  /** The id of the broker that acknowledged the latest commit. */
   coordinator = -1
-  /** Last offset that was acknowledged. */
+  /** The latest acknowledged offset. */
   acknowledged = 0
-  /** Longest time between two acknowledgements. */
+  /** The longest time between two acknowledgments. */
   gapMs = 0
   #lastMs = performance.now()
   #stopped = false
@@ -55,7 +55,7 @@ class Committer {
         this.#client ??= await this.#find()
         if (this.#client !== undefined && (await this.#commit(this.#client))) continue
       } catch (error) {
-        // The connection broke, or nobody listens there.
+        // The connection was lost or refused. Retry with another broker.
         if (!(error instanceof Error)) throw error
       }
       this.#client?.close()
@@ -65,7 +65,7 @@ class Committer {
   }
 
   async #find(): Promise<KafkaClient | undefined> {
-    // Another one each time, as clients do: one may be starting again.
+    // Rotate through the brokers as real clients do, because one of them may be restarting.
     this.#asked = (this.#asked + 1) % this.#brokers.length
     const any = await KafkaClient.connect(this.#brokers[this.#asked]!.kafka)
     const { coordinators } = await any.send(findCoordinator, 4, { keyType: 0, coordinatorKeys: [GROUP] })
@@ -123,17 +123,17 @@ describe('a killed coordinator', function () {
     }
   }
 
-  /** Every replica of every partition is in sync. */
+  /** Waits until every replica of every partition is in sync. */
   const recovered = (broker: LocalNode) =>
     until(async () => {
       const client = await KafkaClient.connect(broker.kafka)
       const { topics } = await client.send(metadata, 9, { topics: null })
       client.close()
       const behind = topics.flatMap(({ partitions }) => partitions.filter(({ isrNodes }) => isrNodes.length < 3))
-      return behind.length === 0 ? undefined : `${behind.length} partitions lack replicas`
+      return behind.length === 0 ? undefined : `${behind.length} partitions are under-replicated`
     }, 30_000)
 
-  it(`is replaced soon, and no committed offset goes back (${KILLS} kills)`, async () => {
+  it(`is replaced quickly, and the committed offset never decreases (${KILLS} kills)`, async () => {
     const admin = await KafkaClient.connect(cluster.kafkaBootstrap[0]!)
     await admin.send(createTopics, 5, {
       timeoutMs: 10_000,
@@ -162,7 +162,7 @@ describe('a killed coordinator', function () {
     await committer.stop()
     gaps.sort((a, b) => a - b)
     const at = (part: number) => Math.round(percentile(gaps, part))
-    console.log(`      group works again after p50 ${at(0.5)} ms, p99 ${at(0.99)} ms (${KILLS} kills)`)
+    console.log(`      commits resumed after p50 ${at(0.5)} ms, p99 ${at(0.99)} ms (${KILLS} kills)`)
     expect(gaps.at(-1)).to.be.below(GAP_MS_MAX)
   })
 })

@@ -1,4 +1,4 @@
-// Data directories that somebody empties under running nodes, as a cleaner of /tmp or a mistaken `rm` does.
+// Deletes the data directories of running nodes, as a /tmp cleaner or an accidental `rm` would.
 
 import { cpSync, readdirSync, readFileSync, renameSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
@@ -10,7 +10,7 @@ import { connect } from '../../src/client/index.ts'
 import type { Weir } from '../../src/client/types.ts'
 import { until } from '../support/ledger.ts'
 
-/** A Kafka broker stops itself within as many ms. */
+/** The time in which a node must notice the deletion. A Kafka broker shuts down within the same time. */
 const NOTICED_MS = 6_000
 const TOPIC = 'kept'
 
@@ -28,13 +28,15 @@ describe('files deleted under running nodes', () => {
     await cluster?.close()
   })
 
-  /** What the test itself needs to look at the node, and to start it again, stays. */
+  /** Returns the node's files, except the log and the configuration that the test needs to inspect and restart it. */
   const files = ({ dir }: LocalNode) => readdirSync(dir).filter((name) => !['log', 'config.json'].includes(name))
 
-  /** Resolves with the exit code, or undefined when the node still runs after NOTICED_MS. */
-  async function codeAfter(node: LocalNode, damage: () => void): Promise<unknown> {
+  /**
+   * Calls `action`, and returns the node's exit code, or undefined if it is still running after DETECTION_TIMEOUT_MS.
+   */
+  async function codeAfter(node: LocalNode, action: () => void): Promise<unknown> {
     node.expectExit()
-    damage()
+    action()
     return Promise.race([
       node.exited,
       new Promise((resolve) => {
@@ -56,11 +58,11 @@ describe('files deleted under running nodes', () => {
     await node.ready()
     await until(async () => {
       const [partition] = await weir.admin.listPartitions([TOPIC])
-      return partition?.isr.length === 3 ? undefined : `in sync are ${partition?.isr.join()}`
+      return partition?.isr.length === 3 ? undefined : `the ISR is ${partition?.isr.join()}`
     })
   }
 
-  it('a broker ends itself, others lead, and it gets its replicas back', async () => {
+  it('a broker exits, leadership moves, and the broker restores its replicas after a restart', async () => {
     const producer = weir.producer()
     const send = () => producer.send({ topic: TOPIC, partition: 0, value: 'x' })
     await send()
@@ -78,7 +80,7 @@ describe('files deleted under running nodes', () => {
     expect(await count()).to.equal(3)
   })
 
-  it('the active controller ends itself, another takes over, and it votes again once it has caught up', async () => {
+  it('the active controller exits, another takes over, and it becomes a voter again after catching up', async () => {
     const { controllerId } = await weir.admin.describeCluster()
     const controller = cluster.controllers.find(({ id }) => id === controllerId)!
     const code = await codeAfter(controller, () => {
@@ -93,12 +95,12 @@ describe('files deleted under running nodes', () => {
       Promise.resolve(
         readFileSync(controller.logFile, 'utf8').slice(before).includes('controller became a voter')
           ? undefined
-          : 'it has no vote'
+          : 'the controller is not a voter yet'
       )
     )
   })
 
-  it('a directory that was moved away and put back as a copy is not the one that is written to', async () => {
+  it('a node exits when its directory is replaced with a copy', async () => {
     for (const node of [cluster.brokers[1]!, cluster.controllers[1]!]) {
       const code = await codeAfter(node, () => {
         renameSync(node.dir, `${node.dir}.moved`)
@@ -113,7 +115,7 @@ describe('files deleted under running nodes', () => {
 })
 
 describe('weir up and deleted directories', () => {
-  it('starts a node again whose directory is gone, with its configuration', async () => {
+  it('restarts a node whose directory was deleted, and restores its configuration', async () => {
     const notes: string[] = []
     const cluster = await LocalCluster.start({
       controllers: 1,

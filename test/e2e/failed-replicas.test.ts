@@ -1,5 +1,5 @@
-// The disk refuses one partition: that one changes its leader or pauses, every other goes on where it is, and the
-// replica serves again without a restart of its broker.
+// Injects disk errors into one partition. That partition must change its leader or pause, other partitions must be
+// unaffected, and the replica must recover without a broker restart.
 
 import { expect } from 'chai'
 
@@ -55,7 +55,7 @@ describe('a replica whose log fails', () => {
     ['ENOSPC', 'write', 'log'],
     ['EMFILE', 'create', 'timeindex']
   ] as const) {
-    it(`${code} at the ${op} of a ${file}: the only replica comes back, the others did not notice`, async () => {
+    it(`recovers as the only replica after ${code} on ${op} of a .${file} file, and affects no other partition`, async () => {
       const neighbours = ['alone-too', 'wide', 'wide-too']
       const before = await Promise.all(neighbours.map(partition))
       const topic = `alone-${code}`
@@ -69,19 +69,19 @@ describe('a replica whose log fails', () => {
     })
   }
 
-  it('the cluster tells of it for as long as its files cannot be used', async () => {
+  it('is reported in the cluster description while its files are unusable', async () => {
     const failed = async () => (await weir.admin.describeCluster()).brokers[0]!.failedReplicas
     const disk = cluster.broker(1).disk as MemoryDisk
     await create('sick', [1])
     for (const op of ['sync', 'open', 'open'] as const) disk.failNext(op, /sick-0\/.*log$/, 'EIO')
     const written = fill('sick')
-    await until(async () => ((await failed()) === 1 ? undefined : 'no replica counts as failed'))
-    await until(async () => ((await failed()) === 0 ? undefined : 'a replica still counts as failed'))
+    await until(async () => ((await failed()) === 1 ? undefined : 'no replica is reported as failed'))
+    await until(async () => ((await failed()) === 0 ? undefined : 'a replica is still reported as failed'))
     await written
     expect(await values('sick')).to.deep.equal(all)
   })
 
-  it('another replica leads at once, and the failed one is in sync again', async () => {
+  it('hands leadership to another replica immediately, and rejoins the ISR later', async () => {
     const neighbour = await partition('wide-too')
     const disk = cluster.broker(1).disk as MemoryDisk
     disk.failNext('sync', /wide-0\/.*log$/, 'EIO')
@@ -96,7 +96,7 @@ describe('a replica whose log fails', () => {
     expect(await partition('wide-too')).to.deep.equal(neighbour)
   })
 
-  it('its directory is deleted: another leads, and it gets all records again', async () => {
+  it('loses leadership and re-replicates all records when its directory is deleted', async () => {
     const topic = 'deleted'
     await create(topic, [1, 2, 3])
     await fill(topic)
@@ -105,7 +105,7 @@ describe('a replica whose log fails', () => {
     await disk.remove(`${directory}/${topic}-0`)
     await until(async () => {
       const { leader, isr } = await partition(topic)
-      return leader !== 1 && isr.length === 3 ? undefined : `${leader} leads, in sync are ${isr.join()}`
+      return leader !== 1 && isr.length === 3 ? undefined : `the leader is ${leader} and the ISR is ${isr.join()}`
     })
     expect((await disk.list(`${directory}/${topic}-0`)).filter((name) => name.endsWith('.log'))).to.have.length(1)
     await weir.admin.electLeaders([{ topic, partition: 0 }])
@@ -114,14 +114,14 @@ describe('a replica whose log fails', () => {
     expect(await partition('wide')).to.deep.equal(neighbour)
   })
 
-  it('the directory of the only replica is deleted: there is no leader until its loss is accepted', async () => {
+  it('stays leaderless until an unclean election when the only replica\'s directory is deleted', async () => {
     const topic = 'gone'
     await create(topic, [1])
     await fill(topic)
     const { directory, disk } = cluster.broker(1)
     await disk.remove(`${directory}/${topic}-0`)
-    await until(async () => ((await partition(topic)).leader === -1 ? undefined : 'it has a leader'))
-    await until(async () => ((await disk.exists(`${directory}/${topic}-0`)) ? undefined : 'it is not there again'))
+    await until(async () => ((await partition(topic)).leader === -1 ? undefined : 'the partition still has a leader'))
+    await until(async () => ((await disk.exists(`${directory}/${topic}-0`)) ? undefined : 'the directory was not re-created'))
     await weir.admin.electLeaders([{ topic, partition: 0 }], { unclean: true })
     await fill(topic)
     expect(await values(topic)).to.deep.equal(all)

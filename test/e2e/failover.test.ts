@@ -1,5 +1,5 @@
-// Nodes killed, one or two at a time, while records are produced: nothing acknowledged is lost, doubled or out of
-// order, no produce fails, and the replicas end up equal.
+// Kills one or two nodes at a time while records are produced. No acknowledged record may be lost, duplicated or
+// reordered, no produce request may fail, and the replicas must end up identical.
 
 import { expect } from 'chai'
 
@@ -10,7 +10,7 @@ import { allInSync, expectSameReplicas } from '../support/replicas.ts'
 describe('failover under load', () => {
   const stage = useCluster()
 
-  it('the leader is killed: another takes over', async () => {
+  it('elects a new leader when the leader is killed', async () => {
     const { topic, ledger } = await stage.begin()
     const leader = await stage.cluster.leaderOf(topic, 0)
     ledger.resetGap()
@@ -24,7 +24,7 @@ describe('failover under load', () => {
     await expectSameReplicas(stage.cluster, stage.weir, topic)
   })
 
-  it('a follower is killed: the leader stays', async () => {
+  it('keeps the leader when a follower is killed', async () => {
     const { topic, ledger } = await stage.begin()
     const leader = await stage.cluster.leaderOf(topic, 0)
     const [follower] = othersOf(leader)
@@ -36,7 +36,7 @@ describe('failover under load', () => {
     await expectSameReplicas(stage.cluster, stage.weir, topic)
   })
 
-  it('the active controller is killed: producing goes on', async () => {
+  it('keeps accepting writes when the active controller is killed', async () => {
     const { topic, ledger } = await stage.begin({ partitions: 3 })
     const active = await stage.activeController()
     ledger.resetGap()
@@ -50,7 +50,7 @@ describe('failover under load', () => {
     await expectSameReplicas(stage.cluster, stage.weir, topic)
   })
 
-  it('the leader and the active controller are killed together', async () => {
+  it('recovers when the leader and the active controller are killed together', async () => {
     const { topic, ledger } = await stage.begin()
     const leader = await stage.cluster.leaderOf(topic, 0)
     const active = await stage.activeController()
@@ -64,7 +64,7 @@ describe('failover under load', () => {
     await expectSameReplicas(stage.cluster, stage.weir, topic)
   })
 
-  it('a broker killed and restarted at once is let in at once, and joins again', async () => {
+  it('lets a killed broker register again immediately and rejoin the ISR', async () => {
     const { topic, ledger } = await stage.begin({ partitions: 3 })
     for (const broker of stage.cluster.brokers) {
       await broker.restart()
@@ -75,7 +75,7 @@ describe('failover under load', () => {
     await expectSameReplicas(stage.cluster, stage.weir, topic)
   })
 
-  it('the next leader is killed as soon as it leads, and the next', async () => {
+  it('survives each new leader being killed right after its election', async () => {
     const { topic, ledger } = await stage.begin()
     for (let round = 0; round < 3; round++) {
       const broker = stage.cluster.broker(await stage.cluster.leaderOf(topic, 0))
@@ -83,14 +83,14 @@ describe('failover under load', () => {
       await stage.cluster.leaderOf(topic, 0)
       await broker.restart()
       await ledger.progress(1)
-      // Not faster than replicas come back: with the last of the in-sync ones gone nobody may lead.
+      // Wait for the ISR to recover. If its last member were killed, no replica could become the leader.
       await allInSync(stage.weir, topic)
     }
     expect(await ledger.check()).to.include({ ...KEPT, failed: 0 })
     await expectSameReplicas(stage.cluster, stage.weir, topic)
   })
 
-  it('a follower that comes back joins only once it has everything: it can lead at once', async () => {
+  it('adds a restarted follower to the ISR only when it has caught up, so that it can lead immediately', async () => {
     const { topic, ledger } = await stage.begin({}, { perSecond: 3_000, valueBytes: 2_000 })
     const leader = await stage.cluster.leaderOf(topic, 0)
     const [late, other] = othersOf(leader).map((id) => stage.cluster.broker(id))

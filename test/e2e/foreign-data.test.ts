@@ -1,5 +1,5 @@
-// Nodes refuse data that is not their cluster's, and leave it as it is: after all controllers have lost their disks,
-// and in a directory of Kafka.
+// Tests that nodes reject data that does not belong to their cluster, and leave it unchanged. This happens after all
+// controllers have lost their disks, and when a node is started in a Kafka data directory.
 
 import { expect } from 'chai'
 import { mkdirSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs'
@@ -15,7 +15,7 @@ import { scratch } from '../support/scratch.ts'
 
 const LOST = 'the controllers know neither its data directory nor any of its topics'
 
-describe('data that is not of this cluster', () => {
+describe('data from another cluster', () => {
   const newDir = scratch('foreign-data')
   let directory: string
   let cluster: Cluster
@@ -68,8 +68,8 @@ describe('data that is not of this cluster', () => {
     })
   }
 
-  describe('after all controllers restarted empty', () => {
-    it('a starting broker exits and changes no file; with the old metadata it serves again', async () => {
+  describe('after all controllers restart with empty disks', () => {
+    it('a starting broker exits without changing a file, and serves again once the metadata is restored', async () => {
       for (const node of cluster.brokers) await node.stop()
       const before = cluster.brokers.map(storedFiles)
       await replaceDisk(cluster.controller(1))
@@ -90,7 +90,7 @@ describe('data that is not of this cluster', () => {
       expect(cluster.brokers.map(replicasOf)).to.deep.equal([['orders-0'], ['orders-0']])
     })
 
-    it('an emptied broker joins; the other is refused although the new log is longer and has its topic', async () => {
+    it('an empty broker joins, but a broker with old data is rejected even if the new metadata has its topic', async () => {
       for (const node of cluster.brokers) await node.stop()
       await replaceDisk(cluster.controller(1))
       await replaceDisk(cluster.broker(1))
@@ -104,8 +104,8 @@ describe('data that is not of this cluster', () => {
     })
   })
 
-  describe('while the controllers have their metadata', () => {
-    it('a broker returns after all its topics were deleted', async () => {
+  describe('when the controllers still have their metadata', () => {
+    it('a broker rejoins after all its topics were deleted', async () => {
       await cluster.broker(2).stop()
       await weir.admin.deleteTopic('orders')
       await cluster.broker(2).start()
@@ -114,7 +114,7 @@ describe('data that is not of this cluster', () => {
       expect(replicasOf(cluster.broker(2)).join()).to.match(/^orders-0\.\w+-stray$/)
     })
 
-    it('a decommissioned broker returns with its old replicas', async () => {
+    it('a decommissioned broker rejoins with its old replicas', async () => {
       const node = cluster.broker(2)
       await node.stop()
       await weir.admin.movePartitions([{ topic: 'orders', partition: 0, replicas: [1] }])
@@ -124,7 +124,7 @@ describe('data that is not of this cluster', () => {
       expect(node.isActive).to.equal(true)
     })
 
-    it('a decommissioned broker whose topics were all deleted is refused', async () => {
+    it('a decommissioned broker whose topics were all deleted is rejected', async () => {
       await cluster.broker(2).stop()
       await weir.admin.deleteTopic('orders')
       await unregister(2)
@@ -150,7 +150,7 @@ describe('data that is not of this cluster', () => {
       'a Kafka node without meta.properties': () => ({ '__cluster_metadata-0/quorum-state': '{}' })
     }
     for (const [what, files] of Object.entries(layouts)) {
-      it(`neither a broker nor a controller starts in that of ${what}, or writes to it`, async () => {
+      it(`neither a broker nor a controller starts in or writes to the directory of ${what}`, async () => {
         const layout = Object.entries(files())
         for (const node of [cluster.broker(1), cluster.controller(1)]) {
           await node.kill()
@@ -175,7 +175,7 @@ describe('data that is not of this cluster', () => {
       await expectRecords()
     })
 
-    it('a broker does not start in that of a controller', async () => {
+    it('a broker does not start in a controller\'s directory', async () => {
       const [broker, controller] = [cluster.broker(1), cluster.controller(1)]
       for (const node of [broker, controller]) await node.kill()
       rmSync(broker.directory, { recursive: true })

@@ -1,5 +1,5 @@
-// What a machine runs out of. A volume that another program fills: records are refused with the cause, everything else
-// goes on, and writes resume by themselves. Few open files: what does not fit is refused.
+// Tests resource exhaustion. When another program fills the volume, produce requests must fail with the cause, other
+// requests must keep working, and writes must resume automatically. Also tests a low limit on open files.
 
 import { expect } from 'chai'
 
@@ -27,7 +27,7 @@ describe('a full volume', () => {
 
   const disk = (id: number) => cluster.broker(id).disk as MemoryDisk
 
-  /** What is there already, and `bytes` beside it. */
+  /** Sets the capacity of a broker's disk so that `bytes` are free, and waits for the broker's free space check. */
   async function leave(id: number, bytes: number): Promise<void> {
     const used = disk(id)
       .view()
@@ -57,10 +57,10 @@ describe('a full volume', () => {
   }
 
   for (const [free, what] of [
-    [MIB, 'below the limit'],
-    [0, 'full to the last byte']
+    [MIB, 'free space is below log.min.free.bytes'],
+    [0, 'no space is left']
   ] as const) {
-    it(`${what}: records are refused with the cause; reads, trims, topics go on; writes resume`, async () => {
+    it(`rejects writes, keeps serving other requests, and resumes automatically when ${what}`, async () => {
       const topic = `alone-${free}`
       const create = (name: string) =>
         weir.admin.createTopic({
@@ -86,7 +86,7 @@ describe('a full volume', () => {
       await weir.admin.deleteTopic(`old-${free}`)
       await create(`new-${free}`)
       expect((await weir.admin.describeTopic(topic)).partitions).to.deep.equal(before)
-      // A start needs no space either.
+      // A restart must not need free space either.
       await cluster.broker(1).restart()
       await cluster.ready()
       expect(await count(topic)).to.equal(60)
@@ -96,7 +96,7 @@ describe('a full volume', () => {
     })
   }
 
-  it('a trim makes room at once, although segments are long and deleted ones stay for a minute', async () => {
+  it('frees space immediately on a trim, despite large segments and the delay before files are deleted', async () => {
     const topic = 'trimmed'
     await weir.admin.createTopic({ name: topic, partitions: 1, replicationFactor: 1, assignment: [[2]] })
     expect(await send(topic, 3_000, 10_000)).to.equal(undefined)
@@ -107,7 +107,7 @@ describe('a full volume', () => {
     disk(2).setCapacity(Infinity)
   })
 
-  it('where another replica has room it leads; the full one is in sync again when it has room', async () => {
+  it('moves leadership to a replica with free space, and rejoins the ISR once space is available', async () => {
     const topic = 'wide'
     await weir.admin.createTopic({ name: topic, partitions: 1, replicationFactor: 3, assignment: [[3, 1, 2]] })
     await leave(3, 0)
@@ -122,7 +122,7 @@ describe('a full volume', () => {
     expect(await count(topic)).to.equal(2_000)
   })
 
-  it('few open files: there may be many more replicas', async () => {
+  it('hosts many replicas despite a low limit on open files', async () => {
     for (const broker of cluster.brokers) {
       disk(broker.id).setOpenFilesMax(1_024)
       await broker.restart()

@@ -1,4 +1,4 @@
-// Members of a consumer group, by the SDK: who reads what, what comes again, and how fast others take over.
+// Tests SDK consumers in a group: partition assignment, redelivery, offset commits and coordinator failover.
 
 import { expect } from 'chai'
 
@@ -47,12 +47,12 @@ describe('members of a group', () => {
 
   async function until(what: string, holds: () => boolean): Promise<void> {
     for (let waited = 0; !holds(); waited += STEP_MS) {
-      if (waited > 20_000) throw new Error(`it is not so that ${what}`)
+      if (waited > 20_000) throw new Error(`timed out waiting until ${what}`)
       await sleep(systemTimers(), STEP_MS)
     }
   }
 
-  /** Reads until it is closed. */
+  /** Collects records from the consumer until it finishes or is closed. */
   function reading(consumer: GroupConsumer): { readonly records: ConsumedRecord[]; readonly ended: Promise<void> } {
     const records: ConsumedRecord[] = []
     const ended = (async () => {
@@ -61,7 +61,7 @@ describe('members of a group', () => {
     return { records, ended }
   }
 
-  it('read all from the start, and go on where the group was', async () => {
+  it('read from the start, and resume from the group\'s committed offsets', async () => {
     await produce(0, 60)
     const first = member({ until: 'end' })
     const { ended, records } = reading(first)
@@ -76,7 +76,7 @@ describe('members of a group', () => {
     expect(numbers(later.records)).to.deep.equal(span(60, 90))
   })
 
-  it('get again what was not done when the loop threw', async () => {
+  it('receive a record again if the processing loop threw on it', async () => {
     await produce(0, 60)
     const seen: number[] = []
     const first = member()
@@ -96,7 +96,7 @@ describe('members of a group', () => {
     expect(numbers(records)).to.deep.equal(span(0, 60).filter((one) => one === undone || !seen.includes(one)))
   })
 
-  it('share the partitions, and hand them over in order, each record once', async () => {
+  it('share the partitions and hand them over without losing or duplicating records', async () => {
     const members = [member(), member()]
     const reads = members.map(reading)
     await until('both have partitions', () => members.every(({ assignment }) => assignment.length === 3))
@@ -104,12 +104,12 @@ describe('members of a group', () => {
     const third = member()
     members.push(third)
     reads.push(reading(third))
-    await until('the third has some, too', () => members.every(({ assignment }) => assignment.length === 2))
+    await until('the third member has partitions', () => members.every(({ assignment }) => assignment.length === 2))
     await produce(600, 1_200)
     await members[0]!.close()
-    await until('the others have them', () => members.slice(1).every(({ assignment }) => assignment.length === 3))
+    await until('the remaining members have all partitions', () => members.slice(1).every(({ assignment }) => assignment.length === 3))
     await produce(1_200, 1_800)
-    await until('all is read', () => reads.flatMap(({ records }) => records).length >= 1_800)
+    await until('all records are read', () => reads.flatMap(({ records }) => records).length >= 1_800)
     await Promise.all(members.map((one) => one.close()))
     await Promise.all(reads.map(({ ended }) => ended))
     expect(numbers(reads.flatMap(({ records }) => records))).to.deep.equal(span(0, 1_800))
@@ -127,12 +127,12 @@ describe('members of a group', () => {
       }
     })
     const { ended, records } = reading(consumer)
-    await until('all is read', () => records.length === 60)
+    await until('all records are read', () => records.length === 60)
     await consumer.commit()
     const { coordinator } = await weir.admin.describeGroup(`of-${topic}`)
     await cluster.broker(coordinator).kill()
     await produce(60, 120)
-    await until('the rest is read', () => records.length >= 120)
+    await until('the remaining records are read', () => records.length >= 120)
     await consumer.commit()
     expect(revoked).to.deep.equal([])
     expect(numbers(records)).to.deep.equal(span(0, 120))
@@ -144,7 +144,7 @@ describe('members of a group', () => {
     await cluster.ready()
   })
 
-  it('commit before the records come when they are wanted at most once', async () => {
+  it('commit before returning records with at-most-once delivery', async () => {
     await produce(0, 60)
     const first = member({ delivery: 'at-most-once' })
     const seen = numbers(await first.poll(10_000))
@@ -158,7 +158,7 @@ describe('members of a group', () => {
     expect(numbers(records).filter((one) => seen.includes(one))).to.deep.equal([])
   })
 
-  it('commit nothing by themselves with autoCommit: false', async () => {
+  it('commit nothing automatically with autoCommit: false', async () => {
     await produce(0, 60)
     const first = member({ autoCommit: false, until: 'end' })
     await reading(first).ended

@@ -1,5 +1,5 @@
-// How long the first group of a cold cluster takes to its first record, and how long nobody reads the partitions of a
-// member that was killed: with a process for each node and each member, as in `weir up`.
+// Measures the time until the first group of a new cluster receives a record, and the time until the partitions of a
+// killed member are reassigned. Each node and the killed member run as separate processes, as with `weir up`.
 
 import { expect } from 'chai'
 import { spawn, type ChildProcess } from 'node:child_process'
@@ -13,13 +13,13 @@ import { builtPath } from '../support/paths.ts'
 
 const TOPIC = 'flights'
 const PARTITIONS = 6
-/** Goals are 400 ms and 300 ms, on an idle machine; tests also run on busy ones. */
+/** The targets on an idle machine are 400 ms and 300 ms. These limits are looser because tests run on busy machines. */
 const FIRST_RECORD_MS_MAX = 10_000
 const TAKEOVER_MS_MAX = 5_000
 const WAIT_MS = 30_000
 const POLL_MS = 2
 
-describe('speed of consumer groups', () => {
+describe('consumer group latency', () => {
   let cluster: LocalCluster
   let weir: Weir
 
@@ -40,7 +40,7 @@ describe('speed of consumer groups', () => {
     await cluster?.close()
   })
 
-  it('from joining the first group of a cluster to its first record', async () => {
+  it('delivers the first record promptly to the first group of a cluster', async () => {
     const startMs = performance.now()
     const consumer = weir.consumer({ topics: [TOPIC], group: 'first' })
     const records = await consumer.poll(WAIT_MS)
@@ -51,11 +51,11 @@ describe('speed of consumer groups', () => {
     expect(tookMs).to.be.lessThan(FIRST_RECORD_MS_MAX)
   })
 
-  it('from kill -9 of a member to its partitions being read by another', async () => {
+  it('reassigns the partitions of a member promptly after kill -9', async () => {
     const consumer = weir.consumer({ topics: [TOPIC], group: 'pair' })
     const reading = (async () => {
       for await (const _ of consumer) {
-        /* only who reads matters */
+        /* only the assignment matters, not the records */
       }
     })()
     await until(() => consumer.assignment.length === PARTITIONS)
@@ -76,7 +76,7 @@ describe('speed of consumer groups', () => {
   async function until(holds: () => boolean): Promise<void> {
     const startMs = performance.now()
     while (!holds()) {
-      if (performance.now() - startMs > WAIT_MS) throw new Error(`it is not so that ${String(holds)}`)
+      if (performance.now() - startMs > WAIT_MS) throw new Error(`timed out waiting for ${String(holds)}`)
       await sleep(systemTimers(), POLL_MS)
     }
   }

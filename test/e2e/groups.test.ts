@@ -1,4 +1,4 @@
-// Committed offsets and the administration of groups, asked of any broker: lag, reset, delete.
+// Tests committed offsets and group administration (lag, reset and delete) through any broker.
 
 import { expect } from 'chai'
 
@@ -13,7 +13,7 @@ const TOPIC = 'flights'
 const PARTITIONS = 3
 const CALL_MS = 10_000
 
-describe('groups, for administrators', () => {
+describe('group administration', () => {
   let cluster: Cluster
   let weir: Weir
 
@@ -31,7 +31,7 @@ describe('groups, for administrators', () => {
 
   after(() => cluster.close())
 
-  /** As a client without the SDK does it, at each broker in turn. */
+  /** Commits offsets with a plain gRPC call to the given broker, which need not be the coordinator. */
   async function commit(group: string, offsets: readonly number[], broker = 0): Promise<void> {
     const peer = grpcNetwork().dial(cluster.bootstrap[broker]!)
     try {
@@ -56,7 +56,7 @@ describe('groups, for administrators', () => {
       (error: unknown) => (error as WeirError).name
     )
 
-  it('stores offsets by way of any broker, and lists the groups of all', async () => {
+  it('stores offsets sent to any broker, and lists the groups of all coordinators', async () => {
     const groups = Array.from({ length: 9 }, (_, index) => `group-${index}`)
     for (const [index, group] of groups.entries()) await commit(group, [index], index % 3)
     const listed = await weir.admin.listGroups()
@@ -66,7 +66,7 @@ describe('groups, for administrators', () => {
     expect(found.map(({ partitions }) => partitions[0]?.offset)).to.deep.equal(groups.map((_, index) => index))
   })
 
-  it('says how far a group is behind, in records and in time', async () => {
+  it('reports consumer lag in records and in time', async () => {
     await commit('lagging', [4, 10, 0])
     const { partitions } = await weir.admin.describeGroup('lagging')
     expect(partitions.map(({ records }) => records)).to.deep.equal([6, 0, 10])
@@ -75,7 +75,7 @@ describe('groups, for administrators', () => {
     expect(partitions[2]!.behindMs).to.be.within(1, 60_000)
   })
 
-  it('only shows what a reset would do until it is told to execute', async () => {
+  it('treats a reset as a dry run unless `execute` is set', async () => {
     await commit('moved', [4, 10])
     const planned = await weir.admin.resetGroup('moved', { shift: -6 })
     const moves = planned.partitions.map(({ newOffset, oldOffset }) => [oldOffset, newOffset])
@@ -97,7 +97,7 @@ describe('groups, for administrators', () => {
     expect(await offsets()).to.deep.equal([10, 0, 10])
   })
 
-  it('lets `weir consume --group` go on with the first record that was not printed', async () => {
+  it('resumes `weir consume --group` at the first record that was not printed', async () => {
     const printed: string[] = []
     for (const more of [
       ['--max', '7'],
@@ -115,7 +115,7 @@ describe('groups, for administrators', () => {
     expect(printed.map(Number).sort((a, b) => a - b)).to.deep.equal(Array.from({ length: 30 }, (_, index) => index))
   })
 
-  it('deletes a group with its offsets, and says when there is none', async () => {
+  it('deletes a group with its offsets, and reports an unknown group', async () => {
     await commit('gone', [1])
     await weir.admin.deleteGroup('gone')
     expect(await refused(weir.admin.describeGroup('gone'))).to.equal('GROUP_ID_NOT_FOUND')

@@ -1,11 +1,11 @@
-// A closed cluster leaves nothing behind in the process that ran it: no timer, no socket, no open file.
+// Tests that a closed in-process cluster leaks no timer, socket or open file.
 
 import { expect } from 'chai'
 
 import { startCluster } from '../../src/testing/cluster.ts'
 import { Ledger, until } from '../support/ledger.ts'
 
-/** Handles and timers of this process, but for what every test run has. */
+/** Returns the active handles and timers of this process, except immediates, which every test run has. */
 function resources(): string[] {
   return process
     .getActiveResourcesInfo()
@@ -14,8 +14,8 @@ function resources(): string[] {
 }
 
 describe('a closed cluster', () => {
-  it('leaves no handle, whatever state its nodes were in', async () => {
-    // Mocha's own timer starts when the test has returned its promise.
+  it('leaks no handles, regardless of the state of its nodes', async () => {
+    // Yield first, because Mocha starts its timeout timer only after the test has returned its promise.
     await Promise.resolve()
     const before = resources()
     const cluster = await startCluster()
@@ -29,18 +29,18 @@ describe('a closed cluster', () => {
     await cluster.broker(2).stop()
     await cluster.controller(1).kill()
     await ledger.progress(1)
-    // What is under way is answered or refused, as far as it gets.
+    // The sends in flight may succeed or fail. Either outcome is acceptable here.
     const stopped = ledger.stop().catch((reason: unknown) => reason)
     await cluster.close()
     await stopped
     await until(() => {
       const left = resources()
       for (const name of before) if (left.includes(name)) left.splice(left.indexOf(name), 1)
-      return Promise.resolve(left.length === 0 ? undefined : `left behind: ${left.join(', ')}`)
+      return Promise.resolve(left.length === 0 ? undefined : `leaked handles: ${left.join(', ')}`)
     }, 2_000)
   })
 
-  it('has given its ports back', async () => {
+  it('releases its ports', async () => {
     const cluster = await startCluster({ controllers: 1, brokers: 1 })
     const { address } = cluster.broker(1)
     await cluster.close()

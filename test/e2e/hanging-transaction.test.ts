@@ -1,4 +1,4 @@
-// A transaction that is open in a partition but unknown to every coordinator can be aborted by partition and producer.
+// Tests aborting a hanging transaction, which is open in a partition but unknown to every coordinator.
 
 import { expect } from 'chai'
 import { readFileSync } from 'node:fs'
@@ -19,7 +19,7 @@ describe('a hanging transaction', () => {
   before(async () => {
     cluster = await LocalCluster.start({ controllers: 1, brokers: 2, port: 'free', secure: true, logLevel: 'error' })
     weir = await connect(readClientFile(cluster.clientFile!))
-    // The partitions have different leaders, so one of them has to ask a coordinator on another broker.
+    // The partitions have different leaders, so at least one leader must query a coordinator on another broker.
     await weir.admin.createTopic({ name: 't', partitions: 2, replicationFactor: 2 })
   })
   after(async () => {
@@ -58,7 +58,7 @@ describe('a hanging transaction', () => {
     }
   }
 
-  it('can be aborted, unlike one that its coordinator knows', async () => {
+  it('can be aborted, unlike a transaction that its coordinator still tracks', async () => {
     const producer = weir.producer({ transactionalId: 'id' })
     const write = (value: string, meanwhile = () => Promise.resolve()) =>
       producer.transaction(async (transaction) => {

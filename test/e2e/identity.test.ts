@@ -1,4 +1,4 @@
-// Which user and host a client is on each listener of a running cluster, and what happens when that cannot be checked.
+// Tests how each listener determines a client's principal and host, and what happens when it cannot verify them.
 
 import { once } from 'node:events'
 import { readFileSync, rmSync } from 'node:fs'
@@ -58,7 +58,9 @@ describe('the identity of a client', function () {
 
   const nameOf = (error: unknown) => (error as Error).name
 
-  /** The topics that a certificate sees: in calls that the broker forwards, and on the Kafka listener. */
+  /**
+   * Returns the topics visible to a certificate, first through a forwarded gRPC call and then on the Kafka listener.
+   */
   async function visibleTo(cert: string): Promise<readonly string[]> {
     const tls = { ca: secure.ca, cert }
     const grpc = await connect({ bootstrap: secure.cluster.bootstrap, tls })
@@ -92,7 +94,7 @@ describe('the identity of a client', function () {
     ])
   })
 
-  it(`follows ${RULES}, which nodes need not match`, async () => {
+  it(`follows ${RULES}, which node certificates do not have to match`, async () => {
     await secure.restart({ [RULES]: 'RULE:^CN=(.*?),CN=Users,DC=example,DC=com$/$1/L, RULE:^(OU=.*)$/$1/' })
     expect(await visibleTo(await customCertificate(dir, `${DOMAIN},CN=ALICE`))).to.deep.equal(['alice', 'alice'])
     expect(await visibleTo(await customCertificate(dir, 'O=Example,OU=Billing'))).to.deep.equal([
@@ -111,7 +113,7 @@ describe('the identity of a client', function () {
     ['[::1]', '[::1]', '[::1]'],
     ['[::ffff:127.0.0.1]', '127.0.0.1', '127.0.0.1']
   ] as const) {
-    it(`has the host of an ACL for ${denied} on all listeners at ${listen} and in forwarded calls`, async function () {
+    it(`matches an ACL for host ${denied} on all listeners bound to ${listen} and in forwarded calls`, async function () {
       if (
         !Object.values(networkInterfaces())
           .flat()
@@ -147,7 +149,7 @@ describe('the identity of a client', function () {
           resourceName: 'alice'
         }
       ])
-      // The broker knows the ACL once it knows a topic that was created after it.
+      // Metadata is applied in order, so a broker that knows this later topic also knows the ACL.
       await weir.admin.createTopic({ name: 'later', partitions: 1, replicationFactor: 1 })
       await weir.producer().send({ topic: 'later', value: 'v' })
       expect([await send(), ...(await visibleTo(cert))]).to.deep.equal(['TOPIC_AUTHORIZATION_FAILED', '', ''])
@@ -155,7 +157,7 @@ describe('the identity of a client', function () {
     })
   }
 
-  describe('with tokens only', () => {
+  describe('with only OAUTHBEARER enabled', () => {
     const settings = (keys: string) => ({
       'tls.client.auth': 'none',
       'sasl.enabled.mechanisms': 'OAUTHBEARER',
@@ -164,7 +166,7 @@ describe('the identity of a client', function () {
       'sasl.oauthbearer.expected.audience': AUDIENCE
     })
 
-    it('cannot be proved with a password over gRPC', async () => {
+    it('cannot be established with a password over gRPC', async () => {
       await using weir = await secure.asAdmin()
       await weir.admin.setUser('alice', 'secret')
       await secure.restart(settings((await identityProvider()).publish(join(dir, 'keys.json'))))
@@ -177,7 +179,7 @@ describe('the identity of a client', function () {
       expect(outcome).to.include('SASL_AUTHENTICATION_FAILED').and.include('sasl.enabled.mechanisms')
     })
 
-    it('is reported as unavailable over HTTP, not as wrong, while the signing keys are', async () => {
+    it('results in HTTP 503 instead of 401 while the signing keys are unavailable', async () => {
       const [provider, keys] = [await identityProvider(), pathToFileURL(join(dir, 'missing.json')).href]
       const local = await LocalCluster.start({
         controllers: 1,
@@ -202,7 +204,7 @@ describe('the identity of a client', function () {
       }
     })
 
-    it('is checked again later while the signing keys are unavailable', async () => {
+    it('is verified on a retry when the signing keys were temporarily unavailable', async () => {
       const [provider, file] = [await identityProvider(), join(dir, 'keys.json')]
       const keys = provider.publish(file)
       rmSync(file)

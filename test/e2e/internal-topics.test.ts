@@ -1,5 +1,5 @@
-// `__consumer_offsets` in a real cluster: made when a group first appears, closed to writers through both doors, open
-// to readers, and with all its replicas once there are brokers for them.
+// Tests `__consumer_offsets` in a real cluster. It is created when the first group appears, is read-only for clients of
+// both protocols, and gains replicas as brokers join.
 
 import { expect } from 'chai'
 
@@ -23,12 +23,12 @@ describe('__consumer_offsets', () => {
 
   const described = (): Promise<TopicDescription> => stage.weir.admin.describeTopic(OFFSETS)
 
-  it('begins with the only broker, and gets its other replicas as brokers join', async () => {
+  it('starts with one replica on a single broker, and gains replicas as brokers join', async () => {
     const { admin } = stage.weir
     const others = [2, 3].map((id) => stage.cluster.broker(id))
     for (const broker of others) {
       await broker.kill()
-      await until(async () => ((await admin.decommissionBroker(broker.id)).forgotten ? undefined : 'is there'))
+      await until(async () => ((await admin.decommissionBroker(broker.id)).forgotten ? undefined : 'still registered'))
     }
     client = await KafkaClient.connect(stage.cluster.kafkaBootstrap[0]!)
     const { coordinators } = await client.send(findCoordinator, 4, { keyType: 0, coordinatorKeys: ['g'] })
@@ -41,7 +41,7 @@ describe('__consumer_offsets', () => {
     })
   })
 
-  it('is compacted in small segments, which a new coordinator reads soon, and is marked as internal', async () => {
+  it('is compacted, has small segments so that it loads quickly, and is marked as internal', async () => {
     const topic = await described()
     expect(topic).to.deep.include({
       internal: true,
@@ -56,7 +56,7 @@ describe('__consumer_offsets', () => {
     expect(topics[0]).to.include({ errorCode: 0, isInternal: true })
   })
 
-  it('takes neither records nor deletions from Kafka clients', async () => {
+  it('rejects writes and deletions from Kafka clients', async () => {
     const records = buildBatch([{ key: Buffer.from('k'), value: null, headers: [], timestamp: 0 }])
     const { topics } = await client.send(metadata, 9, { topics: [{ name: OFFSETS }] })
     const index = topics[0]!.partitions.find(({ leaderId }) => leaderId === 1)!.partitionIndex
@@ -77,7 +77,7 @@ describe('__consumer_offsets', () => {
     client.close()
   })
 
-  it('takes neither records nor deletions over gRPC, and is read like any topic', async () => {
+  it('rejects writes and deletions over gRPC, but can be read like any topic', async () => {
     const { admin } = stage.weir
     for (const change of [
       () => stage.weir.producer().send({ topic: OFFSETS, partition: 0, value: 'x' }),
@@ -87,7 +87,7 @@ describe('__consumer_offsets', () => {
       expect(((await failureOf(change())) as WeirError).name).to.equal('INVALID_TOPIC_EXCEPTION')
     }
     for await (const record of stage.weir.consumer({ topics: [OFFSETS], from: 'start', until: 'end' })) {
-      expect.fail(`nobody has written ${record.offset}`)
+      expect.fail(`unexpected record at offset ${record.offset}`)
     }
   })
 })

@@ -1,5 +1,5 @@
-// Nodes cut off silently, with their processes and timers going on: the old one must promise nothing, and fall in line
-// when it is back.
+// Cuts nodes off from the network while their processes and timers keep running. An isolated leader must not
+// acknowledge acks=all writes, and must follow the new leader when it is reconnected.
 
 import { expect } from 'chai'
 
@@ -7,13 +7,13 @@ import { KEPT, pause } from '../support/ledger.ts'
 import { othersOf, useCluster } from '../support/faults.ts'
 import { expectSameReplicas } from '../support/replicas.ts'
 
-/** Less than broker.session.timeout.ms: nobody is fenced for it. */
+/** This is shorter than broker.session.timeout.ms, so an isolation of this length does not fence the broker. */
 const SHORT_CUT_MS = 250
 
 describe('isolation under load', () => {
   const stage = useCluster()
 
-  it('the leader is isolated: another takes over; healed, the old one follows', async () => {
+  it('elects a new leader when the leader is isolated, and the old leader follows after reconnecting', async () => {
     const { topic, ledger } = await stage.begin()
     const leader = await stage.cluster.leaderOf(topic, 0)
     ledger.resetGap()
@@ -27,7 +27,7 @@ describe('isolation under load', () => {
     await expectSameReplicas(stage.cluster, stage.weir, topic)
   })
 
-  it('a follower is isolated for a moment, again and again: no harm', async () => {
+  it('loses nothing when each broker is isolated briefly in turn', async () => {
     const { topic, ledger } = await stage.begin({ partitions: 3 })
     for (const broker of stage.cluster.brokers) {
       broker.isolate()
@@ -39,7 +39,7 @@ describe('isolation under load', () => {
     await expectSameReplicas(stage.cluster, stage.weir, topic)
   })
 
-  it('a leader without followers confirms nothing, and what it wrote alone is cut off its log', async () => {
+  it('withholds acks=all on a leader without followers, and later truncates its unreplicated records', async () => {
     const { topic, ledger } = await stage.begin()
     await ledger.stop()
     const leader = await stage.cluster.leaderOf(topic, 0)
@@ -58,7 +58,7 @@ describe('isolation under load', () => {
       return delivery
     })
     await pause(SHORT_CUT_MS)
-    expect(confirmed, 'confirmed by a leader alone').to.equal(false)
+    expect(confirmed, 'acknowledged without followers').to.equal(false)
     stage.cluster.broker(leader).isolate()
     for (const follower of followers) follower.heal()
     const delivery = await waiting
@@ -71,7 +71,7 @@ describe('isolation under load', () => {
     expect(keys).to.deep.equal(['safe'])
   })
 
-  it('the active controller is isolated: another takes over, and producing goes on', async () => {
+  it('elects a new controller and keeps accepting writes when the active controller is isolated', async () => {
     const { topic, ledger } = await stage.begin({ partitions: 3 })
     const active = await stage.activeController()
     ledger.resetGap()

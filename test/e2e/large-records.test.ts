@@ -1,4 +1,4 @@
-// Records of many megabytes pass every interface and every background task when their topic allows them.
+// Tests that multi-megabyte records work with every API and background task when the topic's limits allow them.
 
 import { expect } from 'chai'
 import { createHash, randomBytes } from 'node:crypto'
@@ -21,10 +21,10 @@ import { expectSameReplicas } from '../support/replicas.ts'
 
 const TIMEOUT_MS = 30_000
 const MB = 1_000_000
-/** All nodes share one event loop, which copies of large records keep busy. */
+/** Uses a long broker session timeout, because all nodes share one event loop and copying large records blocks it. */
 const PATIENT = { controllers: 1, brokers: 2, controllerConfig: { 'broker.session.timeout.ms': '10000' } }
 
-/** Text that hardly compresses. */
+/** Returns random text of the given length, which compresses poorly. */
 const valueOf = (bytes: number) => Buffer.from(randomBytes((bytes * 3) / 4).toString('base64'))
 const digest = (value: Uint8Array | null | undefined) => createHash('md5').update(value!).digest('hex')
 
@@ -48,7 +48,7 @@ describe('a record of 9 MB', () => {
   })
   const value = valueOf(9 * MB)
 
-  it('passes the SDK and replication, is repaired, and moves to another replica', async () => {
+  it('is produced and consumed with the SDK, replicated, repaired and reassigned', async () => {
     const { cluster, weir } = stage
     await create(stage, 'sdk')
     await weir.producer().send({ topic: 'sdk', value })
@@ -64,7 +64,7 @@ describe('a record of 9 MB', () => {
     expect(await digests(stage, 'sdk')).to.deep.equal([digest(value)])
   })
 
-  it('passes the Kafka protocol', async () => {
+  it('is produced and fetched over the Kafka protocol', async () => {
     await create(stage, 'kafka')
     const client = await KafkaClient.connect(stage.cluster.broker(1).kafkaAddress)
     const records = buildBatch([{ key: null, value, headers: [], timestamp: Date.now() }])
@@ -86,7 +86,7 @@ describe('a record of 9 MB', () => {
     ])
   })
 
-  it('passes gRPC as a structured record', async () => {
+  it('is produced and fetched over gRPC as a structured record', async () => {
     await create(stage, 'grpc')
     const peer = grpcNetwork().dial(stage.cluster.broker(1).address)
     const records = { compression: '', records: [{ value, headers: [], timestamp: 0, offset: 0 }] }
@@ -114,7 +114,7 @@ describe('a record of 9 MB', () => {
     expect(partitions[0]!.records.map((record) => digest(record.value))).to.deep.equal([digest(value)])
   })
 
-  it('passes the command line', async () => {
+  it('is produced and consumed with the command line', async () => {
     await create(stage, 'cli')
     const io = { connect: () => stage.cluster.connect() }
     const produced = await run([addProduce], ['produce', 'cli'], { io, input: `${value.toString()}\n` })
@@ -125,7 +125,7 @@ describe('a record of 9 MB', () => {
     expect(digest(Buffer.from(consumed.out.trimEnd()))).to.equal(digest(value))
   })
 
-  it('passes recompression and compaction', async () => {
+  it('survives recompression and compaction', async () => {
     await create(stage, 'compacted', {
       'cleanup.policy': 'compact',
       'max.compaction.lag.ms': '200',
@@ -156,7 +156,7 @@ describe('a record of 9 MB', () => {
     }
   })
 
-  it('is stored once when a record above max.request.bytes breaks the connection before its response', async () => {
+  it('is stored only once when a later oversized request closes the connection before its response', async () => {
     await create(stage, 'followed')
     const producer = stage.weir.producer()
     await producer.send({ topic: 'followed', value: 'small' })
@@ -176,7 +176,7 @@ describe('a record of 9 MB', () => {
 describe('a record of 20 MB', () => {
   const stage = useCluster({ ...PATIENT, brokerConfig: { 'max.request.bytes': String(32 * MB) } })
 
-  it('passes the SDK and replication when max.request.bytes allows it too', async () => {
+  it('is produced, replicated and consumed when max.request.bytes is raised too', async () => {
     await create(stage, 'larger', { 'max.message.bytes': '2147483647' })
     const value = valueOf(20 * MB)
     await stage.weir.producer().send({ topic: 'larger', value })

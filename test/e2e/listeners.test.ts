@@ -1,4 +1,4 @@
-// A broker with two listeners for Kafka clients: certificates inside, passwords outside, each with its own addresses.
+// Tests a broker with several Kafka listeners (mTLS, SASL and plaintext), each with its own advertised address.
 
 import { readFileSync } from 'node:fs'
 
@@ -13,7 +13,7 @@ import { scratch } from '../support/scratch.ts'
 
 const PASSWORD = 'p'
 
-describe('listeners inside and outside', () => {
+describe('multiple Kafka listeners', () => {
   const newDir = scratch('listeners')
   let cluster: LocalCluster
   let admin: Weir
@@ -50,7 +50,7 @@ describe('listeners inside and outside', () => {
     return brokers.map(({ host, port }) => `${host}:${port}`).join()
   }
 
-  it('tell each client the addresses of its own listener', async () => {
+  it('advertise the address of the listener that the client connected to', async () => {
     const { tls } = readClientFile(cluster.clientFile!)
     const [ca, cert] = [readFileSync(tls!.ca!), readFileSync(tls!.cert!)]
     const [inside, outside, plain] = ports.map((port) => `127.0.0.1:${port}`)
@@ -62,7 +62,7 @@ describe('listeners inside and outside', () => {
     expect(await brokersFor(await KafkaClient.connect(plain!))).to.equal(plain)
   })
 
-  it('ask each client for what their security says', async () => {
+  it('reject unauthenticated clients on the TLS and SASL listeners', async () => {
     const { tls } = readClientFile(cluster.clientFile!)
     const ca = readFileSync(tls!.ca!)
     const refused = async (port: number) => {

@@ -1,4 +1,4 @@
-// What brokers tell of their logs: sizes on disk, lag, and who writes.
+// Tests what brokers report about their logs: size on disk, replica lag and active producers.
 
 import { expect } from 'chai'
 
@@ -8,10 +8,10 @@ import { useCluster } from '../support/faults.ts'
 import { until } from '../support/ledger.ts'
 import { allInSync, logOf } from '../support/replicas.ts'
 
-describe('figures of logs', () => {
+describe('log directory and producer reports', () => {
   const stage = useCluster()
 
-  it('name every replica with its size, and the space that is left', async () => {
+  it('list every replica with its size, and the free space', async () => {
     const { topic, ledger } = await stage.begin({ partitions: 2 })
     await ledger.progress(20)
     await ledger.stop()
@@ -37,7 +37,7 @@ describe('figures of logs', () => {
     expect(error.name).to.equal('BROKER_ID_NOT_REGISTERED')
   })
 
-  it('name the producers of a partition, also after its leader is gone', async () => {
+  it('list the producers of a partition, even after a leader change', async () => {
     const { topic, ledger } = await stage.begin()
     await ledger.stop()
     const place = { topic, partition: 0 }
@@ -50,6 +50,6 @@ describe('figures of logs', () => {
     expect(more).to.deep.equal([])
     expect(found).to.deep.include({ producerEpoch: 0, lastSequence: 2, lastTimestamp: 1_003 })
     await stage.cluster.broker(await stage.cluster.leaderOf(topic, 0)).kill()
-    await until(async () => ((await own())[0]?.lastSequence === 2 ? undefined : 'the new leader does not know it'))
+    await until(async () => ((await own())[0]?.lastSequence === 2 ? undefined : 'the new leader does not know the producer'))
   })
 })

@@ -1,4 +1,4 @@
-// What a client can make a secure node read, decode and keep before it has authenticated.
+// Tests the limits on how much a secure node reads, decodes and buffers for a client that has not authenticated.
 
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
@@ -66,19 +66,19 @@ describe('limits before authentication', () => {
         () => 'closed'
       )
 
-    it('reads a SASL message of up to 512 KiB, and closes the connection at a larger one', async () => {
+    it('accepts a SASL message of up to 512 KiB, and closes the connection on a larger one', async () => {
       expect(await authenticate(await handshake(1), Buffer.alloc(SASL_BYTES_MAX - 100))).to.equal(58)
       expect(await authenticate(await handshake(1), Buffer.alloc(SASL_BYTES_MAX))).to.equal('closed')
     })
 
-    it('closes the connection at the length prefix of a large token after SaslHandshake v0', async function () {
+    it('closes the connection on reading the length prefix of an oversized token after SaslHandshake v0', async function () {
       this.timeout(8_000)
       const client = await handshake(0)
       client.write(frameHead(0, SASL_BYTES_MAX + 1).subarray(1))
       await client.closed
     })
 
-    it('serves a large request that was sent right after the password, and limits re-authentication', async () => {
+    it('serves a large request pipelined after authentication, but limits the size of re-authentication', async () => {
       const client = await handshake(1)
       const topics = Array.from({ length: 3_000 }, (_, index) => ({ name: String(index).padEnd(240, 'x') }))
       const [code, response] = await Promise.all([
@@ -102,7 +102,9 @@ describe('limits before authentication', () => {
       return session
     }
 
-    /** Sends `bytes` without ending the request. Resolves with the status. */
+    /**
+     * Starts a call and sends `bytes` without ending the request. Returns the request and a promise of its gRPC status.
+     */
     function call(session: ClientHttp2Session, path: string, bytes: Buffer, authorization?: string) {
       const request = session.request({
         ':method': 'POST',
@@ -113,7 +115,7 @@ describe('limits before authentication', () => {
       })
       request
         .on('error', () => {
-          /* the test has its result by then */
+          /* errors occur only after the status has been received */
         })
         .resume()
         .write(bytes)
@@ -152,7 +154,7 @@ describe('limits before authentication', () => {
       }
     })
 
-    it('limits the health and reflection calls of a connection', async function () {
+    it('limits the number of concurrent health and reflection calls per connection', async function () {
       this.timeout(8_000)
       const session = dial()
       const open = Array.from({ length: 32 }, () => call(session, REFLECTION, Buffer.alloc(0)))
@@ -164,7 +166,7 @@ describe('limits before authentication', () => {
       expect(await next.status).to.equal('0')
     })
 
-    it('rejects a call whose user was removed while its request arrived', async () => {
+    it('rejects a call whose user was removed while the request was still arriving', async () => {
       await using weir = await connect(readClientFile(cluster.clientFile!))
       await weir.admin.setUser('b', 'p')
       const session = dial()
@@ -194,7 +196,7 @@ describe('limits before authentication', () => {
       call(streaming, methods.data.produceStream.path, Buffer.alloc(0), AUTHORIZATION)
       expect(await getMetadata()).to.equal('0')
       const direct = connectTls({ ...parseAddress(cluster.bootstrap[0]!)!, ca }).on('error', () => {
-        /* reset */
+        /* the server may reset the connection */
       })
       cleanUps.push(() => {
         direct.destroy()

@@ -1,4 +1,4 @@
-// Of min.insync.replicas=2 with brokers down: what cannot be kept safely is refused, what was promised stays.
+// Tests min.insync.replicas=2 with brokers down. Unsafe writes must be rejected, and acknowledged writes must survive.
 
 import { expect } from 'chai'
 
@@ -13,7 +13,7 @@ describe('min.insync.replicas=2', () => {
   const stage = useCluster()
   const configs = { 'min.insync.replicas': '2' }
 
-  it('one of three down: producing goes on', async () => {
+  it('keeps accepting writes with one of three brokers down', async () => {
     const { topic, ledger } = await stage.begin({ configs })
     const leader = await stage.cluster.leaderOf(topic, 0)
     await stage.cluster.broker(leader).kill()
@@ -23,7 +23,7 @@ describe('min.insync.replicas=2', () => {
     await expectSameReplicas(stage.cluster, stage.weir, topic)
   })
 
-  it('two of three down: NOT_ENOUGH_REPLICAS, nothing is written; both back: producing goes on', async () => {
+  it('rejects writes without appending while two of three brokers are down, and resumes when they return', async () => {
     const { topic, ledger } = await stage.begin({ configs })
     const leader = await stage.cluster.leaderOf(topic, 0)
     const followers = othersOf(leader).map((id) => stage.cluster.broker(id))
@@ -53,12 +53,12 @@ describe('min.insync.replicas=2', () => {
     await expectSameReplicas(stage.cluster, stage.weir, topic)
   })
 
-  it('appended while the ISR was large enough, but not replicated before it shrank: not acknowledged', async () => {
+  it('withholds the acknowledgment of a record that was not replicated before the ISR shrank', async () => {
     const { topic, ledger } = await stage.begin({ configs })
     await ledger.stop()
     const leader = await stage.cluster.leaderOf(topic, 0)
     const followers = othersOf(leader).map((id) => stage.cluster.broker(id))
-    // Asked straight: any other broker is about to be silent.
+    // Query the leader directly, because the other brokers are about to be isolated.
     const peer = grpcNetwork().dial(stage.cluster.broker(leader).address)
     const producer = stage.weir.producer({ deliveryTimeoutMs: 15_000 })
     await producer.send({ topic, partition: 0, key: 'p0k0', value: 'warm' })
@@ -73,7 +73,7 @@ describe('min.insync.replicas=2', () => {
     })
     await pause(200)
     peer.close()
-    expect(answered, 'answered with an ISR of one').to.equal(false)
+    expect(answered, 'responded with an ISR of one').to.equal(false)
     for (const follower of followers) follower.heal()
     const { offset } = await sent
     await allInSync(stage.weir, topic)
@@ -84,7 +84,7 @@ describe('min.insync.replicas=2', () => {
     await expectSameReplicas(stage.cluster, stage.weir, topic)
   })
 
-  it('the last member of the ISR dies: no leader until it is back, and nothing is lost', async () => {
+  it('stays leaderless and loses nothing until the last ISR member returns', async () => {
     const { topic, ledger } = await stage.begin()
     const leader = await stage.cluster.leaderOf(topic, 0)
     const [first, second] = othersOf(leader).map((id) => stage.cluster.broker(id))
@@ -94,7 +94,7 @@ describe('min.insync.replicas=2', () => {
     await stage.cluster.broker(leader).kill()
     await Promise.all([first!.restart(), second!.restart()])
     await stage.cluster.ready()
-    // Until the dead one is fenced it leads on paper; nobody else may, at any time.
+    // The dead broker remains the leader in the metadata until it is fenced. No other broker may ever be elected.
     await until(async () => {
       const [partition] = (await stage.weir.admin.describeTopic(topic)).partitions
       expect(partition!.isr).to.deep.equal([leader])
@@ -107,7 +107,7 @@ describe('min.insync.replicas=2', () => {
     await expectSameReplicas(stage.cluster, stage.weir, topic)
   })
 
-  it('an unclean election, when asked for, brings the partition back; its ISR grows again', async () => {
+  it('restores the partition with a requested unclean election, and the ISR grows again', async () => {
     const { topic, ledger } = await stage.begin()
     await ledger.stop()
     const leader = await stage.cluster.leaderOf(topic, 0)
@@ -127,7 +127,7 @@ describe('min.insync.replicas=2', () => {
   function isrIs(topic: string, size: number): Promise<void> {
     return until(async () => {
       const { isr } = (await stage.weir.admin.describeTopic(topic)).partitions[0]!
-      return isr.length === size ? undefined : `the ISR is ${isr.join(',')}, not of ${size}`
+      return isr.length === size ? undefined : `the ISR is ${isr.join(',')}, expected size ${size}`
     })
   }
 })

@@ -1,4 +1,4 @@
-// Partitions moved to other brokers under load: nothing acknowledged is lost, whoever dies on the way.
+// Reassigns partitions under load. No acknowledged record may be lost, even if nodes are killed during the move.
 
 import { expect } from 'chai'
 
@@ -6,17 +6,17 @@ import { useCluster, type Stage } from '../support/faults.ts'
 import { KEPT, until } from '../support/ledger.ts'
 import { allInSync, expectSameReplicas } from '../support/replicas.ts'
 
-/** Waits until the partition is on these brokers, and on no other disk. */
+/** Waits until partition 0 is assigned to `replicas` and its directory exists on exactly those brokers. */
 async function arrived(stage: Stage, topic: string, replicas: readonly number[]): Promise<void> {
   await until(async () => {
     const {
       partitions: [partition]
     } = await stage.weir.admin.describeTopic(topic)
-    return partition!.replicas.join() === replicas.join() ? undefined : `it is on ${partition!.replicas.join()}`
+    return partition!.replicas.join() === replicas.join() ? undefined : `the replicas are ${partition!.replicas.join()}`
   })
   await until(async () => {
     for (const { id, disk, directory } of stage.cluster.brokers) {
-      if ((await disk.list(directory)).includes(`${topic}-0`) !== replicas.includes(id)) return `broker ${id} is behind`
+      if ((await disk.list(directory)).includes(`${topic}-0`) !== replicas.includes(id)) return `broker ${id} has not applied the move`
     }
     return undefined
   })
@@ -30,7 +30,7 @@ describe('moving partitions', () => {
     expect(outcome!.error).to.equal(undefined)
   }
 
-  it('takes a partition round the cluster while records come in', async () => {
+  it('moves a partition repeatedly while records are produced', async () => {
     const { topic, ledger } = await stage.begin({ assignment: [[1, 2, 3]] })
     for (const target of [[4, 2, 3], [4, 1], [4, 1, 2, 3], [3]]) {
       await move(topic, ...target)
@@ -41,7 +41,7 @@ describe('moving partitions', () => {
     expect(await ledger.check()).to.include(KEPT)
   })
 
-  it('goes on after the active controller, the leader and the new replica died on the way', async () => {
+  it('completes a move after the active controller, the leader and the new replica were killed', async () => {
     const { topic, ledger } = await stage.begin({ assignment: [[1, 2, 3]] })
     await stage.cluster.broker(4).kill()
     await move(topic, 4, 2, 3)
@@ -58,7 +58,7 @@ describe('moving partitions', () => {
     await expectSameReplicas(stage.cluster, stage.weir, topic)
   })
 
-  it('goes back when it is cancelled', async () => {
+  it('restores the original replicas when a move is canceled', async () => {
     const { topic, ledger } = await stage.begin({ assignment: [[1, 2]], replicationFactor: 2 })
     await stage.cluster.broker(4).kill()
     await move(topic, 3, 4)
@@ -73,18 +73,18 @@ describe('moving partitions', () => {
     expect(await ledger.check()).to.include(KEPT)
   })
 
-  it('empties a broker and forgets it when it is stopped; it may come back as a new one', async () => {
+  it('decommissions a broker, unregisters it once it has stopped, and lets it register again', async () => {
     const { topic, ledger } = await stage.begin({ partitions: 8 })
     const { admin } = stage.weir
     const first = await admin.decommissionBroker(2)
     expect(first.remaining).to.be.greaterThan(0)
     await until(async () => {
       const { remaining } = await admin.decommissionBroker(2)
-      return remaining === 0 ? undefined : `${remaining} partitions are left on it`
+      return remaining === 0 ? undefined : `${remaining} partitions remain on the broker`
     })
     await allInSync(stage.weir, topic)
     await stage.cluster.broker(2).stop()
-    await until(async () => ((await admin.decommissionBroker(2)).forgotten ? undefined : 'it counts as running'))
+    await until(async () => ((await admin.decommissionBroker(2)).forgotten ? undefined : 'still registered'))
     expect((await admin.describeCluster()).brokers.map(({ id }) => id)).to.deep.equal([1, 3, 4])
     await stage.cluster.broker(2).start()
     await ledger.progress(20)

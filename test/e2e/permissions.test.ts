@@ -1,5 +1,5 @@
-// The table of permissions, row by row on a real cluster: what each request needs, and that nobody gets it without a
-// login, nor with a login alone.
+// Checks each row of the permission table on a real cluster. Every request must be rejected for an unauthenticated
+// client and for a user without ACLs, and served for a user who has exactly the listed permission.
 
 import { readFileSync } from 'node:fs'
 
@@ -20,7 +20,7 @@ import { until } from '../support/ledger.ts'
 import { scratch } from '../support/scratch.ts'
 
 const STRANGER = 'stranger'
-/** Errors that say "not you". */
+/** The error codes of failed authentication and authorization. */
 const REFUSALS: ReadonlySet<unknown> = new Set([
   ErrorCode.TOPIC_AUTHORIZATION_FAILED,
   ErrorCode.GROUP_AUTHORIZATION_FAILED,
@@ -58,7 +58,7 @@ describe('permissions', () => {
     await admin.admin.createTopic({ name: 'secret', partitions: 1, replicationFactor: 1 })
     await admin.admin.resetGroup('hidden', 'start', { partitions: [{ topic: 'secret', partition: 0 }], execute: true })
     await useTransactionalId('covert', readFileSync(file.tls!.cert!))
-    // Somebody for each action, who may do that and nothing else.
+    // Create one user per action, with permission for that action only.
     await Promise.all([STRANGER, ...Object.keys(ACTIONS)].map((name) => admin.admin.setUser(name, PASSWORD)))
     await admin.admin.addAcls(
       Object.entries(ACTIONS).flatMap(([name, action]: [string, Action]) => [
@@ -72,7 +72,7 @@ describe('permissions', () => {
     await cluster.close()
   })
 
-  /** Makes it known, so that lists can show it. */
+  /** Registers a transactional id, so that it appears in listings. */
   async function useTransactionalId(id: string, certificate: Buffer): Promise<void> {
     const client = await KafkaClient.connect(cluster.kafkaBootstrap[0]!, {
       ca: readFileSync(ca),
@@ -102,7 +102,7 @@ describe('permissions', () => {
     }
   }
 
-  it('are written down for each Kafka API and each gRPC method, once for each kind of resource', () => {
+  it('are defined for every Kafka API and gRPC method, once per resource type', () => {
     const listed = rows.map(({ request }) => request)
     const kafka = APIS.map(({ name }) => name)
     expect(kafka.filter((name) => !listed.includes(name) && !UNRESTRICTED_APIS.includes(name))).to.deep.equal([])
@@ -118,7 +118,7 @@ describe('permissions', () => {
     it(`${request}: ${operation} ${resource}${isForNodes ? ', for nodes only' : ''}`, async () => {
       const isKafka = !METHODS.has(request)
       const sample = sampleFor(isKafka ? KAFKA_REQUESTS : GRPC_REQUESTS, name, request)
-      expect(sample, 'there is an example').to.not.equal(undefined)
+      expect(sample, 'the sample request').to.not.equal(undefined)
       const ask = async (user?: string) => outcomeOf(await callers.send(user, request, sample!), sample!)
       expect({ anonymous: await ask(), stranger: await ask(STRANGER), allowed: await ask(name) }).to.deep.equal({
         anonymous: 'refused',

@@ -1,4 +1,4 @@
-// Power lost at once on every disk, while records are produced: what was acknowledged had been flushed.
+// Simulates power loss while records are produced, and checks that no acknowledged record is lost.
 
 import { expect } from 'chai'
 
@@ -9,7 +9,7 @@ import { allInSync, expectSameReplicas } from '../support/replicas.ts'
 describe('power loss', () => {
   const stage = useCluster({ brokerConfig: { 'log.checkpoint.interval.ms': '100' } })
 
-  it('of every broker: everything acknowledged is there', async () => {
+  it('on all brokers at once loses no acknowledged record', async () => {
     const configs = { 'segment.bytes': '20000', 'max.message.bytes': '16000' }
     const { topic, ledger } = await stage.begin(
       { partitions: 3, configs },
@@ -25,7 +25,7 @@ describe('power loss', () => {
     await expectSameReplicas(stage.cluster, stage.weir, topic)
   })
 
-  it('of every broker and every controller: everything acknowledged is there', async () => {
+  it('on all brokers and controllers at once loses no acknowledged record', async () => {
     const { topic, ledger } = await stage.begin({ partitions: 3 })
     const nodes = [...stage.cluster.controllers, ...stage.cluster.brokers]
     await ledger.progress(100)
@@ -36,7 +36,7 @@ describe('power loss', () => {
     await expectSameReplicas(stage.cluster, stage.weir, topic)
   })
 
-  it('of one broker after the other, with flush.mode=replicated: the others have it', async () => {
+  it('on one broker at a time loses no acknowledged record with flush.mode=replicated', async () => {
     const { topic, ledger } = await stage.begin({ partitions: 3, configs: { 'flush.mode': 'replicated' } })
     for (const broker of stage.cluster.brokers) {
       await ledger.progress(20)
@@ -50,7 +50,7 @@ describe('power loss', () => {
     await expectSameReplicas(stage.cluster, stage.weir, topic)
   })
 
-  it('and worse: a broker loses its disk. It comes back empty and gets everything again', async () => {
+  it('with the loss of a broker\'s disk is repaired by re-replicating all records', async () => {
     const { topic, ledger } = await stage.begin({ partitions: 3, configs: { 'min.insync.replicas': '2' } })
     for (const broker of stage.cluster.brokers) {
       await allInSync(stage.weir, topic)
@@ -58,7 +58,7 @@ describe('power loss', () => {
       await broker.disk.remove(broker.directory)
       await until(async () => {
         const { brokers } = await stage.weir.admin.describeCluster()
-        return brokers.find(({ id }) => id === broker.id)?.state === 'fenced' ? undefined : 'it is not fenced'
+        return brokers.find(({ id }) => id === broker.id)?.state === 'fenced' ? undefined : 'not fenced yet'
       })
       await broker.start()
       await ledger.progress()
@@ -67,7 +67,7 @@ describe('power loss', () => {
     await expectSameReplicas(stage.cluster, stage.weir, topic)
   })
 
-  it('of a controller: it comes back with what it voted and knew', async () => {
+  it('on each controller in turn preserves the metadata', async () => {
     const { topic, ledger } = await stage.begin()
     for (const controller of stage.cluster.controllers) {
       await controller.powerLoss()

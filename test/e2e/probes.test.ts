@@ -1,4 +1,4 @@
-// Real node processes: the documented rolling restart, and liveness and readiness over HTTP and gRPC.
+// Tests the documented rolling restart, and the HTTP and gRPC liveness and readiness probes, on real node processes.
 
 import { Client, credentials } from '@grpc/grpc-js'
 import { expect } from 'chai'
@@ -58,7 +58,7 @@ describe('a cluster of processes @slow', () => {
     }
   })
 
-  it('keeps liveness and readiness apart while it loses its controllers, then its other brokers', async () => {
+  it('distinguishes liveness from readiness as the controllers and then the other brokers go down', async () => {
     const [broker, ...otherBrokers] = cluster.brokers as [LocalNode, ...LocalNode[]]
     const [controller, ...otherControllers] = cluster.controllers as [LocalNode, ...LocalNode[]]
     const alive = { live: 200, grpcLive: 'SERVING' }
@@ -82,12 +82,12 @@ describe('a cluster of processes @slow', () => {
   })
 })
 
-/** Rejects unless the exit code is 0. */
+/** Runs the `weir` command, and rejects unless it exits with code 0. */
 function runWeir(args: readonly string[], bootstrap: readonly string[]): Promise<unknown> {
   return promisify(execFile)(process.execPath, [builtPath('src/cli/main.js'), ...args, '--bootstrap', bootstrap.join()])
 }
 
-/** As systemd does, this does not wait until the new process is ready. */
+/** Restarts a node. Like systemd, this does not wait until the new process is ready. */
 async function restart(node: LocalNode): Promise<void> {
   node.expectExit()
   node.kill('SIGTERM')

@@ -1,4 +1,4 @@
-// Two of three controllers lose their disks, and the third was behind: `weir quorum recover` with real files.
+// Tests `weir quorum recover` on real files after two of three controllers lose their disks and the third is stale.
 
 import { expect } from 'chai'
 import { existsSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs'
@@ -39,7 +39,10 @@ describe('weir quorum recover', () => {
     return run([addQuorum], ['quorum', 'recover', '--config', file, ...args], world)
   }
 
-  /** A new producer, whose first records would count as repeated if its id had been used before. */
+  /**
+   * Sends a value with a new producer. If its producer id had been used before, the records would be dropped as
+   * duplicates.
+   */
   async function send(value: string): Promise<void> {
     const producer = weir.producer()
     await Promise.all([0, 1, 2].map((partition) => producer.send({ topic: 'kept', partition, value })))
@@ -54,7 +57,7 @@ describe('weir quorum recover', () => {
     })
   const partitions = async () => (await weir.admin.describeTopic('kept')).partitions
 
-  it('refuses the directory of a running controller, and one without data', async () => {
+  it('rejects the directory of a running controller, and a directory without metadata', async () => {
     expect(await recover(['--yes']))
       .to.include({ code: 1 })
       .and.have.property('err')
@@ -67,7 +70,7 @@ describe('weir quorum recover', () => {
     expect(existsSync(none)).to.equal(false)
   })
 
-  it('shows what the controller holds, and changes nothing without consent', async () => {
+  it('prints the controller\'s state, and changes nothing without confirmation', async () => {
     await caughtUp()
     await cluster.controller(3).stop()
     const dry = async () => (await recover(['--dry-run', '--yes', '--format', 'json'])).json() as { lastIndex: number }
@@ -77,7 +80,7 @@ describe('weir quorum recover', () => {
     expect(await dry()).to.deep.include({ lastIndex, recovered: false, topics: ['kept'] })
   })
 
-  it('keeps all records, though the survivor knows neither the last leaders nor all topics', async () => {
+  it('keeps all records even though the survivor has missed leader changes and a new topic', async () => {
     await cluster.controller(3).stop()
     await send('on all')
     await cluster.broker(1).stop()
@@ -112,7 +115,7 @@ describe('weir quorum recover', () => {
     expect(readFileSync(join(data, stray, `${'0'.repeat(20)}.log`), 'latin1')).to.contain('set aside')
   })
 
-  it('ends a controller whose old disk comes back, and takes it with an empty one', async () => {
+  it('shuts down a controller that returns with its old disk, and accepts it with an empty disk', async () => {
     await caughtUp()
     const node = cluster.controller(1)
     await node.stop()
@@ -127,7 +130,7 @@ describe('weir quorum recover', () => {
     expect((await weir.admin.listTopics()).map(({ name }) => name)).to.have.members(['kept', 'later'])
   })
 
-  it('leaves a working quorum alone when it is run by mistake, and the seed rejoins with an empty disk', async () => {
+  it('does not disturb a working quorum when run by mistake, and the controller rejoins with an empty disk', async () => {
     const node = cluster.controller(3)
     await node.stop()
     expect((await recover(['--yes', '--format', 'json'])).json()).to.include({ recovered: true })

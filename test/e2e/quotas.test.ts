@@ -1,4 +1,4 @@
-// Quotas on a running cluster: clients are told to wait, whichever door they use.
+// Tests that quotas throttle Kafka and gRPC clients on a running cluster.
 
 import { expect } from 'chai'
 
@@ -56,7 +56,10 @@ describe('quotas of a cluster', () => {
       })
     ).throttleTimeMs
 
-  /** Brokers learn of it a moment after the controller. */
+  /**
+   * Repeats a request until its throttling matches `throttled`, because brokers apply a quota shortly after the
+   * controller.
+   */
   async function until(throttled: boolean, ask: () => Promise<number>): Promise<void> {
     while ((await ask()) > 0 !== throttled)
       await new Promise((resolve) => {
@@ -64,7 +67,7 @@ describe('quotas of a cluster', () => {
       })
   }
 
-  it('delay Kafka clients that write or read more than their client id may', async () => {
+  it('throttle Kafka clients that exceed the byte rate of their client id', async () => {
     expect([await produceOnce(), await fetchOnce()]).to.deep.equal([0, 0])
     const limits = { producer_byte_rate: 100_000, consumer_byte_rate: 100_000 }
     await weir.admin.setQuota({ clientId: 'test' }, limits)
@@ -76,7 +79,7 @@ describe('quotas of a cluster', () => {
     expect(await weir.admin.listQuotas()).to.deep.equal([])
   })
 
-  it('delay Kafka clients that take more of the time of a broker than they may', async () => {
+  it('throttle Kafka clients that exceed request_percentage', async () => {
     await until(false, fetchOnce)
     await weir.admin.setQuota({ clientId: 'test' }, { request_percentage: 0.001 })
     await until(true, produceOnce)
@@ -84,7 +87,7 @@ describe('quotas of a cluster', () => {
     await until(false, produceOnce)
   })
 
-  it('of request time do not limit a gRPC client', async () => {
+  it('do not apply request_percentage to a gRPC client', async () => {
     // At this rate, each millisecond of work would be followed by a wait of more than a day.
     await weir.admin.setQuota({ user: 'ANONYMOUS' }, { request_percentage: 0.000_001 })
     const producer = weir.producer()
@@ -99,7 +102,7 @@ describe('quotas of a cluster', () => {
     await until(false, produceOnce)
   })
 
-  it('lose no record of a gRPC client that is slowed down', async () => {
+  it('lose no record of a throttled gRPC client', async () => {
     await weir.admin.setQuota({ user: 'ANONYMOUS' }, { producer_byte_rate: 200_000 })
     const producer = weir.producer()
     const sent = await Promise.all(Array.from({ length: 20 }, () => producer.send({ topic: TOPIC, value: VALUE })))
@@ -107,7 +110,7 @@ describe('quotas of a cluster', () => {
     await weir.admin.setQuota({ user: 'ANONYMOUS' }, { producer_byte_rate: null })
   })
 
-  it('of mutations have no effect when they are set for a named client id', async () => {
+  it('ignore a controller_mutation_rate that is set for a named client id', async () => {
     await weir.admin.setQuota({ clientId: 'test' }, { controller_mutation_rate: 0.01 })
     for (const name of ['first', 'second']) {
       const { topics } = await client.send(createTopics, 7, {
@@ -119,7 +122,7 @@ describe('quotas of a cluster', () => {
     await weir.admin.setQuota({ clientId: 'test' }, { controller_mutation_rate: null })
   })
 
-  it('refuse more partitions than somebody may create, and say when to try again', async () => {
+  it('reject partition creation above controller_mutation_rate, and return a throttle time', async () => {
     await weir.admin.setQuota({ user: 'ANONYMOUS' }, { controller_mutation_rate: 5 })
     const create = async (name: string) => {
       const { throttleTimeMs, topics } = await client.send(createTopics, 7, {
@@ -143,7 +146,7 @@ describe('quotas of a new cluster', () => {
     })
     const weir = await cluster.connect()
     await weir.admin.setQuota({ user: null }, { consumer_byte_rate: 1 })
-    // Creating a topic waits until the brokers have all metadata, the quota included.
+    // Creating a topic waits until the brokers have applied all earlier metadata, including the quota.
     await weir.admin.createTopic({ name: 'other', partitions: 1, replicationFactor: 1 })
     const producer = weir.producer()
     for (let count = 0; count < 10; count++) await producer.send({ topic: TOPIC, value: VALUE })
@@ -151,7 +154,7 @@ describe('quotas of a new cluster', () => {
   })
 
   for (const change of ['deleted', 'added']) {
-    it(`count each partition that is ${change}`, async () => {
+    it(`count each ${change} partition as a mutation`, async () => {
       await using cluster = await startCluster({
         controllers: 1,
         brokers: 1,

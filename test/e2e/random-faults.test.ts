@@ -1,4 +1,4 @@
-// A few seeds of random faults; `test/e2e/long/random-faults.test.ts` runs as many as one wants.
+// Runs a few random fault schedules. `test/e2e/long/random-faults.test.ts` runs any number of them.
 
 import { expect } from 'chai'
 
@@ -7,7 +7,7 @@ import { KEPT } from '../support/ledger.ts'
 
 describe('random faults', () => {
   for (const seed of [1, 2, 3]) {
-    it(`seed ${seed}: nothing acknowledged is lost, doubled, out of order or unread`, async () => {
+    it(`seed ${seed}: no acknowledged record is lost, duplicated, reordered or skipped by a consumer`, async () => {
       const { misread, refused, steps, ...report } = await runSchedule({ seed, durationMs: 3_000 })
       expect(report, steps.join('\n')).to.include({ ...KEPT, failed: 0 })
       expect(misread, steps.join('\n')).to.deep.equal([])

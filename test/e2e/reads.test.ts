@@ -1,5 +1,5 @@
-// Readers through failovers, and the finer points of reading: positions by time, a fetch from the middle of a batch,
-// a long poll that is woken. And the weaker promises of acks 0 and 1.
+// Tests consumers across failovers, offset lookup by timestamp, fetches from the middle of a batch and long polling.
+// Also tests the weaker guarantees of acks=0 and acks=1.
 
 import { expect } from 'chai'
 
@@ -11,7 +11,7 @@ import { KEPT, Ledger, pause, until } from '../support/ledger.ts'
 import { useCluster } from '../support/faults.ts'
 import { allInSync, expectSameReplicas } from '../support/replicas.ts'
 
-describe('reading and weaker acknowledgements', () => {
+describe('reads and weaker acks settings', () => {
   const stage = useCluster()
   const network = grpcNetwork()
   const peers: Peer[] = []
@@ -19,7 +19,7 @@ describe('reading and weaker acknowledgements', () => {
     for (const peer of peers) peer.close()
   })
 
-  it('a consumer follows through failovers: no gap, nothing twice', async () => {
+  it('a consumer sees no gaps or duplicates across failovers', async () => {
     const { topic, ledger } = await stage.begin({ partitions: 3 })
     const next = [0, 0, 0]
     const wrong: string[] = []
@@ -34,7 +34,7 @@ describe('reading and weaker acknowledgements', () => {
       await broker.kill()
       await ledger.progress()
       await broker.restart()
-      // Else the next one killed may be the only one in sync, and nobody can lead until it is back.
+      // Otherwise the next broker to be killed could be the only ISR member, leaving the partition without a leader.
       await allInSync(stage.weir, topic)
       await ledger.progress()
     }
@@ -54,14 +54,14 @@ describe('reading and weaker acknowledgements', () => {
     expect(await ledger.check()).to.include({ ...KEPT, failed: 0 })
   })
 
-  it('acks 1 and acks 0 arrive, and fault-free not one is lost or doubled', async () => {
+  it('acks=1 and acks=0 lose and duplicate nothing when there are no faults', async () => {
     for (const acks of [1, 0] as const) {
       const topic = `acks-${acks}`
       await stage.weir.admin.createTopic({ name: topic, partitions: 2, replicationFactor: 3 })
       const ledger = new Ledger(stage.weir, { topic, partitions: 2, producer: { acks } }).start()
       await ledger.progress(50)
       await ledger.stop()
-      // An acknowledgement comes before the record is committed, and so before it can be read.
+      // With these settings a record is acknowledged before it is committed, so it may not be readable yet.
       await until(async () => {
         const ends = await stage.weir.admin.offsets(topic, 'end')
         const committed = ends.reduce((sum, { offset }) => sum + offset, 0)
@@ -72,7 +72,7 @@ describe('reading and weaker acknowledgements', () => {
     }
   })
 
-  it('acks 1 while a leader dies: order and content hold, and the replicas agree', async () => {
+  it('acks=1 preserves order and content when the leader is killed, and the replicas converge', async () => {
     const { topic, ledger } = await stage.begin({}, { producer: { acks: 1 } })
     const leader = await stage.cluster.leaderOf(topic, 0)
     await stage.cluster.broker(leader).kill()
@@ -83,7 +83,7 @@ describe('reading and weaker acknowledgements', () => {
     await expectSameReplicas(stage.cluster, stage.weir, topic)
   })
 
-  it('positions by time: the first record with that or a later timestamp, over segments and a failover', async () => {
+  it('a timestamp lookup returns the first record at or after that time, across segments and a failover', async () => {
     const topic = await quiet('times', { 'segment.bytes': '1024', 'max.message.bytes': '1000' })
     const producer = stage.weir.producer({ lingerMs: 0 })
     const timestamps = [1000, 3000, 2000, 5000, 4000, 6000].map((ms) => 1_700_000_000_000 + ms)
@@ -102,7 +102,7 @@ describe('reading and weaker acknowledgements', () => {
     }
   })
 
-  it('a fetch from the middle of a batch gives the rest of it', async () => {
+  it('a fetch from the middle of a batch returns the rest of the batch', async () => {
     const topic = await quiet('middle')
     const producer = stage.weir.producer({ lingerMs: 50 })
     await Promise.all(['a', 'b', 'c', 'd', 'e'].map((value) => producer.send({ topic, partition: 0, value })))
@@ -130,13 +130,13 @@ describe('reading and weaker acknowledgements', () => {
     expect(offsets).to.deep.equal([2, 3, 4])
   })
 
-  it('a fetch that wants a megabyte gets as many batches as fit, in either form', async () => {
+  it('a fetch with minBytes of 1 MiB returns as many batches as fit, as records or as raw batches', async () => {
     const topic = await quiet('much')
     const producer = stage.weir.producer()
     for (let sent = 0; sent < 25; sent++) await producer.send({ topic, partition: 0, value: new Uint8Array(50_000) })
     const leader = await leaderPeer(topic)
     for (const form of [0, 1] as const) {
-      // A wait that nobody would sit out.
+      // maxWaitMs exceeds the call's timeout, so the call fails unless the broker responds without waiting.
       const {
         partitions: [answer]
       } = await leader.call(
@@ -158,11 +158,11 @@ describe('reading and weaker acknowledgements', () => {
     }
   })
 
-  it('a long poll is woken by a record, not by its deadline', async () => {
+  it('a long poll returns as soon as a record arrives', async () => {
     const topic = await quiet('poll')
     const leader = await leaderPeer(topic)
     let answered = false
-    // The call fails before the wait would end.
+    // The call times out before maxWaitMs expires, so only a new record can complete it.
     const poll = leader
       .call(
         methods.data.fetch,
@@ -186,7 +186,7 @@ describe('reading and weaker acknowledgements', () => {
     ])
   })
 
-  it('a long poll at a leader that is deposed is told who leads', async () => {
+  it('a long poll returns the new leader when its broker loses leadership', async () => {
     const topic = await quiet('deposed')
     const leader = await stage.cluster.leaderOf(topic, 0)
     const poll = (await leaderPeer(topic)).call(

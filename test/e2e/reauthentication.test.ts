@@ -1,4 +1,4 @@
-// An expired session or a password that is set again costs neither an idle connection nor a group membership.
+// Tests that an expired session does not close an idle connection, and that resetting a password causes no rebalance.
 
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -18,7 +18,7 @@ import { scratch } from '../support/scratch.ts'
 const PASSWORD = 'the same password'
 const TOPIC = 't'
 const WAIT_MS = 20_000
-/** Longer than a token of 2 s, plus the interval at which the broker checks its connections. */
+/** This exceeds the 2 s token lifetime plus the interval at which the broker checks its connections. */
 const EXPIRED_MS = 3_500
 
 describe('re-authentication', () => {
@@ -77,7 +77,7 @@ describe('re-authentication', () => {
       () => 'closed'
     )
 
-  it('is possible on a connection whose session expired while it was idle, and is required there', async () => {
+  it('is allowed, and required, on a connection whose session expired while it was idle', async () => {
     const pem = readFileSync(readClientFile(cluster.clientFile!).tls!.cert!)
     const clients = await Promise.all(
       [{}, {}, { cert: pem, key: pem }].map((tls) =>
@@ -91,7 +91,7 @@ describe('re-authentication', () => {
     for (const client of clients) client.close()
   })
 
-  /** `received` has the values that the only member of `group` has read. */
+  /** `received` collects the values that the only member of `group` has read. */
   async function expectMemberSurvivesPasswordReset(group: string, received: readonly string[]): Promise<void> {
     const roundTrip = async (value: string) => {
       await weir.producer().send({ topic: TOPIC, value })
@@ -121,7 +121,7 @@ describe('re-authentication', () => {
     }
   })
 
-  it('keeps a member of the SDK in its group when its password is set to the same value', async () => {
+  it('keeps an SDK member in its group when its password is set to the same value', async () => {
     const alice = await connect({ bootstrap: cluster.bootstrap, tls: { ca }, user: 'alice', password: PASSWORD })
     const consumer = alice.consumer({ topics: [TOPIC], group: 'sdk' })
     const received: string[] = []

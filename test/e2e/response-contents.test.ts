@@ -1,4 +1,5 @@
-// The table of what responses may contain, row by row on a real cluster with planted names and settings.
+// Checks that responses leak no more than their row of the contents table allows, using secrets planted in a real
+// cluster.
 
 import { expect } from 'chai'
 
@@ -150,7 +151,7 @@ describe('response contents', () => {
     return [...usual, ...(contents(topicId)[request]!.probes ?? [])]
   }
 
-  /** The planted values that are in a response and were not in its request. */
+  /** Returns the planted secrets that appear in a response but were not in its request. */
   async function secretsFound(user: string, request: string): Promise<readonly PlantedSecret[]> {
     const found = new Set<PlantedSecret>()
     for (const sample of samplesOf(request)) {
@@ -162,7 +163,7 @@ describe('response contents', () => {
     return [...found]
   }
 
-  it('are written down for each Kafka API and each gRPC method', () => {
+  it('are specified for every Kafka API and gRPC method', () => {
     expect(Object.keys(contents(''))).to.have.members([...APIS.map(({ name }) => name), ...METHODS.keys()])
   })
 
@@ -228,7 +229,7 @@ describe('response contents', () => {
     expect((await create('root')).configs).to.have.length.above(10)
   })
 
-  it('Groups/Join follows later ACL changes, and is not disturbed by a user without rights to the group', async () => {
+  it('Groups/Join applies later ACL changes, and is not affected by a user without access to the group', async () => {
     const peer = callers.dialGrpc('tenant')
     const stream = peer.open(methods.groups.join)
     const responses: JoinResponse[] = []
@@ -237,7 +238,7 @@ describe('response contents', () => {
         responses.push(response)
       },
       close: () => {
-        /* checked below */
+        /* the responses are checked below */
       }
     })
     const join = {
@@ -272,7 +273,7 @@ describe('response contents', () => {
   })
 })
 
-/** All of a value as text, including its byte fields and the messages of errors. */
+/** Serializes a value as text, including its byte fields and error messages. */
 function textOf(value: unknown): string {
   if (value instanceof Uint8Array) return Buffer.from(value).toString('latin1')
   if (typeof value !== 'object' || value === null) return String(value)

@@ -1,4 +1,4 @@
-// Every node stopped in good order and started again, one after the other: no produce fails, and hardly one waits.
+// Restarts the nodes gracefully, one at a time. No produce request may fail, and any pause must be short.
 
 import { expect } from 'chai'
 
@@ -10,7 +10,7 @@ import { allInSync, expectSameReplicas } from '../support/replicas.ts'
 describe('rolling restart under load', () => {
   const stage = useCluster()
 
-  it('of the brokers', async () => {
+  it('of the brokers fails no produce request', async () => {
     const { topic, ledger } = await stage.begin({ partitions: 6, configs: { 'min.insync.replicas': '2' } })
     ledger.resetGap()
     for (const broker of stage.cluster.brokers) {
@@ -26,7 +26,7 @@ describe('rolling restart under load', () => {
     await expectSameReplicas(stage.cluster, stage.weir, topic)
   })
 
-  it('of the controllers', async () => {
+  it('of the controllers fails no produce request', async () => {
     const { topic, ledger } = await stage.begin({ partitions: 3 })
     ledger.resetGap()
     for (const controller of stage.cluster.controllers) {
@@ -40,7 +40,7 @@ describe('rolling restart under load', () => {
     await expectSameReplicas(stage.cluster, stage.weir, topic)
   })
 
-  it('of all brokers at once: nobody waits for an heir that cannot come, and nothing is lost', async () => {
+  it('of all brokers at once does not wait for an impossible leadership handover, and loses nothing', async () => {
     const { topic, ledger } = await stage.begin({ partitions: 3 })
     const alone = await stage.weir.admin.createTopic({ name: 'alone', partitions: 3, replicationFactor: 1 })
     expect(alone.replicationFactor).to.equal(1)

@@ -1,4 +1,4 @@
-// A cluster with TLS, as `weir up --secure` makes it, and a plain one that turns TLS on by rolling restarts.
+// Tests a TLS cluster as created by `weir up --secure`, and the migration of a plaintext cluster to TLS.
 
 import { readFileSync } from 'node:fs'
 import { dirname } from 'node:path'
@@ -43,7 +43,7 @@ describe('a secure cluster', () => {
   })
   after(() => cluster.close())
 
-  it('serves those who have its client file, over both doors', async () => {
+  it('serves gRPC and Kafka clients that use the certificate of its client file', async () => {
     const file = readClientFile(cluster.clientFile!)
     const weir = await connect(file)
     await weir.admin.createTopic({ name: TOPIC, partitions: 1, replicationFactor: 2 })
@@ -62,7 +62,7 @@ describe('a secure cluster', () => {
     await weir.close()
   })
 
-  it('lets nobody in without a certificate or a password', async () => {
+  it('rejects clients without a valid certificate or password', async () => {
     await expectRefused(connect({ bootstrap: cluster.bootstrap, timeoutMs: 1_000 }))
     const { ca } = readClientFile(cluster.clientFile!).tls!
     const known = { bootstrap: cluster.bootstrap, timeoutMs: 1_000, tls: { ca: ca! } }
@@ -84,7 +84,7 @@ describe('a secure cluster', () => {
     await admin.disconnect()
   })
 
-  it('writes no secret into a log, whoever logs in and however', async () => {
+  it('never logs a secret, for any mechanism and whether or not authentication succeeds', async () => {
     const weir = await connect(readClientFile(cluster.clientFile!))
     const passwords = ['first-Secret', 'second-Secret', 'wrong-Secret']
     for (const password of passwords.slice(0, 2)) await weir.admin.setUser('alice', password)
@@ -114,10 +114,10 @@ describe('a secure cluster', () => {
       }
     }
     const logs = cluster.brokers.map(({ logFile }) => readFileSync(logFile, 'utf8')).join('')
-    expect(logs, 'refused logins are told').to.include('"User:alice"')
+    expect(logs, 'failed authentications are logged').to.include('"User:alice"')
   })
 
-  it('takes a name with commas, quotes, spaces, pattern characters or any letters as it is', async () => {
+  it('treats commas, quotes, spaces, wildcards and non-ASCII letters in user names literally', async () => {
     const file = readClientFile(cluster.clientFile!)
     const weir = await connect(file)
     const ca = file.tls!.ca!
@@ -132,7 +132,7 @@ describe('a secure cluster', () => {
     await weir.close()
     for (const [index, user] of users.entries()) {
       const password = `${user}: password`
-      // The library that makes certificates takes a quote as it is only behind a backslash.
+      // The certificate library requires a literal quote to be escaped with a backslash.
       const certified = readClientFile(await secureClient(dirname(ca), user.replaceAll('"', '\\"'), cluster, 1))
       for (const options of [certified, { bootstrap: cluster.bootstrap, tls: { ca }, user, password }]) {
         await using own = await connect(options)
@@ -154,7 +154,7 @@ describe('a secure cluster', () => {
     }
   })
 
-  it('serves no request after a login by SCRAM that stops at any step', async () => {
+  it('serves no request after a SCRAM exchange that is abandoned at any step', async () => {
     const ca = readFileSync(readClientFile(cluster.clientFile!).tls!.ca!)
     const messages = ['n,,n=alice,r=nonce', 'c=biws,r=nonce'].map((text) => ({ authBytes: Buffer.from(text) }))
     for (let steps = 0; steps <= messages.length; steps++) {
@@ -171,7 +171,7 @@ describe('a secure cluster', () => {
     }
   })
 
-  it('lets no client speak for a node', async () => {
+  it('rejects inter-node requests from a client', async () => {
     const { ca, cert } = readClientFile(cluster.clientFile!).tls!
     const certificates = new Certificates({ ca: ca!, cert: cert!, key: cert!, crl: '' })
     const peer = grpcNetwork({ tls: { dial: certificates } }).dial(cluster.bootstrap[0]!)
@@ -182,8 +182,8 @@ describe('a secure cluster', () => {
     peer.close()
   })
 
-  // It leaves the cluster without a controller, so it comes last.
-  it('tells users to come again while a broker that starts knows neither them nor their ACLs', async () => {
+  // This test leaves the cluster without a controller, so it must run last.
+  it('returns a retriable error while a starting broker has not loaded the users and ACLs', async () => {
     const ca = readClientFile(cluster.clientFile!).tls!.ca!
     const cert = readClientFile(await secureClient(dirname(ca), 'bob', cluster, 1)).tls!.cert!
     const broker = cluster.brokers[0]!
@@ -221,11 +221,11 @@ describe('a secure cluster', () => {
   }
 })
 
-describe('a plain cluster', () => {
+describe('a plaintext cluster', () => {
   const newDir = scratch('to-tls')
 
-  it('turns TLS on by rolling restarts, and loses no record', async () => {
-    // Each node reads them when it starts.
+  it('enables TLS through rolling restarts without losing a record', async () => {
+    // Each node reads this object when it starts, so changes apply at its next restart.
     const settings: Record<string, string> = { 'cluster.id': 'c1' }
     const cluster = await startCluster({
       controllers: 1,
@@ -245,7 +245,10 @@ describe('a plain cluster', () => {
     const file = readClientFile(await secureClient(dir, 'admin', cluster, 1))
     const plain = await connect({ bootstrap: cluster.bootstrap })
 
-    /** Restarts one node after the other in this `tls.mode`, while `weir` writes. Returns what was acknowledged. */
+    /**
+     * Restarts the nodes one at a time with the given `tls.mode` while `weir` produces. Returns the acknowledged
+     * values.
+     */
     async function roll(weir: Weir, mode: string): Promise<string[]> {
       const acknowledged: string[] = []
       const done = new AbortController()
@@ -274,7 +277,7 @@ describe('a plain cluster', () => {
 
     const acknowledged = [...(await roll(plain, 'accepted')), ...(await roll(plain, 'used'))]
     await plain.close()
-    // Every client has changed before plain connections are refused.
+    // All clients must switch to TLS before plaintext connections are rejected.
     const secure = await connect(file)
     acknowledged.push(...(await roll(secure, 'required')))
     expect(await valuesOf(secure)).to.deep.equal(acknowledged)
@@ -282,7 +285,7 @@ describe('a plain cluster', () => {
       const peer = grpcNetwork().dial(address)
       const refused = await peer.call(methods.admin.describeCluster, {}, 2_000).catch((error: unknown) => error)
       peer.close()
-      expect(refused, `a plain call to ${address}`).to.be.instanceOf(NetworkError)
+      expect(refused, `a plaintext call to ${address}`).to.be.instanceOf(NetworkError)
     }
     console.log(`    ${acknowledged.length} records acknowledged during ${3 * nodes.length} restarts, 0 lost`)
     await secure.close()

@@ -1,5 +1,5 @@
-// Certificates renewed, a user removed and an ACL taken away while others go on: it holds within two seconds, and no
-// request of anybody else fails.
+// Removes a user, removes an ACL and renews the certificates under load. Each change must take effect within two
+// seconds, and no request of another user may fail.
 
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -21,7 +21,7 @@ const LIMIT_MS = 2_000
 
 type Act = () => Promise<unknown>
 
-describe('changes of security under load', () => {
+describe('security changes under load', () => {
   const newDir = scratch('security-changes')
   let cluster: LocalCluster
   let admin: Weir
@@ -61,7 +61,7 @@ describe('changes of security under load', () => {
 
   const asUser = (user: string) => connect({ bootstrap: cluster.bootstrap, tls, user, password: PASSWORD })
 
-  /** What a producer and a consumer do next, whose streams are open. */
+  /** Opens a producer and a consumer stream, and returns two functions that send and poll on them. */
   async function busy(weir: Weir): Promise<readonly Act[]> {
     const [producer, consumer] = [weir.producer(), weir.consumer({ topics: ['t'], from: 'start' })]
     const acts = [() => producer.send({ topic: 't', value: 'v' }), () => consumer.poll(LIMIT_MS)]
@@ -69,7 +69,7 @@ describe('changes of security under load', () => {
     return acts
   }
 
-  /** Calls each of `acts` again and again until it fails, with the error `name`; how long that took, ms. */
+  /** Repeats each of `acts` until it fails, expects the error `name`, and returns the elapsed time in ms. */
   async function untilRefused(name: string, acts: readonly Act[]): Promise<number> {
     const startMs = performance.now()
     await Promise.all(
@@ -94,7 +94,7 @@ describe('changes of security under load', () => {
     })
   }
 
-  /** Gives every node a new certificate. Returns how long it took until every port showed it, ms. */
+  /** Issues a new certificate to every node. Returns the time in ms until every port presents the new certificate. */
   async function renew(): Promise<number> {
     const nodes = [...cluster.controllers, ...cluster.brokers]
     const addresses = [...nodes.flatMap(({ grpc, http }) => [grpc, http]), ...cluster.kafkaBootstrap]
@@ -109,13 +109,13 @@ describe('changes of security under load', () => {
     const startMs = performance.now()
     for (const address of addresses) {
       await until(async () =>
-        former.includes(await serialNumberAt(address)) ? `${address} has the old one` : undefined
+        former.includes(await serialNumberAt(address)) ? `${address} still presents the old certificate` : undefined
       )
     }
     return performance.now() - startMs
   }
 
-  it('hold within two seconds, and disturb nobody else', async () => {
+  it('take effect within two seconds and do not affect other users', async () => {
     const bystander = await asUser('bystander')
     const producer = bystander.producer({ lingerMs: 0 })
     const kafka = new Kafka({
@@ -155,9 +155,9 @@ describe('changes of security under load', () => {
     over.abort()
     await others
     console.log(
-      `    a removed user is out after ${Math.round(removedMs)} ms, an ACL is gone after ` +
-        `${Math.round(forbiddenMs)} ms, new certificates are in use after ${Math.round(renewedMs)} ms; ` +
-        `${served} requests of others served, 0 failed`
+      `    user removal took ${Math.round(removedMs)} ms, ACL removal ` +
+        `${Math.round(forbiddenMs)} ms, certificate renewal ${Math.round(renewedMs)} ms; ` +
+        `${served} requests of other users succeeded, 0 failed`
     )
     expect(Math.max(removedMs, forbiddenMs, renewedMs)).to.be.lessThan(LIMIT_MS)
     await Promise.all([kafkaProducer.disconnect(), ...[bystander, leaver, reader, late].map((weir) => weir.close())])

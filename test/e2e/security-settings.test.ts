@@ -1,4 +1,4 @@
-// Security settings on running nodes: revocation lists, resources without ACLs, and a local cluster that is restarted.
+// Tests security settings on running nodes: CRLs, resources without ACLs, and restarting a secure local cluster.
 
 import { X509Certificate } from 'node:crypto'
 import { readFileSync, writeFileSync } from 'node:fs'
@@ -17,7 +17,7 @@ import { secureCluster, type SecureCluster } from '../support/secure-cluster.ts'
 
 const LOGIN = { 'tls.client.auth': 'none', 'sasl.enabled.mechanisms': 'PLAIN' }
 
-/** The names of the topics that a client sees, or the name of its error. */
+/** Returns the names of the topics that a client can list, or the name of the error that it gets. */
 function topicsOf(options: ConnectOptions): Promise<string> {
   return connect(options)
     .then(async (client) => {
@@ -78,7 +78,7 @@ describe('security settings', () => {
     }
   })
 
-  it('a certificate in tls.crl.file counts as none where clients need none, and others still count', async () => {
+  it('ignores a certificate listed in tls.crl.file when client certificates are optional, but accepts others', async () => {
     const crl = join(dir, 'crl.pem')
     writeFileSync(crl, await revocationList(dir, readFileSync(alice.tls!.cert!)))
     await secure.restart({ ...LOGIN, 'tls.crl.file': crl })
@@ -86,7 +86,7 @@ describe('security settings', () => {
     expect(await topicsOf({ ...alice, tls: { ca: secure.ca, cert: secure.adminCert } })).to.equal('alice,bob,free')
   })
 
-  it('the clients of a second CA need it in tls.ca.file, and its list in tls.crl.file', async () => {
+  it('accepts clients of a second CA only if the CA is in tls.ca.file and its CRL is in tls.crl.file', async () => {
     const other = newDir()
     await secureNodes(other, 'other', [], 1)
     const { cert } = readClientFile(await secureClient(other, 'bob', secure.cluster, 1)).tls!
@@ -101,15 +101,15 @@ describe('security settings', () => {
     ] as const) {
       writeFileSync(crl, (await Promise.all(listed.map((of) => revocationList(of)))).join(''))
       await secure.restart({ ...LOGIN, 'tls.ca.file': cas, 'tls.crl.file': crl })
-      expect(await topicsOf(bob), `${listed.length} lists`).to.equal(seen)
+      expect(await topicsOf(bob), `${listed.length} CRLs`).to.equal(seen)
     }
   })
 })
 
-describe('a local cluster that was secure once', () => {
+describe('a local cluster that was created as secure', () => {
   const newDir = scratch('secure-again')
 
-  it('stays secure, and gets new certificates with each start', async () => {
+  it('stays secure, and gets new certificates on each start', async () => {
     const data = newDir()
     const serialNumbers = new Set<string>()
     for (const secure of [true, false]) {

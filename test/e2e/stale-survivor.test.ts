@@ -1,4 +1,4 @@
-// What a quorum recovery loses when its survivor missed changes, and why the old disks must not be started together.
+// Shows what a quorum recovery from a stale controller loses, and why the old disks must not be started together.
 
 import { expect } from 'chai'
 import { readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs'
@@ -80,20 +80,20 @@ describe('a quorum recovered from a controller that missed changes', () => {
   })
   after(() => cluster.close())
 
-  it('has a moved partition on its earlier replica, which is empty, and sets the new one aside', async () => {
+  it('reverts a moved partition to its old, empty replica, and marks the new replica as stray', async () => {
     expect([await replicasOf('moved'), await countRecords('moved')]).to.deep.equal([[movedFrom], 0])
     expect(readdirSync(cluster.broker(movedTo).directory).join()).to.match(/moved-0\.\w+-stray/)
   })
 
-  it('has a deleted topic again, without records', async () => {
+  it('restores a deleted topic, without its records', async () => {
     expect(await countRecords('deleted')).to.equal(0)
   })
 
-  it('has a removed quota again', async () => {
+  it('restores a removed quota', async () => {
     expect(await weir.admin.listQuotas()).to.have.length(1)
   })
 
-  it('is ignored by a broker that starts while a majority of the old disks runs', async () => {
+  it('is bypassed by a broker that starts while a majority of controllers run on their old disks', async () => {
     await weir.admin.createTopic({ name: 'later', partitions: 1, replicationFactor: 2 })
     await stop([...cluster.brokers, ...cluster.controllers])
     for (const node of cluster.controllers.slice(0, 2)) {
@@ -102,7 +102,7 @@ describe('a quorum recovered from a controller that missed changes', () => {
     }
     await start([...cluster.controllers.slice(0, 2), cluster.broker(1)])
     await until(async () =>
-      /later-0\.\w+-stray/.test(readdirSync(cluster.broker(1).directory).join()) ? undefined : 'not set aside'
+      /later-0\.\w+-stray/.test(readdirSync(cluster.broker(1).directory).join()) ? undefined : 'not marked as stray'
     )
     weir = await cluster.connect()
     expect(await topics()).to.deep.equal(['moved'])

@@ -1,5 +1,6 @@
-// Disks as bad as they come: a directory in use or of somebody else, a full disk, files cut or overwritten while the
-// node was down. The node says what is wrong and what to do, or mends itself; nothing acknowledged is lost.
+// Tests storage failures: a data directory that is locked or belongs to another node, a full disk, and files that were
+// truncated or overwritten while the node was down. The node must repair itself or report an actionable error, and no
+// acknowledged record may be lost.
 
 import { spawn, spawnSync } from 'node:child_process'
 import {
@@ -27,7 +28,7 @@ import { PROCESS_TIMEOUT_MS } from '../support/timeouts.ts'
 const RECORDS = 400
 const TOPIC = 'kept'
 
-/** Starts a node with `config` as a process; resolves with its exit code and what it wrote to stderr. */
+/** Runs a node process with `config`, and returns its exit code and its stderr output. */
 function run(
   kind: 'broker' | 'controller',
   dir: string,
@@ -71,7 +72,7 @@ async function count(weir: Weir, topic: string): Promise<number> {
 describe('storage faults', function () {
   const newDir = scratch('storage')
 
-  describe('a directory that is not ours', () => {
+  describe('startup checks', () => {
     let dir: string
     let cluster: Cluster
     const common = { controllers: '1@127.0.0.1:1', listen: '127.0.0.1:0' }
@@ -86,7 +87,7 @@ describe('storage faults', function () {
       /^cluster[.]id=(.*)$/m.exec(readFileSync(join(dir, `${kind}-1`, 'meta.properties'), 'utf8'))![1]!
 
     for (const kind of ['broker', 'controller'] as const) {
-      it(`in use (${kind})`, async () => {
+      it(`reject a data directory that is in use (${kind})`, async () => {
         const { code, said } = await run(kind, newDir(), {
           ...common,
           'node.id': 1,
@@ -100,7 +101,7 @@ describe('storage faults', function () {
       })
     }
 
-    it('of another node, and of another cluster', async () => {
+    it('reject the data directory of another node or another cluster', async () => {
       const copy = newDir()
       for (const kind of ['broker', 'controller'] as const) {
         const mine = join(copy, kind)
@@ -117,7 +118,7 @@ describe('storage faults', function () {
       }
     })
 
-    it('faulty configuration: one line for each fault, exit code 2', async () => {
+    it('report each configuration error on its own line, and exit with code 2', async () => {
       const { code, said } = await run('broker', newDir(), {
         ...common,
         'cluster.id': 'no spaces please',
@@ -135,7 +136,7 @@ describe('storage faults', function () {
     })
   })
 
-  describe('files damaged while the node was down', () => {
+  describe('files corrupted while the node was down', () => {
     let dir: string
     let cluster: Cluster
     let weir: Weir
@@ -154,7 +155,9 @@ describe('storage faults', function () {
     })
     after(() => cluster.close())
 
-    /** Kills broker 1, lets `damage` loose on each of its files that `matches`, starts it again. */
+    /**
+     * Kills broker 1, corrupts its files that match the pattern, restarts it, and checks that it recovers all records.
+     */
     async function damaged(matches: RegExp, damage: (path: string) => void): Promise<void> {
       await cluster.broker(1).kill()
       const root = join(dir, 'broker-1')
@@ -174,21 +177,21 @@ describe('storage faults', function () {
       truncateSync(path, Math.floor(statSync(path).size / 2))
     }
 
-    it('producer snapshots full of garbage', () => damaged(/\.snapshot$/, garbage))
-    it('segments cut in half', () => damaged(/\.log$/, halve))
-    it('segments full of garbage', () => damaged(/\.log$/, garbage))
-    it('indexes full of garbage', () => damaged(/index$/, garbage))
-    it('indexes gone', () =>
+    it('recovers from overwritten producer snapshots', () => damaged(/\.snapshot$/, garbage))
+    it('recovers from segments truncated to half their size', () => damaged(/\.log$/, halve))
+    it('recovers from overwritten segments', () => damaged(/\.log$/, garbage))
+    it('recovers from overwritten indexes', () => damaged(/index$/, garbage))
+    it('recovers from deleted indexes', () =>
       damaged(/index$/, (path) => {
         rmSync(path)
       }))
-    it('checkpoints full of garbage', () => damaged(/-checkpoint$/, garbage))
-    it('partition.metadata gone', () =>
+    it('recovers from overwritten checkpoints', () => damaged(/-checkpoint$/, garbage))
+    it('recovers from a deleted partition.metadata', () =>
       damaged(/partition\.metadata$/, (path) => {
         rmSync(path)
       }))
 
-    it('the metadata log of a controller: it refuses and says how to go on; the others serve', async () => {
+    it('fails to start a controller with a corrupt metadata log, gives a hint, and keeps the quorum serving', async () => {
       const controller = cluster.controller(1)
       await controller.kill()
       const meta = join(dir, 'controller-1', 'meta')
@@ -215,7 +218,7 @@ describe('storage faults', function () {
       for (const path of mounted) spawnSync('umount', ['-l', path])
     })
 
-    it('others lead on, nothing acknowledged is lost, and the full one goes on after a trim', async function () {
+    it('moves leadership, loses no acknowledged record, and accepts writes again after a trim', async function () {
       const dir = newDir()
       const small = join(dir, 'broker-1')
       mkdirSync(small)

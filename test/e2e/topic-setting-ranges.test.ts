@@ -1,5 +1,5 @@
-// Every topic setting at each end of its range, on a topic with retention and on a compacted one: the topic is created,
-// written, rolled, cleaned, restarted and read back.
+// Tests every topic setting at its minimum and maximum, with both cleanup policies. Each topic is created, written,
+// rolled, cleaned, restarted and read back.
 
 import { expect } from 'chai'
 
@@ -10,7 +10,7 @@ import { useCluster } from '../support/faults.ts'
 import { until } from '../support/ledger.ts'
 import { allInSync } from '../support/replicas.ts'
 
-/** One batch in each row. A record is its key and a version; `-` stands for a tombstone. */
+/** Each row is one batch. A record is written as its key followed by a version, where `-` means a tombstone. */
 const BATCHES = [
   ['a0', 'b0'],
   ['a1', 'c1', 'd-'],
@@ -23,9 +23,11 @@ const FIRST_TIMESTAMP = Date.now() - 10_000
 const WAIT_MS = 60_000
 const LONG_MAX = '9223372036854775807'
 
-/** Each batch gets a segment of its own, by age and by size, so that either setting can be at its upper end. */
+/**
+ * Rolls a segment for each batch by both age and size, so that rolling still works when one setting is at its maximum.
+ */
 const ROLLING = { 'segment.bytes': '1024', 'segment.ms': '1', 'min.cleanable.dirty.ratio': '0.01' }
-/** What a setting needs to have any effect. */
+/** The other settings that each setting needs in order to have an effect. */
 const PREREQUISITES: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   'compression.gzip.level': { 'compression.type': 'gzip' },
   'compression.lz4.level': { 'compression.type': 'lz4' },
@@ -58,7 +60,7 @@ const CASES: readonly Case[] = Object.entries(RANGE_ENDS).flatMap(([key, values]
   )
 )
 
-/** Resolves with the name of the error that rejects the records, if any. */
+/** Writes the batches, and returns the name of the error that rejects them, or undefined on success. */
 async function write(weir: Weir, { topic }: Case): Promise<string | undefined> {
   const producer = weir.producer({ compression: 'snappy' })
   try {
@@ -106,7 +108,7 @@ async function mismatch(weir: Weir, { configs, setting, topic }: Case): Promise<
   return isExpected ? undefined : `${setting} with cleanup.policy=${policy}: ${values.join()}`
 }
 
-describe('topic settings at the ends of their ranges @slow', () => {
+describe('topic settings at their minimum and maximum @slow', () => {
   const stage = useCluster({
     controllers: 1,
     brokers: 2,
@@ -136,14 +138,14 @@ describe('topic settings at the ends of their ranges @slow', () => {
     }, WAIT_MS)
   }
 
-  it('keep exactly the records that they should, on both replicas and after a restart', async () => {
+  it('keep exactly the expected records, on both replicas and after a restart', async () => {
     const { cluster, weir } = stage
     for (const one of CASES) {
       await weir.admin.createTopic({ name: one.topic, assignment: [[1, 2]], configs: one.configs })
       expect(await write(weir, one), one.setting).to.equal(REJECTS_RECORDS[one.setting])
     }
     await untilAllMatch()
-    // Broker 2 takes over, so its replicas are read.
+    // Stop broker 1, so that the replicas of broker 2 are read.
     await cluster.broker(1).stop()
     await untilAllMatch()
     await cluster.broker(1).start()

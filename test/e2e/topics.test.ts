@@ -1,4 +1,5 @@
-// Topics that change under load: partitions added, topics deleted and made again under the same name, files removed.
+// Tests topic changes under load: adding partitions, deleting a topic and its files, and re-creating it with the same
+// name.
 
 import { expect } from 'chai'
 
@@ -10,7 +11,7 @@ import { expectSameReplicas } from '../support/replicas.ts'
 describe('topics under load', () => {
   const stage = useCluster()
 
-  it('partitions are added: the old ones go on, the new ones take records', async () => {
+  it('adds partitions that accept records, without interrupting the existing ones', async () => {
     const { topic, ledger } = await stage.begin({ partitions: 2 })
     await stage.weir.admin.addPartitions(topic, 5)
     await stage.weir.admin.waitForTopic(topic, 5_000)
@@ -28,7 +29,7 @@ describe('topics under load', () => {
     )
   })
 
-  it('a partition is added while a broker and the active controller are down', async () => {
+  it('adds partitions while a broker and the active controller are down', async () => {
     const { topic, ledger } = await stage.begin({ partitions: 1 })
     const [down] = stage.cluster.brokers
     await Promise.all([down!.kill(), (await stage.activeController()).kill()])
@@ -40,20 +41,20 @@ describe('topics under load', () => {
     await expectSameReplicas(stage.cluster, stage.weir, topic)
   })
 
-  it('a topic is deleted: its files go', async () => {
+  it('removes the files of a deleted topic', async () => {
     const { topic, ledger } = await stage.begin({ partitions: 3 })
     await ledger.stop()
     expect(await filesOf(topic)).to.have.length.above(8)
     await stage.weir.admin.deleteTopic(topic)
     await until(async () => {
       const left = await filesOf(topic)
-      return left.length === 0 ? undefined : `these files are left: ${left.join(', ')}`
+      return left.length === 0 ? undefined : `remaining files: ${left.join(', ')}`
     })
     const error: unknown = await stage.weir.admin.describeTopic(topic).catch((reason: unknown) => reason)
     expect(error).to.be.instanceOf(WeirError).with.property('name', 'UNKNOWN_TOPIC_OR_PARTITION')
   })
 
-  it('a topic is deleted while a broker is down: its directories are set aside when it is back', async () => {
+  it('marks directories as stray when their topic was deleted while the broker was down', async () => {
     const { topic, ledger } = await stage.begin({ partitions: 3 })
     await ledger.stop()
     const [down] = stage.cluster.brokers
@@ -69,7 +70,7 @@ describe('topics under load', () => {
     await expectSameReplicas(stage.cluster, stage.weir, topic)
   })
 
-  it('a topic is deleted and made again under its name, again and again, under load', async () => {
+  it('deletes and re-creates a topic repeatedly under load', async () => {
     const { topic, ledger } = await stage.begin({ partitions: 2 })
     for (let round = 0; round < 3; round++) {
       await stage.weir.admin.deleteTopic(topic)

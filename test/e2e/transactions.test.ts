@@ -1,5 +1,5 @@
-// Transactions by the SDK and by a small gRPC client. Workers copy records from one topic to another while brokers and
-// controllers are killed (SIGKILL): the copy has each record once. KILLS=20 for more of them.
+// Tests transactions with the SDK and with a minimal gRPC client. In the last test, workers copy records between topics
+// while nodes are killed with SIGKILL, and each record must be copied exactly once. Set KILLS=20 for more kills.
 
 import { expect } from 'chai'
 
@@ -40,7 +40,7 @@ describe('transactions', function () {
   const numbers = (records: readonly ConsumedRecord[]) =>
     records.map(({ value }) => Number(Buffer.from(value!).toString())).sort((a, b) => a - b)
 
-  it('of the SDK commit when the function returns, and leave nothing when it throws', async () => {
+  it('commit when the SDK callback returns, and abort when it throws', async () => {
     await weir.admin.createTopic({ name: 'mails', partitions: 2 })
     const producer = weir.producer({ transactionalId: 'postman' })
     const sent = await producer.transaction(async (transaction) => {
@@ -51,7 +51,7 @@ describe('transactions', function () {
     const failed = await producer
       .transaction(async (transaction) => {
         await transaction.send({ topic: 'mails', partition: 0, value: '3' })
-        throw new TypeError('changed my mind')
+        throw new TypeError('application error')
       })
       .catch((error: unknown) => error)
     expect(failed).to.be.instanceOf(TypeError)
@@ -65,11 +65,11 @@ describe('transactions', function () {
     await producer.transaction((transaction) => {
       void transaction.send({ topic: 'mails', partition: 0, value: '5' })
     })
-    await until(async () => (numbers(await readAll('mails')).join() === '1,2,5' ? undefined : 'not all is committed'))
+    await until(async () => (numbers(await readAll('mails')).join() === '1,2,5' ? undefined : 'not committed yet'))
     await producer.close()
   })
 
-  it('may have nothing in them', async () => {
+  it('may be empty', async () => {
     const producer = weir.producer({ transactionalId: 'idler' })
     const consumer = weir.consumer({ group: 'idlers', topics: ['mails'], autoCommit: false, from: 'end' })
     while (consumer.assignment.length === 0) await consumer.poll(100)
@@ -83,7 +83,7 @@ describe('transactions', function () {
     await producer.close()
   })
 
-  it('do not skip the input of one that failed before it named its consumer', async () => {
+  it('do not skip the input of a transaction that failed before it called commitOffsets', async () => {
     await weir.admin.createTopic({ name: 'inputs', partitions: 1 })
     await weir.producer().send({ topic: 'inputs', value: '7' })
     const producer = weir.producer({ transactionalId: 'hasty' })
@@ -111,7 +111,7 @@ describe('transactions', function () {
     await producer.close()
   })
 
-  it('of a producer end when another one takes over its name', async () => {
+  it('are fenced when a new producer starts with the same transactional id', async () => {
     const [old, young] = [weir.producer({ transactionalId: 'twin' }), weir.producer({ transactionalId: 'twin' })]
     const send = (value: string) => (transaction: { send(record: object): unknown }) => {
       void transaction.send({ topic: 'mails', partition: 0, value })
@@ -120,10 +120,10 @@ describe('transactions', function () {
     await young.transaction(send('7'))
     const fenced = await old.transaction(send('8')).catch((error: unknown) => error as WeirError)
     expect(fenced).to.include({ name: 'PRODUCER_FENCED' })
-    await until(async () => (numbers(await readAll('mails')).join() === '1,2,5,6,7' ? undefined : 'something else'))
+    await until(async () => (numbers(await readAll('mails')).join() === '1,2,5,6,7' ? undefined : 'unexpected records'))
   })
 
-  it('need a few fields of a small gRPC client, to which aborted records are not sent', async () => {
+  it('work with a minimal gRPC client, for which the broker filters out aborted records', async () => {
     await weir.admin.createTopic({ name: 'small', partitions: 1 })
     const [found] = (await weir.admin.describeTopic('small')).partitions
     const leader = grpcNetwork().dial(cluster.brokers[found!.leader - 1]!.grpc)
@@ -176,7 +176,7 @@ describe('transactions', function () {
     leader.close()
   })
 
-  it(`copy each record once while nodes are killed (${KILLS} kills) @slow`, async () => {
+  it(`copy each record exactly once while nodes are killed (${KILLS} kills) @slow`, async () => {
     for (const name of ['orders', 'bills']) await weir.admin.createTopic({ name, partitions: PARTITIONS })
     const progress = { written: 0, copied: 0, isOver: false }
     const write = async () => {

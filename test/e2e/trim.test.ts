@@ -1,4 +1,4 @@
-// Old records deleted on demand: nobody brings them back, whoever dies and whoever leads next.
+// Tests trimming (DeleteRecords). Trimmed records must not reappear after a crash or a leader change.
 
 import { expect } from 'chai'
 
@@ -15,12 +15,12 @@ describe('trimming a partition', () => {
     return (await stage.weir.admin.offsets(topic, 'start', [0]))[0]!.offset
   }
 
-  it('deletes up to an offset or a time, at most up to the high watermark, and touches nothing else', async () => {
+  it('deletes records before an offset or a timestamp, up to the high watermark, in that partition only', async () => {
     const { topic, ledger } = await stage.begin({ partitions: 2 })
     const { admin } = stage.weir
     await ledger.progress(30)
     expect(await admin.trimPartition({ topic, partition: 0 }, 10)).to.deep.equal({ logStartOffset: 10 })
-    expect(await admin.trimPartition({ topic, partition: 0 }, 5), 'gone already').to.deep.equal({ logStartOffset: 10 })
+    expect(await admin.trimPartition({ topic, partition: 0 }, 5), 'already trimmed').to.deep.equal({ logStartOffset: 10 })
     const [first, other] = await admin.offsets(topic, 'start')
     expect([first!.offset, other!.offset]).to.deep.equal([10, 0])
     const error = (await failureOf(admin.trimPartition({ topic, partition: 0 }, 10 ** 9))) as WeirError
@@ -42,7 +42,7 @@ describe('trimming a partition', () => {
     expect(await ledger.check()).to.include({ duplicated: 0, reordered: 0, corrupt: 0 })
   })
 
-  it('outlives the leader that did it', async () => {
+  it('survives a kill of the leader that performed the trim', async () => {
     const { topic, ledger } = await stage.begin()
     for (let round = 1; round <= 3; round++) {
       await ledger.progress(20)
@@ -56,7 +56,7 @@ describe('trimming a partition', () => {
     }
   })
 
-  it('outlives a power loss of every broker', async () => {
+  it('survives a power loss of all brokers', async () => {
     const { topic, ledger } = await stage.begin()
     await ledger.progress(20)
     const { logStartOffset } = await stage.weir.admin.trimPartition({ topic, partition: 0 }, 15)
@@ -66,7 +66,7 @@ describe('trimming a partition', () => {
     await expectSameReplicas(stage.cluster, stage.weir, topic)
   })
 
-  it('reaches a replica that was down, before it may lead', async () => {
+  it('is applied to a replica that was down before that replica can become the leader', async () => {
     const { topic, ledger } = await stage.begin()
     const leader = await stage.cluster.leaderOf(topic, 0)
     const [down, other] = othersOf(leader)
@@ -77,15 +77,15 @@ describe('trimming a partition', () => {
     await stage.cluster.broker(down!).start()
     await allInSync(stage.weir, topic)
     await Promise.all([leader, other!].map((id) => stage.cluster.broker(id).kill()))
-    // The other one may lead until its death is noticed as well.
-    await until(async () => ((await stage.cluster.leaderOf(topic, 0)) === down ? undefined : 'another leads'))
+    // The other killed broker may be elected briefly, until it is fenced too.
+    await until(async () => ((await stage.cluster.leaderOf(topic, 0)) === down ? undefined : 'not the leader yet'))
     expect(await start(topic)).to.equal(logStartOffset)
     ledger.start()
     await ledger.progress()
     expect(await ledger.check()).to.include({ ...KEPT, ackedLost: 15 })
   })
 
-  it('works on a topic that is only compacted, where Kafka rejects it', async () => {
+  it('works on a topic with cleanup.policy=compact, where Kafka rejects it', async () => {
     const topic = 'compacted'
     await stage.weir.admin.createTopic({ name: topic, configs: { 'cleanup.policy': 'compact' } })
     const producer = stage.weir.producer()

@@ -1,4 +1,4 @@
-// Users with passwords, over both doors of a cluster with TLS.
+// Tests password and token authentication over the Kafka protocol, gRPC and HTTP on a TLS cluster.
 
 import { readFileSync } from 'node:fs'
 import { get } from 'node:https'
@@ -103,7 +103,7 @@ describe('users with passwords', () => {
     )
   }
 
-  it('log in over Kafka, by each mechanism', async () => {
+  it('authenticate over the Kafka protocol with PLAIN and both SCRAM mechanisms', async () => {
     for (const mechanism of ['plain', 'scram-sha-256', 'scram-sha-512'] as const) {
       const sasl = (password: string) => ({ mechanism, username: 'alice', password }) as SASLOptions
       expect(await send(kafka(sasl(PASSWORD))), mechanism).to.equal('sent')
@@ -112,7 +112,7 @@ describe('users with passwords', () => {
     expect(await send(kafka(undefined))).to.not.equal('sent')
   })
 
-  it('log in over gRPC, for calls and for streams', async () => {
+  it('authenticate over gRPC, for calls and for streams', async () => {
     const weir = await asUser('alice', PASSWORD)
     await weir.producer().send({ topic: TOPIC, value: 'v' })
     let read = 0
@@ -130,7 +130,7 @@ describe('users with passwords', () => {
     )
   })
 
-  it('log in with a token of an identity provider, over both doors', async () => {
+  it('authenticate with a token from an identity provider, over both protocols', async () => {
     const token = await provider.token({ sub: 'alice' })
     expect(
       await send(
@@ -148,7 +148,7 @@ describe('users with passwords', () => {
     ).to.equal('SASL_AUTHENTICATION_FAILED')
   })
 
-  it('survive a token function that fails, at whichever call', async () => {
+  it('recover from a token function that fails temporarily, at any call site', async () => {
     const token = await provider.token({ sub: 'alice' })
     await admin.admin.addAcls([
       { principal: 'User:alice', operation: 'READ', resourceType: 'GROUP', resourceName: '*' }
@@ -160,7 +160,7 @@ describe('users with passwords', () => {
       () => Promise.reject(new Error('async')),
       () => `${token}\n`
     ]
-    // Each place that asks for a token has a stack of its own, and fails the first three times.
+    // Each call site is identified by its stack trace, and its first three calls fail.
     const calls = new Map<string | undefined, number>()
     await using weir = await connect({
       bootstrap: cluster.bootstrap,
@@ -177,7 +177,7 @@ describe('users with passwords', () => {
     expect(record).to.include({ offset })
   })
 
-  it('log in with a token function that returns a Buffer, as readFileSync does', async () => {
+  it('authenticate with a token function that returns a Buffer, as readFileSync does', async () => {
     const token = Buffer.from(await provider.token({ sub: 'alice' }))
     await using weir = await connect({
       bootstrap: cluster.bootstrap,
@@ -188,7 +188,7 @@ describe('users with passwords', () => {
     await weir.producer().send({ topic: TOPIC, value: 'v' })
   })
 
-  it('are told why their token function keeps failing', async () => {
+  it('get the underlying error when their token function keeps failing', async () => {
     const error = await connect({
       bootstrap: cluster.bootstrap,
       timeoutMs: 500,
@@ -200,7 +200,7 @@ describe('users with passwords', () => {
     expect(String(error)).to.contain('the token function failed: provider is down')
   })
 
-  it('open /metrics to who may see the cluster, and /health to everybody', async () => {
+  it('need DESCRIBE on the cluster for /metrics, but no credentials for /health and /live', async () => {
     const status = (path: string, headers = {}) =>
       new Promise<number | undefined>((resolve, reject) => {
         get(`https://${cluster.brokers[0]!.http}${path}`, { ca: readFileSync(ca), headers }, (response) => {
@@ -223,7 +223,7 @@ describe('users with passwords', () => {
     while ((await status('/metrics', alice)) !== 200) await wait(5)
   })
 
-  it('get a health report only with their password and the permission to describe the cluster', async () => {
+  it('get a health report only with the correct password and DESCRIBE on the cluster', async () => {
     await admin.admin.setUser('monitor', PASSWORD)
     const health = async (password: string) => {
       await using weir = await connect({
@@ -249,7 +249,7 @@ describe('users with passwords', () => {
     await admin.admin.removeUser('monitor')
   })
 
-  it('are out within two seconds once they are removed', async () => {
+  it('lose access when they are removed, even on open connections', async () => {
     await admin.admin.setUser('bob', PASSWORD)
     expect(await admin.admin.listUsers()).to.deep.equal(
       ['alice', 'bob'].map((name) => ({ name, mechanisms: ['SCRAM-SHA-256', 'SCRAM-SHA-512'] }))
@@ -278,7 +278,7 @@ describe('users with passwords', () => {
       ),
       wait(1_000)
     ])
-    expect(await isSilent, 'its open stream gets nothing more').to.equal(true)
+    expect(await isSilent, 'the open stream receives no more records').to.equal(true)
     await weir.close()
     expect(await refusal(asUser('bob', PASSWORD))).to.equal('SASL_AUTHENTICATION_FAILED')
     expect(await refusal(admin.admin.removeUser('bob'))).to.equal('RESOURCE_NOT_FOUND')

@@ -1,5 +1,5 @@
-// Ten thousand producers leave a transaction open in one partition. Nothing of them is read, others go on writing, and
-// all of them end when their time is up.
+// Leaves 10,000 transactions open in one partition. Their records must stay invisible to read_committed consumers,
+// other producers must be able to write, and all of the transactions must be aborted when they time out.
 
 import { expect } from 'chai'
 
@@ -12,7 +12,7 @@ import { pause } from '../../support/ledger.ts'
 
 const TRANSACTIONS = 10_000
 const CONNECTIONS = 100
-/** From the start until the time of all of them is up, at about the same moment, ms. */
+/** The time from the start of the test until all transactions time out together, in ms. */
 const OPEN_MS = 60_000
 const ENDED_WITHIN_MS = 30_000
 const TOPIC = 'crowded'
@@ -68,7 +68,7 @@ describe(`${TRANSACTIONS} open transactions`, () => {
   const countIn = async (wanted: string) =>
     (await weir.admin.listTransactions()).filter(({ state }) => state === wanted).length
 
-  it('show nothing, and hold nothing for ever', async () => {
+  it('stay invisible to read_committed consumers and are aborted on timeout', async () => {
     const producer = weir.producer({ transactionalId: 'bystander' })
     const commit = (value: string) => producer.transaction((transaction) => transaction.send({ topic: TOPIC, value }))
     await commit('before')
@@ -86,10 +86,10 @@ describe(`${TRANSACTIONS} open transactions`, () => {
     expect([await countIn('Ongoing'), await committed()]).to.deep.equal([TRANSACTIONS, ['before']])
     await pause(dueMs - Date.now())
     while ((await countIn('CompleteAbort')) < TRANSACTIONS) {
-      expect(Date.now() - dueMs, 'ms since their time is up').to.be.below(ENDED_WITHIN_MS)
+      expect(Date.now() - dueMs, 'ms since the transactions timed out').to.be.below(ENDED_WITHIN_MS)
       await pause(500)
     }
-    console.log(`    opened in ${openedMs} ms, all aborted ${Date.now() - dueMs} ms after their time was up`)
+    console.log(`    opened in ${openedMs} ms, all aborted ${Date.now() - dueMs} ms after their timeout`)
     expect(await committed()).to.deep.equal(['before', 'meanwhile'])
   })
 })

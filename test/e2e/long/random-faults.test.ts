@@ -1,4 +1,4 @@
-// Random faults for as long as one wants: RUNS=100 SEED=1 MS=8000 mocha dist/test/e2e/long/random-faults.test.js
+// Runs any number of random fault schedules: RUNS=100 SEED=1 MS=8000 mocha dist/test/e2e/long/random-faults.test.js
 
 import { expect } from 'chai'
 
