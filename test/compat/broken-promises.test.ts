@@ -1,4 +1,4 @@
-// Lines of a release against lines of a later one: what may differ and what may not.
+// Tests which differences between the interface listings of two releases count as breaking changes.
 
 import { expect } from 'chai'
 
@@ -22,8 +22,8 @@ function changed(from: string, to: string): string[] {
   )
 }
 
-describe('broken promises', () => {
-  it('lets things come and ranges grow', () => {
+describe('breakingChanges', () => {
+  it('allows additions and wider ranges', () => {
     expect(
       brokenPromises(THEN, [
         ...THEN,
@@ -40,27 +40,27 @@ describe('broken promises', () => {
     expect(changed('= long, default "5"', '= long in ms, default "6"')).to.have.length(1)
   })
 
-  it('lets a required option become optional, but not the reverse', () => {
+  it('allows a required option to become optional, but not the reverse', () => {
     const required = ['weir broker --config = with a value, required']
     const optional = ['weir broker --config = with a value']
     expect(brokenPromises(required, optional)).to.deep.equal([])
     expect(brokenPromises(optional, required)).to.have.length(1)
   })
 
-  it('names what is gone, changed, or newly required', () => {
+  it('reports items that were removed, changed or made required', () => {
     expect(changed(THEN[1]!, '')).to.deep.equal([
-      'weir topic create --partitions is gone (it was: with a value, default 1)'
+      'weir topic create --partitions was removed (previously: with a value, default 1)'
     ])
     expect(changed('topics[].name', 'topics[].title')).to.deep.equal([
-      '`weir topic list`: topics[].name is gone (it was: string)'
+      '`weir topic list`: topics[].name was removed (previously: string)'
     ])
     expect(changed('default 1', 'default 2')).to.deep.equal([
-      'weir topic create --partitions has changed: with a value, default 1, and now with a value, default 2'
+      'weir topic create --partitions changed from "with a value, default 1" to "with a value, default 2"'
     ])
     expect(changed('0 to 600', '1 to 600')).to.have.length(1)
     expect(changed('sync, replicated', 'sync')).to.have.length(1)
     expect(brokenPromises(THEN, [...THEN, 'weir topic create argument 2 = required'])).to.deep.equal([
-      'weir topic create argument 2 is required, and programs written before do not give it'
+      'weir topic create argument 2 is new and required, so existing programs do not provide it'
     ])
     const settings = ['broker a = enum; default "x"', 'broker setting a = x']
     expect(

@@ -1,22 +1,23 @@
-// Compares what a release promised with what there is now, as lines `name = facts`. More is fine; less is not.
+// Finds breaking changes between two interface listings, whose lines have the form `name = facts`. Additions are
+// allowed.
 
-/** One sentence for each promise that is broken. */
+/** Returns a message for each breaking change from the listing `then` to the listing `now`. */
 export function brokenPromises(then: readonly string[], now: readonly string[]): string[] {
   const promised = factsByName(then)
   const found = factsByName(now)
   const lost = [...promised].flatMap(([name, facts]) => {
     const today = found.get(name)
-    if (today === undefined) return [`${name} is gone (it was: ${facts})`]
-    return holds(facts, today) ? [] : [`${name} has changed: ${facts}, and now ${today}`]
+    if (today === undefined) return [`${name} was removed (previously: ${facts})`]
+    return holds(facts, today) ? [] : [`${name} changed from "${facts}" to "${today}"`]
   })
   const parents = new Set([...promised.keys()].flatMap((name) => [name, parentOf(name)]))
   const demanded = [...found].filter(
     ([name, facts]) => !promised.has(name) && parents.has(parentOf(name)) && isDemanded(name, facts)
   )
-  return [...lost, ...demanded.map(([name]) => `${name} is required, and programs written before do not give it`)]
+  return [...lost, ...demanded.map(([name]) => `${name} is new and required, so existing programs do not provide it`)]
 }
 
-/** An indented line belongs to the last one that is not. */
+/** Parses a listing. The name on an indented line is qualified with the name on the preceding unindented line. */
 function factsByName(lines: readonly string[]): Map<string, string> {
   let above = ''
   return new Map(
@@ -30,21 +31,21 @@ function factsByName(lines: readonly string[]): Map<string, string> {
 }
 
 /**
- * Whether users must give it. The default and the range of a setting, and its value in a running cluster, may contain
- * the same word.
+ * Returns true if users must provide the item. The word "required" does not count when it is a setting's default, one
+ * of its allowed values, or its value in a running cluster.
  */
 function isDemanded(name: string, facts: string): boolean {
   return !name.includes(' setting ') && /\brequired\b/.test(facts.replace(/; (default "|range ).*/, ''))
 }
 
-/** Of an option or argument its command, of a setting its kind of node. */
+/** Returns the command of an option or argument, or the node kind of a setting. */
 function parentOf(name: string): string {
   return name.replace(/ (argument )?\S+$/, '')
 }
 
 /**
- * The same, but for a range that has grown, a unit of a value that had none, an argument that takes several, and an
- * option that is no longer required.
+ * Returns true if the facts are equal or differ only in a compatible way: a range was widened, a unit was added, an
+ * argument became variadic, or an option is no longer required.
  */
 function holds(then: string, now: string): boolean {
   if (now === `${then}, and more`) return true

@@ -1,4 +1,4 @@
-// Compiles programs as their authors do: against the type declarations of this build, with `--strict`.
+// Compiles programs as a user would: with `--strict`, against the type declarations of this build.
 
 import { spawnSync } from 'node:child_process'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
@@ -6,9 +6,9 @@ import { join } from 'node:path'
 
 import { repoPath } from '../support/paths.ts'
 
-/** A directory from which `import 'weir'` finds this package, as from its own folder. */
+/** Creates a temporary TypeScript project inside this package, so that `import 'weir'` resolves to this build. */
 export function packageScratch(): { readonly path: string; remove(): void } {
-  // In `dist`, since `.cache` may be a link to a place outside of the package.
+  // Use `dist`, because `.cache` may be a symlink to a directory outside the package.
   const path = mkdtempSync(repoPath('dist/scratch-'))
   writeFileSync(
     join(path, 'tsconfig.json'),
@@ -35,12 +35,12 @@ export function packageScratch(): { readonly path: string; remove(): void } {
 
 export interface Complaint {
   readonly file: string
-  /** From 1 on. */
+  /** The 1-based line number. */
   readonly line: number
   readonly message: string
 }
 
-/** What the compiler says; compiled files are in `directory`/out. */
+/** Compiles the project in `directory` into `directory`/out, and returns the compiler's errors. */
 export function compile(directory: string): Complaint[] {
   const { stdout } = spawnSync(
     process.execPath,

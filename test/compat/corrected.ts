@@ -1,7 +1,7 @@
-// Lines of a sample that a later release changed on purpose, because the old behaviour gave wrong results.
+// Lists the lines of a sample that a later release changed deliberately, because the old behavior gave wrong results.
 
 export interface Correction {
-  /** The line in a file of `interface/`, and the line that replaces it. */
+  /** The original line in a file of `interface/`. `is` holds the line that replaces it. */
   readonly was: string
   readonly is: string
   readonly reason: string
@@ -20,7 +20,7 @@ const CORRECTIONS: readonly Correction[] = [
   }
 ]
 
-/** The lines of a sample as today's build must have them. */
+/** Returns the lines of a sample with the corrections applied. */
 export function corrected(lines: readonly string[]): readonly string[] {
   return lines.map((line) => CORRECTIONS.find(({ was }) => was === line)?.is ?? line)
 }

@@ -1,4 +1,4 @@
-// The first promise, for everything but the SDK: what programs and people of an earlier release leaned on is there.
+// Tests that the interfaces of earlier releases still work, except for the SDK, which sdk.test.ts covers.
 
 import { expect } from 'chai'
 import { spawnSync } from 'node:child_process'
@@ -15,7 +15,7 @@ import { ended, Release } from './take/release.ts'
 import { commandOutput, nodeLines, type Running } from './take/running.ts'
 
 const SAMPLES = 'test/fixtures/compat'
-/** Lowest base port tried; `weir up` listens on ports up to 2,000 above its base. */
+/** The lowest base port to try. `weir up` listens on ports up to 2,000 above its base port. */
 const BASE_MIN = 19_000
 const BASE_STEP = 7
 const TRIES = 80
@@ -31,7 +31,7 @@ function linesOf(version: string, name: string): readonly string[] {
   )
 }
 
-/** Drops the line of `command`, and the indented ones that belong to it. */
+/** Removes the line of `command` and the indented lines that follow it. */
 function withoutCommand(lines: readonly string[], command: string | undefined): readonly string[] {
   let isDropped = false
   return lines.filter((line) => {
@@ -42,7 +42,7 @@ function withoutCommand(lines: readonly string[], command: string | undefined): 
 
 describe('interfaces of earlier releases', function () {
   for (const [name, take] of Object.entries(INTERFACES)) {
-    it(`keeps ${name}`, async () => {
+    it(`keeps ${name} compatible`, async () => {
       const now = await take(today)
       for (const version of versions) expect(brokenPromises(linesOf(version, name), now), version).to.deep.equal([])
     })
@@ -61,27 +61,27 @@ describe('interfaces of earlier releases', function () {
           stop = () => ended(up.process, 'SIGINT')
           return
         } catch (error) {
-          // Exit code 2 says that a port is in use: try another base.
-          if (attempt === TRIES || !String(error).includes('ended with 2')) throw error
+          // Exit code 2 means that a port is in use, so retry with another base port.
+          if (attempt === TRIES || !String(error).includes('exited with 2')) throw error
         }
       }
     })
     after(() => stop?.())
 
-    it('keeps ports, HTTP routes, metrics, settings and versions of APIs', async () => {
+    it('keeps ports, HTTP routes, metrics, settings and Kafka API versions compatible', async () => {
       const now = await nodeLines(running)
       for (const version of versions) expect(brokenPromises(linesOf(version, 'nodes'), now), version).to.deep.equal([])
     })
 
     for (const version of versions) {
       const sample = repoPath(SAMPLES, version)
-      it(`gives the commands of ${version} the same exit codes and JSON fields`, async () => {
+      it(`returns the same exit codes and JSON fields for the commands of ${version}`, async () => {
         const refused = NOT_YET[version]?.command
         const promised = withoutCommand(linesOf(version, 'output'), refused)
         expect(brokenPromises(promised, await commandOutput(running, sample, refused))).to.deep.equal([])
       })
 
-      it(`answers the gRPC client of ${version}`, function () {
+      it(`serves the gRPC client of ${version}`, function () {
         const program = join(sample, 'programs', 'grpc.js')
         if (!existsSync(program)) this.skip()
         const { stdout, stderr } = spawnSync(process.execPath, [program, running.document.brokers[0]!.grpc], {

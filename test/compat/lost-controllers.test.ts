@@ -1,4 +1,4 @@
-// Brokers keep the data of earlier releases unchanged when all controllers have restarted with empty disks.
+// Tests that brokers leave the data of earlier releases unchanged after all controllers restart with empty disks.
 
 import { expect } from 'chai'
 import { execFileSync } from 'node:child_process'
@@ -16,10 +16,10 @@ describe('data stored by earlier releases, after the loss of all controllers', (
   const newDir = scratch('lost-controllers')
 
   for (const version of readdirSync(repoPath(SAMPLES))) {
-    it(`format ${version} is refused and stays unchanged`, async () => {
+    it(`format ${version} is rejected and left unchanged`, async () => {
       const [sample, directory] = [newDir(), newDir()]
       execFileSync('tar', ['-xzf', repoPath(SAMPLES, version, 'data.tar.gz'), '-C', sample])
-      // A broker's identity alone gives the new cluster its id.
+      // Copy a broker's meta.properties, so that the new cluster uses the cluster id of the sample.
       mkdirSync(`${directory}/identity`)
       copyFileSync(`${sample}/broker-1/meta.properties`, `${directory}/identity/meta.properties`)
       const cluster = await startCluster({ directory })

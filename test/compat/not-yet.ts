@@ -1,4 +1,4 @@
-// What a release refused because it did not have it yet. Such a refusal promises nothing.
+// Lists the calls that a release rejected only because it lacked the feature. Later releases may accept them.
 
 export interface NotYet {
   /** A line of commands.txt. */
@@ -7,7 +7,7 @@ export interface NotYet {
   readonly statement: string
 }
 
-/** By version. */
+/** The unsupported calls of each sample, keyed by format version. */
 export const NOT_YET: Readonly<Record<string, NotYet>> = {
   v1: {
     command: 'weir consume flights --group readers',

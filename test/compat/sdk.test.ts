@@ -1,4 +1,4 @@
-// The first promise, for the SDK: programs written against an earlier release compile and run with this one.
+// Tests that SDK programs written for an earlier release compile and run with this build.
 
 import { expect } from 'chai'
 import { spawnSync } from 'node:child_process'
@@ -24,12 +24,12 @@ describe('SDK programs of earlier releases', () => {
       scratch.remove()
     })
 
-    it(`finds every type and function of ${version}`, () => {
+    it(`keeps every type and function of ${version} compatible`, () => {
       const sentenceOf = typeChecks(join(sample, 'types'), scratch.path)
       expect(compile(scratch.path).map(sentenceOf)).to.deep.equal([])
     })
 
-    it(`names what ${version} had and today's types have not`, () => {
+    it(`detects a member or parameter type of ${version} that the current types lack`, () => {
       const types = join(scratch.path, 'types')
       cpSync(join(sample, 'types'), types, { recursive: true })
       for (const file of readdirSync(join(types, 'client')).map((name) => join(types, 'client', name))) {

@@ -1,4 +1,4 @@
-// The second promise: what a release has stored, every later one opens whole, and goes on from there.
+// Tests that this build can read all data stored by earlier releases, and can continue writing to it.
 
 import { expect } from 'chai'
 import { execFileSync } from 'node:child_process'
@@ -18,7 +18,9 @@ import { scratch } from '../support/scratch.ts'
 import { aclLines, leaderAddress, storedBatches, storedLines, type StoredBatch } from './stored.ts'
 
 const SAMPLES = 'test/fixtures/compat'
-/** Samples are old: by default their producers, offsets and transactional ids would expire during the test. */
+/**
+ * Disables expiration. The samples are old, so their producers, offsets and transactional ids would otherwise expire.
+ */
 const KEEP_EVERYTHING = {
   'producer.id.expiration.ms': String(Number.MAX_SAFE_INTEGER),
   'offsets.retention.minutes': String(2 ** 31 - 1),
@@ -60,11 +62,11 @@ describe('data stored by earlier releases', () => {
         await cluster?.close()
       })
 
-      it('is whole for `weir log verify`', () => {
+      it('passes `weir log verify`', () => {
         expect(problems).to.deep.equal([])
       })
 
-      it('gives back every record, batch, producer, place and configuration', async () => {
+      it('returns every record, batch, producer, replica assignment and setting', async () => {
         const then = stored.filter((line) => !isAcl(line))
         const now = await storedLines(weir)
         expect(
@@ -73,12 +75,12 @@ describe('data stored by earlier releases', () => {
         ).to.deep.equal([])
         expect(
           now.filter((line) => !then.includes(line)),
-          'was not there'
+          'unexpected lines'
         ).to.deep.equal([])
-        expect(now.length, 'nothing is there twice').to.equal(then.length)
+        expect(now.length, 'number of lines, including duplicates').to.equal(then.length)
       })
 
-      it('brings every replica in sync again, the one that was killed too', async () => {
+      it('brings every replica back in sync, including those of the killed broker', async () => {
         const deadlineMs = performance.now() + TIMEOUT_MS
         while ((await weir.admin.listPartitions([], true)).length > 0 && performance.now() < deadlineMs) {
           await new Promise((resolve) => {
@@ -89,29 +91,29 @@ describe('data stored by earlier releases', () => {
       })
 
       if (version === 'v2')
-        it('shows a Kafka client the commits in a log that lost an abort marker', async () => {
+        it('returns the committed records to a Kafka client from a log that lost an abort marker', async () => {
           expect(await readWithKafkajs(cluster.kafkaBootstrap, weir, 'ledger')).to.deep.equal(
             Array.from({ length: 11 }, (_unset, index) => `k${index}=committed`)
           )
         })
 
-      it('knows what an idempotent producer sent last, and takes what follows', async () => {
+      it('restores the state of an idempotent producer, and accepts its next batch', async () => {
         const before = await storedBatches(weir, 'rich', 0)
         const last = before.at(-1)!
         expect(last.producerId, 'the sample ends with an idempotent batch').to.be.greaterThan(-1)
         const end = last.offset + last.records
         const next = { ...last, sequence: last.sequence + last.records }
-        expect(await produced(weir, last), 'sent again').to.deep.equal({ code: 0, offset: last.offset })
-        expect((await produced(weir, { ...next, sequence: next.sequence + 1 })).code, 'one left out').to.equal(
+        expect(await produced(weir, last), 'a duplicate batch').to.deep.equal({ code: 0, offset: last.offset })
+        expect((await produced(weir, { ...next, sequence: next.sequence + 1 })).code, 'a sequence gap').to.equal(
           ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER
         )
-        expect(await produced(weir, next), 'the next one').to.deep.equal({ code: 0, offset: end })
+        expect(await produced(weir, next), 'the next batch').to.deep.equal({ code: 0, offset: end })
         const after = await storedBatches(weir, 'rich', 0)
-        expect(after.slice(0, -1), 'what was there stays').to.deep.equal(before)
-        expect(after.at(-1)!.leaderEpoch, 'epochs only rise').to.be.greaterThan(last.leaderEpoch)
+        expect(after.slice(0, -1), 'the existing batches').to.deep.equal(before)
+        expect(after.at(-1)!.leaderEpoch, 'the leader epoch of the new batch').to.be.greaterThan(last.leaderEpoch)
       })
 
-      it('takes records for every topic, behind what was there', async () => {
+      it('appends new records after the existing ones in every topic', async () => {
         const producer = weir.producer()
         for (const { name } of (await weir.admin.listTopics()).filter(({ internal }) => !internal)) {
           const [end] = await weir.admin.offsets(name, 'end', [0])
@@ -124,7 +126,7 @@ describe('data stored by earlier releases', () => {
         expect(await weir.admin.offsets('gone', 'end')).to.deep.equal([{ partition: 0, offset: 0, timestamp: -1 }])
       })
 
-      it('has its ACLs when it is restarted with security', async () => {
+      it('keeps its ACLs when it is restarted with security enabled', async () => {
         await weir.close()
         await cluster.close()
         cluster = await LocalCluster.start({
@@ -143,7 +145,7 @@ describe('data stored by earlier releases', () => {
   }
 })
 
-/** Sends a batch as the producer of `like` would, with that sequence, to rich:0. */
+/** Sends a batch to rich:0 with the producer id, epoch, sequence and record count of `like`. */
 async function produced(weir: Weir, like: StoredBatch): Promise<{ readonly code: number; readonly offset: number }> {
   const record = { key: null, value: new Uint8Array([1]), headers: [], timestamp: 1 }
   const batch = buildBatch(

@@ -1,4 +1,4 @@
-// What a cluster has stored, as lines of text: two clusters store the same when they give the same lines.
+// Lists the data of a cluster as lines of text. Two clusters store the same data if their listings are equal.
 
 import type { Weir } from '../../src/client/types.ts'
 import { formatRecordLine } from '../../src/cli/records/record-json.ts'
@@ -20,7 +20,7 @@ import { methods } from '../../src/rpc/protos.ts'
 const TIMEOUT_MS = 10_000
 const FORM_BATCHES = 1
 
-/** The header of a stored batch, as far as it must survive. */
+/** The header fields of a stored batch that must survive an upgrade. */
 export interface StoredBatch {
   readonly offset: number
   readonly records: number
@@ -33,7 +33,7 @@ export interface StoredBatch {
 }
 
 /**
- * Configurations that somebody set, of topics and brokers; who holds what; every batch, record and producer.
+ * Lists the explicitly set topic and broker settings, the replica assignments, and every batch, record and producer.
  * The internal topics are represented by the groups and transactions that they store.
  */
 export async function storedLines(weir: Weir): Promise<string[]> {
@@ -88,7 +88,7 @@ async function accessLines({ admin }: Weir): Promise<string[]> {
   return Object.entries(stored).flatMap(([kind, all]) => all.map((one) => `${kind} ${JSON.stringify(one)}`))
 }
 
-/** Needs a secure cluster. */
+/** Lists the ACLs. Requires a secure cluster. */
 export async function aclLines({ admin }: Weir): Promise<string[]> {
   return (await admin.listAcls()).map((acl) => `acl ${JSON.stringify(acl)}`).sort()
 }
@@ -106,7 +106,7 @@ export async function topicLines(weir: Weir, name: string): Promise<string[]> {
       ])
       return [
         `partition ${place} ${JSON.stringify({ replicas, start: start!.offset, end: end!.offset })}`,
-        // Without a batch in its epoch, a producer's timestamp is the time when this broker last loaded it.
+        // If a producer has no batch in its current epoch, its timestamp is the time the broker loaded it, so omit it.
         ...producers.map(
           (producer) =>
             `producer ${place} ${JSON.stringify(
@@ -133,7 +133,7 @@ async function recordsOf(weir: Weir, topic: string): Promise<string[]> {
   return lines
 }
 
-/** The address at which the leader of a partition takes gRPC calls. */
+/** Returns the gRPC address of a partition's leader. */
 export async function leaderAddress(weir: Weir, topic: string, partition: number): Promise<string> {
   const { partitions } = await weir.admin.describeTopic(topic)
   const { brokers } = await weir.admin.describeCluster()
@@ -163,7 +163,7 @@ export async function storedBatches(weir: Weir, topic: string, partition: number
         },
         TIMEOUT_MS
       )
-      if (systemClock().monotonicMs() > deadlineMs) throw new Error(`${topic}:${partition} ends at ${offset}`)
+      if (systemClock().monotonicMs() > deadlineMs) throw new Error(`timed out reading ${topic}:${partition} at offset ${offset}`)
       batches.push(...headersIn(found!.batches))
       offset = found!.nextOffset
     }

@@ -1,4 +1,4 @@
-// Turns the type declarations of an earlier release into assertions about those of this build, for the compiler.
+// Generates compile-time assertions that this build's types are compatible with those of an earlier release.
 
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
@@ -6,12 +6,12 @@ import { dirname, join } from 'node:path'
 import type { Complaint } from './compile.ts'
 
 const ENTRIES = { weir: 'client/index.d.ts', 'weir/testing': 'testing/cluster.d.ts' } as const
-/** Types that only results have: later releases may add values to them. */
+/** Union types that occur only in results, so later releases may add values to them. */
 const GROWING = /: (ErrorName|NodeState);/g
 
 const METHOD = /^( {4})(\w+)(?=[(<])/gm
 
-/** Writes the assertions into `directory`; what comes back makes a sentence of a complaint about them. */
+/** Writes the assertions to `directory`, and returns a function that explains a compiler error in them. */
 export function typeChecks(types: string, directory: string): (complaint: Complaint) => string {
   for (const file of readdirSync(types, { recursive: true, encoding: 'utf8' })) {
     if (!file.endsWith('.d.ts')) continue
@@ -35,8 +35,8 @@ export function typeChecks(types: string, directory: string): (complaint: Compla
 }
 
 /**
- * Parameters of methods are compared in both directions, those of function types in one, which is what callers need: so
- * methods become properties. Private members would make every class one of its own.
+ * Rewrites declarations for structural comparison. Methods become function properties, because TypeScript checks method
+ * parameters bivariantly. Private members are removed, because they make each class a distinct type.
  */
 function comparable(declarations: string): string {
   let text = declarations.replaceAll(/^ +#private;\n/gm, '').replace(GROWING, ': string;')
@@ -57,7 +57,7 @@ function endOfParameters(text: string, from: number): number {
   }
 }
 
-/** For each exported type: its members are there, and it fits; for each function: what was given and taken still is. */
+/** Yields checks that each exported type keeps its members and stays assignable, and each function stays compatible. */
 function* checksOf(types: string, entry: string, index: number): Generator<readonly [what: string, code: string]> {
   const text = readFileSync(join(types, entry), 'utf8')
   const [now, then] = [`now${index}`, `then${index}`]

@@ -1,4 +1,4 @@
-// Known failures of Raft implementations, A15 to A27: elections, reads, voters, timing. See CATALOGUE.md.
+// Tests for the known Raft implementation bugs A15 to A27: elections, reads, voters and timing. See CATALOGUE.md.
 
 import { expect } from 'chai'
 
@@ -30,7 +30,7 @@ describe('known Raft failures: elections, reads, voters', () => {
     expect(node.status().role).to.equal('pre-candidate')
   })
 
-  it('A16 a new leader answers reads after it has applied an entry of its term, and counts each follower once', () => {
+  it('A16 a new leader serves reads only after applying an entry of its term, and counts each follower once', () => {
     const { members, node, lead, wire } = cluster(5)
     lead(1)
     const [, second] = members
@@ -48,7 +48,7 @@ describe('known Raft failures: elections, reads, voters', () => {
     for (let times = 0; times < 4; times++) confirm(3)
     confirm(4)
     expect(second!.answered).to.deep.equal([])
-    // A majority has its first entry, but its own write of that entry is still pending.
+    // A majority has the new leader's first entry, but the leader's own write is still pending.
     node(2).propose([bytes('x')])
     second!.take()
     for (const from of [3, 4]) node(2).step(plainMessage('append-reply', from, 2, 2, { index: 2 }))
@@ -56,7 +56,7 @@ describe('known Raft failures: elections, reads, voters', () => {
     second!.finish()
     second!.work()
     expect(second!.answered).to.deep.equal([{ context: 7, applied: 2 }])
-    // The next read needs a heartbeat round of its own, and replies from a majority of different nodes.
+    // The next read needs a new heartbeat round, with replies from a majority of distinct nodes.
     node(2).readIndex(8)
     second!.work()
     for (const from of [3, 4]) confirm(from)
@@ -88,13 +88,13 @@ describe('known Raft failures: elections, reads, voters', () => {
     expect(second!.answered).to.deep.equal([{ context: 7, applied: 2 }])
   })
 
-  it('A17 an isolated leader answers no read after another leader was elected', async () => {
+  it('A17 an isolated leader serves no read after another leader has been elected', async () => {
     bench = await new RaftFixture(3).start()
     const old = await bench.elected()
     await bench.commit('a')
     const read = failureOf(old.driver.readBarrier())
     bench.isolate(old)
-    await bench.time.until('another leads', () => bench!.leader !== old)
+    await bench.time.until('another node is the leader', () => bench!.leader !== old)
     await bench.commit('b', bench.others(old))
     bench.network.healAll()
     const late = failureOf(old.driver.readBarrier())
@@ -102,13 +102,13 @@ describe('known Raft failures: elections, reads, voters', () => {
     expect(await bench.time.result(late)).to.include({ name: 'NOT_CONTROLLER' })
   })
 
-  it('A18 a store that was written with another set of voters is refused', async () => {
+  it('A18 a store that was written with another voter set is rejected', async () => {
     const place = memoryStoreFixture()
     await (await place.open()).close()
     expect((await rejectionOf(place.open({ votersHash: 'other' }))).message).to.contain('voters.hash')
   })
 
-  it('A19 one of several voters never elects itself alone, whatever state it restarts with', () => {
+  it('A19 one of several voters never elects itself alone, regardless of the state it restarts with', () => {
     const image = { index: 3, term: 1, data: bytes('image') }
     const found: readonly Partial<RaftOptions>[] = [
       {},
@@ -127,7 +127,7 @@ describe('known Raft failures: elections, reads, voters', () => {
     }
   })
 
-  it('A22 an isolated leader steps down; one deposed by a higher term campaigns again if only it can win', () => {
+  it('A22 an isolated leader steps down, and a deposed leader campaigns again if no other node can win', () => {
     const { node, lead, tick, away, members } = cluster()
     lead(1)
     away.add(2).add(3)
@@ -157,14 +157,14 @@ describe('known Raft failures: elections, reads, voters', () => {
     tick(100, 1, 2, 3)
     expect(node(3).status()).to.include({ role: 'pre-candidate', term: 1 })
     away.clear()
-    // It campaigns before it receives a message of the leader.
+    // Node 3 campaigns before it receives a message from the leader.
     node(3).campaign()
     settle()
     expect(node(1).status()).to.include({ role: 'leader', term: 1 })
     tick(40, 1, 2, 3)
     expect(roles()).to.deep.equal(['leader', 'follower', 'follower'])
     expect(node(1).status().term).to.equal(1)
-    // Pre-vote requests do not reset the election timeout: without its leader, the other node campaigns too.
+    // Pre-vote requests must not reset the election timer, so a node that has lost its leader still campaigns.
     const other = cluster()
     other.lead(1)
     other.away.add(1)
@@ -190,7 +190,7 @@ describe('known Raft failures: elections, reads, voters', () => {
     expect(node.status()).to.include({ commit: 9, applied: 9, stable: 9 })
   })
 
-  it('A25 entries of any size are applied once each, in order, however they are split into appends', () => {
+  it('A25 entries of any size are applied exactly once and in order, however they are split into appends', () => {
     for (const maxAppendBytes of [1, 30, 100, 10_000]) {
       const { members, node, lead, settle, applied, tick, away } = cluster(3, { maxAppendBytes })
       lead(1)
@@ -206,7 +206,7 @@ describe('known Raft failures: elections, reads, voters', () => {
     }
   })
 
-  it('A26 the end of an old write does not acknowledge entries that have replaced the written ones', () => {
+  it('A26 a completed write does not acknowledge the entries that have since replaced the written ones', () => {
     const node = single({ hardState: hard(1, 0, 0) })
     const append = (term: number, entry: LogEntry) => plainMessage('append', term, 1, term, { entries: [entry] })
     node.step(append(2, { index: 1, term: 2, data: bytes('old') }))
@@ -220,7 +220,7 @@ describe('known Raft failures: elections, reads, voters', () => {
     expect(fresh.messages.map(({ term, index }) => [term, index])).to.deep.equal([[3, 1]])
     node.advance(fresh)
     expect(node.status().stable).to.equal(1)
-    // Nor does a leader count the old write for the new entry.
+    // The log must not mark the replacement entry as stable either.
     const raft = new RaftLog(undefined, [], 0, 0)
     raft.merge(0, log(1, 1, 1))
     const pending = raft.unstable()
@@ -229,7 +229,7 @@ describe('known Raft failures: elections, reads, voters', () => {
     expect(raft.stable).to.equal(1)
   })
 
-  it('A27 a wiped store that has become a voter again may vote and lead, also after a restart', () => {
+  it('A27 a wiped store that has become a voter again may vote and lead, even after a restart', () => {
     const { members, node, tick, settle, lead } = cluster(3, { fresh: true })
     tick(1, 1, 2, 3)
     settle()

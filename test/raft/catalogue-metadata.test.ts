@@ -1,4 +1,4 @@
-// Known failures of replicated metadata, C01 to C14, one test each. CATALOGUE.md says which failures cannot occur.
+// Tests for the known metadata replication bugs C01 to C14. CATALOGUE.md lists those that cannot occur here.
 
 import { expect } from 'chai'
 
@@ -56,7 +56,7 @@ const batch = (
   recordsBefore: 0
 })
 
-/** Controller 1 on a Raft log that commits when the test says so. */
+/** Creates controller 1 on a fake Raft log whose commits and elections the test controls. */
 function controllerBench() {
   const entries: CommittedEntry[] = []
   let committed = 0
@@ -113,7 +113,7 @@ describe('known metadata failures', () => {
     }
   })
 
-  it('C02 a snapshot may be taken at any index, the first included', async () => {
+  it('C02 a snapshot may be taken at any index, including the first', async () => {
     bench = await new RaftFixture(3, { snapshotEntries: 1 }).start()
     const words: string[] = []
     for (let at = 0; at < 8; at++) {
@@ -124,7 +124,7 @@ describe('known metadata failures', () => {
       await node.powerLoss()
       await node.start()
       await bench.elected()
-      await bench.time.until('it has all', () => node.applied.length === words.length)
+      await bench.time.until('the node has applied all entries', () => node.applied.length === words.length)
       for (const { applied } of bench.nodes) expect(applied).to.deep.equal(words)
     }
   })
@@ -162,7 +162,7 @@ describe('known metadata failures', () => {
     await store.close()
   })
 
-  it('C05 a new active controller carries out no command before it has applied all committed entries', async () => {
+  it('C05 a new active controller executes no command before it has applied all committed entries', async () => {
     const { controller, entries, commit, elect } = controllerBench()
     // An earlier leader created the topic. This node has the entry but does not know that it is committed.
     entries.push({
@@ -182,7 +182,7 @@ describe('known metadata failures', () => {
     expect(result!.fault!.message).to.equal('topic a already exists')
   })
 
-  it("C06 a broker that is too slow for the feed's ring gets an image, without gaps or repetitions", () => {
+  it('C06 a broker that falls behind the feed\'s ring buffer gets a full image, without gaps or duplicates', () => {
     let image: MetadataImage = { ...EMPTY_IMAGE, offset: 0 }
     const feed = new MetadataFeed(image, { ringEntriesMax: 3, ringBytesMax: 1e6, batchBytes: 40 })
     const commit = () => {
@@ -239,7 +239,7 @@ describe('known metadata failures', () => {
     await again.close()
   })
 
-  it('C08 commands for a former incarnation of a broker are refused', () => {
+  it('C08 commands with a stale broker epoch are rejected', () => {
     const cluster = new StateCluster().brokers(1, 2, 3)
     const old = cluster.epoch(1)
     cluster.register(1, { incarnationId: 'next' })
@@ -250,7 +250,7 @@ describe('known metadata failures', () => {
     }
   })
 
-  it('C09 a topic that is created again gets a new id, and the old id is never reused', () => {
+  it('C09 a re-created topic gets a new id, and the old id is never reused', () => {
     const cluster = new StateCluster().brokers(1, 2, 3)
     cluster.topic([1, 2, 3])
     const first = topicByName(cluster.image, 't')!
@@ -263,7 +263,7 @@ describe('known metadata failures', () => {
     expect(() => replayed([{ kind: 'topic', topicId: second.id, name: 'u' }], cluster.image)).to.throw(AssertionError)
   })
 
-  it('C10 a corrupt snapshot prevents the start, and is never taken for an empty one', async () => {
+  it('C10 a corrupt snapshot prevents startup, and is never treated as empty', async () => {
     const place = memoryStoreFixture()
     const store = await place.open()
     await store.save(change({ hardState: hard(1, 1, 6), entries: run(1, 6, 1) }))
@@ -285,7 +285,7 @@ describe('known metadata failures', () => {
     }
   })
 
-  it("C11 a topic that was deleted while a broker was away is missing in the broker's next image", async () => {
+  it('C11 a topic that was deleted while a broker was down is absent from the broker\'s next image', async () => {
     const metadata = new MetadataLoader(new FakeLogger(), new FakeTime())
     const shown: string[][] = []
     metadata.subscribe((_delta, _previous, next) => {
@@ -298,7 +298,7 @@ describe('known metadata failures', () => {
     metadata.accept(batch(-1, 9, recordsOf(one), true))
     await metadata.idle()
     expect(shown).to.deep.equal([['a', 'b'], ['b']])
-    // An older image does not bring it back.
+    // An older image must not restore the deleted topic.
     metadata.accept(batch(-1, 5, recordsOf(both), true))
     await metadata.idle()
     expect(shown.length).to.equal(2)
@@ -312,7 +312,7 @@ describe('known metadata failures', () => {
       return Promise.resolve()
     })
     metadata.accept(batch(-1, 1, [topic('a')], true))
-    // Applying this record again would not change the image, so only the number of updates shows it.
+    // Applying this record twice would not change the image, so the test counts the published updates instead.
     const again: MetadataRecord = { kind: 'config', scope: 'broker', name: '', key: 'k', value: 'v' }
     for (let times = 0; times < 3; times++) expect(metadata.accept(batch(1, 2, [again]))).to.equal(true)
     expect(metadata.accept(batch(4, 5, [topic('c')]))).to.equal(false)
@@ -321,7 +321,7 @@ describe('known metadata failures', () => {
     expect(metadata.publishedOffset).to.equal(2)
   })
 
-  it('C13 a deposed controller confirms no uncommitted command, and its successor sees committed entries only', async () => {
+  it('C13 a deposed controller acknowledges no uncommitted command, and its successor sees only committed entries', async () => {
     const { controller, commit, elect, depose, entries } = controllerBench()
     elect()
     commit()
@@ -331,14 +331,14 @@ describe('known metadata failures', () => {
     commit()
     await turn()
     const { length } = entries
-    let state = 'waits'
+    let state = 'pending'
     const reply = failureOf(
       controller.submit(registration(2)).then(() => {
-        state = 'answered'
+        state = 'resolved'
       })
     )
     await turn()
-    expect(state).to.equal('waits')
+    expect(state).to.equal('pending')
     depose()
     expect(await reply).to.be.instanceOf(OutcomeUnknown)
     expect(controller.image.brokers.has(2)).to.equal(false)
@@ -349,7 +349,7 @@ describe('known metadata failures', () => {
     expect([...controller.image.brokers.keys()]).to.deep.equal([1])
   })
 
-  it('C14 a node whose log does not begin at index 1 restores the snapshot before it', async () => {
+  it('C14 a node whose log does not start at index 1 restores the preceding snapshot', async () => {
     bench = await new RaftFixture(3, { snapshotEntries: 4, tuning: { tailEntries: 0 } }).start()
     const leader = await bench.elected()
     const words = Array.from({ length: 10 }, (_unset, at) => `w${at}`)
@@ -360,7 +360,7 @@ describe('known metadata failures', () => {
     emptied!.wipe()
     await follower!.start()
     await emptied!.start()
-    await bench.time.until('they caught up', () => [follower!, emptied!].every(({ applied }) => applied.length === 10))
+    await bench.time.until('both nodes have caught up', () => [follower!, emptied!].every(({ applied }) => applied.length === 10))
     for (const node of [follower!, emptied!]) {
       expect(node.restores).to.be.at.least(1)
       expect(node.applied).to.deep.equal(words)

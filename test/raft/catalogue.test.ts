@@ -1,5 +1,5 @@
-// Known failures of Raft implementations, A01 to A14, one test each: durability, logs, snapshots. CATALOGUE.md says
-// which failures cannot occur.
+// Tests for the known Raft implementation bugs A01 to A14: durability, logs and snapshots. CATALOGUE.md lists the bugs
+// that cannot occur here.
 
 import { expect } from 'chai'
 import { readFileSync } from 'node:fs'
@@ -20,7 +20,7 @@ describe('known Raft failures: durability, logs, snapshots', () => {
     bench = undefined
   })
 
-  /** Delays the next write of a follower, which `provoke` causes. `before`: the messages it sent until then. */
+  /** Blocks the follower write that `provoke` triggers. `before` has the messages that the follower sent until then. */
   async function heldWrite(provoke: (bench: RaftFixture, id: number) => void) {
     bench = await new RaftFixture(3).start()
     const leader = await bench.elected()
@@ -36,7 +36,7 @@ describe('known Raft failures: durability, logs, snapshots', () => {
     }
     follower!.sent = []
     provoke(bench, follower!.id)
-    await bench.time.until('it writes', () => release !== undefined)
+    await bench.time.until('the follower starts the write', () => release !== undefined)
     const before = [...follower!.sent]
     return {
       follower: follower!,
@@ -47,7 +47,7 @@ describe('known Raft failures: durability, logs, snapshots', () => {
     }
   }
 
-  it('A01 a vote is not sent before it is durable, nor when its write has failed', async () => {
+  it('A01 a vote is not sent before it is durable, or if its write fails', async () => {
     const ask = ({ nodes }: RaftFixture, id: number) => {
       const other = nodes.find((node) => node.id !== id && !node.leads)!
       nodes[id - 1]!.driver.step([plainMessage('vote', other.id, id, 7, { index: 99, logTerm: 6, context: 1 })])
@@ -55,7 +55,7 @@ describe('known Raft failures: durability, logs, snapshots', () => {
     const { before, follower, release } = await heldWrite(ask)
     expect(before.filter(({ kind }) => kind === 'vote-reply')).to.deep.equal([])
     release()
-    await bench!.time.until('it votes', () =>
+    await bench!.time.until('the follower has voted', () =>
       follower.sent.some(({ kind, reject }) => kind === 'vote-reply' && !reject)
     )
     expect(follower.store.saved).to.include({ term: 7 })
@@ -68,13 +68,13 @@ describe('known Raft failures: durability, logs, snapshots', () => {
     voter!.data.stores.failNextWrite('/data/meta', 'EIO')
     voter!.sent = []
     ask(bench, voter!.id)
-    await bench.time.until('it died', () => !voter!.running)
+    await bench.time.until('the voter has exited', () => !voter!.running)
     await bench.time.advance(1_000)
     expect(voter!.sent.filter(({ kind }) => kind === 'vote-reply')).to.deep.equal([])
     await voter!.powerLoss()
   })
 
-  it('A02 a node votes once in a term, also after stepping down, a leadership transfer and a restart', () => {
+  it('A02 a node votes at most once per term, even after stepping down, a leadership transfer or a restart', () => {
     const { members, node, lead, settle, tick, away } = cluster()
     lead(1)
     const voteInTerm1 = (id: number) => {
@@ -82,7 +82,7 @@ describe('known Raft failures: durability, logs, snapshots', () => {
       const reply = done(node(id)).messages.find(({ kind }) => kind === 'vote-reply')
       return reply?.reject
     }
-    // The leader steps down because it hears no majority, and no node knows a leader.
+    // The leader steps down because it cannot reach a majority, and then knows of no leader.
     away.add(1)
     tick(25, 1)
     expect(node(1).status()).to.include({ role: 'follower', leaderId: 0, term: 1 })
@@ -90,7 +90,7 @@ describe('known Raft failures: durability, logs, snapshots', () => {
     members[1]!.crash()
     members[1]!.start()
     expect(voteInTerm1(2)).to.equal(true)
-    // After a leadership transfer the new leader leads in the next term.
+    // A leadership transfer starts a new term, in which the old leader may vote again.
     away.clear()
     settle()
     const second = cluster()
@@ -101,7 +101,7 @@ describe('known Raft failures: durability, logs, snapshots', () => {
     expect(second.members[0]!.disk.hardState).to.include({ term: 2, vote: 2 })
   })
 
-  it('A03 an entry of an older term is not committed by counting its copies', () => {
+  it('A03 an entry of an older term is not committed by counting replicas', () => {
     // Figure 8 of the Raft paper: only S1 has x of term 2, only S5 has an entry of term 3. S1 leads term 4 and copies x
     // to S2 and S3.
     const { members, node, away, wire, settle, lead, tick } = cluster(5, { maxAppendBytes: 1 })
@@ -134,7 +134,7 @@ describe('known Raft failures: durability, logs, snapshots', () => {
     members[0]!.crash()
     away.clear()
     tick(10, 2, 3, 4)
-    // Its first campaign only tells it the current term.
+    // The first campaign of S5 fails, but S5 learns the current term from it.
     node(5).campaign()
     settle()
     lead(5)
@@ -150,7 +150,7 @@ describe('known Raft failures: durability, logs, snapshots', () => {
     expect(before.filter(({ kind }) => kind === 'append-reply')).to.deep.equal([])
     release()
     const { last } = bench!.leader!.driver.status()
-    await bench!.time.until('it acknowledges', () =>
+    await bench!.time.until('the follower has acknowledged the entry', () =>
       follower.sent.some(({ kind, index, reject }) => kind === 'append-reply' && !reject && index === last)
     )
   })
@@ -178,7 +178,7 @@ describe('known Raft failures: durability, logs, snapshots', () => {
   }
 
   it('A06 a reply to a snapshot or to an old append acknowledges only what that message contained', () => {
-    // The end of the follower's log is from a former leader. All messages are about earlier entries.
+    // The follower's log ends with entries from a former leader. All three messages concern earlier entries.
     const node = single({ hardState: hard(3, 0, 2), entries: log(1, 1, 2, 2, 2), applied: 2 })
     node.step(snapshotMessage(2, 1, 3, { index: 2, term: 1, data: bytes('image') }))
     node.step(plainMessage('append', 2, 1, 3, { index: 1, logTerm: 1, commit: 2, entries: log(1, 1).slice(1) }))
@@ -191,7 +191,7 @@ describe('known Raft failures: durability, logs, snapshots', () => {
     expect(node.status()).to.include({ commit: 2, last: 5 })
   })
 
-  it('A07 a delayed or repeated append does not truncate the log', () => {
+  it('A07 a delayed or duplicated append does not truncate the log', () => {
     const node = single({ hardState: hard(1, 0, 0), entries: log(1, 1, 1, 1) })
     const append = (from: number, to: number) =>
       plainMessage('append', 2, 1, 1, {
@@ -208,7 +208,7 @@ describe('known Raft failures: durability, logs, snapshots', () => {
     expect(node.status()).to.include({ last: 8, stable: 8 })
   })
 
-  it("A08 a follower commits only entries that the message proves equal to the leader's", () => {
+  it('A08 a follower commits only the entries that the append has verified to match the leader\'s log', () => {
     const node = single({ hardState: hard(2, 0, 1), entries: log(1, 1, 2, 2), applied: 1 })
     node.step(plainMessage('append', 2, 1, 3, { index: 2, logTerm: 1, commit: 4 }))
     expect(node.status()).to.include({ commit: 2, last: 4 })
@@ -233,7 +233,7 @@ describe('known Raft failures: durability, logs, snapshots', () => {
     }
   })
 
-  it('A10 a compacted entry has no term that could match', () => {
+  it('A10 a compacted entry never matches any term', () => {
     const image = { index: 5, term: 2, data: bytes('image') }
     const compacted = new RaftLog(image, log(1, 1, 1, 2, 2, 2), 6, 6)
     for (const index of [0, 1, 4]) {
@@ -241,7 +241,7 @@ describe('known Raft failures: durability, logs, snapshots', () => {
       for (const term of [0, 1, 2]) expect(compacted.matches(index, term), `${index}/${term}`).to.equal(false)
     }
     expect(compacted.matches(5, 2)).to.equal(true)
-    // A leader that has compacted the entries a follower needs sends its snapshot, and no append with term 0.
+    // If the entries that a follower needs are compacted, the leader must send a snapshot, not an append with term 0.
     const { members, node, lead, away, settle, tick, wire } = cluster(3, { tailEntries: 0 })
     lead(1)
     away.add(3)
@@ -268,7 +268,7 @@ describe('known Raft failures: durability, logs, snapshots', () => {
     expect(members[2]!.machine).to.deep.equal(members[0]!.machine)
   })
 
-  it('A11 the log continues the snapshot after a power loss at any moment of its installation', async () => {
+  it('A11 the log and the snapshot stay contiguous after a power loss at any point of a snapshot installation', async () => {
     const results = await powerLossAtEachIo(
       (store) => store.save(change({ hardState: hard(2, 1, 3), entries: run(1, 6, 2) })),
       (store) => store.save(change({ hardState: hard(4, 0, 9), snapshot: snapshot(9, 3), entries: run(10, 12, 4) }))
@@ -283,7 +283,7 @@ describe('known Raft failures: durability, logs, snapshots', () => {
     expect(results.length).to.be.above(4)
   })
 
-  it('A12 entries are deleted only when the snapshot that replaces them is durable', async () => {
+  it('A12 entries are deleted only after the snapshot that replaces them is durable', async () => {
     const results = await powerLossAtEachIo(
       (store) => store.save(change({ hardState: hard(2, 1, 6), entries: run(1, 6, 2) })),
       (store) => store.compactTo(snapshot(5, 2), 6)
@@ -298,7 +298,7 @@ describe('known Raft failures: durability, logs, snapshots', () => {
     expect(new Set(results.map(({ loaded }) => loaded.snapshot?.index)).size).to.equal(2)
   })
 
-  it('A13 an incomplete snapshot file is never loaded, whatever its name', async () => {
+  it('A13 an incomplete snapshot file is never loaded, regardless of its name', async () => {
     const place = memoryStoreFixture()
     let store = await place.open()
     await store.save(change({ hardState: hard(2, 1, 6), entries: run(1, 6, 2) }))
@@ -311,12 +311,12 @@ describe('known Raft failures: durability, logs, snapshots', () => {
     store = await place.open()
     expect(store.loaded.snapshot).to.deep.equal(snapshot(4, 2))
     await store.close()
-    // The current snapshot is refused when it is truncated.
+    // The store fails to open if its current snapshot is truncated.
     place.writeFile('snapshots/4-2.snapshot', whole.subarray(0, whole.length - 1))
     expect((await rejectionOf(place.open())).name).to.equal('KAFKA_STORAGE_ERROR')
   })
 
-  it('A14 after a snapshot at i the next entry applied is i + 1, once', async () => {
+  it('A14 after a snapshot at index i, entries are applied exactly once starting at i + 1', async () => {
     const node = single({ hardState: hard(1, 0, 0) })
     node.step(snapshotMessage(2, 1, 1, { index: 5, term: 1, data: bytes('image') }))
     node.step(
@@ -329,7 +329,7 @@ describe('known Raft failures: durability, logs, snapshots', () => {
     )
     expect(done(node)).to.deep.include({ committed: [] })
     expect(done(node).committed.map(({ index }) => index)).to.deep.equal([6, 7])
-    // The same after a restart, with a snapshot at each index.
+    // Check the same across restarts, with a snapshot at every index.
     bench = await new RaftFixture(1, { snapshotEntries: 1 }).start()
     const words: string[] = []
     for (const word of ['a', 'b', 'c', 'd']) {
@@ -340,7 +340,7 @@ describe('known Raft failures: durability, logs, snapshots', () => {
       await bench.nodes[0]!.powerLoss()
       await bench.nodes[0]!.start()
       await bench.elected()
-      await bench.time.until('all is applied', () => bench!.nodes[0]!.applied.length >= words.length)
+      await bench.time.until('all entries are applied', () => bench!.nodes[0]!.applied.length >= words.length)
       expect(bench.nodes[0]!.applied).to.deep.equal(words)
     }
   })
@@ -349,7 +349,7 @@ describe('known Raft failures: durability, logs, snapshots', () => {
 const FILES = ['catalogue.test.ts', 'catalogue-leading.test.ts', 'catalogue-metadata.test.ts']
 
 describe('known failures of Raft and metadata', () => {
-  it('have a test each, or a reason in CATALOGUE.md why they cannot occur', () => {
+  it('each have a test, or an explanation in CATALOGUE.md of why they cannot occur', () => {
     const read = (name: string) => readFileSync(repoPath(`test/raft/${name}`), 'utf8')
     const tests = FILES.map(read).join('\n')
     const reasons = read('CATALOGUE.md')

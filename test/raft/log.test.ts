@@ -1,4 +1,4 @@
-// The Raft log in memory: truncation, compaction, durability, and the order of its indices.
+// Tests the in-memory Raft log: truncation, compaction, durability tracking and the invariants between its indices.
 
 import { expect } from 'chai'
 
@@ -6,7 +6,7 @@ import { entryBytes, RaftLog } from '../../controller/raft/log.ts'
 import type { LogEntry, Snapshot } from '../../controller/raft/types.ts'
 import { bytes } from './raft-cluster.ts'
 
-/** `entries(3, 1, 1, 2)`: entries 3/1, 4/1 and 5/2. */
+/** Creates consecutive entries with the given terms. `entries(3, 1, 1, 2)` returns 3/1, 4/1 and 5/2 (index/term). */
 function entries(first: number, ...terms: readonly number[]): LogEntry[] {
   return terms.map((term, at) => ({ index: first + at, term, data: bytes(`${first + at}/${term}`) }))
 }
@@ -26,7 +26,7 @@ describe('RaftLog', () => {
     expect(log.matches(0, 0)).to.equal(false)
   })
 
-  it('refuses a log with a gap, and a commit index behind its end', () => {
+  it('rejects a log with a gap, and a commit index after the last entry', () => {
     expect(() => new RaftLog(snapshot(5, 2), entries(7, 3), 5, 5)).to.throw('gap')
     expect(() => new RaftLog(undefined, entries(1, 1), 2, 0)).to.throw('commit index 2')
   })
@@ -46,7 +46,7 @@ describe('RaftLog', () => {
     expect(() => log.merge(1, entries(2, 2))).to.throw('committed')
   })
 
-  it('does not count a write for entries that have replaced the written ones', () => {
+  it('does not mark replacement entries as stable when the write of the old entries completes', () => {
     const log = new RaftLog(undefined, [], 0, 0)
     log.merge(0, entries(1, 1, 1, 1))
     const written = log.unstable()
@@ -57,7 +57,7 @@ describe('RaftLog', () => {
     expect(log.stable).to.equal(3)
   })
 
-  it('counts no write while a snapshot is to replace the log on disk', () => {
+  it('marks no entry as stable while a snapshot installation is pending', () => {
     const log = new RaftLog(undefined, [], 0, 0)
     const written = entries(6, 2)
     const installed = snapshot(5, 2)
@@ -87,7 +87,7 @@ describe('RaftLog', () => {
     expect(() => log.commitTo(3)).to.throw('lost entries')
   })
 
-  it('keeps the last entries when it is compacted, and ignores an older snapshot', () => {
+  it('keeps the requested tail on compaction, and ignores an older snapshot', () => {
     const log = new RaftLog(undefined, entries(1, 1, 1, 2, 2, 2), 4, 4)
     log.compact(snapshot(4, 2), 1)
     expect([log.compacted, log.termAt(3), log.termAt(2)]).to.deep.equal([3, 2, undefined])
@@ -97,7 +97,7 @@ describe('RaftLog', () => {
     expect(() => log.compact(snapshot(4, 1), 0)).to.throw('but the log has term')
   })
 
-  it('hints at the last entry of no later term', () => {
+  it('returns the last entry with an equal or lower term as the conflict hint', () => {
     const log = new RaftLog(undefined, entries(1, 1, 1, 4, 4, 6), 0, 0)
     expect(log.conflictHint(9, 5)).to.deep.equal({ index: 4, term: 4 })
     expect(log.conflictHint(5, 3)).to.deep.equal({ index: 2, term: 1 })
@@ -106,7 +106,7 @@ describe('RaftLog', () => {
     expect(compacted.conflictHint(6, 3)).to.deep.equal({ index: 4, term: 0 })
   })
 
-  it('slices by bytes, one entry at least', () => {
+  it('limits a slice by size, but always returns the first entry', () => {
     const log = new RaftLog(undefined, entries(1, 1, 1, 1), 0, 0)
     const size = entryBytes(entries(1, 1)[0]!)
     const sliced = (from: number, limit: number) => log.sliceBytes(from, limit).map(({ index }) => index)

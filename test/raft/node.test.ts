@@ -1,4 +1,4 @@
-// RaftNode as its driver uses it: refusals, the content of a Ready, and what takes effect only after advance.
+// Tests RaftNode through the driver's API: rejected calls, the content of a Ready, and the effects of `advance`.
 
 import { expect } from 'chai'
 
@@ -82,7 +82,7 @@ describe('RaftNode', () => {
     expect(alive.second.status()).to.deep.include({ role: 'follower', leaderId: 1 })
   })
 
-  it('lets the voters campaign one after the other when all lose the leader', () => {
+  it('staggers the campaigns when all followers lose the leader', () => {
     for (const leader of [1, 2, 3]) {
       const { members, settle } = threeNodes()
       members[leader - 1]!.node!.campaign()
@@ -127,7 +127,7 @@ describe('RaftNode', () => {
     expect(node.hasReady()).to.equal(false)
   })
 
-  it('refuses proposals, reads and transfers of a follower', () => {
+  it('rejects proposals, reads and transfers on a follower', () => {
     const node = new RaftNode(options())
     expect(node.propose([bytes('a')])).to.equal(undefined)
     expect(node.readIndex(1)).to.equal(false)
@@ -143,14 +143,14 @@ describe('RaftNode', () => {
     expect(node.hasReady()).to.equal(false)
   })
 
-  it("commits as a follower only entries that the message proves equal to the leader's", () => {
+  it('commits on a follower only the entries that the append has verified to match the leader\'s log', () => {
     const entries = [1, 1, 1].map((term, at) => ({ index: at + 1, term, data: bytes('x') }))
     const node = new RaftNode(options({ hardState: { term: 2, vote: 0, commit: 1 }, entries }))
     node.step(plainMessage('append', 2, 1, 2, { index: 2, logTerm: 1, commit: 3 }))
     expect(node.status()).to.include({ commit: 2, last: 3 })
   })
 
-  it('keeps acknowledged entries behind a snapshot that matches its log', () => {
+  it('keeps the entries after a snapshot that matches its log', () => {
     const entries = [1, 1, 1].map((term, at) => ({ index: at + 1, term, data: bytes('x') }))
     const node = new RaftNode(options({ hardState: { term: 1, vote: 0, commit: 0 }, entries }))
     node.step(snapshotMessage(2, 1, 1, { index: 2, term: 1, data: bytes('image') }))
@@ -160,14 +160,14 @@ describe('RaftNode', () => {
     expect(node.status()).to.include({ commit: 2, last: 3 })
   })
 
-  it('restores snapshots that arrive in quick succession one after the other', () => {
+  it('restores snapshots sequentially when they arrive in quick succession', () => {
     const node = new RaftNode(options())
     const image = (index: number) => ({ index, term: 1, data: bytes(`image ${index}`) })
     node.step(snapshotMessage(2, 1, 1, image(5)))
     const first = node.ready()
     node.step(snapshotMessage(2, 1, 1, image(9)))
     node.step(snapshotMessage(2, 1, 1, image(7)))
-    // It cannot campaign before the newest snapshot is durable and restored.
+    // The node must not campaign before the newest snapshot is durable and restored.
     node.campaign()
     expect(node.status().role).to.equal('follower')
     node.advance(first)
@@ -180,7 +180,7 @@ describe('RaftNode', () => {
     expect(node.status().role).to.equal('pre-candidate')
   })
 
-  it('sends followers the snapshot that it had at its start', () => {
+  it('sends a lagging follower the snapshot that it was started with', () => {
     const snapshot = { index: 4, term: 1, data: bytes('image') }
     const hardState = { term: 1, vote: 1, commit: 4 }
     const node = new RaftNode(options({ voters: [1, 2], hardState, snapshot, applied: 4 }))
@@ -202,7 +202,7 @@ describe('RaftNode', () => {
     ])
   })
 
-  it('hands out one Ready at a time', () => {
+  it('allows only one outstanding Ready', () => {
     const node = new RaftNode(options({ voters: [1] }))
     node.campaign()
     const ready = node.ready()

@@ -1,4 +1,4 @@
-// Cuts the power between any two I/O operations of one call of a Raft store.
+// Simulates a power loss between every two I/O operations of a Raft store call.
 
 import { RaftStore } from '../../controller/store/raft-store.ts'
 import { MemoryDisk } from '../../src/testing/memory-disk.ts'
@@ -8,8 +8,9 @@ import { optionsIn } from '../store/store-fixture.ts'
 const DIR = '/data'
 
 /**
- * Interrupts `act` after its 0th, 1st … sync, the last time after its end, and returns the stores as they are opened
- * after each. What `prepare` writes is durable before. Rejects when a start is refused.
+ * Runs `act` repeatedly on fresh stores and cuts the power after 0, 1, 2, ... syncs, until `act` completes first.
+ * Returns the reopened store of each run. The writes of `prepare` are durable beforehand. Rejects if a store fails to
+ * reopen.
  */
 export async function powerLossAtEachIo(
   prepare: (store: RaftStore) => Promise<void>,

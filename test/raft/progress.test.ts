@@ -1,4 +1,4 @@
-// Flow control of one follower: appends in flight are bounded, and stale rejections are ignored.
+// Tests the flow control of one follower: in-flight appends are limited, and stale rejections are ignored.
 
 import { expect } from 'chai'
 
@@ -27,7 +27,7 @@ describe('Progress', () => {
     progress.sent(6, 10)
     expect(progress).to.include({ paused: true, next: 7 })
     progress.acknowledge(4)
-    expect(progress.paused, 'nothing whole was acknowledged').to.equal(true)
+    expect(progress.paused, 'no append was fully acknowledged').to.equal(true)
     progress.acknowledge(5)
     expect(progress.paused).to.equal(false)
   })
@@ -47,7 +47,7 @@ describe('Progress', () => {
     expect(progress).to.include({ paused: false, next: 4 })
   })
 
-  it('goes back to the last match when an append was rejected, but ignores a stale rejection', () => {
+  it('resumes from the last match after a rejection, but ignores a stale rejection', () => {
     const progress = replicating()
     progress.sent(5, 10)
     expect(progress.reject(3, 1)).to.equal(false)
@@ -58,7 +58,7 @@ describe('Progress', () => {
 
   it('probes at the hinted index, never below the last match', () => {
     const progress = new Progress(2, 10, { messages: 1, bytes: 1 })
-    expect(progress.reject(7, 2), 'of another message').to.equal(false)
+    expect(progress.reject(7, 2), 'a rejection of another append').to.equal(false)
     expect(progress.reject(9, 5)).to.equal(true)
     expect(progress.next).to.equal(6)
     progress.acknowledge(4)
@@ -66,7 +66,7 @@ describe('Progress', () => {
     expect(progress.next).to.equal(5)
   })
 
-  it('sends nothing while a snapshot is under way, then the entries behind it', () => {
+  it('pauses while a snapshot is in flight, then probes the entry after it', () => {
     const progress = new Progress(2, 4, { messages: 1, bytes: 1 })
     progress.toSnapshot(9)
     expect(progress).to.include({ paused: true, state: 'snapshot' })

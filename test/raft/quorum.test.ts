@@ -1,11 +1,11 @@
-// Majorities: the index that a majority has reached, and the moment a vote is decided.
+// Tests the quorum calculations: the index that a majority has reached, and the outcome of a vote.
 
 import { expect } from 'chai'
 
 import { majorityOf, majorityReached, tally } from '../../controller/raft/quorum.ts'
 
 describe('Raft quorum', () => {
-  it('needs more than half', () => {
+  it('requires more than half of the voters', () => {
     expect([1, 2, 3, 4, 5].map(majorityOf)).to.deep.equal([1, 2, 2, 3, 3])
   })
 

@@ -1,5 +1,5 @@
-// Raft nodes in memory, each with a disk that keeps what was persisted and a state machine that records the entries.
-// Nothing happens by itself: the caller decides which node works, which message arrives and which node crashes.
+// In-memory Raft nodes, each with a simulated disk and a state machine that records the applied entries. Nothing runs
+// automatically. The caller decides which node runs, which message arrives and which node crashes.
 
 import { assert } from '../../src/base/assert.ts'
 import { RaftNode } from '../../controller/raft/node.ts'
@@ -12,9 +12,9 @@ export interface ClusterOptions {
   readonly maxInflightMessages: number
   readonly maxAppendBytes: number
   readonly tailEntries: number
-  /** True: the stores are new and have to bootstrap the cluster. Default: all may vote. */
+  /** If true, the stores are new and must bootstrap the cluster. By default every node starts as a voter. */
   readonly fresh?: boolean
-  /** Uniform integer in [0, bound), for node `id`. */
+  /** Returns a uniform integer in [0, bound) for node `id`. */
   random(id: number, bound: number): number
   /** Called with each Ready that a node takes. */
   took(id: number, ready: Ready): void
@@ -48,7 +48,7 @@ export class Disk {
     if (first !== undefined) {
       const base = this.entries[0]?.index ?? (this.snapshot?.index ?? 0) + 1
       const last = base + this.entries.length - 1
-      assert(first >= base && first <= last + 1, `entries from ${first} continue a log of ${base}..${last}`)
+      assert(first >= base && first <= last + 1, `entries from ${first} are not contiguous with the log ${base}..${last}`)
       this.entries = [...this.entries.slice(0, first - base), ...entries]
     }
     if (hardState !== undefined) this.hardState = hardState
@@ -67,11 +67,11 @@ export class Member {
   readonly id: number
   disk: Disk
   readonly #options: ClusterOptions
-  /** Undefined while it is down. */
+  /** The Raft node, or undefined while the member is down. */
   node: RaftNode | undefined
-  /** Everything applied, `term:data` by index − 1; a snapshot is its JSON. */
+  /** The applied entries as `term:data`, stored at their index minus 1. A snapshot is this array as JSON. */
   machine: string[] = []
-  /** Contexts of reads that were answered, with the applied index at that moment. */
+  /** The contexts of the served reads, each with the applied index at the time it was served. */
   answered: { readonly context: number; readonly applied: number }[] = []
   #taken: Ready | undefined
 
@@ -107,18 +107,20 @@ export class Member {
     })
   }
 
-  /** Loses what was not persisted. */
+  /** Stops the node and discards everything that was not persisted. */
   crash(): void {
     this.node = undefined
     this.#taken = undefined
   }
 
-  /** Empties its data directory while it is down. The new store has the next id. */
+  /** Replaces the disk with an empty one that has the next store id. The member must be down. */
   wipe(): void {
     this.disk = new Disk(this.disk.voterState.storeId + 1, false)
   }
 
-  /** First half of a turn: takes a Ready and sends its immediate messages. False when there is nothing to do. */
+  /**
+   * Starts processing a Ready by taking it and sending its immediate messages. Returns false if there is none to take.
+   */
   take(): boolean {
     if (this.node === undefined || this.#taken !== undefined || !this.node.hasReady()) return false
     this.#taken = this.node.ready()
@@ -128,14 +130,14 @@ export class Member {
   }
 
   persist(): void {
-    assert(this.#taken !== undefined, 'a Ready was taken')
+    assert(this.#taken !== undefined, 'no Ready has been taken')
     this.disk.persist(this.#taken)
   }
 
-  /** Second half: sends and applies what `persist` made durable, and advances the node. */
+  /** Finishes the Ready after `persist`: sends its other messages, applies its entries and advances the node. */
   finish(): void {
     const ready = this.#taken
-    assert(ready !== undefined && this.node !== undefined, 'a Ready was taken')
+    assert(ready !== undefined && this.node !== undefined, 'no Ready has been taken')
     for (const message of ready.messages) this.#options.sent(message)
     if (ready.snapshot !== undefined) this.machine = restored(ready.snapshot)
     for (const entry of ready.committed) {
@@ -144,14 +146,14 @@ export class Member {
       this.#options.applied(this.id, entry)
     }
     for (const { context, index } of ready.reads) {
-      assert(index <= this.machine.length, `read ${context} at ${index} waits for ${this.machine.length}`)
+      assert(index <= this.machine.length, `read ${context} needs index ${index}, but applied is ${this.machine.length}`)
       this.answered.push({ context, applied: this.machine.length })
     }
     this.#taken = undefined
     this.node.advance(ready)
   }
 
-  /** Whole turns until nothing is left to do. */
+  /** Takes, persists and finishes each Ready until none is left. */
   work(): void {
     while (this.take()) {
       this.persist()
@@ -159,7 +161,7 @@ export class Member {
     }
   }
 
-  /** Takes a snapshot of the state machine; the disk keeps no tail. */
+  /** Takes a snapshot of the state machine, and removes all entries that it covers from the disk. */
   compact(): void {
     const index = this.machine.length
     if (this.node === undefined || index === 0 || index <= (this.disk.snapshot?.index ?? 0)) return
@@ -173,6 +175,6 @@ export class Member {
 
 function restored(snapshot: Snapshot): string[] {
   const machine = JSON.parse(text(snapshot.data)) as string[]
-  assert(machine.length === snapshot.index, 'a snapshot covers all up to its index')
+  assert(machine.length === snapshot.index, 'the snapshot does not cover all entries up to its index')
   return machine
 }

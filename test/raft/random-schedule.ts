@@ -1,5 +1,5 @@
-// Runs one random history of a Raft cluster, with slow disks, crashes that lose unsynced data, and a network that
-// loses, repeats, reorders and splits. Checks Raft's invariants after each step.
+// Runs one random history of a Raft cluster and checks Raft's invariants after each step. The faults are slow disks,
+// crashes that lose unsynced data, and a network that drops, duplicates and reorders messages or partitions.
 
 import { assert } from '../../src/base/assert.ts'
 import type { SeededRandom } from '../../src/base/seeded-random.ts'
@@ -9,7 +9,7 @@ import { bytes, Member, text } from './raft-cluster.ts'
 const WIRE_MAX = 30
 const SETTLE_ROUNDS = 400
 
-/** Counts events. A test over many histories checks that each event was reached. */
+/** Counters of notable events. The test uses them to check that its histories exercise each kind of event. */
 export type Coverage = Record<
   'leaders' | 'applied' | 'installed' | 'replaced' | 'transferred' | 'reads' | 'lostReadys' | 'steppedDown',
   number
@@ -20,15 +20,15 @@ export class RandomSchedule {
   readonly #coverage: Coverage
   readonly #members: readonly Member[]
   readonly #wire: Message[] = []
-  /** Group of each node. Messages between groups are lost. */
+  /** The network partition of each node. Messages between different partitions are dropped. */
   #groups: number[] = []
   #proposals = 0
   #reads = 0
-  /** Per read context: the highest commit index that any node knew when it was asked for. */
+  /** For each read context, the highest commit index on any node when the read was requested. */
   readonly #readFloors = new Map<number, number>()
   readonly #leaderOf = new Map<number, number>()
   readonly #voteOf = new Map<string, number>()
-  /** What is committed, by index − 1: once written, never changed. */
+  /** The committed entries, stored at their index minus 1. They never change once recorded. */
   readonly #committed: string[] = []
   readonly #leading = new Set<number>()
   #crashed = new Set<number>()
@@ -68,7 +68,7 @@ export class RandomSchedule {
     this.#recover()
   }
 
-  // ---- what happens -----------------------------------------------------------------------------------------
+  // ---- actions ----------------------------------------------------------------------------------------------
 
   #act(): void {
     const member = this.#members[this.#random.below(this.#members.length)]!
@@ -84,7 +84,7 @@ export class RandomSchedule {
     else this.#rare(member)
   }
 
-  /** A node that believes to be leader; an old leader may be among several. */
+  /** Returns a random node in the leader role, which may be a stale leader, or `member` if there is none. */
   #leaderOr(member: Member): Member {
     const leaders = this.#members.filter(({ node }) => node?.status().role === 'leader')
     return leaders[this.#random.below(Math.max(leaders.length, 1))] ?? member
@@ -117,7 +117,7 @@ export class RandomSchedule {
     }
   }
 
-  /** Does half a turn, so that a crash may come between taking, persisting and finishing a Ready. */
+  /** Runs half of the processing of a Ready, so that a crash can occur between taking, persisting and finishing it. */
   #halfTurn(member: Member): void {
     if (member.node === undefined) return
     if (member.taken === undefined) {
@@ -167,7 +167,7 @@ export class RandomSchedule {
     this.#wire.push(message)
   }
 
-  /** Delivers the oldest message, sometimes another one. Some messages are repeated, some are lost. */
+  /** Delivers a message, usually the oldest. Some messages are duplicated or dropped. */
   #deliver(): void {
     if (this.#wire.length === 0) return
     const at = this.#random.below(3) > 0 ? 0 : this.#random.below(this.#wire.length)
@@ -181,7 +181,7 @@ export class RandomSchedule {
     if (this.#random.below(3) > 0) receiver.work()
   }
 
-  // ---- what must hold ---------------------------------------------------------------------------------------
+  // ---- invariants -------------------------------------------------------------------------------------------
 
   #check(): void {
     for (const member of this.#members) {
@@ -202,7 +202,7 @@ export class RandomSchedule {
     }
   }
 
-  /** Election safety, and leader completeness for a new leader. */
+  /** Checks Election Safety and, for a new leader, Leader Completeness. */
   #checkLeader(member: Member, term: number): void {
     const known = this.#leaderOf.get(term)
     assert(known === undefined || known === member.id, () => `two leaders in term ${term}: ${known} and ${member.id}`)
@@ -213,12 +213,12 @@ export class RandomSchedule {
     this.#committed.forEach((entry, at) => {
       assert(
         log[at] === entry,
-        () => `leader ${member.id} of term ${term} has ${log[at]}, committed at ${at + 1} is ${entry}`
+        () => `leader ${member.id} of term ${term} has ${log[at]} at ${at + 1}, but ${entry} was committed`
       )
     })
   }
 
-  /** An entry that a leader commits is durable on a majority. */
+  /** Checks that every entry that a leader commits is durable on a majority. */
   #checkCommit(member: Member, commit: number): void {
     if (commit <= this.#committed.length) return
     const holders = this.#members.map(onDisk)
@@ -235,21 +235,21 @@ export class RandomSchedule {
     }
   }
 
-  /** State machine safety. */
+  /** Checks State Machine Safety. */
   #checkApplied(id: number, entry: LogEntry): void {
     this.#coverage.applied++
     this.#check()
     const committed = this.#committed[entry.index - 1]
     const own = `${entry.term}:${text(entry.data)}`
-    assert(committed === own, () => `${id} applied ${own} at ${entry.index}, committed is ${committed}`)
+    assert(committed === own, () => `${id} applied ${own} at ${entry.index}, but ${committed} was committed`)
   }
 
-  /** What a message promises is on the sender's disk when it is sent, and a node votes once in each term. */
+  /** Checks that a message is sent only after the state it implies is durable, and that a node votes once per term. */
   #checkPromise(message: Message): void {
     const { kind, from, to, term, index, reject } = message
     const { disk } = this.#members[from - 1]!
     if (kind === 'append' || kind === 'heartbeat' || kind === 'snapshot' || kind === 'vote') {
-      assert(disk.hardState.term >= term, () => `${rendered(message)} left before term ${term} was durable`)
+      assert(disk.hardState.term >= term, () => `${rendered(message)} was sent before term ${term} was durable`)
     }
     if (kind === 'vote' || (kind === 'vote-reply' && !reject)) {
       const candidate = kind === 'vote' ? from : to
@@ -259,16 +259,16 @@ export class RandomSchedule {
       const { hardState } = disk
       assert(
         hardState.term > term || hardState.vote === candidate,
-        () => `${rendered(message)} left before the vote was durable`
+        () => `${rendered(message)} was sent before the vote was durable`
       )
     }
     if ((kind === 'append-reply' && !reject) || kind === 'snapshot-reply') {
       const { length } = onDisk(this.#members[from - 1]!)
-      assert(length >= index || disk.hardState.term > term, () => `${rendered(message)} left with a log of ${length}`)
+      assert(length >= index || disk.hardState.term > term, () => `${rendered(message)} was sent with only ${length} durable entries`)
     }
   }
 
-  /** If two disks have an entry with the same index and term, their logs are equal up to it. */
+  /** Checks Log Matching: if two logs have an entry with the same index and term, they are equal up to that entry. */
   #checkLogMatching(): void {
     const logs = this.#members.map(onDisk)
     for (const left of logs) {
@@ -282,7 +282,7 @@ export class RandomSchedule {
     }
   }
 
-  /** Without faults a leader must appear and commit, and all nodes must apply the same entries. */
+  /** Removes all faults, and checks that a leader is elected and commits, and that all nodes apply the same entries. */
   #recover(): void {
     this.#groups = this.#members.map(() => 0)
     for (const member of this.#members) {
@@ -306,11 +306,11 @@ export class RandomSchedule {
       const heads = this.#members.map(({ machine }) => machine.findIndex((entry) => entry.endsWith(mark)))
       if (heads.every((head) => head >= 0)) {
         const histories = new Set(this.#members.map(({ machine }) => machine.slice(0, heads[0]! + 1).join()))
-        assert(histories.size === 1, 'all nodes applied the same')
+        assert(histories.size === 1, 'the nodes applied different entries')
         return
       }
       const leader = this.#members.find(({ node }) => node!.status().role === 'leader')
-      // Proposed again now and then, since a proposal may be lost with its leader.
+      // Repeat the proposal periodically, because a leader change may drop it.
       if (leader !== undefined && (!proposed || round % 40 === 0)) {
         proposed = leader.node!.propose([bytes(mark)]) !== undefined || proposed
       }
@@ -320,7 +320,7 @@ export class RandomSchedule {
   }
 }
 
-/** The log on disk as `term:data`, by index − 1. The part that a snapshot covers comes from the snapshot. */
+/** Returns the durable log, including the entries covered by the snapshot, as `term:data` at index minus 1. */
 function onDisk({ disk }: Member): string[] {
   const before = disk.snapshot === undefined ? [] : (JSON.parse(text(disk.snapshot.data)) as string[])
   return [...before, ...disk.entries.map(({ term, data }) => `${term}:${text(data)}`)]

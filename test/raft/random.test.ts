@@ -1,4 +1,4 @@
-// Raft under random faults: many short histories from fixed seeds, each checked step by step.
+// Tests Raft under random faults, with many short histories from fixed seeds that are checked at every step.
 
 import { expect } from 'chai'
 
@@ -26,10 +26,10 @@ describe('Raft under faults', () => {
       try {
         new RandomSchedule(seededRandom(seed), coverage).run(STEPS)
       } catch (error) {
-        throw new Error(`SEED=${seed} repeats it: ${String(error)}`, { cause: error })
+        throw new Error(`reproduce with SEED=${seed}: ${String(error)}`, { cause: error })
       }
     }
-    // Histories without events would prove nothing.
+    // Check that the histories exercised every kind of event. A single history need not.
     if (count === 1) return
     for (const [event, times] of Object.entries(coverage)) expect(times, event).to.be.greaterThan(count / 20)
   })

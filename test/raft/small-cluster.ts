@@ -1,4 +1,4 @@
-// Helpers for the tests of known Raft failures: clusters whose nodes act only when the test says so, and single nodes.
+// Helpers for the tests of known Raft bugs: manually stepped clusters and single nodes.
 
 import { expect } from 'chai'
 
@@ -70,7 +70,7 @@ export function single(more: Partial<RaftOptions> = {}): RaftNode {
   })
 }
 
-/** Takes a Ready and confirms it at once. */
+/** Takes a Ready, advances the node immediately, and returns the Ready. */
 export function done(node: RaftNode) {
   const ready = node.ready()
   node.advance(ready)

@@ -1,5 +1,5 @@
-// Protocol traces: runs every script in test/raft/traces and compares the output. `UPDATE=1` rewrites them: read the
-// diff.
+// Runs every script in test/raft/traces and compares its output with the recorded output. `UPDATE=1` rewrites the
+// recorded output. Review the diff afterwards.
 
 import { expect } from 'chai'
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'

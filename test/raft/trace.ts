@@ -1,7 +1,7 @@
-// A small language for protocol traces: a script of commands (`> propose 1 a`), each followed by what the nodes did.
-// A node works off all it can after each command, unless it is held: then its disk is slow. Commands:
+// A small language for Raft traces. A script is a list of commands (`> propose 1 a`), each followed by its output.
+// After each command every node processes all pending work, unless `hold` has blocked its disk. The commands are:
 //   nodes 3 [fresh] [election=10] [heartbeat=3] [inflight=4] [append=1000] [tail=2]
-//   disk 1 term=2 [vote=1] [commit=1] 1/1=a 2/2=b     restarts node 1 with that on its disk
+//   disk 1 term=2 [vote=1] [commit=1] 1/1=a 2/2=b     restarts node 1 with this disk content
 //   campaign 1 · propose 1 a b · read 1 7 · transfer 1 2 · compact 1 · tick 1 5 · tick all 5
 //   deliver [to] · settle [rounds] · drop [from] [to] · duplicate · partition 1 | 2 3 · heal
 //   hold 1 · release 1 · crash 1 · restart 1 · wipe 1 · unreachable 1 2 · snapshot-sent 1 2 ok|failed · status · logs
@@ -11,7 +11,7 @@ import { bytes, Member, text } from './raft-cluster.ts'
 
 const SETTLE_ROUNDS = 50
 
-/** The script with the output of each command below it; output lines are indented, `#` begins a comment. */
+/** Runs a script and returns it with each command's output indented below the command. `#` starts a comment. */
 export function runTrace(script: string): string {
   const trace = new Trace()
   const lines = script.split('\n').flatMap((line) => {
@@ -164,7 +164,7 @@ class Trace {
   }
 
   #answer(what: string, answer: boolean | object | undefined): void {
-    if (answer === undefined || answer === false) this.#output.push(`${what} refused`)
+    if (answer === undefined || answer === false) this.#output.push(`${what} rejected`)
   }
 
   #tick(who: string, count: number): void {
@@ -194,7 +194,7 @@ class Trace {
     if (!cut) this.#wire.push(message)
   }
 
-  /** Delivers all messages sent so far, but not the replies to them. False when there were none. */
+  /** Delivers the messages sent so far, but not the replies to them. Returns false if there were none. */
   #deliver(to: number | undefined): boolean {
     const arriving = this.#wire.filter((message) => to === undefined || message.to === to)
     this.#wire = this.#wire.filter((message) => !arriving.includes(message))
@@ -218,7 +218,7 @@ class Trace {
   }
 }
 
-/** Reads `name=number` out of a command. */
+/** Returns a function that looks up the `name=number` arguments of a command. */
 function settingsOf(words: readonly string[]): (name: string, otherwise: number) => number {
   return (name, otherwise) => {
     const word = words.find((candidate) => candidate.startsWith(`${name}=`))

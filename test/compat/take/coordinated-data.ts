@@ -1,5 +1,5 @@
-// Fills a cluster with what format version 2 added: compacted segments, transactions, committed offsets, users, ACLs
-// and quotas.
+// Fills a cluster with the data that format version 2 added: compacted segments, transactions, committed offsets,
+// users, ACLs and quotas.
 
 import type { TransactionalProducer, Weir } from '../../../src/client/types.ts'
 import { aclLines } from '../stored.ts'
@@ -26,7 +26,7 @@ export async function fillCoordinated(weir: Weir): Promise<void> {
   await weir.admin.setQuota({ user: 'alice' }, { producer_byte_rate: 1_000_000 })
 }
 
-/** Resolves with the lines that `aclLines` must return from now on. */
+/** Creates the ACLs, and returns the lines that `aclLines` must return in every later release. */
 export async function fillAcls(weir: Weir): Promise<string[]> {
   await weir.admin.addAcls([
     { principal: 'User:alice', operation: 'READ', resourceType: 'TOPIC', resourceName: 'ri', patternType: 'PREFIXED' },
@@ -72,7 +72,7 @@ async function fillTransactions(producer: TransactionalProducer, topic: string):
   }
 }
 
-/** One group commits by itself, the other in a transaction. */
+/** Commits offsets for two groups, one directly and one in a transaction. */
 async function commitOffsets(weir: Weir, producer: TransactionalProducer): Promise<void> {
   for (const group of ['readers', 'copiers']) {
     await using consumer = weir.consumer({ group, topics: ['payments'], from: 'start', autoCommit: false })

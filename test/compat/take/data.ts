@@ -1,4 +1,4 @@
-// Fills a cluster of some release with a little of everything that is stored, and packs its directories.
+// Fills a cluster of a given release with every kind of stored data, and archives its data directories.
 
 import { spawnSync } from 'node:child_process'
 import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -14,9 +14,11 @@ import { until } from './until.ts'
 const CODECS: readonly CodecName[] = ['none', 'gzip', 'snappy', 'lz4', 'zstd']
 const SMALL = { 'retention.ms': '-1', 'segment.bytes': '2048', 'index.interval.bytes': '128' }
 const EPOCH_MS = Date.UTC(2026, 0, 1)
-/** Files that every start writes anew, and that name addresses, paths or processes of one machine. */
+/**
+ * Files left out of the archive. Each start re-creates them, and they hold machine-specific addresses, paths or pids.
+ */
 const LEFT_OUT = /^(config\.json|log|LOG|LOG\.old|LOCK|lock|\.lock|compile-cache)$/
-/** For each codec and topic: enough for several segments in a partition. */
+/** The number of records per codec and topic, which is enough for several segments per partition. */
 const RECORDS = 36
 const WAIT_MS = 30_000
 
@@ -48,7 +50,7 @@ const TOPICS: readonly NewTopic[] = [
   }
 ]
 
-/** Writes `data.tar.gz` and `data.txt`, the lines it must give, into `into`. */
+/** Writes the archive `data.tar.gz` and its expected listing `data.txt` to the directory `into`. */
 export async function takeData(release: Release, port: number, into: string): Promise<void> {
   const dir = makeTempDir('compat-data')
   try {
@@ -75,7 +77,7 @@ export async function takeData(release: Release, port: number, into: string): Pr
   }
 }
 
-/** Starts the cluster three times: the metadata is then in snapshots, in tables and in the log of the controllers. */
+/** Fills the cluster over three starts, so that the controllers have metadata in snapshots, LevelDB tables and logs. */
 async function filled(release: Release, port: number, data: string): Promise<string[]> {
   const settings = ['--data', data, '--port', String(port)]
   await onCluster(release, [...settings, '--brokers', '4'], fill)
@@ -115,7 +117,7 @@ async function onCluster<T>(
 async function fill(weir: Weir, document: UpDocument): Promise<void> {
   await until('broker 4 is empty', async () => (await weir.admin.decommissionBroker(4)).remaining === 0)
   kill(document, 4, 'SIGTERM')
-  await until('broker 4 is forgotten', async () => (await weir.admin.decommissionBroker(4)).forgotten)
+  await until('broker 4 is unregistered', async () => (await weir.admin.decommissionBroker(4)).forgotten)
   for (const topic of TOPICS) {
     await weir.admin.createTopic(topic)
     await weir.admin.waitForTopic(topic.name, WAIT_MS)
@@ -131,12 +133,12 @@ async function fill(weir: Weir, document: UpDocument): Promise<void> {
   await fillCoordinated(weir)
 }
 
-/** Resolves with the lines that `storedLines` must give from now on. */
+/** Kills brokers while producing, and returns the lines that `storedLines` must return in every later release. */
 async function crash(weir: Weir, document: UpDocument, release: Release): Promise<string[]> {
   const producer = weir.producer({ lingerMs: 0 })
   await send(producer, 'again', 5, 'made again')
   await send(producer, 'rich', 9, 'before the crash')
-  // Other replicas take over leadership, in a higher epoch.
+  // Killing broker 2 moves its leaderships to other replicas, which raises the leader epochs.
   kill(document, 2, 'SIGKILL')
   await send(producer, 'rich', 9, 'after the crash')
   const { dir } = document.brokers.find(({ id }) => id === 2)!
@@ -144,7 +146,7 @@ async function crash(weir: Weir, document: UpDocument, release: Release): Promis
   try {
     await until('all replicas are in sync', async () => (await weir.admin.listPartitions([], true)).length === 0)
     const before = await storedLines(weir)
-    // Broker 3 has no clean shutdown after this: its next start runs log recovery.
+    // Broker 3 stays without a clean shutdown marker, so its next start runs log recovery.
     kill(document, 3, 'SIGKILL')
     await send(producer, 'rich', 6, 'without broker 3')
     await producer.close()
@@ -176,7 +178,10 @@ async function produceAll(weir: Weir): Promise<void> {
   await plain.close()
 }
 
-/** Sends one record after all others, alone: so there are batches of several records, and of one. */
+/**
+ * Sends all records but one together and then the remaining one alone, to create multi-record and single-record
+ * batches.
+ */
 async function send(producer: Producer, topic: string, count: number, text: string): Promise<void> {
   const records = Array.from({ length: count }, (_unset, index) => recordOf(topic, index, text))
   await Promise.all(records.slice(1).map((record) => producer.send(record)))
@@ -211,6 +216,6 @@ function clean(data: string): void {
   }
   for (const entry of readdirSync(data, { recursive: true, withFileTypes: true })) {
     const path = join(entry.parentPath, entry.name)
-    if (entry.isFile() && readFileSync(path).includes(data)) throw new Error(`${path} names the directory it was in`)
+    if (entry.isFile() && readFileSync(path).includes(data)) throw new Error(`${path} contains the absolute path of the data directory`)
   }
 }

@@ -1,4 +1,4 @@
-// What a release shows to programs, as lines `name = facts`: one for each thing that a program can lean on.
+// Lists the static interfaces of a release, with one `name = facts` line for each item that a program can depend on.
 
 import { spawnSync } from 'node:child_process'
 import { readdirSync } from 'node:fs'
@@ -9,7 +9,7 @@ import protobuf from 'protobufjs'
 import { builtPath } from '../../support/paths.ts'
 import type { Release } from './release.ts'
 
-/** File names in a sample, without `.txt`, and what yields their lines. */
+/** Maps each file name in a sample (without `.txt`) to the function that produces its lines. */
 export const INTERFACES = {
   commands: commandLines,
   settings: settingLines,
@@ -50,7 +50,7 @@ function settingLines(release: Release): readonly string[] {
 
 function output(args: readonly string[]): string {
   const { stdout, stderr, status } = spawnSync(process.execPath, args, { encoding: 'utf8' })
-  if (status !== 0) throw new Error(`${args.join(' ')} ended with ${status}: ${stderr}`)
+  if (status !== 0) throw new Error(`${args.join(' ')} exited with ${status}: ${stderr}`)
   return stdout
 }
 

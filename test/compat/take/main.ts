@@ -1,4 +1,4 @@
-// `make compat-sample`: takes down what a release promises, for every later one to be tested against.
+// Implements `make compat-sample`, which records the interfaces and data of a release for testing later releases.
 
 import { cpSync, mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
@@ -10,12 +10,12 @@ import { ended, Release } from './release.ts'
 import { commandOutput, nodeLines } from './running.ts'
 import { typeFiles } from './types.ts'
 
-/** `weir up` takes up to two thousand ports from here on. */
+/** The base port of `weir up`, which uses ports up to 2,000 above it. */
 const PORT = 19_000
 
 const [checkout, version] = process.argv.slice(2)
 if (checkout === undefined || version === undefined || !/^v\d+$/.test(version)) {
-  console.error('usage: make compat-sample CHECKOUT=DIRECTORY VERSION=v2 (a checkout after its own `make build`)')
+  console.error('usage: make compat-sample CHECKOUT=DIRECTORY VERSION=v2 (run `make build` in DIRECTORY first)')
   process.exit(2)
 }
 const release = new Release(checkout)

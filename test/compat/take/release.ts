@@ -1,4 +1,4 @@
-// A built checkout of some release, used as its users do: by its package exports and its command line.
+// Wraps a built checkout of a release, and accesses it as users do: through its package exports and its command line.
 
 import { spawn, type ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
@@ -45,12 +45,15 @@ export class Release {
     return import(entry) as Promise<typeof sdk>
   }
 
-  /** Its stdout must be read, its stderr is shown. */
+  /** Starts a `weir` command. The caller must read its stdout. Its stderr is inherited. */
   start(args: readonly string[]): ChildProcess {
     return spawn(process.execPath, [this.main, ...args], { stdio: ['ignore', 'pipe', 'inherit'] })
   }
 
-  /** `weir up`; resolves with what it prints once the cluster is ready, rejects with what it says when it ends. */
+  /**
+   * Runs `weir up`, and resolves with its JSON output when the cluster is ready. Rejects with its stderr if it exits
+   * first.
+   */
   async up(
     args: readonly string[],
     env: Readonly<Record<string, string>> = {}
@@ -59,7 +62,7 @@ export class Release {
       stdio: ['ignore', 'pipe', 'pipe'],
       env: { ...process.env, ...env }
     })
-    // It must not outlive a test that is interrupted.
+    // Stop the cluster even if the test is interrupted.
     const kill = () => {
       child.kill('SIGTERM')
     }
@@ -74,7 +77,7 @@ export class Release {
     const line = await Promise.race([
       once(createInterface({ input: child.stdout }), 'line') as Promise<[string]>,
       once(child, 'close').then(([code]) => {
-        throw new Error(`weir up ended with ${String(code)}: ${said}`)
+        throw new Error(`weir up exited with ${String(code)}: ${said}`)
       })
     ])
     return { process: child, document: JSON.parse(line[0]) as UpDocument }

@@ -1,5 +1,5 @@
-// What a running cluster shows to programs, as lines `name = facts`: ports, HTTP routes, metrics, settings that admins
-// change, versions of Kafka's APIs, and the exit codes and JSON fields of the command line.
+// Lists the interfaces of a running cluster as `name = facts` lines: ports, HTTP routes, metrics, topic and broker
+// settings, Kafka API versions, and the exit codes and JSON fields of the command line.
 
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -15,12 +15,12 @@ const HTTP_PATHS = ['/metrics', '/health', '/status', '/nowhere']
 /** A topic that exists only while its settings are described. */
 const PROBE = 'probe'
 const TIMEOUT_MS = 10_000
-/** A busy machine must not change an exit code. */
+/** A long timeout, so that a busy machine does not change an exit code. */
 const PATIENT = ['--timeout', '30s']
 /** Metrics whose labels appear only after the first garbage collections. */
 const LATE_LABELS = /_gc_/
 
-/** A cluster that `weir up --port BASE` has made ready. */
+/** A ready cluster that was started with `weir up --port BASE`. */
 export interface Running {
   readonly release: Release
   readonly base: number
@@ -72,7 +72,7 @@ function metricLines(kind: string, page: string): string[] {
   return [...lines]
 }
 
-/** Of topics and brokers, with those that only Kafka's tools know. */
+/** Lists the topic and broker settings, including those that exist only for compatibility with Kafka's tools. */
 async function settingLines({ release, document }: Running): Promise<string[]> {
   const { connect } = await release.sdk()
   const weir = await connect({ bootstrap: document.brokers.map(({ grpc }) => grpc) })
@@ -116,7 +116,10 @@ async function kafkaLines({ document }: Running): Promise<string[]> {
 
 // ---- the command line -------------------------------------------------------------------------------------
 
-/** Runs the commands of `directory`/commands.txt but `omitted`, one after the other, with `--format json`. */
+/**
+ * Runs each command in `directory`/commands.txt except `omitted` with `--format json`, and lists its exit code and
+ * fields.
+ */
 export async function commandOutput(
   { release, document }: Running,
   directory: string,
@@ -157,7 +160,7 @@ export async function commandOutput(
   })
 }
 
-/** Every field in any of the documents, with the types of its values. Elements of a list count as one. */
+/** Lists every field of the documents with the types of its values. All elements of an array share one path. */
 function fieldLines(name: string, documents: readonly unknown[]): string[] {
   const types = new Map<string, Set<string>>()
   const visit = (path: string, value: unknown) => {

@@ -1,11 +1,11 @@
-// The type declarations that the package exports, with all that they import.
+// Collects the type declarations that the package exports, and all declarations that they import.
 
 import { existsSync, readFileSync } from 'node:fs'
 import { join, posix } from 'node:path'
 
 import type { Release } from './release.ts'
 
-/** Declaration files by their path below the compiled sources. */
+/** Returns the content of each declaration file, keyed by its path relative to dist/src. */
 export function typeFiles(release: Release): ReadonlyMap<string, string> {
   const sources = join(release.root, 'dist/src')
   const texts = new Map<string, string>()

@@ -1,9 +1,9 @@
-// Loaded before a command line (`node --import`): prints its tree of commands instead of running one.
+// Preloaded with `node --import`, this makes the `weir` command print its command tree instead of running a command.
 
 import { createRequire } from 'node:module'
 import { realpathSync } from 'node:fs'
 
-/** What is read of commander's classes. */
+/** The members of commander's Command class that this file reads. */
 interface CommandLike {
   name(): string
   readonly commands: readonly CommandLike[]
@@ -13,7 +13,7 @@ interface CommandLike {
 interface OptionLike {
   readonly short?: string
   readonly long?: string
-  /** Whether it takes a value that must be given, or one that may be. */
+  /** `required` and `optional` say whether the option's value is required or optional. A switch has neither. */
   readonly required: boolean
   readonly optional: boolean
   readonly mandatory: boolean

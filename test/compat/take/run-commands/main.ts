@@ -1,5 +1,5 @@
-// Runs one command line after another in this process, as each would run in its own: that takes a tenth of the time.
-// Arguments: the program, then a JSON list of argument lists. After each one's output comes a line `exit CODE`.
+// Runs several `weir` commands in this one process, which is ten times faster than starting a process for each. The
+// arguments are the program and a JSON array of argument lists. Each command's output is followed by `exit CODE`.
 
 import { syncBuiltinESMExports } from 'node:module'
 import { pathToFileURL } from 'node:url'
@@ -14,7 +14,7 @@ syncBuiltinESMExports()
 
 for (const [index, args] of (JSON.parse(commands!) as readonly (readonly string[])[]).entries()) {
   process.argv = [node!, program!, ...args]
-  // Another address is another module: the program runs anew, what it imports is shared.
+  // A distinct query string makes Node evaluate the program again, while its imports stay cached.
   await import(`${pathToFileURL(program!).href}?run=${index}`)
   process.stdout.write(`exit ${codes.at(-1)}\n`)
 }
