@@ -1,4 +1,4 @@
-// Measures compaction: its speed on files, its memory with many keys, and what producers notice of it.
+// Measures compaction: its throughput, its memory use with many keys, and its effect on produce latency.
 
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -16,7 +16,7 @@ import type { Stage } from './stage.ts'
 
 const MIB = 1024 * 1024
 const SEGMENT_BYTES = 64 * MIB
-/** log.cleaner.dedupe.buffer.size */
+/** The value of log.cleaner.dedupe.buffer.size. */
 const MAP_BYTES = 128 * MIB
 const RATE = 1_000
 const LATENCY_MS = 8_000
@@ -47,7 +47,7 @@ export async function compactionRow(stage: Stage): Promise<Line[]> {
   const others = endOthers()
   return [
     {
-      figure: 'compaction of records of 1 KiB',
+      figure: 'compaction throughput, 1 KiB records',
       value: speed.mbPerSecond,
       unit: 'MB/s',
       aim: { least: 60 },
@@ -71,7 +71,7 @@ export async function compactionRow(stage: Stage): Promise<Line[]> {
   ]
 }
 
-/** Compacts a log of its own to its end, in the thread that brokers use. */
+/** Generates a log and measures its full compaction in the same cleaner thread that brokers use. */
 async function measured(shape: LogShape): Promise<Measured> {
   const dir = mkdtempSync(join(tmpdir(), 'weir-compaction-'))
   const cleaning = cleaningThread()
@@ -126,7 +126,7 @@ async function measured(shape: LogShape): Promise<Measured> {
   }
 }
 
-/** Keys come in a fixed mix, so that each is there about equally often. */
+/** Writes the segment files of a log. Keys follow a fixed permutation, so each key occurs about equally often. */
 function writeLog(dir: string, { keys, records, valueBytes }: LogShape) {
   const perBatch = Math.ceil(16_384 / (valueBytes + 20))
   const value = new Uint8Array(valueBytes).fill(120)
@@ -158,7 +158,7 @@ function writeLog(dir: string, { keys, records, valueBytes }: LogShape) {
   return { bases, bytes, endOffset: offset }
 }
 
-/** `end` returns how much memory this process took more at most, MiB. */
+/** Starts sampling this process's RSS. `end` stops sampling and returns the peak increase in MiB. */
 function watchMemory(): { end(): number } {
   const before = process.memoryUsage.rss()
   let most = before
@@ -173,7 +173,7 @@ function watchMemory(): { end(): number } {
   }
 }
 
-/** p99 of a steady load on one topic, before and while brokers compact another one. */
+/** Measures the produce p99 of a steady load on one topic, first alone and then while another topic is compacted. */
 async function producedMeanwhile(stage: Stage): Promise<{ readonly calmMs: number; readonly busyMs: number }> {
   const context = await stage.context()
   const latency = async () =>
@@ -242,5 +242,5 @@ async function begun(weir: Weir, name: string): Promise<void> {
     }
     await sleep(100)
   }
-  throw new Error(`no broker compacts ${name} after ${STARTS_WITHIN_MS} ms`)
+  throw new Error(`no broker started compacting ${name} within ${STARTS_WITHIN_MS} ms`)
 }

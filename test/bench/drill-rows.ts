@@ -1,4 +1,4 @@
-// Measures faults: how long nothing is acknowledged after a node is killed or stopped.
+// Measures failover time: how long no record is acknowledged after a node is killed or paused.
 
 import { connect } from '../../src/client/index.ts'
 import { runDrill, type DrillReport } from '../../src/drill/drill-runner.ts'
@@ -33,14 +33,14 @@ export async function killControllerRow(stage: Stage): Promise<Line[]> {
   const report = await drill(stage, 'kill-controller')
   return [
     {
-      figure: 'kill-controller: to the next metadata commit, p50',
+      figure: 'kill-controller: time to the next metadata commit, p50',
       value: report.metadataCommitMs?.p50,
       unit: 'ms',
       aim: { most: 350 }
     },
     { figure: '  p99', value: report.metadataCommitMs?.p99, unit: 'ms', aim: { most: 900 } },
     {
-      figure: '  longest gap of acknowledgements meanwhile',
+      figure: '  longest gap between acknowledgments',
       value: report.unavailableMs.max,
       unit: 'ms',
       aim: { most: 50 },
@@ -68,23 +68,23 @@ function gapLines(report: DrillReport, { p50, p99 }: Expected): Line[] {
   ]
 }
 
-/** What was acknowledged and is not there is worse than any time. */
+/** Summarizes the correctness of a drill. Lost records are in capitals, because they matter more than any timing. */
 function verdictText({ acked, ackedLost, duplicated, reordered, corrupt, failed }: DrillReport): string {
   const wrong = [
     [ackedLost, 'LOST'],
-    [duplicated, 'twice'],
-    [reordered, 'out of order'],
+    [duplicated, 'duplicated'],
+    [reordered, 'reordered'],
     [corrupt, 'corrupt'],
-    [failed, 'refused']
+    [failed, 'failed']
   ] as const
   const found = wrong.filter(([count]) => count > 0).map(([count, what]) => `${count} ${what}`)
   return `${acked} acknowledged, ${found.length === 0 ? 'none lost' : found.join(', ')}`
 }
 
-/** On a cluster of its own. */
+/** Runs a drill on a new cluster. */
 async function drill(stage: Stage, name: string): Promise<DrillReport> {
   const script = DRILLS.find((one) => one.name === name)
-  if (script === undefined) throw new Error(`there is no drill ${name}`)
+  if (script === undefined) throw new Error(`unknown drill ${name}`)
   const cluster = await stage.newCluster()
   try {
     const weir = await connect({ bootstrap: cluster.bootstrap, timeoutMs: TIMEOUT_MS })

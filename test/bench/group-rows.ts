@@ -1,5 +1,4 @@
-// Measures what many consumer groups cost: memory of the brokers, and the time until other brokers coordinate the
-// groups of one that was killed.
+// Measures the cost of many consumer groups: broker memory, and the failover time after a coordinator is killed.
 
 import { setTimeout as sleep } from 'node:timers/promises'
 
@@ -13,14 +12,14 @@ import { rssMib } from './process-figures.ts'
 import type { Stage } from './stage.ts'
 
 const GROUPS = 10_000
-/** Made before memory is measured: a broker at work needs more than a new one, whatever its work. */
+/** The number of groups created before the memory baseline is taken, to exclude the one-time growth of a new broker. */
 const EARLIER_GROUPS = 1_000
 const PARTITIONS = 12
 const TOPIC = 'groups'
 const SETTLE_MS = 3_000
-/** The members send no heartbeats. */
+/** A long session timeout, because the members send no heartbeats. */
 const SESSION_MS = 1_800_000
-/** A coordinator that goes may leave a member whose id nobody got. The group drops it after this time. */
+/** A short rebalance timeout. A coordinator change can leave an orphaned member, which is removed after this time. */
 const REBALANCE_MS = 1_000
 
 const MEMBER = { protocolType: 'consumer', protocolName: 'range', groupInstanceId: null } as const
@@ -41,7 +40,7 @@ export async function groupsRow(stage: Stage): Promise<Line[]> {
     await sleep(SETTLE_MS)
     const before = cluster.brokers.map(({ pid }) => rssMib(pid) ?? NaN)
     const seconds = await groups.make(makeGroup)
-    stage.options.say(`${GROUPS} groups made in ${Math.round(seconds)} s`)
+    stage.options.say(`${GROUPS} groups created in ${Math.round(seconds)} s`)
     await sleep(SETTLE_MS)
     const more = cluster.brokers.map(({ pid }, index) => (rssMib(pid) ?? NaN) - before[index]!)
     const [address, groupIds] = [...(await groups.coordinators())].sort(([, a], [, b]) => b.length - a.length)[0]!
@@ -52,14 +51,14 @@ export async function groupsRow(stage: Stage): Promise<Line[]> {
     })
     return [
       {
-        figure: `${GROUPS} groups of one member, half of either protocol: memory of the largest broker`,
+        figure: `${GROUPS} single-member groups (half classic, half consumer protocol): largest broker memory increase`,
         value: Math.max(...more),
-        unit: 'MiB more',
+        unit: 'MiB',
         aim: { most: 100 }
       },
-      { figure: '  their members join, sync and commit', value: GROUPS / seconds, unit: 'groups/s' },
+      { figure: '  rate of joining, syncing and committing', value: GROUPS / seconds, unit: 'groups/s' },
       {
-        figure: '  coordinator killed: the last of its groups answers again',
+        figure: '  coordinator killed: time until all its groups are served again',
         value: tookMs,
         unit: 'ms',
         aim: { most: 1_000 }

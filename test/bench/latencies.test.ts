@@ -1,15 +1,15 @@
-// Percentiles of durations: nearest rank, whatever their order and number.
+// Tests latency percentiles, which use the nearest-rank method.
 
 import { expect } from 'chai'
 
 import { Latencies } from '../../src/bench/latencies.ts'
 
 describe('Latencies', () => {
-  it('is 0 without values', () => {
+  it('returns zeros when there are no values', () => {
     expect(new Latencies().percentiles()).to.deep.equal({ count: 0, p50: 0, p99: 0, p999: 0, max: 0 })
   })
 
-  it('takes the nearest rank, and grows as needed', () => {
+  it('uses the nearest rank, and grows its buffer as needed', () => {
     const latencies = new Latencies()
     for (let value = 10_000; value >= 1; value--) latencies.add(value)
     expect(latencies.percentiles()).to.deep.equal({ count: 10_000, p50: 5_000, p99: 9_900, p999: 9_990, max: 10_000 })

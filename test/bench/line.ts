@@ -1,17 +1,17 @@
-// One result of `make bench` with its references, and the table of all results.
+// Defines one result of `make bench` with its target, and formats the table of all results.
 
 import { table } from '../../src/cli/output/table.ts'
 
 export interface Line {
   readonly figure: string
-  /** Undefined when it could not be measured; `note` says why. */
+  /** The measured value, or undefined if it could not be measured. In that case `note` gives the reason. */
   readonly value: number | undefined
   readonly unit: string
-  /** Our goal: an upper or a lower limit. */
+  /** The target, as an upper or a lower bound. */
   readonly aim?: { readonly most: number } | { readonly least: number }
-  /** What the machine itself can do, in the same unit, taken in the same run. */
+  /** The hardware limit for comparison, in the same unit and measured in the same run. */
   readonly limit?: number | undefined
-  /** CPU time used by other programs during the measurement, percent of all cores. */
+  /** The CPU that other programs used during the measurement, as a percentage of all cores. */
   readonly otherLoad?: number
   readonly note?: string
 }
@@ -20,7 +20,7 @@ export interface RowLine extends Line {
   readonly row: string
 }
 
-/** Undefined when there is nothing to meet, or nothing measured. */
+/** Returns whether the result meets its target, or undefined if it has no target or no value. */
 export function isMet({ value, aim }: Line): boolean | undefined {
   if (value === undefined || aim === undefined) return undefined
   return 'most' in aim ? value <= aim.most : value >= aim.least
@@ -30,7 +30,7 @@ const OTHER_LOAD_NOTED = 5
 
 export function linesText(lines: readonly RowLine[]): string {
   return table(
-    ['row', 'figure', 'measured', 'unit', 'aim', 'met', 'machine', 'note'],
+    ['row', 'metric', 'measured', 'unit', 'target', 'met', 'hardware limit', 'note'],
     lines.map((line) => [
       line.row,
       line.figure,
@@ -61,6 +61,6 @@ function metText(line: Line): string {
 }
 
 function noteText({ note, otherLoad }: Line): string {
-  const load = otherLoad !== undefined && otherLoad >= OTHER_LOAD_NOTED ? `others took ${Math.round(otherLoad)} %` : ''
+  const load = otherLoad !== undefined && otherLoad >= OTHER_LOAD_NOTED ? `other processes used ${Math.round(otherLoad)} % CPU` : ''
   return [note ?? '', load].filter((text) => text !== '').join('; ')
 }

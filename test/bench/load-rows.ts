@@ -1,4 +1,4 @@
-// Measures load: producing, fetching, latency at a fixed rate, many partitions, and a long run.
+// Measures produce and fetch throughput, latency at a fixed rate, the creation of many partitions, and a soak run.
 
 import { execFileSync } from 'node:child_process'
 import { existsSync, readdirSync } from 'node:fs'
@@ -17,7 +17,7 @@ import type { Line } from './line.ts'
 import { rssMib } from './process-figures.ts'
 import type { Stage } from './stage.ts'
 
-/** Goals in records per second, by flush mode and batch size. */
+/** The targets in records per second, by flush mode and batch size. */
 const PRODUCE_GOALS = { sync: { 16_384: 7_392, 131_072: 30_000 }, replicated: { 16_384: 28_000, 131_072: 80_000 } }
 const LATENCY_GOALS_MS = { sync: { p50: 7.38, p99: 28.4 }, replicated: { p50: 4.49, p99: 14 } }
 const PRODUCE_MS = 4_000
@@ -27,7 +27,7 @@ const FILL_RECORDS = 250_000
 const RATE = 1_000
 const LOOP_DELAY_MS = 50
 const RSS_SAMPLE_MS = 1_000
-/** Memory is counted from here on: by then buffers have been made. */
+/** RSS sampling starts after this time, when the brokers have allocated their buffers. */
 const RSS_FROM_MS = 5_000
 
 const LOAD: Load = {
@@ -67,21 +67,21 @@ export async function produceRow(stage: Stage): Promise<Line[]> {
           otherLoad
         },
         {
-          figure: '  the same',
+          figure: '  throughput',
           value: sdk.mbPerSecond,
           unit: 'MB/s',
           limit: flushMode === 'sync' ? perBatch : loopbackMbPerSecond,
-          note: flushMode === 'sync' ? 'machine: 3 loops of one fdatasync a batch, each' : 'machine: loopback TCP'
+          note: flushMode === 'sync' ? 'limit: each of 3 loops with one fdatasync per batch' : 'limit: loopback TCP'
         },
-        { figure: '  batches made beforehand, past the SDK', value: raw.mbPerSecond, unit: 'MB/s' },
+        { figure: '  prebuilt batches, without the SDK', value: raw.mbPerSecond, unit: 'MB/s' },
         {
-          figure: '  CPU of client and of all nodes',
+          figure: '  CPU of the client and all nodes',
           value: sdk.cpuSecondsPerGb.client + nodesCost(sdk),
           unit: 's/GB',
           note: `client ${sdk.cpuSecondsPerGb.client}`
         },
         {
-          figure: '  event loop p99, worst broker',
+          figure: '  event loop delay p99, worst broker',
           value: loopDelay(sdk.nodes),
           unit: 'ms',
           aim: { most: LOOP_DELAY_MS }
@@ -100,7 +100,7 @@ function loopDelay(nodes: readonly NodeMetrics[]): number {
   return Math.max(...nodes.filter(({ node }) => node.startsWith('broker')).map(({ loopDelayP99Ms }) => loopDelayP99Ms))
 }
 
-/** One partition: all comes from one broker. */
+/** Measures fetch throughput on one partition, so that a single broker serves all data. */
 export async function fetchRow(stage: Stage): Promise<Line[]> {
   const context = await stage.context()
   const cluster = await stage.cluster()
@@ -131,7 +131,7 @@ export async function fetchRow(stage: Stage): Promise<Line[]> {
         otherLoad
       },
       {
-        figure: '  CPU of client and of all nodes',
+        figure: '  CPU of the client and all nodes',
         value: warm.cpuSecondsPerGb.client + nodesCost(warm),
         unit: 's/GB',
         note: `client ${warm.cpuSecondsPerGb.client}`
@@ -140,14 +140,14 @@ export async function fetchRow(stage: Stage): Promise<Line[]> {
         figure: '  not in the page cache',
         value: cold?.mbPerSecond,
         unit: 'MB/s',
-        note: dropped ? '' : 'needs `dd` that drops a file from the page cache'
+        note: dropped ? '' : 'requires `dd` with iflag=nocache'
       },
-      { figure: '  batches counted, past the SDK', value: raw.mbPerSecond, unit: 'MB/s' }
+      { figure: '  batches only counted, without the SDK', value: raw.mbPerSecond, unit: 'MB/s' }
     ]
   })
 }
 
-/** False where the machine has no tool for it. */
+/** Evicts the log files of a topic from the page cache. Returns false if there are none or the tools are missing. */
 export function dropPageCache({ brokers }: LocalCluster, topic: string): boolean {
   const files = brokers.flatMap(({ dir }) =>
     readdirSync(dir, { recursive: true, encoding: 'utf8' })
@@ -156,7 +156,7 @@ export function dropPageCache({ brokers }: LocalCluster, topic: string): boolean
   )
   try {
     for (const file of files.filter((one) => existsSync(one))) {
-      // Only what is on the disk can be dropped.
+      // Sync first, because dirty pages cannot be evicted.
       execFileSync('sync', [file], { stdio: 'ignore' })
       execFileSync('dd', [`if=${file}`, 'iflag=nocache', 'count=0'], { stdio: 'ignore' })
     }
@@ -183,7 +183,7 @@ export async function latencyRow(stage: Stage): Promise<Line[]> {
     const what = `${RATE.toLocaleString('en-US')} records/s, ${flushMode}`
     lines.push(
       {
-        figure: `${what}: due to acknowledged, p50`,
+        figure: `${what}: latency from scheduled send to ack, p50`,
         value: produceMs.p50,
         unit: 'ms',
         aim: { most: goal.p50 },
@@ -192,7 +192,7 @@ export async function latencyRow(stage: Stage): Promise<Line[]> {
       },
       { figure: '  p99', value: produceMs.p99, unit: 'ms', aim: { most: goal.p99 } },
       { figure: '  max', value: produceMs.max, unit: 'ms' },
-      { figure: '  due to consumed, p50', value: consumeMs.p50, unit: 'ms' },
+      { figure: '  latency from scheduled send to consumer, p50', value: consumeMs.p50, unit: 'ms' },
       { figure: '  p99', value: consumeMs.p99, unit: 'ms' }
     )
   }
@@ -202,13 +202,13 @@ export async function latencyRow(stage: Stage): Promise<Line[]> {
 export async function partitionsRow(stage: Stage): Promise<Line[]> {
   const { createMs, ledMs, deleteMs } = await benchPartitions(await stage.context(), 1_000, 3)
   return [
-    { figure: '1,000 partitions, RF 3: committed', value: createMs, unit: 'ms' },
-    { figure: '  all led', value: ledMs, unit: 'ms', aim: { most: 5_000 } },
+    { figure: '1,000 partitions, RF 3: creation committed', value: createMs, unit: 'ms' },
+    { figure: '  all leaders elected', value: ledMs, unit: 'ms', aim: { most: 5_000 } },
     { figure: '  deleted', value: deleteMs, unit: 'ms' }
   ]
 }
 
-/** Memory and event loop over a long run at a fixed rate. */
+/** Measures memory and event loop delay during a long run at a fixed rate. */
 export async function soakRow(stage: Stage): Promise<Line[]> {
   const context = await stage.context()
   const { brokers } = await stage.cluster()
@@ -233,7 +233,7 @@ export async function soakRow(stage: Stage): Promise<Line[]> {
   const what = `soak ${soakSeconds} s at ${RATE.toLocaleString('en-US')} records/s`
   return [
     {
-      figure: `${what}: RSS of the largest broker, first`,
+      figure: `${what}: RSS of the largest broker, first sample`,
       value: largest(samples[0]),
       unit: 'MiB',
       otherLoad: endOthers()
@@ -243,14 +243,14 @@ export async function soakRow(stage: Stage): Promise<Line[]> {
       value: largest(samples[(samples.length * quarter) >> 2]),
       unit: 'MiB'
     })),
-    { figure: '  last', value: largest(samples.at(-1)), unit: 'MiB', note: `${samples.length} samples` },
+    { figure: '  last sample', value: largest(samples.at(-1)), unit: 'MiB', note: `${samples.length} samples` },
     {
-      figure: '  event loop p99, worst broker',
+      figure: '  event loop delay p99, worst broker',
       value: loopDelay(report.nodes),
       unit: 'ms',
       aim: { most: LOOP_DELAY_MS }
     },
-    { figure: '  due to acknowledged, p99', value: report.produceMs.p99, unit: 'ms' },
+    { figure: '  latency from scheduled send to ack, p99', value: report.produceMs.p99, unit: 'ms' },
     { figure: '  max', value: report.produceMs.max, unit: 'ms' }
   ]
 }

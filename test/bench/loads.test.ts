@@ -1,4 +1,5 @@
-// Every load, small, on a cluster in this process: it ends, it counts what it sent, and it leaves no topic behind.
+// Runs a small version of each benchmark workload in process, and checks that it counts correctly and deletes its
+// topic.
 
 import { expect } from 'chai'
 
@@ -27,7 +28,7 @@ const LOAD: Load = {
   lingerMs: 0
 }
 
-describe('loads of the bench', () => {
+describe('benchmark workloads', () => {
   let cluster: Cluster
   let context: BenchContext
 
@@ -42,7 +43,7 @@ describe('loads of the bench', () => {
       ownCpuSeconds: () => 0,
       signal: new AbortController().signal,
       onProgress: () => undefined,
-      scrape: () => Promise.reject(new Error('there is no HTTP here'))
+      scrape: () => Promise.reject(new Error('the in-process cluster has no HTTP endpoint'))
     }
   })
   after(() => cluster.close())
@@ -57,14 +58,14 @@ describe('loads of the bench', () => {
     expect(report.cpuSecondsPerGb).to.deep.equal({ client: 0, nodes: undefined })
   })
 
-  it('raw produce: whole batches, at least as many records as asked for', async () => {
+  it('raw produce: sends whole batches with at least the requested number of records', async () => {
     const report = await benchRawProduce(context, LOAD)
     expect(report.path).to.equal('raw')
     expect(report.records).to.be.within(500, 600)
     expect(report.bytes).to.equal(report.records * 100)
   })
 
-  it('fetch: reads what it wrote, through the SDK and past it', async () => {
+  it('fetch: reads what it wrote, with and without the SDK', async () => {
     const sdk = await benchFetch(context, LOAD, fetchBySdk)
     expect(sdk.records).to.be.within(500, 600)
     expect(sdk.bytes).to.equal(sdk.records * 100)
@@ -72,7 +73,7 @@ describe('loads of the bench', () => {
     expect(raw.records).to.be.within(500, 600)
   })
 
-  it('fetch of a given topic stops at the number asked for, and keeps the topic', async () => {
+  it('fetch: stops at the requested count on an existing topic, and keeps the topic', async () => {
     await context.weir.admin.createTopic({ name: 'given', partitions: 1, replicationFactor: 1 })
     const load = { ...LOAD, topic: 'given' }
     await benchProduce(context, load)
@@ -82,8 +83,8 @@ describe('loads of the bench', () => {
     await context.weir.admin.deleteTopic('given')
   })
 
-  it('latency: every record is timed to its acknowledgement and to its consumer', async () => {
-    // What is due in the first second only warms up.
+  it('latency: measures the time to the acknowledgment and to the consumer', async () => {
+    // The records of the first second are warm-up and are not measured.
     const report = await benchLatency(context, { ...LOAD, records: 600 }, 500)
     expect(report.records).to.equal(600)
     expect(report.produceMs.count).to.equal(100)
@@ -91,13 +92,13 @@ describe('loads of the bench', () => {
     expect(report.produceMs.p50).to.be.above(0)
   })
 
-  it('partitions: created, led, deleted', async () => {
+  it('partitions: times creation, leader election and deletion', async () => {
     const report = await benchPartitions(context, 20, 2)
     expect(report).to.include({ partitions: 20, replicationFactor: 2 })
     expect(report.ledMs).to.be.at.least(report.createMs)
   })
 
-  it('an aborted run ends early with what it has', async () => {
+  it('returns partial results when the run is aborted', async () => {
     const abort = new AbortController()
     const onProgress = (done: number) => {
       if (done > 0) abort.abort()
@@ -106,7 +107,7 @@ describe('loads of the bench', () => {
     expect(report.records).to.be.above(0)
   })
 
-  it('rejects with the error of the cluster, and deletes the topic anyway', async () => {
+  it('rejects with the cluster\'s error, and still deletes the topic', async () => {
     const tooLarge: Load = { ...LOAD, recordBytes: 2_000_000, compression: 'none' }
     const refused = await benchRawProduce(context, tooLarge).catch((error: unknown) => error)
     expect(refused).to.be.instanceOf(WeirError).with.property('name', 'MESSAGE_TOO_LARGE')

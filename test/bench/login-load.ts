@@ -1,5 +1,5 @@
-// Logs in to a cluster with SCRAM at a fixed rate, in a process of its own, until its standard input ends. It prints a
-// line when it has warmed up, and at the end a report about the time since then.
+// A load generator process that authenticates to a cluster with SCRAM at a fixed rate until its stdin closes. It prints
+// one line after warming up, and finally a JSON report that covers the time since then.
 
 import { createHmac, randomBytes } from 'node:crypto'
 import { readFileSync } from 'node:fs'
@@ -17,22 +17,24 @@ const TICK_MS = 10
 const CONNECTIONS = 30
 const WARM_UP_MS = 3_000
 
-/** `open`: as when Kafka clients log in again. `new`: each login has a connection and a whole handshake of TLS. */
+/** `open` re-authenticates on existing connections. `new` opens a connection with a full TLS handshake each time. */
 export type Connections = 'open' | 'new'
 
 export interface LoginReport {
   readonly succeeded: number
   readonly failed: number
   readonly ms: number
-  /** Of this process. */
+  /** The CPU time that the load generator used. */
   readonly cpuMs: number
 }
 
-/** `args`: a client file with user and password, Kafka addresses, logins a second, `Connections`. */
+/**
+ * The arguments are a client file with credentials, the Kafka addresses, the rate per second and the connection mode.
+ */
 export async function runLoginLoad([file, addresses, perSecond, connections]: readonly string[]): Promise<void> {
   const { password = '', tls, user = '' } = readClientFile(file!)
   const brokers = addresses!.split(',')
-  /** The slow part of a login, which real clients do once for each connection. */
+  /** The salted password is cached because it is slow to derive. Real clients derive it once per connection. */
   let salted: Promise<Buffer> | undefined
 
   async function login(client: KafkaClient): Promise<void> {
@@ -57,7 +59,7 @@ export async function runLoginLoad([file, addresses, perSecond, connections]: re
     await exchange(`${final},p=${proof.toString('base64')}`)
   }
 
-  // One for all connections: it is slow to make.
+  // All connections share one TLS context, because creating one is slow.
   const secureContext = createSecureContext({ ca: readFileSync(tls!.ca!) })
   await atRate(
     Number(perSecond),
@@ -76,7 +78,7 @@ export async function runLoginLoad([file, addresses, perSecond, connections]: re
   )
 }
 
-/** Each of `idle` does one login at a time. */
+/** Calls the functions in `idle` at a total rate of `perSecond`. Each function has at most one call in progress. */
 async function atRate(perSecond: number, idle: (() => Promise<void>)[]): Promise<void> {
   const begin = () => ({ started: 0, succeeded: 0, failed: 0, beganMs: performance.now(), cpu: process.cpuUsage() })
   let run = begin()

@@ -1,4 +1,4 @@
-// Measures the limits of the machine without our code: a TCP stream over loopback, and synced writes.
+// Measures the hardware limits without any Weir code: loopback TCP throughput and synced writes.
 
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
@@ -9,23 +9,26 @@ import { join } from 'node:path'
 const LOOP_MS = 1_500
 const CHUNK_BYTES = 1024 * 1024
 const MB = 1e6
-/** A loop starts over at the beginning of its file here: it must not fill the disk. */
+/** A write loop wraps around at this file size, so that it does not fill the disk. */
 const FILE_BYTES_MAX = 512 * 1024 * 1024
 
 export interface DiskLimits {
-  /** 4 KiB appended and made durable, one after the other. */
+  /** The rate of sequential 4 KiB appends, each followed by fdatasync. */
   readonly syncsPerSecond: number
   readonly syncP50Ms: number
   readonly mbPerSecond16: number
   readonly mbPerSecond128: number
-  /** Three such loops of other processes at one time, together. */
+  /** The combined rate of three such loops that run concurrently in separate processes. */
   readonly threeSyncsPerSecond: number
-  /** What each of three gets. */
+  /** The throughput of each of three concurrent loops. */
   readonly threeMbPerSecond16: number
   readonly threeMbPerSecond128: number
 }
 
-/** `dir` should be where the data of the cluster is. `mainFile`: the compiled entry, run again for parallel loops. */
+/**
+ * `dir` should be on the same disk as the cluster's data. `mainFile` is the entry point, which runs the concurrent
+ * loops.
+ */
 export async function diskLimits(dir: string, mainFile: string): Promise<DiskLimits> {
   const mbPerSecond = ({ perSecond }: { readonly perSecond: number }, bytes: number) => (perSecond * bytes) / MB
   const small = diskLoop(join(dir, 'limit-1'), 4_096, LOOP_MS)
@@ -49,7 +52,7 @@ export async function diskLimits(dir: string, mainFile: string): Promise<DiskLim
   }
 }
 
-/** Appends `bytes` and waits until they are durable, again and again for `forMs`; the file is gone afterwards. */
+/** Appends `bytes` bytes and calls fdatasync repeatedly for `forMs`, then deletes the file. */
 function diskLoop(
   file: string,
   bytes: number,
@@ -78,7 +81,7 @@ function diskLoop(
   return { perSecond: took.length / seconds, p50Ms: took.sort((a, b) => a - b)[took.length >> 1] ?? 0 }
 }
 
-/** The first argument with which the entry runs one loop and prints how many it did in a second. */
+/** The subcommand that makes the entry point run one write loop and print its syncs per second. */
 export const DISK_LOOP = 'disk-loop'
 
 export function runDiskLoop(args: readonly string[]): void {
@@ -100,7 +103,7 @@ async function childLoop(mainFile: string, file: string, bytes: number): Promise
 
 // ---- network ------------------------------------------------------------------------------------------------
 
-/** One stream to another process, which throws away what it gets. */
+/** Measures the throughput of one TCP connection to another process that discards the data. */
 export async function loopbackMbPerSecond(mainFile: string): Promise<number> {
   const child = spawn(process.execPath, [mainFile, TCP_SINK], { stdio: ['pipe', 'pipe', 'inherit'] })
   try {
@@ -126,7 +129,7 @@ async function pour(socket: Socket): Promise<number> {
   return (chunks * CHUNK_BYTES) / MB / ((performance.now() - beganMs) / 1000)
 }
 
-/** The first argument with which the entry listens, prints its port, and throws away what comes. */
+/** The subcommand that makes the entry point listen, print its port, and discard all incoming data. */
 export const TCP_SINK = 'tcp-sink'
 
 export function runTcpSink(): void {

@@ -1,8 +1,8 @@
-// `make bench`: measures clusters of real processes and prints each result with its goal and the limit of the machine.
-// Takes about four minutes. `make bench-kafka` compares with Kafka.
+// Implements `make bench`, which measures clusters of real processes and prints each result with its target and the
+// hardware limit. It takes about four minutes. For a comparison with Kafka, use `make bench-kafka`.
 //
-// BENCH=row,row picks rows; TRIALS=n drills each fault n times (5); SOAK=seconds for the long run (20); BENCH_NICE=-10
-// gives our processes more weight on a machine that others use; `--format json` prints one document.
+// BENCH=row,row selects rows. TRIALS=n sets the trials per drill (default 5). SOAK=seconds sets the length of the soak
+// run (default 20). BENCH_NICE=-10 raises the priority of the measured processes. `--format json` prints JSON.
 
 import { mkdtempSync, rmSync } from 'node:fs'
 import { cpus, tmpdir } from 'node:os'
@@ -25,7 +25,9 @@ const mainFile = fileURLToPath(import.meta.url)
 
 type Row = (stage: Stage) => Promise<readonly Line[]>
 
-/** In this order: what needs quiet comes first, what breaks clusters makes its own. */
+/**
+ * The rows in the order in which they run. Those that need an idle machine come first. Drills use their own clusters.
+ */
 const ROWS: Readonly<Record<string, Row>> = {
   limits: limitsRow,
   start: startRow,
@@ -47,7 +49,7 @@ const ROWS: Readonly<Record<string, Row>> = {
   growth: growthRow,
   'large-log': largeLogRow
 }
-/** These take many minutes, and the second one 41 GB of disk: they run only when BENCH names them. */
+/** These rows run only when BENCH selects them. They take many minutes, and `large-log` needs 41 GB of disk. */
 const ON_REQUEST = new Set(['growth', 'large-log'])
 
 async function limitsRow(stage: Stage): Promise<Line[]> {
@@ -58,9 +60,9 @@ async function limitsRow(stage: Stage): Promise<Line[]> {
     { figure: '  p50', value: disk.syncP50Ms, unit: 'ms' },
     { figure: '16 KiB', value: disk.mbPerSecond16, unit: 'MB/s' },
     { figure: '128 KiB', value: disk.mbPerSecond128, unit: 'MB/s' },
-    { figure: '4 KiB, three processes at once, together', value: disk.threeSyncsPerSecond, unit: 'per second' },
-    { figure: '16 KiB, three processes at once, each', value: disk.threeMbPerSecond16, unit: 'MB/s' },
-    { figure: '128 KiB, three processes at once, each', value: disk.threeMbPerSecond128, unit: 'MB/s' }
+    { figure: '4 KiB, three concurrent processes, total', value: disk.threeSyncsPerSecond, unit: 'per second' },
+    { figure: '16 KiB, three concurrent processes, each', value: disk.threeMbPerSecond16, unit: 'MB/s' },
+    { figure: '128 KiB, three concurrent processes, each', value: disk.threeMbPerSecond128, unit: 'MB/s' }
   ]
 }
 
@@ -84,7 +86,7 @@ function chosenRows(): readonly string[] {
     process.env['BENCH']?.split(',').map((name) => name.trim()) ??
     Object.keys(ROWS).filter((name) => !ON_REQUEST.has(name))
   const unknown = chosen.find((name) => ROWS[name] === undefined)
-  if (unknown !== undefined) throw new Error(`BENCH=${unknown}: the rows are ${Object.keys(ROWS).join(', ')}`)
+  if (unknown !== undefined) throw new Error(`unknown row "${unknown}" in BENCH, expected one of ${Object.keys(ROWS).join(', ')}`)
   return chosen
 }
 
@@ -122,7 +124,7 @@ async function main(args: readonly string[]): Promise<void> {
   }
 }
 
-/** A row that fails is told as such; the others go on. */
+/** Runs one row. A failure is reported as a FAILED line and does not stop the other rows. */
 async function measured(stage: Stage, row: string): Promise<RowLine[]> {
   process.stderr.write(`${row} …\n`)
   try {

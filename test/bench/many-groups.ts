@@ -1,4 +1,5 @@
-// Thousands of consumer groups, made and watched over Kafka's protocol, so that Kafka can be measured as well.
+// Creates and monitors thousands of consumer groups. It uses the Kafka protocol, so it can measure Kafka as well as
+// Weir.
 
 import { setTimeout as sleep } from 'node:timers/promises'
 
@@ -6,18 +7,20 @@ import { partitionOfId } from '../../broker/coordinator/partition-of-id.ts'
 import { findCoordinator, offsetCommit, offsetFetch } from '../../src/kafka/messages/group-messages.ts'
 import { KafkaClient } from '../support/kafka-client.ts'
 
-/** Of `__consumer_offsets`, by default. */
+/** The default number of partitions of `__consumer_offsets`. */
 export const OFFSETS_PARTITIONS = 50
-/** Connections to each broker. Each sends one request after the other. */
+/** The number of connections to each broker. Each connection has one request in flight at a time. */
 const CONNECTIONS = 100
 const MAKE_MAX_MS = 300_000
 const TAKE_OVER_MAX_MS = 60_000
 const POLL_MS = 5
 
-/** Makes a group that has committed offset 1 in partition 0 of a topic. False: its coordinator has changed. */
+/**
+ * Creates a group that has committed offset 1 in partition 0 of a topic. Returns false if its coordinator has changed.
+ */
 export type MakeGroup = (coordinator: KafkaClient, groupId: string) => Promise<boolean>
 
-/** Group ids by the address of the broker that coordinates them. */
+/** The group ids, keyed by the address of their coordinator. */
 type ByCoordinator = ReadonlyMap<string, readonly string[]>
 
 export class ManyGroups {
@@ -25,26 +28,30 @@ export class ManyGroups {
   readonly #bootstrap: string
   readonly #clients: KafkaClient[] = []
 
-  /** The groups from number `first` on. */
+  /** Defines `count` groups, numbered from `first`. */
   constructor(bootstrap: string, count: number, first = 0) {
     this.#bootstrap = bootstrap
     this.groupIds = Array.from({ length: count }, (_, index) => `group-${first + index}`)
   }
 
-  /** Resolves with the seconds that it took. The connections stay open, since members may end with them. */
+  /**
+   * Creates the groups and returns the elapsed seconds. Connections stay open, because closing them may remove members.
+   */
   async make(makeGroup: MakeGroup): Promise<number> {
     const beganMs = performance.now()
     for (let left = this.groupIds; left.length > 0; ) {
       left = await this.#makeSome(await this.coordinators(left), makeGroup, beganMs + MAKE_MAX_MS)
       if (left.length > 0 && performance.now() - beganMs > MAKE_MAX_MS) {
         const made = this.groupIds.length - left.length
-        throw new Error(`${made} of ${this.groupIds.length} groups were made within ${MAKE_MAX_MS / 1000} s`)
+        throw new Error(`only ${made} of ${this.groupIds.length} groups were created within ${MAKE_MAX_MS / 1000} s`)
       }
     }
     return (performance.now() - beganMs) / 1000
   }
 
-  /** Resolves with the groups that are not made, since another broker coordinates them by now, or for lack of time. */
+  /**
+   * Tries to create each group once. Returns the groups that remain because their coordinator moved or time ran out.
+   */
   async #makeSome(groups: ByCoordinator, makeGroup: MakeGroup, deadlineMs: number): Promise<readonly string[]> {
     const left: string[] = []
     await Promise.all(
@@ -62,7 +69,7 @@ export class ManyGroups {
     return left
   }
 
-  /** Resolves when all groups have a coordinator. The first request makes the topic of committed offsets. */
+  /** Waits until all groups have a coordinator. The first request creates `__consumer_offsets`. */
   async coordinators(groupIds = this.groupIds): Promise<ByCoordinator> {
     const client = await KafkaClient.connect(this.#bootstrap)
     const deadlineMs = performance.now() + TAKE_OVER_MAX_MS
@@ -93,7 +100,7 @@ export class ManyGroups {
   }
 }
 
-/** Commits offset 1 in the first `partitions` partitions of `topic`. A group without members has epoch -1. */
+/** Commits offset 1 in the first `partitions` partitions of `topic`. Use epoch -1 for a group without members. */
 export async function commitFirst(
   coordinator: KafkaClient,
   of: {
@@ -119,14 +126,14 @@ export async function commitFirst(
 }
 
 /**
- * Milliseconds from the kill of the coordinator of `groupIds` until the `others` give the committed offsets of all.
- * `kill` ends it at once.
+ * Calls `kill`, which must kill the coordinator of `groupIds` immediately, and returns the time in ms until the brokers
+ * in `others` serve the committed offsets of all those groups.
  */
 export async function takenOverMs(
   of: { readonly groupIds: readonly string[]; readonly topic: string; readonly others: readonly string[] },
   kill: () => void
 ): Promise<number> {
-  // One of each partition tells for all.
+  // Groups fail over by partition of `__consumer_offsets`, so polling one group per partition is enough.
   let left = [...new Map(of.groupIds.map((groupId) => [partitionOfId(groupId, OFFSETS_PARTITIONS), groupId])).values()]
   const clients = await Promise.all(of.others.map((address) => KafkaClient.connect(address)))
   const beganMs = performance.now()
@@ -145,7 +152,7 @@ export async function takenOverMs(
   }
 }
 
-/** Those of `groupIds` whose offsets this broker gives. */
+/** Returns the groups in `groupIds` whose committed offsets this broker serves. */
 async function answeredBy(client: KafkaClient, topic: string, groupIds: readonly string[]): Promise<readonly string[]> {
   const asked = groupIds.map((groupId) => ({ groupId, topics: [{ name: topic, partitionIndexes: [0] }] }))
   const { groups } = await client.send(offsetFetch, 8, { groups: asked, requireStable: false })

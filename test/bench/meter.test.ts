@@ -1,4 +1,4 @@
-// Rates: of the whole run, and of what comes behind its first quarter.
+// Tests the overall rate of a run and its steady-state rate, which excludes the first quarter.
 
 import { expect } from 'chai'
 
@@ -6,7 +6,7 @@ import { Meter } from '../../src/bench/meter.ts'
 import { FakeTime } from '../support/fake-time.ts'
 
 describe('Meter', () => {
-  it('leaves the first quarter out of the steady rate, by records', () => {
+  it('excludes the first quarter of the records from the steady-state rate', () => {
     const time = new FakeTime()
     const meter = new Meter(time, { records: 400, durationMs: Infinity })
     time.standStill(1_000)
@@ -25,7 +25,7 @@ describe('Meter', () => {
     })
   })
 
-  it('or by time', () => {
+  it('excludes the first quarter of the duration from the steady-state rate', () => {
     const time = new FakeTime()
     const meter = new Meter(time, { records: Infinity, durationMs: 4_000 })
     time.standStill(1_000)
@@ -37,7 +37,7 @@ describe('Meter', () => {
     expect(meter.rates()).to.include({ wholeRecordsPerSecond: 153, recordsPerSecond: 200 })
   })
 
-  it('counts from the beginning when the run was too short for a quarter', () => {
+  it('uses the whole run when it stops within the first quarter', () => {
     const time = new FakeTime()
     const meter = new Meter(time, { records: 1_000, durationMs: Infinity })
     time.standStill(500)
@@ -46,7 +46,7 @@ describe('Meter', () => {
     expect(meter.rates()).to.include({ recordsPerSecond: 200, wholeRecordsPerSecond: 200 })
   })
 
-  it('has no rate before time has passed', () => {
+  it('reports zero rates before any time has passed', () => {
     expect(new Meter(new FakeTime(), { records: 1, durationMs: 1 }).rates()).to.include({
       records: 0,
       ms: 0,

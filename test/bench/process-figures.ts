@@ -1,10 +1,10 @@
-// CPU and memory of processes, as /proc tells them. Linux only: elsewhere they are undefined.
+// Reads the CPU and memory use of processes from /proc. The values are undefined on systems other than Linux.
 
 import { readFileSync } from 'node:fs'
 import { cpus } from 'node:os'
 import { setTimeout as sleep } from 'node:timers/promises'
 
-/** USER_HZ, the same on every Linux that Node runs on. */
+/** USER_HZ, which has the same value on every Linux platform that Node supports. */
 const TICKS_PER_SECOND = 100
 const KIB_PER_MIB = 1024
 
@@ -13,15 +13,15 @@ export function rssMib(pid: number): number | undefined {
   return kib === undefined ? undefined : Number(kib) / KIB_PER_MIB
 }
 
-/** User and system time since its start. */
+/** Returns the user and system CPU time that a process has used since it started. */
 export function cpuSeconds(pid: number): number | undefined {
   const stat = textOf(`/proc/${pid}/stat`)
-  // The name of the program, in parentheses, may contain anything.
+  // Skip the program name, which is in parentheses and may contain spaces or parentheses.
   const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ')
   return stat === '' ? undefined : (Number(fields[11]) + Number(fields[12])) / TICKS_PER_SECOND
 }
 
-/** What these processes use together during the next `durationMs`, percent of one core. */
+/** Returns the combined CPU use of the processes over the next `durationMs`, as a percentage of one core. */
 export async function idleCpuPercent(pids: readonly number[], durationMs = 15_000): Promise<number> {
   const used = () => pids.reduce((sum, pid) => sum + (cpuSeconds(pid) ?? NaN), 0)
   const before = used()
@@ -29,7 +29,7 @@ export async function idleCpuPercent(pids: readonly number[], durationMs = 15_00
   return ((used() - before) / (durationMs / 1000)) * 100
 }
 
-/** Of all processes together, since boot. */
+/** Returns the CPU time that all processes have used since boot. */
 function busySeconds(): number | undefined {
   const fields = /^cpu +(.*)$/m.exec(textOf('/proc/stat'))?.[1]?.split(' ').map(Number)
   if (fields === undefined) return undefined
@@ -37,7 +37,10 @@ function busySeconds(): number | undefined {
   return (user! + nice! + system! + irq! + softirq!) / TICKS_PER_SECOND
 }
 
-/** Begins to watch; the result tells the CPU that none of `pids` used since then, percent of all cores. */
+/**
+ * Returns a function that reports the CPU use of processes other than `pids` since this call, as a percentage of all
+ * cores.
+ */
 export function otherLoad(pids: readonly number[]): () => number {
   const ours = () => pids.reduce((sum, pid) => sum + (cpuSeconds(pid) ?? 0), 0)
   const [beganMs, busyBefore, oursBefore] = [performance.now(), busySeconds() ?? 0, ours()]

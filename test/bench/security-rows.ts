@@ -1,4 +1,4 @@
-// What security costs: the same loads on a plain and on a secure cluster in turn, permissions, and logins beside them.
+// Measures the cost of security: TLS compared with plaintext, many ACLs, and a high rate of authentications.
 
 import { spawn } from 'node:child_process'
 import { dirname } from 'node:path'
@@ -28,9 +28,9 @@ const LOGINS_PER_SECOND = 500
 const RATE = 1_000
 const LATENCY_MS = 6_000
 const USER = 'alice'
-/** How the names of all topics begin. */
+/** The name prefix of all benchmark topics. */
 const TOPICS = 'weir-bench-'
-/** Until all brokers know the ACLs. */
+/** The time allowed for new ACLs to reach all brokers. */
 const SETTLE_MS = 500
 
 const LOAD: Load = {
@@ -54,7 +54,7 @@ export function securityRow(stage: Stage): Promise<readonly Line[]> {
   ])
 }
 
-/** `mainFile`: the compiled entry, run again for the logins. */
+/** `mainFile` is the entry point, which is started again as the authentication load generator. */
 export function loginsRow(stage: Stage, mainFile: string): Promise<readonly Line[]> {
   return onSecureCluster(stage, async (secure, { bootstrap, brokers, clientFile, kafkaBootstrap }, ca) => {
     await secure.weir.admin.setUser(USER, USER)
@@ -70,7 +70,7 @@ export function loginsRow(stage: Stage, mainFile: string): Promise<readonly Line
       (await benchLatency(secure, { ...LOAD, batchBytes: 65_536, lingerMs: 2, durationMs: LATENCY_MS }, RATE)).produceMs
         .p99
     const brokerCpuMs = () => brokers.reduce((sum, { pid }) => sum + (cpuSeconds(pid) ?? NaN) * 1000, 0)
-    // The first run is that of a cold cluster.
+    // Discard the first run, because the cluster is still cold.
     await p99()
     const lines: Line[] = []
     for (const connections of ['open', 'new'] as const) {
@@ -97,13 +97,13 @@ async function onSecureCluster(
   }
 }
 
-/** Runs one after the other, several times, and returns the median of second ÷ first. */
+/** Runs both measurements for several rounds after a warm-up, and returns the median ratio of `second` to `first`. */
 async function ratio(first: () => Promise<number>, second: () => Promise<number>): Promise<number> {
   const ratios: number[] = []
   await first()
   await second()
   for (let round = 0; round < ROUNDS; round++) {
-    // A B, B A, A B: neither always runs on what the other left behind.
+    // Alternate the order, so that neither measurement always runs right after the other.
     const [one, other] = round % 2 === 0 ? [first, second] : [second, first]
     const [a, b] = [await one(), await other()]
     ratios.push(round % 2 === 0 ? b / a : a / b)
@@ -119,7 +119,7 @@ async function beside(plain: BenchContext, secure: BenchContext): Promise<readon
   const cached = { flushMode: 'replicated' } as const
   return [
     {
-      figure: 'produce, TLS ÷ plain, flush before ack',
+      figure: 'produce, TLS ÷ plaintext, flush before ack',
       value: await ratio(produce(plain), produce(secure)),
       unit: '×',
       aim: { least: 0.7 }
@@ -130,7 +130,7 @@ async function beside(plain: BenchContext, secure: BenchContext): Promise<readon
       unit: '×',
       aim: { least: 0.7 }
     },
-    { figure: 'consume, TLS ÷ plain', value: await fetchRatio(plain, secure), unit: '×', aim: { least: 0.6 } }
+    { figure: 'consume, TLS ÷ plaintext', value: await fetchRatio(plain, secure), unit: '×', aim: { least: 0.6 } }
   ]
 }
 
@@ -152,7 +152,7 @@ function fetchRatio(plain: BenchContext, secure: BenchContext): Promise<number> 
   )
 }
 
-/** A user with one ACL, and the same with a thousand others in force. */
+/** Compares the produce throughput of a user with one ACL, with and without 1,000 ACLs of other users. */
 async function withAcls(context: BenchContext, bootstrap: readonly string[], ca: string): Promise<Line> {
   const { admin } = context.weir
   const rule = (user: string, resourceName: string, operation: string): NewAcl => ({
@@ -162,7 +162,7 @@ async function withAcls(context: BenchContext, bootstrap: readonly string[], ca:
     patternType: 'PREFIXED',
     operation
   })
-  // Half of them are for the topics that are written.
+  // Half of the ACLs match the benchmark topics.
   const others = Array.from({ length: ACLS }, (_, index) =>
     rule(`user-${index}`, index % 2 === 0 ? TOPICS : `topic-${index}`, 'READ')
   )
@@ -178,13 +178,13 @@ async function withAcls(context: BenchContext, bootstrap: readonly string[], ca:
       await admin.removeAcls({ operation: 'READ' })
       return rate
     })
-    return { figure: `produce, ${ACLS.toLocaleString('en-US')} ACLs ÷ one`, value, unit: '×', aim: { least: 0.97 } }
+    return { figure: `produce, ${ACLS.toLocaleString('en-US')} ACLs ÷ 1 ACL`, value, unit: '×', aim: { least: 0.97 } }
   } finally {
     await weir.close()
   }
 }
 
-/** Calls `measure` while another process logs in. */
+/** Calls `measure` while another process generates authentication load. */
 async function duringLogins(
   command: readonly string[],
   connections: Connections,
@@ -192,7 +192,7 @@ async function duringLogins(
 ): Promise<LoginReport & { readonly measured: number }> {
   const child = spawn(process.execPath, [...command, connections], { stdio: ['pipe', 'pipe', 'inherit'] })
   const lines = createInterface(child.stdout)[Symbol.asyncIterator]()
-  if ((await lines.next()).done === true) throw new Error('the process that logs in has ended early')
+  if ((await lines.next()).done === true) throw new Error('the authentication load generator exited early')
   const measured = await measure().finally(() => {
     child.stdin.end()
   })
@@ -209,14 +209,14 @@ async function besideLogins(
   const alone = (before + (await p99())) / 2
   return [
     {
-      figure: `produce p99 beside logins on ${connections} connections ÷ without`,
+      figure: `produce p99 with ÷ without authentication load on ${connections} connections`,
       value: measured / alone,
       unit: '×',
       aim: { most: 2 },
       note: `${alone.toFixed(1)} ms without`
     },
     {
-      figure: '  logins',
+      figure: '  authentications',
       value: (succeeded / ms) * 1000,
       unit: 'per second',
       aim: { least: 0.98 * LOGINS_PER_SECOND },
@@ -225,7 +225,7 @@ async function besideLogins(
   ]
 }
 
-/** Tells whether the brokers or the client limit the rate. */
+/** Measures the CPU time per authentication, which shows whether the brokers or the client limit the rate. */
 async function loginCost(cpuMs: () => number, command: readonly string[], connections: Connections): Promise<Line> {
   const {
     cpuMs: clientMs,
@@ -238,7 +238,7 @@ async function loginCost(cpuMs: () => number, command: readonly string[], connec
     return cpuMs() - beforeMs
   })
   return {
-    figure: '  CPU of brokers for one login, without other load',
+    figure: '  broker CPU per authentication, without other load',
     value: measured / succeeded,
     unit: 'ms',
     note: `client ${(clientMs / succeeded).toFixed(2)} ms, at ${Math.round((succeeded / ms) * 1000)} per second`

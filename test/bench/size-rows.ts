@@ -1,4 +1,4 @@
-// Measures how costs grow with size: up to 100,000 partitions on one broker, and random reads in up to 40 GB of log.
+// Measures scalability: up to 100,000 partitions on one broker, and random reads in a log of up to 40 GB.
 
 import { setTimeout as sleep } from 'node:timers/promises'
 
@@ -19,10 +19,13 @@ import { pidsOf, startAll, stopAll, type Stage } from './stage.ts'
 const PARTITIONS = [10_000, 30_000, 100_000]
 const TOPIC_PARTITIONS = 2_000
 const TIMEOUT_MS = 300_000
-/** Longer than the checkpoint interval, so that what was written is at rest. */
+/** The time allowed for background writes to finish. It is longer than the checkpoint interval. */
 const REST_MS = 12_000
 const GIGABYTES = [1, 10, 40]
-/** Each is a batch with an index entry, as with the default batch size of Kafka's clients. */
+/**
+ * At this size each record gets its own batch and index entry, like a full batch of a Kafka client with default
+ * settings.
+ */
 const RECORD_BYTES = 16_000
 const APPENDS_AT_ONCE = 2_500
 const READS = 2_000
@@ -45,7 +48,7 @@ async function seconds(act: () => Promise<unknown>): Promise<number> {
   return (performance.now() - beganMs) / 1000
 }
 
-/** Each partition has one record. */
+/** Measures creation time, restart time, idle CPU and memory as the number of partitions grows. Each has one record. */
 export function growthRow({ options }: Stage): Promise<Line[]> {
   return onOneBroker(async (cluster, weir) => {
     const lines: Line[] = []
@@ -61,7 +64,7 @@ export function growthRow({ options }: Stage): Promise<Line[]> {
     let created = 0
     for (const count of PARTITIONS) {
       const added = Array.from({ length: count / TOPIC_PARTITIONS }, (_, at) => `many-${at}`).slice(topics.length)
-      // All before the first record, or the checkpoints of the writes would count as the time of the next topics.
+      // Create all topics before producing, so that checkpoints of the writes are not counted as creation time.
       created += await seconds(async () => {
         for (const topic of added) {
           await weir.admin.createTopic({ name: topic, partitions: TOPIC_PARTITIONS, replicationFactor: 1 })
@@ -78,12 +81,12 @@ export function growthRow({ options }: Stage): Promise<Line[]> {
       await sleep(REST_MS)
       lines.push(
         { figure: `${count.toLocaleString('en-US')} partitions on one broker: created`, value: created, unit: 's' },
-        { figure: '  started after a clean stop', value: await restart('SIGTERM'), unit: 's' },
-        { figure: '  started after SIGKILL', value: await restart('SIGKILL'), unit: 's' }
+        { figure: '  restart after a clean stop', value: await restart('SIGTERM'), unit: 's' },
+        { figure: '  restart after SIGKILL', value: await restart('SIGKILL'), unit: 's' }
       )
       await sleep(REST_MS)
       lines.push(
-        { figure: '  idle, with the scrub', value: await idleCpuPercent(pidsOf(cluster)), unit: '% of a core' },
+        { figure: '  idle CPU, including the scrub', value: await idleCpuPercent(pidsOf(cluster)), unit: '% of a core' },
         { figure: '  RSS of the broker', value: rssMib(cluster.brokers[0]!.pid), unit: 'MiB' }
       )
     }
@@ -104,7 +107,7 @@ export function largeLogRow({ options }: Stage): Promise<Line[]> {
       lines.push(
         { figure: `random reads in ${gigabytes} GB, from the page cache, p50`, value: await read(), unit: 'ms' },
         {
-          figure: '  records from the disk, p50',
+          figure: '  from the disk, p50',
           value: dropPageCache(cluster, topic) ? await read() : undefined,
           unit: 'ms'
         },
@@ -115,7 +118,7 @@ export function largeLogRow({ options }: Stage): Promise<Line[]> {
   })
 }
 
-/** Appends to the log with the broker's own code while the broker is stopped: much faster than a producer. */
+/** Stops the broker and appends to its log directly with the broker's log code, which is much faster than producing. */
 async function fillStopped(
   cluster: LocalCluster,
   { admin }: Weir,
@@ -143,7 +146,7 @@ async function fillStopped(
   await admin.offsets(topic, 'end')
 }
 
-/** One batch at a time, at the same offsets in each call. */
+/** Returns the median latency of fetching one batch at a random offset. Every call uses the same offsets. */
 async function randomReadMs(address: string, topic: string, records: number): Promise<number> {
   const client = await KafkaClient.connect(address)
   const random = seededRandom(records)
@@ -160,7 +163,7 @@ async function randomReadMs(address: string, topic: string, records: number): Pr
             topics: [{ topic, partitions: [{ partition: 0, fetchOffset, partitionMaxBytes: 1 }] }]
           })
           if ((responses[0]?.partitions[0]?.records?.length ?? 0) < RECORD_BYTES)
-            throw new Error(`none at ${fetchOffset}`)
+            throw new Error(`no record at offset ${fetchOffset}`)
         }))
     )
   }

@@ -1,4 +1,4 @@
-// The clusters that `make bench` measures, started on first use, and the context for src/bench.
+// The shared state of `make bench`: lazily started clusters, the hardware limits, and the context for src/bench.
 
 import { existsSync, writeFileSync } from 'node:fs'
 
@@ -23,7 +23,7 @@ export interface Limits {
 export interface StageOptions {
   readonly trials: number
   readonly soakSeconds: number
-  /** Scheduling weight of all our processes, as /proc/PID/autogroup takes it; undefined: as it is. */
+  /** The nice value to write to /proc/PID/autogroup for the measured processes, or undefined to leave it unchanged. */
   readonly nice: number | undefined
   readonly measureLimits: () => Promise<Limits>
   readonly say: (text: string) => void
@@ -41,13 +41,13 @@ export class Stage {
     this.raise([process.pid])
   }
 
-  /** Taken once, when the first row asks. */
+  /** Returns the hardware limits, which are measured on first use. */
   limits(): Promise<Limits> {
     this.#limits ??= this.options.measureLimits()
     return this.#limits
   }
 
-  /** The one cluster that rows share which do not break it. */
+  /** Returns the cluster that is shared by all rows that inject no faults. */
   cluster(): Promise<LocalCluster> {
     this.#cluster ??= this.newCluster()
     return this.#cluster
@@ -84,7 +84,7 @@ export class Stage {
     }
   }
 
-  /** Begins to watch what other processes than the cluster's and this one take; the result tells it. */
+  /** Returns a function that reports the CPU use since this call of all processes except the cluster's and this one. */
   async otherLoad(): Promise<() => number> {
     return otherLoad([process.pid, ...pidsOf(await this.cluster())])
   }
@@ -106,7 +106,7 @@ export class Stage {
     await cluster?.close()
   }
 
-  /** Ends what is under way; `close` still tidies up. */
+  /** Aborts the running measurement. `close` must still be called to clean up. */
   interrupt(): void {
     this.#abort.abort()
   }
@@ -116,7 +116,7 @@ export function pidsOf({ brokers, controllers }: LocalCluster): number[] {
   return [...brokers, ...controllers].map(({ pid }) => pid)
 }
 
-/** Brokers first, as `weir up` does. */
+/** Stops the brokers first and then the controllers, as `weir up` does. */
 export async function stopAll({ brokers, controllers }: LocalCluster, signal: 'SIGTERM' | 'SIGKILL'): Promise<void> {
   for (const nodes of [brokers, controllers]) {
     for (const node of nodes) node.kill(signal)

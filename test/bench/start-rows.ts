@@ -1,4 +1,4 @@
-// Measures starts and idle nodes: `weir up`, its processes at rest, and a cluster inside this process.
+// Measures the startup time of `weir up` and of an in-process cluster, and the resource use of idle nodes.
 
 import { spawn, spawnSync, type ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
@@ -18,7 +18,7 @@ const PORT_TRIES = 5
 const IDLE_MS = 10_000
 const IN_PROCESS_RUNS = 5
 
-/** `weir up --ephemeral`, from exec to an acknowledged record. */
+/** Measures `weir up --ephemeral` from exec until the first record is acknowledged. */
 export async function startRow({ options }: Stage): Promise<Line[]> {
   const ready: number[] = []
   const first: number[] = []
@@ -36,7 +36,7 @@ export async function startRow({ options }: Stage): Promise<Line[]> {
     )
   }
   return [
-    { figure: 'a broker: exec to all modules loaded', value: loadMs(), unit: 'ms', aim: { most: 350 } },
+    { figure: 'broker: exec to all modules loaded', value: loadMs(), unit: 'ms', aim: { most: 350 } },
     { figure: 'weir up: exec to ready', value: median(ready), unit: 'ms', aim: { most: 3_000 } },
     {
       figure: 'exec to first record acknowledged',
@@ -44,18 +44,20 @@ export async function startRow({ options }: Stage): Promise<Line[]> {
       unit: 'ms',
       aim: { most: 3_500 }
     },
-    { figure: 'weir up --secure: ready so much later', value: median(secure), unit: 'ms', aim: { most: 1_000 } },
-    { figure: 'SIGTERM to all drained and gone', value: median(stopped), unit: 'ms' }
+    { figure: 'weir up --secure: additional startup time', value: median(secure), unit: 'ms', aim: { most: 1_000 } },
+    { figure: 'SIGTERM to all nodes drained and exited', value: median(stopped), unit: 'ms' }
   ]
 }
 
-/** Without arguments a node loads everything, and ends with its usage. */
+/**
+ * Measures module loading by starting a broker without arguments, which loads everything and exits with a usage error.
+ */
 function loadMs(): number {
   return median(
     Array.from({ length: START_RUNS }, () => {
       const beganMs = performance.now()
       const { status } = spawnSync(process.execPath, [builtPath('broker/main.ts')], { timeout: 10_000 })
-      if (status !== EXIT.usage) throw new Error(`a broker without arguments ended with ${status}`)
+      if (status !== EXIT.usage) throw new Error(`a broker without arguments exited with ${status}`)
       return performance.now() - beganMs
     })
   )
@@ -76,7 +78,7 @@ async function startOnce(): Promise<{
   const { child, readyMs, bootstrap } = await up()
   const exited = once(child, 'exit')
   try {
-    // Trying another port is no part of a start.
+    // Exclude the time spent on attempts whose ports were in use.
     const lostMs = performance.now() - beganMs - readyMs
     const weir = await connect({ bootstrap })
     await weir.admin.createTopic({ name: 'first', partitions: 1, replicationFactor: 3 })
@@ -93,7 +95,7 @@ async function startOnce(): Promise<{
   }
 }
 
-/** Until it is ready, ms. */
+/** Returns the time in ms until `weir up --secure` is ready. */
 async function startSecurely(): Promise<number> {
   const { child, readyMs } = await up('--secure')
   const exited = once(child, 'exit')
@@ -116,11 +118,11 @@ async function up(...options: readonly string[]): Promise<Started> {
       const { brokers } = JSON.parse(String(line[0])) as { readonly brokers: readonly { readonly grpc: string }[] }
       return { child, readyMs: performance.now() - beganMs, bootstrap: brokers.map(({ grpc }) => grpc) }
     }
-    if (attempt === PORT_TRIES) throw new Error(`\`weir up\` ended ${PORT_TRIES} times before it was ready`)
+    if (attempt === PORT_TRIES) throw new Error(`\`weir up\` exited ${PORT_TRIES} times before it was ready`)
   }
 }
 
-/** Ten seconds of nothing. */
+/** Measures the CPU and memory use of an idle cluster over ten seconds. */
 export async function idleRow(stage: Stage): Promise<Line[]> {
   const cluster = await stage.cluster()
   await sleep(IDLE_MS / 2)
@@ -148,7 +150,7 @@ export async function idleRow(stage: Stage): Promise<Line[]> {
   ]
 }
 
-/** `startCluster`, for tests of users. */
+/** Measures `startCluster`, the in-process cluster that users start in their own tests. */
 export async function inProcessRow(): Promise<Line[]> {
   const ready: number[] = []
   const stopped: number[] = []
@@ -167,6 +169,6 @@ export async function inProcessRow(): Promise<Line[]> {
       unit: 'ms',
       aim: { most: 1_000 }
     },
-    { figure: 'close: nothing left behind', value: median(stopped), unit: 'ms', aim: { most: 300 } }
+    { figure: 'close: all resources released', value: median(stopped), unit: 'ms', aim: { most: 300 } }
   ]
 }

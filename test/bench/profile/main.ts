@@ -24,7 +24,7 @@ const TUNED = ['acks=all', 'batch.size=131072', 'linger.ms=5']
 
 async function main(): Promise<void> {
   const found = await findJars(POM)
-  if ('missing' in found) throw new Error(`no Kafka clients: ${found.missing}`)
+  if ('missing' in found) throw new Error(`cannot install the Kafka clients: ${found.missing}`)
   const clients = new KafkaClients(found.classpath)
   const cluster = await LocalCluster.start({ controllers: 3, brokers: 3, port: 'free', logLevel: 'warn' })
   try {
@@ -47,7 +47,7 @@ async function main(): Promise<void> {
       ]
     ] as const) {
       await profiled(cluster.brokers[0]!, what, async () => {
-        // It was restarted: its partitions are led by others by now.
+        // The restart moved the broker's leaderships away, so wait for the ISR and then move them back.
         const partitions = Array.from({ length: PARTITIONS }, (_, partition) => ({ topic: 'profile', partition }))
         const isWhole = async () =>
           (await weir.admin.describeTopic('profile')).partitions.every(({ isr }) => isr.length === 3)
@@ -63,7 +63,7 @@ async function main(): Promise<void> {
   }
 }
 
-/** The broker is started anew under V8's profiler for the time of `run`. */
+/** Restarts the broker under V8's CPU profiler, calls `run`, and then restarts the broker normally. */
 async function profiled(broker: LocalNode, what: string, run: () => Promise<unknown>): Promise<void> {
   const file = `${[process.env['NAME'], what].filter(Boolean).join('-')}.cpuprofile`
   mkdirSync(DIR, { recursive: true })
@@ -90,7 +90,7 @@ async function profiled(broker: LocalNode, what: string, run: () => Promise<unkn
         () => false
       ))
     ) {
-      if (child.exitCode !== null) throw new Error(`the broker under the profiler ended with ${child.exitCode}`)
+      if (child.exitCode !== null) throw new Error(`the profiled broker exited with ${child.exitCode}`)
     }
     await run()
   } finally {

@@ -1,23 +1,34 @@
-// Kafka's clients, in one process for a whole comparison: no run then measures how Java warms up. Each line of the
-// standard input is a command, its words parted by tabs; behind what it prints comes a line `done` or `failed: why`.
+// Runs Kafka's Java clients in one long-lived process, so that no measurement includes JVM warm-up. Each line of stdin
+// is a command with tab-separated arguments. The command's output is followed by a line `done` or `failed: REASON`.
 //
-//   produce ARGUMENT…                                 Kafka's own ProducerPerformance
-//   read BOOTSTRAP TOPIC RECORDS [KEY=VALUE…]         reads so many records from the start of every partition
-//   pace BOOTSTRAP TOPIC RATE SECONDS BYTES FILE [KEY=VALUE…]   sends at a rate; FILE gets the acknowledged numbers
-//   trip BOOTSTRAP TOPIC RECORDS BYTES                one record at a time, sent, acknowledged and read, as Kafka's
-//                                                     EndToEndLatency does, which needs a group coordinator
-//   commit BOOTSTRAP TOPIC GROUPS SECONDS             every group commits the next offset as soon as the last is stored
-//   transact BOOTSTRAP TOPIC INTERVAL SECONDS PRODUCERS   each commits a transaction of records every INTERVAL ms
-//   alter BOOTSTRAP TOPIC [KEY=VALUE…]                changes its configuration; without a value: back to the default
-//   check BOOTSTRAP TOPIC FILE                        reads everything back and compares
-//   create BOOTSTRAP TOPIC PARTITIONS REPLICAS [KEY=VALUE…] | delete BOOTSTRAP TOPIC
-//   ends BOOTSTRAP TOPICS PARTITIONS                  waits for the end offset of every partition of many-0, many-1 …
-//   touch BOOTSTRAP TOPICS PARTITIONS [BROKER PID]    one record into each of these; or kills the broker, and measures
-//                                                     one into each partition that it led
-//   leaders BOOTSTRAP TOPIC                           who leads partition 0, and who is the active controller
+//   produce ARGUMENT…
+//       Runs Kafka's ProducerPerformance tool.
+//   read BOOTSTRAP TOPIC RECORDS [KEY=VALUE…]
+//       Reads RECORDS records in total, starting at the beginning of every partition.
+//   pace BOOTSTRAP TOPIC RATE SECONDS BYTES FILE [KEY=VALUE…]
+//       Produces numbered records at a fixed rate, and writes the acknowledged numbers to FILE.
+//   trip BOOTSTRAP TOPIC RECORDS BYTES
+//       Produces and consumes one record at a time, like Kafka's EndToEndLatency tool but without a consumer group.
+//   commit BOOTSTRAP TOPIC GROUPS SECONDS
+//       Commits offsets synchronously in a loop, with one thread per group.
+//   transact BOOTSTRAP TOPIC INTERVAL SECONDS PRODUCERS
+//       Commits one transaction per producer every INTERVAL ms.
+//   alter BOOTSTRAP TOPIC [KEY=VALUE…]
+//       Changes topic settings. An empty value restores the default.
+//   check BOOTSTRAP TOPIC FILE
+//       Reads the topic, and counts the duplicates and the numbers in FILE that are missing.
+//   create BOOTSTRAP TOPIC PARTITIONS REPLICAS [KEY=VALUE…]
+//   delete BOOTSTRAP TOPIC
+//   ends BOOTSTRAP TOPICS PARTITIONS
+//       Waits for the end offset of every partition of the topics many-0, many-1, …
+//   touch BOOTSTRAP TOPICS PARTITIONS [BROKER PID]
+//       Produces one record to each of those partitions. With BROKER and PID, it then kills that broker and measures
+//       producing one record to each partition that the broker led.
+//   leaders BOOTSTRAP TOPIC
+//       Prints the leader of partition 0 and the active controller.
 //
-// All but the first print one line of JSON. The others are what Kafka's own tools do not measure: reading by assignment,
-// and a steady rate through a fault, to the microsecond.
+// Every command except `produce` prints one line of JSON. These commands cover what Kafka's own tools do not measure,
+// such as consuming with manual assignment, and microsecond latencies at a steady rate during a fault.
 
 import java.io.*;
 import java.nio.ByteBuffer;
@@ -116,11 +127,11 @@ public class Client {
     return consumer;
   }
 
-  static void read(String bootstrap, String topic, long wanted, Map<String, String> settings) {
+  static void read(String bootstrap, String topic, long expected, Map<String, String> settings) {
     try (var consumer = consumer(bootstrap, topic, settings)) {
       long records = 0, bytes = 0, began = System.nanoTime(), ended = began;
-      // A producer may have given some up.
-      while (records < wanted && System.nanoTime() - ended < 10_000_000_000L) {
+      // Stop after 10 s without a record, because the producer may have failed to deliver some.
+      while (records < expected && System.nanoTime() - ended < 10_000_000_000L) {
         for (var record : consumer.poll(Duration.ofMillis(500))) {
           records++;
           bytes += record.serializedValueSize();
@@ -144,7 +155,7 @@ public class Client {
         producer.send(new ProducerRecord<>(topic, value(number, bytes))).get(60, TimeUnit.SECONDS);
         for (int seen = 0; seen == 0;) {
           for (var record : consumer.poll(Duration.ofSeconds(30))) {
-            if (ByteBuffer.wrap(record.value()).getInt() != number) throw new IllegalStateException("another record");
+            if (ByteBuffer.wrap(record.value()).getInt() != number) throw new IllegalStateException("unexpected record");
             seen++;
           }
         }
@@ -160,7 +171,7 @@ public class Client {
   interface Step { void run(long number) throws Exception; }
   interface Worker { double rate(int index, CyclicBarrier warm) throws Exception; }
 
-  /** The sum of the rates of so many threads. */
+  /** Runs `workers` threads and returns the sum of their rates. */
   static double together(int workers, Worker worker) throws Exception {
     var warm = new CyclicBarrier(workers);
     var threads = Executors.newFixedThreadPool(workers);
@@ -174,7 +185,7 @@ public class Client {
     }
   }
 
-  /** Steps a second, once every thread has made 20 of them. */
+  /** Returns the steps per second, measured after every thread has run 20 warm-up steps. */
   static double rate(CyclicBarrier warm, int seconds, Step step) throws Exception {
     for (int number = 0; number < 20; number++) step.run(number);
     warm.await();
@@ -214,7 +225,7 @@ public class Client {
   static void pace(String[] args) throws Exception {
     int rate = Integer.parseInt(args[3]), bytes = Integer.parseInt(args[5]);
     int count = rate * Integer.parseInt(args[4]);
-    // Patient, so that a fault shows as a gap and not as an error.
+    // Use long timeouts, so that a fault shows up as a gap between acknowledgments instead of an error.
     var properties = new HashMap<String, Object>(Map.of("bootstrap.servers", args[1], "acks", "all",
         "delivery.timeout.ms", 180_000, "max.block.ms", 180_000));
     properties.putAll(settings(args, 7));
@@ -256,7 +267,7 @@ public class Client {
   }
 
   static void ends(String bootstrap, List<TopicPartition> partitions) {
-    // By default the pauses grow to a second, which would be measured as well.
+    // By default the retry backoff grows to one second, which would distort the measurement.
     var settings = Map.<String, Object>of("bootstrap.servers", bootstrap, "allow.auto.create.topics", false,
         "retry.backoff.ms", 250, "retry.backoff.max.ms", 250);
     try (var consumer = new KafkaConsumer<>(settings, new ByteArrayDeserializer(), new ByteArrayDeserializer())) {
@@ -283,7 +294,7 @@ public class Client {
     }
   }
 
-  /** Nanoseconds from the call to each acknowledgement, sorted. */
+  /** Sends one record to each partition, and returns the sorted times in ns from this call to each acknowledgment. */
   static long[] sendToEach(Producer<byte[], byte[]> producer, List<TopicPartition> partitions) throws Exception {
     long began = System.nanoTime();
     var took = new ConcurrentLinkedQueue<Long>();

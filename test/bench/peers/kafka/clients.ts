@@ -1,11 +1,11 @@
-// Kafka's own client programs, run against whoever speaks its protocol, and what they printed.
+// Runs Kafka's Java clients (Client.java) against Kafka or Weir, and parses their output.
 
 import { spawn, type ChildProcess } from 'node:child_process'
 import { createInterface } from 'node:readline'
 
 import { repoPath } from '../../../support/paths.ts'
 
-/** A command that takes longer is given up. */
+/** The timeout of one command. */
 const COMMAND_MS = 240_000
 const FLAGS = [
   '-Xmx512m',
@@ -19,7 +19,7 @@ export type Figures = Readonly<Record<string, number>>
 export interface Production {
   readonly records: number
   readonly bytes: number
-  /** KEY=VALUE of the producer. */
+  /** The producer properties, as KEY=VALUE. */
   readonly properties: readonly string[]
 }
 
@@ -32,22 +32,22 @@ interface Program {
 export class KafkaClients {
   readonly #classpath: string
   readonly #programs = new Set<Program>()
-  /** Of these, those that have nothing to do, the latest last. */
+  /** The processes that are not running a command, with the most recently used one last. */
   readonly #idle: Program[] = []
 
   constructor(classpath: string) {
     this.#classpath = classpath
   }
 
-  /** What Client.java says; its head has the verbs. */
+  /** Runs a command of Client.java and returns its JSON result. The header of Client.java lists the commands. */
   async client(...args: readonly string[]): Promise<Figures> {
     const out = await this.#command(args)
     const line = out.find((one) => one.startsWith('{'))
-    if (line === undefined) throw new Error(`Client.java ${args[0]} said nothing: ${out.join('\n')}`)
+    if (line === undefined) throw new Error(`Client.java ${args[0]} printed no result: ${out.join('\n')}`)
     return JSON.parse(line) as Figures
   }
 
-  /** ProducerPerformance at full speed: its steady state, after the first quarter. */
+  /** Runs ProducerPerformance unthrottled, and returns the steady-state rates, which exclude the first quarter. */
   async produce(bootstrap: string, topic: string, of: Production): Promise<Figures> {
     const out = await this.#command([
       'produce',
@@ -69,7 +69,7 @@ export class KafkaClients {
     const line = out
       .map((one) => /([\d.]+) records\/sec \(([\d.]+) MB\/sec\), [\d.]+ ms avg latency/.exec(one))
       .findLast((found) => found !== null)
-    if (!line) throw new Error(`ProducerPerformance said nothing known: ${out.join('\n')}`)
+    if (!line) throw new Error(`cannot parse the output of ProducerPerformance: ${out.join('\n')}`)
     return { recordsPerSecond: Number(line[1]), mibPerSecond: Number(line[2]) }
   }
 
@@ -82,7 +82,9 @@ export class KafkaClients {
     this.#programs.delete(program)
   }
 
-  /** In a process that has nothing else to do: what is warm stays in use. */
+  /**
+   * Runs a command in the most recently used idle process, because its JVM is the warmest. Starts one if none is idle.
+   */
   async #command(words: readonly string[]): Promise<readonly string[]> {
     const program = this.#idle.pop() ?? this.#start()
     const timer = setTimeout(() => {
@@ -95,7 +97,7 @@ export class KafkaClients {
         const { value, done } = await program.lines.next()
         if (done === true) {
           throw new Error(
-            `Client.java ended, or was ended after ${COMMAND_MS / 1000} s, in ${words[0]}: ${program.said}`
+            `Client.java exited or timed out (${COMMAND_MS / 1000} s) during ${words[0]}: ${program.said}`
           )
         }
         const failed = value.startsWith('failed: ')
@@ -119,7 +121,7 @@ export class KafkaClients {
       program.said = error.message
     })
     process.stdin.on('error', () => {
-      /* it is gone: the end of its output says so */
+      /* the process has exited, which #command detects when its stdout ends */
     })
     this.#programs.add(program)
     return program

@@ -1,4 +1,4 @@
-// Kafka nodes on loopback, each broker and controller, in a directory to throw away.
+// Runs a Kafka cluster on loopback in a temporary directory. Each node is both a broker and a controller.
 
 import { spawn, type ChildProcess } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
@@ -12,7 +12,7 @@ import { repoPath } from '../../../support/paths.ts'
 
 const HOST = '127.0.0.1'
 const LOG_CONFIG = `-Dlog4j2.configurationFile=${repoPath('test/bench/peers/kafka/log4j2.xml')}`
-/** Those of Kafka's own start script. */
+/** The JVM flags that Kafka's start script uses. */
 const NODE_FLAGS = [
   '-server',
   '-XX:+UseG1GC',
@@ -35,15 +35,17 @@ export interface KafkaNode {
 }
 
 export interface KafkaOptions {
-  /** At most ten; default 3. */
+  /** The number of nodes, at most 10. Default: 3. */
   readonly nodes?: number
-  /** With it there is a second listener, with TLS: PEM file with key and certificate of all nodes. */
+  /** A PEM file with the key and certificate of all nodes. If set, each node gets an additional TLS listener. */
   readonly certificate?: string
-  /** Default 512, half of what Kafka's start script gives: three nodes share this machine. */
+  /** The JVM heap size. Default: 512, which is half of Kafka's default, because three nodes share this machine. */
   readonly heapMib?: number
-  /** Default true. False: the JVM optimises less, so it starts sooner, and keeps the priority of this process. */
+  /**
+   * If false, the JVM optimizes less in order to start faster, and shares this process's CPU priority. Default: true.
+   */
   readonly isMeasured?: boolean
-  /** More server properties. */
+  /** Additional server properties. */
   readonly settings?: Readonly<Record<string, string>>
 }
 
@@ -58,7 +60,9 @@ export class KafkaCluster {
     this.#signal('SIGKILL')
   }
 
-  /** `dir` is made. Brokers listen on `port` and those after it, controllers ten above, TLS twenty. */
+  /**
+   * `dir` is created on start. Brokers use consecutive ports from `port`. Controller ports are 10 higher, TLS ports 20.
+   */
   constructor(
     classpath: string,
     dir: string,
@@ -89,7 +93,7 @@ export class KafkaCluster {
     return this.nodes.flatMap(({ process: child }) => child?.pid ?? [])
   }
 
-  /** Formats and starts all. Rejects when one does not serve within two minutes. */
+  /** Formats and starts all nodes. Rejects if a node is not serving within two minutes. */
   async start(): Promise<void> {
     const uuid = () => `k${randomBytes(16).toString('base64url').slice(1)}`.slice(0, 22)
     const clusterId = uuid()
@@ -117,7 +121,7 @@ export class KafkaCluster {
           ],
           { timeoutMs: FORMAT_MS }
         )
-        if (formatted.code !== 0) throw new Error(`Kafka's node ${node.id} was not formatted:\n${tailOf(formatted)}`)
+        if (formatted.code !== 0) throw new Error(`failed to format Kafka node ${node.id}:\n${tailOf(formatted)}`)
       })
     )
     await Promise.all(this.nodes.map((node) => this.startNode(node)))
@@ -162,7 +166,7 @@ export class KafkaCluster {
   async startNode(node: KafkaNode): Promise<void> {
     const logFile = join(node.dir, 'log')
     const log = openSync(logFile, 'w')
-    // A session of its own, as our nodes have: the scheduler shares the cores among sessions.
+    // Run in a separate session, as Weir's nodes do, because the Linux scheduler divides CPU time among sessions.
     const child = spawn(
       'java',
       [...this.#flags, ...NODE_FLAGS, '-cp', this.classpath, 'kafka.Kafka', join(node.dir, 'server.properties')],
@@ -176,7 +180,7 @@ export class KafkaCluster {
     const endMs = performance.now() + START_MS
     while (!readFileSync(logFile, 'utf8').includes('Kafka Server started') || !(await answers(node.port))) {
       if (node.process !== child || performance.now() > endMs) {
-        throw new Error(`Kafka's node ${node.id} did not start:\n${readFileSync(logFile, 'utf8').slice(-2_000)}`)
+        throw new Error(`Kafka node ${node.id} did not start:\n${readFileSync(logFile, 'utf8').slice(-2_000)}`)
       }
       await new Promise((resolve) => {
         setTimeout(resolve, 50)
@@ -184,7 +188,7 @@ export class KafkaCluster {
     }
   }
 
-  /** Kills what has not ended after `timeoutMs`. */
+  /** Sends `signal` to all nodes and waits for them to exit. Kills any node that is still running after `timeoutMs`. */
   async stop(signal: 'SIGTERM' | 'SIGKILL', timeoutMs = START_MS): Promise<void> {
     this.#signal(signal)
     const late = setTimeout(() => {

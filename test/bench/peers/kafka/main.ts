@@ -28,16 +28,16 @@ function say(text: string): void {
 
 async function main(): Promise<void> {
   const found = await findJars(POM)
-  if ('missing' in found) throw new Error(`no Kafka to compare with: ${found.missing}`)
+  if ('missing' in found) throw new Error(`cannot install Kafka: ${found.missing}`)
   const clients = new KafkaClients(found.classpath)
   const all = matches(clients)
   const only = process.env['ONLY']?.split(',') ?? [...all.keys()]
   const unknown = only.find((name) => !all.has(name))
-  if (unknown !== undefined) throw new Error(`ONLY=${unknown}: the matches are ${[...all.keys()].join(', ')}`)
+  if (unknown !== undefined) throw new Error(`unknown benchmark "${unknown}" in ONLY, expected one of ${[...all.keys()].join(', ')}`)
   const rounds = Number(process.env['ROUNDS'] ?? 3)
-  if (!(rounds >= 1 && rounds <= 100)) throw new Error(`ROUNDS=${process.env['ROUNDS']} is not from 1 to 100`)
+  if (!(rounds >= 1 && rounds <= 100)) throw new Error(`ROUNDS must be from 1 to 100, got ${process.env['ROUNDS']}`)
 
-  // Leaving ends the nodes of both clusters, too.
+  // Exiting through process.exit runs the exit handlers that kill the nodes of both clusters.
   process.once('SIGINT', () => {
     process.exit(130)
   })
@@ -45,13 +45,13 @@ async function main(): Promise<void> {
   mkdirSync(DIR, { recursive: true })
   await secureNodes(DIR, 'kafka', [{ kind: 'broker', id: 1, hosts: ['127.0.0.1'] }], 1)
   const kafka = new KafkaCluster(found.classpath, DIR, PORT, { certificate: `${DIR}/broker-1.pem` })
-  say('starts both clusters')
+  say('starting both clusters')
   const cluster = await LocalCluster.start({
     controllers: 3,
     brokers: 3,
     port: 'free',
     logLevel: 'warn',
-    // As Kafka has it, and Weir outside of `weir up`.
+    // Use the default of Kafka and of a production Weir cluster. `weir up` would use fewer partitions.
     brokerConfig: { 'offsets.topic.num.partitions': '50' }
   })
   try {
@@ -59,7 +59,7 @@ async function main(): Promise<void> {
     const weir = await connect({ bootstrap: cluster.bootstrap, timeoutMs: 60_000 })
     const sides = [kafkaSide(kafka, clients, `${DIR}/ca.pem`), weirSide(cluster, weir)] as const
     for (const side of sides) {
-      say(`warms up ${side.name}`)
+      say(`warming up ${side.name}`)
       await warmUp(clients, side)
     }
     const verdicts: Verdict[] = []
@@ -79,7 +79,7 @@ async function main(): Promise<void> {
   }
 }
 
-/** A match that fails is told as such; the others go on. */
+/** Runs one benchmark. A failure is reported and does not stop the other benchmarks. */
 async function played(name: string, run: () => Promise<Verdict[]>): Promise<Verdict[]> {
   try {
     return await run()
@@ -90,7 +90,7 @@ async function played(name: string, run: () => Promise<Verdict[]>): Promise<Verd
   }
 }
 
-const HEAD = ['what', 'unit', 'Kafka', 'Weir', 'Weir ÷ Kafka', 'goal', 'met']
+const HEAD = ['benchmark', 'unit', 'Kafka', 'Weir', 'Weir ÷ Kafka', 'goal', 'met']
 
 function cells(verdict: Verdict): string[] {
   const { ceiling, ratio } = verdict

@@ -1,25 +1,25 @@
-// Runs the same measurement on Kafka and Weir in turn, several rounds, and compares the ratios of the pairs.
+// Runs a benchmark on Kafka and Weir alternately for several rounds, and compares the paired results with its goals.
 
 import { median } from '../../../support/numbers.ts'
 import type { Figures } from './clients.ts'
 import type { Side } from './side.ts'
 
 export interface Goal {
-  /** Of the figures that a run yields. */
+  /** The name of the metric in the result of a run. */
   readonly key: string
   readonly unit: string
-  /** Weir ÷ Kafka. */
+  /** The bound on the ratio of Weir's value to Kafka's value. */
   readonly ratio: { readonly least: number } | { readonly most: number }
-  /** Weir's own figure may not be above it, whatever Kafka's is. */
+  /** An absolute upper bound on Weir's value, regardless of Kafka's. */
   readonly ceiling?: number
 }
 
 export interface Match {
   readonly title: string
   readonly goals: readonly Goal[]
-  /** True when one round takes minutes: it is played once. */
+  /** True if one round takes minutes. Such a benchmark runs only one round. */
   readonly isLong?: boolean
-  /** Done to each side in each round; the first round of a side may warm it up. */
+  /** Runs the benchmark once on one cluster. The first call for a cluster may include a warm-up. */
   run(side: Side): Promise<Figures>
 }
 
@@ -47,7 +47,7 @@ export async function play(
   const [kafka, weir] = sides
   const taken: { readonly kafka: Figures; readonly weir: Figures }[] = []
   for (let round = 0; round < (match.isLong === true ? 1 : rounds); round++) {
-    // A B, B A, A B: neither always runs on what the other left behind.
+    // Alternate the order, so that neither cluster always runs right after the other.
     const first = round % 2 === 0 ? kafka : weir
     const one = await match.run(first)
     const other = await match.run(first === kafka ? weir : kafka)

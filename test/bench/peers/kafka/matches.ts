@@ -1,4 +1,4 @@
-// The measurements that compare Weir with Kafka, and their goals.
+// Defines the benchmarks that compare Weir with Kafka, and their goals.
 
 import { execFile } from 'node:child_process'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -19,10 +19,12 @@ const DEFAULTS = ['acks=all']
 const TUNED = ['acks=all', 'batch.size=131072', 'linger.ms=5']
 const PARTITIONS = 6
 const RUN_SECONDS = 6
-/** Records before the first measured run: they warm both ends up, and say how many go with `RUN_SECONDS`. */
+/**
+ * The size of the calibration run by record size. That run warms up both ends and estimates the rate for `RUN_SECONDS`.
+ */
 const GUESS = { 100: 300_000, 1024: 150_000 } as const
 const READ_RECORDS = 800_000
-/** One pass takes a second or two, in which the client's compiler would be measured. */
+/** A single pass takes only a second or two, so it would mostly measure the client's JIT compiler. */
 const READ_PASSES = 5
 const PACE_SECONDS = 10
 const FAULT_SECONDS = 18
@@ -32,7 +34,7 @@ const SDK_RECORDS = 500_000
 const TLS_RECORDS = 300_000
 const COMMITTING_GROUPS = 16
 const COMMIT_WARM_UP_SECONDS = 20
-/** One alone cannot commit more often than its interval allows, however fast the cluster is. */
+/** A single producer is limited by its commit interval, so it takes many producers to saturate the cluster. */
 const MANY_PRODUCERS = 100
 const MANY_GROUPS = 10_000
 const WARM_UP_MS = 90_000
@@ -129,7 +131,7 @@ export function matches(clients: KafkaClients): ReadonlyMap<string, Match> {
     sdk: sdk(clients),
     idle: idle(),
     tls: tls(clients),
-    // After all that measure speed: a restarted node has lost its warm-up, which slows Kafka most.
+    // These run after all throughput benchmarks, because a restart discards a node's warm-up, which hurts Kafka most.
     'kill-coordinator': killCoordinator(),
     'kill-leader': kill(clients, 'leader'),
     'kill-follower': kill(clients, 'follower'),
@@ -141,7 +143,9 @@ export function matches(clients: KafkaClients): ReadonlyMap<string, Match> {
   return new Map(Object.entries(all))
 }
 
-/** Java and Node reach their speed under load only: without this the first matches would measure their compilers. */
+/**
+ * Runs load until the JIT compilers of the JVM and Node have warmed up, so that the first benchmarks are not skewed.
+ */
 export function warmUp(clients: KafkaClients, side: Side): Promise<void> {
   const endMs = Date.now() + WARM_UP_MS
   return withTopic(side, { partitions: PARTITIONS, replicas: 3, durability: 'page cache' }, async (topic) => {
@@ -152,7 +156,7 @@ export function warmUp(clients: KafkaClients, side: Side): Promise<void> {
   })
 }
 
-/** What the run before left in the page cache goes to the disk now, and not under the syncs of the next one. */
+/** Flushes the page cache, so that the previous run's dirty pages do not slow down the fsyncs of the next run. */
 async function diskAtRest(): Promise<void> {
   await promisify(execFile)('sync')
 }
@@ -198,7 +202,7 @@ function produce(
         { partitions: PARTITIONS, replicas, durability: durabilityOf(side, durability) },
         async (topic) => {
           const produced = (records: number) => clients.produce(side.bootstrap, topic, { records, bytes, properties })
-          // So that each run takes about as long, whoever is faster.
+          // Size the run from the last measured rate, so that it takes about as long on both clusters.
           const rate = rates.get(side) ?? (await produced(GUESS[bytes]))['recordsPerSecond']!
           const records = Math.round(rate * RUN_SECONDS)
           const before = cpuOf(side)
@@ -210,7 +214,7 @@ function produce(
   }
 }
 
-/** By assignment; the first pass over the records is not counted. */
+/** Measures consuming with manual assignment. The first pass over the records is a warm-up. */
 function consume(clients: KafkaClients): Match {
   return {
     title: 'Consume 1 KiB records from the page cache, RF 3, manual assignment',
@@ -237,7 +241,7 @@ function consume(clients: KafkaClients): Match {
   }
 }
 
-/** How much of its own rate each keeps. */
+/** Measures each cluster's TLS throughput as a fraction of its own plaintext throughput. */
 function tls(clients: KafkaClients): Match {
   const rates = (side: Side, settings: readonly string[]) =>
     withTopic(side, { partitions: PARTITIONS, replicas: 3, durability: 'page cache' }, async (topic) => {
@@ -276,7 +280,7 @@ function commits(
       withTopic(side, { partitions: 1, replicas: 3, durability: 'page cache' }, async (topic) => {
         const commit = (seconds: number) =>
           clients.client('commit', side.bootstrap, topic, String(COMMITTING_GROUPS), String(seconds))
-        // The first one makes the topic of committed offsets. `warmUp` has no groups.
+        // The first run creates `__consumer_offsets` and warms up the group coordinator, which `warmUp` does not use.
         await commit(warm.has(side) ? 1 : COMMIT_WARM_UP_SECONDS)
         warm.add(side)
         if (side.name === 'Kafka') {
@@ -312,7 +316,7 @@ function transactions(
         async (topic) => {
           const transact = (ms: number, seconds: number) =>
             clients.client('transact', side.bootstrap, topic, String(ms), String(seconds), String(producers))
-          // The first one makes the topic of all transactions. `warmUp` has none.
+          // The first run creates `__transaction_state` and warms up the coordinator, which `warmUp` does not use.
           if (!warmForTransactions.has(side)) await transact(0, COMMIT_WARM_UP_SECONDS)
           warmForTransactions.add(side)
           if (side.name === 'Kafka') {
@@ -367,7 +371,7 @@ function pace(clients: KafkaClients, lingerMs: number): Match {
   }
 }
 
-/** A steady stream of records while `disturb` does something; then all that was acknowledged is looked for. */
+/** Produces at a steady rate while `disturb` runs, then checks for lost and duplicated records. */
 function paced(
   clients: KafkaClients,
   side: Side,
@@ -435,7 +439,7 @@ function kill(clients: KafkaClients, prey: Prey): Match {
   }
 }
 
-/** Each library with its own cluster. */
+/** Compares each system with its own client: Weir's SDK on Weir, and the Java client on Kafka. */
 function sdk(clients: KafkaClients): Match {
   return {
     title: "Weir's SDK on Weir and the Java client on Kafka, RF 3, 128 KiB batches: neither fsyncs",

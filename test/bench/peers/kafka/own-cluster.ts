@@ -1,7 +1,7 @@
-// A new cluster of either kind, for a match that starts and stops all of its nodes.
+// Starts a dedicated Kafka or Weir cluster for a benchmark that starts and stops all nodes.
 //
-// Its files stay in `parent` until the whole comparison is over. For minutes after thousands of files were deleted,
-// ext4 without a journal makes new ones at a third of its speed: the cluster that came second would pay for the first.
+// The cluster's files stay in `parent` until the whole comparison has finished. For minutes after thousands of files
+// are deleted, ext4 without a journal creates files at a third of its speed, which would penalize the second cluster.
 
 import { mkdtempSync } from 'node:fs'
 
@@ -13,18 +13,18 @@ const PORT = 19_492
 
 export interface OwnCluster {
   readonly bootstrap: string
-  /** Of all nodes; the first three are brokers 1 to 3. */
+  /** Returns the pids of all nodes. The first three belong to brokers 1 to 3. */
   pids(): readonly number[]
   stop(signal: 'SIGTERM' | 'SIGKILL'): Promise<void>
   start(): Promise<void>
 }
 
-/** Kills the cluster when `use` has settled. */
+/** Starts a cluster, calls `use`, and kills the cluster when `use` has settled. */
 export type WithOwnCluster = <T>(use: (cluster: OwnCluster) => Promise<T>) => Promise<T>
 
 export function withOwnKafka(classpath: string, parent: string): WithOwnCluster {
   return async (use) => {
-    // The heap of Kafka's own start script: half of it is too little for 10,000 partitions.
+    // Use Kafka's default heap size, because 512 MiB is too small for 10,000 partitions.
     const cluster = new KafkaCluster(classpath, mkdtempSync(`${parent}/kafka-`), PORT, { heapMib: 1_024 })
     try {
       await cluster.start()

@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- Only a list of jars, a whole Kafka with its tools: Maven copies them, nothing is compiled or packaged. -->
+<!-- Lists the jars of Kafka and its tools. Maven only downloads them and does not compile or package anything. -->
 <project>
   <modelVersion>4.0.0</modelVersion>
   <groupId>weir</groupId>

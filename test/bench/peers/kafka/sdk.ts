@@ -1,11 +1,11 @@
-// Our own client library, in a process of its own: `weir bench`.
+// Measures Weir's SDK by running `weir bench` in a separate process.
 
 import { run, tailOf } from '../../../interop/external-program.ts'
 import { builtPath } from '../../../support/paths.ts'
 
 const TIMEOUT_MS = 120_000
 
-/** MB/s. `bootstrap`: gRPC addresses. The topic must exist. */
+/** Returns the throughput in MB/s. `bootstrap` contains gRPC addresses. The topic must exist. */
 export async function benchSdk(
   what: 'produce' | 'fetch',
   bootstrap: readonly string[],

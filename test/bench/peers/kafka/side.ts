@@ -1,4 +1,4 @@
-// One of the two compared clusters: its topics, its processes, and which of them to kill.
+// A common interface to the two compared clusters, for managing topics, listing processes and killing nodes.
 
 import { LocalCluster } from '../../../../src/cli/local/local-cluster.ts'
 import { connect, readClientFile, type Weir } from '../../../../src/client/index.ts'
@@ -9,7 +9,7 @@ import type { KafkaClients } from './clients.ts'
 import type { KafkaCluster } from './kafka-cluster.ts'
 import { withOwnKafka, withOwnWeir, type WithOwnCluster } from './own-cluster.ts'
 
-/** Holds the files of one comparison. */
+/** The working directory of a comparison. */
 export const DIR = repoPath('.cache/bench-kafka')
 
 export type Durability = 'page cache' | 'fsync'
@@ -21,7 +21,7 @@ export interface TopicShape {
   readonly durability: Durability
 }
 
-/** What is to die, all at once. */
+/** A set of nodes that are killed together and restarted later. */
 export interface Victims {
   kill(): void
   revive(): Promise<void>
@@ -29,22 +29,22 @@ export interface Victims {
 
 export interface Side {
   readonly name: 'Kafka' | 'Weir'
-  /** For Kafka clients. */
+  /** The bootstrap servers for Kafka clients. */
   readonly bootstrap: string
-  /** For our own client library; undefined where it cannot go. */
+  /** The gRPC addresses for Weir's SDK, or undefined for Kafka. */
   readonly grpc: readonly string[] | undefined
-  /** The same with TLS, and the settings that clients need for it. */
+  /** Calls `run` with a TLS variant of this cluster and the client properties needed to connect to it. */
   withTls<T>(run: (side: Side, settings: readonly string[]) => Promise<T>): Promise<T>
   readonly withOwnCluster: WithOwnCluster
-  /** Of every node. */
+  /** Returns the pids of all nodes. */
   pids(): readonly number[]
   createTopic(name: string, shape: TopicShape): Promise<void>
   deleteTopic(name: string): Promise<void>
-  /** As partition 0 of the topic has it now. */
+  /** Returns the nodes that currently have the given role for partition 0 of the topic. */
   victims(topic: string, prey: Prey): Promise<Victims>
 }
 
-/** `ca`: the authority of the certificates, a PEM file. */
+/** `ca` is the path of the PEM file with the CA certificate. */
 export function kafkaSide(cluster: KafkaCluster, clients: KafkaClients, ca: string): Side {
   const { bootstrap } = cluster
   return {
@@ -140,7 +140,7 @@ export function weirSide(cluster: LocalCluster, weir: Weir): Side {
   }
 }
 
-/** A second cluster, as `weir up --secure` makes it. */
+/** Calls `run` with a second, temporary cluster that is configured like `weir up --secure`. */
 async function onSecureCluster<T>(run: (side: Side, settings: readonly string[]) => Promise<T>): Promise<T> {
   const cluster = await LocalCluster.start({ controllers: 3, brokers: 3, port: 'free', logLevel: 'warn', secure: true })
   const file = readClientFile(cluster.clientFile!)
@@ -159,7 +159,7 @@ async function onSecureCluster<T>(run: (side: Side, settings: readonly string[])
   }
 }
 
-/** CPU seconds of all its nodes so far. */
+/** Returns the total CPU seconds that the cluster's nodes have used so far. */
 export function cpuOf(side: Side): number {
   return side.pids().reduce((sum, pid) => sum + (cpuSeconds(pid) ?? 0), 0)
 }

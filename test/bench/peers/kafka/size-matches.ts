@@ -1,4 +1,4 @@
-// The matches on new clusters: the first start, and 10,000 partitions with one record each.
+// Defines the benchmarks that need a new cluster: the first start, and 10,000 partitions with one record each.
 
 import { setTimeout as sleep } from 'node:timers/promises'
 
@@ -7,7 +7,7 @@ import type { KafkaClients } from './clients.ts'
 import type { Goal, Match } from './match.ts'
 import type { OwnCluster } from './own-cluster.ts'
 
-/** Kafka refuses 10,000 partitions in one request. */
+/** The partitions are split over several topics, because Kafka rejects 10,000 partitions in one request. */
 const TOPICS = 10
 const PARTITIONS = 1_000
 const REST_MS = 15_000
@@ -34,7 +34,7 @@ export function start(clients: KafkaClients): Match {
   }
 }
 
-/** Seconds from the call until the leader of every partition answers. */
+/** Calls `act`, and returns the seconds from that call until the leader of every partition responds. */
 async function untilServed(clients: KafkaClients, { bootstrap }: OwnCluster, act: () => Promise<void>) {
   const beganMs = performance.now()
   await act()
@@ -42,7 +42,9 @@ async function untilServed(clients: KafkaClients, { bootstrap }: OwnCluster, act
   return (performance.now() - beganMs) / 1000
 }
 
-/** Resolves with the seconds that the creation took, once the partitions have their records and are at rest. */
+/**
+ * Creates the partitions, writes a record to each and lets the cluster settle. Returns the creation time in seconds.
+ */
 async function fill(clients: KafkaClients, cluster: OwnCluster, replicas: number): Promise<number> {
   const seconds = await untilServed(clients, cluster, async () => {
     for (let topic = 0; topic < TOPICS; topic++) {
