@@ -83,7 +83,11 @@ const FORBIDDEN: readonly (readonly [string, string, string])[] = [
   ['broker/replica/p37.ts', 'node:timers/promises', 'other-builtins-only-in-platform-code'],
   ['broker/replica/p38.ts', 'node:perf_hooks', 'other-builtins-only-in-platform-code'],
 
-  ['controller/store/p39.ts', 'level', 'level|classic-level|abstract-level|memory-level is restricted to listed importers'],
+  [
+    'controller/store/p39.ts',
+    'level',
+    'level|classic-level|abstract-level|memory-level is restricted to listed importers'
+  ],
   ['broker/cluster/p40.ts', '@grpc/grpc-js', '@grpc/[^/]+ is restricted to listed importers'],
   ['broker/cluster/p41.ts', 'grpc-health-check', 'grpc-health-check is restricted to listed importers'],
   ['broker/cluster/p42.ts', 'protobufjs', 'protobufjs is restricted to listed importers'],
@@ -176,9 +180,9 @@ describe('layering', () => {
       ])
       const { violations } = cruise(tree.path).summary
       const seen = new Set(violations.map((violation) => `${violation.from}: ${violation.rule.name}`))
-      expect(FORBIDDEN.map(([file, , rule]) => `${file}: ${rule}`).filter((expected) => !seen.has(expected))).to.deep.equal(
-        []
-      )
+      expect(
+        FORBIDDEN.map(([file, , rule]) => `${file}: ${rule}`).filter((expected) => !seen.has(expected))
+      ).to.deep.equal([])
     } finally {
       tree.remove()
     }

@@ -122,7 +122,9 @@ function ruleOf(code: string): string {
 describe('lint', () => {
   it('rejects every sample violation', () => {
     const seen = new Set(lint(VIOLATIONS.map(([file, text]) => [file, text] as const)))
-    expect(VIOLATIONS.map(([file, , rule]) => `${file}: ${rule}`).filter((expected) => !seen.has(expected))).to.deep.equal([])
+    expect(
+      VIOLATIONS.map(([file, , rule]) => `${file}: ${rule}`).filter((expected) => !seen.has(expected))
+    ).to.deep.equal([])
   })
 
   it('allows system APIs in platform code and tests', () => {

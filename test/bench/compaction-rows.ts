@@ -10,9 +10,9 @@ import { benchLatency } from '../../src/bench/latency.ts'
 import type { Weir } from '../../src/client/types.ts'
 import { buildBatch } from '../../src/records/builder.ts'
 import { LOG_SUFFIX, offsetFileName } from '../../src/storage/file-names.ts'
-import type { Line } from './line.ts'
-import { otherLoad } from './process-figures.ts'
-import type { Stage } from './stage.ts'
+import type { Measurement } from './measurement.ts'
+import { otherLoad } from './process-usage.ts'
+import type { Harness } from './harness.ts'
 
 const MIB = 1024 * 1024
 const SEGMENT_BYTES = 64 * MIB
@@ -30,20 +30,20 @@ interface LogShape {
   readonly keys: number
   readonly valueBytes: number
 }
-interface Measured {
+interface CompactionResult {
   readonly mbPerSecond: number
   readonly passes: number
   readonly memoryMib: number
   readonly otherLoad: number
 }
 
-export async function compactionRow(stage: Stage): Promise<Line[]> {
-  const speed = await measured({ records: 400_000, keys: 20_000, valueBytes: 1_000 })
-  stage.options.say(`compaction: ${speed.mbPerSecond.toFixed(0)} MB/s`)
-  const many = await measured({ records: 11_000_000, keys: 10_000_000, valueBytes: 16 })
-  stage.options.say(`10 million keys: ${many.passes} passes, ${many.memoryMib.toFixed(0)} MiB`)
-  const endOthers = await stage.otherLoad()
-  const { calmMs, busyMs } = await producedMeanwhile(stage)
+export async function compactionRow(harness: Harness): Promise<Measurement[]> {
+  const speed = await measureCompaction({ records: 400_000, keys: 20_000, valueBytes: 1_000 })
+  harness.options.report(`compaction: ${speed.mbPerSecond.toFixed(0)} MB/s`)
+  const many = await measureCompaction({ records: 11_000_000, keys: 10_000_000, valueBytes: 16 })
+  harness.options.report(`10 million keys: ${many.passes} passes, ${many.memoryMib.toFixed(0)} MiB`)
+  const endOthers = await harness.otherLoad()
+  const { baselineMs, busyMs } = await measureProduceLatency(harness)
   const others = endOthers()
   return [
     {
@@ -60,19 +60,19 @@ export async function compactionRow(stage: Stage): Promise<Line[]> {
       aim: { most: MAP_BYTES / MIB + 64 },
       note: `${many.passes} passes`
     },
-    { figure: 'produce p99 without compaction', value: calmMs, unit: 'ms' },
+    { figure: 'produce p99 without compaction', value: baselineMs, unit: 'ms' },
     {
       figure: 'produce p99 while all replicas of another topic are compacted',
       value: busyMs,
       unit: 'ms',
-      aim: { most: 2 * calmMs },
+      aim: { most: 2 * baselineMs },
       otherLoad: others
     }
   ]
 }
 
 /** Generates a log and measures its full compaction in the same cleaner thread that brokers use. */
-async function measured(shape: LogShape): Promise<Measured> {
+async function measureCompaction(shape: LogShape): Promise<CompactionResult> {
   const dir = mkdtempSync(join(tmpdir(), 'weir-compaction-'))
   const cleaning = cleaningThread()
   const { signal } = new AbortController()
@@ -174,8 +174,10 @@ function watchMemory(): { end(): number } {
 }
 
 /** Measures the produce p99 of a steady load on one topic, first alone and then while another topic is compacted. */
-async function producedMeanwhile(stage: Stage): Promise<{ readonly calmMs: number; readonly busyMs: number }> {
-  const context = await stage.context()
+async function measureProduceLatency(
+  harness: Harness
+): Promise<{ readonly baselineMs: number; readonly busyMs: number }> {
+  const context = await harness.context()
   const latency = async () =>
     (
       await benchLatency(
@@ -211,10 +213,10 @@ async function producedMeanwhile(stage: Stage): Promise<{ readonly calmMs: numbe
   })
   try {
     await fill(weir, name)
-    const calmMs = await latency()
+    const baselineMs = await latency()
     await weir.admin.alterConfigs({ scope: 'topic', name }, { set: { 'min.cleanable.dirty.ratio': '0.1' } })
-    await begun(weir, name)
-    return { calmMs, busyMs: await latency() }
+    await untilCompacting(weir, name)
+    return { baselineMs, busyMs: await latency() }
   } finally {
     await weir.admin.deleteTopic(name)
   }
@@ -233,7 +235,7 @@ async function fill(weir: Weir, topic: string): Promise<void> {
   await producer.close()
 }
 
-async function begun(weir: Weir, name: string): Promise<void> {
+async function untilCompacting(weir: Weir, name: string): Promise<void> {
   const deadlineMs = performance.now() + STARTS_WITHIN_MS
   while (performance.now() < deadlineMs) {
     for (const { id } of (await weir.admin.describeCluster()).brokers) {

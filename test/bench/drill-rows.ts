@@ -5,8 +5,8 @@ import { runDrill, type DrillReport } from '../../src/drill/drill-runner.ts'
 import { DRILLS } from '../../src/drill/scripts.ts'
 import { nodeDisk } from '../../src/os/node-disk.ts'
 import { systemClock, systemTimers } from '../../src/os/system.ts'
-import type { Line } from './line.ts'
-import type { Stage } from './stage.ts'
+import type { Measurement } from './measurement.ts'
+import type { Harness } from './harness.ts'
 
 const RATE = 1_000
 const SEED = 1
@@ -17,20 +17,20 @@ interface Expected {
   readonly p99: number
 }
 
-export async function killLeaderRow(stage: Stage): Promise<Line[]> {
-  return gapLines(await drill(stage, 'kill-leader'), { p50: 300, p99: 800 })
+export async function killLeaderRow(harness: Harness): Promise<Measurement[]> {
+  return gapLines(await drill(harness, 'kill-leader'), { p50: 300, p99: 800 })
 }
 
-export async function killFollowerRow(stage: Stage): Promise<Line[]> {
-  return gapLines(await drill(stage, 'kill-follower'), { p50: 300, p99: 800 })
+export async function killFollowerRow(harness: Harness): Promise<Measurement[]> {
+  return gapLines(await drill(harness, 'kill-follower'), { p50: 300, p99: 800 })
 }
 
-export async function pauseLeaderRow(stage: Stage): Promise<Line[]> {
-  return gapLines(await drill(stage, 'pause-leader'), { p50: 1_000, p99: 1_800 })
+export async function pauseLeaderRow(harness: Harness): Promise<Measurement[]> {
+  return gapLines(await drill(harness, 'pause-leader'), { p50: 1_000, p99: 1_800 })
 }
 
-export async function killControllerRow(stage: Stage): Promise<Line[]> {
-  const report = await drill(stage, 'kill-controller')
+export async function killControllerRow(harness: Harness): Promise<Measurement[]> {
+  const report = await drill(harness, 'kill-controller')
   return [
     {
       figure: 'kill-controller: time to the next metadata commit, p50',
@@ -44,12 +44,12 @@ export async function killControllerRow(stage: Stage): Promise<Line[]> {
       value: report.unavailableMs.max,
       unit: 'ms',
       aim: { most: 50 },
-      note: verdictText(report)
+      note: formatCorrectness(report)
     }
   ]
 }
 
-function gapLines(report: DrillReport, { p50, p99 }: Expected): Line[] {
+function gapLines(report: DrillReport, { p50, p99 }: Expected): Measurement[] {
   const { unavailableMs } = report
   return [
     {
@@ -63,13 +63,13 @@ function gapLines(report: DrillReport, { p50, p99 }: Expected): Line[] {
       value: unavailableMs.p99,
       unit: 'ms',
       aim: { most: p99 },
-      note: verdictText(report)
+      note: formatCorrectness(report)
     }
   ]
 }
 
 /** Summarizes the correctness of a drill. Lost records are in capitals, because they matter more than any timing. */
-function verdictText({ acked, ackedLost, duplicated, reordered, corrupt, failed }: DrillReport): string {
+function formatCorrectness({ acked, ackedLost, duplicated, reordered, corrupt, failed }: DrillReport): string {
   const wrong = [
     [ackedLost, 'LOST'],
     [duplicated, 'duplicated'],
@@ -82,16 +82,16 @@ function verdictText({ acked, ackedLost, duplicated, reordered, corrupt, failed 
 }
 
 /** Runs a drill on a new cluster. */
-async function drill(stage: Stage, name: string): Promise<DrillReport> {
+async function drill(harness: Harness, name: string): Promise<DrillReport> {
   const script = DRILLS.find((one) => one.name === name)
   if (script === undefined) throw new Error(`unknown drill ${name}`)
-  const cluster = await stage.newCluster()
+  const cluster = await harness.newCluster()
   try {
     const weir = await connect({ bootstrap: cluster.bootstrap, timeoutMs: TIMEOUT_MS })
     try {
       return await runDrill({
         script,
-        trials: stage.options.trials,
+        trials: harness.options.trials,
         seed: SEED,
         rate: RATE,
         cluster,
@@ -100,7 +100,7 @@ async function drill(stage: Stage, name: string): Promise<DrillReport> {
         timers: systemTimers(),
         disk: nodeDisk(),
         onTrial: (trial, unavailableMs) => {
-          stage.options.say(`${name} ${trial}: unavailable ${Math.round(unavailableMs)} ms`)
+          harness.options.report(`${name} ${trial}: unavailable ${Math.round(unavailableMs)} ms`)
         }
       })
     } finally {

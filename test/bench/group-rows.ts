@@ -6,10 +6,10 @@ import { connect } from '../../src/client/index.ts'
 import { writeConsumerAssignment, writeConsumerSubscription } from '../../src/kafka/consumer-protocol.ts'
 import { consumerGroupHeartbeat, joinGroup, syncGroup } from '../../src/kafka/messages/group-messages.ts'
 import type { KafkaClient } from '../support/kafka-client.ts'
-import type { Line } from './line.ts'
-import { commitFirst, ManyGroups, OFFSETS_PARTITIONS, takenOverMs } from './many-groups.ts'
-import { rssMib } from './process-figures.ts'
-import type { Stage } from './stage.ts'
+import type { Measurement } from './measurement.ts'
+import { commitFirst, ManyGroups, OFFSETS_PARTITIONS, measureFailoverMs } from './many-groups.ts'
+import { rssMib } from './process-usage.ts'
+import type { Harness } from './harness.ts'
 
 const GROUPS = 10_000
 /** The number of groups created before the memory baseline is taken, to exclude the one-time growth of a new broker. */
@@ -24,8 +24,8 @@ const REBALANCE_MS = 1_000
 
 const MEMBER = { protocolType: 'consumer', protocolName: 'range', groupInstanceId: null } as const
 
-export async function groupsRow(stage: Stage): Promise<Line[]> {
-  const cluster = await stage.newCluster({
+export async function groupsRow(harness: Harness): Promise<Measurement[]> {
+  const cluster = await harness.newCluster({
     'offsets.topic.num.partitions': String(OFFSETS_PARTITIONS),
     'group.consumer.session.timeout.ms': String(SESSION_MS)
   })
@@ -36,17 +36,17 @@ export async function groupsRow(stage: Stage): Promise<Line[]> {
     await weir.admin.createTopic({ name: TOPIC, partitions: PARTITIONS, replicationFactor: 3 })
     await weir.close()
     await groups.coordinators()
-    await earlier.make(makeGroup)
+    await earlier.create(createGroup)
     await sleep(SETTLE_MS)
     const before = cluster.brokers.map(({ pid }) => rssMib(pid) ?? NaN)
-    const seconds = await groups.make(makeGroup)
-    stage.options.say(`${GROUPS} groups created in ${Math.round(seconds)} s`)
+    const seconds = await groups.create(createGroup)
+    harness.options.report(`${GROUPS} groups created in ${Math.round(seconds)} s`)
     await sleep(SETTLE_MS)
     const more = cluster.brokers.map(({ pid }, index) => (rssMib(pid) ?? NaN) - before[index]!)
     const [address, groupIds] = [...(await groups.coordinators())].sort(([, a], [, b]) => b.length - a.length)[0]!
     const killed = cluster.brokers.find(({ kafka }) => kafka === address)!
     const others = cluster.kafkaBootstrap.filter((one) => one !== address)
-    const tookMs = await takenOverMs({ groupIds, topic: TOPIC, others }, () => {
+    const tookMs = await measureFailoverMs({ groupIds, topic: TOPIC, others }, () => {
       killed.kill('SIGKILL')
     })
     return [
@@ -72,11 +72,13 @@ export async function groupsRow(stage: Stage): Promise<Line[]> {
   }
 }
 
-function makeGroup(client: KafkaClient, groupId: string): Promise<boolean> {
-  return Number(groupId.slice(-1)) % 2 === 0 ? makeClassic(client, groupId) : makeNew(client, groupId)
+function createGroup(client: KafkaClient, groupId: string): Promise<boolean> {
+  return Number(groupId.slice(-1)) % 2 === 0
+    ? createClassicGroup(client, groupId)
+    : createConsumerGroup(client, groupId)
 }
 
-async function makeClassic(client: KafkaClient, groupId: string): Promise<boolean> {
+async function createClassicGroup(client: KafkaClient, groupId: string): Promise<boolean> {
   const metadata = writeConsumerSubscription({ topics: [TOPIC], userData: null, ownedPartitions: [], rackId: null })
   const { errorCode, generationId, memberId } = await client.send(joinGroup, 3, {
     groupId,
@@ -98,7 +100,7 @@ async function makeClassic(client: KafkaClient, groupId: string): Promise<boolea
   return commitFirst(client, { groupId, topic: TOPIC, partitions: PARTITIONS, memberId, epoch: generationId })
 }
 
-async function makeNew(client: KafkaClient, groupId: string): Promise<boolean> {
+async function createConsumerGroup(client: KafkaClient, groupId: string): Promise<boolean> {
   const memberId = `member-of-${groupId}`
   const { errorCode, memberEpoch } = await client.send(consumerGroupHeartbeat, 1, {
     groupId,

@@ -13,9 +13,9 @@ import { benchRawProduce, rawFill } from '../../src/bench/raw-produce.ts'
 import { withTopic } from '../../src/bench/topic.ts'
 import type { Load } from '../../src/bench/context.ts'
 import type { LocalCluster } from '../../src/cli/local/local-cluster.ts'
-import type { Line } from './line.ts'
-import { rssMib } from './process-figures.ts'
-import type { Stage } from './stage.ts'
+import type { Measurement } from './measurement.ts'
+import { rssMib } from './process-usage.ts'
+import type { Harness } from './harness.ts'
 
 /** The targets in records per second, by flush mode and batch size. */
 const PRODUCE_GOALS = { sync: { 16_384: 7_392, 131_072: 30_000 }, replicated: { 16_384: 28_000, 131_072: 80_000 } }
@@ -44,20 +44,20 @@ const LOAD: Load = {
   lingerMs: 5
 }
 
-export async function produceRow(stage: Stage): Promise<Line[]> {
-  const context = await stage.context()
-  const { disk, loopbackMbPerSecond } = await stage.limits()
-  const lines: Line[] = []
+export async function produceRow(harness: Harness): Promise<Measurement[]> {
+  const context = await harness.context()
+  const { disk, loopbackMbPerSecond } = await harness.limits()
+  const lines: Measurement[] = []
   for (const flushMode of ['sync', 'replicated'] as const) {
     for (const batchBytes of [16_384, 131_072] as const) {
       const load = { ...LOAD, flushMode, batchBytes }
       const perBatch = batchBytes === 16_384 ? disk.threeMbPerSecond16 : disk.threeMbPerSecond128
-      const endOthers = await stage.otherLoad()
+      const endOthers = await harness.otherLoad()
       const sdk = await benchProduce(context, load)
       const raw = await benchRawProduce(context, load)
       const otherLoad = endOthers()
       const what = `produce 1 KiB, RF 3, ${flushMode}, ${batchBytes / 1024} KiB batches`
-      stage.options.say(`${what}: ${sdk.recordsPerSecond} records/s`)
+      harness.options.report(`${what}: ${sdk.recordsPerSecond} records/s`)
       lines.push(
         {
           figure: what,
@@ -101,10 +101,10 @@ function loopDelay(nodes: readonly NodeMetrics[]): number {
 }
 
 /** Measures fetch throughput on one partition, so that a single broker serves all data. */
-export async function fetchRow(stage: Stage): Promise<Line[]> {
-  const context = await stage.context()
-  const cluster = await stage.cluster()
-  const { loopbackMbPerSecond } = await stage.limits()
+export async function fetchRow(harness: Harness): Promise<Measurement[]> {
+  const context = await harness.context()
+  const cluster = await harness.cluster()
+  const { loopbackMbPerSecond } = await harness.limits()
   const load: Load = {
     ...LOAD,
     partitions: 1,
@@ -115,7 +115,7 @@ export async function fetchRow(stage: Stage): Promise<Line[]> {
   }
   return withTopic(context, load, async (topic) => {
     await rawFill(context, load, topic)
-    const endOthers = await stage.otherLoad()
+    const endOthers = await harness.otherLoad()
     const dropped = dropPageCache(cluster, topic.name)
     const cold = dropped ? await fetchBySdk(context, load, topic) : undefined
     const warm = await fetchBySdk(context, load, topic)
@@ -167,12 +167,12 @@ export function dropPageCache({ brokers }: LocalCluster, topic: string): boolean
   }
 }
 
-export async function latencyRow(stage: Stage): Promise<Line[]> {
-  const context = await stage.context()
-  const { disk } = await stage.limits()
-  const lines: Line[] = []
+export async function latencyRow(harness: Harness): Promise<Measurement[]> {
+  const context = await harness.context()
+  const { disk } = await harness.limits()
+  const lines: Measurement[] = []
   for (const flushMode of ['sync', 'replicated'] as const) {
-    const endOthers = await stage.otherLoad()
+    const endOthers = await harness.otherLoad()
     const { produceMs, consumeMs } = await benchLatency(
       context,
       { ...LOAD, flushMode, durationMs: LATENCY_MS, batchBytes: 65_536, lingerMs: 2 },
@@ -199,8 +199,8 @@ export async function latencyRow(stage: Stage): Promise<Line[]> {
   return lines
 }
 
-export async function partitionsRow(stage: Stage): Promise<Line[]> {
-  const { createMs, ledMs, deleteMs } = await benchPartitions(await stage.context(), 1_000, 3)
+export async function partitionsRow(harness: Harness): Promise<Measurement[]> {
+  const { createMs, ledMs, deleteMs } = await benchPartitions(await harness.context(), 1_000, 3)
   return [
     { figure: '1,000 partitions, RF 3: creation committed', value: createMs, unit: 'ms' },
     { figure: '  all leaders elected', value: ledMs, unit: 'ms', aim: { most: 5_000 } },
@@ -209,17 +209,17 @@ export async function partitionsRow(stage: Stage): Promise<Line[]> {
 }
 
 /** Measures memory and event loop delay during a long run at a fixed rate. */
-export async function soakRow(stage: Stage): Promise<Line[]> {
-  const context = await stage.context()
-  const { brokers } = await stage.cluster()
-  const { soakSeconds } = stage.options
+export async function soakRow(harness: Harness): Promise<Measurement[]> {
+  const context = await harness.context()
+  const { brokers } = await harness.cluster()
+  const { soakSeconds } = harness.options
   const samples: (readonly number[])[] = []
   const beganMs = performance.now()
   const sampler = setInterval(() => {
     if (performance.now() - beganMs >= RSS_FROM_MS) samples.push(brokers.map(({ pid }) => rssMib(pid) ?? NaN))
   }, RSS_SAMPLE_MS)
   let report: LatencyReport
-  const endOthers = await stage.otherLoad()
+  const endOthers = await harness.otherLoad()
   try {
     report = await benchLatency(
       context,

@@ -107,9 +107,9 @@ describe('benchmark workloads', () => {
     expect(report.records).to.be.above(0)
   })
 
-  it('rejects with the cluster\'s error, and still deletes the topic', async () => {
+  it("rejects with the cluster's error, and still deletes the topic", async () => {
     const tooLarge: Load = { ...LOAD, recordBytes: 2_000_000, compression: 'none' }
-    const refused = await benchRawProduce(context, tooLarge).catch((error: unknown) => error)
-    expect(refused).to.be.instanceOf(WeirError).with.property('name', 'MESSAGE_TOO_LARGE')
+    const rejection = await benchRawProduce(context, tooLarge).catch((error: unknown) => error)
+    expect(rejection).to.be.instanceOf(WeirError).with.property('name', 'MESSAGE_TOO_LARGE')
   })
 })

@@ -110,7 +110,7 @@ export async function loopbackMbPerSecond(mainFile: string): Promise<number> {
     const [port] = (await once(child.stdout, 'data')) as [Buffer]
     const socket = connect(Number(port.toString()), '127.0.0.1')
     await once(socket, 'connect')
-    const mbPerSecond = await pour(socket)
+    const mbPerSecond = await measureThroughput(socket)
     socket.destroy()
     return mbPerSecond
   } finally {
@@ -118,7 +118,7 @@ export async function loopbackMbPerSecond(mainFile: string): Promise<number> {
   }
 }
 
-async function pour(socket: Socket): Promise<number> {
+async function measureThroughput(socket: Socket): Promise<number> {
   const chunk = Buffer.alloc(CHUNK_BYTES, 'x')
   const beganMs = performance.now()
   let chunks = 0

@@ -12,18 +12,18 @@ import { fileURLToPath } from 'node:url'
 import { compactionRow } from './compaction-rows.ts'
 import { killControllerRow, killFollowerRow, killLeaderRow, pauseLeaderRow } from './drill-rows.ts'
 import { groupsRow } from './group-rows.ts'
-import { isMet, linesText, type Line, type RowLine } from './line.ts'
+import { isMet, formatMeasurements, type Measurement, type RowMeasurement } from './measurement.ts'
 import { fetchRow, latencyRow, partitionsRow, produceRow, soakRow } from './load-rows.ts'
-import { LOGIN_LOAD, runLoginLoad } from './login-load.ts'
+import { AUTHENTICATION_LOAD, runAuthenticationLoad } from './authentication-load.ts'
 import { DISK_LOOP, diskLimits, loopbackMbPerSecond, runDiskLoop, runTcpSink, TCP_SINK } from './machine.ts'
-import { loginsRow, securityRow } from './security-rows.ts'
+import { authenticationRow, securityRow } from './security-rows.ts'
 import { growthRow, largeLogRow } from './size-rows.ts'
-import { Stage, type Limits } from './stage.ts'
+import { Harness, type HardwareLimits } from './harness.ts'
 import { idleRow, inProcessRow, startRow } from './start-rows.ts'
 
 const mainFile = fileURLToPath(import.meta.url)
 
-type Row = (stage: Stage) => Promise<readonly Line[]>
+type Row = (harness: Harness) => Promise<readonly Measurement[]>
 
 /**
  * The rows in the order in which they run. Those that need an idle machine come first. Drills use their own clusters.
@@ -44,7 +44,7 @@ const ROWS: Readonly<Record<string, Row>> = {
   'pause-leader': pauseLeaderRow,
   groups: groupsRow,
   security: securityRow,
-  logins: (stage) => loginsRow(stage, mainFile),
+  logins: (harness) => authenticationRow(harness, mainFile),
   soak: soakRow,
   growth: growthRow,
   'large-log': largeLogRow
@@ -52,8 +52,8 @@ const ROWS: Readonly<Record<string, Row>> = {
 /** These rows run only when BENCH selects them. They take many minutes, and `large-log` needs 41 GB of disk. */
 const ON_REQUEST = new Set(['growth', 'large-log'])
 
-async function limitsRow(stage: Stage): Promise<Line[]> {
-  const { disk, loopbackMbPerSecond: tcp } = await stage.limits()
+async function limitsRow(harness: Harness): Promise<Measurement[]> {
+  const { disk, loopbackMbPerSecond: tcp } = await harness.limits()
   return [
     { figure: 'loopback TCP, one stream', value: tcp, unit: 'MB/s' },
     { figure: '4 KiB append and fdatasync', value: disk.syncsPerSecond, unit: 'per second' },
@@ -66,7 +66,7 @@ async function limitsRow(stage: Stage): Promise<Line[]> {
   ]
 }
 
-async function measureLimits(): Promise<Limits> {
+async function measureLimits(): Promise<HardwareLimits> {
   const dir = mkdtempSync(join(tmpdir(), 'weir-limit-'))
   try {
     return { disk: await diskLimits(dir, mainFile), loopbackMbPerSecond: await loopbackMbPerSecond(mainFile) }
@@ -86,7 +86,8 @@ function chosenRows(): readonly string[] {
     process.env['BENCH']?.split(',').map((name) => name.trim()) ??
     Object.keys(ROWS).filter((name) => !ON_REQUEST.has(name))
   const unknown = chosen.find((name) => ROWS[name] === undefined)
-  if (unknown !== undefined) throw new Error(`unknown row "${unknown}" in BENCH, expected one of ${Object.keys(ROWS).join(', ')}`)
+  if (unknown !== undefined)
+    throw new Error(`unknown row "${unknown}" in BENCH, expected one of ${Object.keys(ROWS).join(', ')}`)
   return chosen
 }
 
@@ -94,25 +95,25 @@ async function main(args: readonly string[]): Promise<void> {
   const json = args.join(' ').includes('--format json') || args.includes('--format=json')
   const rows = chosenRows()
   const nice = process.env['BENCH_NICE']
-  const stage = new Stage({
+  const harness = new Harness({
     trials: setting('TRIALS', 5),
     soakSeconds: setting('SOAK', 20),
     measureLimits,
     nice: nice === undefined ? undefined : Number(nice),
-    say: (text) => {
+    report: (text) => {
       process.stderr.write(`${text}\n`)
     }
   })
   process.once('SIGINT', () => {
-    stage.interrupt()
-    void stage.close().then(() => process.exit(130))
+    harness.interrupt()
+    void harness.close().then(() => process.exit(130))
   })
   const beganMs = performance.now()
-  const lines: RowLine[] = []
+  const lines: RowMeasurement[] = []
   try {
-    for (const row of rows) lines.push(...(await measured(stage, row)))
+    for (const row of rows) lines.push(...(await measured(harness, row)))
   } finally {
-    await stage.close()
+    await harness.close()
   }
   const seconds = Math.round((performance.now() - beganMs) / 1000)
   const machine = `${cpus().length} × ${cpus()[0]?.model ?? '?'}, Node ${process.version}`
@@ -120,15 +121,15 @@ async function main(args: readonly string[]): Promise<void> {
     const document = lines.map((line) => ({ ...line, met: isMet(line) }))
     process.stdout.write(`${JSON.stringify({ machine, seconds, lines: document })}\n`)
   } else {
-    process.stdout.write(`\n${linesText(lines)}\n${machine}; ${seconds} s\n`)
+    process.stdout.write(`\n${formatMeasurements(lines)}\n${machine}; ${seconds} s\n`)
   }
 }
 
 /** Runs one row. A failure is reported as a FAILED line and does not stop the other rows. */
-async function measured(stage: Stage, row: string): Promise<RowLine[]> {
+async function measured(harness: Harness, row: string): Promise<RowMeasurement[]> {
   process.stderr.write(`${row} …\n`)
   try {
-    return (await ROWS[row]!(stage)).map((line) => ({ row, ...line }))
+    return (await ROWS[row]!(harness)).map((line) => ({ row, ...line }))
   } catch (error) {
     process.exitCode = 1
     const note = error instanceof Error ? `${error.name}: ${error.message}` : String(error)
@@ -139,5 +140,5 @@ async function measured(stage: Stage, row: string): Promise<RowLine[]> {
 const [first, ...rest] = process.argv.slice(2)
 if (first === DISK_LOOP) runDiskLoop(rest)
 else if (first === TCP_SINK) runTcpSink()
-else if (first === LOGIN_LOAD) await runLoginLoad(rest)
+else if (first === AUTHENTICATION_LOAD) await runAuthenticationLoad(rest)
 else await main(process.argv.slice(2))

@@ -11,14 +11,14 @@ import { KafkaClient } from '../support/kafka-client.ts'
 export const OFFSETS_PARTITIONS = 50
 /** The number of connections to each broker. Each connection has one request in flight at a time. */
 const CONNECTIONS = 100
-const MAKE_MAX_MS = 300_000
-const TAKE_OVER_MAX_MS = 60_000
+const CREATE_TIMEOUT_MS = 300_000
+const FAILOVER_TIMEOUT_MS = 60_000
 const POLL_MS = 5
 
 /**
  * Creates a group that has committed offset 1 in partition 0 of a topic. Returns false if its coordinator has changed.
  */
-export type MakeGroup = (coordinator: KafkaClient, groupId: string) => Promise<boolean>
+export type CreateGroup = (coordinator: KafkaClient, groupId: string) => Promise<boolean>
 
 /** The group ids, keyed by the address of their coordinator. */
 type ByCoordinator = ReadonlyMap<string, readonly string[]>
@@ -37,13 +37,15 @@ export class ManyGroups {
   /**
    * Creates the groups and returns the elapsed seconds. Connections stay open, because closing them may remove members.
    */
-  async make(makeGroup: MakeGroup): Promise<number> {
+  async create(createGroup: CreateGroup): Promise<number> {
     const beganMs = performance.now()
     for (let left = this.groupIds; left.length > 0; ) {
-      left = await this.#makeSome(await this.coordinators(left), makeGroup, beganMs + MAKE_MAX_MS)
-      if (left.length > 0 && performance.now() - beganMs > MAKE_MAX_MS) {
-        const made = this.groupIds.length - left.length
-        throw new Error(`only ${made} of ${this.groupIds.length} groups were created within ${MAKE_MAX_MS / 1000} s`)
+      left = await this.#createSome(await this.coordinators(left), createGroup, beganMs + CREATE_TIMEOUT_MS)
+      if (left.length > 0 && performance.now() - beganMs > CREATE_TIMEOUT_MS) {
+        const created = this.groupIds.length - left.length
+        throw new Error(
+          `only ${created} of ${this.groupIds.length} groups were created within ${CREATE_TIMEOUT_MS / 1000} s`
+        )
       }
     }
     return (performance.now() - beganMs) / 1000
@@ -52,7 +54,7 @@ export class ManyGroups {
   /**
    * Tries to create each group once. Returns the groups that remain because their coordinator moved or time ran out.
    */
-  async #makeSome(groups: ByCoordinator, makeGroup: MakeGroup, deadlineMs: number): Promise<readonly string[]> {
+  async #createSome(groups: ByCoordinator, createGroup: CreateGroup, deadlineMs: number): Promise<readonly string[]> {
     const left: string[] = []
     await Promise.all(
       [...groups].flatMap(([address, groupIds]) =>
@@ -60,8 +62,8 @@ export class ManyGroups {
           const client = await KafkaClient.connect(address)
           this.#clients.push(client)
           for (let index = connection; index < groupIds.length; index += CONNECTIONS) {
-            const isMade = performance.now() < deadlineMs && (await makeGroup(client, groupIds[index]!))
-            if (!isMade) left.push(groupIds[index]!)
+            const isCreated = performance.now() < deadlineMs && (await createGroup(client, groupIds[index]!))
+            if (!isCreated) left.push(groupIds[index]!)
           }
         })
       )
@@ -72,7 +74,7 @@ export class ManyGroups {
   /** Waits until all groups have a coordinator. The first request creates `__consumer_offsets`. */
   async coordinators(groupIds = this.groupIds): Promise<ByCoordinator> {
     const client = await KafkaClient.connect(this.#bootstrap)
-    const deadlineMs = performance.now() + TAKE_OVER_MAX_MS
+    const deadlineMs = performance.now() + FAILOVER_TIMEOUT_MS
     try {
       for (;;) {
         const found = await client.send(findCoordinator, 4, { keyType: 0, coordinatorKeys: [...groupIds] })
@@ -129,7 +131,7 @@ export async function commitFirst(
  * Calls `kill`, which must kill the coordinator of `groupIds` immediately, and returns the time in ms until the brokers
  * in `others` serve the committed offsets of all those groups.
  */
-export async function takenOverMs(
+export async function measureFailoverMs(
   of: { readonly groupIds: readonly string[]; readonly topic: string; readonly others: readonly string[] },
   kill: () => void
 ): Promise<number> {
@@ -140,11 +142,13 @@ export async function takenOverMs(
   kill()
   try {
     for (;;) {
-      const served = new Set((await Promise.all(clients.map((client) => answeredBy(client, of.topic, left)))).flat())
+      const served = new Set(
+        (await Promise.all(clients.map((client) => groupsServedBy(client, of.topic, left)))).flat()
+      )
       left = left.filter((groupId) => !served.has(groupId))
       const tookMs = performance.now() - beganMs
       if (left.length === 0) return tookMs
-      if (tookMs > TAKE_OVER_MAX_MS) throw new Error(`${left.length} groups have no coordinator`)
+      if (tookMs > FAILOVER_TIMEOUT_MS) throw new Error(`${left.length} groups have no coordinator`)
       await sleep(POLL_MS)
     }
   } finally {
@@ -153,9 +157,13 @@ export async function takenOverMs(
 }
 
 /** Returns the groups in `groupIds` whose committed offsets this broker serves. */
-async function answeredBy(client: KafkaClient, topic: string, groupIds: readonly string[]): Promise<readonly string[]> {
-  const asked = groupIds.map((groupId) => ({ groupId, topics: [{ name: topic, partitionIndexes: [0] }] }))
-  const { groups } = await client.send(offsetFetch, 8, { groups: asked, requireStable: false })
+async function groupsServedBy(
+  client: KafkaClient,
+  topic: string,
+  groupIds: readonly string[]
+): Promise<readonly string[]> {
+  const requested = groupIds.map((groupId) => ({ groupId, topics: [{ name: topic, partitionIndexes: [0] }] }))
+  const { groups } = await client.send(offsetFetch, 8, { groups: requested, requireStable: false })
   const hasOffset = ({ errorCode, topics }: (typeof groups)[number]) =>
     errorCode === 0 && topics[0]?.partitions[0]?.committedOffset === 1
   return groups.filter(hasOffset).map(({ groupId }) => groupId)

@@ -9,10 +9,10 @@ describe('Meter', () => {
   it('excludes the first quarter of the records from the steady-state rate', () => {
     const time = new FakeTime()
     const meter = new Meter(time, { records: 400, durationMs: Infinity })
-    time.standStill(1_000)
+    time.advanceWithoutTimers(1_000)
     meter.count(100, 100_000)
     meter.tick()
-    time.standStill(1_000)
+    time.advanceWithoutTimers(1_000)
     meter.count(300, 300_000)
     meter.tick()
     expect(meter.rates()).to.deep.equal({
@@ -28,10 +28,10 @@ describe('Meter', () => {
   it('excludes the first quarter of the duration from the steady-state rate', () => {
     const time = new FakeTime()
     const meter = new Meter(time, { records: Infinity, durationMs: 4_000 })
-    time.standStill(1_000)
+    time.advanceWithoutTimers(1_000)
     meter.count(10, 10)
     meter.tick()
-    time.standStill(3_000)
+    time.advanceWithoutTimers(3_000)
     meter.count(600, 600)
     meter.tick()
     expect(meter.rates()).to.include({ wholeRecordsPerSecond: 153, recordsPerSecond: 200 })
@@ -40,7 +40,7 @@ describe('Meter', () => {
   it('uses the whole run when it stops within the first quarter', () => {
     const time = new FakeTime()
     const meter = new Meter(time, { records: 1_000, durationMs: Infinity })
-    time.standStill(500)
+    time.advanceWithoutTimers(500)
     meter.count(100, 100)
     meter.tick()
     expect(meter.rates()).to.include({ recordsPerSecond: 200, wholeRecordsPerSecond: 200 })

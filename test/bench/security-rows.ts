@@ -15,16 +15,16 @@ import type { LocalCluster } from '../../src/cli/local/local-cluster.ts'
 import type { NewAcl } from '../../src/client/admin/access-types.ts'
 import { connect, readClientFile, type Weir } from '../../src/client/index.ts'
 import { median } from '../support/numbers.ts'
-import type { Line } from './line.ts'
-import { LOGIN_LOAD, type Connections, type LoginReport } from './login-load.ts'
-import { cpuSeconds } from './process-figures.ts'
-import type { Stage } from './stage.ts'
+import type { Measurement } from './measurement.ts'
+import { AUTHENTICATION_LOAD, type ConnectionMode, type AuthenticationReport } from './authentication-load.ts'
+import { cpuSeconds } from './process-usage.ts'
+import type { Harness } from './harness.ts'
 
 const ROUNDS = 5
 const RUN_MS = 2_000
 const FETCH_RECORDS = 200_000
 const ACLS = 1_000
-const LOGINS_PER_SECOND = 500
+const AUTHENTICATIONS_PER_SECOND = 500
 const RATE = 1_000
 const LATENCY_MS = 6_000
 const USER = 'alice'
@@ -47,16 +47,16 @@ const LOAD: Load = {
   lingerMs: 5
 }
 
-export function securityRow(stage: Stage): Promise<readonly Line[]> {
-  return onSecureCluster(stage, async (secure, cluster, ca) => [
-    ...(await beside({ ...(await stage.context()), nodes: [] }, secure)),
+export function securityRow(harness: Harness): Promise<readonly Measurement[]> {
+  return onSecureCluster(harness, async (secure, cluster, ca) => [
+    ...(await compareTls({ ...(await harness.context()), nodes: [] }, secure)),
     await withAcls(secure, cluster.bootstrap, ca)
   ])
 }
 
 /** `mainFile` is the entry point, which is started again as the authentication load generator. */
-export function loginsRow(stage: Stage, mainFile: string): Promise<readonly Line[]> {
-  return onSecureCluster(stage, async (secure, { bootstrap, brokers, clientFile, kafkaBootstrap }, ca) => {
+export function authenticationRow(harness: Harness, mainFile: string): Promise<readonly Measurement[]> {
+  return onSecureCluster(harness, async (secure, { bootstrap, brokers, clientFile, kafkaBootstrap }, ca) => {
     await secure.weir.admin.setUser(USER, USER)
     const file = writeClientFiles(dirname(clientFile!), USER, {
       bootstrap,
@@ -65,27 +65,30 @@ export function loginsRow(stage: Stage, mainFile: string): Promise<readonly Line
       user: USER,
       password: USER
     })
-    const command = [mainFile, LOGIN_LOAD, file, kafkaBootstrap.join(','), String(LOGINS_PER_SECOND)]
+    const command = [mainFile, AUTHENTICATION_LOAD, file, kafkaBootstrap.join(','), String(AUTHENTICATIONS_PER_SECOND)]
     const p99 = async () =>
       (await benchLatency(secure, { ...LOAD, batchBytes: 65_536, lingerMs: 2, durationMs: LATENCY_MS }, RATE)).produceMs
         .p99
     const brokerCpuMs = () => brokers.reduce((sum, { pid }) => sum + (cpuSeconds(pid) ?? NaN) * 1000, 0)
     // Discard the first run, because the cluster is still cold.
     await p99()
-    const lines: Line[] = []
+    const lines: Measurement[] = []
     for (const connections of ['open', 'new'] as const) {
-      lines.push(...(await besideLogins(p99, command, connections)), await loginCost(brokerCpuMs, command, connections))
+      lines.push(
+        ...(await latencyUnderAuthentication(p99, command, connections)),
+        await authenticationCost(brokerCpuMs, command, connections)
+      )
     }
     return lines
   })
 }
 
 async function onSecureCluster(
-  stage: Stage,
-  run: (secure: BenchContext, cluster: LocalCluster, ca: string) => Promise<readonly Line[]>
-): Promise<readonly Line[]> {
-  const plain = await stage.context()
-  const cluster = await stage.newCluster({}, true)
+  harness: Harness,
+  run: (secure: BenchContext, cluster: LocalCluster, ca: string) => Promise<readonly Measurement[]>
+): Promise<readonly Measurement[]> {
+  const plain = await harness.context()
+  const cluster = await harness.newCluster({}, true)
   const file = readClientFile(cluster.clientFile!)
   const admin = await connect(file)
   try {
@@ -111,7 +114,7 @@ async function ratio(first: () => Promise<number>, second: () => Promise<number>
   return median(ratios)
 }
 
-async function beside(plain: BenchContext, secure: BenchContext): Promise<readonly Line[]> {
+async function compareTls(plain: BenchContext, secure: BenchContext): Promise<readonly Measurement[]> {
   const produce =
     (context: BenchContext, load: Partial<Load> = {}) =>
     async () =>
@@ -153,7 +156,7 @@ function fetchRatio(plain: BenchContext, secure: BenchContext): Promise<number> 
 }
 
 /** Compares the produce throughput of a user with one ACL, with and without 1,000 ACLs of other users. */
-async function withAcls(context: BenchContext, bootstrap: readonly string[], ca: string): Promise<Line> {
+async function withAcls(context: BenchContext, bootstrap: readonly string[], ca: string): Promise<Measurement> {
   const { admin } = context.weir
   const rule = (user: string, resourceName: string, operation: string): NewAcl => ({
     principal: `User:${user}`,
@@ -185,27 +188,27 @@ async function withAcls(context: BenchContext, bootstrap: readonly string[], ca:
 }
 
 /** Calls `measure` while another process generates authentication load. */
-async function duringLogins(
+async function withAuthenticationLoad(
   command: readonly string[],
-  connections: Connections,
+  connections: ConnectionMode,
   measure: () => Promise<number>
-): Promise<LoginReport & { readonly measured: number }> {
+): Promise<AuthenticationReport & { readonly measured: number }> {
   const child = spawn(process.execPath, [...command, connections], { stdio: ['pipe', 'pipe', 'inherit'] })
   const lines = createInterface(child.stdout)[Symbol.asyncIterator]()
   if ((await lines.next()).done === true) throw new Error('the authentication load generator exited early')
   const measured = await measure().finally(() => {
     child.stdin.end()
   })
-  return { ...(JSON.parse((await lines.next()).value as string) as LoginReport), measured }
+  return { ...(JSON.parse((await lines.next()).value as string) as AuthenticationReport), measured }
 }
 
-async function besideLogins(
+async function latencyUnderAuthentication(
   p99: () => Promise<number>,
   command: readonly string[],
-  connections: Connections
-): Promise<readonly Line[]> {
+  connections: ConnectionMode
+): Promise<readonly Measurement[]> {
   const before = await p99()
-  const { failed, measured, ms, succeeded } = await duringLogins(command, connections, p99)
+  const { failed, measured, ms, succeeded } = await withAuthenticationLoad(command, connections, p99)
   const alone = (before + (await p99())) / 2
   return [
     {
@@ -219,20 +222,24 @@ async function besideLogins(
       figure: '  authentications',
       value: (succeeded / ms) * 1000,
       unit: 'per second',
-      aim: { least: 0.98 * LOGINS_PER_SECOND },
+      aim: { least: 0.98 * AUTHENTICATIONS_PER_SECOND },
       note: `${failed} failed`
     }
   ]
 }
 
 /** Measures the CPU time per authentication, which shows whether the brokers or the client limit the rate. */
-async function loginCost(cpuMs: () => number, command: readonly string[], connections: Connections): Promise<Line> {
+async function authenticationCost(
+  cpuMs: () => number,
+  command: readonly string[],
+  connections: ConnectionMode
+): Promise<Measurement> {
   const {
     cpuMs: clientMs,
     measured,
     ms,
     succeeded
-  } = await duringLogins(command, connections, async () => {
+  } = await withAuthenticationLoad(command, connections, async () => {
     const beforeMs = cpuMs()
     await sleep(RUN_MS)
     return cpuMs() - beforeMs

@@ -11,10 +11,10 @@ import { CONFIG, createDataDirFixture } from '../log/log-fixture.ts'
 import { batch } from '../log/samples.ts'
 import { KafkaClient } from '../support/kafka-client.ts'
 import { median } from '../support/numbers.ts'
-import type { Line } from './line.ts'
+import type { Measurement } from './measurement.ts'
 import { dropPageCache } from './load-rows.ts'
-import { idleCpuPercent, rssMib } from './process-figures.ts'
-import { pidsOf, startAll, stopAll, type Stage } from './stage.ts'
+import { idleCpuPercent, rssMib } from './process-usage.ts'
+import { pidsOf, startAll, stopAll, type Harness } from './harness.ts'
 
 const PARTITIONS = [10_000, 30_000, 100_000]
 const TOPIC_PARTITIONS = 2_000
@@ -30,7 +30,9 @@ const RECORD_BYTES = 16_000
 const APPENDS_AT_ONCE = 2_500
 const READS = 2_000
 
-async function onOneBroker(measure: (cluster: LocalCluster, weir: Weir) => Promise<Line[]>): Promise<Line[]> {
+async function onOneBroker(
+  measure: (cluster: LocalCluster, weir: Weir) => Promise<Measurement[]>
+): Promise<Measurement[]> {
   const cluster = await LocalCluster.start({ controllers: 1, brokers: 1, port: 'free' })
   const weir = await connect({ bootstrap: cluster.bootstrap, timeoutMs: TIMEOUT_MS })
   try {
@@ -49,9 +51,9 @@ async function seconds(act: () => Promise<unknown>): Promise<number> {
 }
 
 /** Measures creation time, restart time, idle CPU and memory as the number of partitions grows. Each has one record. */
-export function growthRow({ options }: Stage): Promise<Line[]> {
+export function growthRow({ options }: Harness): Promise<Measurement[]> {
   return onOneBroker(async (cluster, weir) => {
-    const lines: Line[] = []
+    const lines: Measurement[] = []
     const topics: string[] = []
     const producer = weir.producer({ deliveryTimeoutMs: TIMEOUT_MS })
     const restart = async (signal: 'SIGTERM' | 'SIGKILL') => {
@@ -70,7 +72,7 @@ export function growthRow({ options }: Stage): Promise<Line[]> {
           await weir.admin.createTopic({ name: topic, partitions: TOPIC_PARTITIONS, replicationFactor: 1 })
           await weir.admin.offsets(topic, 'end', [TOPIC_PARTITIONS - 1])
           topics.push(topic)
-          options.say(`${topics.length * TOPIC_PARTITIONS} partitions`)
+          options.report(`${topics.length * TOPIC_PARTITIONS} partitions`)
         }
       })
       for (const topic of added) {
@@ -86,7 +88,11 @@ export function growthRow({ options }: Stage): Promise<Line[]> {
       )
       await sleep(REST_MS)
       lines.push(
-        { figure: '  idle CPU, including the scrub', value: await idleCpuPercent(pidsOf(cluster)), unit: '% of a core' },
+        {
+          figure: '  idle CPU, including the scrub',
+          value: await idleCpuPercent(pidsOf(cluster)),
+          unit: '% of a core'
+        },
         { figure: '  RSS of the broker', value: rssMib(cluster.brokers[0]!.pid), unit: 'MiB' }
       )
     }
@@ -94,14 +100,14 @@ export function growthRow({ options }: Stage): Promise<Line[]> {
   })
 }
 
-export function largeLogRow({ options }: Stage): Promise<Line[]> {
+export function largeLogRow({ options }: Harness): Promise<Measurement[]> {
   return onOneBroker(async (cluster, weir) => {
     const topic = 'large'
     await weir.admin.createTopic({ name: topic, partitions: 1, replicationFactor: 1 })
-    const lines: Line[] = []
+    const lines: Measurement[] = []
     for (const gigabytes of GIGABYTES) {
       const records = (gigabytes * 1e9) / RECORD_BYTES
-      await fillStopped(cluster, weir, { topic, records }, options.say)
+      await fillStopped(cluster, weir, { topic, records }, options.report)
       const read = () => randomReadMs(cluster.kafkaBootstrap[0]!, topic, records)
       await read()
       lines.push(
@@ -123,7 +129,7 @@ async function fillStopped(
   cluster: LocalCluster,
   { admin }: Weir,
   { records, topic }: { readonly topic: string; readonly records: number },
-  say: (text: string) => void
+  report: (text: string) => void
 ): Promise<void> {
   const [{ clusterId }, { partitions, topicId }] = [await admin.describeCluster(), await admin.describeTopic(topic)]
   await stopAll(cluster, 'SIGTERM')
@@ -139,7 +145,7 @@ async function fillStopped(
     const appended = log.append(bytes, partitions[0]!.leaderEpoch)
     if (!appended.ok) throw new Error(appended.fault.message)
     if (log.logEndOffset % APPENDS_AT_ONCE === 0) await log.flushNow()
-    if ((log.logEndOffset * RECORD_BYTES) % 1e9 === 0) say(`${(log.logEndOffset * RECORD_BYTES) / 1e9} GB`)
+    if ((log.logEndOffset * RECORD_BYTES) % 1e9 === 0) report(`${(log.logEndOffset * RECORD_BYTES) / 1e9} GB`)
   }
   await logs.close(logs.previousBrokerEpoch)
   await startAll(cluster)

@@ -9,9 +9,9 @@ import { EXIT } from '../../src/os/process.ts'
 import { startCluster } from '../../src/testing/cluster.ts'
 import { median } from '../support/numbers.ts'
 import { builtPath } from '../support/paths.ts'
-import type { Line } from './line.ts'
-import { idleCpuPercent, rssMib } from './process-figures.ts'
-import { pidsOf, type Stage } from './stage.ts'
+import type { Measurement } from './measurement.ts'
+import { idleCpuPercent, rssMib } from './process-usage.ts'
+import { pidsOf, type Harness } from './harness.ts'
 
 const START_RUNS = 3
 const PORT_TRIES = 5
@@ -19,7 +19,7 @@ const IDLE_MS = 10_000
 const IN_PROCESS_RUNS = 5
 
 /** Measures `weir up --ephemeral` from exec until the first record is acknowledged. */
-export async function startRow({ options }: Stage): Promise<Line[]> {
+export async function startRow({ options }: Harness): Promise<Measurement[]> {
   const ready: number[] = []
   const first: number[] = []
   const stopped: number[] = []
@@ -30,7 +30,7 @@ export async function startRow({ options }: Stage): Promise<Line[]> {
     first.push(took.firstMs)
     stopped.push(took.stoppedMs)
     secure.push((await startSecurely()) - took.readyMs)
-    options.say(
+    options.report(
       `start ${run + 1}: ready ${Math.round(took.readyMs)} ms, first record ${Math.round(took.firstMs)} ms, ` +
         `--secure ${Math.round(secure.at(-1)!)} ms later`
     )
@@ -123,8 +123,8 @@ async function up(...options: readonly string[]): Promise<Started> {
 }
 
 /** Measures the CPU and memory use of an idle cluster over ten seconds. */
-export async function idleRow(stage: Stage): Promise<Line[]> {
-  const cluster = await stage.cluster()
+export async function idleRow(harness: Harness): Promise<Measurement[]> {
+  const cluster = await harness.cluster()
   await sleep(IDLE_MS / 2)
   const cpuPercent = await idleCpuPercent(pidsOf(cluster), IDLE_MS)
   const most = (nodes: readonly { readonly pid: number }[]) => Math.max(...nodes.map(({ pid }) => rssMib(pid) ?? NaN))
@@ -151,7 +151,7 @@ export async function idleRow(stage: Stage): Promise<Line[]> {
 }
 
 /** Measures `startCluster`, the in-process cluster that users start in their own tests. */
-export async function inProcessRow(): Promise<Line[]> {
+export async function inProcessRow(): Promise<Measurement[]> {
   const ready: number[] = []
   const stopped: number[] = []
   for (let run = 0; run < IN_PROCESS_RUNS; run++) {

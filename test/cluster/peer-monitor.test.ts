@@ -104,7 +104,7 @@ describe('peer monitor', () => {
 
   it('does not count time during which its own event loop was blocked', async () => {
     const { first, time } = await connectedBrokers()
-    time.standStill(10_000)
+    time.advanceWithoutTimers(10_000)
     await time.advance(2_000)
     expect(first.changes).to.deep.equal([])
   })

@@ -33,7 +33,7 @@ export function packageScratch(): { readonly path: string; remove(): void } {
   }
 }
 
-export interface Complaint {
+export interface CompilerError {
   readonly file: string
   /** The 1-based line number. */
   readonly line: number
@@ -41,18 +41,18 @@ export interface Complaint {
 }
 
 /** Compiles the project in `directory` into `directory`/out, and returns the compiler's errors. */
-export function compile(directory: string): Complaint[] {
+export function compile(directory: string): CompilerError[] {
   const { stdout } = spawnSync(
     process.execPath,
     [repoPath('node_modules/typescript/bin/tsc'), '-p', directory, '--pretty', 'false'],
     { encoding: 'utf8', cwd: directory }
   )
-  const complaints: { file: string; line: number; message: string }[] = []
+  const errors: { file: string; line: number; message: string }[] = []
   for (const text of stdout.split('\n').filter((line) => line !== '')) {
     const [, file, line, message] = /^(.+)\((\d+),\d+\): error (.*)$/.exec(text) ?? []
-    if (file !== undefined) complaints.push({ file, line: Number(line), message: message! })
-    else if (complaints.length === 0) complaints.push({ file: '', line: 0, message: text })
-    else complaints.at(-1)!.message += `\n${text}`
+    if (file !== undefined) errors.push({ file, line: Number(line), message: message! })
+    else if (errors.length === 0) errors.push({ file: '', line: 0, message: text })
+    else errors.at(-1)!.message += `\n${text}`
   }
-  return complaints
+  return errors
 }

@@ -7,12 +7,12 @@ import { join } from 'node:path'
 
 import { repoPath, repoRoot } from '../support/paths.ts'
 import { PROCESS_TIMEOUT_MS } from '../support/timeouts.ts'
-import { brokenPromises } from './broken-promises.ts'
+import { breakingChanges } from './breaking-changes.ts'
 import { corrected } from './corrected.ts'
-import { NOT_YET } from './not-yet.ts'
+import { UNSUPPORTED_CALLS } from './unsupported-calls.ts'
 import { INTERFACES } from './take/interface.ts'
-import { ended, Release } from './take/release.ts'
-import { commandOutput, nodeLines, type Running } from './take/running.ts'
+import { stopProcess, Release } from './take/release.ts'
+import { commandOutput, nodeLines, type RunningCluster } from './take/running.ts'
 
 const SAMPLES = 'test/fixtures/compat'
 /** The lowest base port to try. `weir up` listens on ports up to 2,000 above its base port. */
@@ -44,12 +44,12 @@ describe('interfaces of earlier releases', function () {
   for (const [name, take] of Object.entries(INTERFACES)) {
     it(`keeps ${name} compatible`, async () => {
       const now = await take(today)
-      for (const version of versions) expect(brokenPromises(linesOf(version, name), now), version).to.deep.equal([])
+      for (const version of versions) expect(breakingChanges(linesOf(version, name), now), version).to.deep.equal([])
     })
   }
 
   describe('of a running cluster', () => {
-    let running: Running
+    let running: RunningCluster
     let stop: () => Promise<void>
 
     before(async () => {
@@ -58,7 +58,7 @@ describe('interfaces of earlier releases', function () {
         try {
           const up = await today.up(['--ephemeral', '--port', String(base)])
           running = { release: today, base, document: up.document }
-          stop = () => ended(up.process, 'SIGINT')
+          stop = () => stopProcess(up.process, 'SIGINT')
           return
         } catch (error) {
           // Exit code 2 means that a port is in use, so retry with another base port.
@@ -70,15 +70,15 @@ describe('interfaces of earlier releases', function () {
 
     it('keeps ports, HTTP routes, metrics, settings and Kafka API versions compatible', async () => {
       const now = await nodeLines(running)
-      for (const version of versions) expect(brokenPromises(linesOf(version, 'nodes'), now), version).to.deep.equal([])
+      for (const version of versions) expect(breakingChanges(linesOf(version, 'nodes'), now), version).to.deep.equal([])
     })
 
     for (const version of versions) {
       const sample = repoPath(SAMPLES, version)
       it(`returns the same exit codes and JSON fields for the commands of ${version}`, async () => {
-        const refused = NOT_YET[version]?.command
-        const promised = withoutCommand(linesOf(version, 'output'), refused)
-        expect(brokenPromises(promised, await commandOutput(running, sample, refused))).to.deep.equal([])
+        const unsupported = UNSUPPORTED_CALLS[version]?.command
+        const promised = withoutCommand(linesOf(version, 'output'), unsupported)
+        expect(breakingChanges(promised, await commandOutput(running, sample, unsupported))).to.deep.equal([])
       })
 
       it(`serves the gRPC client of ${version}`, function () {

@@ -8,7 +8,7 @@ import { join } from 'node:path'
 import { repoPath } from '../support/paths.ts'
 import { PROCESS_TIMEOUT_MS } from '../support/timeouts.ts'
 import { compile, packageScratch } from './compile.ts'
-import { NOT_YET } from './not-yet.ts'
+import { UNSUPPORTED_CALLS } from './unsupported-calls.ts'
 import { typeChecks } from './type-checks.ts'
 
 const SAMPLES = 'test/fixtures/compat'
@@ -25,8 +25,8 @@ describe('SDK programs of earlier releases', () => {
     })
 
     it(`keeps every type and function of ${version} compatible`, () => {
-      const sentenceOf = typeChecks(join(sample, 'types'), scratch.path)
-      expect(compile(scratch.path).map(sentenceOf)).to.deep.equal([])
+      const explain = typeChecks(join(sample, 'types'), scratch.path)
+      expect(compile(scratch.path).map(explain)).to.deep.equal([])
     })
 
     it(`detects a member or parameter type of ${version} that the current types lack`, () => {
@@ -40,15 +40,15 @@ describe('SDK programs of earlier releases', () => {
             .replace('deleteTopic(name: string)', 'deleteTopic(name: string | RegExp)')
         )
       }
-      const sentenceOf = typeChecks(types, scratch.path)
-      const sentences = compile(scratch.path).map(sentenceOf).join('\n')
-      expect(sentences).to.contain("a member of ProducerOptions of 'weir'").and.contain('lingerBytes')
-      expect(sentences).to.contain("function connect of 'weir'").and.contain('RegExp')
+      const explain = typeChecks(types, scratch.path)
+      const messages = compile(scratch.path).map(explain).join('\n')
+      expect(messages).to.contain("a member of ProducerOptions of 'weir'").and.contain('lingerBytes')
+      expect(messages).to.contain("function connect of 'weir'").and.contain('RegExp')
     })
 
     it(`compiles and runs the program of ${version}`, () => {
       const program = readFileSync(join(sample, 'programs', 'sdk.ts'), 'utf8')
-      writeFileSync(join(scratch.path, 'sdk.ts'), program.replace(NOT_YET[version]?.statement ?? '', ''))
+      writeFileSync(join(scratch.path, 'sdk.ts'), program.replace(UNSUPPORTED_CALLS[version]?.statement ?? '', ''))
       expect(compile(scratch.path)).to.deep.equal([])
       const { status, stderr } = spawnSync(process.execPath, [join(scratch.path, 'out', 'sdk.js')], {
         encoding: 'utf8',

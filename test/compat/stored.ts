@@ -97,7 +97,7 @@ export async function topicLines(weir: Weir, name: string): Promise<string[]> {
   const topic = await weir.admin.describeTopic(name)
   const partitions = await Promise.all(
     topic.partitions.map(async ({ partition, replicas }) => {
-      const place = `${name}:${partition}`
+      const label = `${name}:${partition}`
       const [[start], [end], producers, batches] = await Promise.all([
         weir.admin.offsets(name, 'start', [partition]),
         weir.admin.offsets(name, 'end', [partition]),
@@ -105,15 +105,15 @@ export async function topicLines(weir: Weir, name: string): Promise<string[]> {
         storedBatches(weir, name, partition)
       ])
       return [
-        `partition ${place} ${JSON.stringify({ replicas, start: start!.offset, end: end!.offset })}`,
+        `partition ${label} ${JSON.stringify({ replicas, start: start!.offset, end: end!.offset })}`,
         // If a producer has no batch in its current epoch, its timestamp is the time the broker loaded it, so omit it.
         ...producers.map(
           (producer) =>
-            `producer ${place} ${JSON.stringify(
+            `producer ${label} ${JSON.stringify(
               producer.lastSequence < 0 ? { ...producer, lastTimestamp: undefined } : producer
             )}`
         ),
-        ...batches.map((batch) => `batch ${place} ${JSON.stringify(batch)}`)
+        ...batches.map((batch) => `batch ${label} ${JSON.stringify(batch)}`)
       ]
     })
   )
@@ -163,7 +163,8 @@ export async function storedBatches(weir: Weir, topic: string, partition: number
         },
         TIMEOUT_MS
       )
-      if (systemClock().monotonicMs() > deadlineMs) throw new Error(`timed out reading ${topic}:${partition} at offset ${offset}`)
+      if (systemClock().monotonicMs() > deadlineMs)
+        throw new Error(`timed out reading ${topic}:${partition} at offset ${offset}`)
       batches.push(...headersIn(found!.batches))
       offset = found!.nextOffset
     }

@@ -3,7 +3,7 @@
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 
-import type { Complaint } from './compile.ts'
+import type { CompilerError } from './compile.ts'
 
 const ENTRIES = { weir: 'client/index.d.ts', 'weir/testing': 'testing/cluster.d.ts' } as const
 /** Union types that occur only in results, so later releases may add values to them. */
@@ -12,7 +12,7 @@ const GROWING = /: (ErrorName|NodeState);/g
 const METHOD = /^( {4})(\w+)(?=[(<])/gm
 
 /** Writes the assertions to `directory`, and returns a function that explains a compiler error in them. */
-export function typeChecks(types: string, directory: string): (complaint: Complaint) => string {
+export function typeChecks(types: string, directory: string): (complaint: CompilerError) => string {
   for (const file of readdirSync(types, { recursive: true, encoding: 'utf8' })) {
     if (!file.endsWith('.d.ts')) continue
     mkdirSync(dirname(join(directory, 'then', file)), { recursive: true })

@@ -261,20 +261,20 @@ describe('broker sessions', () => {
 
     it('does not count toward the session timeout', async () => {
       await time.advance(100)
-      time.standStill(5_000)
+      time.advanceWithoutTimers(5_000)
       await time.advance(500)
       expect(expired).to.deep.equal([])
     })
 
     it('extends a session by exactly the length of the stall', async () => {
       await time.advance(100)
-      time.standStill(5_000)
+      time.advanceWithoutTimers(5_000)
       await time.advance(TIMEOUT_MS - 100 + LOOK_MS)
       expect(expired).to.deep.equal(['1/10 session timeout'])
     })
 
     it('does not extend the session of a broker whose heartbeat arrived at the end of the stall', async () => {
-      time.standStill(5_000)
+      time.advanceWithoutTimers(5_000)
       sessions.heartbeat(1, 10, 10)
       await time.advance(TIMEOUT_MS + LOOK_MS)
       expect(expired).to.deep.equal(['1/10 session timeout'])
@@ -283,14 +283,14 @@ describe('broker sessions', () => {
     it('makes the controller ignore streams that were lost during the stall', async () => {
       await time.advance(100)
       sessions.disconnected(1, 10)
-      time.standStill(400)
+      time.advanceWithoutTimers(400)
       await time.advance(100)
       expect(expired).to.deep.equal([])
     })
 
     it('makes the controller ignore failure hints for one session timeout', async () => {
       await time.advance(100)
-      time.standStill(400)
+      time.advanceWithoutTimers(400)
       await time.advance(LOOK_MS)
       sessions.disconnected(1, 10)
       await time.advance(GRACE_MS + 1)

@@ -21,7 +21,7 @@ function sentDuringWork(role: RaftRole, before: readonly Message[] = []): readon
   })
   keepAlive.sent(before)
   for (let item = 0; item < 100_000; item++) {
-    clock.standStill(0.01)
+    clock.advanceWithoutTimers(0.01)
     keepAlive.step()
   }
   return sent

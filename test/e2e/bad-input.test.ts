@@ -31,7 +31,7 @@ function batch(values: readonly (string | Uint8Array)[], codec = 'none'): Uint8A
 }
 
 /** Returns a copy of the batch with `change` applied and the CRC recomputed. */
-function resealed(bytes: Uint8Array, change: (bytes: Uint8Array) => void): Uint8Array {
+function withValidCrc(bytes: Uint8Array, change: (bytes: Uint8Array) => void): Uint8Array {
   const copy = Uint8Array.from(bytes)
   change(copy)
   writeInt32(copy, crc32c(copy.subarray(21)), 17)
@@ -39,9 +39,9 @@ function resealed(bytes: Uint8Array, change: (bytes: Uint8Array) => void): Uint8
 }
 
 /** Returns a batch that is marked as snappy-compressed and has `payload` as its records. */
-function claiming(payload: Uint8Array): Uint8Array {
+function asSnappyBatch(payload: Uint8Array): Uint8Array {
   const bytes = Buffer.concat([batch(['x']).subarray(0, BATCH_HEADER_BYTES), payload])
-  return resealed(bytes, (copy) => {
+  return withValidCrc(bytes, (copy) => {
     writeInt32(copy, copy.length - 12, 8)
     copy[22] = 2
   })
@@ -121,13 +121,13 @@ describe('invalid input on the gRPC listener', () => {
     return response.partitions[0]!.status!
   }
 
-  function says(status: Status, code: number, ...parts: readonly string[]): void {
+  function expectError(status: Status, code: number, ...parts: readonly string[]): void {
     expect(errorName(status.code), status.message).to.equal(errorName(code))
     expect(status.name).to.equal(errorName(code))
     for (const part of parts) expect(status.message).to.contain(part)
   }
 
-  async function refusedCall(call: Promise<unknown>): Promise<WeirError> {
+  async function expectRejection(call: Promise<unknown>): Promise<WeirError> {
     try {
       await call
     } catch (error) {
@@ -138,32 +138,40 @@ describe('invalid input on the gRPC listener', () => {
   }
 
   it('rejects an unknown topic and an unknown partition', async () => {
-    says(await produce(leader, { topic: 'nope', batch: batch(['x']) }), ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, 'nope')
-    says(
+    expectError(
+      await produce(leader, { topic: 'nope', batch: batch(['x']) }),
+      ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
+      'nope'
+    )
+    expectError(
       await produce(leader, { partition: 7, batch: batch(['x']) }),
       ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
       '0 to 0',
       '7'
     )
-    says(await produce(leader, { partition: -1, batch: batch(['x']) }), ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, '-1')
+    expectError(
+      await produce(leader, { partition: -1, batch: batch(['x']) }),
+      ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
+      '-1'
+    )
   })
 
-  it('returns the leader\'s address from a broker that is not the leader', async () => {
+  it("returns the leader's address from a broker that is not the leader", async () => {
     const status = await produce(follower, { batch: batch(['x']) })
-    says(status, ErrorCode.NOT_LEADER_OR_FOLLOWER, `${TOPIC}-0`)
+    expectError(status, ErrorCode.NOT_LEADER_OR_FOLLOWER, `${TOPIC}-0`)
     expect(status.leader?.address).to.equal(leaderAddress)
   })
 
   it('rejects a stale leader epoch as fenced and a future one as unknown', async () => {
     const status = await produce(leader, { leaderEpoch: 999_999, batch: batch(['x']) })
-    says(status, ErrorCode.UNKNOWN_LEADER_EPOCH, '999999')
+    expectError(status, ErrorCode.UNKNOWN_LEADER_EPOCH, '999999')
     const epoch = status.leader!.leaderEpoch
-    says(await produce(leader, { leaderEpoch: epoch - 1, batch: batch(['x']) }), ErrorCode.FENCED_LEADER_EPOCH)
+    expectError(await produce(leader, { leaderEpoch: epoch - 1, batch: batch(['x']) }), ErrorCode.FENCED_LEADER_EPOCH)
   })
 
   it('treats offsets and timestamps of 2^53 and above as beyond the end of the log', async () => {
     for (const far of [2 ** 53, 2 ** 62]) {
-      says(await fetchAt(far), ErrorCode.OFFSET_OUT_OF_RANGE)
+      expectError(await fetchAt(far), ErrorCode.OFFSET_OUT_OF_RANGE)
       const listed = await leader.call(
         methods.data.listOffsets,
         {
@@ -182,7 +190,7 @@ describe('invalid input on the gRPC listener', () => {
         },
         TIMEOUT_MS
       )
-      says(trimmed.status!, ErrorCode.OFFSET_OUT_OF_RANGE)
+      expectError(trimmed.status!, ErrorCode.OFFSET_OUT_OF_RANGE)
     }
   })
 
@@ -206,7 +214,7 @@ describe('invalid input on the gRPC listener', () => {
         },
         TIMEOUT_MS
       )
-      says(partitions[0]!.status!, ErrorCode.INVALID_TIMESTAMP, 'expected a value from -1 to')
+      expectError(partitions[0]!.status!, ErrorCode.INVALID_TIMESTAMP, 'expected a value from -1 to')
       expect(partitions[1]!.status!.code).to.equal(0)
     }
   })
@@ -215,7 +223,7 @@ describe('invalid input on the gRPC listener', () => {
     const configs = [{ key: 'max.message.bytes', value: '1000' }]
     expect((await create({ name: 'small', replicationFactor: 3, configs })).code).to.equal(0)
     const to = peers.get(await cluster.leaderOf('small', 0))!
-    says(
+    expectError(
       await produce(to, { topic: 'small', batch: batch(['x'.repeat(2_000)]) }),
       ErrorCode.MESSAGE_TOO_LARGE,
       '1000',
@@ -235,7 +243,7 @@ describe('invalid input on the gRPC listener', () => {
     )
     const error = await call.then(
       () => undefined,
-      (refused: unknown) => refused
+      (reason: unknown) => reason
     )
     expect(error instanceof WeirError || error instanceof NetworkError, String(error)).to.equal(true)
     expect((error as Error).message).to.match(/max\.request\.bytes|larger than max/)
@@ -243,7 +251,7 @@ describe('invalid input on the gRPC listener', () => {
 
   it('closes a produce stream on a request larger than max.request.bytes', async () => {
     const end = leader.open(methods.data.produceStream)
-    const over = new Promise<NetworkError | undefined>((resolve) => {
+    const closed = new Promise<NetworkError | undefined>((resolve) => {
       end.handle({ message: () => {}, close: resolve })
     })
     end.send({
@@ -251,7 +259,7 @@ describe('invalid input on the gRPC listener', () => {
       timeoutMs: 1_000,
       partitions: [{ topic: TOPIC, partition: 0, batch: new Uint8Array(3 * 2 ** 20) }]
     })
-    const error = await over
+    const error = await closed
     expect(error?.code, error?.message).to.equal('OVERSIZE')
     expect(error!.message).to.contain('max.request.bytes')
   })
@@ -274,7 +282,7 @@ describe('invalid input on the gRPC listener', () => {
         drained = resolve
       })
     // Once the broker has responded to this many other requests, it has had enough time to read the stream.
-    const answersOthers = async (signal: AbortSignal) => {
+    const servesOtherRequests = async (signal: AbortSignal) => {
       for (let call = 0; call < 500 && !signal.aborted; call++) {
         await leader.call(methods.data.getMetadata, { topics: ['.'] }, TIMEOUT_MS)
       }
@@ -285,7 +293,7 @@ describe('invalid input on the gRPC listener', () => {
     for (let stuck = false; !stuck && bytes < enoughBytes; bytes += 100 * 200) {
       if (end.send({ acks: 1, timeoutMs: 1_000, partitions })) continue
       const read = new AbortController()
-      stuck = await Promise.race([drain().then(() => false), answersOthers(read.signal).then(() => true)])
+      stuck = await Promise.race([drain().then(() => false), servesOtherRequests(read.signal).then(() => true)])
       read.abort()
     }
     expect(bytes).to.be.below(enoughBytes)
@@ -300,25 +308,25 @@ describe('invalid input on the gRPC listener', () => {
     const good = batch(['one', 'two'])
     const flipped = Uint8Array.from(good)
     flipped[good.length - 1]! ^= 1
-    says(await produce(leader, { batch: flipped }), ErrorCode.CORRUPT_MESSAGE)
-    const lies: [string, Uint8Array, number][] = [
+    expectError(await produce(leader, { batch: flipped }), ErrorCode.CORRUPT_MESSAGE)
+    const invalidBatches: [string, Uint8Array, number][] = [
       [
         'record count',
-        resealed(good, (bytes) => {
+        withValidCrc(good, (bytes) => {
           writeInt32(bytes, 3, 57)
         }),
         ErrorCode.INVALID_RECORD
       ],
       [
         'last offset delta',
-        resealed(good, (bytes) => {
+        withValidCrc(good, (bytes) => {
           writeInt32(bytes, 9, 23)
         }),
         ErrorCode.INVALID_RECORD
       ],
       [
         'count and delta',
-        resealed(good, (bytes) => {
+        withValidCrc(good, (bytes) => {
           writeInt32(bytes, 1_000_000, 57)
           writeInt32(bytes, 999_999, 23)
         }),
@@ -326,21 +334,21 @@ describe('invalid input on the gRPC listener', () => {
       ],
       [
         'record length',
-        resealed(good, (bytes) => {
+        withValidCrc(good, (bytes) => {
           bytes[61] = 0x7e
         }),
         ErrorCode.INVALID_RECORD
       ],
       [
         'control bit',
-        resealed(good, (bytes) => {
+        withValidCrc(good, (bytes) => {
           bytes[22]! |= 0x20
         }),
         ErrorCode.INVALID_RECORD
       ],
       [
         'base offset',
-        resealed(good, (bytes) => {
+        withValidCrc(good, (bytes) => {
           bytes[7] = 5
         }),
         ErrorCode.INVALID_RECORD
@@ -349,7 +357,7 @@ describe('invalid input on the gRPC listener', () => {
       ['two batches', Buffer.concat([good, good]), ErrorCode.INVALID_RECORD],
       ['empty', new Uint8Array(0), ErrorCode.INVALID_RECORD]
     ]
-    for (const [what, bytes, code] of lies) {
+    for (const [what, bytes, code] of invalidBatches) {
       const status = await produce(leader, { batch: bytes })
       expect(errorName(status.code), `${what}: ${status.message}`).to.equal(errorName(code))
     }
@@ -360,7 +368,7 @@ describe('invalid input on the gRPC listener', () => {
       // Snappy compresses zeros only about 20:1, so its bomb is a block that declares 1 GiB but contains four bytes.
       const bomb =
         codec === 'snappy'
-          ? claiming(Uint8Array.of(0x80, 0x80, 0x80, 0x80, 0x04, 0x0c, 1, 2, 3, 4))
+          ? asSnappyBatch(Uint8Array.of(0x80, 0x80, 0x80, 0x80, 0x04, 0x0c, 1, 2, 3, 4))
           : batch([new Uint8Array(200 * 2 ** 20)], codec)
       const status = await produce(leader, { batch: bomb })
       expect(status.code, status.message).to.be.oneOf([
@@ -372,13 +380,13 @@ describe('invalid input on the gRPC listener', () => {
   }
 
   it('rejects an offset that is out of range', async () => {
-    says(await fetchAt(1_000_000), ErrorCode.OFFSET_OUT_OF_RANGE, '1000000')
-    says(await fetchAt(-5), ErrorCode.OFFSET_OUT_OF_RANGE, '-5')
+    expectError(await fetchAt(1_000_000), ErrorCode.OFFSET_OUT_OF_RANGE, '1000000')
+    expectError(await fetchAt(-5), ErrorCode.OFFSET_OUT_OF_RANGE, '-5')
   })
 
   it('rejects invalid topic names', async () => {
     for (const name of ['', '.', '..', '../etc/passwd', 'a/b', 'nul\0byte', 'x'.repeat(250), 'emoji😀']) {
-      says(await create({ name }), ErrorCode.INVALID_TOPIC_EXCEPTION)
+      expectError(await create({ name }), ErrorCode.INVALID_TOPIC_EXCEPTION)
     }
   })
 
@@ -390,20 +398,20 @@ describe('invalid input on the gRPC listener', () => {
   })
 
   it('rejects an invalid replication factor or partition count', async () => {
-    says(await create({ name: 'rf', replicationFactor: 4 }), ErrorCode.INVALID_REPLICATION_FACTOR, '4', '3')
-    says(await create({ name: 'rf', replicationFactor: -2 }), ErrorCode.INVALID_REPLICATION_FACTOR, '-2')
-    says(await create({ name: 'many', partitions: -1 }), ErrorCode.INVALID_PARTITIONS, '-1')
-    says(await create({ name: 'many', partitions: 2_000_000 }), ErrorCode.INVALID_PARTITIONS, '2000000')
+    expectError(await create({ name: 'rf', replicationFactor: 4 }), ErrorCode.INVALID_REPLICATION_FACTOR, '4', '3')
+    expectError(await create({ name: 'rf', replicationFactor: -2 }), ErrorCode.INVALID_REPLICATION_FACTOR, '-2')
+    expectError(await create({ name: 'many', partitions: -1 }), ErrorCode.INVALID_PARTITIONS, '-1')
+    expectError(await create({ name: 'many', partitions: 2_000_000 }), ErrorCode.INVALID_PARTITIONS, '2000000')
   })
 
   it('rejects unknown, malformed and contradictory topic settings', async () => {
     const config = (key: string, value: string) => create({ name: 'conf', configs: [{ key, value }] })
-    says(await config('retention.mss', '1'), ErrorCode.INVALID_CONFIG, 'retention.mss')
-    says(await config('__proto__', '1'), ErrorCode.INVALID_CONFIG, '__proto__')
-    says(await config('retention.ms', 'soon'), ErrorCode.INVALID_CONFIG, 'soon')
-    says(await config('min.insync.replicas', '0'), ErrorCode.INVALID_CONFIG, '0')
-    says(await config('flush.mode', 'never'), ErrorCode.INVALID_CONFIG, 'never', 'sync')
-    says(
+    expectError(await config('retention.mss', '1'), ErrorCode.INVALID_CONFIG, 'retention.mss')
+    expectError(await config('__proto__', '1'), ErrorCode.INVALID_CONFIG, '__proto__')
+    expectError(await config('retention.ms', 'soon'), ErrorCode.INVALID_CONFIG, 'soon')
+    expectError(await config('min.insync.replicas', '0'), ErrorCode.INVALID_CONFIG, '0')
+    expectError(await config('flush.mode', 'never'), ErrorCode.INVALID_CONFIG, 'never', 'sync')
+    expectError(
       await create({
         name: 'conf',
         configs: [
@@ -418,12 +426,12 @@ describe('invalid input on the gRPC listener', () => {
   })
 
   it('rejects invalid acks, an empty partition list and an excessive fetch wait', async () => {
-    says(await produce(leader, { batch: batch(['x']) }, 7), ErrorCode.INVALID_REQUIRED_ACKS, '7')
-    const empty = await refusedCall(
+    expectError(await produce(leader, { batch: batch(['x']) }, 7), ErrorCode.INVALID_REQUIRED_ACKS, '7')
+    const empty = await expectRejection(
       leader.call(methods.data.produce, { acks: 1, timeoutMs: 0, partitions: [] }, TIMEOUT_MS)
     )
     expect(empty.name).to.equal('INVALID_REQUEST')
-    const wait = await refusedCall(
+    const wait = await expectRejection(
       leader.call(
         methods.data.fetch,
         {

@@ -24,7 +24,7 @@ describe('bit rot', () => {
   after(() => cluster.close())
 
   /** Creates a topic with the records a to e, one record per batch. */
-  async function filled(topic: string, replicas: readonly number[]): Promise<void> {
+  async function createFilledTopic(topic: string, replicas: readonly number[]): Promise<void> {
     await weir.admin.createTopic({ name: topic, assignment: [replicas] })
     const producer = weir.producer()
     for (const value of 'abcde') await producer.send({ topic, value })
@@ -35,7 +35,7 @@ describe('bit rot', () => {
   const pathOf = (id: number, topic: string) => `${cluster.broker(id).directory}/${topic}-0/${'0'.repeat(20)}.log`
   const bytesOf = (id: number, topic: string) => diskOf(id).copyOf(pathOf(id, topic))
 
-  function rot(id: number, topic: string, offset: number): void {
+  function corrupt(id: number, topic: string, offset: number): void {
     const valueAt = (offset + 1) * batchBytes(bytesOf(id, topic)) - 2
     diskOf(id)
       .openNow(pathOf(id, topic))
@@ -62,29 +62,29 @@ describe('bit rot', () => {
   const untilHealth = (text: RegExp) => until(async () => (text.test(await health()) ? undefined : health()))
 
   it('is invisible to consumers when each corrupt batch is intact on some replica', async () => {
-    await filled('apart', [1, 2, 3])
-    const sound = bytesOf(1, 'apart')
+    await createFilledTopic('apart', [1, 2, 3])
+    const intact = bytesOf(1, 'apart')
     for (const [id, offset] of [
       [1, 1],
       [1, 2],
       [2, 1],
       [3, 2]
     ] as const)
-      rot(id, 'apart', offset)
+      corrupt(id, 'apart', offset)
     expect(await read('apart')).to.equal('abcde')
-    expect(bytesOf(1, 'apart')).to.deep.equal(sound)
+    expect(bytesOf(1, 'apart')).to.deep.equal(intact)
   })
 
   it('is not copied to a new replica', async () => {
-    await filled('moved', [1, 2])
-    rot(1, 'moved', 3)
+    await createFilledTopic('moved', [1, 2])
+    corrupt(1, 'moved', 3)
     await weir.admin.movePartitions([{ topic: 'moved', partition: 0, replicas: [3] }])
     await until(async () => ((await weir.admin.listMoves()).length === 0 ? undefined : 'the move is still in progress'))
     expect(await read('moved')).to.equal('abcde')
   })
 
   it('moves leadership to an intact replica when the repair is slow', async () => {
-    await filled('slow', [1, 2])
+    await createFilledTopic('slow', [1, 2])
     // Repairing a truncated file requires a new segment. The first three attempts to create it fail with ENOSPC.
     await diskOf(1)
       .openNow(pathOf(1, 'slow'))
@@ -104,8 +104,8 @@ describe('bit rot', () => {
   })
 
   it('fails only reads of the affected offsets when every replica is corrupt', async () => {
-    await filled('all', [1, 2, 3])
-    for (const id of [1, 2, 3]) rot(id, 'all', 2)
+    await createFilledTopic('all', [1, 2, 3])
+    for (const id of [1, 2, 3]) corrupt(id, 'all', 2)
     expect(await read('all')).to.match(/^ab CORRUPT_MESSAGE: all-0: offsets 2 to 2 are corrupt .* no replica has/)
     await untilHealth(/health +unhealthy[^]*(offsets 2 to 2 of all-0 on broker \d: no replica has a good copy[^]*){3}/)
     await weir.producer().send({ topic: 'all', value: 'f' })

@@ -13,7 +13,7 @@ import { connect } from '../../src/client/index.ts'
 import { FAIL_FAST_VARIABLE } from '../../src/observe/internal-errors.ts'
 import { startCluster, type Cluster, type ClusterOptions } from '../../src/testing/cluster.ts'
 import { run, type CommandResult } from '../cli/fake-process.ts'
-import { activeController } from '../support/faults.ts'
+import { activeController } from '../support/cluster-fixture.ts'
 import { injectBug, restoreMethods } from '../support/injected-bugs.ts'
 import { pause, until } from '../support/ledger.ts'
 import { TcpProxy } from '../support/tcp-proxy.ts'
@@ -70,7 +70,9 @@ describe('the command line during an outage', () => {
     await start({ controllers: 1, brokers: 1, topics: [] })
     await cluster.broker(1).stop()
     await using client = await connect({ bootstrap: [cluster.controller(1).address], lazy: true })
-    await until(async () => ((await client.admin.decommissionBroker(1)).forgotten ? undefined : 'the broker is not fenced'))
+    await until(async () =>
+      (await client.admin.decommissionBroker(1)).forgotten ? undefined : 'the broker is not fenced'
+    )
     expect((await client.admin.describeHealth()).problems.map(({ code }) => code)).to.deep.equal(['no-brokers'])
   })
 

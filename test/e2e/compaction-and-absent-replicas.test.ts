@@ -11,21 +11,21 @@ import {
   readWithKafkajs,
   readWithSdk
 } from '../support/compacted-topics.ts'
-import { useCluster } from '../support/faults.ts'
+import { useCluster } from '../support/cluster-fixture.ts'
 import { until } from '../support/ledger.ts'
 import { allInSync, expectSameReplicas } from '../support/replicas.ts'
 
 const ABSENT = 3
 
 describe('compaction and an absent replica', () => {
-  const stage = useCluster({ controllers: 1, brokerConfig: { ...FAST_CLEANER, 'log.tail.cache.bytes': '0' } })
+  const fixture = useCluster({ controllers: 1, brokerConfig: { ...FAST_CLEANER, 'log.tail.cache.bytes': '0' } })
 
   /**
    * Stops a replica so that it misses a tombstone and two transaction markers. Before it stops, the replica receives
    * the value that is later deleted, a record that is later aborted, and one that is later committed and overwritten.
    */
   async function missDeletions(topic: string): Promise<void> {
-    const { cluster, weir } = stage
+    const { cluster, weir } = fixture
     await weir.admin.createTopic({ name: topic, assignment: [[1, 2, ABSENT]] })
     await using producer = weir.producer()
     await using aborting = weir.producer({ transactionalId: `${topic}-aborts` })
@@ -48,7 +48,7 @@ describe('compaction and an absent replica', () => {
   }
 
   async function lead(topic: string, replicas: readonly number[]): Promise<void> {
-    const { cluster, weir } = stage
+    const { cluster, weir } = fixture
     await weir.admin.movePartitions([{ topic, partition: 0, replicas }])
     await until(async () => {
       await weir.admin.electLeaders([{ topic, partition: 0 }])
@@ -57,7 +57,7 @@ describe('compaction and an absent replica', () => {
   }
 
   async function expectReturnedLeader(topic: string): Promise<void> {
-    const { cluster, weir } = stage
+    const { cluster, weir } = fixture
     await cluster.broker(ABSENT).start()
     await allInSync(weir, topic)
     await lead(topic, [ABSENT, 1, 2])
@@ -68,12 +68,12 @@ describe('compaction and an absent replica', () => {
 
   it('receives the tombstones and markers that the leader retained during its absence', async () => {
     await missDeletions('kept')
-    await compact(stage.cluster, stage.weir, 'kept', 3)
+    await compact(fixture.cluster, fixture.weir, 'kept', 3)
     await expectReturnedLeader('kept')
   })
 
   it('is rebuilt when a new leader has removed the tombstones, even after a power loss of that leader', async () => {
-    const { cluster, weir } = stage
+    const { cluster, weir } = fixture
     await missDeletions('removed')
     await compact(cluster, weir, 'removed', 3)
     await lead('removed', [2, 1, ABSENT])

@@ -2,17 +2,17 @@
 
 import { expect } from 'chai'
 
-import { useCluster } from '../support/faults.ts'
+import { useCluster } from '../support/cluster-fixture.ts'
 
 const RECORDS = 30
 const RECORD_BYTES = 500_000
 
 describe('a poll of highly compressed records', () => {
   const topic = 'zeros'
-  const stage = useCluster({ controllers: 1, brokers: 1, topics: [{ name: topic }] })
+  const fixture = useCluster({ controllers: 1, brokers: 1, topics: [{ name: topic }] })
 
   before(async () => {
-    const producer = stage.weir.producer({ compression: 'zstd' })
+    const producer = fixture.weir.producer({ compression: 'zstd' })
     for (let count = 0; count < RECORDS; count++) await producer.send({ topic, value: new Uint8Array(RECORD_BYTES) })
   })
 
@@ -22,7 +22,7 @@ describe('a poll of highly compressed records', () => {
     ['with at-most-once delivery', { group: 'at-most-once', delivery: 'at-most-once' }]
   ] as const) {
     it(`returns at most maxBufferedBytes ${kind}`, async () => {
-      const consumer = stage.weir.consumer({
+      const consumer = fixture.weir.consumer({
         topics: [topic],
         from: 'start',
         maxBufferedBytes: 4 * RECORD_BYTES,

@@ -104,16 +104,16 @@ describe('an internal error', () => {
 
   /** Resolves with the error that closes the stream. */
   function closed<Req>(method: Method<Req, unknown>, ...messages: readonly NoInfer<Req>[]): Promise<string> {
-    const over = deferred<string>()
+    const closeError = deferred<string>()
     const stream = peer.open(method)
     stream.handle({
       message: () => undefined,
       close: (error) => {
-        over.resolve(String(error))
+        closeError.resolve(String(error))
       }
     })
     for (const message of messages) stream.send(message)
-    return over.promise
+    return closeError.promise
   }
 
   async function produce(topic: string): Promise<string> {
@@ -137,7 +137,7 @@ describe('an internal error', () => {
     await expectContained()
   })
 
-  it('in a broker\'s status request appears as a problem in the health report', async () => {
+  it("in a broker's status request appears as a problem in the health report", async () => {
     injectBug(CoordinatorRuntime.prototype, 'countUnavailable')
     const { problems } = await weir.admin.describeHealth()
     expect(problems.map(({ code }) => code)).to.deep.equal(['broker-unreachable'])
@@ -233,14 +233,14 @@ describe('an internal error', () => {
     await expectContained()
   })
 
-  it('during a coordinator\'s log replay causes a retry, and committed offsets survive', async () => {
-    const place = { topic: 't', partition: 0 }
+  it("during a coordinator's log replay causes a retry, and committed offsets survive", async () => {
+    const partition = { topic: 't', partition: 0 }
     await peer.call(
       methods.groups.commitOffsets,
       {
         group: 'replayed',
         memberId: '',
-        partitions: [{ ...place, offset: 1, metadata: '' }]
+        partitions: [{ ...partition, offset: 1, metadata: '' }]
       },
       TIMEOUT_MS
     )
@@ -248,7 +248,7 @@ describe('an internal error', () => {
     injectBug(GroupShard.prototype, 'replay', { times: 2 })
     const fetchOffsets = () => peer.call(methods.groups.fetchOffsets, { group: 'replayed', partitions: [] }, TIMEOUT_MS)
     expect(await failureOf(fetchOffsets())).to.include({ name: 'UNKNOWN_SERVER_ERROR' })
-    expect((await fetchOffsets()).partitions).to.deep.equal([{ ...place, offset: 1, metadata: '' }])
+    expect((await fetchOffsets()).partitions).to.deep.equal([{ ...partition, offset: 1, metadata: '' }])
     await expectContained(3)
   })
 

@@ -23,7 +23,7 @@ class Committer {
   readonly #brokers: readonly LocalNode[]
   #client: KafkaClient | undefined
   #next = 1
-  #asked = 0
+  #brokerIndex = 0
   #found = -1
   /** The id of the broker that acknowledged the latest commit. */
   coordinator = -1
@@ -66,8 +66,8 @@ class Committer {
 
   async #find(): Promise<KafkaClient | undefined> {
     // Rotate through the brokers as real clients do, because one of them may be restarting.
-    this.#asked = (this.#asked + 1) % this.#brokers.length
-    const any = await KafkaClient.connect(this.#brokers[this.#asked]!.kafka)
+    this.#brokerIndex = (this.#brokerIndex + 1) % this.#brokers.length
+    const any = await KafkaClient.connect(this.#brokers[this.#brokerIndex]!.kafka)
     const { coordinators } = await any.send(findCoordinator, 4, { keyType: 0, coordinatorKeys: [GROUP] })
     any.close()
     const { errorCode, nodeId, host, port } = coordinators[0]!

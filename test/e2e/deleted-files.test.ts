@@ -11,7 +11,7 @@ import type { Weir } from '../../src/client/types.ts'
 import { until } from '../support/ledger.ts'
 
 /** The time in which a node must notice the deletion. A Kafka broker shuts down within the same time. */
-const NOTICED_MS = 6_000
+const DETECTION_TIMEOUT_MS = 6_000
 const TOPIC = 'kept'
 
 describe('files deleted under running nodes', () => {
@@ -34,7 +34,7 @@ describe('files deleted under running nodes', () => {
   /**
    * Calls `action`, and returns the node's exit code, or undefined if it is still running after DETECTION_TIMEOUT_MS.
    */
-  async function codeAfter(node: LocalNode, action: () => void): Promise<unknown> {
+  async function exitCodeAfter(node: LocalNode, action: () => void): Promise<unknown> {
     node.expectExit()
     action()
     return Promise.race([
@@ -42,7 +42,7 @@ describe('files deleted under running nodes', () => {
       new Promise((resolve) => {
         setTimeout(() => {
           resolve(undefined)
-        }, NOTICED_MS).unref()
+        }, DETECTION_TIMEOUT_MS).unref()
       })
     ])
   }
@@ -53,7 +53,7 @@ describe('files deleted under running nodes', () => {
     return offsets.size
   }
 
-  async function backAgain(node: LocalNode): Promise<void> {
+  async function restartAndAwaitIsr(node: LocalNode): Promise<void> {
     await node.start()
     await node.ready()
     await until(async () => {
@@ -67,14 +67,14 @@ describe('files deleted under running nodes', () => {
     const send = () => producer.send({ topic: TOPIC, partition: 0, value: 'x' })
     await send()
     const [broker] = cluster.brokers
-    const code = await codeAfter(broker!, () => {
+    const code = await exitCodeAfter(broker!, () => {
       for (const name of files(broker!)) rmSync(join(broker!.dir, name), { recursive: true })
     })
     expect(code, broker!.tail()).to.equal(70)
     expect(readFileSync(broker!.logFile, 'utf8')).to.contain(`${join(broker!.dir, '.lock')} was removed or replaced`)
     await send()
     expect((await weir.admin.listPartitions([TOPIC]))[0]!.leader).to.be.oneOf([2, 3])
-    await backAgain(broker!)
+    await restartAndAwaitIsr(broker!)
     await send()
     await producer.close()
     expect(await count()).to.equal(3)
@@ -83,7 +83,7 @@ describe('files deleted under running nodes', () => {
   it('the active controller exits, another takes over, and it becomes a voter again after catching up', async () => {
     const { controllerId } = await weir.admin.describeCluster()
     const controller = cluster.controllers.find(({ id }) => id === controllerId)!
-    const code = await codeAfter(controller, () => {
+    const code = await exitCodeAfter(controller, () => {
       for (const name of files(controller)) rmSync(join(controller.dir, name), { recursive: true })
     })
     expect(code, controller.tail()).to.equal(70)
@@ -102,14 +102,14 @@ describe('files deleted under running nodes', () => {
 
   it('a node exits when its directory is replaced with a copy', async () => {
     for (const node of [cluster.brokers[1]!, cluster.controllers[1]!]) {
-      const code = await codeAfter(node, () => {
+      const code = await exitCodeAfter(node, () => {
         renameSync(node.dir, `${node.dir}.moved`)
         cpSync(`${node.dir}.moved`, node.dir, { recursive: true })
       })
       expect(code, node.name).to.equal(70)
       rmSync(node.dir, { recursive: true })
       renameSync(`${node.dir}.moved`, node.dir)
-      await backAgain(node)
+      await restartAndAwaitIsr(node)
     }
   })
 })

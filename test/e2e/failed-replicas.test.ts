@@ -114,14 +114,16 @@ describe('a replica whose log fails', () => {
     expect(await partition('wide')).to.deep.equal(neighbour)
   })
 
-  it('stays leaderless until an unclean election when the only replica\'s directory is deleted', async () => {
+  it("stays leaderless until an unclean election when the only replica's directory is deleted", async () => {
     const topic = 'gone'
     await create(topic, [1])
     await fill(topic)
     const { directory, disk } = cluster.broker(1)
     await disk.remove(`${directory}/${topic}-0`)
     await until(async () => ((await partition(topic)).leader === -1 ? undefined : 'the partition still has a leader'))
-    await until(async () => ((await disk.exists(`${directory}/${topic}-0`)) ? undefined : 'the directory was not re-created'))
+    await until(async () =>
+      (await disk.exists(`${directory}/${topic}-0`)) ? undefined : 'the directory was not re-created'
+    )
     await weir.admin.electLeaders([{ topic, partition: 0 }], { unclean: true })
     await fill(topic)
     expect(await values(topic)).to.deep.equal(all)

@@ -33,7 +33,7 @@ describe('data from another cluster', () => {
   })
   afterEach(() => cluster.close())
 
-  const refused = (node: TestNode) => until(async () => (node.detail.includes(LOST) ? undefined : node.detail))
+  const untilRejected = (node: TestNode) => until(async () => (node.detail.includes(LOST) ? undefined : node.detail))
   const replicasOf = (node: TestNode) => readdirSync(node.directory).filter((name) => name.startsWith('orders-'))
   const storedFiles = (node: TestNode) => ({ ...contentsOf(node.directory), '.lock': '', '.reserve': '' })
 
@@ -75,7 +75,7 @@ describe('data from another cluster', () => {
       await replaceDisk(cluster.controller(1))
       for (const node of [...cluster.brokers, ...cluster.brokers]) {
         await node.start()
-        await refused(node)
+        await untilRejected(node)
       }
       expect(cluster.broker(1).detail).to.contain('weir quorum recover').and.contain('empty data.dir')
       expect(cluster.brokers.map(storedFiles)).to.deep.equal(before)
@@ -86,7 +86,7 @@ describe('data from another cluster', () => {
 
     it('a running broker exits and keeps its replicas', async () => {
       await replaceDisk(cluster.controller(1))
-      for (const node of cluster.brokers) await refused(node)
+      for (const node of cluster.brokers) await untilRejected(node)
       expect(cluster.brokers.map(replicasOf)).to.deep.equal([['orders-0'], ['orders-0']])
     })
 
@@ -99,7 +99,7 @@ describe('data from another cluster', () => {
       for (let index = 0; index < 30; index++) await admin.createTopic({ name: `t${index}`, replicationFactor: 1 })
       await admin.createTopic({ name: 'orders', replicationFactor: 1 })
       await cluster.broker(2).start()
-      await refused(cluster.broker(2))
+      await untilRejected(cluster.broker(2))
       expect(replicasOf(cluster.broker(2))).to.deep.equal(['orders-0'])
     })
   })
@@ -129,7 +129,7 @@ describe('data from another cluster', () => {
       await weir.admin.deleteTopic('orders')
       await unregister(2)
       await cluster.broker(2).start()
-      await refused(cluster.broker(2))
+      await untilRejected(cluster.broker(2))
     })
   })
 
@@ -175,7 +175,7 @@ describe('data from another cluster', () => {
       await expectRecords()
     })
 
-    it('a broker does not start in a controller\'s directory', async () => {
+    it("a broker does not start in a controller's directory", async () => {
       const [broker, controller] = [cluster.broker(1), cluster.controller(1)]
       for (const node of [broker, controller]) await node.kill()
       rmSync(broker.directory, { recursive: true })

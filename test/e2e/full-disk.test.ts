@@ -28,7 +28,7 @@ describe('a full volume', () => {
   const disk = (id: number) => cluster.broker(id).disk as MemoryDisk
 
   /** Sets the capacity of a broker's disk so that `bytes` are free, and waits for the broker's free space check. */
-  async function leave(id: number, bytes: number): Promise<void> {
+  async function setFreeSpace(id: number, bytes: number): Promise<void> {
     const used = disk(id)
       .view()
       .reduce((sum, { size }) => sum + size, 0)
@@ -72,10 +72,10 @@ describe('a full volume', () => {
       await create(topic)
       await create(`old-${free}`)
       expect(await send(topic, 100, 10_000)).to.equal(undefined)
-      await leave(1, free)
-      const refused = await send(topic, 1, 500)
-      expect(refused).to.be.instanceOf(WeirError)
-      expect((refused as Error).message)
+      await setFreeSpace(1, free)
+      const rejection = await send(topic, 1, 500)
+      expect(rejection).to.be.instanceOf(WeirError)
+      expect((rejection as Error).message)
         .to.include('log.min.free.bytes=2097152')
         .and.include('bytes free')
       expect((await weir.admin.describeCluster()).brokers.map(({ full }) => full)).to.deep.equal([true, false, false])
@@ -100,7 +100,7 @@ describe('a full volume', () => {
     const topic = 'trimmed'
     await weir.admin.createTopic({ name: topic, partitions: 1, replicationFactor: 1, assignment: [[2]] })
     expect(await send(topic, 3_000, 10_000)).to.equal(undefined)
-    await leave(2, MIB)
+    await setFreeSpace(2, MIB)
     expect(await send(topic, 1, 500)).to.be.instanceOf(WeirError)
     await weir.admin.trimPartition({ topic, partition: 0 }, 'end')
     expect(await send(topic, 1, 5_000)).to.equal(undefined)
@@ -110,7 +110,7 @@ describe('a full volume', () => {
   it('moves leadership to a replica with free space, and rejoins the ISR once space is available', async () => {
     const topic = 'wide'
     await weir.admin.createTopic({ name: topic, partitions: 1, replicationFactor: 3, assignment: [[3, 1, 2]] })
-    await leave(3, 0)
+    await setFreeSpace(3, 0)
     expect(await send(topic, 2_000, 20_000)).to.equal(undefined)
     const partition = async () => (await weir.admin.describeTopic(topic)).partitions[0]!
     expect((await partition()).leader).to.not.equal(3)

@@ -61,7 +61,7 @@ describe('members of a group', () => {
     return { records, ended }
   }
 
-  it('read from the start, and resume from the group\'s committed offsets', async () => {
+  it("read from the start, and resume from the group's committed offsets", async () => {
     await produce(0, 60)
     const first = member({ until: 'end' })
     const { ended, records } = reading(first)
@@ -107,7 +107,9 @@ describe('members of a group', () => {
     await until('the third member has partitions', () => members.every(({ assignment }) => assignment.length === 2))
     await produce(600, 1_200)
     await members[0]!.close()
-    await until('the remaining members have all partitions', () => members.slice(1).every(({ assignment }) => assignment.length === 3))
+    await until('the remaining members have all partitions', () =>
+      members.slice(1).every(({ assignment }) => assignment.length === 3)
+    )
     await produce(1_200, 1_800)
     await until('all records are read', () => reads.flatMap(({ records }) => records).length >= 1_800)
     await Promise.all(members.map((one) => one.close()))

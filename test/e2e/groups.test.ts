@@ -50,7 +50,7 @@ describe('group administration', () => {
     }
   }
 
-  const refused = (promise: Promise<unknown>): Promise<string> =>
+  const errorNameOf = (promise: Promise<unknown>): Promise<string> =>
     promise.then(
       () => 'nothing',
       (error: unknown) => (error as WeirError).name
@@ -118,8 +118,8 @@ describe('group administration', () => {
   it('deletes a group with its offsets, and reports an unknown group', async () => {
     await commit('gone', [1])
     await weir.admin.deleteGroup('gone')
-    expect(await refused(weir.admin.describeGroup('gone'))).to.equal('GROUP_ID_NOT_FOUND')
-    expect(await refused(weir.admin.deleteGroup('gone'))).to.equal('GROUP_ID_NOT_FOUND')
+    expect(await errorNameOf(weir.admin.describeGroup('gone'))).to.equal('GROUP_ID_NOT_FOUND')
+    expect(await errorNameOf(weir.admin.deleteGroup('gone'))).to.equal('GROUP_ID_NOT_FOUND')
     const { partitions } = await weir.admin.resetGroup('gone', 'start', { partitions: [{ topic: 'no-such-topic' }] })
     expect(partitions.map(({ error }) => error?.name)).to.deep.equal(['UNKNOWN_TOPIC_OR_PARTITION'])
   })

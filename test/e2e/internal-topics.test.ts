@@ -11,26 +11,26 @@ import { deleteRecords, produce } from '../../src/kafka/messages/record-messages
 import { deleteTopics } from '../../src/kafka/messages/topic-messages.ts'
 import { buildBatch } from '../../src/records/builder.ts'
 import { failureOf } from '../support/failures.ts'
-import { useCluster } from '../support/faults.ts'
+import { useCluster } from '../support/cluster-fixture.ts'
 import { KafkaClient } from '../support/kafka-client.ts'
 import { until } from '../support/ledger.ts'
 
 const OFFSETS = '__consumer_offsets'
 
 describe('__consumer_offsets', () => {
-  const stage = useCluster({ controllers: 1, brokerConfig: { 'offsets.topic.num.partitions': '6' } })
+  const fixture = useCluster({ controllers: 1, brokerConfig: { 'offsets.topic.num.partitions': '6' } })
   let client: KafkaClient
 
-  const described = (): Promise<TopicDescription> => stage.weir.admin.describeTopic(OFFSETS)
+  const described = (): Promise<TopicDescription> => fixture.weir.admin.describeTopic(OFFSETS)
 
   it('starts with one replica on a single broker, and gains replicas as brokers join', async () => {
-    const { admin } = stage.weir
-    const others = [2, 3].map((id) => stage.cluster.broker(id))
+    const { admin } = fixture.weir
+    const others = [2, 3].map((id) => fixture.cluster.broker(id))
     for (const broker of others) {
       await broker.kill()
       await until(async () => ((await admin.decommissionBroker(broker.id)).forgotten ? undefined : 'still registered'))
     }
-    client = await KafkaClient.connect(stage.cluster.kafkaBootstrap[0]!)
+    client = await KafkaClient.connect(fixture.cluster.kafkaBootstrap[0]!)
     const { coordinators } = await client.send(findCoordinator, 4, { keyType: 0, coordinatorKeys: ['g'] })
     expect(coordinators[0]).to.include({ nodeId: 1, errorCode: 0 })
     expect((await described()).partitions.map(({ replicas }) => replicas.join())).to.deep.equal(Array(6).fill('1'))
@@ -51,7 +51,7 @@ describe('__consumer_offsets', () => {
         'segment.bytes': '2097152'
       }
     })
-    expect((await stage.weir.admin.listTopics()).find(({ name }) => name === OFFSETS)?.internal).to.equal(true)
+    expect((await fixture.weir.admin.listTopics()).find(({ name }) => name === OFFSETS)?.internal).to.equal(true)
     const { topics } = await client.send(metadata, 9, { topics: [{ name: OFFSETS }] })
     expect(topics[0]).to.include({ errorCode: 0, isInternal: true })
   })
@@ -78,15 +78,15 @@ describe('__consumer_offsets', () => {
   })
 
   it('rejects writes and deletions over gRPC, but can be read like any topic', async () => {
-    const { admin } = stage.weir
+    const { admin } = fixture.weir
     for (const change of [
-      () => stage.weir.producer().send({ topic: OFFSETS, partition: 0, value: 'x' }),
+      () => fixture.weir.producer().send({ topic: OFFSETS, partition: 0, value: 'x' }),
       () => admin.trimPartition({ topic: OFFSETS, partition: 0 }, 'end'),
       () => admin.deleteTopic(OFFSETS)
     ]) {
       expect(((await failureOf(change())) as WeirError).name).to.equal('INVALID_TOPIC_EXCEPTION')
     }
-    for await (const record of stage.weir.consumer({ topics: [OFFSETS], from: 'start', until: 'end' })) {
+    for await (const record of fixture.weir.consumer({ topics: [OFFSETS], from: 'start', until: 'end' })) {
       expect.fail(`unexpected record at offset ${record.offset}`)
     }
   })

@@ -3,49 +3,49 @@
 
 import { expect } from 'chai'
 
-import { KEPT, pause } from '../support/ledger.ts'
-import { othersOf, useCluster } from '../support/faults.ts'
+import { NO_VIOLATIONS, pause } from '../support/ledger.ts'
+import { othersOf, useCluster } from '../support/cluster-fixture.ts'
 import { expectSameReplicas } from '../support/replicas.ts'
 
 /** This is shorter than broker.session.timeout.ms, so an isolation of this length does not fence the broker. */
 const SHORT_CUT_MS = 250
 
 describe('isolation under load', () => {
-  const stage = useCluster()
+  const fixture = useCluster()
 
   it('elects a new leader when the leader is isolated, and the old leader follows after reconnecting', async () => {
-    const { topic, ledger } = await stage.begin()
-    const leader = await stage.cluster.leaderOf(topic, 0)
+    const { topic, ledger } = await fixture.startWorkload()
+    const leader = await fixture.cluster.leaderOf(topic, 0)
     ledger.resetGap()
-    stage.cluster.broker(leader).isolate()
+    fixture.cluster.broker(leader).isolate()
     await ledger.progress()
     expect(ledger.unavailableMs).to.be.below(8_000)
-    expect(await stage.cluster.leaderOf(topic, 0)).to.not.equal(leader)
-    stage.cluster.broker(leader).heal()
+    expect(await fixture.cluster.leaderOf(topic, 0)).to.not.equal(leader)
+    fixture.cluster.broker(leader).heal()
     await ledger.progress()
-    expect(await ledger.check()).to.include({ ...KEPT, failed: 0 })
-    await expectSameReplicas(stage.cluster, stage.weir, topic)
+    expect(await ledger.check()).to.include({ ...NO_VIOLATIONS, failed: 0 })
+    await expectSameReplicas(fixture.cluster, fixture.weir, topic)
   })
 
   it('loses nothing when each broker is isolated briefly in turn', async () => {
-    const { topic, ledger } = await stage.begin({ partitions: 3 })
-    for (const broker of stage.cluster.brokers) {
+    const { topic, ledger } = await fixture.startWorkload({ partitions: 3 })
+    for (const broker of fixture.cluster.brokers) {
       broker.isolate()
       await pause(SHORT_CUT_MS)
       broker.heal()
       await ledger.progress()
     }
-    expect(await ledger.check()).to.include({ ...KEPT, failed: 0 })
-    await expectSameReplicas(stage.cluster, stage.weir, topic)
+    expect(await ledger.check()).to.include({ ...NO_VIOLATIONS, failed: 0 })
+    await expectSameReplicas(fixture.cluster, fixture.weir, topic)
   })
 
   it('withholds acks=all on a leader without followers, and later truncates its unreplicated records', async () => {
-    const { topic, ledger } = await stage.begin()
+    const { topic, ledger } = await fixture.startWorkload()
     await ledger.stop()
-    const leader = await stage.cluster.leaderOf(topic, 0)
-    const followers = othersOf(leader).map((id) => stage.cluster.broker(id))
-    const alone = stage.weir.producer({ acks: 1 })
-    const safe = stage.weir.producer()
+    const leader = await fixture.cluster.leaderOf(topic, 0)
+    const followers = othersOf(leader).map((id) => fixture.cluster.broker(id))
+    const alone = fixture.weir.producer({ acks: 1 })
+    const safe = fixture.weir.producer()
     const before = { topic, partition: 0, key: 'x', value: 'before' }
     await Promise.all([alone, safe].map((producer) => producer.send(before)))
     for (const follower of followers) follower.isolate()
@@ -59,32 +59,35 @@ describe('isolation under load', () => {
     })
     await pause(SHORT_CUT_MS)
     expect(confirmed, 'acknowledged without followers').to.equal(false)
-    stage.cluster.broker(leader).isolate()
+    fixture.cluster.broker(leader).isolate()
     for (const follower of followers) follower.heal()
     const delivery = await waiting
     expect(delivery.offset).to.equal(divergent[0]!.offset)
-    stage.cluster.broker(leader).heal()
-    await expectSameReplicas(stage.cluster, stage.weir, topic)
+    fixture.cluster.broker(leader).heal()
+    await expectSameReplicas(fixture.cluster, fixture.weir, topic)
     const keys: string[] = []
-    const consumer = stage.weir.consumer({ partitions: [{ topic, partition: 0, from: delivery.offset }], until: 'end' })
+    const consumer = fixture.weir.consumer({
+      partitions: [{ topic, partition: 0, from: delivery.offset }],
+      until: 'end'
+    })
     for await (const record of consumer) keys.push(Buffer.from(record.key!).toString())
     expect(keys).to.deep.equal(['safe'])
   })
 
   it('elects a new controller and keeps accepting writes when the active controller is isolated', async () => {
-    const { topic, ledger } = await stage.begin({ partitions: 3 })
-    const active = await stage.activeController()
+    const { topic, ledger } = await fixture.startWorkload({ partitions: 3 })
+    const active = await fixture.activeController()
     ledger.resetGap()
     active.isolate()
     await ledger.progress(200)
-    await stage.cluster.ready()
-    const next = await stage.activeController()
+    await fixture.cluster.ready()
+    const next = await fixture.activeController()
     expect(next.id).to.not.equal(active.id)
     active.heal()
     await ledger.progress(50)
     expect(ledger.unavailableMs).to.be.below(8_000)
-    expect(await ledger.check()).to.include({ ...KEPT, failed: 0 })
-    expect((await stage.weir.admin.describeQuorum()).voters.filter(({ role }) => role === 'leader')).to.have.length(1)
-    await expectSameReplicas(stage.cluster, stage.weir, topic)
+    expect(await ledger.check()).to.include({ ...NO_VIOLATIONS, failed: 0 })
+    expect((await fixture.weir.admin.describeQuorum()).voters.filter(({ role }) => role === 'leader')).to.have.length(1)
+    await expectSameReplicas(fixture.cluster, fixture.weir, topic)
   })
 })

@@ -14,7 +14,7 @@ import { methods } from '../../src/rpc/protos.ts'
 import type { MemoryDisk } from '../../src/testing/memory-disk.ts'
 import { run } from '../cli/fake-process.ts'
 import { failureOf } from '../support/failures.ts'
-import { useCluster, type Stage } from '../support/faults.ts'
+import { useCluster, type ClusterFixture } from '../support/cluster-fixture.ts'
 import { KafkaClient } from '../support/kafka-client.ts'
 import { until } from '../support/ledger.ts'
 import { expectSameReplicas } from '../support/replicas.ts'
@@ -22,18 +22,22 @@ import { expectSameReplicas } from '../support/replicas.ts'
 const TIMEOUT_MS = 30_000
 const MB = 1_000_000
 /** Uses a long broker session timeout, because all nodes share one event loop and copying large records blocks it. */
-const PATIENT = { controllers: 1, brokers: 2, controllerConfig: { 'broker.session.timeout.ms': '10000' } }
+const CLUSTER_OPTIONS = { controllers: 1, brokers: 2, controllerConfig: { 'broker.session.timeout.ms': '10000' } }
 
 /** Returns random text of the given length, which compresses poorly. */
 const valueOf = (bytes: number) => Buffer.from(randomBytes((bytes * 3) / 4).toString('base64'))
 const digest = (value: Uint8Array | null | undefined) => createHash('md5').update(value!).digest('hex')
 
-async function create({ weir }: Stage, name: string, configs: Readonly<Record<string, string>> = {}): Promise<void> {
+async function create(
+  { weir }: ClusterFixture,
+  name: string,
+  configs: Readonly<Record<string, string>> = {}
+): Promise<void> {
   await weir.admin.createTopic({ name, assignment: [[1, 2]], configs: { 'max.message.bytes': '10485760', ...configs } })
   await weir.admin.waitForTopic(name, TIMEOUT_MS)
 }
 
-async function digests({ weir }: Stage, topic: string): Promise<string[]> {
+async function digests({ weir }: ClusterFixture, topic: string): Promise<string[]> {
   const found: string[] = []
   for await (const { value } of weir.consumer({ topics: [topic], from: 'start', until: 'end' })) {
     found.push(digest(value))
@@ -42,31 +46,31 @@ async function digests({ weir }: Stage, topic: string): Promise<string[]> {
 }
 
 describe('a record of 9 MB', () => {
-  const stage = useCluster({
-    ...PATIENT,
+  const fixture = useCluster({
+    ...CLUSTER_OPTIONS,
     brokerConfig: { 'log.cleaner.backoff.ms': '100', 'log.tail.cache.bytes': '0' }
   })
   const value = valueOf(9 * MB)
 
   it('is produced and consumed with the SDK, replicated, repaired and reassigned', async () => {
-    const { cluster, weir } = stage
-    await create(stage, 'sdk')
+    const { cluster, weir } = fixture
+    await create(fixture, 'sdk')
     await weir.producer().send({ topic: 'sdk', value })
     await expectSameReplicas(cluster, weir, 'sdk')
     const { directory, disk } = cluster.broker(1)
     ;(disk as MemoryDisk).openNow(`${directory}/sdk-0/${'0'.repeat(20)}.log`).writeNow([Buffer.from('?')], 5 * MB)
-    expect(await digests(stage, 'sdk')).to.deep.equal([digest(value)])
+    expect(await digests(fixture, 'sdk')).to.deep.equal([digest(value)])
     await expectSameReplicas(cluster, weir, 'sdk')
     for (const replicas of [[1], [2]]) {
       await weir.admin.movePartitions([{ topic: 'sdk', partition: 0, replicas }])
       await until(async () => ((await weir.admin.listMoves()).length === 0 ? undefined : 'still moving'), TIMEOUT_MS)
     }
-    expect(await digests(stage, 'sdk')).to.deep.equal([digest(value)])
+    expect(await digests(fixture, 'sdk')).to.deep.equal([digest(value)])
   })
 
   it('is produced and fetched over the Kafka protocol', async () => {
-    await create(stage, 'kafka')
-    const client = await KafkaClient.connect(stage.cluster.broker(1).kafkaAddress)
+    await create(fixture, 'kafka')
+    const client = await KafkaClient.connect(fixture.cluster.broker(1).kafkaAddress)
     const records = buildBatch([{ key: null, value, headers: [], timestamp: Date.now() }])
     const produced = await client.send(produce, 7, {
       acks: -1,
@@ -87,8 +91,8 @@ describe('a record of 9 MB', () => {
   })
 
   it('is produced and fetched over gRPC as a structured record', async () => {
-    await create(stage, 'grpc')
-    const peer = grpcNetwork().dial(stage.cluster.broker(1).address)
+    await create(fixture, 'grpc')
+    const peer = grpcNetwork().dial(fixture.cluster.broker(1).address)
     const records = { compression: '', records: [{ value, headers: [], timestamp: 0, offset: 0 }] }
     await peer.call(
       methods.data.produce,
@@ -115,8 +119,8 @@ describe('a record of 9 MB', () => {
   })
 
   it('is produced and consumed with the command line', async () => {
-    await create(stage, 'cli')
-    const io = { connect: () => stage.cluster.connect() }
+    await create(fixture, 'cli')
+    const io = { connect: () => fixture.cluster.connect() }
     const produced = await run([addProduce], ['produce', 'cli'], { io, input: `${value.toString()}\n` })
     expect(produced.code, produced.err).to.equal(0)
     const consumed = await run([addConsume], ['consume', 'cli', '--from', 'start', '--until', 'end', '--print', '%v'], {
@@ -126,25 +130,25 @@ describe('a record of 9 MB', () => {
   })
 
   it('survives recompression and compaction', async () => {
-    await create(stage, 'compacted', {
+    await create(fixture, 'compacted', {
       'cleanup.policy': 'compact',
       'max.compaction.lag.ms': '200',
       'compression.type': 'zstd',
       'compression.zstd.level': '6'
     })
     const newer = valueOf(9 * MB)
-    const producer = stage.weir.producer()
+    const producer = fixture.weir.producer()
     for (const one of [value, newer]) await producer.send({ topic: 'compacted', key: 'k', value: one })
     await until(async () => {
-      const found = await digests(stage, 'compacted')
+      const found = await digests(fixture, 'compacted')
       return found.join() === digest(newer) ? undefined : `${found.length} records`
     }, TIMEOUT_MS)
   })
 
   it('is rejected by a topic with the default limit, and so is a record above max.request.bytes', async () => {
-    await create(stage, 'default', { 'max.message.bytes': '1048588' })
-    await create(stage, 'unlimited', { 'max.message.bytes': '2147483647' })
-    const producer = stage.weir.producer()
+    await create(fixture, 'default', { 'max.message.bytes': '1048588' })
+    await create(fixture, 'unlimited', { 'max.message.bytes': '2147483647' })
+    const producer = fixture.weir.producer()
     for (const [topic, bytes, setting] of [
       ['default', 9 * MB, 'max.message.bytes'],
       ['unlimited', 20 * MB, 'max.request.bytes']
@@ -157,30 +161,30 @@ describe('a record of 9 MB', () => {
   })
 
   it('is stored only once when a later oversized request closes the connection before its response', async () => {
-    await create(stage, 'followed')
-    const producer = stage.weir.producer()
+    await create(fixture, 'followed')
+    const producer = fixture.weir.producer()
     await producer.send({ topic: 'followed', value: 'small' })
     // The leader cannot acknowledge anything without its follower.
-    stage.cluster.broker(2).isolate()
+    fixture.cluster.broker(2).isolate()
     const [, error] = await Promise.all([
       producer.send({ topic: 'followed', value }),
       failureOf(producer.send({ topic: 'followed', value: valueOf(20 * MB) })).finally(() => {
-        stage.cluster.broker(2).heal()
+        fixture.cluster.broker(2).heal()
       })
     ])
     expect((error as WeirError).name).to.equal('MESSAGE_TOO_LARGE')
-    expect(await digests(stage, 'followed')).to.deep.equal([digest(Buffer.from('small')), digest(value)])
+    expect(await digests(fixture, 'followed')).to.deep.equal([digest(Buffer.from('small')), digest(value)])
   })
 })
 
 describe('a record of 20 MB', () => {
-  const stage = useCluster({ ...PATIENT, brokerConfig: { 'max.request.bytes': String(32 * MB) } })
+  const fixture = useCluster({ ...CLUSTER_OPTIONS, brokerConfig: { 'max.request.bytes': String(32 * MB) } })
 
   it('is produced, replicated and consumed when max.request.bytes is raised too', async () => {
-    await create(stage, 'larger', { 'max.message.bytes': '2147483647' })
+    await create(fixture, 'larger', { 'max.message.bytes': '2147483647' })
     const value = valueOf(20 * MB)
-    await stage.weir.producer().send({ topic: 'larger', value })
-    await expectSameReplicas(stage.cluster, stage.weir, 'larger')
-    expect(await digests(stage, 'larger')).to.deep.equal([digest(value)])
+    await fixture.weir.producer().send({ topic: 'larger', value })
+    await expectSameReplicas(fixture.cluster, fixture.weir, 'larger')
+    expect(await digests(fixture, 'larger')).to.deep.equal([digest(value)])
   })
 })

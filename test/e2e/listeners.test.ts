@@ -65,13 +65,13 @@ describe('multiple Kafka listeners', () => {
   it('reject unauthenticated clients on the TLS and SASL listeners', async () => {
     const { tls } = readClientFile(cluster.clientFile!)
     const ca = readFileSync(tls!.ca!)
-    const refused = async (port: number) => {
+    const isRejected = async (port: number) => {
       const client = await KafkaClient.connect(`127.0.0.1:${port}`, { ca })
       return client.send(metadata, 9, { topics: [] }).then(
         () => false,
         () => true
       )
     }
-    expect(await Promise.all(ports.slice(0, 2).map(refused))).to.deep.equal([true, true])
+    expect(await Promise.all(ports.slice(0, 2).map(isRejected))).to.deep.equal([true, true])
   })
 })

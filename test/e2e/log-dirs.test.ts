@@ -4,22 +4,22 @@ import { expect } from 'chai'
 
 import type { WeirError } from '../../src/client/index.ts'
 import { failureOf } from '../support/failures.ts'
-import { useCluster } from '../support/faults.ts'
+import { useCluster } from '../support/cluster-fixture.ts'
 import { until } from '../support/ledger.ts'
 import { allInSync, logOf } from '../support/replicas.ts'
 
 describe('log directory and producer reports', () => {
-  const stage = useCluster()
+  const fixture = useCluster()
 
   it('list every replica with its size, and the free space', async () => {
-    const { topic, ledger } = await stage.begin({ partitions: 2 })
+    const { topic, ledger } = await fixture.startWorkload({ partitions: 2 })
     await ledger.progress(20)
     await ledger.stop()
-    await allInSync(stage.weir, topic)
-    const other = await stage.begin({ assignment: [[1]], replicationFactor: 1 })
+    await allInSync(fixture.weir, topic)
+    const other = await fixture.startWorkload({ assignment: [[1]], replicationFactor: 1 })
     await other.ledger.stop()
-    for (const broker of stage.cluster.brokers) {
-      const { path, totalBytes, usableBytes, replicas } = await stage.weir.admin.describeLogDir(broker.id)
+    for (const broker of fixture.cluster.brokers) {
+      const { path, totalBytes, usableBytes, replicas } = await fixture.weir.admin.describeLogDir(broker.id)
       expect(path).to.equal(broker.directory)
       expect(usableBytes).to.be.within(1, totalBytes)
       const held = replicas.filter((replica) => [topic, other.topic].includes(replica.topic))
@@ -33,23 +33,28 @@ describe('log directory and producer reports', () => {
         expect(offsetLag).to.equal(0)
       }
     }
-    const error = (await failureOf(stage.weir.admin.describeLogDir(9))) as WeirError
+    const error = (await failureOf(fixture.weir.admin.describeLogDir(9))) as WeirError
     expect(error.name).to.equal('BROKER_ID_NOT_REGISTERED')
   })
 
   it('list the producers of a partition, even after a leader change', async () => {
-    const { topic, ledger } = await stage.begin()
+    const { topic, ledger } = await fixture.startWorkload()
     await ledger.stop()
-    const place = { topic, partition: 0 }
-    const before = new Set((await stage.weir.admin.describeProducers(place)).map(({ producerId }) => producerId))
-    const producer = stage.weir.producer({ idempotent: true })
-    for (let count = 1; count <= 3; count++) await producer.send({ ...place, value: 'x', timestamp: 1_000 + count })
+    const topicPartition = { topic, partition: 0 }
+    const before = new Set(
+      (await fixture.weir.admin.describeProducers(topicPartition)).map(({ producerId }) => producerId)
+    )
+    const producer = fixture.weir.producer({ idempotent: true })
+    for (let count = 1; count <= 3; count++)
+      await producer.send({ ...topicPartition, value: 'x', timestamp: 1_000 + count })
     const own = async () =>
-      (await stage.weir.admin.describeProducers(place)).filter(({ producerId }) => !before.has(producerId))
+      (await fixture.weir.admin.describeProducers(topicPartition)).filter(({ producerId }) => !before.has(producerId))
     const [found, ...more] = await own()
     expect(more).to.deep.equal([])
     expect(found).to.deep.include({ producerEpoch: 0, lastSequence: 2, lastTimestamp: 1_003 })
-    await stage.cluster.broker(await stage.cluster.leaderOf(topic, 0)).kill()
-    await until(async () => ((await own())[0]?.lastSequence === 2 ? undefined : 'the new leader does not know the producer'))
+    await fixture.cluster.broker(await fixture.cluster.leaderOf(topic, 0)).kill()
+    await until(async () =>
+      (await own())[0]?.lastSequence === 2 ? undefined : 'the new leader does not know the producer'
+    )
   })
 })

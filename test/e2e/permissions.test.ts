@@ -21,7 +21,7 @@ import { scratch } from '../support/scratch.ts'
 
 const STRANGER = 'stranger'
 /** The error codes of failed authentication and authorization. */
-const REFUSALS: ReadonlySet<unknown> = new Set([
+const DENIAL_CODES: ReadonlySet<unknown> = new Set([
   ErrorCode.TOPIC_AUTHORIZATION_FAILED,
   ErrorCode.GROUP_AUTHORIZATION_FAILED,
   ErrorCode.CLUSTER_AUTHORIZATION_FAILED,
@@ -121,23 +121,23 @@ describe('permissions', () => {
       expect(sample, 'the sample request').to.not.equal(undefined)
       const ask = async (user?: string) => outcomeOf(await callers.send(user, request, sample!), sample!)
       expect({ anonymous: await ask(), stranger: await ask(STRANGER), allowed: await ask(name) }).to.deep.equal({
-        anonymous: 'refused',
-        stranger: 'refused',
-        allowed: isForNodes ? 'refused' : 'served'
+        anonymous: 'denied',
+        stranger: 'denied',
+        allowed: isForNodes ? 'denied' : 'served'
       })
     })
   }
 })
 
-function outcomeOf(answer: unknown, { isList }: RequestSample): string {
-  if (answer instanceof WeirError) return REFUSALS.has(answer.code) ? 'refused' : 'served'
-  if (answer instanceof Error) {
+function outcomeOf(response: unknown, { isList }: RequestSample): string {
+  if (response instanceof WeirError) return DENIAL_CODES.has(response.code) ? 'denied' : 'served'
+  if (response instanceof Error) {
     return /connection is closed|may not|not authorized|authentication required|expected the certificate of/.test(
-      answer.message
+      response.message
     )
-      ? 'refused'
-      : answer.message
+      ? 'denied'
+      : response.message
   }
-  if (isList === true) return /secret|hidden|covert/.test(JSON.stringify(answer)) ? 'served' : 'refused'
-  return codesIn(answer).some((code) => REFUSALS.has(code)) ? 'refused' : 'served'
+  if (isList === true) return /secret|hidden|covert/.test(JSON.stringify(response)) ? 'served' : 'denied'
+  return codesIn(response).some((code) => DENIAL_CODES.has(code)) ? 'denied' : 'served'
 }

@@ -11,7 +11,7 @@ import type { LocalNode } from '../../src/cli/local/local-node.ts'
 import { connect } from '../../src/client/index.ts'
 import { codeBlocks } from '../docs/markdown.ts'
 import { read } from '../docs/pages.ts'
-import { KEPT, Ledger, until } from '../support/ledger.ts'
+import { NO_VIOLATIONS, Ledger, until } from '../support/ledger.ts'
 import { builtPath } from '../support/paths.ts'
 
 describe('a cluster of processes @slow', () => {
@@ -51,7 +51,7 @@ describe('a cluster of processes @slow', () => {
         expect(await httpStatus(node, '/health'), node.name).to.equal(200)
         expect(await weir.admin.listPartitions([], true), node.name).to.deep.equal([])
       }
-      expect(await ledger.check()).to.include({ ...KEPT, failed: 0 })
+      expect(await ledger.check()).to.include({ ...NO_VIOLATIONS, failed: 0 })
     } finally {
       await ledger.stop()
       await weir.close()

@@ -70,7 +70,7 @@ describe('weir quorum recover', () => {
     expect(existsSync(none)).to.equal(false)
   })
 
-  it('prints the controller\'s state, and changes nothing without confirmation', async () => {
+  it("prints the controller's state, and changes nothing without confirmation", async () => {
     await caughtUp()
     await cluster.controller(3).stop()
     const dry = async () => (await recover(['--dry-run', '--yes', '--format', 'json'])).json() as { lastIndex: number }

@@ -3,15 +3,15 @@
 import { expect } from 'chai'
 
 import { runSchedule } from '../support/fault-schedule.ts'
-import { KEPT } from '../support/ledger.ts'
+import { NO_VIOLATIONS } from '../support/ledger.ts'
 
 describe('random faults', () => {
   for (const seed of [1, 2, 3]) {
     it(`seed ${seed}: no acknowledged record is lost, duplicated, reordered or skipped by a consumer`, async () => {
-      const { misread, refused, steps, ...report } = await runSchedule({ seed, durationMs: 3_000 })
-      expect(report, steps.join('\n')).to.include({ ...KEPT, failed: 0 })
+      const { misread, producerErrors, steps, ...report } = await runSchedule({ seed, durationMs: 3_000 })
+      expect(report, steps.join('\n')).to.include({ ...NO_VIOLATIONS, failed: 0 })
       expect(misread, steps.join('\n')).to.deep.equal([])
-      expect(refused, steps.join('\n')).to.deep.equal([])
+      expect(producerErrors, steps.join('\n')).to.deep.equal([])
     })
   }
 })

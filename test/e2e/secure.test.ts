@@ -63,11 +63,11 @@ describe('a secure cluster', () => {
   })
 
   it('rejects clients without a valid certificate or password', async () => {
-    await expectRefused(connect({ bootstrap: cluster.bootstrap, timeoutMs: 1_000 }))
+    await expectRejected(connect({ bootstrap: cluster.bootstrap, timeoutMs: 1_000 }))
     const { ca } = readClientFile(cluster.clientFile!).tls!
     const known = { bootstrap: cluster.bootstrap, timeoutMs: 1_000, tls: { ca: ca! } }
-    await expectRefused(connect(known), 'SASL_AUTHENTICATION_FAILED')
-    await expectRefused(connect({ ...known, user: 'admin', password: 'admin' }), 'SASL_AUTHENTICATION_FAILED')
+    await expectRejected(connect(known), 'SASL_AUTHENTICATION_FAILED')
+    await expectRejected(connect({ ...known, user: 'admin', password: 'admin' }), 'SASL_AUTHENTICATION_FAILED')
     const kafka = new Kafka({
       brokers: cluster.kafkaBootstrap,
       logLevel: logLevel.NOTHING,
@@ -164,8 +164,8 @@ describe('a secure cluster', () => {
         for (const message of messages.slice(0, steps)) await client.send(saslAuthenticate, 2, message)
         if (hangsUp) client.close()
         else {
-          const answer = client.send(metadata, 1, { topics: [] }).catch(noop)
-          expect(await Promise.race([answer, client.closed]), `after ${steps} messages`).to.equal(undefined)
+          const response = client.send(metadata, 1, { topics: [] }).catch(noop)
+          expect(await Promise.race([response, client.closed]), `after ${steps} messages`).to.equal(undefined)
         }
       }
     }
@@ -175,7 +175,7 @@ describe('a secure cluster', () => {
     const { ca, cert } = readClientFile(cluster.clientFile!).tls!
     const certificates = new Certificates({ ca: ca!, cert: cert!, key: cert!, crl: '' })
     const peer = grpcNetwork({ tls: { dial: certificates } }).dial(cluster.bootstrap[0]!)
-    await expectRefused(
+    await expectRejected(
       peer.call(methods.replica.knownEpoch, { topicId: '', partition: 0 }, 2_000),
       'CLUSTER_AUTHORIZATION_FAILED'
     )
@@ -205,14 +205,14 @@ describe('a secure cluster', () => {
         () => call().then(String, (error) => (error instanceof NetworkError ? error.message : undefined)),
         30_000
       )
-      await expectRefused(call(), 'LEADER_NOT_AVAILABLE').finally(() => {
+      await expectRejected(call(), 'LEADER_NOT_AVAILABLE').finally(() => {
         peer.close()
       })
     }
     cluster.killAll()
   })
 
-  async function expectRefused(call: Promise<unknown>, name = 'REQUEST_TIMED_OUT'): Promise<void> {
+  async function expectRejected(call: Promise<unknown>, name = 'REQUEST_TIMED_OUT'): Promise<void> {
     const error: unknown = await call.then(
       () => undefined,
       (reason: unknown) => reason
@@ -283,9 +283,9 @@ describe('a plaintext cluster', () => {
     expect(await valuesOf(secure)).to.deep.equal(acknowledged)
     for (const { address } of nodes) {
       const peer = grpcNetwork().dial(address)
-      const refused = await peer.call(methods.admin.describeCluster, {}, 2_000).catch((error: unknown) => error)
+      const rejection = await peer.call(methods.admin.describeCluster, {}, 2_000).catch((error: unknown) => error)
       peer.close()
-      expect(refused, `a plaintext call to ${address}`).to.be.instanceOf(NetworkError)
+      expect(rejection, `a plaintext call to ${address}`).to.be.instanceOf(NetworkError)
     }
     console.log(`    ${acknowledged.length} records acknowledged during ${3 * nodes.length} restarts, 0 lost`)
     await secure.close()

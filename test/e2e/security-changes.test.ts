@@ -70,7 +70,7 @@ describe('security changes under load', () => {
   }
 
   /** Repeats each of `acts` until it fails, expects the error `name`, and returns the elapsed time in ms. */
-  async function untilRefused(name: string, acts: readonly Act[]): Promise<number> {
+  async function untilRejected(name: string, acts: readonly Act[]): Promise<number> {
     const startMs = performance.now()
     await Promise.all(
       acts.map(async (act) => {
@@ -127,10 +127,10 @@ describe('security changes under load', () => {
     })
     const kafkaProducer = kafka.producer()
     await kafkaProducer.connect()
-    const over = new AbortController()
+    const stop = new AbortController()
     let served = 0
     const load = async (act: () => Promise<unknown>) => {
-      while (!over.signal.aborted) {
+      while (!stop.signal.aborted) {
         await act()
         served++
       }
@@ -143,16 +143,16 @@ describe('security changes under load', () => {
     const [leaver, reader] = await Promise.all([asUser('leaver'), asUser('reader')])
     const [ofLeaver, ofReader] = [await busy(leaver), await busy(reader)]
     await admin.admin.removeUser('leaver')
-    const removedMs = await untilRefused('SASL_AUTHENTICATION_FAILED', [
+    const removedMs = await untilRejected('SASL_AUTHENTICATION_FAILED', [
       ...ofLeaver,
       () => leaver.producer().send({ topic: 't', value: 'v' })
     ])
     await admin.admin.removeAcls({ principal: 'User:reader' })
-    const forbiddenMs = await untilRefused('TOPIC_AUTHORIZATION_FAILED', ofReader)
+    const forbiddenMs = await untilRejected('TOPIC_AUTHORIZATION_FAILED', ofReader)
     const renewedMs = await renew()
     const late = await asUser('bystander')
     await late.producer().send({ topic: 't', value: 'v' })
-    over.abort()
+    stop.abort()
     await others
     console.log(
       `    user removal took ${Math.round(removedMs)} ms, ACL removal ` +

@@ -15,7 +15,7 @@ import { revocationList } from '../support/revocation-list.ts'
 import { scratch } from '../support/scratch.ts'
 import { secureCluster, type SecureCluster } from '../support/secure-cluster.ts'
 
-const LOGIN = { 'tls.client.auth': 'none', 'sasl.enabled.mechanisms': 'PLAIN' }
+const SASL_SETTINGS = { 'tls.client.auth': 'none', 'sasl.enabled.mechanisms': 'PLAIN' }
 
 /** Returns the names of the topics that a client can list, or the name of the error that it gets. */
 function topicsOf(options: ConnectOptions): Promise<string> {
@@ -65,11 +65,11 @@ describe('security settings', () => {
       const served = await Promise.all(
         [undefined, { ca, cert, key: cert }].map(async (tls) => {
           const client = await KafkaClient.connect(secure.cluster.kafkaBootstrap[0]!, tls)
-          const answer = client.send(apiVersions, 0, {}).then(
+          const response = client.send(apiVersions, 0, {}).then(
             () => true,
             () => false
           )
-          return Promise.race([answer, client.closed.then(() => false)]).finally(() => {
+          return Promise.race([response, client.closed.then(() => false)]).finally(() => {
             client.close()
           })
         })
@@ -81,7 +81,7 @@ describe('security settings', () => {
   it('ignores a certificate listed in tls.crl.file when client certificates are optional, but accepts others', async () => {
     const crl = join(dir, 'crl.pem')
     writeFileSync(crl, await revocationList(dir, readFileSync(alice.tls!.cert!)))
-    await secure.restart({ ...LOGIN, 'tls.crl.file': crl })
+    await secure.restart({ ...SASL_SETTINGS, 'tls.crl.file': crl })
     expect(await topicsOf(alice)).to.equal('SASL_AUTHENTICATION_FAILED')
     expect(await topicsOf({ ...alice, tls: { ca: secure.ca, cert: secure.adminCert } })).to.equal('alice,bob,free')
   })
@@ -93,14 +93,14 @@ describe('security settings', () => {
     const bob = { ...alice, tls: { ca: secure.ca, cert: cert! } }
     const [cas, crl] = [join(other, 'both.pem'), join(other, 'crl.pem')]
     writeFileSync(cas, [dir, other].map((of) => readFileSync(join(of, 'ca.pem'), 'utf8')).join('\n'))
-    await secure.restart(LOGIN)
+    await secure.restart(SASL_SETTINGS)
     expect(await topicsOf(bob), 'unknown CA').to.equal('SASL_AUTHENTICATION_FAILED')
     for (const [listed, seen] of [
       [[dir], 'SASL_AUTHENTICATION_FAILED'],
       [[dir, other], 'bob']
     ] as const) {
       writeFileSync(crl, (await Promise.all(listed.map((of) => revocationList(of)))).join(''))
-      await secure.restart({ ...LOGIN, 'tls.ca.file': cas, 'tls.crl.file': crl })
+      await secure.restart({ ...SASL_SETTINGS, 'tls.ca.file': cas, 'tls.crl.file': crl })
       expect(await topicsOf(bob), `${listed.length} CRLs`).to.equal(seen)
     }
   })

@@ -33,20 +33,20 @@ function run(
   kind: 'broker' | 'controller',
   dir: string,
   config: Readonly<Record<string, unknown>>
-): Promise<{ readonly code: number | null; readonly said: string }> {
+): Promise<{ readonly code: number | null; readonly stderr: string }> {
   const file = join(dir, `${kind}.json`)
   writeFileSync(file, JSON.stringify(config))
   const child = spawn(process.execPath, [builtPath(`${kind}/main.ts`), '--config', file], {
     stdio: ['ignore', 'ignore', 'pipe'],
     timeout: PROCESS_TIMEOUT_MS
   })
-  let said = ''
+  let stderr = ''
   child.stderr.on('data', (chunk: Buffer) => {
-    said += chunk.toString()
+    stderr += chunk.toString()
   })
   return new Promise((resolve) => {
     child.on('close', (code) => {
-      resolve({ code, said })
+      resolve({ code, stderr })
     })
   })
 }
@@ -88,14 +88,14 @@ describe('storage faults', function () {
 
     for (const kind of ['broker', 'controller'] as const) {
       it(`reject a data directory that is in use (${kind})`, async () => {
-        const { code, said } = await run(kind, newDir(), {
+        const { code, stderr } = await run(kind, newDir(), {
           ...common,
           'node.id': 1,
           'cluster.id': idOf(kind),
           'data.dir': join(dir, `${kind}-1`)
         })
-        expect(code, said).to.equal(1)
-        expect(said)
+        expect(code, stderr).to.equal(1)
+        expect(stderr)
           .to.include(join(dir, `${kind}-1`))
           .and.match(/in use|another process/)
       })
@@ -110,27 +110,27 @@ describe('storage faults', function () {
         const config = { ...common, 'cluster.id': idOf(kind), 'data.dir': mine }
         const controllers = '7@127.0.0.1:1'
         const node = await run(kind, copy, { ...config, controllers, 'node.id': 7 })
-        expect(node.code, node.said).to.equal(1)
-        expect(node.said).to.match(/\b1\b/).and.match(/\b7\b/).and.include('meta.properties')
+        expect(node.code, node.stderr).to.equal(1)
+        expect(node.stderr).to.match(/\b1\b/).and.match(/\b7\b/).and.include('meta.properties')
         const other = await run(kind, copy, { ...config, 'node.id': 1, 'cluster.id': 'elsewhere' })
-        expect(other.code, other.said).to.equal(1)
-        expect(other.said).to.include('elsewhere').and.include(idOf(kind))
+        expect(other.code, other.stderr).to.equal(1)
+        expect(other.stderr).to.include('elsewhere').and.include(idOf(kind))
       }
     })
 
     it('report each configuration error on its own line, and exit with code 2', async () => {
-      const { code, said } = await run('broker', newDir(), {
+      const { code, stderr } = await run('broker', newDir(), {
         ...common,
         'cluster.id': 'no spaces please',
         'nod.id': 1,
         'fetch.max.bytes': 'many'
       })
       expect(code).to.equal(2)
-      const lines = said.trim().split('\n')
+      const lines = stderr.trim().split('\n')
       for (const word of ['cluster.id', 'nod.id', 'fetch.max.bytes', 'node.id', 'data.dir']) {
         expect(
           lines.some((line) => line.includes(word)),
-          `${word} in\n${said}`
+          `${word} in\n${stderr}`
         ).to.equal(true)
       }
     })
@@ -158,12 +158,12 @@ describe('storage faults', function () {
     /**
      * Kills broker 1, corrupts its files that match the pattern, restarts it, and checks that it recovers all records.
      */
-    async function damaged(matches: RegExp, damage: (path: string) => void): Promise<void> {
+    async function expectRecovery(matches: RegExp, corrupt: (path: string) => void): Promise<void> {
       await cluster.broker(1).kill()
       const root = join(dir, 'broker-1')
       const hit = readdirSync(root, { recursive: true, encoding: 'utf8' }).filter((name) => matches.test(name))
       expect(hit, String(matches)).to.not.have.length(0)
-      for (const name of hit) damage(join(root, name))
+      for (const name of hit) corrupt(join(root, name))
       await cluster.broker(1).start()
       await cluster.ready()
       expect(await count(weir, TOPIC)).to.equal(RECORDS)
@@ -177,17 +177,17 @@ describe('storage faults', function () {
       truncateSync(path, Math.floor(statSync(path).size / 2))
     }
 
-    it('recovers from overwritten producer snapshots', () => damaged(/\.snapshot$/, garbage))
-    it('recovers from segments truncated to half their size', () => damaged(/\.log$/, halve))
-    it('recovers from overwritten segments', () => damaged(/\.log$/, garbage))
-    it('recovers from overwritten indexes', () => damaged(/index$/, garbage))
+    it('recovers from overwritten producer snapshots', () => expectRecovery(/\.snapshot$/, garbage))
+    it('recovers from segments truncated to half their size', () => expectRecovery(/\.log$/, halve))
+    it('recovers from overwritten segments', () => expectRecovery(/\.log$/, garbage))
+    it('recovers from overwritten indexes', () => expectRecovery(/index$/, garbage))
     it('recovers from deleted indexes', () =>
-      damaged(/index$/, (path) => {
+      expectRecovery(/index$/, (path) => {
         rmSync(path)
       }))
-    it('recovers from overwritten checkpoints', () => damaged(/-checkpoint$/, garbage))
+    it('recovers from overwritten checkpoints', () => expectRecovery(/-checkpoint$/, garbage))
     it('recovers from a deleted partition.metadata', () =>
-      damaged(/partition\.metadata$/, (path) => {
+      expectRecovery(/partition\.metadata$/, (path) => {
         rmSync(path)
       }))
 
@@ -197,13 +197,13 @@ describe('storage faults', function () {
       const meta = join(dir, 'controller-1', 'meta')
       const files = readdirSync(meta).filter((file) => /\.(log|ldb)$|MANIFEST/.test(file))
       for (const name of files) garbage(join(meta, name))
-      const refused = await controller.start().then(
+      const rejection = await controller.start().then(
         () => undefined,
         (error: unknown) => error
       )
-      expect(refused).to.be.an('error')
-      expect((refused as Error).message).to.include('controller-1')
-      expect(refused instanceof WeirError ? refused.hint : undefined, String(refused)).to.be.a('string')
+      expect(rejection).to.be.an('error')
+      expect((rejection as Error).message).to.include('controller-1')
+      expect(rejection instanceof WeirError ? rejection.hint : undefined, String(rejection)).to.be.a('string')
       await weir.admin.createTopic({ name: 'meanwhile', partitions: 1, replicationFactor: 3 })
       rmSync(join(dir, 'controller-1'), { recursive: true })
       await controller.start()
@@ -240,11 +240,11 @@ describe('storage faults', function () {
         expect(await count(weir, TOPIC)).to.equal(600)
         await producer.close()
         const alone = weir.producer({ deliveryTimeoutMs: 1_000 })
-        const refused = await alone.send({ topic: 'alone', partition: 0, value }).then(
+        const rejection = await alone.send({ topic: 'alone', partition: 0, value }).then(
           () => undefined,
           (error: unknown) => error
         )
-        expect(refused).to.be.instanceOf(WeirError)
+        expect(rejection).to.be.instanceOf(WeirError)
         await alone.close()
         for (const partition of [0, 1]) await weir.admin.trimPartition({ topic: TOPIC, partition }, 'end')
         const again = weir.producer({ deliveryTimeoutMs: 20_000 })

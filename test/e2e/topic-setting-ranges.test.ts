@@ -6,7 +6,7 @@ import { expect } from 'chai'
 import { WeirError } from '../../src/base/error-code.ts'
 import type { Weir } from '../../src/client/types.ts'
 import { RANGE_ENDS } from '../config/topic-setting-ranges.ts'
-import { useCluster } from '../support/faults.ts'
+import { useCluster } from '../support/cluster-fixture.ts'
 import { until } from '../support/ledger.ts'
 import { allInSync } from '../support/replicas.ts'
 
@@ -109,7 +109,7 @@ async function mismatch(weir: Weir, { configs, setting, topic }: Case): Promise<
 }
 
 describe('topic settings at their minimum and maximum @slow', () => {
-  const stage = useCluster({
+  const fixture = useCluster({
     controllers: 1,
     brokers: 2,
     controllerConfig: { 'broker.session.timeout.ms': '10000' },
@@ -123,7 +123,7 @@ describe('topic settings at their minimum and maximum @slow', () => {
   async function mismatches(cases: readonly Case[]): Promise<Map<Case, string>> {
     const found = new Map<Case, string>()
     for (const one of cases) {
-      const problem = await mismatch(stage.weir, one)
+      const problem = await mismatch(fixture.weir, one)
       if (problem !== undefined) found.set(one, problem)
     }
     return found
@@ -139,7 +139,7 @@ describe('topic settings at their minimum and maximum @slow', () => {
   }
 
   it('keep exactly the expected records, on both replicas and after a restart', async () => {
-    const { cluster, weir } = stage
+    const { cluster, weir } = fixture
     for (const one of CASES) {
       await weir.admin.createTopic({ name: one.topic, assignment: [[1, 2]], configs: one.configs })
       expect(await write(weir, one), one.setting).to.equal(REJECTS_RECORDS[one.setting])

@@ -178,10 +178,10 @@ describe('transactions', function () {
 
   it(`copy each record exactly once while nodes are killed (${KILLS} kills) @slow`, async () => {
     for (const name of ['orders', 'bills']) await weir.admin.createTopic({ name, partitions: PARTITIONS })
-    const progress = { written: 0, copied: 0, isOver: false }
+    const progress = { written: 0, copied: 0, isFinished: false }
     const write = async () => {
       const source = weir.producer()
-      for (; !progress.isOver; progress.written++) {
+      for (; !progress.isFinished; progress.written++) {
         void source.send({
           topic: 'orders',
           partition: progress.written % PARTITIONS,
@@ -195,7 +195,7 @@ describe('transactions', function () {
     const work = async (name: string) => {
       const producer = weir.producer({ transactionalId: name })
       const consumer = weir.consumer({ group: 'copiers', topics: ['orders'], autoCommit: false })
-      while (!progress.isOver || progress.copied < progress.written) {
+      while (!progress.isFinished || progress.copied < progress.written) {
         const records = await consumer.poll(100)
         if (records.length === 0) continue
         await producer
@@ -223,7 +223,7 @@ describe('transactions', function () {
       nodes[kill % nodes.length]!.kill('SIGKILL')
       await pause(3_000)
     }
-    progress.isOver = true
+    progress.isFinished = true
     await Promise.all(workers)
     await waitForMarkers({ clock: systemClock(), timers: systemTimers() }, weir)
     const bills = await readAll('bills')

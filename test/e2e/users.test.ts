@@ -96,7 +96,7 @@ describe('users with passwords', () => {
       }, ms)
     })
 
-  async function refusal(call: Promise<unknown>): Promise<unknown> {
+  async function outcomeOf(call: Promise<unknown>): Promise<unknown> {
     return call.then(
       () => 'accepted',
       (error: unknown) => (error as Error).name
@@ -121,11 +121,11 @@ describe('users with passwords', () => {
     }
     expect(read).to.be.greaterThan(0)
     await weir.close()
-    expect(await refusal(asUser('alice', 'wrong'))).to.equal('SASL_AUTHENTICATION_FAILED')
-    expect(await refusal(connect({ bootstrap: cluster.bootstrap, timeoutMs: 2_000, tls: { ca } }))).to.equal(
+    expect(await outcomeOf(asUser('alice', 'wrong'))).to.equal('SASL_AUTHENTICATION_FAILED')
+    expect(await outcomeOf(connect({ bootstrap: cluster.bootstrap, timeoutMs: 2_000, tls: { ca } }))).to.equal(
       'SASL_AUTHENTICATION_FAILED'
     )
-    expect(await refusal(connect({ bootstrap: cluster.bootstrap, user: 'alice', password: PASSWORD }))).to.equal(
+    expect(await outcomeOf(connect({ bootstrap: cluster.bootstrap, user: 'alice', password: PASSWORD }))).to.equal(
       'INVALID_REQUEST'
     )
   })
@@ -144,7 +144,7 @@ describe('users with passwords', () => {
     await weir.producer().send({ topic: TOPIC, value: 'v' })
     await weir.close()
     expect(
-      await refusal(connect({ bootstrap: cluster.bootstrap, timeoutMs: 2_000, tls: { ca }, token: 'x' }))
+      await outcomeOf(connect({ bootstrap: cluster.bootstrap, timeoutMs: 2_000, tls: { ca }, token: 'x' }))
     ).to.equal('SASL_AUTHENTICATION_FAILED')
   })
 
@@ -233,7 +233,7 @@ describe('users with passwords', () => {
         user: 'monitor',
         password
       })
-      return await refusal(weir.admin.describeHealth())
+      return await outcomeOf(weir.admin.describeHealth())
     }
     expect(await health('wrong')).to.equal('SASL_AUTHENTICATION_FAILED')
     expect(await health(PASSWORD)).to.equal('CLUSTER_AUTHORIZATION_FAILED')
@@ -267,7 +267,7 @@ describe('users with passwords', () => {
     })
     await producer.send({ topic: TOPIC, messages: [{ value: 'v' }] })
     await admin.admin.removeUser('bob')
-    expect(await refusal(producer.send({ topic: TOPIC, messages: [{ value: 'v' }] }))).to.not.equal('accepted')
+    expect(await outcomeOf(producer.send({ topic: TOPIC, messages: [{ value: 'v' }] }))).to.not.equal('accepted')
     await producer.disconnect()
     await gone
     await admin.producer().send({ topic: 'news', value: 'secret' })
@@ -280,7 +280,7 @@ describe('users with passwords', () => {
     ])
     expect(await isSilent, 'the open stream receives no more records').to.equal(true)
     await weir.close()
-    expect(await refusal(asUser('bob', PASSWORD))).to.equal('SASL_AUTHENTICATION_FAILED')
-    expect(await refusal(admin.admin.removeUser('bob'))).to.equal('RESOURCE_NOT_FOUND')
+    expect(await outcomeOf(asUser('bob', PASSWORD))).to.equal('SASL_AUTHENTICATION_FAILED')
+    expect(await outcomeOf(admin.admin.removeUser('bob'))).to.equal('RESOURCE_NOT_FOUND')
   })
 })

@@ -34,7 +34,7 @@ describe('the request time of a Kafka client', () => {
         pacedHandler(deleteGroups, async ({ groupsNames }, _call, mapPaced) => {
           await Promise.resolve()
           await mapPaced(groupsNames, () => {
-            time.standStill(totalMs / items)
+            time.advanceWithoutTimers(totalMs / items)
           })
           return { results: [] }
         })

@@ -65,7 +65,7 @@ async function runSeeds(mutant: Mutant, tree: string, first: number, seeds: numb
       what: `mutant ${mutant.id}`,
       total: seeds - first + 1,
       next: () => (killer !== undefined || next > seeds ? undefined : { simulator: mutant.tool, tree, seed: next++ }),
-      took: ({ seed }, answer) => {
+      onOutcome: ({ seed }, answer) => {
         const failure = 'lost' in answer ? { checker: answer.lost, message: answer.why } : answer.result.failure
         // Seeds that began earlier may fail later; the lowest one counts.
         if (failure !== undefined && seed < (killer?.seed ?? Infinity)) killer = { seed, failure }

@@ -8,12 +8,12 @@ import { levelStore } from '../../src/os/level-kv.ts'
 import { failureOf } from '../support/failures.ts'
 import { behavesAsKeyValueStore } from '../support/kv-contract.ts'
 import { until } from '../support/ledger.ts'
-import { LevelPlace } from '../support/level-place.ts'
+import { LevelFixture } from '../support/level-fixture.ts'
 import { scratch } from '../support/scratch.ts'
 
 describe('levelStore', () => {
   const newDir = scratch('level')
-  behavesAsKeyValueStore((test) => test(new LevelPlace(newDir)))
+  behavesAsKeyValueStore((test) => test(new LevelFixture(newDir)))
 
   it('reports the path that it failed to open', async () => {
     const path = `${newDir()}/file`

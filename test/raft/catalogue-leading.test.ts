@@ -12,10 +12,10 @@ import { bytes } from './raft-cluster.ts'
 import { cluster, done, log, single } from './small-cluster.ts'
 
 describe('known Raft failures: elections, reads, voters', () => {
-  let bench: RaftFixture | undefined
+  let fixture: RaftFixture | undefined
   afterEach(async () => {
-    await bench?.stop()
-    bench = undefined
+    await fixture?.stop()
+    fixture = undefined
   })
 
   it('A15 a node does not campaign before its snapshot is restored, even when leadership is transferred to it', () => {
@@ -47,7 +47,7 @@ describe('known Raft failures: elections, reads, voters', () => {
     }
     for (let times = 0; times < 4; times++) confirm(3)
     confirm(4)
-    expect(second!.answered).to.deep.equal([])
+    expect(second!.servedReads).to.deep.equal([])
     // A majority has the new leader's first entry, but the leader's own write is still pending.
     node(2).propose([bytes('x')])
     second!.take()
@@ -55,17 +55,17 @@ describe('known Raft failures: elections, reads, voters', () => {
     second!.persist()
     second!.finish()
     second!.work()
-    expect(second!.answered).to.deep.equal([{ context: 7, applied: 2 }])
+    expect(second!.servedReads).to.deep.equal([{ context: 7, applied: 2 }])
     // The next read needs a new heartbeat round, with replies from a majority of distinct nodes.
     node(2).readIndex(8)
     second!.work()
     for (const from of [3, 4]) confirm(from)
-    expect(second!.answered.length).to.equal(1)
+    expect(second!.servedReads.length).to.equal(1)
     beat = wire.findLast(({ kind, from }) => kind === 'heartbeat' && from === 2)
     for (let times = 0; times < 4; times++) confirm(3)
-    expect(second!.answered.length).to.equal(1)
+    expect(second!.servedReads.length).to.equal(1)
     confirm(4)
-    expect(second!.answered.length).to.equal(2)
+    expect(second!.servedReads.length).to.equal(2)
   })
 
   it('A16 a read waits until the leader itself has written the first entry of its term', () => {
@@ -85,27 +85,27 @@ describe('known Raft failures: elections, reads, voters', () => {
     second!.persist()
     second!.finish()
     second!.work()
-    expect(second!.answered).to.deep.equal([{ context: 7, applied: 2 }])
+    expect(second!.servedReads).to.deep.equal([{ context: 7, applied: 2 }])
   })
 
   it('A17 an isolated leader serves no read after another leader has been elected', async () => {
-    bench = await new RaftFixture(3).start()
-    const old = await bench.elected()
-    await bench.commit('a')
+    fixture = await new RaftFixture(3).start()
+    const old = await fixture.elected()
+    await fixture.commit('a')
     const read = failureOf(old.driver.readBarrier())
-    bench.isolate(old)
-    await bench.time.until('another node is the leader', () => bench!.leader !== old)
-    await bench.commit('b', bench.others(old))
-    bench.network.healAll()
+    fixture.isolate(old)
+    await fixture.time.until('another node is the leader', () => fixture!.leader !== old)
+    await fixture.commit('b', fixture.others(old))
+    fixture.network.healAll()
     const late = failureOf(old.driver.readBarrier())
-    expect(await bench.time.result(read)).to.include({ name: 'NOT_CONTROLLER' })
-    expect(await bench.time.result(late)).to.include({ name: 'NOT_CONTROLLER' })
+    expect(await fixture.time.result(read)).to.include({ name: 'NOT_CONTROLLER' })
+    expect(await fixture.time.result(late)).to.include({ name: 'NOT_CONTROLLER' })
   })
 
   it('A18 a store that was written with another voter set is rejected', async () => {
-    const place = memoryStoreFixture()
-    await (await place.open()).close()
-    expect((await rejectionOf(place.open({ votersHash: 'other' }))).message).to.contain('voters.hash')
+    const storage = memoryStoreFixture()
+    await (await storage.open()).close()
+    expect((await rejectionOf(storage.open({ votersHash: 'other' }))).message).to.contain('voters.hash')
   })
 
   it('A19 one of several voters never elects itself alone, regardless of the state it restarts with', () => {

@@ -32,7 +32,7 @@ import { FakeLogger, noMetrics } from '../support/fake-ports.ts'
 import { FakeTime } from '../support/fake-time.ts'
 import { powerLossAtEachIo } from './power-loss.ts'
 
-const turn = () =>
+const nextTick = () =>
   new Promise<void>((resolve) => {
     setImmediate(resolve)
   })
@@ -57,7 +57,7 @@ const batch = (
 })
 
 /** Creates controller 1 on a fake Raft log whose commits and elections the test controls. */
-function controllerBench() {
+function controllerFixture() {
   const entries: CommittedEntry[] = []
   let committed = 0
   let term = 0
@@ -94,10 +94,10 @@ function controllerBench() {
 }
 
 describe('known metadata failures', () => {
-  let bench: RaftFixture | undefined
+  let fixture: RaftFixture | undefined
   afterEach(async () => {
-    await bench?.stop()
-    bench = undefined
+    await fixture?.stop()
+    fixture = undefined
   })
 
   it('C01 a snapshot contains every kind of record', () => {
@@ -114,24 +114,24 @@ describe('known metadata failures', () => {
   })
 
   it('C02 a snapshot may be taken at any index, including the first', async () => {
-    bench = await new RaftFixture(3, { snapshotEntries: 1 }).start()
+    fixture = await new RaftFixture(3, { snapshotEntries: 1 }).start()
     const words: string[] = []
     for (let at = 0; at < 8; at++) {
-      await bench.elected()
+      await fixture.elected()
       words.push(`w${at}`)
-      await bench.commit(`w${at}`)
-      const node = bench.nodes[at % 3]!
+      await fixture.commit(`w${at}`)
+      const node = fixture.nodes[at % 3]!
       await node.powerLoss()
       await node.start()
-      await bench.elected()
-      await bench.time.until('the node has applied all entries', () => node.applied.length === words.length)
-      for (const { applied } of bench.nodes) expect(applied).to.deep.equal(words)
+      await fixture.elected()
+      await fixture.time.until('the node has applied all entries', () => node.applied.length === words.length)
+      for (const { applied } of fixture.nodes) expect(applied).to.deep.equal(words)
     }
   })
 
   it('C03 the log is never compacted beyond its snapshot', async () => {
-    const place = memoryStoreFixture()
-    let store = await place.open()
+    const storage = memoryStoreFixture()
+    let store = await storage.open()
     await store.save(change({ hardState: hard(1, 1, 6), entries: run(1, 6, 1) }))
     let error: unknown
     await store.compactTo(snapshot(3, 1), 5).catch((reason: unknown) => {
@@ -139,12 +139,12 @@ describe('known metadata failures', () => {
     })
     expect(error).to.be.instanceOf(AssertionError)
     await store.close()
-    store = await place.open()
+    store = await storage.open()
     expect(store.loaded.entries[0]!.index).to.equal(1)
     await store.compactTo(snapshot(5, 1), 6)
     await store.close()
-    await place.removeFile('snapshots/5-1.snapshot')
-    expect((await rejectionOf(place.open())).message).to.match(/snapshot .* is missing/)
+    await storage.removeFile('snapshots/5-1.snapshot')
+    expect((await rejectionOf(storage.open())).message).to.match(/snapshot .* is missing/)
   })
 
   it('C04 committed entries are never truncated, neither in memory nor on disk', async () => {
@@ -163,7 +163,7 @@ describe('known metadata failures', () => {
   })
 
   it('C05 a new active controller executes no command before it has applied all committed entries', async () => {
-    const { controller, entries, commit, elect } = controllerBench()
+    const { controller, entries, commit, elect } = controllerFixture()
     // An earlier leader created the topic. This node has the entry but does not know that it is committed.
     entries.push({
       index: 1,
@@ -182,7 +182,7 @@ describe('known metadata failures', () => {
     expect(result!.fault!.message).to.equal('topic a already exists')
   })
 
-  it('C06 a broker that falls behind the feed\'s ring buffer gets a full image, without gaps or duplicates', () => {
+  it("C06 a broker that falls behind the feed's ring buffer gets a full image, without gaps or duplicates", () => {
     let image: MetadataImage = { ...EMPTY_IMAGE, offset: 0 }
     const feed = new MetadataFeed(image, { ringEntriesMax: 3, ringBytesMax: 1e6, batchBytes: 40 })
     const commit = () => {
@@ -227,14 +227,14 @@ describe('known metadata failures', () => {
       expect(image === undefined || Buffer.from(image.data).toString() === `image at ${image.index}`).to.equal(true)
     }
     // The node's own older snapshot does not replace a newer one that the leader has sent meanwhile.
-    const place = memoryStoreFixture()
-    const store = await place.open()
+    const storage = memoryStoreFixture()
+    const store = await storage.open()
     await store.save(change({ hardState: hard(1, 1, 4), entries: run(1, 4, 1) }))
     const own = store.compactTo(snapshot(3, 1), 4)
     const received = store.save(change({ hardState: hard(3, 2, 8), snapshot: snapshot(8, 2) }))
     await Promise.all([own, received])
     await store.close()
-    const again = await place.open()
+    const again = await storage.open()
     expect(again.loaded.snapshot).to.deep.equal(snapshot(8, 2))
     await again.close()
   })
@@ -264,18 +264,18 @@ describe('known metadata failures', () => {
   })
 
   it('C10 a corrupt snapshot prevents startup, and is never treated as empty', async () => {
-    const place = memoryStoreFixture()
-    const store = await place.open()
+    const storage = memoryStoreFixture()
+    const store = await storage.open()
     await store.save(change({ hardState: hard(1, 1, 6), entries: run(1, 6, 1) }))
     await store.compactTo(snapshot(5, 1), 6)
     await store.close()
     const name = 'snapshots/5-1.snapshot'
-    const whole = place.readFile(name)
+    const whole = storage.readFile(name)
     for (let at = 0; at < whole.length; at++) {
       const bad = whole.slice()
       bad[at]! ^= 1 << (at % 8)
-      place.writeFile(name, bad)
-      expect((await rejectionOf(place.open())).name, `byte ${at}`).to.equal('KAFKA_STORAGE_ERROR')
+      storage.writeFile(name, bad)
+      expect((await rejectionOf(storage.open())).name, `byte ${at}`).to.equal('KAFKA_STORAGE_ERROR')
     }
     const image = encodeSnapshot(replayed(EACH_KIND))
     for (let at = 0; at < image.length; at++) {
@@ -285,7 +285,7 @@ describe('known metadata failures', () => {
     }
   })
 
-  it('C11 a topic that was deleted while a broker was down is absent from the broker\'s next image', async () => {
+  it("C11 a topic that was deleted while a broker was down is absent from the broker's next image", async () => {
     const metadata = new MetadataLoader(new FakeLogger(), new FakeTime())
     const shown: string[][] = []
     metadata.subscribe((_delta, _previous, next) => {
@@ -322,14 +322,14 @@ describe('known metadata failures', () => {
   })
 
   it('C13 a deposed controller acknowledges no uncommitted command, and its successor sees only committed entries', async () => {
-    const { controller, commit, elect, depose, entries } = controllerBench()
+    const { controller, commit, elect, depose, entries } = controllerFixture()
     elect()
     commit()
     void controller.submit({ kind: 'formCluster', clusterId: 'c' })
     commit()
     void controller.submit(registration(1))
     commit()
-    await turn()
+    await nextTick()
     const { length } = entries
     let state = 'pending'
     const reply = failureOf(
@@ -337,7 +337,7 @@ describe('known metadata failures', () => {
         state = 'resolved'
       })
     )
-    await turn()
+    await nextTick()
     expect(state).to.equal('pending')
     depose()
     expect(await reply).to.be.instanceOf(OutcomeUnknown)
@@ -350,17 +350,19 @@ describe('known metadata failures', () => {
   })
 
   it('C14 a node whose log does not start at index 1 restores the preceding snapshot', async () => {
-    bench = await new RaftFixture(3, { snapshotEntries: 4, tuning: { tailEntries: 0 } }).start()
-    const leader = await bench.elected()
+    fixture = await new RaftFixture(3, { snapshotEntries: 4, tuning: { tailEntries: 0 } }).start()
+    const leader = await fixture.elected()
     const words = Array.from({ length: 10 }, (_unset, at) => `w${at}`)
-    for (const word of words) await bench.commit(word)
-    await bench.time.settle()
-    const [follower, emptied] = bench.others(leader)
+    for (const word of words) await fixture.commit(word)
+    await fixture.time.settle()
+    const [follower, emptied] = fixture.others(leader)
     for (const node of [follower!, emptied!]) await node.powerLoss()
     emptied!.wipe()
     await follower!.start()
     await emptied!.start()
-    await bench.time.until('both nodes have caught up', () => [follower!, emptied!].every(({ applied }) => applied.length === 10))
+    await fixture.time.until('both nodes have caught up', () =>
+      [follower!, emptied!].every(({ applied }) => applied.length === 10)
+    )
     for (const node of [follower!, emptied!]) {
       expect(node.restores).to.be.at.least(1)
       expect(node.applied).to.deep.equal(words)

@@ -14,18 +14,18 @@ import { bytes } from './raft-cluster.ts'
 import { cluster, done, log, single } from './small-cluster.ts'
 
 describe('known Raft failures: durability, logs, snapshots', () => {
-  let bench: RaftFixture | undefined
+  let fixture: RaftFixture | undefined
   afterEach(async () => {
-    await bench?.stop()
-    bench = undefined
+    await fixture?.stop()
+    fixture = undefined
   })
 
   /** Blocks the follower write that `provoke` triggers. `before` has the messages that the follower sent until then. */
-  async function heldWrite(provoke: (bench: RaftFixture, id: number) => void) {
-    bench = await new RaftFixture(3).start()
-    const leader = await bench.elected()
-    await bench.commit('a')
-    const [follower] = bench.others(leader)
+  async function heldWrite(provoke: (fixture: RaftFixture, id: number) => void) {
+    fixture = await new RaftFixture(3).start()
+    const leader = await fixture.elected()
+    await fixture.commit('a')
+    const [follower] = fixture.others(leader)
     let release: (() => void) | undefined
     const save = follower!.store.save.bind(follower!.store)
     follower!.store.save = async (what) => {
@@ -35,8 +35,8 @@ describe('known Raft failures: durability, logs, snapshots', () => {
       return save(what)
     }
     follower!.sent = []
-    provoke(bench, follower!.id)
-    await bench.time.until('the follower starts the write', () => release !== undefined)
+    provoke(fixture, follower!.id)
+    await fixture.time.until('the follower starts the write', () => release !== undefined)
     const before = [...follower!.sent]
     return {
       follower: follower!,
@@ -55,21 +55,21 @@ describe('known Raft failures: durability, logs, snapshots', () => {
     const { before, follower, release } = await heldWrite(ask)
     expect(before.filter(({ kind }) => kind === 'vote-reply')).to.deep.equal([])
     release()
-    await bench!.time.until('the follower has voted', () =>
+    await fixture!.time.until('the follower has voted', () =>
       follower.sent.some(({ kind, reject }) => kind === 'vote-reply' && !reject)
     )
     expect(follower.store.saved).to.include({ term: 7 })
-    await bench!.stop()
+    await fixture!.stop()
 
-    bench = await new RaftFixture(3).start()
-    const leader = await bench.elected()
-    await bench.commit('a')
-    const [voter] = bench.others(leader)
+    fixture = await new RaftFixture(3).start()
+    const leader = await fixture.elected()
+    await fixture.commit('a')
+    const [voter] = fixture.others(leader)
     voter!.data.stores.failNextWrite('/data/meta', 'EIO')
     voter!.sent = []
-    ask(bench, voter!.id)
-    await bench.time.until('the voter has exited', () => !voter!.running)
-    await bench.time.advance(1_000)
+    ask(fixture, voter!.id)
+    await fixture.time.until('the voter has exited', () => !voter!.running)
+    await fixture.time.advance(1_000)
     expect(voter!.sent.filter(({ kind }) => kind === 'vote-reply')).to.deep.equal([])
     await voter!.powerLoss()
   })
@@ -149,8 +149,8 @@ describe('known Raft failures: durability, logs, snapshots', () => {
     })
     expect(before.filter(({ kind }) => kind === 'append-reply')).to.deep.equal([])
     release()
-    const { last } = bench!.leader!.driver.status()
-    await bench!.time.until('the follower has acknowledged the entry', () =>
+    const { last } = fixture!.leader!.driver.status()
+    await fixture!.time.until('the follower has acknowledged the entry', () =>
       follower.sent.some(({ kind, index, reject }) => kind === 'append-reply' && !reject && index === last)
     )
   })
@@ -208,7 +208,7 @@ describe('known Raft failures: durability, logs, snapshots', () => {
     expect(node.status()).to.include({ last: 8, stable: 8 })
   })
 
-  it('A08 a follower commits only the entries that the append has verified to match the leader\'s log', () => {
+  it("A08 a follower commits only the entries that the append has verified to match the leader's log", () => {
     const node = single({ hardState: hard(2, 0, 1), entries: log(1, 1, 2, 2), applied: 1 })
     node.step(plainMessage('append', 2, 1, 3, { index: 2, logTerm: 1, commit: 4 }))
     expect(node.status()).to.include({ commit: 2, last: 4 })
@@ -299,21 +299,21 @@ describe('known Raft failures: durability, logs, snapshots', () => {
   })
 
   it('A13 an incomplete snapshot file is never loaded, regardless of its name', async () => {
-    const place = memoryStoreFixture()
-    let store = await place.open()
+    const storage = memoryStoreFixture()
+    let store = await storage.open()
     await store.save(change({ hardState: hard(2, 1, 6), entries: run(1, 6, 2) }))
     await store.compactTo(snapshot(4, 2), 5)
     await store.close()
-    const whole = place.readFile('snapshots/4-2.snapshot')
-    place.writeFile('snapshots/6-2.snapshot.tmp', whole)
-    place.writeFile('snapshots/9-2.snapshot', whole.subarray(0, 45))
-    place.writeFile('snapshots/8-2.snapshot', whole)
-    store = await place.open()
+    const whole = storage.readFile('snapshots/4-2.snapshot')
+    storage.writeFile('snapshots/6-2.snapshot.tmp', whole)
+    storage.writeFile('snapshots/9-2.snapshot', whole.subarray(0, 45))
+    storage.writeFile('snapshots/8-2.snapshot', whole)
+    store = await storage.open()
     expect(store.loaded.snapshot).to.deep.equal(snapshot(4, 2))
     await store.close()
     // The store fails to open if its current snapshot is truncated.
-    place.writeFile('snapshots/4-2.snapshot', whole.subarray(0, whole.length - 1))
-    expect((await rejectionOf(place.open())).name).to.equal('KAFKA_STORAGE_ERROR')
+    storage.writeFile('snapshots/4-2.snapshot', whole.subarray(0, whole.length - 1))
+    expect((await rejectionOf(storage.open())).name).to.equal('KAFKA_STORAGE_ERROR')
   })
 
   it('A14 after a snapshot at index i, entries are applied exactly once starting at i + 1', async () => {
@@ -330,18 +330,18 @@ describe('known Raft failures: durability, logs, snapshots', () => {
     expect(done(node)).to.deep.include({ committed: [] })
     expect(done(node).committed.map(({ index }) => index)).to.deep.equal([6, 7])
     // Check the same across restarts, with a snapshot at every index.
-    bench = await new RaftFixture(1, { snapshotEntries: 1 }).start()
+    fixture = await new RaftFixture(1, { snapshotEntries: 1 }).start()
     const words: string[] = []
     for (const word of ['a', 'b', 'c', 'd']) {
       words.push(word)
-      await bench.elected()
-      await bench.commit(word)
-      await bench.time.settle()
-      await bench.nodes[0]!.powerLoss()
-      await bench.nodes[0]!.start()
-      await bench.elected()
-      await bench.time.until('all entries are applied', () => bench!.nodes[0]!.applied.length >= words.length)
-      expect(bench.nodes[0]!.applied).to.deep.equal(words)
+      await fixture.elected()
+      await fixture.commit(word)
+      await fixture.time.settle()
+      await fixture.nodes[0]!.powerLoss()
+      await fixture.nodes[0]!.start()
+      await fixture.elected()
+      await fixture.time.until('all entries are applied', () => fixture!.nodes[0]!.applied.length >= words.length)
+      expect(fixture.nodes[0]!.applied).to.deep.equal(words)
     }
   })
 })

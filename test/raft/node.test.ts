@@ -143,7 +143,7 @@ describe('RaftNode', () => {
     expect(node.hasReady()).to.equal(false)
   })
 
-  it('commits on a follower only the entries that the append has verified to match the leader\'s log', () => {
+  it("commits on a follower only the entries that the append has verified to match the leader's log", () => {
     const entries = [1, 1, 1].map((term, at) => ({ index: at + 1, term, data: bytes('x') }))
     const node = new RaftNode(options({ hardState: { term: 2, vote: 0, commit: 1 }, entries }))
     node.step(plainMessage('append', 2, 1, 2, { index: 2, logTerm: 1, commit: 3 }))

@@ -18,7 +18,7 @@ describe('Raft quorum', () => {
   })
 
   it('decides a vote as soon as the other votes cannot change it', () => {
-    const votes = (...answers: readonly boolean[]) => new Map(answers.map((answer, at) => [at + 1, answer]))
+    const votes = (...grants: readonly boolean[]) => new Map(grants.map((granted, at) => [at + 1, granted]))
     expect(tally(3, votes(true))).to.equal('pending')
     expect(tally(3, votes(true, true))).to.equal('won')
     expect(tally(3, votes(true, false))).to.equal('pending')

@@ -48,7 +48,10 @@ export class Disk {
     if (first !== undefined) {
       const base = this.entries[0]?.index ?? (this.snapshot?.index ?? 0) + 1
       const last = base + this.entries.length - 1
-      assert(first >= base && first <= last + 1, `entries from ${first} are not contiguous with the log ${base}..${last}`)
+      assert(
+        first >= base && first <= last + 1,
+        `entries from ${first} are not contiguous with the log ${base}..${last}`
+      )
       this.entries = [...this.entries.slice(0, first - base), ...entries]
     }
     if (hardState !== undefined) this.hardState = hardState
@@ -72,7 +75,7 @@ export class Member {
   /** The applied entries as `term:data`, stored at their index minus 1. A snapshot is this array as JSON. */
   machine: string[] = []
   /** The contexts of the served reads, each with the applied index at the time it was served. */
-  answered: { readonly context: number; readonly applied: number }[] = []
+  servedReads: { readonly context: number; readonly applied: number }[] = []
   #taken: Ready | undefined
 
   constructor(id: number, options: ClusterOptions) {
@@ -146,8 +149,11 @@ export class Member {
       this.#options.applied(this.id, entry)
     }
     for (const { context, index } of ready.reads) {
-      assert(index <= this.machine.length, `read ${context} needs index ${index}, but applied is ${this.machine.length}`)
-      this.answered.push({ context, applied: this.machine.length })
+      assert(
+        index <= this.machine.length,
+        `read ${context} needs index ${index}, but applied is ${this.machine.length}`
+      )
+      this.servedReads.push({ context, applied: this.machine.length })
     }
     this.#taken = undefined
     this.node.advance(ready)

@@ -74,7 +74,7 @@ export class RandomSchedule {
     const member = this.#members[this.#random.below(this.#members.length)]!
     const choice = this.#random.below(200)
     if (choice < 60) for (let left = this.#random.below(6); left >= 0; left--) this.#deliver()
-    else if (choice < 80) this.#halfTurn(member)
+    else if (choice < 80) this.#processHalfReady(member)
     else if (choice < 105) member.work()
     else if (choice < 160) member.node?.tick()
     else if (choice < 172) this.#propose(this.#leaderOr(member))
@@ -118,7 +118,7 @@ export class RandomSchedule {
   }
 
   /** Runs half of the processing of a Ready, so that a crash can occur between taking, persisting and finishing it. */
-  #halfTurn(member: Member): void {
+  #processHalfReady(member: Member): void {
     if (member.node === undefined) return
     if (member.taken === undefined) {
       member.take()
@@ -194,7 +194,7 @@ export class RandomSchedule {
         this.#checkLeader(member, term)
         this.#checkCommit(member, commit)
       }
-      for (const { context, applied } of member.answered.splice(0)) {
+      for (const { context, applied } of member.servedReads.splice(0)) {
         const floor = this.#readFloors.get(context)!
         assert(applied >= floor, () => `read ${context} saw ${applied}, but ${floor} was committed when it began`)
         this.#coverage.reads++
@@ -264,7 +264,10 @@ export class RandomSchedule {
     }
     if ((kind === 'append-reply' && !reject) || kind === 'snapshot-reply') {
       const { length } = onDisk(this.#members[from - 1]!)
-      assert(length >= index || disk.hardState.term > term, () => `${rendered(message)} was sent with only ${length} durable entries`)
+      assert(
+        length >= index || disk.hardState.term > term,
+        () => `${rendered(message)} was sent with only ${length} durable entries`
+      )
     }
   }
 

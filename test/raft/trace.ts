@@ -41,13 +41,13 @@ class Trace {
       this.#node(id).campaign()
     },
     propose: ([id, ...datas]) => {
-      this.#answer('propose', this.#node(id).propose(datas.map(bytes)))
+      this.#reportRejection('propose', this.#node(id).propose(datas.map(bytes)))
     },
     read: ([id, context]) => {
-      this.#answer('read', this.#node(id).readIndex(Number(context)))
+      this.#reportRejection('read', this.#node(id).readIndex(Number(context)))
     },
     transfer: ([id, to]) => {
-      this.#answer('transfer', this.#node(id).transfer(Number(to)))
+      this.#reportRejection('transfer', this.#node(id).transfer(Number(to)))
     },
     compact: ([id]) => {
       this.#member(id).compact()
@@ -130,7 +130,7 @@ class Trace {
       // The election timer of node 1 expires first.
       random: (id: number, bound: number) => (2 * (id - 1)) % bound,
       took: (id: number, ready: Ready) => {
-        this.#output.push(turn(id, ready))
+        this.#output.push(formatReady(id, ready))
       },
       sent: (message: Message) => {
         this.#send(message)
@@ -163,13 +163,13 @@ class Trace {
     return node
   }
 
-  #answer(what: string, answer: boolean | object | undefined): void {
-    if (answer === undefined || answer === false) this.#output.push(`${what} rejected`)
+  #reportRejection(what: string, result: boolean | object | undefined): void {
+    if (result === undefined || result === false) this.#output.push(`${what} rejected`)
   }
 
-  #tick(who: string, count: number): void {
+  #tick(target: string, count: number): void {
     for (let tick = 0; tick < count; tick++) {
-      for (const { id, node } of this.#members) if (who === 'all' || id === Number(who)) node?.tick()
+      for (const { id, node } of this.#members) if (target === 'all' || id === Number(target)) node?.tick()
       this.#work()
     }
   }
@@ -226,7 +226,7 @@ function settingsOf(words: readonly string[]): (name: string, otherwise: number)
   }
 }
 
-function turn(id: number, ready: Ready): string {
+function formatReady(id: number, ready: Ready): string {
   const { hardState, voterState, snapshot, entries, committed, reads, role, term, leaderId } = ready
   const done = [
     ...(hardState === undefined ? [] : [`save t${hardState.term} vote ${hardState.vote} commit ${hardState.commit}`]),

@@ -1,8 +1,8 @@
 // Runs many seeds of either simulator on all cores, and reports failures with the commands to replay them, coverage and
 // speed.
 
-import { runBatch, type Cost } from '../support/batch-run.ts'
-import { WorkerPool, type Answer } from '../support/worker-pool.ts'
+import { runBatch, type BatchCost } from '../support/batch-run.ts'
+import { WorkerPool, type TaskOutcome } from '../support/worker-pool.ts'
 import type { Failure, Outcome, SeedTask } from './run-seed.ts'
 import { FeatureTable } from './swarm/features.ts'
 
@@ -41,7 +41,7 @@ export async function runSeedBatch(options: SeedBatchOptions): Promise<boolean> 
       what: `${simulator} seeds`,
       total: runs + Math.ceil(runs / AGAIN_ONE_IN),
       next: () => tally.next(),
-      took: (task, answer) => {
+      onOutcome: (task, answer) => {
         tally.take(task, answer)
       }
     })
@@ -87,7 +87,7 @@ class Tally {
     return seed === undefined ? undefined : { simulator, tree, length, seed }
   }
 
-  take({ seed }: SeedTask, answer: Answer<Outcome>): void {
+  take({ seed }: SeedTask, answer: TaskOutcome<Outcome>): void {
     if ('lost' in answer) return this.#fail(seed, { checker: answer.lost, message: answer.why })
     const { failure, hash, coverage, featureUse, virtualMs } = answer.result
     const before = this.#hashes.get(seed)
@@ -115,7 +115,7 @@ class Tally {
     if (!this.#options.json) console.log([`seed ${seed} FAILED: ${failure.message}`, ...failed.commands].join('\n  '))
   }
 
-  report({ perCoreMinute, seconds }: Cost) {
+  report({ perCoreMinute, seconds }: BatchCost) {
     const runs = this.#passed + this.#failed.length
     return {
       runs,
@@ -131,7 +131,7 @@ class Tally {
     }
   }
 
-  text(cost: Cost): string {
+  text(cost: BatchCost): string {
     const { failed, passed, ranTwice, seconds, seedsPerCoreMinute, virtualSecondsPerSeed } = this.report(cost)
     const rows = [...this.#coverage]
       .sort(([, one], [, other]) => other - one)

@@ -1,7 +1,7 @@
 // `make sim-shrink`: reduces a failing seed to the few steps that it needs, on all cores, and prints the command that
 // replays them.
 
-import { WorkerPool, type Answer } from '../support/worker-pool.ts'
+import { WorkerPool, type TaskOutcome } from '../support/worker-pool.ts'
 import { caseText, type Case } from './case.ts'
 import type { Failure, Outcome, SeedTask } from './run-seed.ts'
 import { shrink } from './shrink.ts'
@@ -88,7 +88,7 @@ class Shrinker {
     return outcome?.failure !== undefined && invariantOf(outcome.failure) === this.#invariant ? outcome : undefined
   }
 
-  #try({ ms, seed, simulator, steps }: Case): Promise<Answer<Outcome>> {
+  #try({ ms, seed, simulator, steps }: Case): Promise<TaskOutcome<Outcome>> {
     this.#runs++
     return this.#pool.do({ simulator, tree: this.#tree, seed, length: ms, only: steps })
   }

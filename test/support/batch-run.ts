@@ -1,7 +1,7 @@
 // Runs a batch of tasks on a worker pool, and prints the progress and the estimated remaining time to stderr.
 
 import { startProgress } from '../../src/cli/output/progress-bar.ts'
-import type { Answer, WorkerPool } from './worker-pool.ts'
+import type { TaskOutcome, WorkerPool } from './worker-pool.ts'
 
 export interface BatchRun<Task, Result> {
   readonly what: string
@@ -9,10 +9,10 @@ export interface BatchRun<Task, Result> {
   readonly total: number
   /** Returns undefined when there are no more tasks. */
   readonly next: () => Task | undefined
-  readonly took: (task: Task, answer: Answer<Result>) => void
+  readonly onOutcome: (task: Task, outcome: TaskOutcome<Result>) => void
 }
 
-export interface Cost {
+export interface BatchCost {
   readonly seconds: number
   /** The number of tasks completed per minute of CPU time. */
   readonly perCoreMinute: number
@@ -20,8 +20,8 @@ export interface Cost {
 
 export async function runBatch<Task, Result>(
   pool: WorkerPool<Task, Result>,
-  { what, total, next, took }: BatchRun<Task, Result>
-): Promise<Cost> {
+  { what, total, next, onOutcome }: BatchRun<Task, Result>
+): Promise<BatchCost> {
   const startedMs = performance.now()
   const progress = await startProgress({
     total,
@@ -34,17 +34,17 @@ export async function runBatch<Task, Result>(
     }
   })
   let [done, cpuMs] = [0, 0]
-  await pool.all(next, (task, answer) => {
+  await pool.all(next, (task, outcome) => {
     done++
-    if ('cpuMs' in answer) cpuMs += answer.cpuMs
-    took(task, answer)
-    progress.update(done, `about ${timeText(((performance.now() - startedMs) / done) * (total - done))} left`)
+    if ('cpuMs' in outcome) cpuMs += outcome.cpuMs
+    onOutcome(task, outcome)
+    progress.update(done, `about ${formatDuration(((performance.now() - startedMs) / done) * (total - done))} left`)
   })
   progress.stop()
   return { seconds: (performance.now() - startedMs) / 1000, perCoreMinute: (done * 60_000) / Math.max(1, cpuMs) }
 }
 
-function timeText(ms: number): string {
+function formatDuration(ms: number): string {
   const seconds = Math.max(0, Math.round(ms / 1000))
   return seconds < 100 ? `${seconds} s` : `${Math.round(seconds / 60)} min`
 }

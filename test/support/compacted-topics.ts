@@ -29,7 +29,9 @@ export async function compact(cluster: Cluster, weir: Weir, topic: string, passe
       await until(async () => {
         const replica = (await weir.admin.describeLogDir(id)).replicas.find((one) => one.topic === topic)
         const reached = replica?.compaction?.compactedOffset ?? Infinity
-        return reached > offset ? undefined : `broker ${id} has compacted ${topic} up to ${reached}, expected ${offset + 1}`
+        return reached > offset
+          ? undefined
+          : `broker ${id} has compacted ${topic} up to ${reached}, expected ${offset + 1}`
       })
     }
   }

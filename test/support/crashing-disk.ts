@@ -34,45 +34,45 @@ export class CrashingDisk implements Disk {
   }
 
   async open(path: string, options: { readonly create: boolean }): Promise<DiskFile> {
-    return this.#file(await this.#later(() => this.#disk.open(path, options)))
+    return this.#file(await this.#modifyAsync(() => this.#disk.open(path, options)))
   }
 
   openNow(path: string): DiskFile {
-    return this.#file(this.#now(() => this.#disk.openNow(path)))
+    return this.#file(this.#modifySync(() => this.#disk.openNow(path)))
   }
   createNow(path: string): DiskFile {
-    return this.#file(this.#now(() => this.#disk.createNow(path)))
+    return this.#file(this.#modifySync(() => this.#disk.createNow(path)))
   }
   list(dir: string): Promise<readonly string[]> {
-    return this.#look(() => this.#disk.list(dir))
+    return this.#read(() => this.#disk.list(dir))
   }
   exists(path: string): Promise<boolean> {
-    return this.#look(() => this.#disk.exists(path))
+    return this.#read(() => this.#disk.exists(path))
   }
   identityOf(path: string): Promise<string | undefined> {
-    return this.#look(() => this.#disk.identityOf(path))
+    return this.#read(() => this.#disk.identityOf(path))
   }
   makeDir(dir: string): Promise<void> {
-    return this.#later(() => this.#disk.makeDir(dir))
+    return this.#modifyAsync(() => this.#disk.makeDir(dir))
   }
   rename(from: string, to: string): Promise<void> {
-    return this.#later(() => this.#disk.rename(from, to))
+    return this.#modifyAsync(() => this.#disk.rename(from, to))
   }
   remove(path: string): Promise<void> {
-    return this.#later(() => this.#disk.remove(path))
+    return this.#modifyAsync(() => this.#disk.remove(path))
   }
   syncDir(dir: string): Promise<void> {
-    return this.#later(() => this.#disk.syncDir(dir))
+    return this.#modifyAsync(() => this.#disk.syncDir(dir))
   }
   openFilesMax(): number {
     return this.#disk.openFilesMax()
   }
   space(dir: string): Promise<DiskSpace> {
-    return this.#look(() => this.#disk.space(dir))
+    return this.#read(() => this.#disk.space(dir))
   }
 
   lock(path: string): Promise<DiskLock> {
-    return this.#look(async () => {
+    return this.#read(async () => {
       const lock = await this.#disk.lock(path)
       this.#locks.push(lock)
       return lock
@@ -82,18 +82,18 @@ export class CrashingDisk implements Disk {
   #file(file: DiskFile): DiskFile {
     return {
       size: () => file.size(),
-      read: (into, position) => this.#look(() => file.read(into, position)),
+      read: (into, position) => this.#read(() => file.read(into, position)),
       readNow: (into, position) => {
         this.#assertRunning()
         return file.readNow(into, position)
       },
       writeNow: (pieces, position) => {
-        this.#now(() => {
+        this.#modifySync(() => {
           file.writeNow(pieces, position)
         })
       },
-      sync: () => this.#later(() => file.sync()),
-      truncate: (size) => this.#later(() => file.truncate(size)),
+      sync: () => this.#modifyAsync(() => file.sync()),
+      truncate: (size) => this.#modifyAsync(() => file.truncate(size)),
       close: () => file.close()
     }
   }
@@ -110,7 +110,7 @@ export class CrashingDisk implements Disk {
     this.#assertRunning()
   }
 
-  #now<T>(effect: () => T): T {
+  #modifySync<T>(effect: () => T): T {
     if (!this.hasCrashed) this.effects++
     this.#crashIfDue('before')
     const result = effect()
@@ -118,7 +118,7 @@ export class CrashingDisk implements Disk {
     return result
   }
 
-  async #later<T>(effect: () => Promise<T>): Promise<T> {
+  async #modifyAsync<T>(effect: () => Promise<T>): Promise<T> {
     if (!this.hasCrashed) this.effects++
     this.#crashIfDue('before')
     const number = this.effects
@@ -129,10 +129,10 @@ export class CrashingDisk implements Disk {
     return result
   }
 
-  async #look<T>(look: () => Promise<T>): Promise<T> {
+  async #read<T>(operation: () => Promise<T>): Promise<T> {
     this.#assertRunning()
-    const seen = await look()
+    const result = await operation()
     this.#assertRunning()
-    return seen
+    return result
   }
 }

@@ -20,19 +20,19 @@ import {
 import type { FakeTime } from './fake-time.ts'
 
 type AnyMethod = Method<unknown, unknown>
-interface Served {
+interface ListenerState {
   readonly node: string
   readonly handlers: ReadonlyMap<string, Handler>
   serving: boolean
 }
 /** An open call or stream between two nodes. It fails when either node is killed. */
-interface Tie {
+interface Connection {
   readonly nodes: readonly [string, string]
   broken(): void
   healed(): void
 }
 
-export interface Sent {
+export interface SentMessage {
   readonly from: string
   readonly to: string
   readonly path: string
@@ -46,12 +46,12 @@ export class FakeNetwork {
   /** `send` returns false once a stream has more than this many undelivered bytes. */
   highWaterBytes = 1024 * 1024
   /** Called for each stream message when it is sent, even if the link is cut. */
-  onSent: ((sent: Sent) => void) | undefined
+  onSent: ((sent: SentMessage) => void) | undefined
   /** The errors other than WeirError that handlers have thrown. */
   readonly unexpected: unknown[] = []
-  readonly #served = new Map<string, Served>()
+  readonly #served = new Map<string, ListenerState>()
   readonly #cuts = new Set<string>()
-  readonly #ties = new Set<Tie>()
+  readonly #connections = new Set<Connection>()
 
   constructor(time: FakeTime) {
     this.time = time
@@ -71,7 +71,7 @@ export class FakeNetwork {
 
   /** The number of open streams and calls across all nodes. */
   get open(): number {
-    return this.#ties.size
+    return this.#connections.size
   }
 
   // ---- faults ---------------------------------------------------------------------------------------------
@@ -83,12 +83,13 @@ export class FakeNetwork {
   /** Restores the link between two nodes. */
   heal(a: string, b: string): void {
     if (!this.#cuts.delete(linkOf(a, b))) return
-    for (const tie of [...this.#ties]) if (linkOf(...tie.nodes) === linkOf(a, b)) tie.healed()
+    for (const connection of [...this.#connections])
+      if (linkOf(...connection.nodes) === linkOf(a, b)) connection.healed()
   }
 
   healAll(): void {
     this.#cuts.clear()
-    for (const tie of [...this.#ties]) tie.healed()
+    for (const connection of [...this.#connections]) connection.healed()
   }
 
   isCut(a: string, b: string): boolean {
@@ -97,13 +98,14 @@ export class FakeNetwork {
 
   /** Fails every open stream and call between two nodes. New streams and calls are not affected. */
   reset(a: string, b: string): void {
-    for (const tie of [...this.#ties]) if (linkOf(...tie.nodes) === linkOf(a, b)) tie.broken()
+    for (const connection of [...this.#connections])
+      if (linkOf(...connection.nodes) === linkOf(a, b)) connection.broken()
   }
 
   /** Simulates `kill -9` of a node by failing all of its connections and removing its listeners. */
   kill(name: string): void {
     for (const [address, { node }] of this.#served) if (node === name) this.#served.delete(address)
-    for (const tie of [...this.#ties]) if (tie.nodes.includes(name)) tie.broken()
+    for (const connection of [...this.#connections]) if (connection.nodes.includes(name)) connection.broken()
   }
 
   // ---- used by the classes below ----------------------------------------------------------------------------
@@ -114,19 +116,19 @@ export class FakeNetwork {
     else this.time.soon(run)
   }
 
-  served(address: string): Served | undefined {
+  served(address: string): ListenerState | undefined {
     return this.#served.get(address)
   }
-  tie(tie: Tie): void {
-    this.#ties.add(tie)
+  register(connection: Connection): void {
+    this.#connections.add(connection)
   }
-  untie(tie: Tie): void {
-    this.#ties.delete(tie)
+  unregister(connection: Connection): void {
+    this.#connections.delete(connection)
   }
 
   #listen(node: string, address: string, handlers: readonly Handler[]): Promise<Listener> {
     if (this.#served.has(address)) return Promise.reject(new NetworkError('EADDRINUSE', `${address} is in use`))
-    const served: Served = {
+    const served: ListenerState = {
       node,
       serving: true,
       handlers: new Map(handlers.map((handler) => [(handler.method as AnyMethod).path, handler]))
@@ -139,14 +141,17 @@ export class FakeNetwork {
       },
       close: async (graceMs) => {
         if (this.#served.get(address) === served) this.#served.delete(address)
-        const own = () => [...this.#ties].filter((tie) => tie instanceof Incoming && tie.nodes[1] === node)
+        const own = () =>
+          [...this.#connections].filter(
+            (connection) => connection instanceof ClientConnection && connection.nodes[1] === node
+          )
         const endMs = this.time.monotonicMs() + graceMs
         while (own().length > 0 && this.time.monotonicMs() < endMs) {
           await new Promise<void>((resolve) => {
             this.time.after(1, resolve)
           })
         }
-        for (const tie of own()) tie.broken()
+        for (const connection of own()) connection.broken()
       }
     })
   }
@@ -160,7 +165,7 @@ class FakePeer implements Peer {
   readonly address: string
   readonly #network: FakeNetwork
   readonly #from: string
-  readonly #own = new Set<Incoming>()
+  readonly #own = new Set<ClientConnection>()
   #closed = false
 
   constructor(network: FakeNetwork, from: string, address: string) {
@@ -172,7 +177,7 @@ class FakePeer implements Peer {
   call<Req, Res>(method: Method<Req, Res>, request: Req, timeoutMs: number, forwarded?: ForwardedCaller): Promise<Res> {
     return new Promise((resolve, reject) => {
       const caller = { from: this.#from, address: this.address, timeoutMs, forwarded }
-      const call = new Call(this.#network, caller, (error, bytes) => {
+      const call = new UnaryCall(this.#network, caller, (error, bytes) => {
         this.#own.delete(call)
         if (error === undefined) resolve(method.decodeResponse(bytes!))
         else reject(error)
@@ -185,21 +190,21 @@ class FakePeer implements Peer {
   open<Req, Res>(method: Method<Req, Res>): MessageStream<Req, Res> {
     const served = this.#network.served(this.address)
     const handler = served?.handlers.get(method.path)
-    const wire = new Wire(this.#network, [this.#from, served?.node ?? this.address], method, () => {
-      this.#own.delete(wire)
+    const stream = new FakeStream(this.#network, [this.#from, served?.node ?? this.address], method, () => {
+      this.#own.delete(stream)
     })
-    this.#own.add(wire)
+    this.#own.add(stream)
     this.#network.arrival(() => {
-      if (this.#closed || served === undefined) return wire.broken()
+      if (this.#closed || served === undefined) return stream.broken()
       if (handler?.kind !== 'stream') {
-        const refusal = weirError('UNSUPPORTED_VERSION', `${method.path} is not served`)
-        return wire.close(new NetworkError('UNAVAILABLE', refusal.message, refusal))
+        const unsupported = weirError('UNSUPPORTED_VERSION', `${method.path} is not served`)
+        return stream.close(new NetworkError('UNAVAILABLE', unsupported.message, unsupported))
       }
-      if (wire.cut) {
-        wire.hasLost = true
+      if (stream.cut) {
+        stream.hasLostMessage = true
         return
       }
-      handler.run(wire.server, {
+      handler.run(stream.server, {
         principal: ANONYMOUS,
         peer: this.#from,
         dialled: this.address,
@@ -207,17 +212,17 @@ class FakePeer implements Peer {
         signal: new AbortController().signal
       })
     })
-    return wire.client
+    return stream.client
   }
 
   close(): void {
     this.#closed = true
-    for (const tie of this.#own) tie.broken()
+    for (const connection of this.#own) connection.broken()
   }
 }
 
 /** A call or a stream. `nodes[0]` is the client and `nodes[1]` is the server. */
-abstract class Incoming implements Tie {
+abstract class ClientConnection implements Connection {
   abstract readonly nodes: readonly [string, string]
   abstract broken(): void
   abstract healed(): void
@@ -230,14 +235,14 @@ interface CallOrigin {
   readonly forwarded: ForwardedCaller | undefined
 }
 
-class Call extends Incoming {
+class UnaryCall extends ClientConnection {
   readonly nodes: readonly [string, string]
   readonly #network: FakeNetwork
   readonly #caller: CallOrigin
   readonly #settle: (error: Error | undefined, bytes?: Uint8Array) => void
-  readonly #gone = new AbortController()
+  readonly #aborted = new AbortController()
   readonly #timer
-  #over = false
+  #closed = false
 
   constructor(
     network: FakeNetwork,
@@ -249,10 +254,10 @@ class Call extends Incoming {
     this.#caller = caller
     this.#settle = settle
     this.nodes = [caller.from, network.served(caller.address)?.node ?? caller.address]
-    network.tie(this)
+    network.register(this)
     this.#timer = network.time.after(caller.timeoutMs, () => {
       this.#end(new NetworkError('TIMEOUT', `no response within ${caller.timeoutMs} ms`))
-      this.#gone.abort()
+      this.#aborted.abort()
     })
   }
 
@@ -260,10 +265,10 @@ class Call extends Incoming {
     this.#network.arrival(() => {
       const served = this.#network.served(this.#caller.address)
       if (closed || served === undefined) return this.broken()
-      if (this.#over || this.#cut) return
+      if (this.#closed || this.#cut) return
       const handler = served.handlers.get(method.path)
       if (handler?.kind !== 'unary') {
-        return this.#answer(weirError('UNSUPPORTED_VERSION', `${method.path} is not served`))
+        return this.#respond(weirError('UNSUPPORTED_VERSION', `${method.path} is not served`))
       }
       const caller: Caller = {
         principal: ANONYMOUS,
@@ -271,15 +276,15 @@ class Call extends Incoming {
         peer: this.#caller.from,
         dialled: this.#caller.address,
         timeoutMs: this.#caller.timeoutMs,
-        signal: this.#gone.signal
+        signal: this.#aborted.signal
       }
       handler.run(method.decodeRequest(request) as never, caller).then(
         (response) => {
-          this.#answer(undefined, method.encodeResponse(response))
+          this.#respond(undefined, method.encodeResponse(response))
         },
         (error: unknown) => {
           if (!(error instanceof WeirError)) this.#network.unexpected.push(error)
-          this.#answer(
+          this.#respond(
             error instanceof WeirError ? new WeirError(error.fault()) : weirError('UNKNOWN_SERVER_ERROR', String(error))
           )
         }
@@ -289,7 +294,7 @@ class Call extends Incoming {
 
   broken(): void {
     this.#end(new NetworkError('UNAVAILABLE', `the connection to ${this.#caller.address} is lost`))
-    this.#gone.abort()
+    this.#aborted.abort()
   }
 
   healed(): void {
@@ -300,29 +305,29 @@ class Call extends Incoming {
     return this.#network.isCut(...this.nodes)
   }
 
-  #answer(error: Error | undefined, bytes?: Uint8Array): void {
+  #respond(error: Error | undefined, bytes?: Uint8Array): void {
     this.#network.arrival(() => {
       if (!this.#cut) this.#end(error, bytes)
     })
   }
 
   #end(error: Error | undefined, bytes?: Uint8Array): void {
-    if (this.#over) return
-    this.#over = true
-    this.#network.untie(this)
+    if (this.#closed) return
+    this.#closed = true
+    this.#network.unregister(this)
     this.#network.time.cancel(this.#timer)
     this.#settle(error, bytes)
   }
 }
 
 /** A bidirectional stream with its client and server endpoints. */
-class Wire extends Incoming {
+class FakeStream extends ClientConnection {
   readonly nodes: readonly [string, string]
   readonly network: FakeNetwork
-  readonly client: End
-  readonly server: End
+  readonly client: StreamEndpoint
+  readonly server: StreamEndpoint
   readonly #ended: () => void
-  hasLost = false
+  hasLostMessage = false
 
   constructor(network: FakeNetwork, nodes: readonly [string, string], method: AnyMethod, ended: () => void) {
     super()
@@ -330,7 +335,7 @@ class Wire extends Incoming {
     this.nodes = nodes
     this.#ended = ended
     const { path } = method
-    this.client = new End(this, {
+    this.client = new StreamEndpoint(this, {
       from: nodes[0],
       to: nodes[1],
       path,
@@ -338,7 +343,7 @@ class Wire extends Incoming {
       encode: (message) => method.encodeRequest(message),
       decode: (bytes) => method.decodeResponse(bytes)
     })
-    this.server = new End(this, {
+    this.server = new StreamEndpoint(this, {
       from: nodes[1],
       to: nodes[0],
       path,
@@ -346,13 +351,13 @@ class Wire extends Incoming {
       encode: (message) => method.encodeResponse(message),
       decode: (bytes) => method.decodeRequest(bytes)
     })
-    network.tie(this)
+    network.register(this)
   }
 
   get cut(): boolean {
     return this.network.isCut(...this.nodes)
   }
-  other(end: End): End {
+  other(end: StreamEndpoint): StreamEndpoint {
     return end === this.client ? this.server : this.client
   }
 
@@ -361,18 +366,18 @@ class Wire extends Incoming {
   }
 
   healed(): void {
-    if (this.hasLost) this.broken()
+    if (this.hasLostMessage) this.broken()
   }
 
   close(error: NetworkError | undefined): void {
-    this.network.untie(this)
+    this.network.unregister(this)
     this.#ended()
     this.client.close(error)
     this.server.close(error)
   }
 }
 
-interface EndOptions {
+interface EndpointOptions {
   readonly from: string
   readonly to: string
   readonly path: string
@@ -381,9 +386,9 @@ interface EndOptions {
   decode(bytes: Uint8Array): unknown
 }
 
-class End implements MessageStream<unknown, unknown> {
-  readonly #wire: Wire
-  readonly #options: EndOptions
+class StreamEndpoint implements MessageStream<unknown, unknown> {
+  readonly #stream: FakeStream
+  readonly #options: EndpointOptions
   #handlers: StreamHandlers<unknown> | undefined
   /** The items sent from this endpoint and not yet delivered, in order. 'end' is always the last item. */
   readonly #queue: { readonly item: Uint8Array | 'end'; readonly arrivesMs: number }[] = []
@@ -391,39 +396,39 @@ class End implements MessageStream<unknown, unknown> {
   #full = false
   #ended = false
   #paused = false
-  #over = false
+  #closed = false
 
-  constructor(wire: Wire, options: EndOptions) {
-    this.#wire = wire
+  constructor(stream: FakeStream, options: EndpointOptions) {
+    this.#stream = stream
     this.#options = options
   }
 
   send(message: unknown, whenSent?: () => void): boolean {
-    if (this.#over || this.#ended) return true
+    if (this.#closed || this.#ended) return true
     const { from, to, path } = this.#options
-    this.#wire.network.onSent?.({ from, to, path, message })
+    this.#stream.network.onSent?.({ from, to, path, message })
     const bytes = this.#options.encode(message)
     whenSent?.()
     this.#queuedBytes += bytes.length
-    if (this.#queuedBytes > this.#wire.network.highWaterBytes) this.#full = true
+    if (this.#queuedBytes > this.#stream.network.highWaterBytes) this.#full = true
     this.#transmit(bytes)
     return !this.#full
   }
 
   end(): void {
-    if (this.#over || this.#ended) return
+    if (this.#closed || this.#ended) return
     this.#ended = true
     this.#transmit('end')
   }
 
   destroy(reason: string): void {
-    if (!this.#over) this.#wire.close(new NetworkError('CANCELLED', reason))
+    if (!this.#closed) this.#stream.close(new NetworkError('CANCELLED', reason))
   }
 
   handle(handlers: StreamHandlers<unknown>): void {
     if (this.#handlers !== undefined) throw new Error('the stream already has handlers')
     this.#handlers = handlers
-    this.#wire.other(this).#pump()
+    this.#stream.other(this).#pump()
   }
 
   pause(): void {
@@ -432,20 +437,20 @@ class End implements MessageStream<unknown, unknown> {
 
   resume(): void {
     this.#paused = false
-    this.#wire.other(this).#pump()
+    this.#stream.other(this).#pump()
   }
 
   close(error: NetworkError | undefined): void {
-    if (this.#over) return
-    this.#over = true
+    if (this.#closed) return
+    this.#closed = true
     this.#queue.length = 0
-    this.#wire.network.time.soon(() => {
+    this.#stream.network.time.soon(() => {
       this.#handlers?.close(error)
     })
   }
 
   #transmit(item: Uint8Array | 'end'): void {
-    const { network } = this.#wire
+    const { network } = this.#stream
     this.#queue.push({ item, arrivesMs: network.time.monotonicMs() + network.latencyMs })
     network.arrival(() => {
       this.#deliver()
@@ -454,18 +459,18 @@ class End implements MessageStream<unknown, unknown> {
 
   /** Schedules delivery of the items that have already arrived, one per event loop iteration. */
   #pump(): void {
-    this.#wire.network.time.soon(() => {
+    this.#stream.network.time.soon(() => {
       this.#deliver()
     })
   }
 
   #deliver(): void {
-    const other = this.#wire.other(this)
-    if (this.#over || other.#handlers === undefined || other.#paused) return
+    const other = this.#stream.other(this)
+    if (this.#closed || other.#handlers === undefined || other.#paused) return
     const [next] = this.#queue
-    if (next === undefined || next.arrivesMs > this.#wire.network.time.monotonicMs()) return
-    if (this.#wire.cut) {
-      this.#wire.hasLost = true
+    if (next === undefined || next.arrivesMs > this.#stream.network.time.monotonicMs()) return
+    if (this.#stream.cut) {
+      this.#stream.hasLostMessage = true
       return
     }
     this.#queue.shift()
@@ -473,12 +478,12 @@ class End implements MessageStream<unknown, unknown> {
     if (item === 'end') {
       other.#handlers.end?.()
       // As in gRPC, the whole stream closes when the server ends its side.
-      if (this.#options.isServer) this.#wire.close(undefined)
+      if (this.#options.isServer) this.#stream.close(undefined)
       return
     }
     this.#queuedBytes -= item.length
     other.#handlers.message(other.#options.decode(item))
-    if (this.#full && this.#queuedBytes < this.#wire.network.highWaterBytes / 2) {
+    if (this.#full && this.#queuedBytes < this.#stream.network.highWaterBytes / 2) {
       this.#full = false
       this.#handlers?.drain?.()
     }

@@ -96,7 +96,7 @@ export class FakeTime implements Clock, Timers {
   }
 
   /** Advances the clock by `ms` as if the process were suspended. Due timers fire late, at the next `advance`. */
-  standStill(ms: number): void {
+  advanceWithoutTimers(ms: number): void {
     this.#nowMs += ms
   }
 

@@ -9,14 +9,14 @@ import type { Weir } from '../../src/client/types.ts'
 import { systemClock } from '../../src/os/system.ts'
 import type { Random } from '../../src/ports.ts'
 import { startCluster, type Cluster, type ClusterOptions, type TestNode } from '../../src/testing/cluster.ts'
-import { restoreAll } from './faults.ts'
+import { restoreAll } from './cluster-fixture.ts'
 import { Ledger, pause, until, type LedgerReport } from './ledger.ts'
 import { expectSameReplicas } from './replicas.ts'
 
 const TOPIC = 'ledger'
 const PARTITIONS = 6
 /** The topic used by the short-lived producers that start during the faults. */
-const BESIDES = 'besides'
+const SECOND_TOPIC = 'besides'
 
 export interface ScheduleOptions {
   readonly seed: number
@@ -29,7 +29,7 @@ export interface ScheduleReport extends LedgerReport {
   /** Inconsistencies between the records consumed during the faults and the final content of the log. */
   readonly misread: readonly string[]
   /** The send errors of producers that started during the faults. */
-  readonly refused: readonly string[]
+  readonly producerErrors: readonly string[]
   /** The injected faults and admin requests in order, followed by a summary of the failed sends. */
   readonly steps: readonly string[]
 }
@@ -57,7 +57,7 @@ export async function runSchedule(options: ScheduleOptions): Promise<ScheduleRep
         'min.insync.replicas': String(1 + random.below(2))
       }
     })
-    await weir.admin.createTopic({ name: BESIDES, partitions: 2, replicationFactor: 3 })
+    await weir.admin.createTopic({ name: SECOND_TOPIC, partitions: 2, replicationFactor: 3 })
     const ledger = new Ledger(weir, {
       topic: TOPIC,
       partitions: PARTITIONS,
@@ -65,13 +65,13 @@ export async function runSchedule(options: ScheduleOptions): Promise<ScheduleRep
       producer: { batchBytes: 8_000 }
     }).start()
     await ledger.progress()
-    const endReading = readAlong(weir, ledger)
-    const faults = new Faults(cluster, weir, random)
+    const endReading = startConcurrentReader(weir, ledger)
+    const faults = new FaultInjector(cluster, weir, random)
     try {
-      return await judge(cluster, { weir, ledger, endReading, faults, durationMs: options.durationMs })
+      return await runAndVerify(cluster, { weir, ledger, endReading, faults, durationMs: options.durationMs })
     } catch (error) {
       ledger.stop().catch(noop)
-      throw new Error(`${String(error)}\n${faults.steps.join('\n')}\n${await layout(weir)}`, { cause: error })
+      throw new Error(`${String(error)}\n${faults.steps.join('\n')}\n${await describeLayout(weir)}`, { cause: error })
     }
   } finally {
     await cluster.close()
@@ -79,13 +79,13 @@ export async function runSchedule(options: ScheduleOptions): Promise<ScheduleRep
 }
 
 /** Injects the faults, waits for the cluster to recover, and checks the log. */
-async function judge(
+async function runAndVerify(
   cluster: Cluster,
   run: {
     readonly weir: Weir
     readonly ledger: Ledger
     readonly endReading: () => Promise<void>
-    readonly faults: Faults
+    readonly faults: FaultInjector
     readonly durationMs: number
   }
 ): Promise<ScheduleReport> {
@@ -93,7 +93,7 @@ async function judge(
   await faults.run(durationMs)
   await restoreAll(cluster)
   faults.note('all nodes are running')
-  await faults.answered()
+  await faults.adminCallsCompleted()
   await Promise.all([1, 2, 3].map((id) => weir.admin.resumeBroker(id)))
   faults.note('all admin requests have completed')
   await ledger.progress()
@@ -103,11 +103,16 @@ async function judge(
   faults.note('all records have been read')
   await expectSameReplicas(cluster, weir, TOPIC)
   faults.note('all replicas are equal')
-  return { ...report, misread: ledger.misread, refused: faults.refused, steps: [...faults.steps, ...reasons(ledger)] }
+  return {
+    ...report,
+    misread: ledger.misread,
+    producerErrors: faults.producerErrors,
+    steps: [...faults.steps, ...summarizeFailures(ledger)]
+  }
 }
 
 /** Describes the state of each broker and the leader and ISR of each partition, for failure messages. */
-async function layout(weir: Weir): Promise<string> {
+async function describeLayout(weir: Weir): Promise<string> {
   const { brokers } = await weir.admin.describeCluster()
   const { partitions } = await weir.admin.describeTopic(TOPIC)
   return [
@@ -120,15 +125,15 @@ async function layout(weir: Weir): Promise<string> {
 }
 
 /** Summarizes the failed sends with one line per error name, including a sample message. */
-function reasons({ failures }: Ledger): string[] {
+function summarizeFailures({ failures }: Ledger): string[] {
   return [...new Set(failures.map(({ name }) => name))].map((name) => {
-    const those = failures.filter((failure) => failure.name === name)
-    return `${those.length} sends failed with ${name}, such as: ${those[0]!.message}`
+    const matching = failures.filter((failure) => failure.name === name)
+    return `${matching.length} sends failed with ${name}, such as: ${matching[0]!.message}`
   })
 }
 
 /** Starts consuming from the beginning and reports problems in `ledger.misread`. Returns a function that stops it. */
-function readAlong(weir: Weir, ledger: Ledger): () => Promise<void> {
+function startConcurrentReader(weir: Weir, ledger: Ledger): () => Promise<void> {
   const consumer = weir.consumer({ topics: [TOPIC], from: 'start' })
   const see = ledger.reader('the concurrent reader')
   const reading = (async () => {
@@ -140,17 +145,17 @@ function readAlong(weir: Weir, ledger: Ledger): () => Promise<void> {
   }
 }
 
-class Faults {
+class FaultInjector {
   readonly #cluster: Cluster
   readonly #weir: Weir
   readonly #random: Random
   readonly #nodes: readonly TestNode[]
   /** The operation in progress on each node. A node runs only one operation at a time. */
   readonly #busy = new Map<TestNode, Promise<void>>()
-  readonly #asked = new Set<Promise<void>>()
+  readonly #adminCalls = new Set<Promise<void>>()
   readonly #isolated = new Set<TestNode>()
   readonly steps: string[] = []
-  readonly refused: string[] = []
+  readonly producerErrors: string[] = []
   readonly #startMs = systemClock().monotonicMs()
   #topics = 0
 
@@ -172,8 +177,8 @@ class Faults {
   }
 
   /** Resolves when all admin requests have completed. */
-  async answered(): Promise<void> {
-    await Promise.all(this.#asked)
+  async adminCallsCompleted(): Promise<void> {
+    await Promise.all(this.#adminCalls)
   }
 
   #step(): void {
@@ -222,11 +227,11 @@ class Faults {
   async #loseDisk(): Promise<void> {
     const broker = this.#cluster.brokers[this.#random.below(3)]!
     // The ISR is only reliable once the controllers have seen every earlier restart.
-    const calm =
+    const isStable =
       this.#busy.size === 0 &&
       this.#isolated.size === 0 &&
       this.#nodes.every(({ state, isActive }) => state === 'running' && isActive)
-    if (!calm || !(await this.#allInSync())) return
+    if (!isStable || !(await this.#allInSync())) return
     this.note(`broker ${broker.id} loses its disk`)
     await broker.kill()
     await broker.disk.remove(broker.directory)
@@ -259,19 +264,19 @@ class Faults {
     const id = 1 + this.#random.below(3)
     const step = (what: string, call: () => Promise<unknown>) => {
       this.note(what)
-      const asked = call()
+      const pending = call()
         .then(noop, noop)
         .finally(() => {
-          this.#asked.delete(asked)
+          this.#adminCalls.delete(pending)
         })
-      this.#asked.add(asked)
+      this.#adminCalls.add(pending)
     }
     if (kind < 13) return step('elect preferred leaders', () => admin.electLeaders([]))
     if (kind < 16) {
       return step('start a new producer', async () => {
         const producer = this.#weir.producer({ deliveryTimeoutMs: 60_000 })
-        await producer.send({ topic: BESIDES, value: 'x' }).catch((error: unknown) => {
-          this.refused.push(String(error))
+        await producer.send({ topic: SECOND_TOPIC, value: 'x' }).catch((error: unknown) => {
+          this.producerErrors.push(String(error))
         })
         await producer.close()
       })

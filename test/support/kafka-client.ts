@@ -8,16 +8,16 @@ import { parseAddress } from '../../src/base/address.ts'
 import { readResponse, writeRequest, type Api } from '../../src/kafka/api.ts'
 import type { Received, Sent, Shape } from '../../src/kafka/schema.ts'
 
-interface Waiting {
+interface PendingRequest {
   readonly api: Api
   readonly version: number
   readonly correlationId: number
-  readonly answered: Deferred<unknown>
+  readonly response: Deferred<unknown>
 }
 
 export class KafkaClient {
   readonly #socket: Socket
-  readonly #waiting: Waiting[] = []
+  readonly #pending: PendingRequest[] = []
   readonly #closed = deferred<void>()
   #received = Buffer.alloc(0)
   #lastId = 0
@@ -25,14 +25,14 @@ export class KafkaClient {
   private constructor(socket: Socket) {
     this.#socket = socket
     socket.on('data', (bytes: Buffer) => {
-      this.#take(bytes)
+      this.#receive(bytes)
     })
     socket.on('error', () => {
       /* 'close' follows */
     })
     socket.on('close', () => {
       this.#closed.resolve()
-      for (const { api, answered } of this.#waiting) answered.reject(new Error(`${api.name}: the connection is closed`))
+      for (const { api, response } of this.#pending) response.reject(new Error(`${api.name}: the connection is closed`))
     })
   }
 
@@ -66,12 +66,12 @@ export class KafkaClient {
     alter?: (frame: Buffer) => void
   ): Promise<Received<Res>> {
     const correlationId = ++this.#lastId
-    const answered = deferred<unknown>()
-    this.#waiting.push({ api, version, correlationId, answered })
+    const response = deferred<unknown>()
+    this.#pending.push({ api, version, correlationId, response })
     const frame = Buffer.concat(writeRequest(api, { version, correlationId, clientId: 'test' }, request))
     alter?.(frame)
     this.write(frame)
-    return answered.promise as Promise<Received<Res>>
+    return response.promise as Promise<Received<Res>>
   }
 
   /** Sends a request for which the broker sends no response. */
@@ -87,20 +87,20 @@ export class KafkaClient {
     this.#socket.destroy()
   }
 
-  #take(bytes: Buffer): void {
+  #receive(bytes: Buffer): void {
     this.#received = Buffer.concat([this.#received, bytes])
     while (this.#received.length >= 4 && this.#received.length >= 4 + this.#received.readInt32BE()) {
       const end = 4 + this.#received.readInt32BE()
       const frame = this.#received.subarray(4, end)
       this.#received = this.#received.subarray(end)
-      this.#answer(frame)
+      this.#handleResponse(frame)
     }
   }
 
-  #answer(frame: Uint8Array): void {
-    const { api, version, correlationId, answered } = this.#waiting.shift()!
+  #handleResponse(frame: Uint8Array): void {
+    const { api, version, correlationId, response } = this.#pending.shift()!
     const got = readResponse(api, version, frame)
-    if (got.correlationId === correlationId) answered.resolve(got.response)
-    else answered.reject(new Error(`expected correlation id ${correlationId}, got ${got.correlationId}`))
+    if (got.correlationId === correlationId) response.resolve(got.response)
+    else response.reject(new Error(`expected correlation id ${correlationId}, got ${got.correlationId}`))
   }
 }

@@ -4,23 +4,25 @@ import { expect } from 'chai'
 
 import { bytes, text } from './bytes.ts'
 import { failureOf } from './failures.ts'
-import { outlivesKills, outlivesPowerLosses } from './kv-crashes.ts'
-import { drop, entries, put, type KvPlace } from './kv-place.ts'
+import { checkKills, checkPowerLosses } from './kv-crashes.ts'
+import { drop, entries, put, type KvFixture } from './kv-fixture.ts'
 
-type Declare = (what: string, test: (place: KvPlace) => Promise<void>) => void
+type DeclareTest = (what: string, test: (fixture: KvFixture) => Promise<void>) => void
 
 /** Declares the contract tests. `run` runs one test against the implementation's fixture. */
-export function behavesAsKeyValueStore(run: (test: (place: KvPlace) => Promise<void>) => Promise<void>): void {
-  const does: Declare = (what, test) => {
+export function behavesAsKeyValueStore(run: (test: (fixture: KvFixture) => Promise<void>) => Promise<void>): void {
+  const does: DeclareTest = (what, test) => {
     it(what, () => run(test))
   }
   readsWhatWasWritten(does)
-  keepsItsOwn(does)
-  does('keeps all writes when the process is killed', (place) => outlivesKills(place))
-  does('loses only the latest unsynced batches, and never part of one, on power loss', (place) => outlivesPowerLosses(place))
+  isolatesItsData(does)
+  does('keeps all writes when the process is killed', (fixture) => checkKills(fixture))
+  does('loses only the latest unsynced batches, and never part of one, on power loss', (fixture) =>
+    checkPowerLosses(fixture)
+  )
 }
 
-function readsWhatWasWritten(does: Declare): void {
+function readsWhatWasWritten(does: DeclareTest): void {
   does('returns the last value written, including within a batch', async ({ open, newPath }) => {
     const store = await open(newPath())
     expect(await store.get(bytes('a'))).to.equal(undefined)
@@ -68,7 +70,7 @@ function readsWhatWasWritten(does: Declare): void {
   })
 }
 
-function keepsItsOwn(does: Declare): void {
+function isolatesItsData(does: DeclareTest): void {
   does('copies the buffers that it receives and returns', async ({ open, newPath }) => {
     const store = await open(newPath())
     const key = bytes('k')

@@ -6,62 +6,62 @@ import { isDeepStrictEqual } from 'node:util'
 import { seededRandom } from '../../src/base/seeded-random.ts'
 import type { KvOp } from '../../src/ports.ts'
 import { text } from './bytes.ts'
-import { drop, entries, put, type KvPlace } from './kv-place.ts'
+import { drop, entries, put, type KvFixture } from './kv-fixture.ts'
 
 const KEYS = 8
 
-export async function outlivesKills(place: KvPlace): Promise<void> {
-  for (const { written, found } of await liveAndDie(place, 4, (path) => place.kill(path))) {
+export async function checkKills(fixture: KvFixture): Promise<void> {
+  for (const { written, found } of await runCrashCycles(fixture, 4, (path) => fixture.kill(path))) {
     expect(found).to.equal(written)
   }
 }
 
-export async function outlivesPowerLosses(place: KvPlace): Promise<void> {
-  const lives = await liveAndDie(place, 12, (path) => place.losePower(path))
+export async function checkPowerLosses(fixture: KvFixture): Promise<void> {
+  const cycles = await runCrashCycles(fixture, 12, (path) => fixture.losePower(path))
   expect(
-    lives.some(({ written, found }) => found < written),
+    cycles.some(({ written, found }) => found < written),
     'at least one power loss discarded a batch'
   ).to.equal(true)
 }
 
 /** The number of batches written before a crash, and the number of those found after it. */
-interface Life {
+interface CrashCycle {
   readonly written: number
   readonly found: number
 }
 
-type State = ReadonlyMap<string, string>
+type StoreContent = ReadonlyMap<string, string>
 
 /**
  * Repeatedly writes random batches, crashes and reopens the store. After each crash the store must contain a prefix of
  * the batches that includes every synced batch.
  */
-async function liveAndDie(
-  { open, newPath }: KvPlace,
-  lives: number,
-  die: (path: string) => Promise<void>
-): Promise<readonly Life[]> {
-  const random = seededRandom(lives)
+async function runCrashCycles(
+  { open, newPath }: KvFixture,
+  cycles: number,
+  crash: (path: string) => Promise<void>
+): Promise<readonly CrashCycle[]> {
+  const random = seededRandom(cycles)
   const path = newPath()
-  const seen: Life[] = []
-  let content: State = new Map()
-  for (let life = 0; life < lives; life++) {
+  const seen: CrashCycle[] = []
+  let content: StoreContent = new Map()
+  for (let cycle = 0; cycle < cycles; cycle++) {
     const store = await open(path)
     const states = [content]
     let synced = 0
     const written = 1 + random.below(8)
     for (let batch = 1; batch <= written; batch++) {
-      const ops = randomBatch(`${life}.${batch}`, random)
+      const ops = randomBatch(`${cycle}.${batch}`, random)
       states.push(after(states.at(-1)!, ops))
       const durability = random.below(4) === 0 ? 'sync' : 'lazy'
       await store.write(ops, durability)
       if (durability === 'sync') synced = batch
     }
-    await die(path)
+    await crash(path)
     const again = await open(path)
     const left = await entries(again, '', 'z')
     const found = states.findIndex((state) => isDeepStrictEqual(left, lines(state)))
-    expect(found, `crash ${life}: batches recovered (${written} written, ${synced} synced)`).to.be.at.least(synced)
+    expect(found, `crash ${cycle}: batches recovered (${written} written, ${synced} synced)`).to.be.at.least(synced)
     seen.push({ written, found })
     content = states[found]!
     await again.close()
@@ -79,7 +79,7 @@ function randomBatch(name: string, random: { below(bound: number): number }): re
   return ops
 }
 
-function after(state: State, ops: readonly KvOp[]): State {
+function after(state: StoreContent, ops: readonly KvOp[]): StoreContent {
   const next = new Map(state)
   for (const op of ops) {
     if (op.kind === 'put') next.set(text(op.key), text(op.value))
@@ -88,6 +88,6 @@ function after(state: State, ops: readonly KvOp[]): State {
   return next
 }
 
-function lines(state: State): readonly string[] {
+function lines(state: StoreContent): readonly string[] {
   return [...state].map(([key, value]) => `${key}=${value}`).sort()
 }

@@ -14,7 +14,7 @@ const TICK_MS = 4
 const BURST_MS = 20
 const POLL_MS = 10
 /** The workload pauses while this many records are in flight. */
-const UNANSWERED_MAX = 20_000
+const IN_FLIGHT_MAX = 20_000
 const KEYS_PER_PARTITION = 3
 /** The producer's delivery timeout, which is longer than any fault that a test injects. */
 const DELIVERY_TIMEOUT_MS = 60_000
@@ -39,7 +39,7 @@ export interface LedgerReport extends ViolationCounts {
   readonly unavailableMs: number
 }
 
-interface Sent extends SentRecord {
+interface LedgerRecord extends SentRecord {
   readonly partition: number
   location: RecordLocation | undefined
 }
@@ -48,9 +48,9 @@ export class Ledger {
   readonly #weir: Weir
   readonly #options: Required<Omit<LedgerOptions, 'producer'>>
   readonly #producer: Producer
-  readonly #sent: Sent[] = []
+  readonly #sent: LedgerRecord[] = []
   /** The sent records of each key, indexed by their number. */
-  readonly #byKey = new Map<string, Sent[]>()
+  readonly #byKey = new Map<string, LedgerRecord[]>()
   readonly #readers = new Readers((misreading, what) => {
     this.misread.push(`${misreading}: ${what}`)
   })
@@ -59,10 +59,10 @@ export class Ledger {
   readonly #failures: WeirError[] = []
   /** For each partition with records in flight, the time since which it has acknowledged nothing. */
   readonly #waitingSince = new Map<number, number>()
-  readonly #unanswered = new Map<number, number>()
+  readonly #inFlightByPartition = new Map<number, number>()
   readonly #padding: string
   #longestGapMs = 0
-  #open = 0
+  #inFlight = 0
   #running: Promise<void> | undefined
   #stopping = false
 
@@ -74,7 +74,7 @@ export class Ledger {
   }
 
   get ackedCount(): number {
-    return this.#sent.reduce((sum, { location: place }) => sum + (place === undefined ? 0 : 1), 0)
+    return this.#sent.reduce((sum, { location }) => sum + (location === undefined ? 0 : 1), 0)
   }
   get failures(): readonly WeirError[] {
     return this.#failures
@@ -112,8 +112,8 @@ export class Ledger {
     return until(() => {
       const byPartition = new Array<number>(this.#options.partitions).fill(0)
       for (let index = from; index < this.#sent.length; index++) {
-        const { location: place, partition } = this.#sent[index]!
-        if (place !== undefined) byPartition[partition]!++
+        const { location, partition } = this.#sent[index]!
+        if (location !== undefined) byPartition[partition]!++
       }
       return Promise.resolve(
         byPartition.every((acked) => acked >= count)
@@ -126,15 +126,15 @@ export class Ledger {
   /** Stops producing, reads every partition from start to end, and reports the violations. */
   async check(): Promise<LedgerReport> {
     await this.stop()
-    const found = new ReadBack<Sent>()
+    const found = new ReadBack<LedgerRecord>()
     const ends = new Map<string, number>()
     const see = this.reader('the final reader')
     const consumer = this.#weir.consumer({ topics: [this.#options.topic], from: 'start', until: 'end' })
     for await (const record of consumer) {
-      const place = placeOf(record)
+      const location = locationOf(record)
       see(record)
-      found.take(place, this.#identify(record))
-      ends.set(place.log, place.offset + 1)
+      found.take(location, this.#identify(record))
+      ends.set(location.log, location.offset + 1)
     }
     await consumer.close()
     for (let partition = 0; partition < this.#options.partitions; partition++) {
@@ -154,12 +154,12 @@ export class Ledger {
   reader(name: string): (record: ConsumedRecord) => void {
     const see = this.#readers.begin(name, 0)
     return (record) => {
-      see(placeOf(record), textOf(record.value), this.#identify(record) !== undefined)
+      see(locationOf(record), textOf(record.value), this.#identify(record) !== undefined)
     }
   }
 
   /** Returns the sent record that matches a consumed record, or undefined if no such record was sent. */
-  #identify({ key, value, partition }: ConsumedRecord): Sent | undefined {
+  #identify({ key, value, partition }: ConsumedRecord): LedgerRecord | undefined {
     const read = parse(textOf(value), textOf(key))
     const sent = read === undefined ? undefined : this.#byKey.get(read.key)?.[read.number]
     return sent?.partition === partition ? sent : undefined
@@ -168,13 +168,13 @@ export class Ledger {
   async #run(): Promise<void> {
     const { perSecond, partitions } = this.#options
     const startMs = systemClock().monotonicMs()
-    let made = 0
+    let generated = 0
     while (!this.#stopping) {
       const due = Math.floor(((systemClock().monotonicMs() - startMs) * perSecond) / 1000)
       // On a busy machine, let the rate drop. Catching up would only add more load.
-      made = Math.max(made, due - Math.ceil((BURST_MS * perSecond) / 1000))
-      for (; made < due; made++) {
-        if (this.#open < UNANSWERED_MAX) this.#send(this.#sent.length % partitions, this.#sent.length)
+      generated = Math.max(generated, due - Math.ceil((BURST_MS * perSecond) / 1000))
+      for (; generated < due; generated++) {
+        if (this.#inFlight < IN_FLIGHT_MAX) this.#send(this.#sent.length % partitions, this.#sent.length)
       }
       await pause(TICK_MS)
     }
@@ -185,31 +185,31 @@ export class Ledger {
     const line = this.#byKey.get(key) ?? []
     this.#byKey.set(key, line)
     const number = line.length
-    const sent: Sent = { sequence: key, number, partition, location: undefined }
+    const sent: LedgerRecord = { sequence: key, number, partition, location: undefined }
     line.push(sent)
     this.#sent.push(sent)
-    this.#open++
-    const waiting = this.#unanswered.get(partition) ?? 0
-    this.#unanswered.set(partition, waiting + 1)
+    this.#inFlight++
+    const waiting = this.#inFlightByPartition.get(partition) ?? 0
+    this.#inFlightByPartition.set(partition, waiting + 1)
     if (waiting === 0) this.#waitingSince.set(partition, systemClock().monotonicMs())
     const value = format(key, number, this.#padding, this.#options.valueBytes)
     this.#producer.send({ topic: this.#options.topic, partition, key, value }).then(
       (delivery) => {
-        sent.location = placeOf(delivery)
-        this.#answered(partition, true)
+        sent.location = locationOf(delivery)
+        this.#onSendCompleted(partition, true)
       },
       (error: unknown) => {
         if (!(error instanceof WeirError)) throw error
         this.#failures.push(error)
-        this.#answered(partition, false)
+        this.#onSendCompleted(partition, false)
       }
     )
   }
 
-  #answered(partition: number, acknowledged: boolean): void {
-    this.#open--
-    const left = this.#unanswered.get(partition)! - 1
-    this.#unanswered.set(partition, left)
+  #onSendCompleted(partition: number, acknowledged: boolean): void {
+    this.#inFlight--
+    const left = this.#inFlightByPartition.get(partition)! - 1
+    this.#inFlightByPartition.set(partition, left)
     const sinceMs = this.#waitingSince.get(partition)
     const nowMs = systemClock().monotonicMs()
     if (acknowledged) {
@@ -221,7 +221,7 @@ export class Ledger {
 }
 
 /** The counts of a report without violations. Use as `expect(report).to.include(NO_VIOLATIONS)`. */
-export const KEPT = { ackedLost: 0, duplicated: 0, reordered: 0, corrupt: 0 } as const
+export const NO_VIOLATIONS = { ackedLost: 0, duplicated: 0, reordered: 0, corrupt: 0 } as const
 
 export function pause(ms: number): Promise<void> {
   return sleep(systemTimers(), ms)
@@ -255,7 +255,7 @@ function parse(text: string, key: string): { readonly key: string; readonly numb
   return checksum(body) === text.slice(0, 8) && named === key ? { key, number: Number(number) } : undefined
 }
 
-function placeOf({ partition, offset }: { readonly partition: number; readonly offset: number }): RecordLocation {
+function locationOf({ partition, offset }: { readonly partition: number; readonly offset: number }): RecordLocation {
   return { log: String(partition), offset }
 }
 

@@ -16,46 +16,50 @@ export type Misreading =
   | 'vanished'
 
 /** Checks the next record of a reader. `isKnown` is true if a client sent this value to this log. */
-export type Reader = (place: RecordLocation, value: string, isKnown: boolean) => void
+export type Reader = (location: RecordLocation, value: string, isKnown: boolean) => void
 
 export class Readers {
-  readonly #blame: (misreading: Misreading, what: string) => void
+  readonly #report: (misreading: Misreading, what: string) => void
   /** The first value read at each offset, keyed by log and then by offset. */
   readonly #values = new Map<string, Map<number, string>>()
   readonly #ends = new Map<string, number>()
 
-  constructor(blame: (misreading: Misreading, what: string) => void) {
-    this.#blame = blame
+  constructor(report: (misreading: Misreading, what: string) => void) {
+    this.#report = report
   }
 
   /** Creates a reader that must start at offset `from` in every log. Without `from`, it may start at any offset. */
   begin(name: string, from?: number): Reader {
     const next = new Map<string, number>()
-    return (place, value, isKnown) => {
-      const { log, offset } = place
+    return (location, value, isKnown) => {
+      const { log, offset } = location
       const expected = next.get(log) ?? from ?? offset
       next.set(log, offset + 1)
       if (offset !== expected) {
-        this.#blame(
+        this.#report(
           offset > expected ? 'poll-skip' : 'nonmonotonic-poll',
-          `${name} received ${show(place)}, expected offset ${expected}`
+          `${name} received ${show(location)}, expected offset ${expected}`
         )
       }
-      this.#compare(name, place, value)
-      if (!isKnown) this.#blame('phantom', `${name} read ${shorten(value)} at ${show(place)}, but no client sent that value to this log`)
+      this.#compare(name, location, value)
+      if (!isKnown)
+        this.#report(
+          'phantom',
+          `${name} read ${shorten(value)} at ${show(location)}, but no client sent that value to this log`
+        )
     }
   }
 
-  #compare(name: string, place: RecordLocation, value: string): void {
-    const { log, offset } = place
+  #compare(name: string, location: RecordLocation, value: string): void {
+    const { log, offset } = location
     let values = this.#values.get(log)
     if (values === undefined) this.#values.set(log, (values = new Map<number, string>()))
     const known = values.get(offset)
     if (known === undefined) values.set(offset, value)
     else if (known !== value) {
-      this.#blame(
+      this.#report(
         'changed-value',
-        `${name} read ${shorten(value)} at ${show(place)}, where ${shorten(known)} was read before`
+        `${name} read ${shorten(value)} at ${show(location)}, where ${shorten(known)} was read before`
       )
     }
     this.#ends.set(log, Math.max(this.#ends.get(log) ?? 0, offset + 1))
@@ -64,7 +68,7 @@ export class Readers {
   /** Checks the final end offset (exclusive) of `log`. Call this after all writes have stopped. */
   ended(log: string, end: number): void {
     const seen = this.#ends.get(log) ?? 0
-    if (end < seen) this.#blame('vanished', `${log} ends at ${end}, but offsets up to ${seen} were read before`)
+    if (end < seen) this.#report('vanished', `${log} ends at ${end}, but offsets up to ${seen} were read before`)
   }
 }
 

@@ -6,13 +6,13 @@ import { makeTempDir } from './paths.ts'
 
 /** Returns a function that creates an empty directory and returns its path. Must be called inside a `describe`. */
 export function scratch(name: string): () => string {
-  const made: ReturnType<typeof makeTempDir>[] = []
+  const created: ReturnType<typeof makeTempDir>[] = []
   after(() => {
-    for (const dir of made.splice(0)) dir.remove()
+    for (const dir of created.splice(0)) dir.remove()
   })
   return () => {
     const dir = makeTempDir(name)
-    made.push(dir)
+    created.push(dir)
     return dir.path
   }
 }

@@ -3,7 +3,7 @@
 import { expect } from 'chai'
 
 import type { Outcome, SeedTask } from '../sim/run-seed.ts'
-import { WorkerPool, type Answer } from './worker-pool.ts'
+import { WorkerPool, type TaskOutcome } from './worker-pool.ts'
 
 const PROGRAM = new URL('../sim/worker/main.js', import.meta.url)
 const raft = (seed: number, tree = '.'): SeedTask => ({ simulator: 'raft', tree, seed, length: 20 })
@@ -12,22 +12,22 @@ describe('WorkerPool', () => {
   it('runs every task once, and continues after a task crashes its worker', async () => {
     const pool = new WorkerPool<SeedTask, Outcome>(PROGRAM, 50_000, 2)
     const tasks = [1, 2, 3, 4, 5, 6].map((seed) => raft(seed, seed === 2 ? 'nowhere' : '.'))
-    const answers = new Map<number, Answer<Outcome>>()
+    const outcomes = new Map<number, TaskOutcome<Outcome>>()
     try {
       await pool.all(
         () => tasks.shift(),
-        ({ seed }, answer) => {
-          expect(answers.has(seed)).to.equal(false)
-          answers.set(seed, answer)
+        ({ seed }, outcome) => {
+          expect(outcomes.has(seed)).to.equal(false)
+          outcomes.set(seed, outcome)
         }
       )
     } finally {
       pool.close()
     }
-    expect([...answers.keys()]).to.have.members([1, 2, 3, 4, 5, 6])
-    for (const [seed, answer] of answers) {
-      if (seed !== 2) expect(answer).to.have.property('result').that.has.property('hash')
-      else expect(answer).to.include({ lost: 'crash' }).and.to.have.property('why').that.includes('nowhere')
+    expect([...outcomes.keys()]).to.have.members([1, 2, 3, 4, 5, 6])
+    for (const [seed, outcome] of outcomes) {
+      if (seed !== 2) expect(outcome).to.have.property('result').that.has.property('hash')
+      else expect(outcome).to.include({ lost: 'crash' }).and.to.have.property('why').that.includes('nowhere')
     }
   })
 })

@@ -16,7 +16,7 @@ const V8_FLAGS = [
 ]
 const STDERR_TAIL_CHARS = 2_000
 
-interface Done<Result> {
+interface CompletedTask<Result> {
   readonly result: Result
   readonly cpuMs: number
 }
@@ -25,7 +25,7 @@ export interface LostTask {
   readonly lost: 'hang' | 'crash'
   readonly why: string
 }
-export type Answer<Result> = Done<Result> | LostTask
+export type TaskOutcome<Result> = CompletedTask<Result> | LostTask
 
 interface Worker {
   readonly process: ChildProcess
@@ -49,33 +49,36 @@ export class WorkerPool<Task, Result> {
   }
 
   /** Runs one task on the next free worker. */
-  async do(task: Task): Promise<Answer<Result>> {
+  async do(task: Task): Promise<TaskOutcome<Result>> {
     const worker =
       this.#idle.pop() ??
       (await new Promise<Worker>((resolve) => {
         this.#waiting.push(resolve)
       }))
-    const answer = await ask<Result>(worker, task, this.#limitMs)
-    if ('lost' in answer) this.#endWorker(worker)
-    const next = 'lost' in answer ? this.#startWorker() : worker
+    const outcome = await runOnWorker<Result>(worker, task, this.#limitMs)
+    if ('lost' in outcome) this.#killWorker(worker)
+    const next = 'lost' in outcome ? this.#startWorker() : worker
     const first = this.#waiting.shift()
     if (first === undefined) this.#idle.push(next)
     else first(next)
-    return answer
+    return outcome
   }
 
   /** Runs the tasks that `next` returns on all workers, until it returns undefined. */
-  async all(next: () => Task | undefined, took: (task: Task, answer: Answer<Result>) => void): Promise<void> {
+  async all(
+    next: () => Task | undefined,
+    onOutcome: (task: Task, outcome: TaskOutcome<Result>) => void
+  ): Promise<void> {
     await Promise.all(
       Array.from({ length: this.size }, async () => {
-        for (let task = next(); task !== undefined; task = next()) took(task, await this.do(task))
+        for (let task = next(); task !== undefined; task = next()) onOutcome(task, await this.do(task))
       })
     )
   }
 
   /** Kills the workers, even in the middle of a task. */
   close(): void {
-    for (const worker of this.#workers) this.#endWorker(worker)
+    for (const worker of this.#workers) this.#killWorker(worker)
   }
 
   #startWorker(): Worker {
@@ -88,25 +91,25 @@ export class WorkerPool<Task, Result> {
     return worker
   }
 
-  #endWorker(worker: Worker): void {
+  #killWorker(worker: Worker): void {
     this.#workers.delete(worker)
     worker.process.kill('SIGKILL')
   }
 }
 
-function ask<Result>(worker: Worker, task: unknown, limitMs: number): Promise<Answer<Result>> {
+function runOnWorker<Result>(worker: Worker, task: unknown, limitMs: number): Promise<TaskOutcome<Result>> {
   const { process: child } = worker
   return new Promise((resolve) => {
-    const settle = (answer: Answer<Result>) => {
+    const settle = (outcome: TaskOutcome<Result>) => {
       clearTimeout(timer)
       child.removeAllListeners()
-      resolve(answer)
+      resolve(outcome)
     }
     const timer = setTimeout(() => {
       settle({ lost: 'hang', why: `no result within ${limitMs / 1000} s` })
     }, limitMs)
     child.once('message', (message) => {
-      settle(message as Done<Result>)
+      settle(message as CompletedTask<Result>)
     })
     child.once('exit', (code, signal) => {
       settle({ lost: 'crash', why: `the process exited with ${signal ?? code}: ${worker.stderrTail}` })
@@ -119,14 +122,14 @@ function ask<Result>(worker: Worker, task: unknown, limitMs: number): Promise<An
 
 /** Runs in a worker process, and responds to each task with the result of `work`. */
 export function serve(work: (task: never) => Promise<unknown>): void {
-  const answer = async (task: never) => {
+  const outcome = async (task: never) => {
     const before = process.cpuUsage()
     const result = await work(task)
     const { user, system } = process.cpuUsage(before)
-    process.send!({ result, cpuMs: (user + system) / 1000 } satisfies Done<unknown>)
+    process.send!({ result, cpuMs: (user + system) / 1000 } satisfies CompletedTask<unknown>)
   }
   // If `work` rejects, the process exits and the pool reports the task as lost.
   process.on('message', (message) => {
-    void answer(message as never)
+    void outcome(message as never)
   })
 }

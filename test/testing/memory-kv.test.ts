@@ -6,7 +6,7 @@ import { memoryStores } from '../../src/testing/memory-kv.ts'
 import { bytes } from '../support/bytes.ts'
 import { failureOf } from '../support/failures.ts'
 import { behavesAsKeyValueStore } from '../support/kv-contract.ts'
-import { drop, entries, put } from '../support/kv-place.ts'
+import { drop, entries, put } from '../support/kv-fixture.ts'
 
 describe('memoryStores', () => {
   const shared = memoryStores()

@@ -13,7 +13,7 @@ import { NODE_FLAGS } from '../../../src/node/flags.ts'
 import { findJars } from '../../interop/jars.ts'
 import { builtPath, repoPath } from '../../support/paths.ts'
 import { KafkaClients } from '../peers/kafka/clients.ts'
-import { weirSide } from '../peers/kafka/side.ts'
+import { weirSide } from '../peers/kafka/compared-cluster.ts'
 
 const POM = 'test/bench/peers/kafka/pom.xml'
 const DIR = repoPath('.cache/profiles')

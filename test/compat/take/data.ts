@@ -8,7 +8,7 @@ import type { CodecName, NewTopic, OutgoingRecord, Producer, Weir } from '../../
 import { makeTempDir } from '../../support/paths.ts'
 import { storedLines, topicLines } from '../stored.ts'
 import { fillAcls, fillCoordinated } from './coordinated-data.ts'
-import { ended, type Release, type UpDocument } from './release.ts'
+import { stopProcess, type Release, type UpDocument } from './release.ts'
 import { until } from './until.ts'
 
 const CODECS: readonly CodecName[] = ['none', 'gzip', 'snappy', 'lz4', 'zstd']
@@ -17,7 +17,7 @@ const EPOCH_MS = Date.UTC(2026, 0, 1)
 /**
  * Files left out of the archive. Each start re-creates them, and they hold machine-specific addresses, paths or pids.
  */
-const LEFT_OUT = /^(config\.json|log|LOG|LOG\.old|LOCK|lock|\.lock|compile-cache)$/
+const EXCLUDED_FILES = /^(config\.json|log|LOG|LOG\.old|LOCK|lock|\.lock|compile-cache)$/
 /** The number of records per codec and topic, which is enough for several segments per partition. */
 const RECORDS = 36
 const WAIT_MS = 30_000
@@ -51,7 +51,7 @@ const TOPICS: readonly NewTopic[] = [
 ]
 
 /** Writes the archive `data.tar.gz` and its expected listing `data.txt` to the directory `into`. */
-export async function takeData(release: Release, port: number, into: string): Promise<void> {
+export async function recordData(release: Release, port: number, into: string): Promise<void> {
   const dir = makeTempDir('compat-data')
   try {
     const lines = await filled(release, port, dir.path)
@@ -110,7 +110,7 @@ async function onCluster<T>(
       await weir.close()
     }
   } finally {
-    await ended(up.process, 'SIGINT')
+    await stopProcess(up.process, 'SIGINT')
   }
 }
 
@@ -152,7 +152,7 @@ async function crash(weir: Weir, document: UpDocument, release: Release): Promis
     await producer.close()
     return [...before.filter((line) => !isOf(line, 'rich')), ...(await topicLines(weir, 'rich'))].sort()
   } finally {
-    await ended(second, 'SIGTERM')
+    await stopProcess(second, 'SIGTERM')
   }
 }
 
@@ -212,10 +212,11 @@ function recordOf(topic: string, index: number, text: string): OutgoingRecord {
 
 function clean(data: string): void {
   for (const entry of readdirSync(data, { recursive: true, withFileTypes: true })) {
-    if (LEFT_OUT.test(entry.name)) rmSync(join(entry.parentPath, entry.name), { recursive: true, force: true })
+    if (EXCLUDED_FILES.test(entry.name)) rmSync(join(entry.parentPath, entry.name), { recursive: true, force: true })
   }
   for (const entry of readdirSync(data, { recursive: true, withFileTypes: true })) {
     const path = join(entry.parentPath, entry.name)
-    if (entry.isFile() && readFileSync(path).includes(data)) throw new Error(`${path} contains the absolute path of the data directory`)
+    if (entry.isFile() && readFileSync(path).includes(data))
+      throw new Error(`${path} contains the absolute path of the data directory`)
   }
 }

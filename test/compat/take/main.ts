@@ -4,9 +4,9 @@ import { cpSync, mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 
 import { repoPath } from '../../support/paths.ts'
-import { takeData } from './data.ts'
+import { recordData } from './data.ts'
 import { INTERFACES } from './interface.ts'
-import { ended, Release } from './release.ts'
+import { stopProcess, Release } from './release.ts'
 import { commandOutput, nodeLines } from './running.ts'
 import { typeFiles } from './types.ts'
 
@@ -39,7 +39,7 @@ try {
   write('nodes', await nodeLines(running))
   write('output', await commandOutput(running, into))
 } finally {
-  await ended(up.process, 'SIGINT')
+  await stopProcess(up.process, 'SIGINT')
 }
 
-await takeData(release, PORT, into)
+await recordData(release, PORT, into)

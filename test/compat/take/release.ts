@@ -70,21 +70,21 @@ export class Release {
     child.once('close', () => {
       process.off('exit', kill)
     })
-    let said = ''
+    let stderr = ''
     child.stderr.setEncoding('utf8').on('data', (text: string) => {
-      said += text
+      stderr += text
     })
     const line = await Promise.race([
       once(createInterface({ input: child.stdout }), 'line') as Promise<[string]>,
       once(child, 'close').then(([code]) => {
-        throw new Error(`weir up exited with ${String(code)}: ${said}`)
+        throw new Error(`weir up exited with ${String(code)}: ${stderr}`)
       })
     ])
     return { process: child, document: JSON.parse(line[0]) as UpDocument }
   }
 }
 
-export async function ended(child: ChildProcess, signal: NodeJS.Signals): Promise<void> {
+export async function stopProcess(child: ChildProcess, signal: NodeJS.Signals): Promise<void> {
   if (child.exitCode !== null || child.signalCode !== null) return
   const exited = once(child, 'exit')
   child.kill(signal)

@@ -16,18 +16,18 @@ const HTTP_PATHS = ['/metrics', '/health', '/status', '/nowhere']
 const PROBE = 'probe'
 const TIMEOUT_MS = 10_000
 /** A long timeout, so that a busy machine does not change an exit code. */
-const PATIENT = ['--timeout', '30s']
+const LONG_TIMEOUT = ['--timeout', '30s']
 /** Metrics whose labels appear only after the first garbage collections. */
 const LATE_LABELS = /_gc_/
 
 /** A ready cluster that was started with `weir up --port BASE`. */
-export interface Running {
+export interface RunningCluster {
   readonly release: Release
   readonly base: number
   readonly document: UpDocument
 }
 
-export async function nodeLines(running: Running): Promise<readonly string[]> {
+export async function nodeLines(running: RunningCluster): Promise<readonly string[]> {
   const [{ base, document }, settings, apis] = [running, await settingLines(running), await kafkaLines(running)]
   const nodes = [
     ...document.controllers.map((node) => ({ kind: 'controller', ...node, kafka: undefined })),
@@ -73,7 +73,7 @@ function metricLines(kind: string, page: string): string[] {
 }
 
 /** Lists the topic and broker settings, including those that exist only for compatibility with Kafka's tools. */
-async function settingLines({ release, document }: Running): Promise<string[]> {
+async function settingLines({ release, document }: RunningCluster): Promise<string[]> {
   const { connect } = await release.sdk()
   const weir = await connect({ bootstrap: document.brokers.map(({ grpc }) => grpc) })
   try {
@@ -102,7 +102,7 @@ async function settingLines({ release, document }: Running): Promise<string[]> {
   }
 }
 
-async function kafkaLines({ document }: Running): Promise<string[]> {
+async function kafkaLines({ document }: RunningCluster): Promise<string[]> {
   const client = await KafkaClient.connect(document.brokers[0]!.kafka)
   try {
     const { apiKeys } = await client.send(apiVersions, 0, {})
@@ -121,7 +121,7 @@ async function kafkaLines({ document }: Running): Promise<string[]> {
  * fields.
  */
 export async function commandOutput(
-  { release, document }: Running,
+  { release, document }: RunningCluster,
   directory: string,
   omitted?: string
 ): Promise<readonly string[]> {
@@ -134,7 +134,7 @@ export async function commandOutput(
     ...command.split(' ').slice(1).map(placed),
     '--format',
     'json',
-    ...(command.includes('--timeout') ? [] : PATIENT)
+    ...(command.includes('--timeout') ? [] : LONG_TIMEOUT)
   ])
   const child = spawn(
     process.execPath,

@@ -65,8 +65,8 @@ describe(`${TRANSACTIONS} open transactions`, () => {
     return values
   }
 
-  const countIn = async (wanted: string) =>
-    (await weir.admin.listTransactions()).filter(({ state }) => state === wanted).length
+  const countIn = async (expectedState: string) =>
+    (await weir.admin.listTransactions()).filter(({ state }) => state === expectedState).length
 
   it('stay invisible to read_committed consumers and are aborted on timeout', async () => {
     const producer = weir.producer({ transactionalId: 'bystander' })

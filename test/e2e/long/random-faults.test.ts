@@ -4,7 +4,7 @@ import { expect } from 'chai'
 
 import type { ClusterOptions } from '../../../src/testing/cluster.ts'
 import { runSchedule } from '../../support/fault-schedule.ts'
-import { KEPT } from '../../support/ledger.ts'
+import { NO_VIOLATIONS } from '../../support/ledger.ts'
 
 const runs = Number(process.env['RUNS'] ?? 20)
 const first = Number(process.env['SEED'] ?? 1)
@@ -16,11 +16,11 @@ describe(`random faults, ${runs} seeds from ${first}, ${durationMs} ms each`, fu
 
   for (let seed = first; seed < first + runs; seed++) {
     it(`seed ${seed}`, async () => {
-      const { misread, refused, steps, ...report } = await runSchedule({ seed, durationMs, logLevel })
+      const { misread, producerErrors, steps, ...report } = await runSchedule({ seed, durationMs, logLevel })
       if (logLevel !== 'silent') process.stdout.write(`${steps.join('\n')}\n`)
-      expect(report, steps.join('\n')).to.include({ ...KEPT, failed: 0 })
+      expect(report, steps.join('\n')).to.include({ ...NO_VIOLATIONS, failed: 0 })
       expect(misread.slice(0, 20), steps.join('\n')).to.deep.equal([])
-      expect(refused, steps.join('\n')).to.deep.equal([])
+      expect(producerErrors, steps.join('\n')).to.deep.equal([])
     })
   }
 })

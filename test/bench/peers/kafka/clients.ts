@@ -14,41 +14,41 @@ const FLAGS = [
 ]
 const CLIENT = repoPath('test/bench/peers/kafka/Client.java')
 
-export type Figures = Readonly<Record<string, number>>
+export type BenchmarkMetrics = Readonly<Record<string, number>>
 
-export interface Production {
+export interface ProduceLoad {
   readonly records: number
   readonly bytes: number
   /** The producer properties, as KEY=VALUE. */
   readonly properties: readonly string[]
 }
 
-interface Program {
+interface ClientProcess {
   readonly process: ChildProcess
   readonly lines: AsyncIterator<string, undefined>
-  said: string
+  stderr: string
 }
 
 export class KafkaClients {
   readonly #classpath: string
-  readonly #programs = new Set<Program>()
+  readonly #programs = new Set<ClientProcess>()
   /** The processes that are not running a command, with the most recently used one last. */
-  readonly #idle: Program[] = []
+  readonly #idle: ClientProcess[] = []
 
   constructor(classpath: string) {
     this.#classpath = classpath
   }
 
   /** Runs a command of Client.java and returns its JSON result. The header of Client.java lists the commands. */
-  async client(...args: readonly string[]): Promise<Figures> {
+  async client(...args: readonly string[]): Promise<BenchmarkMetrics> {
     const out = await this.#command(args)
     const line = out.find((one) => one.startsWith('{'))
     if (line === undefined) throw new Error(`Client.java ${args[0]} printed no result: ${out.join('\n')}`)
-    return JSON.parse(line) as Figures
+    return JSON.parse(line) as BenchmarkMetrics
   }
 
   /** Runs ProducerPerformance unthrottled, and returns the steady-state rates, which exclude the first quarter. */
-  async produce(bootstrap: string, topic: string, of: Production): Promise<Figures> {
+  async produce(bootstrap: string, topic: string, of: ProduceLoad): Promise<BenchmarkMetrics> {
     const out = await this.#command([
       'produce',
       '--bootstrap-server',
@@ -77,7 +77,7 @@ export class KafkaClients {
     for (const program of this.#programs) this.#end(program)
   }
 
-  #end(program: Program): void {
+  #end(program: ClientProcess): void {
     program.process.kill('SIGKILL')
     this.#programs.delete(program)
   }
@@ -97,7 +97,7 @@ export class KafkaClients {
         const { value, done } = await program.lines.next()
         if (done === true) {
           throw new Error(
-            `Client.java exited or timed out (${COMMAND_MS / 1000} s) during ${words[0]}: ${program.said}`
+            `Client.java exited or timed out (${COMMAND_MS / 1000} s) during ${words[0]}: ${program.stderr}`
           )
         }
         const failed = value.startsWith('failed: ')
@@ -111,14 +111,18 @@ export class KafkaClients {
     }
   }
 
-  #start(): Program {
+  #start(): ClientProcess {
     const process = spawn('java', [...FLAGS, '-cp', this.#classpath, CLIENT], { stdio: 'pipe' })
-    const program: Program = { process, lines: createInterface(process.stdout)[Symbol.asyncIterator](), said: '' }
+    const program: ClientProcess = {
+      process,
+      lines: createInterface(process.stdout)[Symbol.asyncIterator](),
+      stderr: ''
+    }
     process.stderr.setEncoding('utf8').on('data', (text: string) => {
-      program.said = `${program.said}${text}`.slice(-2_000)
+      program.stderr = `${program.stderr}${text}`.slice(-2_000)
     })
     process.on('error', (error) => {
-      program.said = error.message
+      program.stderr = error.message
     })
     process.stdin.on('error', () => {
       /* the process has exited, which #command detects when its stdout ends */

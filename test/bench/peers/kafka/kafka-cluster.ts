@@ -178,7 +178,7 @@ export class KafkaCluster {
       if (node.process === child) node.process = undefined
     })
     const endMs = performance.now() + START_MS
-    while (!readFileSync(logFile, 'utf8').includes('Kafka Server started') || !(await answers(node.port))) {
+    while (!readFileSync(logFile, 'utf8').includes('Kafka Server started') || !(await isListening(node.port))) {
       if (node.process !== child || performance.now() > endMs) {
         throw new Error(`Kafka node ${node.id} did not start:\n${readFileSync(logFile, 'utf8').slice(-2_000)}`)
       }
@@ -208,7 +208,7 @@ export class KafkaCluster {
   }
 }
 
-function answers(port: number): Promise<boolean> {
+function isListening(port: number): Promise<boolean> {
   return new Promise((resolve) => {
     const socket = connect(port, HOST)
     socket.once('connect', () => {

@@ -13,16 +13,16 @@ import { connect } from '../../../../src/client/index.ts'
 import { findJars } from '../../../interop/jars.ts'
 import { KafkaClients } from './clients.ts'
 import { KafkaCluster } from './kafka-cluster.ts'
-import { play, type Verdict } from './match.ts'
-import { matches, warmUp } from './matches.ts'
+import { runBenchmark, type BenchmarkResult } from './benchmark.ts'
+import { benchmarks, warmUp } from './benchmarks.ts'
 import { formatSpread, saveResults } from './results.ts'
-import { DIR, kafkaSide, weirSide } from './side.ts'
+import { DIR, kafkaSide, weirSide } from './compared-cluster.ts'
 
 const POM = 'test/bench/peers/kafka/pom.xml'
 const PORT = 19_392
 const MACHINE = `${cpus().length} × ${cpus()[0]?.model ?? '?'}, Node.js ${process.version}`
 
-function say(text: string): void {
+function report(text: string): void {
   process.stderr.write(`${text}\n`)
 }
 
@@ -30,10 +30,11 @@ async function main(): Promise<void> {
   const found = await findJars(POM)
   if ('missing' in found) throw new Error(`cannot install Kafka: ${found.missing}`)
   const clients = new KafkaClients(found.classpath)
-  const all = matches(clients)
+  const all = benchmarks(clients)
   const only = process.env['ONLY']?.split(',') ?? [...all.keys()]
   const unknown = only.find((name) => !all.has(name))
-  if (unknown !== undefined) throw new Error(`unknown benchmark "${unknown}" in ONLY, expected one of ${[...all.keys()].join(', ')}`)
+  if (unknown !== undefined)
+    throw new Error(`unknown benchmark "${unknown}" in ONLY, expected one of ${[...all.keys()].join(', ')}`)
   const rounds = Number(process.env['ROUNDS'] ?? 3)
   if (!(rounds >= 1 && rounds <= 100)) throw new Error(`ROUNDS must be from 1 to 100, got ${process.env['ROUNDS']}`)
 
@@ -45,7 +46,7 @@ async function main(): Promise<void> {
   mkdirSync(DIR, { recursive: true })
   await secureNodes(DIR, 'kafka', [{ kind: 'broker', id: 1, hosts: ['127.0.0.1'] }], 1)
   const kafka = new KafkaCluster(found.classpath, DIR, PORT, { certificate: `${DIR}/broker-1.pem` })
-  say('starting both clusters')
+  report('starting both clusters')
   const cluster = await LocalCluster.start({
     controllers: 3,
     brokers: 3,
@@ -59,19 +60,19 @@ async function main(): Promise<void> {
     const weir = await connect({ bootstrap: cluster.bootstrap, timeoutMs: 60_000 })
     const sides = [kafkaSide(kafka, clients, `${DIR}/ca.pem`), weirSide(cluster, weir)] as const
     for (const side of sides) {
-      say(`warming up ${side.name}`)
+      report(`warming up ${side.name}`)
       await warmUp(clients, side)
     }
-    const verdicts: Verdict[] = []
-    for (const [name, match] of all) {
+    const allResults: BenchmarkResult[] = []
+    for (const [name, benchmark] of all) {
       if (!only.includes(name)) continue
-      const results = await played(name, () => play(match, sides, rounds, say))
+      const results = await runOrReport(name, () => runBenchmark(benchmark, sides, rounds, report))
       const date = new Date().toISOString().slice(0, 10)
       saveResults(results.map((result) => ({ benchmark: name, ...result, date, machine: MACHINE })))
-      verdicts.push(...results)
+      allResults.push(...results)
     }
     await weir.close()
-    process.stdout.write(`\n${tableOf(verdicts)}\n${MACHINE}\n`)
+    process.stdout.write(`\n${tableOf(allResults)}\n${MACHINE}\n`)
   } finally {
     clients.close()
     await Promise.all([kafka.close(), cluster.close()])
@@ -80,34 +81,34 @@ async function main(): Promise<void> {
 }
 
 /** Runs one benchmark. A failure is reported and does not stop the other benchmarks. */
-async function played(name: string, run: () => Promise<Verdict[]>): Promise<Verdict[]> {
+async function runOrReport(name: string, run: () => Promise<BenchmarkResult[]>): Promise<BenchmarkResult[]> {
   try {
     return await run()
   } catch (error) {
     process.exitCode = 1
-    say(`${name} FAILED: ${String(error)}`)
+    report(`${name} FAILED: ${String(error)}`)
     return []
   }
 }
 
 const HEAD = ['benchmark', 'unit', 'Kafka', 'Weir', 'Weir ÷ Kafka', 'goal', 'met']
 
-function cells(verdict: Verdict): string[] {
-  const { ceiling, ratio } = verdict
+function cells(result: BenchmarkResult): string[] {
+  const { ceiling, ratio } = result
   const goal = 'least' in ratio ? `≥ ${ratio.least}` : `≤ ${ratio.most}`
   return [
-    verdict.title,
-    verdict.unit,
-    formatSpread(verdict.kafka),
-    formatSpread(verdict.weir),
-    formatSpread(verdict.measured),
+    result.title,
+    result.unit,
+    formatSpread(result.kafka),
+    formatSpread(result.weir),
+    formatSpread(result.measured),
     ceiling === undefined ? goal : `${goal}, and Weir ≤ ${ceiling}`,
-    verdict.met ? 'yes' : 'no'
+    result.met ? 'yes' : 'no'
   ]
 }
 
-function tableOf(verdicts: readonly Verdict[]): string {
-  return table(HEAD, verdicts.map(cells))
+function tableOf(allResults: readonly BenchmarkResult[]): string {
+  return table(HEAD, allResults.map(cells))
 }
 
 await main()

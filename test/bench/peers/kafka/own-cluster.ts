@@ -6,7 +6,7 @@
 import { mkdtempSync } from 'node:fs'
 
 import { LocalCluster } from '../../../../src/cli/local/local-cluster.ts'
-import { pidsOf, startAll, stopAll } from '../../stage.ts'
+import { pidsOf, startAll, stopAll } from '../../harness.ts'
 import { KafkaCluster } from './kafka-cluster.ts'
 
 const PORT = 19_492

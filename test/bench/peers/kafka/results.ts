@@ -3,12 +3,12 @@
 import { readFileSync, writeFileSync } from 'node:fs'
 
 import { repoPath } from '../../../support/paths.ts'
-import type { Spread, Verdict } from './match.ts'
+import type { Spread, BenchmarkResult } from './benchmark.ts'
 
 const RESULTS_FILE = repoPath('test/bench/results.json')
 
 /** One metric of one benchmark, measured on Weir and on Kafka in the same run. */
-export interface PairedResult extends Verdict {
+export interface PairedResult extends BenchmarkResult {
   /** The name that `ONLY=` selects. */
   readonly benchmark: string
   /** The day of the run, as YYYY-MM-DD. */

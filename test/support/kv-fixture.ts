@@ -17,7 +17,7 @@ export async function entries(store: KeyValueStore, from: string, to: string, li
 }
 
 /** Opens stores and simulates crashes. A path may be opened again after a crash. */
-export interface KvPlace {
+export interface KvFixture {
   readonly open: OpenKeyValueStore
   /** Returns a path that does not contain a store yet. */
   readonly newPath: () => string

@@ -1,6 +1,6 @@
 // Lists the calls that a release rejected only because it lacked the feature. Later releases may accept them.
 
-export interface NotYet {
+export interface UnsupportedCalls {
   /** A line of commands.txt. */
   readonly command: string
   /** A line of programs/sdk.ts. */
@@ -8,7 +8,7 @@ export interface NotYet {
 }
 
 /** The unsupported calls of each sample, keyed by format version. */
-export const NOT_YET: Readonly<Record<string, NotYet>> = {
+export const UNSUPPORTED_CALLS: Readonly<Record<string, UnsupportedCalls>> = {
   v1: {
     command: 'weir consume flights --group readers',
     statement:

@@ -2,9 +2,9 @@
 
 import { setTimeout as sleep } from 'node:timers/promises'
 
-import { idleCpuPercent, rssMib } from '../../process-figures.ts'
+import { idleCpuPercent, rssMib } from '../../process-usage.ts'
 import type { KafkaClients } from './clients.ts'
-import type { Goal, Match } from './match.ts'
+import type { Goal, Benchmark } from './benchmark.ts'
 import type { OwnCluster } from './own-cluster.ts'
 
 /** The partitions are split over several topics, because Kafka rejects 10,000 partitions in one request. */
@@ -19,7 +19,7 @@ function within(ceiling: number, key: string, unit: string): Goal {
   return { ...atMost(key, unit), ceiling }
 }
 
-export function start(clients: KafkaClients): Match {
+export function start(clients: KafkaClients): Benchmark {
   return {
     title: 'Start of a new cluster, including formatting, until the first record is acknowledged',
     goals: [atMost('seconds', 's', 0.15)],
@@ -72,7 +72,7 @@ function brokerRssMib(cluster: OwnCluster): number {
   )
 }
 
-export function manyPartitions(clients: KafkaClients): Match {
+export function manyPartitions(clients: KafkaClients): Benchmark {
   return {
     title: '10,000 partitions, RF 1',
     isLong: true,
@@ -105,7 +105,7 @@ export function manyPartitions(clients: KafkaClients): Match {
   }
 }
 
-export function manyLeaders(clients: KafkaClients): Match {
+export function manyLeaders(clients: KafkaClients): Benchmark {
   return {
     title: '10,000 partitions, RF 3',
     isLong: true,

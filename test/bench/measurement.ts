@@ -2,7 +2,7 @@
 
 import { table } from '../../src/cli/output/table.ts'
 
-export interface Line {
+export interface Measurement {
   readonly figure: string
   /** The measured value, or undefined if it could not be measured. In that case `note` gives the reason. */
   readonly value: number | undefined
@@ -16,19 +16,19 @@ export interface Line {
   readonly note?: string
 }
 
-export interface RowLine extends Line {
+export interface RowMeasurement extends Measurement {
   readonly row: string
 }
 
 /** Returns whether the result meets its target, or undefined if it has no target or no value. */
-export function isMet({ value, aim }: Line): boolean | undefined {
+export function isMet({ value, aim }: Measurement): boolean | undefined {
   if (value === undefined || aim === undefined) return undefined
   return 'most' in aim ? value <= aim.most : value >= aim.least
 }
 
 const OTHER_LOAD_NOTED = 5
 
-export function linesText(lines: readonly RowLine[]): string {
+export function formatMeasurements(lines: readonly RowMeasurement[]): string {
   return table(
     ['row', 'metric', 'measured', 'unit', 'target', 'met', 'hardware limit', 'note'],
     lines.map((line) => [
@@ -50,17 +50,20 @@ function numberText(value: number | undefined): string {
   return value.toLocaleString('en-US', { maximumFractionDigits: digits })
 }
 
-function aimText({ aim }: Line): string {
+function aimText({ aim }: Measurement): string {
   if (aim === undefined) return ''
   return 'most' in aim ? `≤ ${numberText(aim.most)}` : `≥ ${numberText(aim.least)}`
 }
 
-function metText(line: Line): string {
+function metText(line: Measurement): string {
   const met = isMet(line)
   return met === undefined ? '' : met ? 'yes' : 'NO'
 }
 
-function noteText({ note, otherLoad }: Line): string {
-  const load = otherLoad !== undefined && otherLoad >= OTHER_LOAD_NOTED ? `other processes used ${Math.round(otherLoad)} % CPU` : ''
+function noteText({ note, otherLoad }: Measurement): string {
+  const load =
+    otherLoad !== undefined && otherLoad >= OTHER_LOAD_NOTED
+      ? `other processes used ${Math.round(otherLoad)} % CPU`
+      : ''
   return [note ?? '', load].filter((text) => text !== '').join('; ')
 }

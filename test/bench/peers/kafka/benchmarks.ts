@@ -7,13 +7,13 @@ import { promisify } from 'node:util'
 import { partitionOfId } from '../../../../broker/coordinator/partition-of-id.ts'
 import { OFFSETS_TOPIC, TRANSACTIONS_TOPIC } from '../../../../src/metadata/topic-name.ts'
 import { makeTempDir } from '../../../support/paths.ts'
-import { commitFirst, ManyGroups, OFFSETS_PARTITIONS, takenOverMs } from '../../many-groups.ts'
-import { idleCpuPercent } from '../../process-figures.ts'
-import type { Figures, KafkaClients } from './clients.ts'
-import type { Match } from './match.ts'
+import { commitFirst, ManyGroups, OFFSETS_PARTITIONS, measureFailoverMs } from '../../many-groups.ts'
+import { idleCpuPercent } from '../../process-usage.ts'
+import type { BenchmarkMetrics, KafkaClients } from './clients.ts'
+import type { Benchmark } from './benchmark.ts'
 import { benchSdk } from './sdk.ts'
-import { cpuOf, type Durability, type Prey, type Side, type TopicShape } from './side.ts'
-import { manyLeaders, manyPartitions, start } from './size-matches.ts'
+import { cpuOf, type Durability, type NodeRole, type ComparedCluster, type TopicShape } from './compared-cluster.ts'
+import { manyLeaders, manyPartitions, start } from './scale-benchmarks.ts'
 
 const DEFAULTS = ['acks=all']
 const TUNED = ['acks=all', 'batch.size=131072', 'linger.ms=5']
@@ -22,7 +22,7 @@ const RUN_SECONDS = 6
 /**
  * The size of the calibration run by record size. That run warms up both ends and estimates the rate for `RUN_SECONDS`.
  */
-const GUESS = { 100: 300_000, 1024: 150_000 } as const
+const CALIBRATION_RECORDS = { 100: 300_000, 1024: 150_000 } as const
 const READ_RECORDS = 800_000
 /** A single pass takes only a second or two, so it would mostly measure the client's JIT compiler. */
 const READ_PASSES = 5
@@ -40,10 +40,10 @@ const MANY_GROUPS = 10_000
 const WARM_UP_MS = 90_000
 const WARM_UP_RECORDS = 50_000
 
-type Bytes = keyof typeof GUESS
+type Bytes = keyof typeof CALIBRATION_RECORDS
 
-export function matches(clients: KafkaClients): ReadonlyMap<string, Match> {
-  const all: Readonly<Record<string, Match>> = {
+export function benchmarks(clients: KafkaClients): ReadonlyMap<string, Benchmark> {
+  const all: Readonly<Record<string, Benchmark>> = {
     'rf3-default': produce(
       clients,
       'Produce, RF 3, acks=all, client defaults: only Weir fsyncs',
@@ -146,7 +146,7 @@ export function matches(clients: KafkaClients): ReadonlyMap<string, Match> {
 /**
  * Runs load until the JIT compilers of the JVM and Node have warmed up, so that the first benchmarks are not skewed.
  */
-export function warmUp(clients: KafkaClients, side: Side): Promise<void> {
+export function warmUp(clients: KafkaClients, side: ComparedCluster): Promise<void> {
   const endMs = Date.now() + WARM_UP_MS
   return withTopic(side, { partitions: PARTITIONS, replicas: 3, durability: 'page cache' }, async (topic) => {
     while (Date.now() < endMs) {
@@ -157,14 +157,14 @@ export function warmUp(clients: KafkaClients, side: Side): Promise<void> {
 }
 
 /** Flushes the page cache, so that the previous run's dirty pages do not slow down the fsyncs of the next run. */
-async function diskAtRest(): Promise<void> {
+async function flushPageCache(): Promise<void> {
   await promisify(execFile)('sync')
 }
 
-async function withTopic<T>(side: Side, shape: TopicShape, use: (topic: string) => Promise<T>): Promise<T> {
+async function withTopic<T>(side: ComparedCluster, shape: TopicShape, use: (topic: string) => Promise<T>): Promise<T> {
   const topic = `bench-${Date.now()}`
   await side.createTopic(topic, shape)
-  await diskAtRest()
+  await flushPageCache()
   try {
     return await use(topic)
   } finally {
@@ -172,7 +172,10 @@ async function withTopic<T>(side: Side, shape: TopicShape, use: (topic: string) 
   }
 }
 
-function durabilityOf(side: Side, of: { readonly weir: Durability; readonly kafka: Durability }): Durability {
+function durabilityOf(
+  side: ComparedCluster,
+  of: { readonly weir: Durability; readonly kafka: Durability }
+): Durability {
   return side.name === 'Kafka' ? of.kafka : of.weir
 }
 
@@ -187,9 +190,9 @@ function produce(
     readonly least: number
     readonly cpu?: number
   }
-): Match {
+): Benchmark {
   const { properties, replicas, bytes } = of
-  const rates = new Map<Side, number>()
+  const rates = new Map<ComparedCluster, number>()
   return {
     title,
     goals: [
@@ -203,7 +206,7 @@ function produce(
         async (topic) => {
           const produced = (records: number) => clients.produce(side.bootstrap, topic, { records, bytes, properties })
           // Size the run from the last measured rate, so that it takes about as long on both clusters.
-          const rate = rates.get(side) ?? (await produced(GUESS[bytes]))['recordsPerSecond']!
+          const rate = rates.get(side) ?? (await produced(CALIBRATION_RECORDS[bytes]))['recordsPerSecond']!
           const records = Math.round(rate * RUN_SECONDS)
           const before = cpuOf(side)
           const figures = await produced(records)
@@ -215,7 +218,7 @@ function produce(
 }
 
 /** Measures consuming with manual assignment. The first pass over the records is a warm-up. */
-function consume(clients: KafkaClients): Match {
+function consume(clients: KafkaClients): Benchmark {
   return {
     title: 'Consume 1 KiB records from the page cache, RF 3, manual assignment',
     goals: [
@@ -225,7 +228,7 @@ function consume(clients: KafkaClients): Match {
     run: (side) =>
       withTopic(side, { partitions: PARTITIONS, replicas: 3, durability: 'page cache' }, async (topic) => {
         await clients.produce(side.bootstrap, topic, { records: READ_RECORDS, bytes: 1024, properties: TUNED })
-        await diskAtRest()
+        await flushPageCache()
         const read = () => clients.client('read', side.bootstrap, topic, String(READ_RECORDS))
         await read()
         const before = cpuOf(side)
@@ -242,8 +245,8 @@ function consume(clients: KafkaClients): Match {
 }
 
 /** Measures each cluster's TLS throughput as a fraction of its own plaintext throughput. */
-function tls(clients: KafkaClients): Match {
-  const rates = (side: Side, settings: readonly string[]) =>
+function tls(clients: KafkaClients): Benchmark {
+  const rates = (side: ComparedCluster, settings: readonly string[]) =>
     withTopic(side, { partitions: PARTITIONS, replicas: 3, durability: 'page cache' }, async (topic) => {
       const load = { records: TLS_RECORDS, bytes: 1024, properties: [...TUNED, ...settings] }
       const read = () => clients.client('read', side.bootstrap, topic, String(TLS_RECORDS), ...settings)
@@ -271,8 +274,8 @@ function commits(
   clients: KafkaClients,
   title: string,
   of: { readonly kafka: Durability; readonly least: number }
-): Match {
-  const warm = new Set<Side>()
+): Benchmark {
+  const warm = new Set<ComparedCluster>()
   return {
     title: `Synchronous offset commits by ${COMMITTING_GROUPS} groups, RF 3: ${title}`,
     goals: [{ key: 'commitsPerSecond', unit: 'commits/s', ratio: { least: of.least } }],
@@ -292,18 +295,18 @@ function commits(
   }
 }
 
-const warmForTransactions = new Set<Side>()
+const warmForTransactions = new Set<ComparedCluster>()
 
 function transactions(
   clients: KafkaClients,
   intervalMs: number,
   title: string,
   of: { readonly kafka: Durability; readonly least: number; readonly producers?: number }
-): Match {
+): Benchmark {
   const { producers = 1 } = of
-  const who = producers === 1 ? '1 producer' : `${producers} producers`
+  const producerCount = producers === 1 ? '1 producer' : `${producers} producers`
   return {
-    title: `Transactions of 10 records, ${who}, commit interval ${intervalMs} ms, RF 3: ${title}`,
+    title: `Transactions of 10 records, ${producerCount}, commit interval ${intervalMs} ms, RF 3: ${title}`,
     goals: [{ key: 'transactionsPerSecond', unit: 'transactions/s', ratio: { least: of.least } }],
     run: (side) =>
       withTopic(
@@ -329,7 +332,7 @@ function transactions(
   }
 }
 
-function killCoordinator(): Match {
+function killCoordinator(): Benchmark {
   return {
     title: `SIGKILL of a group coordinator, ${MANY_GROUPS.toLocaleString('en-US')} groups in the cluster: time until all its groups are served again`,
     goals: [{ key: 'ms', unit: 'ms', ratio: { most: 0.15 } }],
@@ -338,17 +341,17 @@ function killCoordinator(): Match {
         const brokers = side.bootstrap.split(',')
         const groups = new ManyGroups(brokers[0]!, MANY_GROUPS)
         try {
-          await groups.make((coordinator, groupId) =>
+          await groups.create((coordinator, groupId) =>
             commitFirst(coordinator, { groupId, topic, partitions: 1, memberId: '', epoch: -1 })
           )
-          const victims = await side.victims(OFFSETS_TOPIC, 'leader')
+          const targets = await side.killTargets(OFFSETS_TOPIC, 'leader')
           const ofFirst = groups.groupIds.find((groupId) => partitionOfId(groupId, OFFSETS_PARTITIONS) === 0)!
           const [killed, groupIds] = [...(await groups.coordinators())].find(([, ids]) => ids.includes(ofFirst))!
           const others = brokers.filter((address) => address !== killed)
-          const ms = await takenOverMs({ groupIds, topic, others }, () => {
-            victims.kill()
+          const ms = await measureFailoverMs({ groupIds, topic, others }, () => {
+            targets.kill()
           })
-          await victims.revive()
+          await targets.restart()
           return { ms }
         } finally {
           groups.close()
@@ -357,7 +360,7 @@ function killCoordinator(): Match {
   }
 }
 
-function pace(clients: KafkaClients, lingerMs: number): Match {
+function pace(clients: KafkaClients, lingerMs: number): Benchmark {
   return {
     title: `Produce latency at 1,000 records/s, RF 3, acks=all, linger.ms=${lingerMs}: only Weir fsyncs`,
     goals: ['p50', 'p99', 'p999'].map((key) => ({ key, unit: `ms, ${key}`, ratio: { most: 1 } })),
@@ -374,10 +377,10 @@ function pace(clients: KafkaClients, lingerMs: number): Match {
 /** Produces at a steady rate while `disturb` runs, then checks for lost and duplicated records. */
 function paced(
   clients: KafkaClients,
-  side: Side,
+  side: ComparedCluster,
   of: { readonly partitions: number; readonly seconds: number; readonly properties: readonly string[] },
   disturb: (topic: string) => Promise<void>
-): Promise<Figures> {
+): Promise<BenchmarkMetrics> {
   const durability = durabilityOf(side, { weir: 'fsync', kafka: 'page cache' })
   return withTopic(side, { partitions: of.partitions, replicas: 3, durability }, async (topic) => {
     const dir = makeTempDir('bench')
@@ -403,7 +406,7 @@ function paced(
   })
 }
 
-function endToEnd(clients: KafkaClients, title: string, weir: Durability): Match {
+function endToEnd(clients: KafkaClients, title: string, weir: Durability): Benchmark {
   return {
     title: `End-to-end latency, one record at a time, RF 3: ${title}`,
     goals: [
@@ -420,9 +423,9 @@ function endToEnd(clients: KafkaClients, title: string, weir: Durability): Match
   }
 }
 
-function kill(clients: KafkaClients, prey: Prey): Match {
+function kill(clients: KafkaClients, role: NodeRole): Benchmark {
   return {
-    title: `SIGKILL of the ${prey} at 1,000 records/s: longest gap between acknowledgements`,
+    title: `SIGKILL of the ${role} at 1,000 records/s: longest gap between acknowledgements`,
     goals: [
       { key: 'gapMs', unit: 'ms', ratio: { most: 0.15 } },
       { key: 'missing', unit: 'records lost', ratio: { most: 0 } },
@@ -430,17 +433,17 @@ function kill(clients: KafkaClients, prey: Prey): Match {
     ],
     run: (side) =>
       paced(clients, side, { partitions: 1, seconds: FAULT_SECONDS, properties: [] }, async (topic) => {
-        const victims = await side.victims(topic, prey)
+        const targets = await side.killTargets(topic, role)
         await sleep(FAULT_AFTER_MS)
-        victims.kill()
+        targets.kill()
         await sleep(FAULT_SECONDS * 1000 - FAULT_AFTER_MS)
-        await victims.revive()
+        await targets.restart()
       })
   }
 }
 
 /** Compares each system with its own client: Weir's SDK on Weir, and the Java client on Kafka. */
-function sdk(clients: KafkaClients): Match {
+function sdk(clients: KafkaClients): Benchmark {
   return {
     title: "Weir's SDK on Weir and the Java client on Kafka, RF 3, 128 KiB batches: neither fsyncs",
     goals: [
@@ -479,7 +482,7 @@ function sdk(clients: KafkaClients): Match {
   }
 }
 
-function idle(): Match {
+function idle(): Benchmark {
   return {
     title: 'Idle cluster',
     goals: [{ key: 'cpuPercent', unit: '% of a core', ratio: { most: 0.7 } }],

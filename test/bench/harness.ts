@@ -11,38 +11,38 @@ import type { Weir } from '../../src/client/types.ts'
 import { systemClock, systemRandom, systemTimers } from '../../src/os/system.ts'
 import { grpcNetwork } from '../../src/rpc/grpc-network.ts'
 import type { DiskLimits } from './machine.ts'
-import { otherLoad } from './process-figures.ts'
+import { otherLoad } from './process-usage.ts'
 
 const TIMEOUT_MS = 60_000
 
-export interface Limits {
+export interface HardwareLimits {
   readonly disk: DiskLimits
   readonly loopbackMbPerSecond: number
 }
 
-export interface StageOptions {
+export interface HarnessOptions {
   readonly trials: number
   readonly soakSeconds: number
   /** The nice value to write to /proc/PID/autogroup for the measured processes, or undefined to leave it unchanged. */
   readonly nice: number | undefined
-  readonly measureLimits: () => Promise<Limits>
-  readonly say: (text: string) => void
+  readonly measureLimits: () => Promise<HardwareLimits>
+  readonly report: (text: string) => void
 }
 
-export class Stage {
-  readonly options: StageOptions
+export class Harness {
+  readonly options: HarnessOptions
   readonly #abort = new AbortController()
   #cluster: Promise<LocalCluster> | undefined
   #weir: Promise<Weir> | undefined
-  #limits: Promise<Limits> | undefined
+  #limits: Promise<HardwareLimits> | undefined
 
-  constructor(options: StageOptions) {
+  constructor(options: HarnessOptions) {
     this.options = options
-    this.raise([process.pid])
+    this.setPriority([process.pid])
   }
 
   /** Returns the hardware limits, which are measured on first use. */
-  limits(): Promise<Limits> {
+  limits(): Promise<HardwareLimits> {
     this.#limits ??= this.options.measureLimits()
     return this.#limits
   }
@@ -63,7 +63,7 @@ export class Stage {
       brokerConfig,
       secure
     })
-    this.raise(pidsOf(cluster))
+    this.setPriority(pidsOf(cluster))
     return cluster
   }
 
@@ -89,7 +89,7 @@ export class Stage {
     return otherLoad([process.pid, ...pidsOf(await this.cluster())])
   }
 
-  raise(pids: readonly number[]): void {
+  setPriority(pids: readonly number[]): void {
     const { nice } = this.options
     if (nice === undefined) return
     for (const pid of pids) {

@@ -3,8 +3,8 @@
 import { LocalCluster } from '../../../../src/cli/local/local-cluster.ts'
 import { connect, readClientFile, type Weir } from '../../../../src/client/index.ts'
 import { repoPath } from '../../../support/paths.ts'
-import { cpuSeconds } from '../../process-figures.ts'
-import { pidsOf } from '../../stage.ts'
+import { cpuSeconds } from '../../process-usage.ts'
+import { pidsOf } from '../../harness.ts'
 import type { KafkaClients } from './clients.ts'
 import type { KafkaCluster } from './kafka-cluster.ts'
 import { withOwnKafka, withOwnWeir, type WithOwnCluster } from './own-cluster.ts'
@@ -13,7 +13,7 @@ import { withOwnKafka, withOwnWeir, type WithOwnCluster } from './own-cluster.ts
 export const DIR = repoPath('.cache/bench-kafka')
 
 export type Durability = 'page cache' | 'fsync'
-export type Prey = 'leader' | 'follower' | 'leader and controller'
+export type NodeRole = 'leader' | 'follower' | 'leader and controller'
 
 export interface TopicShape {
   readonly partitions: number
@@ -22,30 +22,30 @@ export interface TopicShape {
 }
 
 /** A set of nodes that are killed together and restarted later. */
-export interface Victims {
+export interface KillTargets {
   kill(): void
-  revive(): Promise<void>
+  restart(): Promise<void>
 }
 
-export interface Side {
+export interface ComparedCluster {
   readonly name: 'Kafka' | 'Weir'
   /** The bootstrap servers for Kafka clients. */
   readonly bootstrap: string
   /** The gRPC addresses for Weir's SDK, or undefined for Kafka. */
   readonly grpc: readonly string[] | undefined
   /** Calls `run` with a TLS variant of this cluster and the client properties needed to connect to it. */
-  withTls<T>(run: (side: Side, settings: readonly string[]) => Promise<T>): Promise<T>
+  withTls<T>(run: (side: ComparedCluster, settings: readonly string[]) => Promise<T>): Promise<T>
   readonly withOwnCluster: WithOwnCluster
   /** Returns the pids of all nodes. */
   pids(): readonly number[]
   createTopic(name: string, shape: TopicShape): Promise<void>
   deleteTopic(name: string): Promise<void>
   /** Returns the nodes that currently have the given role for partition 0 of the topic. */
-  victims(topic: string, prey: Prey): Promise<Victims>
+  killTargets(topic: string, role: NodeRole): Promise<KillTargets>
 }
 
 /** `ca` is the path of the PEM file with the CA certificate. */
-export function kafkaSide(cluster: KafkaCluster, clients: KafkaClients, ca: string): Side {
+export function kafkaSide(cluster: KafkaCluster, clients: KafkaClients, ca: string): ComparedCluster {
   const { bootstrap } = cluster
   return {
     name: 'Kafka',
@@ -74,12 +74,12 @@ export function kafkaSide(cluster: KafkaCluster, clients: KafkaClients, ca: stri
     deleteTopic: async (name) => {
       await clients.client('delete', bootstrap, name)
     },
-    victims: async (topic, prey) => {
+    killTargets: async (topic, role) => {
       const { leader, controller } = await clients.client('leaders', bootstrap, topic)
       const ids =
-        prey === 'follower'
+        role === 'follower'
           ? [1, 2, 3].filter((id) => id !== leader && id !== controller).slice(0, 1)
-          : prey === 'leader'
+          : role === 'leader'
             ? [leader]
             : [...new Set([leader, controller])]
       const nodes = cluster.nodes.filter(({ id }) => ids.includes(id))
@@ -87,7 +87,7 @@ export function kafkaSide(cluster: KafkaCluster, clients: KafkaClients, ca: stri
         kill: () => {
           for (const node of nodes) node.process?.kill('SIGKILL')
         },
-        revive: async () => {
+        restart: async () => {
           await Promise.all(nodes.map((node) => cluster.startNode(node)))
         }
       }
@@ -95,7 +95,7 @@ export function kafkaSide(cluster: KafkaCluster, clients: KafkaClients, ca: stri
   }
 }
 
-export function weirSide(cluster: LocalCluster, weir: Weir): Side {
+export function weirSide(cluster: LocalCluster, weir: Weir): ComparedCluster {
   const { admin } = weir
   return {
     name: 'Weir',
@@ -117,11 +117,11 @@ export function weirSide(cluster: LocalCluster, weir: Weir): Side {
       await admin.waitForTopic(name, 30_000)
     },
     deleteTopic: (name) => admin.deleteTopic(name),
-    victims: async (topic, prey) => {
+    killTargets: async (topic, role) => {
       const { leader } = (await admin.describeTopic(topic)).partitions[0]!
       const { leaderId } = await admin.describeQuorum()
-      const broker = cluster.brokers.find(({ id }) => (prey === 'follower' ? id !== leader : id === leader))!
-      const nodes = prey === 'leader and controller' ? [broker, cluster.controllers[leaderId - 1]!] : [broker]
+      const broker = cluster.brokers.find(({ id }) => (role === 'follower' ? id !== leader : id === leader))!
+      const nodes = role === 'leader and controller' ? [broker, cluster.controllers[leaderId - 1]!] : [broker]
       return {
         kill: () => {
           for (const node of nodes) {
@@ -129,7 +129,7 @@ export function weirSide(cluster: LocalCluster, weir: Weir): Side {
             node.kill('SIGKILL')
           }
         },
-        revive: async () => {
+        restart: async () => {
           for (const node of nodes) {
             await node.start()
             await node.ready()
@@ -141,7 +141,7 @@ export function weirSide(cluster: LocalCluster, weir: Weir): Side {
 }
 
 /** Calls `run` with a second, temporary cluster that is configured like `weir up --secure`. */
-async function onSecureCluster<T>(run: (side: Side, settings: readonly string[]) => Promise<T>): Promise<T> {
+async function onSecureCluster<T>(run: (side: ComparedCluster, settings: readonly string[]) => Promise<T>): Promise<T> {
   const cluster = await LocalCluster.start({ controllers: 3, brokers: 3, port: 'free', logLevel: 'warn', secure: true })
   const file = readClientFile(cluster.clientFile!)
   const weir = await connect(file)
@@ -160,6 +160,6 @@ async function onSecureCluster<T>(run: (side: Side, settings: readonly string[])
 }
 
 /** Returns the total CPU seconds that the cluster's nodes have used so far. */
-export function cpuOf(side: Side): number {
+export function cpuOf(side: ComparedCluster): number {
   return side.pids().reduce((sum, pid) => sum + (cpuSeconds(pid) ?? 0), 0)
 }

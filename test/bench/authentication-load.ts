@@ -11,16 +11,16 @@ import { saslAuthenticate, saslHandshake } from '../../src/kafka/messages/cluste
 import { keysOf, saltedPassword } from '../../src/os/scram.ts'
 import { KafkaClient } from '../support/kafka-client.ts'
 
-export const LOGIN_LOAD = 'login-load'
+export const AUTHENTICATION_LOAD = 'login-load'
 const MECHANISM = 'SCRAM-SHA-256'
 const TICK_MS = 10
 const CONNECTIONS = 30
 const WARM_UP_MS = 3_000
 
 /** `open` re-authenticates on existing connections. `new` opens a connection with a full TLS handshake each time. */
-export type Connections = 'open' | 'new'
+export type ConnectionMode = 'open' | 'new'
 
-export interface LoginReport {
+export interface AuthenticationReport {
   readonly succeeded: number
   readonly failed: number
   readonly ms: number
@@ -31,13 +31,18 @@ export interface LoginReport {
 /**
  * The arguments are a client file with credentials, the Kafka addresses, the rate per second and the connection mode.
  */
-export async function runLoginLoad([file, addresses, perSecond, connections]: readonly string[]): Promise<void> {
+export async function runAuthenticationLoad([
+  file,
+  addresses,
+  perSecond,
+  connections
+]: readonly string[]): Promise<void> {
   const { password = '', tls, user = '' } = readClientFile(file!)
   const brokers = addresses!.split(',')
   /** The salted password is cached because it is slow to derive. Real clients derive it once per connection. */
   let salted: Promise<Buffer> | undefined
 
-  async function login(client: KafkaClient): Promise<void> {
+  async function authenticate(client: KafkaClient): Promise<void> {
     await client.send(saslHandshake, 1, { mechanism: MECHANISM })
     const exchange = async (text: string) => {
       const { authBytes, errorMessage } = await client.send(saslAuthenticate, 2, { authBytes: Buffer.from(text) })
@@ -69,7 +74,7 @@ export async function runLoginLoad([file, addresses, perSecond, connections]: re
         const open = connections === 'open' ? await connect() : undefined
         return async () => {
           const client = open ?? (await connect())
-          await login(client).finally(() => {
+          await authenticate(client).finally(() => {
             if (open === undefined) client.close()
           })
         }
@@ -84,9 +89,9 @@ async function atRate(perSecond: number, idle: (() => Promise<void>)[]): Promise
   let run = begin()
   const startDue = () => {
     while (run.started < ((performance.now() - run.beganMs) * perSecond) / 1000 && idle.length > 0) {
-      const login = idle.shift()!
+      const authenticate = idle.shift()!
       run.started++
-      login()
+      authenticate()
         .then(
           () => {
             run.succeeded++
@@ -96,7 +101,7 @@ async function atRate(perSecond: number, idle: (() => Promise<void>)[]): Promise
           }
         )
         .finally(() => {
-          idle.push(login)
+          idle.push(authenticate)
           startDue()
         })
     }
@@ -109,7 +114,7 @@ async function atRate(perSecond: number, idle: (() => Promise<void>)[]): Promise
     process.stdin.resume().once('end', resolve)
   })
   const { system, user } = process.cpuUsage(run.cpu)
-  const report: LoginReport = {
+  const report: AuthenticationReport = {
     succeeded: run.succeeded,
     failed: run.failed,
     ms: performance.now() - run.beganMs,

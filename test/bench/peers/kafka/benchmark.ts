@@ -1,8 +1,8 @@
 // Runs a benchmark on Kafka and Weir alternately for several rounds, and compares the paired results with its goals.
 
 import { median } from '../../../support/numbers.ts'
-import type { Figures } from './clients.ts'
-import type { Side } from './side.ts'
+import type { BenchmarkMetrics } from './clients.ts'
+import type { ComparedCluster } from './compared-cluster.ts'
 
 export interface Goal {
   /** The name of the metric in the result of a run. */
@@ -14,13 +14,13 @@ export interface Goal {
   readonly ceiling?: number
 }
 
-export interface Match {
+export interface Benchmark {
   readonly title: string
   readonly goals: readonly Goal[]
   /** True if one round takes minutes. Such a benchmark runs only one round. */
   readonly isLong?: boolean
   /** Runs the benchmark once on one cluster. The first call for a cluster may include a warm-up. */
-  run(side: Side): Promise<Figures>
+  run(side: ComparedCluster): Promise<BenchmarkMetrics>
 }
 
 export interface Spread {
@@ -29,7 +29,7 @@ export interface Spread {
   readonly max: number
 }
 
-export interface Verdict extends Goal {
+export interface BenchmarkResult extends Goal {
   readonly title: string
   readonly kafka: Spread
   readonly weir: Spread
@@ -38,34 +38,36 @@ export interface Verdict extends Goal {
   readonly rounds: number
 }
 
-export async function play(
-  match: Match,
-  sides: readonly [Side, Side],
+export async function runBenchmark(
+  benchmark: Benchmark,
+  sides: readonly [ComparedCluster, ComparedCluster],
   rounds: number,
-  say: (text: string) => void
-): Promise<Verdict[]> {
+  report: (text: string) => void
+): Promise<BenchmarkResult[]> {
   const [kafka, weir] = sides
-  const taken: { readonly kafka: Figures; readonly weir: Figures }[] = []
-  for (let round = 0; round < (match.isLong === true ? 1 : rounds); round++) {
+  const pairs: { readonly kafka: BenchmarkMetrics; readonly weir: BenchmarkMetrics }[] = []
+  for (let round = 0; round < (benchmark.isLong === true ? 1 : rounds); round++) {
     // Alternate the order, so that neither cluster always runs right after the other.
     const first = round % 2 === 0 ? kafka : weir
-    const one = await match.run(first)
-    const other = await match.run(first === kafka ? weir : kafka)
-    taken.push(first === kafka ? { kafka: one, weir: other } : { kafka: other, weir: one })
-    say(`${match.title}, round ${round + 1}: Kafka ${shown(taken.at(-1)!.kafka)}; Weir ${shown(taken.at(-1)!.weir)}`)
+    const one = await benchmark.run(first)
+    const other = await benchmark.run(first === kafka ? weir : kafka)
+    pairs.push(first === kafka ? { kafka: one, weir: other } : { kafka: other, weir: one })
+    report(
+      `${benchmark.title}, round ${round + 1}: Kafka ${formatMetrics(pairs.at(-1)!.kafka)}; Weir ${formatMetrics(pairs.at(-1)!.weir)}`
+    )
   }
-  return match.goals.map((goal) => {
-    const of = (side: 'kafka' | 'weir') => taken.map((pair) => pair[side][goal.key]!)
-    const measured = spread(taken.map((pair) => pair.weir[goal.key]! / Math.max(pair.kafka[goal.key]!, 1e-9)))
+  return benchmark.goals.map((goal) => {
+    const of = (side: 'kafka' | 'weir') => pairs.map((pair) => pair[side][goal.key]!)
+    const measured = spread(pairs.map((pair) => pair.weir[goal.key]! / Math.max(pair.kafka[goal.key]!, 1e-9)))
     const { ceiling = Infinity, ratio } = goal
     const hasRatio = 'least' in ratio ? measured.median >= ratio.least : measured.median <= ratio.most
     return {
       ...goal,
-      title: match.title,
+      title: benchmark.title,
       kafka: spread(of('kafka')),
       weir: spread(of('weir')),
       measured,
-      rounds: taken.length,
+      rounds: pairs.length,
       met: hasRatio && median(of('weir')) <= ceiling
     }
   })
@@ -76,7 +78,7 @@ export function spread(values: readonly number[]): Spread {
   return { min: sorted[0]!, median: median(values), max: sorted.at(-1)! }
 }
 
-function shown(figures: Figures): string {
+function formatMetrics(figures: BenchmarkMetrics): string {
   return Object.entries(figures)
     .map(([key, value]) => `${key} ${Number(value.toPrecision(4))}`)
     .join(', ')

@@ -2,7 +2,7 @@
 
 import { expect } from 'chai'
 
-import { brokenPromises } from './broken-promises.ts'
+import { breakingChanges } from './breaking-changes.ts'
 
 const THEN = [
   'weir topic create = command',
@@ -16,7 +16,7 @@ const THEN = [
 ]
 
 function changed(from: string, to: string): string[] {
-  return brokenPromises(
+  return breakingChanges(
     THEN,
     THEN.map((line) => line.replace(from, to)).filter((line) => line !== '')
   )
@@ -25,7 +25,7 @@ function changed(from: string, to: string): string[] {
 describe('breakingChanges', () => {
   it('allows additions and wider ranges', () => {
     expect(
-      brokenPromises(THEN, [
+      breakingChanges(THEN, [
         ...THEN,
         'weir topic create --fast = a switch',
         'weir acl = command',
@@ -43,8 +43,8 @@ describe('breakingChanges', () => {
   it('allows a required option to become optional, but not the reverse', () => {
     const required = ['weir broker --config = with a value, required']
     const optional = ['weir broker --config = with a value']
-    expect(brokenPromises(required, optional)).to.deep.equal([])
-    expect(brokenPromises(optional, required)).to.have.length(1)
+    expect(breakingChanges(required, optional)).to.deep.equal([])
+    expect(breakingChanges(optional, required)).to.have.length(1)
   })
 
   it('reports items that were removed, changed or made required', () => {
@@ -59,17 +59,17 @@ describe('breakingChanges', () => {
     ])
     expect(changed('0 to 600', '1 to 600')).to.have.length(1)
     expect(changed('sync, replicated', 'sync')).to.have.length(1)
-    expect(brokenPromises(THEN, [...THEN, 'weir topic create argument 2 = required'])).to.deep.equal([
+    expect(breakingChanges(THEN, [...THEN, 'weir topic create argument 2 = required'])).to.deep.equal([
       'weir topic create argument 2 is new and required, so existing programs do not provide it'
     ])
     const settings = ['broker a = enum; default "x"', 'broker setting a = x']
     expect(
-      brokenPromises(settings, [
+      breakingChanges(settings, [
         ...settings,
         'broker b = enum; default "required"; range off, required',
         'broker setting b = required'
       ])
     ).to.deep.equal([])
-    expect(brokenPromises(settings, [...settings, 'broker c = text; required'])).to.have.length(1)
+    expect(breakingChanges(settings, [...settings, 'broker c = text; required'])).to.have.length(1)
   })
 })

@@ -2,17 +2,17 @@
 // allowed.
 
 /** Returns a message for each breaking change from the listing `then` to the listing `now`. */
-export function brokenPromises(then: readonly string[], now: readonly string[]): string[] {
+export function breakingChanges(then: readonly string[], now: readonly string[]): string[] {
   const promised = factsByName(then)
   const found = factsByName(now)
   const lost = [...promised].flatMap(([name, facts]) => {
     const today = found.get(name)
     if (today === undefined) return [`${name} was removed (previously: ${facts})`]
-    return holds(facts, today) ? [] : [`${name} changed from "${facts}" to "${today}"`]
+    return isCompatible(facts, today) ? [] : [`${name} changed from "${facts}" to "${today}"`]
   })
   const parents = new Set([...promised.keys()].flatMap((name) => [name, parentOf(name)]))
   const demanded = [...found].filter(
-    ([name, facts]) => !promised.has(name) && parents.has(parentOf(name)) && isDemanded(name, facts)
+    ([name, facts]) => !promised.has(name) && parents.has(parentOf(name)) && isRequired(name, facts)
   )
   return [...lost, ...demanded.map(([name]) => `${name} is new and required, so existing programs do not provide it`)]
 }
@@ -34,7 +34,7 @@ function factsByName(lines: readonly string[]): Map<string, string> {
  * Returns true if users must provide the item. The word "required" does not count when it is a setting's default, one
  * of its allowed values, or its value in a running cluster.
  */
-function isDemanded(name: string, facts: string): boolean {
+function isRequired(name: string, facts: string): boolean {
   return !name.includes(' setting ') && /\brequired\b/.test(facts.replace(/; (default "|range ).*/, ''))
 }
 
@@ -47,7 +47,7 @@ function parentOf(name: string): string {
  * Returns true if the facts are equal or differ only in a compatible way: a range was widened, a unit was added, an
  * argument became variadic, or an option is no longer required.
  */
-function holds(then: string, now: string): boolean {
+function isCompatible(then: string, now: string): boolean {
   if (now === `${then}, and more`) return true
   if (then === 'with a value, required' && now === 'with a value') return true
   const unit = /^long( in \w+)?,/

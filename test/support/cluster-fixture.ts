@@ -10,11 +10,11 @@ import { Ledger, until, type LedgerOptions } from './ledger.ts'
 /** The log level of the nodes. To debug a run, use `FAULT_LOG=info make e2e`. */
 const logLevel = (process.env['FAULT_LOG'] ?? 'silent') as NonNullable<ClusterOptions['logLevel']>
 
-export interface Stage {
+export interface ClusterFixture {
   readonly cluster: Cluster
   readonly weir: Weir
   /** Creates a topic (with three replicas by default), starts a workload on it, and waits for the first acks. */
-  begin(
+  startWorkload(
     topic?: Partial<NewTopic>,
     workload?: Partial<LedgerOptions>
   ): Promise<{
@@ -25,7 +25,7 @@ export interface Stage {
 }
 
 /** Registers hooks in the enclosing `describe` that start the cluster before the first test and close it at the end. */
-export function useCluster(options: ClusterOptions = {}): Stage {
+export function useCluster(options: ClusterOptions = {}): ClusterFixture {
   let cluster: Cluster | undefined
   let weir: Weir | undefined
   let topics = 0
@@ -52,12 +52,12 @@ export function useCluster(options: ClusterOptions = {}): Stage {
     get weir() {
       return running().weir
     },
-    begin: async (wanted = {}, workload = {}) => {
-      const topic = wanted.name ?? `t${++topics}`
+    startWorkload: async (overrides = {}, workload = {}) => {
+      const topic = overrides.name ?? `t${++topics}`
       const created = await running().weir.admin.createTopic({
         partitions: 1,
         replicationFactor: 3,
-        ...wanted,
+        ...overrides,
         name: topic
       })
       const ledger = new Ledger(running().weir, { topic, partitions: created.partitions, ...workload }).start()

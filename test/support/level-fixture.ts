@@ -9,18 +9,18 @@ import { join } from 'node:path'
 import { seededRandom } from '../../src/base/seeded-random.ts'
 import { levelStore } from '../../src/os/level-kv.ts'
 import type { KeyValueStore, OpenKeyValueStore } from '../../src/ports.ts'
-import type { KvPlace } from './kv-place.ts'
+import type { KvFixture } from './kv-fixture.ts'
 
-interface Opened {
+interface OpenStore {
   readonly store: KeyValueStore
   /** The length of each file at the last sync, keyed by file name. */
   durable: ReadonlyMap<string, number>
 }
 
-export class LevelPlace implements KvPlace {
+export class LevelFixture implements KvFixture {
   readonly #newDir: () => string
   readonly #random = seededRandom(1)
-  readonly #opened = new Map<string, Opened>()
+  readonly #opened = new Map<string, OpenStore>()
 
   constructor(newDir: () => string) {
     this.#newDir = newDir
@@ -30,7 +30,7 @@ export class LevelPlace implements KvPlace {
 
   readonly open: OpenKeyValueStore = async (path) => {
     const store = await levelStore(path)
-    const opened: Opened = { store, durable: lengths(path) }
+    const opened: OpenStore = { store, durable: lengths(path) }
     this.#opened.set(path, opened)
     return {
       get: (key) => store.get(key),
