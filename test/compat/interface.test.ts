@@ -48,7 +48,7 @@ describe('interfaces of earlier releases', function () {
     })
   }
 
-  describe('of a running cluster', () => {
+  describe('on a running cluster', () => {
     let running: RunningCluster
     let stop: () => Promise<void>
 

@@ -55,7 +55,7 @@ describe('a replica whose log fails', () => {
     ['ENOSPC', 'write', 'log'],
     ['EMFILE', 'create', 'timeindex']
   ] as const) {
-    it(`recovers as the only replica after ${code} on ${op} of a .${file} file, and affects no other partition`, async () => {
+    it(`recovers from ${code} on ${op} of a .${file} file without affecting other partitions`, async () => {
       const neighbours = ['alone-too', 'wide', 'wide-too']
       const before = await Promise.all(neighbours.map(partition))
       const topic = `alone-${code}`

@@ -90,7 +90,7 @@ describe('data from another cluster', () => {
       expect(cluster.brokers.map(replicasOf)).to.deep.equal([['orders-0'], ['orders-0']])
     })
 
-    it('an empty broker joins, but a broker with old data is rejected even if the new metadata has its topic', async () => {
+    it('an empty broker joins, but one with old data is rejected even if its topic name exists again', async () => {
       for (const node of cluster.brokers) await node.stop()
       await replaceDisk(cluster.controller(1))
       await replaceDisk(cluster.broker(1))

@@ -113,7 +113,7 @@ describe('the identity of a client', function () {
     ['[::1]', '[::1]', '[::1]'],
     ['[::ffff:127.0.0.1]', '127.0.0.1', '127.0.0.1']
   ] as const) {
-    it(`matches an ACL for host ${denied} on all listeners bound to ${listen} and in forwarded calls`, async function () {
+    it(`matches ACL host ${denied} on all listeners at ${listen} and in forwarded calls`, async function () {
       if (
         !Object.values(networkInterfaces())
           .flat()

@@ -71,7 +71,7 @@ describe('limits before authentication', () => {
       expect(await authenticate(await handshake(1), Buffer.alloc(SASL_BYTES_MAX))).to.equal('closed')
     })
 
-    it('closes the connection on reading the length prefix of an oversized token after SaslHandshake v0', async function () {
+    it('closes the connection on the length prefix of an oversized token after SaslHandshake v0', async function () {
       this.timeout(8_000)
       const client = await handshake(0)
       client.write(frameHead(0, SASL_BYTES_MAX + 1).subarray(1))

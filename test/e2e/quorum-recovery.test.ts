@@ -130,7 +130,7 @@ describe('weir quorum recover', () => {
     expect((await weir.admin.listTopics()).map(({ name }) => name)).to.have.members(['kept', 'later'])
   })
 
-  it('does not disturb a working quorum when run by mistake, and the controller rejoins with an empty disk', async () => {
+  it('does not disturb a working quorum when run by mistake, and the node rejoins with an empty disk', async () => {
     const node = cluster.controller(3)
     await node.stop()
     expect((await recover(['--yes', '--format', 'json'])).json()).to.include({ recovered: true })

@@ -11,7 +11,7 @@ import { until } from '../support/ledger.ts'
 import { scratch } from '../support/scratch.ts'
 
 describe('recovery procedures', () => {
-  const newDir = scratch('bad-days')
+  const newDir = scratch('recovery')
   let cluster: Cluster
   let weir: Weir
   beforeEach(async () => {

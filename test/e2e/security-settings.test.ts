@@ -78,7 +78,7 @@ describe('security settings', () => {
     }
   })
 
-  it('ignores a certificate listed in tls.crl.file when client certificates are optional, but accepts others', async () => {
+  it('ignores a revoked certificate when client certificates are optional, but accepts others', async () => {
     const crl = join(dir, 'crl.pem')
     writeFileSync(crl, await revocationList(dir, readFileSync(alice.tls!.cert!)))
     await secure.restart({ ...SASL_SETTINGS, 'tls.crl.file': crl })

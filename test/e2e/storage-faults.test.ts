@@ -191,7 +191,7 @@ describe('storage faults', function () {
         rmSync(path)
       }))
 
-    it('fails to start a controller with a corrupt metadata log, gives a hint, and keeps the quorum serving', async () => {
+    it('rejects a corrupt metadata log with a hint, while the other controllers keep serving', async () => {
       const controller = cluster.controller(1)
       await controller.kill()
       const meta = join(dir, 'controller-1', 'meta')

@@ -321,7 +321,7 @@ describe('known metadata failures', () => {
     expect(metadata.publishedOffset).to.equal(2)
   })
 
-  it('C13 a deposed controller acknowledges no uncommitted command, and its successor sees only committed entries', async () => {
+  it('C13 a deposed controller acknowledges no uncommitted command, and later terms do not see it', async () => {
     const { controller, commit, elect, depose, entries } = controllerFixture()
     elect()
     commit()

@@ -268,7 +268,7 @@ describe('known Raft failures: durability, logs, snapshots', () => {
     expect(members[2]!.machine).to.deep.equal(members[0]!.machine)
   })
 
-  it('A11 the log and the snapshot stay contiguous after a power loss at any point of a snapshot installation', async () => {
+  it('A11 the log and the snapshot stay contiguous after a power loss during a snapshot installation', async () => {
     const results = await powerLossAtEachIo(
       (store) => store.save(change({ hardState: hard(2, 1, 3), entries: run(1, 6, 2) })),
       (store) => store.save(change({ hardState: hard(4, 0, 9), snapshot: snapshot(9, 3), entries: run(10, 12, 4) }))

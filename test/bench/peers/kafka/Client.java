@@ -155,7 +155,7 @@ public class Client {
         producer.send(new ProducerRecord<>(topic, value(number, bytes))).get(60, TimeUnit.SECONDS);
         for (int seen = 0; seen == 0;) {
           for (var record : consumer.poll(Duration.ofSeconds(30))) {
-            if (ByteBuffer.wrap(record.value()).getInt() != number) throw new IllegalStateException("unexpected record");
+            if (ByteBuffer.wrap(record.value()).getInt() != number) throw new IllegalStateException("wrong record");
             seen++;
           }
         }
