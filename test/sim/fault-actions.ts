@@ -55,89 +55,46 @@ export class FaultActions {
   }
 
   start(name: FaultName): void {
-    const { brokers, controllers, nodes, world } = this.#cluster
+    const { brokers, controllers, nodes } = this.#cluster
     switch (name) {
       case 'kill':
-        return this.#down([this.#any(brokers)], (node) => {
-          node.kill()
-        })
+        return this.#down([this.#any(brokers)], kill)
       case 'killController':
-        return this.#down([this.#any(controllers)], (node) => {
-          node.kill()
-        })
+        return this.#down([this.#any(controllers)], kill)
       case 'killAll':
-        return this.#down(this.#random.below(2) === 0 ? nodes : brokers, (node) => {
-          node.kill()
-        })
+        return this.#down(this.#random.below(2) === 0 ? nodes : brokers, kill)
       case 'powerLoss':
-        return this.#down([this.#any(nodes)], (node) => {
-          node.losePower()
-        })
-      case 'powerLossAll': {
-        return this.#down([nodes, brokers, controllers][this.#random.below(3)]!, (node) => {
-          node.losePower()
-        })
-      }
+        return this.#down([this.#any(nodes)], losePower)
+      case 'powerLossAll':
+        return this.#down(this.#any([nodes, brokers, controllers]), losePower)
       case 'stop':
         return this.#stop(this.#any(nodes))
       case 'isolate':
         return this.#cut([this.#any(nodes).name], this.#everybody(), 'both')
-      case 'oneWayCut': {
+      case 'oneWayCut':
         return this.#cut([this.#any(nodes).name], this.#everybody(), this.#random.below(2) === 0 ? 'in' : 'out')
-      }
       case 'cutPair':
         return this.#cut([this.#any(nodes).name], [this.#any(nodes).name], 'both')
-      case 'splitControllers': {
-        return this.#cut(
-          [this.#any(controllers).name],
-          controllers.map((node) => node.name),
-          'both'
-        )
-      }
-      case 'cutLeaderFromController': {
-        return this.#cut(
-          [this.#any(brokers).name],
-          controllers.map((node) => node.name),
-          'both'
-        )
-      }
-      case 'cutBrokerFromBrokers': {
-        const way = this.#any(['both', 'in', 'out'] as const)
-        return this.#cut(
-          [this.#any(brokers).name],
-          brokers.map((node) => node.name),
-          way
-        )
-      }
+      case 'splitControllers':
+        return this.#cut([this.#any(controllers).name], namesOf(controllers), 'both')
+      case 'cutLeaderFromController':
+        return this.#cut([this.#any(brokers).name], namesOf(controllers), 'both')
+      case 'cutBrokerFromBrokers':
+        return this.#cutBrokerFromBrokers()
       case 'slowLink':
         return this.#slow()
       case 'reset':
         return this.#reset()
       case 'diskStall':
         return this.#stall(this.#any(nodes))
-      case 'clockJump': {
-        this.#any(nodes).clock.jumpWall((unit(this.#random) - 0.5) * 20_000)
-        return world.note('nemesis', 'clockJump')
-      }
+      case 'clockJump':
+        return this.#jumpClock(this.#any(nodes))
       case 'crashAtSend':
         return this.#crashAtSend()
-      case 'moveLeaders': {
-        const { id } = this.#any(brokers)
-        return this.#runAdminCommand(name, `off b${id}`, async ({ admin }) => {
-          await admin.drainBroker(id).catch(async (error: unknown) => {
-            // A request that timed out may still arrive, until shortly after the faults have ended.
-            await this.#cluster.world.until(() => this.#phase.isOver, Infinity, 200)
-            await this.#cluster.world.sleep(1_000)
-            await admin.resumeBroker(id)
-            throw error
-          })
-          await admin.resumeBroker(id)
-        })
-      }
-      case 'transferLeadership': {
-        const { id } = this.#any(controllers)
-        return this.#runAdminCommand(name, `to c${id}`, ({ admin }) => admin.transferLeadership(id))
-      }
+      case 'moveLeaders':
+        return this.#drainAndResume(this.#any(brokers))
+      case 'transferLeadership':
+        return this.#transferLeadership(this.#any(controllers))
       case 'movePartitions':
         return this.#movePartitions()
       case 'failedSync':
@@ -158,6 +115,34 @@ export class FaultActions {
       case 'bitRot':
         return this.#rot(brokers[0]!)
     }
+  }
+
+  #cutBrokerFromBrokers(): void {
+    const { brokers } = this.#cluster
+    const way = this.#any(['both', 'in', 'out'] as const)
+    this.#cut([this.#any(brokers).name], namesOf(brokers), way)
+  }
+
+  #jumpClock(node: SimNode): void {
+    node.clock.jumpWall((unit(this.#random) - 0.5) * 20_000)
+    this.#cluster.world.note('nemesis', 'clockJump')
+  }
+
+  #drainAndResume({ id }: SimNode): void {
+    this.#runAdminCommand('moveLeaders', `off b${id}`, async ({ admin }) => {
+      await admin.drainBroker(id).catch(async (error: unknown) => {
+        // A request that timed out may still arrive until shortly after the fault phase.
+        await this.#cluster.world.until(() => this.#phase.isOver, Infinity, 200)
+        await this.#cluster.world.sleep(1_000)
+        await admin.resumeBroker(id)
+        throw error
+      })
+      await admin.resumeBroker(id)
+    })
+  }
+
+  #transferLeadership({ id }: SimNode): void {
+    this.#runAdminCommand('transferLeadership', `to c${id}`, ({ admin }) => admin.transferLeadership(id))
   }
 
   #any<T>(of: readonly T[]): T {
@@ -401,6 +386,18 @@ export class FaultActions {
       repair(node)
     })
   }
+}
+
+function kill(node: SimNode): void {
+  node.kill()
+}
+
+function losePower(node: SimNode): void {
+  node.losePower()
+}
+
+function namesOf(nodes: readonly SimNode[]): readonly string[] {
+  return nodes.map(({ name }) => name)
 }
 
 /** Starts a node again, whatever was done to it. A broker recovers from a faulty disk without help. */
